@@ -5,8 +5,8 @@
 # library. ORDEAL_APART of a source, a property, keeps it out for good.
 #
 # Whoever edits one file shall not wait for its neighbours: `./ordeal` names the files that somebody works on in
-# apart.cmake of the build folder. They are compiled alone. The rest of their batch is compiled once more, in two halves
-# for two cores, and everybody else stays as he was.
+# apart.cmake of the build folder. They are compiled alone. The rest of their batch is compiled once more, a large one in
+# two halves for two cores, and everybody else stays as he was.
 set(ORDEAL_BATCH 12 CACHE STRING "Sources compiled as one; 1: each alone, as compile_commands.json has to name them for tools")
 # What the first trial waits for is in large batches. Tests, the simulator and the checker, whose files take long each, are in
 # small ones: whoever edits one has less to wait for.
@@ -66,7 +66,9 @@ function(ordeal_batches out target)
       ordeal_batch(compiled ${target}_${batch} ${calm})
     elseif(left EQUAL 1)
       list(APPEND compiled ${CMAKE_SOURCE_DIR}/${calm})
-    elseif(left GREATER 1)
+    elseif(left LESS ORDEAL_SMALL_BATCH)
+      ordeal_batch(compiled ${target}_${batch}a ${calm})
+    else()
       math(EXPR half "(${left} + 1) / 2")
       list(SUBLIST calm 0 ${half} first)
       list(SUBLIST calm ${half} -1 second)

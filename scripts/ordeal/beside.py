@@ -20,6 +20,13 @@ ELSEWHERE = {
     "reports": ("scripts/tests/test_reports.py", "scripts/tests/browser"),
     "adapters": ("scripts/trials/clients/test_adapters.py",),
     "compose": ("scripts/trials/compose",),
+    "broker/channel": ("workloads/client/native/world",),
+    "broker/env": ("broker/real/real_env_test.cpp", "faults/sim/sim_executor_test.cpp"),
+    "broker/mutation": ("broker/meta/raft_mutation_test.cpp", "workloads/common/config_test.cpp"),
+    "checker/command": ("scripts/tests/test_check_operations.py",),
+    "workloads/program/commands": ("scripts/trials/real/test_partial_brokers.py",),
+    "workloads/program/main.cpp": ("scripts/trials/real/test_partial_brokers.py",),
+    "workloads/program": ("workloads/log", "workloads/register"),
     "cmake": ("scripts/tests/test_building.py",),
 }
 PAGES = "scripts/tests/test_documents.py"
@@ -104,7 +111,7 @@ def _tests_for(name: str, tests: list[str]) -> list[str]:
     for folder, others in ELSEWHERE.items():
         if place.is_relative_to(folder):
             own = f"scripts/tests/test_{place.stem}.py"
-            return [own] if own in tests else sorted({t for other in others for t in _tests_for(other, tests)})
+            return [own] if own in tests and place.suffix == ".py" else sorted({t for other in others for t in _tests_for(other, tests)})
     for above in place.parents:
         beside = [t for t in tests if PurePosixPath(t).parent == above]
         if beside:

@@ -21,6 +21,7 @@ from ordeal.errors import OrdealError
 from ordeal.terminal import Terminal, seconds
 
 UNIT_TIMEOUT_S = 600  # one of them plays the script of every known bug, twice
+PARTS = 16  # of a program's cases, at most
 SUITE_TIMEOUT_S = 3600
 QUICK, USUAL, LONG = "quick", "usual", "long"  # how much of each suite is run
 LEFT_OUT = {QUICK: ("slow", "long"), USUAL: ("long",), LONG: ()}  # pytest markers
@@ -28,6 +29,7 @@ _PYTESTS: set[subprocess.Popen] = set()  # those that run now
 FUZZ_SECONDS = {QUICK: 5, USUAL: 30, LONG: 300}  # a target
 
 _DURATION = re.compile(r"^(\d+\.\d+) s: (.+)\n", re.MULTILINE)  # of one doctest case
+_COUNTED = re.compile(r"passing the current filters: (\d+)")
 _CASE = re.compile(r"^TEST CASE:\s*(.+)$", re.MULTILINE)
 _SOURCE = re.compile(r"^/\S*?/(?=(?:broker|checker|faults|workloads)/\S+:\d+:)", re.MULTILINE)  # maybe another clone's
 _DOCTEST = re.compile(r"test cases:\s*(\d+)\s*\|\s*(\d+) passed\s*\|\s*(\d+) failed\s*\|\s*(\d+) skipped")
@@ -67,9 +69,26 @@ def unit(terminal: Terminal, level: str) -> list[Result]:
 
 
 def unit_of(cases: dict[str, set[str]]):
-    """Of some doctest programs, the cases that stand in some files."""
-    return lambda terminal, level: _side_by_side(
-        lambda program: _doctest(terminal, paths.build_dir("dev") / program, tuple(sorted(cases[program]))), sorted(cases))
+    """Of some doctest programs, the cases that stand in some files; in parts, so that one program keeps two processors busy."""
+
+    def run(terminal: Terminal, level: str) -> list[Result]:
+        chosen = [(paths.build_dir("dev") / program, tuple(sorted(cases[program]))) for program in sorted(cases)]
+        parts = [(*one, part) for one in chosen for part in _parts(*one)]
+        return _side_by_side(lambda part: _doctest(terminal, *part), parts)
+
+    return run
+
+
+def _only(sources: tuple[str, ...]) -> list[str]:
+    return [f"--source-file={','.join(f'*{s}' for s in sources)}"] if sources else []
+
+
+def _parts(program: Path, sources: tuple[str, ...]) -> list[tuple[str, ...]]:
+    """doctest's options for each; a program that cannot count its cases is run whole, and shows what is wrong with it."""
+    counted = _COUNTED.search(subprocess.run([program, "--count", *_only(sources)], capture_output=True, text=True, errors="replace").stdout)
+    total = int(counted[1]) if counted else 0
+    size = total // PARTS + 1
+    return [(f"--first={at + 1}", f"--last={at + size}") for at in range(0, total, size)] or [()]
 
 
 def _side_by_side(work, items: list) -> list[Result]:
@@ -86,12 +105,12 @@ def _told(output: str) -> tuple[list[str], str]:
     return list(failed), "".join([*blocks, parts[-1]])
 
 
-def _doctest(terminal: Terminal, program: Path, sources: tuple[str, ...] = ()) -> Result:
+def _doctest(terminal: Terminal, program: Path, sources: tuple[str, ...] = (), part: tuple[str, ...] = ()) -> Result:
     """All cases of a program, or only those that stand in these files."""
     name = program.name.removesuffix("_test")
     terminal.live("unit", name)
     began = time.monotonic()
-    command = [str(program), "--duration=true", *([f"--source-file={','.join(f'*{s}' for s in sources)}"] if sources else [])]
+    command = [str(program), "--duration=true", *_only(sources), *part]
     try:
         done = subprocess.run(command, cwd=paths.ROOT, capture_output=True, text=True, errors="replace", timeout=UNIT_TIMEOUT_S)
         output, code = done.stdout + done.stderr, done.returncode
@@ -102,6 +121,8 @@ def _doctest(terminal: Terminal, program: Path, sources: tuple[str, ...] = ()) -
     result = Result(name, took_s=time.monotonic() - began, output=output, cases=cases)
     if found:
         result.passed, result.failed = int(found[2]), int(found[3])
+        if part:  # doctest counts the cases of other parts as passed
+            result.passed = max(0, len(cases) - result.failed)
         result.skipped = 0 if sources else int(found[4])  # doctest counts the cases of other files too
         result.failures, result.output = _told(output)
     if code != 0 and not result.failed:  # crashed, or a leak after the last test

@@ -24,7 +24,7 @@ LOG = {"broker/log/append_test.cpp", "broker/log/recovery_test.cpp"}
         ("broker/log", LOG),
         ("broker/log/recovery_test.cpp", {"broker/log/recovery_test.cpp"}),  # itself
         ("checker/trial/check_polls.cpp", {"checker/trial/check_polls_test.cpp"}),
-        ("checker/command/trial.cpp", {"checker/check_test.cpp"}),  # above it
+        ("checker/deeper/trial.cpp", {"checker/check_test.cpp"}),  # above it
         ("faults/plan/plans/mixed.yaml", {"faults/plan/parse_test.cpp"}),  # data too
     ],
 )
@@ -40,6 +40,7 @@ def test_cases_stand_beside_or_above(name, cases):
         ("scripts/ordeal/truth.py", "scripts/tests/test_truth.py"),
         ("scripts/tests/test_cli.py", "scripts/tests/test_cli.py"),
         ("adapters/python/adapter.py", "scripts/trials/clients/test_adapters.py"),
+        ("checker/command/trial.cpp", "scripts/tests/test_check_operations.py"),
         ("faults/real/nemesis_test.py", beside.NEMESIS),
     ],
 )
@@ -51,6 +52,11 @@ def test_only_what_the_tests_need_is_built():
     assert beside.choose(["broker/log/append.cpp"], TABLE).targets() == ("broker/log/ordeal_log_test",)
     assert beside.choose(["scripts/ordeal/truth.py"], TABLE).targets() == ()
     assert "ordeal-broker" in beside.choose(["adapters/python/adapter.py"], TABLE).targets()
+
+
+def test_every_cpp_file_has_tests():
+    files = [str(p.relative_to(ROOT)) for top in ("broker", "checker", "faults", "workloads") for p in (ROOT / top).rglob("*.cpp")]
+    assert not beside.choose(files, "".join(f"program {name}\n" for name in files if name.endswith("_test.cpp"))).alone
 
 
 def test_what_no_test_stands_beside_is_named():

@@ -32,3 +32,11 @@ def test_of_a_program_that_failed_only_what_failed_is_shown(tmp_path, capsys):
     assert "\nbroker/log/a_test.cpp:16: ERROR: CHECK( 1 == 2 )" in result.output
     assert "one that holds" not in result.output and "another/clone" not in result.output
     assert result.cases == [(0.000021, "ordeal_log: one that holds"), (0.25, "ordeal_log: one that fails")]
+
+
+def test_of_a_part_only_the_cases_that_ran_are_counted(tmp_path):
+    program = tmp_path / "ordeal_log_test"
+    program.write_text(f"#!/bin/sh\ncat <<'END'\n{OUTPUT.replace('2 | 1 passed', '40 | 39 passed')}END\nexit 1\n")
+    program.chmod(0o755)
+    result = suites._doctest(Terminal(), program, part=("--first=1", "--last=2"))
+    assert (result.passed, result.failed) == (1, 1)

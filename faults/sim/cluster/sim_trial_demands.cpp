@@ -115,6 +115,8 @@ void Trial::demand_liveness() {
   const auto demand = [&](Duration bound, const std::function<std::optional<Violation>()>& missing,
                           Patience patience = Patience::once) {
     const auto still_missing = [&] {
+      constexpr std::size_t kFatalsMax = 20;  // the world has failed, and a broker that ends at each start would for ever
+      if (cluster_->fatals().size() >= kFatalsMax) return missing();
       for (const NodeId id : world().nodes())  // a clean stop begun by the plan may end only now
         if (world().state(id) == NodeState::down) cluster_->start(id);
       return missing();
