@@ -115,6 +115,7 @@ Task<> KafkaChannel::write_loop(std::shared_ptr<State> state) {
 Task<> KafkaChannel::read_loop(std::shared_ptr<State> state) {
   wire::FrameReader frames(state->options.frame_max);
   while (!state->ended) {
+    state->stream->expect(frames.owed());
     Result<std::size_t> got = co_await state->stream->read_some(frames.space());
     if (!got) {
       state->end(got.error());

@@ -20,6 +20,8 @@ class Stream {
   virtual ~Stream() = default;  // closes
   // At least one byte, or an error; Errc::closed at the peer's orderly end.
   virtual Task<Result<std::size_t>> read_some(MutableByteView buffer) = 0;
+  // A hint: reads from now on are of no use before so many bytes are there, and the peer owes them. 0 takes it back.
+  virtual void expect(std::size_t /*bytes*/) {}
   // All of the parts in order, or an error (some bytes may then have left). The views must outlive the call.
   virtual Task<Status> write(std::span<const ByteView> parts) = 0;
   virtual void close() = 0;

@@ -13,6 +13,7 @@
 #include <filesystem>
 
 #include "broker/real/lent_pages.h"
+#include "broker/real/sent_pages.h"
 
 namespace ordeal::real {
 namespace {
@@ -24,6 +25,13 @@ Error from_errno(int code, const std::string& what) {
   if (code == ENOSPC || code == EDQUOT) kind = Errc::no_space;
   return {kind, fmt::format("{}: {}", what, std::strerror(code))};
 }
+
+// Open for as long as this lives, also when its owner has closed it.
+struct HeldFile {
+  HeldFile(std::shared_ptr<OpenFiles> all, OpenFiles::FilePtr file) : files(std::move(all)), use(*files, std::move(file)) {}
+  std::shared_ptr<OpenFiles> files;
+  OpenFiles::Use use;
+};
 
 class RealFile final : public env::File {
  public:
@@ -60,8 +68,11 @@ class RealFile final : public env::File {
   }
 
   Result<std::optional<Slice>> lend_cached(std::uint64_t offset, std::size_t size) override {
-    const OpenFiles::Use use(*files_, file_);
-    auto lent = lend_pages(use.descriptor(), offset, size);
+    const auto held = std::make_shared<const HeldFile>(files_, file_);
+    const int descriptor = held->use.descriptor();
+    auto lent = lend_pages(descriptor, offset, size);
+    if (lent && !sendable_) sendable_ = can_detach_pages(descriptor);
+    if (lent && *sendable_) return with_file_range(std::move(*lent), descriptor, offset, held);
     if (lent) return std::move(*lent);
     if (lent.error() == NotLent::on_disk) return std::nullopt;
     return File::lend_cached(offset, size);
@@ -101,7 +112,7 @@ class RealFile final : public env::File {
   Status truncate(std::uint64_t size) override {
     OpenFiles::Use use(*files_, file_);
     use.wrote();
-    if (::ftruncate(use.descriptor(), static_cast<off_t>(size)) != 0)
+    if (detach_page(use.descriptor(), size) != 0 || ::ftruncate(use.descriptor(), static_cast<off_t>(size)) != 0)
       return fail(from_errno(errno, fmt::format("truncate {} to {}", path_, size)));
     return {};
   }
@@ -131,6 +142,7 @@ class RealFile final : public env::File {
   const std::shared_ptr<OpenFiles> files_;
   const OpenFiles::FilePtr file_;
   const std::string path_;
+  std::optional<bool> sendable_;  // asked at the first lending, which is on the run queue
 };
 
 }  // namespace

@@ -1,12 +1,16 @@
 #include "broker/real/real_network.h"
 
 #include <fmt/format.h>
+#include <sys/sendfile.h>
 
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/asio/write.hpp>
 #include <limits>
+#include <utility>
+
+#include "broker/real/sent_pages.h"
 
 namespace ordeal::real {
 namespace asio = boost::asio;
@@ -16,6 +20,9 @@ using boost::system::error_code;
 namespace {
 
 const auto kAwait = asio::as_tuple(asio::use_awaitable_t<env::Executor>());
+
+constexpr std::size_t kExpectedMin = 64 << 10;
+constexpr std::size_t kExpectedMax = 1 << 20;
 
 // Asio's own condition has the kernel take 64 KB at a time.
 constexpr auto kAsMuchAsFits = [](const error_code& error, std::size_t) -> std::size_t {
@@ -64,10 +71,25 @@ class RealStream final : public env::Stream {
     co_return count;
   }
 
+  // Without it the thread is woken for every few packets of a large frame.
+  void expect(std::size_t bytes) override {
+    const int mark = bytes < kExpectedMin ? 1 : static_cast<int>(std::min(bytes, kExpectedMax));
+    if (mark == std::exchange(low_watermark_, mark)) return;
+    error_code ignored;  // a socket that died reports at its next read
+    socket_.set_option(asio::socket_base::receive_low_watermark(mark), ignored);
+  }
+
   env::Task<Status> write(std::span<const ByteView> parts) override {
     std::vector<asio::const_buffer> buffers;
     buffers.reserve(parts.size());
-    for (const ByteView part : parts) buffers.emplace_back(part.data(), part.size());
+    for (ByteView part : parts) {
+      if (const std::optional<FileRange> range = file_range_of(part)) {
+        const error_code error = co_await send_with_file(std::exchange(buffers, {}), *range);
+        if (error) co_return fail(from_system(error, peer_.to_string()));
+        part = part.subspan(range->size);
+      }
+      buffers.emplace_back(part.data(), part.size());
+    }
     auto [error, count] = co_await asio::async_write(socket_, buffers, kAsMuchAsFits, kAwait);
     if (error) co_return fail(from_system(error, peer_.to_string()));
     co_return Status{};
@@ -83,7 +105,28 @@ class RealStream final : public env::Stream {
   Endpoint local() const override { return local_; }
 
  private:
+  // No TCP_CORK around it: with BBR that halves the throughput.
+  env::Task<error_code> send_with_file(std::vector<asio::const_buffer> before, FileRange range) {
+    auto [error, count] = co_await asio::async_write(socket_, before, kAsMuchAsFits, kAwait);
+    if (!error && !socket_.native_non_blocking()) socket_.native_non_blocking(true, error);
+    auto at = static_cast<off_t>(range.offset);
+    while (!error && range.size > 0) {
+      const ssize_t sent = ::sendfile(socket_.native_handle(), range.descriptor, &at, range.size);
+      if (sent > 0) {
+        range.size -= static_cast<std::size_t>(sent);
+      } else if (sent == 0) {
+        error = asio::error::eof;  // the file was cut meanwhile
+      } else if (errno == EAGAIN) {
+        std::tie(error) = co_await socket_.async_wait(tcp::socket::wait_write, kAwait);
+      } else if (errno != EINTR) {
+        error.assign(errno, boost::system::system_category());
+      }
+    }
+    co_return error;
+  }
+
   tcp::socket socket_;
+  int low_watermark_ = 1;
   Endpoint peer_;
   Endpoint local_;
 };

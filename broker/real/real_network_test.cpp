@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <array>
 
 #include "broker/base/random.h"
 
@@ -25,6 +26,48 @@ Task<> receive_all(real::RealScheduler* scheduler, env::Network* network, Endpoi
   REQUIRE(stream.has_value());
   const Status got = co_await (*stream)->read_exact(*all);
   CHECK(got.has_value());
+  scheduler->stop();
+}
+
+constexpr std::array<std::size_t, 4> kSizes = {5'000'000, 10, 70'000, 1};
+
+// Each piece after a byte that asks for it; a further byte is answered by closing.
+Task<> send_on_demand(env::Listener* listener) {
+  auto stream = co_await listener->accept();
+  REQUIRE(stream.has_value());
+  Bytes demand(1);
+  for (const std::size_t size : kSizes) {
+    const Bytes piece(size);
+    const Status asked = co_await (*stream)->read_exact(demand);
+    const Status sent = co_await (*stream)->write_all(piece);
+    CHECK((asked && sent));
+  }
+  const Status asked = co_await (*stream)->read_exact(demand);
+  CHECK(asked.has_value());
+}
+
+Task<Status> demand_bytes(env::Stream* stream, std::size_t size) {
+  Bytes piece(size);
+  const Status asked = co_await stream->write_all(as_bytes("?"));
+  CHECK(asked.has_value());
+  for (MutableByteView left(piece); !left.empty();) {
+    stream->expect(left.size());
+    const auto got = co_await stream->read_some(left);
+    if (!got) co_return fail(got.error());
+    left = left.subspan(*got);
+  }
+  co_return Status{};
+}
+
+Task<> receive_expected(real::RealScheduler* scheduler, env::Network* network, Endpoint from, bool* done) {
+  auto stream = co_await network->connect(std::move(from), scheduler->now() + 2s);
+  REQUIRE(stream.has_value());
+  for (const std::size_t size : kSizes) {
+    const Status got = co_await demand_bytes(stream->get(), size);
+    CHECK(got.has_value());
+  }
+  const Status more = co_await demand_bytes(stream->get(), kSizes[0]);
+  *done = !more && more.error().code == Errc::closed;
   scheduler->stop();
 }
 
@@ -50,4 +93,18 @@ TEST_CASE("a write of many parts arrives whole, though the socket takes a part o
   scheduler.spawn(receive_all(&scheduler, &network, (*listener)->local(), &all), "receive");
   scheduler.run();
   CHECK(all == expected);
+}
+
+TEST_CASE("who expects many bytes gets them, the few that follow, and the end of a peer that does not send them") {
+  NullTrace trace;
+  real::RealScheduler scheduler(trace, 1);
+  real::RealNetwork network(scheduler);
+  auto listener = network.listen({"127.0.0.1", 0});
+  REQUIRE(listener.has_value());
+  bool done = false;
+  scheduler.spawn(send_on_demand(listener->get()), "send");
+  scheduler.spawn(receive_expected(&scheduler, &network, (*listener)->local(), &done), "receive");
+  scheduler.call_at(scheduler.now() + 30s, [&] { scheduler.stop(); });
+  scheduler.run();
+  CHECK(done);
 }

@@ -62,6 +62,7 @@ env::Task<> Connection::run() {
 env::Task<Error> Connection::read_loop() {
   while (!closed_) {
     const MutableByteView space = frames_.space();
+    stream_->expect(frames_.owed());
     const Result<std::size_t> count = co_await stream_->read_some(space);
     if (!count) co_return count.error();
     last_activity_ = services_.env.scheduler.now();

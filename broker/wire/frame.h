@@ -19,6 +19,8 @@ class FrameReader {
   // Where the next bytes of the stream go; never empty. Valid until the next call of any member.
   MutableByteView space();
   void commit(std::size_t count);
+  // What a large frame that has begun still lacks; else 0.
+  std::size_t owed() const { return large_ ? large_size_ - large_filled_ : 0; }
   // The next whole frame without its size field; nullopt: read on. Errc::corrupt: a size below zero or above the limit,
   // after which the stream is useless.
   Result<std::optional<Slice>> next();

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 #include "broker/base/check.h"
 #include "broker/wire/codec.h"
@@ -21,30 +22,58 @@ std::size_t whole_size(ByteView batch) {
   return kBatchLengthOverhead + static_cast<std::size_t>(load_be<std::int32_t>(batch.data() + 8));
 }
 
-std::optional<ByteView> nullable_field(Reader& reader, const char* name) {
-  const std::int32_t length = reader.varint();
-  if (!reader.ok() || length == -1) return std::nullopt;
-  if (length < 0) {
-    reader.fail(fmt::format("{} length {}", name, length));
-    return std::nullopt;
-  }
-  const ByteView part = reader.take(static_cast<std::size_t>(length));
-  if (!reader.ok()) return std::nullopt;
-  return part;
-}
+// The fields of one record. A leader walks every record that it takes, so unlike Reader this fits into registers.
+class RecordFields {
+ public:
+  explicit RecordFields(ByteView bytes) : at_(bytes.data()), end_(bytes.data() + bytes.size()) {}
 
-void read_headers(Reader& reader, std::vector<RecordHeader>& headers) {
-  const std::int32_t count = reader.varint();
-  if (!reader.ok()) return;
-  if (count < 0 || static_cast<std::size_t>(count) > reader.remaining()) {
-    reader.fail(fmt::format("{} headers in {} bytes", count, reader.remaining()));
-    return;
+  [[gnu::always_inline]] std::int64_t varlong() { return unzigzag(unsigned_varint(10)); }
+  [[gnu::always_inline]] std::int32_t varint() {
+    const std::uint64_t value = unsigned_varint(5);
+    if (value > std::numeric_limits<std::uint32_t>::max()) fail("varint exceeds 32 bits");
+    return static_cast<std::int32_t>(unzigzag(value));
   }
-  for (std::int32_t i = 0; i < count && reader.ok(); ++i) {
-    const std::optional<ByteView> key = nullable_field(reader, "header key");
-    const std::optional<ByteView> value = nullable_field(reader, "header value");
-    if (reader.ok() && !key) reader.fail("null header key");
-    if (reader.ok()) headers.push_back({as_text(*key), value});
+  [[gnu::always_inline]] ByteView take(std::int32_t count, const char* otherwise) {
+    if (count >= 0 && count <= remaining()) return {std::exchange(at_, at_ + count), static_cast<std::size_t>(count)};
+    fail(otherwise);
+    return {};
+  }
+  [[gnu::always_inline]] std::optional<ByteView> nullable(const char* otherwise) {
+    const std::int32_t length = varint();
+    return length == -1 ? std::nullopt : std::optional(take(length, otherwise));
+  }
+
+  // The first reason is kept, and nothing is read after it.
+  void fail(const char* why) {
+    if (failure_ == nullptr) failure_ = why;
+    at_ = end_;
+  }
+  const char* failure() const { return failure_; }
+  std::ptrdiff_t remaining() const { return end_ - at_; }
+
+ private:
+  [[gnu::always_inline]] std::uint64_t unsigned_varint(int bytes_max) {
+    std::uint64_t value = 0;
+    for (int i = 0; i < bytes_max && at_ != end_; ++i) {
+      const std::uint8_t byte = *at_++;
+      value |= static_cast<std::uint64_t>(byte & 0x7f) << (7 * i);
+      if (byte < 0x80) return value;
+    }
+    fail("a varint does not end");
+    return 0;
+  }
+
+  const std::uint8_t* at_;
+  const std::uint8_t* end_;
+  const char* failure_ = nullptr;
+};
+
+[[gnu::always_inline]] inline void read_headers(RecordFields& fields, std::vector<RecordHeader>& headers) {
+  const std::int32_t count = fields.varint();
+  if (count < 0 || count > fields.remaining()) fields.fail("the number of headers does not fit");
+  for (std::int32_t i = 0; i < count && fields.failure() == nullptr; ++i) {
+    const ByteView key = fields.take(fields.varint(), "a header's key is null, or its length does not fit");
+    headers.push_back({as_text(key), fields.nullable("the length of a header's value does not fit")});
   }
 }
 
@@ -155,30 +184,29 @@ Result<bool> RecordReader::next(Record& record) {
     if (position_ == bytes_.size()) return false;
     return fail(Errc::corrupt, fmt::format("{} bytes after the last record", bytes_.size() - position_));
   }
-  Reader outer(bytes_.subspan(position_));
-  const std::int32_t length = outer.varint();
-  if (outer.ok() && length < 0) outer.fail(fmt::format("record length {}", length));
-  const ByteView body = outer.take(outer.ok() ? static_cast<std::size_t>(length) : 0);
-  if (!outer.ok()) {
-    return fail(Errc::corrupt, fmt::format("record at byte {}: {}", position_, outer.failure()));
-  }
-  Reader reader(body);
-  reader.integer<std::int8_t>();  // record attributes: unused
-  const std::int64_t timestamp_delta = reader.varlong();
-  const std::int32_t offset_delta = reader.varint();
-  record.key = nullable_field(reader, "key");
-  record.value = nullable_field(reader, "value");
+  RecordFields outer(bytes_.subspan(position_));
+  const ByteView body = outer.take(outer.varint(), "the record's length does not fit");
+  // Where a record begins is known only from the one before it, but neighbours are mostly of one size.
+  const std::size_t size = bytes_.size() - position_ - static_cast<std::size_t>(outer.remaining());
+  __builtin_prefetch(bytes_.data() + std::min(position_ + 4 * size, bytes_.size()));
+  RecordFields fields(body);
+  if (outer.failure() != nullptr) fields.fail(outer.failure());
+  fields.take(1, "it is empty");  // record attributes: unused
+  const std::int64_t timestamp_delta = fields.varlong();
+  const std::int32_t offset_delta = fields.varint();
+  record.key = fields.nullable("the key's length does not fit");
+  record.value = fields.nullable("the value's length does not fit");
   record.headers.clear();
-  read_headers(reader, record.headers);
-  if (reader.ok() && offset_delta < 0) reader.fail(fmt::format("offset delta {}", offset_delta));
-  if (reader.ok() && reader.remaining() != 0) reader.fail(fmt::format("{} bytes left over", reader.remaining()));
-  if (!reader.ok()) return fail(Errc::corrupt, fmt::format("record at byte {}: {}", position_, reader.failure()));
+  read_headers(fields, record.headers);
+  if (offset_delta < 0) fields.fail("its offset delta is negative");
+  if (fields.remaining() != 0) fields.fail("bytes are left over");
+  if (const char* why = fields.failure()) return fail(Errc::corrupt, fmt::format("record at byte {}: {}", position_, why));
   record.offset = base_offset_ + offset_delta;
   // Unsigned on purpose: the delta is the sender's claim, and a wild one must not be undefined behaviour.
   record.timestamp = append_time_ ? *append_time_
                                   : static_cast<WallMs>(static_cast<std::uint64_t>(base_timestamp_) +
                                                         static_cast<std::uint64_t>(timestamp_delta));
-  position_ += outer.position();
+  position_ += size;
   --left_;
   return true;
 }
