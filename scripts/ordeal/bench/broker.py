@@ -5,7 +5,7 @@ from pathlib import Path
 
 from ordeal.bench import full_load
 from ordeal.bench.cluster import Cluster, failover, median
-from ordeal.bench.readiness import prepare_machine
+from ordeal.bench.readiness import await_calm, prepare_machine
 from ordeal.terminal import Terminal
 
 PARTITIONS = 6
@@ -20,6 +20,7 @@ class Plan:
     def __init__(self, quick: bool):
         self.starts = 3 if quick else 7
         self.produce_s = 2 if quick else 5
+        self.loads = 1 if quick else 3  # for each row of one broker with page cache, which the aims are about; medians count
         self.latency_s = 3 if quick else 10
         self.failovers = 2 if quick else 7
         self.hold_s = 8
@@ -57,28 +58,34 @@ def _start(folder: Path, preset: str, plan: Plan, terminal: Terminal) -> dict:
 def _throughput(cluster: Cluster, nodes: int, fsync: bool, plan: Plan, terminal: Terminal) -> list[dict]:
     rows = []
     for acks in ("1", "all"):
-        topic = f"p{acks}"
         terminal.live("produce", f"{nodes} broker(s), {'fsync' if fsync else 'page cache'}, acks={acks}")
-        cluster.topic(topic, PARTITIONS, min(nodes, 3))
-        prepare_machine(3 * MB_MAX // 2 * min(nodes, 3))
-        cpu = cluster.cpu_seconds()
-        produced = cluster.load("produce", "--topic", topic, "--partitions", PARTITIONS, "--acks", acks, "--size", 1024, "--seconds", plan.produce_s, "--mb-max", MB_MAX)
-        cpu = cluster.cpu_seconds() - cpu
-        fetch_cpu = cluster.cpu_seconds()
-        fetched = cluster.load("fetch", "--topic", topic, "--partitions", PARTITIONS, "--seconds", plan.produce_s)
-        fetch_cpu = cluster.cpu_seconds() - fetch_cpu
-        gigabytes = produced["acked"] * 1024 / 1e9  # the warm-up was written too
+        loads = [_load(cluster, f"p{acks}-{i}", acks, plan) for i in range(1 if fsync or nodes > 1 else plan.loads)]
+        produced, fetched = (sorted(way, key=lambda one: one["cpu_s_per_gb"] or 0)[len(way) // 2] for way in zip(*loads))
         rows.append({"brokers": nodes, "durability": "fsync" if fsync else "page-cache", "acks": acks, "size": 1024,
                      "produce_records_per_s": produced["records_per_s"], "produce_mb_per_s": produced["mb_per_s"],
-                     "errors": produced["errors"], "latency_us": produced["latency_us"], "fetch_mb_per_s": fetched["mb_per_s"],
-                     "fetch_records_per_s": fetched["records_per_s"], "broker_cpu_s_per_gb": cpu / gigabytes if gigabytes else None,
-                     "fetch_cpu_s_per_gb": fetch_cpu / (fetched["records"] * 1024 / 1e9) if fetched["records"] else None})
+                     "errors": sum(one["errors"] for one, _ in loads), "latency_us": produced["latency_us"], "fetch_mb_per_s": fetched["mb_per_s"],
+                     "fetch_records_per_s": fetched["records_per_s"], "broker_cpu_s_per_gb": produced["cpu_s_per_gb"],
+                     "fetch_cpu_s_per_gb": fetched["cpu_s_per_gb"]})
     return rows
+
+
+def _load(cluster: Cluster, topic: str, acks: str, plan: Plan) -> tuple[dict, dict]:
+    """A new topic is written, then read."""
+    def with_cpu(command: str, records: str, *words) -> dict:
+        before = cluster.cpu_seconds()
+        done = cluster.load(command, "--topic", topic, "--partitions", PARTITIONS, "--seconds", plan.produce_s, *words)
+        return done | {"cpu_s_per_gb": (cluster.cpu_seconds() - before) / (done[records] * 1024 / 1e9) if done[records] else None}
+
+    cluster.topic(topic, PARTITIONS, cluster.nodes)
+    prepare_machine(5 * MB_MAX // 2 * cluster.nodes)
+    produced = with_cpu("produce", "acked", "--acks", acks, "--size", 1024, "--mb-max", MB_MAX)  # the warm-up was written too
+    return produced, with_cpu("fetch", "records")
 
 
 def _latency(cluster: Cluster, nodes: int, fsync: bool, plan: Plan, terminal: Terminal) -> dict:
     terminal.live("latency", f"{nodes} broker(s), {'fsync' if fsync else 'page cache'}, 1000 records/s")
     cluster.topic("latency", PARTITIONS, min(nodes, 3))
+    await_calm(cluster.folder)
     produced = cluster.load("produce", "--topic", "latency", "--partitions", PARTITIONS, "--acks", "all", "--size", 1024, "--rate", 1000,
                             "--linger-ms", 0, "--seconds", plan.latency_s)
     return {"brokers": nodes, "durability": "fsync" if fsync else "page-cache", "acks": "all", "rate": 1000, "size": 1024,

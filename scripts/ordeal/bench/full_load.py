@@ -42,7 +42,7 @@ def measure(folder: Path, preset: str, quick: bool, rounds: int, terminal: Termi
     megabytes = MB_MAX_QUICK if quick else MB_MAX
     terminal.live("full load", "the shortest possible program")
     folder.mkdir(parents=True)
-    prepare_machine(megabytes)
+    prepare_machine(2 * megabytes)
     limits = _ask_machine(preset, "limits", "--path", folder / "limits", "--mb-max", megabytes)
     runs = []
     for i in range(rounds):

@@ -6,11 +6,34 @@ backed yet takes longer than all that a broker does with a byte.
 
 import mmap
 import os
+import tempfile
+import time
+from pathlib import Path
+
+REPORTED = 2 << 20  # a guest hands free memory back to its host in whole blocks of this size, seconds after they fell free
+CALM_S, STALL_S = 2.5, 0.02  # it does so every two seconds
+_held: list[mmap.mmap] = []
 
 
 def prepare_machine(megabytes: int) -> None:
-    """Writes out what is dirty, and touches as much memory as the load will fill."""
+    """Writes out what is dirty, and touches as much memory as the load will fill. One page of each block is held until the next call."""
     os.sync()
-    with mmap.mmap(-1, megabytes << 20) as memory:
-        for at in range(0, len(memory), mmap.PAGESIZE):
-            memory[at] = 1
+    while _held:
+        _held.pop().close()
+    size = min(megabytes << 20, os.sysconf("SC_PHYS_PAGES") * mmap.PAGESIZE // 3)
+    memory = mmap.mmap(-1, size // REPORTED * REPORTED, flags=mmap.MAP_PRIVATE | mmap.MAP_POPULATE)
+    for at in range(0, len(memory), REPORTED):
+        memory.madvise(mmap.MADV_DONTNEED, at + mmap.PAGESIZE, REPORTED - mmap.PAGESIZE)
+    _held.append(memory)
+
+
+def await_calm(folder: Path, patience_s: float = 20) -> None:
+    """Before latencies are taken: while the host takes memory back, every fsync of the machine waits for it, up to 0.2 s."""
+    began = calm_since = time.monotonic()
+    with tempfile.TemporaryFile(dir=folder, buffering=0) as file:
+        while (now := time.monotonic()) < min(calm_since + CALM_S, began + patience_s):
+            file.write(b"?")
+            os.fdatasync(file.fileno())
+            time.sleep(STALL_S / 4)
+            if time.monotonic() - now > STALL_S:
+                calm_since = time.monotonic()

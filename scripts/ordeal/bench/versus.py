@@ -14,6 +14,7 @@ from pathlib import Path
 from ordeal import targets
 from ordeal.bench import ratios
 from ordeal.bench.field import NODES, Field
+from ordeal.bench.readiness import await_calm, prepare_machine
 from ordeal.errors import OrdealError
 from ordeal.terminal import Terminal
 
@@ -60,6 +61,7 @@ class Plan:
     latency_s: float = 8
     rows: dict = field(default_factory=lambda: {PAGE: DEFAULT_PAGE, FSYNC: (MAIN,)})
     faults: dict = field(default_factory=lambda: {PAGE: ("kill", "cut"), FSYNC: ("kill", "cut")})
+    memory_mb: int = 5 * MB_MAX  # made ready for each throughput measurement: three replicas, with the warm-up
     repeats: int = 1  # of each fault in a turn
     idle_s: float = 3
     settle_s: float = 2  # of writing before a fault
@@ -68,7 +70,7 @@ class Plan:
 
 DEFAULT = Plan()
 FULL = replace(DEFAULT, rounds=5, produce_s=6, latency_s=20, rows={PAGE: ALL, FSYNC: ALL}, repeats=2)
-QUICK = Plan(rounds=1, produce_s=1, fetch_s=1, single_s=1, latency_s=1, rows={PAGE: (MAIN,), FSYNC: (MAIN,)}, faults={PAGE: ("kill",), FSYNC: ()}, idle_s=0.5, settle_s=0.5, behind_s=0.5)
+QUICK = Plan(rounds=1, memory_mb=100, produce_s=1, fetch_s=1, single_s=1, latency_s=1, rows={PAGE: (MAIN,), FSYNC: (MAIN,)}, faults={PAGE: ("kill",), FSYNC: ()}, idle_s=0.5, settle_s=0.5, behind_s=0.5)
 
 
 class Samples:
@@ -145,6 +147,7 @@ class Versus:
         topic, key = f"p-{row.acks}-{row.partitions}-{row.codec}", row.key(durability)
         cluster.topic(topic, row.partitions)
         cluster.settle()
+        prepare_machine(self.plan.memory_mb)
         before = cluster.cpu_seconds()
         done = cluster.load("produce", "--topic", topic, "--partitions", row.partitions, "--acks", row.acks, "--size", SIZE, "--compression", row.codec,
                             "--seconds", self.plan.produce_s, "--mb-max", MB_MAX)
@@ -196,6 +199,7 @@ class Versus:
             return
         cluster.topic(topic, MAIN.partitions)
         cluster.settle()
+        await_calm(cluster.folder, self.plan.latency_s)
         done = cluster.load("latency", "--topic", topic, "--partitions", MAIN.partitions, "--acks", MAIN.acks, "--size", SIZE, "--rate", rate, "--linger-ms", 0,
                             "--seconds", self.plan.latency_s)
         for kind, name, count in (("ack", "ack_us", done["acked"]), ("end-to-end", "end_to_end_us", done["received"])):
