@@ -13,6 +13,7 @@
 #include "broker/log/log_files.h"
 #include "broker/log/partition_log.h"
 #include "broker/log/segment.h"
+#include "broker/wire/batch_filter.h"
 
 namespace ordeal::log {
 namespace {
@@ -24,6 +25,8 @@ constexpr std::int16_t kKnownCodecs = 4;
 constexpr std::size_t kDecompressedMax = 256 << 20;
 
 AppendError refuse(ErrorCode code, std::string text) { return {code, std::move(text), {}}; }
+
+AppendError refuse_framing(ErrorCode code, std::string text) { return {code, std::move(text), {}, true}; }
 
 AppendError storage_error(const Error& error) { return refuse(ErrorCode::kafka_storage_error, error.text); }
 
@@ -91,6 +94,18 @@ Result<Bytes> recompress(const wire::BatchView& batch, wire::Codec codec) {
   store_be<std::int16_t>(result.data() + 21, attributes);
   wire::refresh_crc(result);
   return result;
+}
+
+// The same records, which have been read before, with offsets in the order in which they stand.
+Bytes renumber(const wire::BatchView& batch) {
+  auto reader = wire::RecordReader::open(batch);
+  ORDEAL_CHECK(reader.has_value(), "a batch that was read does not open again");
+  std::vector<wire::Record> records;
+  for (wire::Record record; reader->next(record).value_or(false);) {
+    record.offset = batch.base_offset() + std::ssize(records);
+    records.push_back(record);
+  }
+  return wire::filtered_batch(batch, records, std::nullopt);
 }
 
 }  // namespace
@@ -195,7 +210,7 @@ std::expected<std::vector<PartitionLog::Accepted>, AppendError> PartitionLog::ac
   wire::BatchIterator it(batches);
   while (const auto batch = it.next()) {
     if (origin == AppendOrigin::client && !accepted.empty()) {
-      return std::unexpected(refuse(ErrorCode::invalid_record, "more than one batch for a partition"));
+      return std::unexpected(refuse_framing(ErrorCode::invalid_record, "more than one batch for a partition"));
     }
     Accepted candidate(*batch);
     if (auto refused = accept_batch(candidate, wall, origin)) return std::unexpected(std::move(*refused));
@@ -206,9 +221,11 @@ std::expected<std::vector<PartitionLog::Accepted>, AppendError> PartitionLog::ac
     // The beginning of another batch is dropped, as clients of old sent it.
     const bool harmless = !fault && !accepted.empty() && origin == AppendOrigin::client;
     const std::string text = it.error() ? it.error()->text : "the batch is cut short";
-    if (!harmless) return std::unexpected(refuse(fault.value_or(ErrorCode::invalid_record), text));
+    const bool whole = fault == ErrorCode::invalid_record && rest[kPrefix] == wire::kBatchMagic;
+    if (whole) return std::unexpected(refuse(*fault, text));
+    if (!harmless) return std::unexpected(refuse_framing(fault.value_or(ErrorCode::invalid_record), text));
   }
-  if (accepted.empty()) return std::unexpected(refuse(ErrorCode::invalid_record, "no batch"));
+  if (accepted.empty()) return std::unexpected(refuse_framing(ErrorCode::invalid_record, "no batch"));
   return accepted;
 }
 
@@ -235,11 +252,15 @@ std::optional<AppendError> PartitionLog::accept_batch(Accepted& accepted, WallMs
     }
   }
   WallMs max_timestamp = sent.max_timestamp();
-  if (auto refused = check_records(sent, wall, origin, max_timestamp)) return refused;
+  bool in_order = true;
+  if (auto refused = check_records(sent, wall, origin, max_timestamp, in_order)) return refused;
+  if (!in_order) accepted.rewrite(renumber(sent));  // some clients leave that to the broker, and Kafka lets them
   if (config_.compression && sent.codec() != *config_.compression && !sent.is_control()) {
-    auto changed = recompress(sent, *config_.compression);
+    auto changed = recompress(accepted.view, *config_.compression);
     if (!changed) return refuse(ErrorCode::corrupt_message, changed.error().text);
     accepted.rewrite(std::move(*changed));
+  }
+  if (!accepted.owned.empty()) {
     // The limits are about what is stored: a few bytes may hold a thousand times as many.
     if (auto refused = check_size(accepted.view, config_)) return refused;
   }
@@ -262,7 +283,7 @@ std::optional<AppendError> PartitionLog::accept_batch(Accepted& accepted, WallMs
 
 // Walks the records: framing, offsets, keys of compacted topics, timestamps. Sets the true maximum of the timestamps.
 std::optional<AppendError> PartitionLog::check_records(const wire::BatchView& batch, WallMs wall, AppendOrigin origin,
-                                                       WallMs& max_timestamp) const {
+                                                       WallMs& max_timestamp, bool& in_order) const {
   auto reader = wire::RecordReader::open(batch);
   if (!reader) return refuse(code_of_records(batch), reader.error().text);
   const bool keys = config_.compacted && !batch.is_control();
@@ -281,10 +302,7 @@ std::optional<AppendError> PartitionLog::check_records(const wire::BatchView& ba
     if (!more) return refuse(ErrorCode::invalid_record, more.error().text);
     if (!*more) break;
     max_timestamp = std::max(max_timestamp, record.timestamp);
-    if (record.offset != batch.base_offset() + index) {
-      return refuse(ErrorCode::invalid_record,
-                    fmt::format("record {} has offset delta {}", index, record.offset - batch.base_offset()));
-    }
+    in_order = in_order && record.offset == batch.base_offset() + index;
     const WallMs time = record.timestamp;
     if (keys && !record.key) {
       if (bad.records.empty()) bad.code = ErrorCode::invalid_record;

@@ -16,7 +16,7 @@ bool EpochHistory::assign(LeaderEpoch epoch, Offset start) {
 }
 
 EpochEnd EpochHistory::end_offset_for(LeaderEpoch asked, Offset log_end) const {
-  if (asked < 0 || entries_.empty() || asked > latest()) return {};
+  if (asked == kNoEpoch || entries_.empty() || asked > latest()) return {};
   if (asked == latest()) return {asked, log_end};
   const auto next = std::upper_bound(entries_.begin(), entries_.end(), asked,
                                      [](LeaderEpoch wanted, const EpochEntry& entry) { return wanted < entry.epoch; });

@@ -165,11 +165,12 @@ Status LogDirectory::load_identity() {
   const std::string file = path_ + "/" + kMetaFile;
   const auto found = read_if_there(disk_, file);
   if (!found) return fail(found.error().at(file));
-  if (!*found) {
+  const auto write = [&] {
     const std::string text = fmt::format("version=1\ncluster.id={}\nnode.id={}\ndirectory.id={}\n",
                                          identity_.cluster_id, identity_.node_id, identity_.directory_id.to_string());
     return disk_.replace_file(file, as_bytes(with_checksum(text, "=")));
-  }
+  };
+  if (!*found) return write();
   auto read = parse_checked(file, **found, "=");
   if (!read) return fail(read.error());
   auto& values = *read;
@@ -179,6 +180,8 @@ Status LogDirectory::load_identity() {
                             values["node.id"], values["cluster.id"], identity_.node_id, identity_.cluster_id));
   }
   if (!values.contains("directory.id")) return {};
+  // Earlier releases wrote zeros, with which Kafka's tools cannot add the node as a voter.
+  if (values["directory.id"] == Uuid{}.to_string() && !identity_.directory_id.is_zero()) return write();
   if (!Uuid::parse(values["directory.id"], identity_.directory_id)) {
     return fail(Errc::corrupt, fmt::format("{}: directory.id \"{}\"", file, values["directory.id"]));
   }

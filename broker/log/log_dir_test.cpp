@@ -70,6 +70,13 @@ TEST_CASE("a new directory gets its identity, another node's is refused") {
   CHECK(t.directory->directory_id() == uuid(99));
 }
 
+TEST_CASE("a directory with an id of zeros, as 7ce1db7 wrote it, gets one") {
+  TestDirectory t;
+  REQUIRE(LogDirectory::open(*t.disk, kPath, {"c1", 1, Uuid{}}, t.switches, t.trace));
+  t.open();
+  CHECK(t.text("meta.properties").contains("directory.id=" + uuid(99).to_string()));
+}
+
 TEST_CASE("a flushed record survives a power cut although its directory is new") {
   TestDirectory t;
   t.open();

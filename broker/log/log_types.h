@@ -59,6 +59,7 @@ struct AppendError {
   wire::ErrorCode code{};
   std::string text;
   std::vector<std::pair<std::int32_t, std::string>> records;  // Produce v8+: (index in batch, message)
+  bool framing = false;  // the bytes are not one whole batch of today's format
 };
 
 // A read worked out on the run queue and carried out anywhere: one pread, then trimming to whole batches.

@@ -222,7 +222,7 @@ class PartitionLog {
   std::expected<std::vector<Accepted>, AppendError> accept(ByteView batches, WallMs wall, AppendOrigin origin) const;
   std::optional<AppendError> accept_batch(Accepted& accepted, WallMs wall, AppendOrigin origin) const;
   std::optional<AppendError> check_records(const wire::BatchView& batch, WallMs wall, AppendOrigin origin,
-                                           WallMs& max_timestamp) const;
+                                           WallMs& max_timestamp, bool& in_order) const;
   std::expected<AppendInfo, AppendError> write_accepted(std::vector<Accepted>& batches,
                                                         const std::shared_ptr<const void>& owner, LeaderEpoch epoch,
                                                         WallMs wall);

@@ -10,6 +10,17 @@ namespace {
 
 using wire::ErrorCode;
 
+TEST_CASE("records that a client numbered wrongly are stored with the offsets of their places") {
+  TestLog t;
+  Bytes sent = make_batch({.records = 2, .value = "a"});
+  sent[wire::kBatchHeaderSize + 3] = 14;  // the first one's offset delta: 7
+  wire::refresh_crc(sent);
+  REQUIRE(t.log->append_as_leader(sent, 1, kTestNow, AppendOrigin::client));
+  const auto stored = t.log->read(0, 1 << 20, 2);
+  REQUIRE(stored);
+  CHECK(std::ranges::equal(stored->view, make_batch({.records = 2, .value = "a", .leader_epoch = 1})));
+}
+
 TEST_CASE("a leader assigns offsets and stamps its epoch, leaving the rest of the batch as sent") {
   TestLog t;
   CHECK(t.append({.records = 3, .value = "a"}, 4).base_offset == 0);

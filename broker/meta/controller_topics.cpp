@@ -52,10 +52,9 @@ Checked check_name(const std::string& name, const ClusterImage& image, const std
   return std::nullopt;
 }
 
-// Kafka's answer, for the request as a whole: what is asked for together is one entry of the log. A topic that asks for
-// too many by itself is told what it may have (place() and grow()).
-Checked check_total(int topics, std::int64_t partitions) {
-  if (topics < 2 || partitions <= kPartitionsMax) return std::nullopt;
+// Kafka's answer, for the request as a whole: what is asked for together is one entry of the log.
+Checked check_total(std::int64_t partitions) {
+  if (partitions <= kPartitionsMax) return std::nullopt;
   return refuse(error_code::kPolicyViolation, "Excessively large number of partitions per request.");
 }
 
@@ -197,7 +196,7 @@ void Controller::on_create_topics(const CreateTopicsRequest& request, Decision& 
   for (const Wanted& topic : request.topics()) ++asked[topic.name()];
   Placement placement(image(), random_);
   Collisions collisions(image());
-  const Checked too_many = check_total(request.topics_size(), partitions_asked(request, config_));
+  const Checked too_many = check_total(partitions_asked(request, config_));
   for (const Wanted& topic : request.topics()) {
     CreateTopicsResponse::Topic& result = *response.add_topics();
     result.set_name(topic.name());
@@ -219,10 +218,10 @@ void Controller::on_create_topics(const CreateTopicsRequest& request, Decision& 
     result.set_num_partitions(static_cast<std::int32_t>(layout.size()));
     result.set_replication_factor(static_cast<std::int32_t>(layout.front().size()));
     *result.mutable_configs() = topic.configs();
-    if (request.validate_only()) continue;
-
     const Uuid id = new_topic_id();
     result.set_topic_id(uuid_to_bytes(id));
+    if (request.validate_only()) continue;
+
     TopicRecord* record = decision.records.add_records()->mutable_topic();
     record->set_name(topic.name());
     record->set_topic_id(uuid_to_bytes(id));
@@ -237,7 +236,8 @@ void Controller::on_create_partitions(const CreatePartitionsRequest& request, De
   std::map<std::string, int> asked;
   for (const auto& wanted : request.topics()) ++asked[wanted.name()];
   Placement placement(image(), random_);
-  const Checked too_many = check_total(request.topics_size(), partitions_asked(request, image()));
+  // A topic that asks for too many by itself is told what it may have.
+  const Checked too_many = request.topics_size() > 1 ? check_total(partitions_asked(request, image())) : Checked{};
   for (const CreatePartitionsRequest::Topic& wanted : request.topics()) {
     CreatePartitionsResponse::Topic& result = *response.add_topics();
     result.set_name(wanted.name());

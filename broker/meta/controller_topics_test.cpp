@@ -94,7 +94,7 @@ TEST_CASE("topic creation is validated as Kafka does") {
         Row{"\xc3\xa4", 1, 1, error_code::kInvalidTopic}, Row{too_long, 1, 1, error_code::kInvalidTopic},
         Row{"a_b", 1, 1, error_code::kInvalidTopic}, Row{"a.b", 1, 1, error_code::kTopicAlreadyExists},
         Row{"n", 0, 1, error_code::kInvalidPartitions}, Row{"n", -2, 1, error_code::kInvalidPartitions},
-        Row{"n", 1'000'000, 1, error_code::kInvalidPartitions}, Row{"n", 1, 0, error_code::kInvalidReplicationFactor},
+        Row{"n", 1'000'000, 1, error_code::kPolicyViolation}, Row{"n", 1, 0, error_code::kInvalidReplicationFactor},
         Row{"n", 1, 4, error_code::kInvalidReplicationFactor}}) {
     CAPTURE(row.name);
     const auto created = fixture.create(row.name, row.partitions, row.factor);

@@ -21,9 +21,9 @@ std::int32_t error_of(raft::VoterRefusal refusal) {
     case raft::VoterRefusal::present:
       return error_code::kDuplicateVoter;
     case raft::VoterRefusal::absent:
+    case raft::VoterRefusal::last_one:
       return error_code::kVoterNotFound;
     case raft::VoterRefusal::too_many:
-    case raft::VoterRefusal::last_one:
       return error_code::kInvalidRequest;
   }
   return error_code::kUnknownServerError;
@@ -64,7 +64,7 @@ void Node::Impl::send_raft(const raft::Message& message) {
 // The controller's own image counts every entry, also those without records.
 void Node::Impl::alter_voters(const AlterVotersRequest& request, ControllerResponse& response) {
   const Instant now = env_.scheduler.now();
-  const Endpoint endpoint{request.host(), static_cast<std::uint16_t>(request.port())};
+  Endpoint endpoint{request.host(), static_cast<std::uint16_t>(request.port())};
   const bool named = request.remove() || (!endpoint.host.empty() && request.port() > 0 && request.port() < 65536);
   AlterVotersResponse* body = response.mutable_alter_voters();
   if (!named) {
@@ -72,6 +72,8 @@ void Node::Impl::alter_voters(const AlterVotersRequest& request, ControllerRespo
     body->set_error_message("a voter to be added must say where it listens");
     return;
   }
+  // An observer is reached where it said it listens. Under a mistyped address it would count, and never answer.
+  if (const auto known = channels_.find(request.node_id()); known != channels_.end()) endpoint = known->second->endpoint();
   const raft::Raft::VoterAnswer answer = request.remove() ? raft_->remove_voter(request.node_id(), now)
                                                           : raft_->add_voter(request.node_id(), endpoint, now);
   body->set_error_code(error_of(answer.refusal));
@@ -102,7 +104,7 @@ ControllerResponse Node::Impl::describe_quorum() const {
     replica.set_host(voter->second.host);
     replica.set_port(voter->second.port);
   };
-  add(config_.id, raft_->last_index(), -1, wall);
+  add(config_.id, raft_->last_index(), wall, wall);
   for (const raft::Raft::Peer& peer : raft_->peers())
     add(peer.id, peer.match, wall_of(peer.heard), peer.caught_up ? wall_of(*peer.caught_up) : -1);
   return response;

@@ -89,6 +89,7 @@ void admit_consumer(Slot& slot, const FetchPartition& asked, const FetchParams& 
     }
   }
   if (asked.fetch_offset < replica.ends().start || asked.fetch_offset > replica.ends().end) return out_of_range(slot);
+  if (asked.max_bytes < 0 || params.max_bytes < 0) return refuse(slot, ErrorCode::unknown_server_error, leader);
   describe(slot, params);
 }
 

@@ -2,6 +2,8 @@
 //
 // Life of a produce: check leadership and min ISR, append every partition (one write each), start their flushes, wait
 // until the last of them is acknowledged as `acks` asks or the deadline passes. What was appended stays appended.
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "broker/base/mark.h"
@@ -21,10 +23,30 @@ bool needs_newer_client(ByteView records, std::int16_t api_version) {
   return batch && batch->codec() == wire::Codec::zstd;
 }
 
-void refuse(AppendResult& result, const log::AppendError& error) {
+// Kafka's answers have a text for few refusals, and the log's start for those that depend on what a batch holds.
+void refuse(AppendResult& result, const log::AppendError& error, Offset log_start) {
+  constexpr std::array kWithoutLogStart = {ErrorCode::corrupt_message, ErrorCode::message_too_large,
+                                           ErrorCode::record_list_too_large, ErrorCode::not_leader_or_follower,
+                                           ErrorCode::kafka_storage_error};
   result.error = error.code;
-  result.error_message = error.text;
+  if (!error.records.empty() || (error.framing && error.code == ErrorCode::corrupt_message)) result.error_message = error.text;
+  if (!error.framing && std::ranges::count(kWithoutLogStart, error.code) == 0) result.log_start_offset = log_start;
   for (const auto& [index, text] : error.records) result.record_errors.push_back({index, text});
+}
+
+// Sequences and epochs that do not fit are part of every failover; anything else is a client's mistake.
+void trace_refusal(TraceSink& trace, const TopicPartition& at, const log::AppendError& error) {
+  const std::initializer_list<TraceField> fields{
+      {"topic", std::string_view(at.topic)}, {"partition", at.partition}, {"error", std::string_view(error.text)}};
+  switch (error.code) {
+    case ErrorCode::out_of_order_sequence_number:
+    case ErrorCode::invalid_producer_epoch:
+    case ErrorCode::invalid_txn_state:
+    case ErrorCode::transaction_coordinator_fenced:
+      return trace.debug("batch.refused", fields);
+    default:
+      return trace.warn("batch.refused", fields);
+  }
 }
 
 }  // namespace
@@ -50,6 +72,7 @@ env::Task<std::vector<AppendResult>> ReplicaManager::append(AppendParams params)
     }
     if (result.error == ErrorCode::not_leader_or_follower) result.current_leader = found.leader;
     if (result.error == ErrorCode::not_enough_replicas) {
+      result.log_start_offset = found.replica->ends().start;
       found.replica->log().on_refused(request.records.view, impl.env.scheduler.wall_ms());
     }
     if (result.error != ErrorCode::none && found.replica && !found.replica->busy()) {
@@ -63,7 +86,8 @@ env::Task<std::vector<AppendResult>> ReplicaManager::append(AppendParams params)
     Replica& replica = *found.replica;
     const auto appended = replica.append(request.records, params.origin, request.proof);
     if (!appended) {
-      refuse(result, appended.error());
+      refuse(result, appended.error(), replica.ends().start);
+      trace_refusal(impl.env.trace, replica.at(), appended.error());
       continue;
     }
     result.base_offset = appended->base_offset;
@@ -87,8 +111,6 @@ env::Task<std::vector<AppendResult>> ReplicaManager::append(AppendParams params)
     if (results[i].error == ErrorCode::not_leader_or_follower) {
       results[i].current_leader = impl.current_leader(params.requests[i].at);
     }
-    // An error after the append says nothing about the record: no offset goes with it.
-    if (results[i].error != ErrorCode::none) results[i].base_offset = kNoOffset;
   }
   co_return results;
 }

@@ -25,7 +25,10 @@ std::vector<ProducersAnswer> ReplicaManager::describe_producers(const std::vecto
     if (found.replica && found.replica->busy()) answer.error = ErrorCode::not_leader_or_follower;
     if (answer.error != ErrorCode::none) continue;
     for (const auto& [id, entry] : found.replica->log().producers().entries()) {
-      answer.producers.push_back({id, entry.epoch, entry.last_sequence(), entry.last_timestamp, entry.coordinator_epoch,
+      // Its last batch's own time, unless a marker came after it. The entry's is when it was last heard of.
+      const bool data_last = !entry.batches.empty() && (entry.txn_first_offset != kNoOffset || entry.coordinator_epoch < 0);
+      const WallMs time = data_last ? entry.batches.back().timestamp : entry.last_timestamp;
+      answer.producers.push_back({id, entry.epoch, entry.last_sequence(), time, entry.coordinator_epoch,
                                   entry.txn_first_offset});
     }
   }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/base/directory_id.h"
 #include "broker/base/check.h"
 #include "broker/meta/control.pb.h"
 #include "broker/replica/manager_impl.h"
@@ -52,6 +53,7 @@ env::Task<Status> ReplicaManager::open() {
     log::LogDirIdentity identity;
     identity.cluster_id = impl.options.cluster_id;
     identity.node_id = impl.options.node_id;
+    identity.directory_id = directory_id_of(identity.cluster_id, identity.node_id);
     Opened opened = log::LogDirectory::open(impl.env.disk, impl.options.log_dir, identity, impl.switches,
                                             impl.env.trace, impl.env.buggify);
     if (!opened) return opened;

@@ -114,6 +114,7 @@ env::Task<> transactional_batches(AnswersWorld* world) {
   wire::ProduceRequest two = produce_request("t", batch_of(true, 5));
   two.transactional_id = "x";
   two.topic_data[0].partition_data.push_back(two.topic_data[0].partition_data[0]);
+  two.topic_data[0].partition_data[1].index = 1;
   two.topic_data[0].partition_data[1].records = Slice::own(batch_of(true, 6));
   const ErrorCode of_two = co_await produced(wire.get(), std::move(two));
   CHECK(of_two == ErrorCode::invalid_producer_id_mapping);

@@ -140,14 +140,16 @@ env::Task<> ask_version(ServerWorld* world, std::int16_t version, std::int16_t l
   CHECK(response->body.api_keys[0].api_key == 18);
   CHECK(response->body.api_keys[0].max_version == 4);
   // The connection goes on: the client asks again at a version both know.
-  const auto known = co_await wire->call(3, wire::ApiVersionsRequest{});
+  wire::ApiVersionsRequest named;
+  named.client_software_name = named.client_software_version = "1";
+  const auto known = co_await wire->call(3, std::move(named));
   CHECK(known.error_code == ErrorCode::none);
   CHECK(known.api_keys.size() == wire::all_apis().size() + 1);  // and ConsumerGroupHeartbeat, to be refused
-  CHECK(known.api_keys[0].min_version == 0);  // Produce, for old librdkafka
-  REQUIRE(known.finalized_features.size() == 1);
+  CHECK(known.api_keys.at(0).min_version == 0);  // Produce, for old librdkafka
+  REQUIRE(known.finalized_features.size() == 4);
   CHECK(known.finalized_features[0].name == "transaction.version");
   CHECK(known.finalized_features[0].max_version_level == level);
-  CHECK(known.finalized_features_epoch == 0);
+  CHECK(known.finalized_features_epoch == 1);
 }
 
 env::Task<> silent_produce(ServerWorld* world) {

@@ -55,7 +55,7 @@ env::Task<Reply> answer_api_versions(Services& services, Request request) {
   }
   Result<wire::ApiVersionsRequest> message = wire::decode<wire::ApiVersionsRequest>(request.body, version);
   if (!message) co_return fail(message.error());
-  co_return wire::gather_response(request.header.correlation_id, version, api_versions(services, *message));
+  co_return wire::gather_response(request.header.correlation_id, version, api_versions(services, version, *message));
 }
 
 env::Task<Reply> refuse(Error error) { co_return fail(std::move(error)); }
@@ -162,6 +162,14 @@ env::Task<Reply> dispatch(Services& services, Request request) {
     case ApiKey::describe_quorum:
       return answer<wire::DescribeQuorumRequest>(services, std::move(request), [](Services& s, Call, auto message) {
         return describe_quorum(s, std::move(message));
+      });
+    case ApiKey::add_raft_voter:
+      return answer<wire::AddRaftVoterRequest>(services, std::move(request), [](Services& s, Call, auto message) {
+        return add_raft_voter(s, std::move(message));
+      });
+    case ApiKey::remove_raft_voter:
+      return answer<wire::RemoveRaftVoterRequest>(services, std::move(request), [](Services& s, Call, auto message) {
+        return remove_raft_voter(s, std::move(message));
       });
     case ApiKey::describe_log_dirs:
       return answer_now<wire::DescribeLogDirsRequest>(

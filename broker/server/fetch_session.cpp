@@ -141,9 +141,8 @@ bool FetchSessions::note(Entry& entry, const PartitionData& answer) {
 void FetchSessions::open(const Plan& plan, const std::vector<PartitionData>& answers, Instant now, std::uint64_t drawn,
                          wire::FetchResponse& response) {
   if (plan.partitions.empty() || !make_room(plan.privileged, plan.partitions.size(), now)) return;
-  constexpr std::uint64_t kIds = std::numeric_limits<std::int32_t>::max();
-  auto id = static_cast<std::int32_t>(1 + drawn % kIds);
-  while (sessions_.contains(id)) id = next_epoch(id);
+  auto id = static_cast<std::int32_t>(1 + drawn % kLastId);
+  while (sessions_.contains(id)) id = id % kLastId + 1;
   Session& session = sessions_[id];
   session.privileged = plan.privileged;
   session.by_id = plan.by_id;

@@ -26,6 +26,8 @@ namespace ordeal::server {
 
 class FetchSessions {
  public:
+  static constexpr std::int32_t kLastId = 0x7ffffff7;  // Kafka's eight equal ranges of ids end here
+
   struct Limits {
     std::size_t slots = 1000;
     Duration min_age = 120s;

@@ -265,7 +265,7 @@ TEST_CASE("Fetch: a session is opened, used with topic ids, and closed") {
   next.session_epoch = 2;
   world.partitions->fetch_result.error = ErrorCode::fenced_leader_epoch;
   world.partitions->fetch_result.current_leader = {2, 9};
-  const auto moved = ask(world, 13, next);
+  const auto moved = ask(world, 16, next);
   CHECK(moved.responses.at(0).partitions.at(0).current_leader.leader_id == 2);
   next.session_epoch = -1;
   CHECK(ask(world, 13, next).error_code == ErrorCode::none);

@@ -61,6 +61,8 @@ constexpr std::array kApis = {
     ApiVersionRange{ApiKey::list_transactions, "ListTransactions", {0, 2}, {0, 2}, 0},
     ApiVersionRange{ApiKey::list_config_resources, "ListConfigResources", {0, 1}, {0, 1}, 0},
     ApiVersionRange{ApiKey::describe_topic_partitions, "DescribeTopicPartitions", {0, 0}, {0, 0}, 0},
+    ApiVersionRange{ApiKey::add_raft_voter, "AddRaftVoter", {0, 1}, {0, 1}, 0},
+    ApiVersionRange{ApiKey::remove_raft_voter, "RemoveRaftVoter", {0, 0}, {0, 0}, 0},
 };
 
 constexpr std::size_t kFrameSizeField = 4;

@@ -70,6 +70,8 @@ enum class ApiKey : std::int16_t {
   list_transactions = 66,
   list_config_resources = 74,
   describe_topic_partitions = 75,
+  add_raft_voter = 80,
+  remove_raft_voter = 81,
 };
 
 }  // namespace ordeal::wire

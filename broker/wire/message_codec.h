@@ -155,7 +155,8 @@ class Decoder {
   Status message(T& value) {
     if constexpr (requires { typename T::Response; }) elements_left_ = kRequestElementsMax;
     structure(value);
-    if constexpr (!requires { T::kTrailingBytes; }) {
+    // Kafka ignores what follows a request's last field, and librdkafka ends some Metadata requests with three bytes too many.
+    if constexpr (!requires { typename T::Response; }) {
       if (reader_.ok() && reader_.remaining() != 0) {
         blame("end");
         reader_.fail(fmt::format("{} bytes left over", reader_.remaining()));

@@ -62,7 +62,7 @@ TEST_CASE("no prefix of a message is a message, and a byte too many is an error"
                             size);
     }
     bytes.push_back(0);
-    constexpr bool tolerant = requires { T::kTrailingBytes; };
+    constexpr bool tolerant = requires { typename T::Response; };
     REQUIRE(decode<T>(slice(bytes), version).has_value() == tolerant);
   });
 }

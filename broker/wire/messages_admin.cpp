@@ -12,6 +12,7 @@
 #include "broker/wire/messages/records.h"
 #include "broker/wire/messages/topic_partitions.h"
 #include "broker/wire/messages/topics.h"
+#include "broker/wire/messages/voters.h"
 
 namespace ordeal::wire {
 ORDEAL_WIRE_MESSAGE(ApiVersionsRequest);
@@ -32,4 +33,6 @@ ORDEAL_WIRE_MESSAGE(ListConfigResourcesRequest);
 ORDEAL_WIRE_MESSAGE(DescribeTopicPartitionsRequest);
 ORDEAL_WIRE_MESSAGE(UpdateFeaturesRequest);
 ORDEAL_WIRE_MESSAGE(UnregisterBrokerRequest);
+ORDEAL_WIRE_MESSAGE(AddRaftVoterRequest);
+ORDEAL_WIRE_MESSAGE(RemoveRaftVoterRequest);
 }  // namespace ordeal::wire

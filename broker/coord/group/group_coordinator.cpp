@@ -153,7 +153,8 @@ env::Task<wire::DescribeGroupsResponse> GroupCoordinator::describe(wire::Describ
       described.error_code = Code::group_id_not_found;
       described.error_message = "there is no such group";
     }
-    if (request.include_authorized_operations) described.authorized_operations = kGroupOperations;
+    if (request.include_authorized_operations && described.error_code == Code::none)
+      described.authorized_operations = kGroupOperations;
     response.groups.push_back(std::move(described));
   }
   co_return response;

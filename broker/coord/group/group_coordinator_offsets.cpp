@@ -43,12 +43,11 @@ void set_id(Topic& topic, const Uuid& id) {
 // Takes the partitions that do not exist out of the request; what is to be said of them. Topics without a name had an
 // id that nobody has.
 template <class Response, class Topics>
-Response take_missing(Topics& topics, const meta::ImagePtr& image) {
+Response take_missing(Topics& topics, const meta::ImagePtr& image, bool by_id = false) {
   Response missing;
   std::erase_if(topics, [&](auto& topic) {
     const meta::TopicPtr known = image->topic(topic.name);
-    const bool by_id = !known && !id_of(topic).is_zero();
-    const auto error = by_id ? wire::ErrorCode::unknown_topic_id : wire::ErrorCode::unknown_topic_or_partition;
+    const auto error = by_id && !known ? wire::ErrorCode::unknown_topic_id : wire::ErrorCode::unknown_topic_or_partition;
     const auto gone = std::ranges::stable_partition(topic.partitions, [&](const auto& partition) {
       return known && known->partition(partition.partition_index) != nullptr;
     });
@@ -67,6 +66,7 @@ Response take_missing(Topics& topics, const meta::ImagePtr& image) {
 // What was missing comes first, as with Kafka; a topic of which something is missing stands there once.
 template <class Response>
 void merge(Response missing, Response& response) {
+  if (missing.topics.empty()) return;
   for (auto& topic : response.topics) {
     const auto same = std::ranges::find_if(missing.topics, [&](const auto& other) { return other.name == topic.name; });
     if (same == missing.topics.end()) {
@@ -90,7 +90,7 @@ env::Task<wire::OffsetCommitResponse> GroupCoordinator::commit(wire::OffsetCommi
     if (!by_id) topic.topic_id = known ? known->id : Uuid();
   }
   if (!image) co_return refused<wire::OffsetCommitResponse>(request.topics, Code::coordinator_not_available);
-  auto missing = take_missing<wire::OffsetCommitResponse>(request.topics, image);
+  auto missing = take_missing<wire::OffsetCommitResponse>(request.topics, image, by_id);
   if (request.topics.empty()) co_return missing;
   const auto known = request.topics;
   const std::string group_id = request.group_id;

@@ -38,10 +38,10 @@ wire::DescribeGroupsResponse::DescribedGroup GroupShard::describe(const std::str
     result.group_instance_id = member.instance_id;
     result.client_id = member.client_id;
     result.client_host = member.client_host;
-    if (!stable) continue;  // between rounds nobody knows what belongs to whom
+    result.member_assignment = Slice::own(member.assignment);
+    if (!stable) continue;  // between rounds no protocol is chosen
     const Bytes* metadata = member.metadata_for(described.protocol_data);
     result.member_metadata = Slice::own(metadata == nullptr ? Bytes() : *metadata);
-    result.member_assignment = Slice::own(member.assignment);
   }
   return described;
 }

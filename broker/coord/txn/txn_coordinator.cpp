@@ -48,11 +48,15 @@ std::set<TopicPartition> partitions_of(
 }
 
 std::vector<wire::AddPartitionsToTxnResponse::AddPartitionsToTxnTopicResult> results_of(
+    const std::vector<wire::AddPartitionsToTxnRequest::AddPartitionsToTxnTopic>& asked,
     const std::map<TopicPartition, ErrorCode>& verdicts) {
   std::vector<wire::AddPartitionsToTxnResponse::AddPartitionsToTxnTopicResult> out;
-  for (const auto& [at, error] : verdicts) {
-    if (out.empty() || out.back().name != at.topic) out.push_back({at.topic, {}});
-    out.back().results_by_partition.push_back({at.partition, error});
+  for (const auto& topic : asked) {
+    out.push_back({topic.name, {}});
+    for (const std::int32_t partition : topic.partitions) {
+      const auto verdict = verdicts.find({topic.name, partition});
+      if (verdict != verdicts.end()) out.back().results_by_partition.push_back({partition, verdict->second});
+    }
   }
   return out;
 }
@@ -125,6 +129,7 @@ env::Task<std::expected<Answer, ErrorCode>> TxnCoordinator::submit(std::string t
 env::Task<wire::InitProducerIdResponse> TxnCoordinator::init_producer_id(wire::InitProducerIdRequest request,
                                                                          std::int16_t version) {
   wire::InitProducerIdResponse response;
+  response.producer_epoch = kNoProducerEpoch;
   InitRequest asked;
   asked.transactional_id = request.transactional_id.value_or("");
   asked.timeout_ms = request.transaction_timeout_ms;
@@ -194,11 +199,6 @@ env::Task<TxnCoordinator::Verdicts> TxnCoordinator::add_or_verify(OneTransaction
     } else {
       all(of_runtime(answer.error()));
     }
-    if (version < 5) {  // its asker does not know TRANSACTION_ABORTABLE
-      for (auto& [at, error] : verdicts) {
-        if (error == ErrorCode::transaction_abortable) error = ErrorCode::invalid_txn_state;
-      }
-    }
     co_return verdicts;
   }
   const bool known = std::ranges::all_of(request.partitions, [&](const TopicPartition& at) { return exists(at); });
@@ -237,9 +237,9 @@ env::Task<wire::AddPartitionsToTxnResponse> TxnCoordinator::add_partitions(wire:
     one.transactional_id = std::move(request.v3_and_below_transactional_id);
     one.producer_id = request.v3_and_below_producer_id;
     one.producer_epoch = request.v3_and_below_producer_epoch;
-    one.topics = std::move(request.v3_and_below_topics);
+    one.topics = request.v3_and_below_topics;
     const Verdicts verdicts = co_await add_or_verify(std::move(one), version);
-    response.results_by_topic_v3_and_below = results_of(verdicts);
+    response.results_by_topic_v3_and_below = results_of(request.v3_and_below_topics, verdicts);
     co_return response;
   }
   auto collected = std::make_shared<Collected>(env_.scheduler);
@@ -255,7 +255,7 @@ env::Task<wire::AddPartitionsToTxnResponse> TxnCoordinator::add_partitions(wire:
   if (collected->left > 0) response.error_code = ErrorCode::not_coordinator;
   for (std::size_t i = 0; i < request.transactions.size(); ++i) {
     response.results_by_transaction.push_back(
-        {request.transactions[i].transactional_id, results_of(collected->verdicts[i])});
+        {request.transactions[i].transactional_id, results_of(request.transactions[i].topics, collected->verdicts[i])});
   }
   co_return response;
 }

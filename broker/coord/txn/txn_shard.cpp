@@ -114,7 +114,10 @@ Effects TxnShard::on_timer(const Now& now) {
       ORDEAL_MARK("txn.timed_out");
       // Its producer may take the id back if it notices (KIP-588).
       Transaction ended = fenced(*old, old->producer_epoch, now);
-      if (switches_->active(Bug::txn_timeout_abort_same_epoch)) ended.producer_epoch = old->producer_epoch;
+      if (switches_->active(Bug::txn_timeout_abort_same_epoch)) {
+        ended.producer_epoch = old->producer_epoch;
+        ended.client_version = old->client_version;
+      }
       write(effects, id, std::move(ended), now);
     } else {
       ORDEAL_MARK("txn.id_expired");
@@ -163,7 +166,6 @@ Effects TxnShard::add_partitions(const AddRequest& request, Token token, const N
   }
   const bool open = old->state == State::ongoing;
   if (open && std::ranges::includes(old->partitions, request.partitions)) return answer(token, AddAnswer{});
-  if (request.partitions.empty()) return answer(token, AddAnswer{});
 
   Transaction next = *old;
   next.state = State::ongoing;

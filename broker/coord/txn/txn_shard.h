@@ -11,10 +11,11 @@
 //   - Whoever ends somebody else's transaction (a newcomer, the time limit) does so with an epoch above the data's, so
 //     that the late producer can add nothing (C4).
 //   - A request that names an epoch other than the current one changes nothing; a repetition is known by the last
-//   epoch.
+//     epoch. InitProducerId is the exception: it aborts what is open before its epoch is looked at.
 //   - With transaction version 2 each end bumps the epoch once, so that nothing sent for one transaction can count for
 //     another (C1), and markers carry the bumped epoch (C17).
-//   - An id that was forgotten is not given back to who had it (C16): it may have been fenced before.
+//   - An id that was forgotten goes to whoever asks, with a new producer id. By that one who had it before can tell
+//     that it may have been fenced meanwhile (C16).
 #pragma once
 
 #include <map>

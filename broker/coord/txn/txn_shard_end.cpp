@@ -52,12 +52,7 @@ Effects TxnShard::end_explicit(const EndRequest& request, const Transaction& old
 // The epoch is the transaction's: a repeated request names the last one, and is told what it was told before.
 Effects TxnShard::end_with_bump(const EndRequest& request, const Transaction& old, Token token, const Now& now) {
   if (old.state != State::ongoing && old.state != State::empty && held_last(old, request.producer)) {
-    // A commit that comes too late, as the time limit ended the transaction: its producer still owns the id and goes on
-    // after an abort. Told that its state makes no sense it would give up (KIP-588, KIP-890).
-    const bool late = request.commit && !same_outcome(old, true) &&
-                      !switches_->active(mutation::Bug::txn_timeout_as_invalid_state);
-    const ErrorCode error = late ? ErrorCode::transaction_abortable : repeated(old, request.commit);
-    return answer(token, EndAnswer{.error = error, .next = old.successor()});
+    return answer(token, EndAnswer{.error = repeated(old, request.commit), .next = old.successor()});
   }
   if (ending(old.state) && request.producer == old.successor()) {
     return answer(token, EndAnswer{.error = ErrorCode::concurrent_transactions});

@@ -33,14 +33,8 @@ Effects TxnShard::init_producer_id(const InitRequest& request, Token token, cons
   }
   if (old->state != State::ongoing) return begin_anew(request, *old, token, now);
 
-  // An earlier owner, or a repeated request of this one, must not end what is open now.
-  if (claims && request.expected != old->identity()) {
-    ORDEAL_MARK("txn.init_fenced_while_ongoing");
-    return answer(token, InitAnswer{.error = ErrorCode::producer_fenced});
-  }
+  // Kafka looks at the epoch only when nothing is open: also an earlier owner ends the transaction, and is refused then.
   ORDEAL_MARK("txn.init_aborts_ongoing");
-  // Nobody is ever told the epoch of this abort: the request that comes after it gets the one above, so that a late
-  // marker of the abort cannot meet data of the same epoch.
   Effects effects = answer(token, InitAnswer{.error = ErrorCode::concurrent_transactions});
   const ProducerEpoch last = claims ? old->producer_epoch : kNoProducerEpoch;
   write(effects, request.transactional_id, fenced(*old, last, now), now);
@@ -48,11 +42,7 @@ Effects TxnShard::init_producer_id(const InitRequest& request, Token token, cons
 }
 
 Effects TxnShard::create(const InitRequest& request, Token token, const Now& now) {
-  if (request.expected.id != kNoProducerId && !switches_->active(mutation::Bug::txn_reinit_after_expiry)) {
-    // It had this id once, and the id was forgotten since. Whether another had fenced it by then is forgotten too.
-    ORDEAL_MARK("txn.init_after_expiry");
-    return answer(token, InitAnswer{.error = ErrorCode::producer_fenced});
-  }
+  if (request.expected.id != kNoProducerId) ORDEAL_MARK("txn.init_after_expiry");
   if (request.fresh == kNoProducerId) return answer(token, InitAnswer{.needs_id = true});
   Transaction next;
   next.producer_id = request.fresh;
@@ -86,7 +76,9 @@ Effects TxnShard::begin_anew(const InitRequest& request, const Transaction& old,
   next.last_producer_epoch = claims ? request.expected.epoch : kNoProducerEpoch;
   // An abort on somebody's behalf has used up an epoch of its own by then: the last one may be behind us.
   const bool passed = old.producer_epoch > kLastProducerEpoch && switches_->active(mutation::Bug::txn_double_bump);
-  if (exhausted(old.producer_epoch) && !passed) {
+  if (claims && request.expected != old.identity() && old.producer_epoch <= kLastProducerEpoch) {
+    ORDEAL_MARK("txn.init_takes_bumped_epoch");  // the end of its last transaction has raised the epoch for it
+  } else if (exhausted(old.producer_epoch) && !passed) {
     if (request.fresh == kNoProducerId) return answer(token, InitAnswer{.needs_id = true});
     ORDEAL_MARK("txn.epochs_exhausted");
     next.previous_producer_id = old.producer_id;
@@ -104,6 +96,8 @@ Transaction TxnShard::fenced(Transaction transaction, ProducerEpoch last, const 
   transaction.state = State::prepare_abort;
   transaction.producer_epoch = static_cast<ProducerEpoch>(transaction.producer_epoch + 1);
   transaction.last_producer_epoch = last;
+  // Its producer may go on in this epoch. Markers of this version end only what is older, so a late one does no harm.
+  transaction.client_version = kEpochPerTransaction;
   transaction.updated_at = now.wall;
   return transaction;
 }

@@ -71,7 +71,7 @@ TEST_CASE("an end without a transaction is refused") {
   CHECK(bench.add({100, 0}, {{"t", 0}}, kExplicit, "nobody") == ErrorCode::invalid_producer_id_mapping);
 }
 
-TEST_CASE("a newcomer ends what is open, and the fenced producer changes nothing any more") {
+TEST_CASE("a newcomer ends what is open, and the fenced producer never gets the id back") {
   Bench bench;
   const Identity old = bench.init().producer;
   bench.add(old);
@@ -93,8 +93,11 @@ TEST_CASE("a newcomer ends what is open, and the fenced producer changes nothing
   CHECK(bench.add({99, 2}) == ErrorCode::invalid_producer_id_mapping);
   CHECK(bench.log.size() == records);
   bench.add(me);
-  CHECK(bench.init(old).error == ErrorCode::producer_fenced);  // nor does it end what another has open
-  CHECK(bench.state().state == State::ongoing);
+  CHECK(bench.init(old).error == ErrorCode::concurrent_transactions);  // as in Kafka, it aborts what another has open
+  bench.settle();
+  CHECK(bench.state().state == State::complete_abort);
+  CHECK(bench.init(old).error == ErrorCode::producer_fenced);
+  CHECK(bench.init(me).error == ErrorCode::none);
 }
 
 TEST_CASE("a producer that recovers keeps its id: its claim is granted once, a repetition gets the same answer") {
@@ -113,15 +116,16 @@ TEST_CASE("a producer that recovers keeps its id: its claim is granted once, a r
   CHECK(bench.init(second).producer == Identity{100, 2});
 }
 
-TEST_CASE("a producer that recovers with its own transaction open gets an epoch above the abort's") {
+TEST_CASE("a producer that recovers with its own transaction open gets the abort's epoch, which its markers cannot touch") {
   Bench bench;
   const Identity me = bench.init().producer;
   bench.add(me);
   CHECK(bench.init(me).error == ErrorCode::concurrent_transactions);
   CHECK(bench.init(me).error == ErrorCode::concurrent_transactions);
+  CHECK(bench.state().client_version == kEpochPerTransaction);
   bench.settle();
-  CHECK(bench.init(me).producer == Identity{100, 2});
-  CHECK(bench.init(me).producer == Identity{100, 2});
+  CHECK(bench.init(me).producer == Identity{100, 1});
+  CHECK(bench.init(me).producer == Identity{100, 1});
 }
 
 TEST_CASE("a transaction that takes too long is aborted out of its producer's reach") {
@@ -142,7 +146,7 @@ TEST_CASE("a transaction that takes too long is aborted out of its producer's re
   bench.settle();
   CHECK(bench.add(me) == ErrorCode::producer_fenced);
   CHECK(bench.end(me, true).error == ErrorCode::producer_fenced);
-  CHECK(bench.init(me).producer == Identity{100, 2});  // unless it notices, and nobody came between
+  CHECK(bench.init(me).producer == Identity{100, 1});  // unless it notices, and nobody came between
 }
 
 TEST_CASE("what was decided and could not be written leaves no time limit behind") {
@@ -207,7 +211,7 @@ TEST_CASE("what a coordinator prepared and did not finish is due for the next on
   CHECK(bench.state().state == State::ongoing);
 }
 
-TEST_CASE("an unused id is forgotten, an open one never; what was forgotten is not given back to who had it") {
+TEST_CASE("an unused id is forgotten, an open one never; who had a forgotten one gets another producer id") {
   Bench bench({.id_expiration = 24h, .scan_interval = Duration::zero()});
   const Identity idle = bench.init().producer;
   const Identity busy = bench.init({}, 60'000, "busy").producer;
@@ -220,8 +224,9 @@ TEST_CASE("an unused id is forgotten, an open one never; what was forgotten is n
   CHECK_FALSE(bench.log.back().value.has_value());
   CHECK(bench.state("busy").state == State::prepare_commit);
   CHECK(bench.add(idle) == ErrorCode::invalid_producer_id_mapping);
-  CHECK(bench.init(idle).error == ErrorCode::producer_fenced);
-  CHECK(bench.init().producer.id != idle.id);
+  const auto anew = bench.init(idle);
+  CHECK(anew.error == ErrorCode::none);
+  CHECK(anew.producer.id != idle.id);
 }
 
 TEST_CASE("expiry goes in portions") {

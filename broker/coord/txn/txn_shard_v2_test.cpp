@@ -77,10 +77,10 @@ TEST_CASE("v2: a transaction that took too long: its abort may be asked for, its
   bench.pass(5s);
   bench.tick();
   CHECK(bench.due.at(0).producer == Identity{100, 1});  // bumped once
-  CHECK(bench.end(me, true, kV2).error == ErrorCode::transaction_abortable);
+  CHECK(bench.end(me, true, kV2).error == ErrorCode::invalid_txn_state);
   CHECK(bench.end(me, false, kV2).error == ErrorCode::concurrent_transactions);
   bench.settle();
-  CHECK(bench.end(me, true, kV2).error == ErrorCode::transaction_abortable);
+  CHECK(bench.end(me, true, kV2).error == ErrorCode::invalid_txn_state);
   const EndAnswer aborted = bench.end(me, false, kV2);
   CHECK(aborted.error == ErrorCode::none);
   CHECK(aborted.next == Identity{100, 1});

@@ -64,6 +64,7 @@ ErrorCode for_producer(ErrorCode error, const Verifier::Question& question) {
     case ErrorCode::invalid_producer_id_mapping:
     case ErrorCode::invalid_producer_epoch:
     case ErrorCode::invalid_txn_state:
+    case ErrorCode::invalid_request:
       return error;
     case ErrorCode::producer_fenced:
       return ErrorCode::invalid_producer_epoch;

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "broker/base/config_text.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/unserved.h"
 #include "broker/wire/api.h"
@@ -18,20 +17,23 @@ wire::ApiVersionsResponse::ApiVersion advertised(const wire::ApiVersionRange& ap
   return {static_cast<std::int16_t>(api.key), api.advertised.from, api.advertised.to};
 }
 
-// The protocol between transactional producers and brokers (KIP-890). Kafka's clusters agree on its level by a record;
-// ours are set alike, so that a trial begins at the level it is about.
-constexpr std::string_view kTransactionVersion = "transaction.version";
-constexpr std::int16_t kTransactionVersionMin = 1;
-constexpr std::int16_t kTransactionVersionMax = 2;
-
-std::int16_t transaction_version(const BrokerConfig& config) {
-  return static_cast<std::int16_t>(config_text::number_in_force(config.given, "ordeal.transaction.version"));
+// KIP-511: letters and digits, with dots and dashes between them.
+bool valid_software_word(std::string_view word) {
+  const auto plain = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9'); };
+  return !word.empty() && plain(word.front()) && plain(word.back()) &&
+         std::ranges::all_of(word, [&](char c) { return plain(c) || c == '.' || c == '-'; });
 }
 
 }  // namespace
 
-wire::ApiVersionsResponse api_versions(const Services& services, const wire::ApiVersionsRequest& request) {
+wire::ApiVersionsResponse api_versions(const Services& services, std::int16_t version,
+                                       const wire::ApiVersionsRequest& request) {
   wire::ApiVersionsResponse response;
+  if (version >= 3 &&
+      !(valid_software_word(request.client_software_name) && valid_software_word(request.client_software_version))) {
+    response.error_code = ErrorCode::invalid_request;
+    return response;
+  }
   // A client that meant another cluster or another node of it must look for its broker again (KIP-1242).
   const bool elsewhere = (request.cluster_id && *request.cluster_id != services.config.cluster_id) ||
                          (request.node_id >= 0 && request.node_id != services.config.node_id);
@@ -42,11 +44,7 @@ wire::ApiVersionsResponse api_versions(const Services& services, const wire::Api
   for (const UnservedApi& api : unserved_apis()) {
     if (api.advertised) response.api_keys.push_back({api.key, api.versions.from, api.versions.to});
   }
-  const std::int16_t level = transaction_version(services.config);
-  response.supported_features.push_back(
-      {std::string(kTransactionVersion), kTransactionVersionMin, kTransactionVersionMax});
-  response.finalized_features.push_back({std::string(kTransactionVersion), level, level});
-  response.finalized_features_epoch = 0;  // never another
+  describe_features(services.config, version, response);
   return response;
 }
 
@@ -60,8 +58,6 @@ wire::ApiVersionsResponse api_versions_unsupported() {
 wire::DescribeClusterResponse describe_cluster(const Services& services, const Call& call,
                                                const wire::DescribeClusterRequest& request) {
   wire::DescribeClusterResponse response;
-  response.endpoint_type = request.endpoint_type;
-  response.cluster_id = services.config.cluster_id;
   if (request.endpoint_type != 1) {
     const bool controllers = request.endpoint_type == 2;
     response.error_code = controllers ? ErrorCode::mismatched_endpoint_type : ErrorCode::unsupported_endpoint_type;
@@ -78,6 +74,7 @@ wire::DescribeClusterResponse describe_cluster(const Services& services, const C
     if (!broker.rack.empty()) entry.rack = broker.rack;
     response.brokers.push_back(std::move(entry));
   }
+  response.cluster_id = services.config.cluster_id;
   response.controller_id = services.metadata.controller_id();
   if (request.include_cluster_authorized_operations) response.cluster_authorized_operations = kClusterOperations;
   return response;

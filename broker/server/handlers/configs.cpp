@@ -142,7 +142,7 @@ DescribedConfigs describe(const Settings& settings, const wire::DescribeConfigsR
       }
       const meta::TopicPtr topic = settings.image.topic(asked.resource_name);
       if (!topic) {
-        refuse(answer, ErrorCode::unknown_topic_or_partition, "there is no such topic");
+        answer.error_code = ErrorCode::unknown_topic_or_partition;
         return answer;
       }
       fill(answer, asked, request, describe_topic(settings.broker, topic->configs));

@@ -36,7 +36,7 @@ Coordinator coordinator_of(const Services& services, const Call& call, std::stri
     ORDEAL_MARK("server.coordinator_without_leader");
     return nobody(key, ErrorCode::coordinator_not_available, fmt::format("{}-{} has no leader", topic_name, at));
   }
-  return {key, leader, endpoint->host, endpoint->port, ErrorCode::none, std::nullopt};
+  return {key, leader, endpoint->host, endpoint->port, ErrorCode::none, call.version >= 4 ? "" : "NONE"};
 }
 
 env::Task<std::vector<Coordinator>> find_all(Services& services, Call call, std::int8_t key_type,
@@ -47,9 +47,10 @@ env::Task<std::vector<Coordinator>> find_all(Services& services, Call call, std:
   if (!groups && !transactions) {
     const bool known = key_type == kGroup || key_type == kTransaction;
     const ErrorCode error = known ? ErrorCode::coordinator_not_available : ErrorCode::invalid_request;
-    const std::string why = known                ? "there is no such coordinator here"
-                            : key_type == kShare ? "share groups are not supported"
-                                                 : fmt::format("key type {} is unknown", int{key_type});
+    std::string why = known                ? "there is no such coordinator here"
+                      : key_type == kShare ? "share groups are not supported"
+                                           : fmt::format("key type {} is unknown", int{key_type});
+    if (key_type == kShare && call.version >= 4) why.clear();  // Kafka has a text there only for types it does not know
     for (const std::string& key : keys) found.push_back(nobody(key, error, why));
     co_return found;
   }

@@ -1,6 +1,8 @@
-// UpdateFeatures and UnregisterBroker.
+// The levels of features, UpdateFeatures and UnregisterBroker.
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
 #include <set>
 
 #include "broker/base/config_text.h"
@@ -15,27 +17,55 @@ using wire::FeatureUpgrade;
 
 namespace {
 
+struct Feature {
+  std::string_view name;
+  std::int16_t min;
+  std::int16_t max;
+  std::int16_t level;
+};
+
+// Kafka 4.3's features that have a counterpart here. Its clusters agree on their levels by records; ours have them from
+// the start, so that a trial begins at the level of transaction.version (KIP-890) that it is about.
+std::array<Feature, 4> features_of(const BrokerConfig& config) {
+  const auto transactions =
+      static_cast<std::int16_t>(config_text::number_in_force(config.given, "ordeal.transaction.version"));
+  return {{{"transaction.version", 0, 2, transactions},
+           {"eligible.leader.replicas.version", 0, 1, 1},
+           {"kraft.version", 0, 1, 1},
+           {"metadata.version", 7, 30, 30}}};
+}
+
 // What is wrong with it; nullopt: the feature has that level.
 std::optional<std::string> wrong_update(const BrokerConfig& config, const FeatureUpdate& update, std::int16_t version) {
-  constexpr std::string_view kSetting = "ordeal.transaction.version";
   const int level = update.max_version_level;
   if (level < 0) return fmt::format("{}={}: a level is 0 at least", update.feature, level);
-  if (update.feature != "transaction.version") return fmt::format("there is no feature {} here", update.feature);
-  const ConfigKey& range = *find_broker_key(kSetting);
-  if (level < range.min || level > range.max)
-    return fmt::format("{}={}: levels {} to {} are supported", update.feature, level, range.min, range.max);
+  const auto features = features_of(config);
+  const auto* feature = std::ranges::find(features, update.feature, &Feature::name);
+  if (feature == features.end()) return fmt::format("there is no feature {} here", update.feature);
+  if (level < feature->min || level > feature->max)
+    return fmt::format("{}={}: levels {} to {} are supported", update.feature, level, feature->min, feature->max);
   auto type = static_cast<FeatureUpgrade>(update.upgrade_type);
   if (version == 0) type = update.allow_downgrade ? FeatureUpgrade::safe_downgrade : FeatureUpgrade::upgrade;
   if (type < FeatureUpgrade::upgrade || type > FeatureUpgrade::unsafe_downgrade)
     return fmt::format("{}: upgrade type {} is unknown", update.feature, int{update.upgrade_type});
-  const std::int64_t now = config_text::number_in_force(config.given, kSetting);
+  const int now = feature->level;
   if (level == now) return std::nullopt;
   if (level < now && type == FeatureUpgrade::upgrade)
     return fmt::format("{}={}: it has level {}, and no downgrade was asked for", update.feature, level, now);
-  return fmt::format("{}={}: brokers have level {} from their start on, by {}", update.feature, level, now, kSetting);
+  return fmt::format("{}={}: brokers have level {} from their start on; only ordeal.transaction.version sets one",
+                     update.feature, level, now);
 }
 
 }  // namespace
+
+void describe_features(const BrokerConfig& config, std::int16_t version, wire::ApiVersionsResponse& response) {
+  for (const Feature& feature : features_of(config)) {
+    const bool readable = feature.min > 0 || version >= 4;  // older clients fail on a range from 0 (KAFKA-17011)
+    if (readable) response.supported_features.push_back({std::string(feature.name), feature.min, feature.max});
+    response.finalized_features.push_back({std::string(feature.name), feature.level, feature.level});
+  }
+  response.finalized_features_epoch = 1;  // never another
+}
 
 wire::UpdateFeaturesResponse update_features(const Services& services, const Call& call,
                                              const wire::UpdateFeaturesRequest& request) {

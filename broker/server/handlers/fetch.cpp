@@ -2,6 +2,7 @@
 // leave out, is decided in fetch_session.h.
 #include "broker/env/buggify.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/repeats.h"
 
 namespace ordeal::server {
 
@@ -9,6 +10,9 @@ using wire::ErrorCode;
 using FetchedPartition = wire::FetchResponse::PartitionData;
 
 namespace {
+
+constexpr std::int16_t kFetchesById = 13;
+constexpr std::int16_t kFetchNamesLeaders = 16;  // KIP-951
 
 replica::FetchParams to_params(const Services& services, const wire::FetchRequest& request,
                                const FetchSessions::Plan& plan) {
@@ -28,9 +32,9 @@ replica::FetchParams to_params(const Services& services, const wire::FetchReques
   for (const FetchSessions::Wanted& each : plan.partitions) {
     replica::FetchPartition wanted;
     wanted.at = {each.topic, each.topic_id, each.part.partition};
-    wanted.current_leader_epoch = each.part.current_leader_epoch;
+    wanted.current_leader_epoch = std::max(each.part.current_leader_epoch, kNoEpoch);
     wanted.fetch_offset = each.part.fetch_offset;
-    wanted.last_fetched_epoch = each.part.last_fetched_epoch;
+    wanted.last_fetched_epoch = std::max(each.part.last_fetched_epoch, kNoEpoch);
     wanted.log_start_offset = each.part.log_start_offset;
     wanted.max_bytes = each.part.partition_max_bytes;
     params.partitions.push_back(std::move(wanted));
@@ -59,24 +63,38 @@ FetchedPartition to_answer(std::int32_t index, replica::FetchResult result) {
   return answer;
 }
 
+// What goes with an error. Only followers are told where the log is: they start over there.
+void trim_error(replica::FetchResult& result, const FetchSessions::Wanted& asked, const Call& call) {
+  if (call.version >= kFetchesById && asked.topic_id.is_zero()) result.error = ErrorCode::unknown_topic_id;
+  if (call.version < kFetchNamesLeaders) result.current_leader = {};
+  if (!call.from_broker()) result.high_watermark = result.last_stable_offset = result.log_start_offset = kNoOffset;
+  result.aborted.reset();
+  if (result.error == ErrorCode::unknown_topic_id || result.error == ErrorCode::unknown_topic_or_partition)
+    result.aborted.emplace();
+}
+
 // What is wrong with the request as a whole.
 ErrorCode check(const Call& call, const wire::FetchRequest& request) {
   // Only brokers may claim to be a replica: what a replica reports moves the high watermark.
   if (request.replica().replica_id >= 0 && !call.from_broker()) return ErrorCode::cluster_authorization_failed;
-  return ErrorCode::none;
+  const bool senseless =
+      (request.isolation_level != 0 && request.isolation_level != 1) || request.session_id > FetchSessions::kLastId;
+  return senseless ? ErrorCode::unknown_server_error : ErrorCode::none;
 }
 
-// Before version 7 there is no error for the whole: each partition carries it.
+// Before version 7 there is no error for the whole; each partition carries it for as long as topics have names.
 wire::FetchResponse refusal(const wire::FetchRequest& request, std::int16_t version, ErrorCode error) {
   wire::FetchResponse response;
   response.error_code = error;
-  if (version >= 7) return response;
+  response.session_id = request.session_id;
+  if (version >= kFetchesById) return response;
   for (const auto& topic : request.topics) {
     wire::FetchResponse::FetchableTopicResponse out;
     out.topic = topic.topic;
     for (const auto& partition : topic.partitions) {
       replica::FetchResult each;
       each.error = error;
+      each.aborted.emplace();
       out.partitions.push_back(to_answer(partition.partition, std::move(each)));
     }
     response.responses.push_back(std::move(out));
@@ -99,13 +117,18 @@ std::set<NodeId> leaders_named(const wire::FetchResponse& response) {
 env::Task<wire::FetchResponse> fetch(Services& services, Call call, wire::FetchRequest request) {
   const ErrorCode refused = check(call, request);
   if (refused != ErrorCode::none) co_return refusal(request, call.version, refused);
+  if (!call.from_broker()) {
+    drop_repeated_partitions(
+        request.topics, [](const auto& topic) { return std::pair(topic.topic, topic.topic_id); },
+        &wire::FetchRequest::FetchTopic::partitions, &wire::FetchRequest::FetchPartition::partition);
+  }
   // A broker may forget any session at any time.
   if (request.session_id != 0 && env::buggify(services.env, "fetch.session_lost")) {
     services.fetch_sessions.drop(request.session_id);
   }
   const FetchSessions::Plan plan =
       services.fetch_sessions.begin(request, call.version, call.from_broker(), services.env.scheduler.now());
-  if (plan.error != ErrorCode::none) co_return refusal(request, call.version, plan.error);
+  if (plan.error != ErrorCode::none) co_return wire::FetchResponse{.error_code = plan.error};
   replica::FetchParams params = to_params(services, request, plan);
   std::vector<replica::FetchResult> results = co_await services.partitions.fetch(std::move(params));
   ORDEAL_CHECK(results.size() == plan.partitions.size(), "{} answers to {} fetches", results.size(),
@@ -113,6 +136,7 @@ env::Task<wire::FetchResponse> fetch(Services& services, Call call, wire::FetchR
   std::vector<FetchedPartition> answers;
   answers.reserve(results.size());
   for (std::size_t i = 0; i < results.size(); ++i) {
+    if (results[i].error != ErrorCode::none) trim_error(results[i], plan.partitions[i], call);
     answers.push_back(to_answer(plan.partitions[i].part.partition, std::move(results[i])));
   }
   const std::uint64_t drawn = plan.opens ? services.env.random.next() : 0;

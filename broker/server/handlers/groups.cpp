@@ -3,6 +3,7 @@
 
 #include "broker/base/check.h"
 #include "broker/coord/group/group_coordinator.h"
+#include "broker/server/handlers/repeats.h"
 
 namespace ordeal::server {
 namespace {
@@ -19,8 +20,10 @@ env::Task<wire::JoinGroupResponse> join_group(Services& services, Call call, wir
   return groups_of(services).join(std::move(request), std::move(client));
 }
 
-env::Task<wire::SyncGroupResponse> sync_group(Services& services, Call, wire::SyncGroupRequest request) {
-  return groups_of(services).sync(std::move(request));
+env::Task<wire::SyncGroupResponse> sync_group(Services& services, Call call, wire::SyncGroupRequest request) {
+  if (call.version >= 5 && !(request.protocol_type && request.protocol_name))  // KIP-559
+    co_return wire::SyncGroupResponse{.error_code = wire::ErrorCode::inconsistent_group_protocol};
+  co_return co_await groups_of(services).sync(std::move(request));
 }
 
 env::Task<wire::HeartbeatResponse> heartbeat(Services& services, Call, wire::HeartbeatRequest request) {
@@ -58,6 +61,7 @@ env::Task<wire::ListGroupsResponse> list_groups(Services& services, Call, wire::
 }
 
 env::Task<wire::DeleteGroupsResponse> delete_groups(Services& services, Call, wire::DeleteGroupsRequest request) {
+  drop_repeated(request.groups_names, [](const std::string& name) { return name; });
   return groups_of(services).delete_groups(std::move(request));
 }
 

@@ -22,6 +22,7 @@
 #include "broker/wire/messages/topic_partitions.h"
 #include "broker/wire/messages/topics.h"
 #include "broker/wire/messages/txn_markers.h"
+#include "broker/wire/messages/voters.h"
 
 namespace ordeal::server {
 
@@ -37,7 +38,8 @@ struct Call {
   bool from_broker() const { return listener == meta::kReplicationListener; }
 };
 
-wire::ApiVersionsResponse api_versions(const Services& services, const wire::ApiVersionsRequest& request);
+wire::ApiVersionsResponse api_versions(const Services& services, std::int16_t version,
+                                       const wire::ApiVersionsRequest& request);
 // The body is to be encoded at version 0, whatever was asked for.
 wire::ApiVersionsResponse api_versions_unsupported();
 
@@ -71,6 +73,7 @@ wire::ListConfigResourcesResponse list_config_resources(const Services& services
                                                         const wire::ListConfigResourcesRequest& request);
 wire::DescribeTopicPartitionsResponse describe_topic_partitions(const Services& services, const Call& call,
                                                                 const wire::DescribeTopicPartitionsRequest& request);
+void describe_features(const BrokerConfig& config, std::int16_t version, wire::ApiVersionsResponse& response);
 wire::UpdateFeaturesResponse update_features(const Services& services, const Call& call,
                                              const wire::UpdateFeaturesRequest& request);
 env::Task<wire::UnregisterBrokerResponse> unregister_broker(Services& services, wire::UnregisterBrokerRequest request);
@@ -78,6 +81,8 @@ env::Task<wire::IncrementalAlterConfigsResponse> incremental_alter_configs(
     Services& services, wire::IncrementalAlterConfigsRequest request);
 env::Task<wire::ElectLeadersResponse> elect_leaders(Services& services, wire::ElectLeadersRequest request);
 env::Task<wire::DescribeQuorumResponse> describe_quorum(Services& services, wire::DescribeQuorumRequest request);
+env::Task<wire::AddRaftVoterResponse> add_raft_voter(Services& services, wire::AddRaftVoterRequest request);
+env::Task<wire::RemoveRaftVoterResponse> remove_raft_voter(Services& services, wire::RemoveRaftVoterRequest request);
 wire::DescribeLogDirsResponse describe_log_dirs(const Services& services, const wire::DescribeLogDirsRequest& request);
 
 // ---- Shared by several families.

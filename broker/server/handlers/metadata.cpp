@@ -132,6 +132,14 @@ Topic look_up(const View& view, const wire::MetadataRequest::MetadataRequestTopi
 }  // namespace
 
 env::Task<wire::MetadataResponse> metadata(Services& services, Call call, wire::MetadataRequest request) {
+  // Versions 10 and 11 have room for ids, but Kafka looks them up only from 12 on.
+  const auto by_id = [](const auto& topic) { return !topic.name || !topic.topic_id.is_zero(); };
+  if (call.version < 12 && request.topics && std::ranges::any_of(*request.topics, by_id)) {
+    wire::MetadataResponse refusal;
+    for (const auto& topic : *request.topics)
+      refusal.topics.push_back(missing(topic.name, topic.topic_id, ErrorCode::invalid_request));
+    co_return refusal;
+  }
   std::vector<std::string> names = to_create(services, request);
   const std::map<std::string, ErrorCode> creation_errors = co_await auto_create(services, std::move(names));
 

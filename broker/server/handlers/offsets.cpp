@@ -2,6 +2,7 @@
 #include <map>
 
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/repeats.h"
 
 namespace ordeal::server {
 
@@ -27,6 +28,8 @@ env::Task<wire::ListOffsetsResponse> list_offsets(Services& services, Call call,
   for (const auto& topic : request.topics) {
     for (const auto& partition : topic.partitions) ++times[{topic.name, partition.partition_index}];
   }
+  drop_repeated_partitions(request.topics, kByName, &wire::ListOffsetsRequest::ListOffsetsTopic::partitions,
+                           &wire::ListOffsetsRequest::ListOffsetsPartition::partition_index);
   const NodeId replica = call.from_broker() ? request.replica_id : std::min(request.replica_id, kNoNode);
   std::vector<replica::ListOffsetsQuery> queries;
   wire::ListOffsetsResponse response;
@@ -38,6 +41,7 @@ env::Task<wire::ListOffsetsResponse> list_offsets(Services& services, Call call,
       answer.partition_index = partition.partition_index;
       answer.error_code = check_timestamp(partition.timestamp, call.version);
       if (times[{topic.name, partition.partition_index}] > 1) answer.error_code = ErrorCode::invalid_request;
+      if (request.isolation_level != 0 && request.isolation_level != 1) answer.error_code = ErrorCode::unknown_server_error;
       if (answer.error_code == ErrorCode::none) {
         replica::ListOffsetsQuery query;
         query.at = {topic.name, {}, partition.partition_index};

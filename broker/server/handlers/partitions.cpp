@@ -2,6 +2,7 @@
 // image shows the change.
 #include "broker/meta/control.pb.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/repeats.h"
 #include "broker/server/internal_topics.h"
 
 namespace ordeal::server {
@@ -66,11 +67,12 @@ env::Task<wire::CreatePartitionsResponse> create_partitions(Services& services, 
     grown.name = topic.name();
     grown.error_code = static_cast<ErrorCode>(topic.error_code());
     const bool done = grown.error_code == ErrorCode::none;
-    if (!done) grown.error_message = topic.error_message();
+    if (!done && grown.error_code != ErrorCode::unknown_topic_or_partition) grown.error_message = topic.error_message();
     const std::size_t count = wanted[grown.name];
     response.results.push_back(std::move(grown));
     if (done && !request.validate_only) co_await wait_for_partitions(services, topic.name(), count, deadline);
   }
+  drop_repeated(response.results, kByName);
   co_return response;
 }
 

@@ -12,6 +12,7 @@
 #include "broker/base/mark.h"
 #include "broker/coord/txn/verifier.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/repeats.h"
 #include "broker/server/internal_topics.h"
 #include "broker/wire/record_batch.h"
 
@@ -24,6 +25,7 @@ namespace {
 
 constexpr std::int16_t kProduceKnowsAbortable = 11;   // Produce version: TRANSACTION_ABORTABLE
 constexpr std::int16_t kAddsByProducing = 12;  // its producer does not add partitions itself (transaction.version 2)
+constexpr std::int16_t kProducesById = 13;
 
 replica::AppendParams to_params(const Services& services, const Call& call, const wire::ProduceRequest& request) {
   replica::AppendParams params;
@@ -59,15 +61,7 @@ ProducedPartition to_answer(std::int32_t index, replica::AppendResult result, st
   return answer;
 }
 
-// Every partition gets `error`, nothing is appended.
-std::vector<replica::AppendResult> refuse_all(std::size_t count, ErrorCode error, const std::string& why) {
-  replica::AppendResult result;
-  result.error = error;
-  result.error_message = why;
-  return std::vector<replica::AppendResult>(count, result);
-}
-
-replica::AppendResult refused(ErrorCode error, std::string why) {
+replica::AppendResult refused(ErrorCode error, std::string why = {}) {
   replica::AppendResult result;
   result.error = error;
   result.error_message = std::move(why);
@@ -143,7 +137,8 @@ env::Task<Refusals> verify(Services& services, Questions questions, Instant dead
       const ErrorCode error = verdict == verdicts.end() ? ErrorCode::not_enough_replicas : verdict->second;
       if (error == ErrorCode::none) continue;
       ORDEAL_MARK("server.produce_not_in_transaction");
-      refusals.emplace(index, refused(error, "the partition is not known to be in the producer's transaction"));
+      const bool ambiguous = error == ErrorCode::invalid_txn_state || error == ErrorCode::not_enough_replicas;
+      refusals.emplace(index, refused(error, ambiguous ? "the partition is not known to be in the producer's transaction" : ""));
     }
   }
   co_return refusals;
@@ -174,7 +169,7 @@ Refusals internal_topics(const Services& services, const replica::AppendParams& 
     const std::string topic = topic_of(*image, params.requests[i].at);
     if (!is_internal_topic(topic) || !image->topic(topic)) continue;
     ORDEAL_MARK("server.produce_to_internal_topic");
-    refusals.emplace(i, refused(ErrorCode::invalid_topic_exception, "only the brokers write to this topic"));
+    refusals.emplace(i, refused(ErrorCode::invalid_topic_exception));
   }
   return refusals;
 }
@@ -186,13 +181,8 @@ ProducerId producer_of(const replica::AppendParams& params) {
   return batch ? batch->producer_id() : kNoProducerId;
 }
 
-struct RequestFault {
-  ErrorCode code = ErrorCode::none;
-  std::string text;
-};
-
-// What concerns the request as a whole: a transaction has an id and one producer.
-RequestFault fault_of_transaction(const wire::ProduceRequest& request) {
+// What concerns the request as a whole: a transaction has an id and one producer, and acks has three values.
+ErrorCode fault_of_request(const wire::ProduceRequest& request) {
   std::set<std::pair<ProducerId, ProducerEpoch>> producers;
   for (const auto& topic : request.topic_data) {
     for (const auto& partition : topic.partition_data) {
@@ -200,15 +190,13 @@ RequestFault fault_of_transaction(const wire::ProduceRequest& request) {
       if (!batch || !batch->is_transactional()) continue;  // what else is wrong with it the log says
       if (!request.transactional_id) {
         ORDEAL_MARK("server.produce_without_transactional_id");
-        return {ErrorCode::transactional_id_authorization_failed,
-                fmt::format("{}-{}: a transactional batch in a request without a transactional id", topic.name,
-                            partition.index)};
+        return ErrorCode::transactional_id_authorization_failed;
       }
       if (batch->has_producer_id()) producers.emplace(batch->producer_id(), batch->producer_epoch());
     }
   }
-  if (producers.size() <= 1) return {};
-  return {ErrorCode::invalid_producer_id_mapping, "transactional batches of more than one producer"};
+  if (producers.size() > 1) return ErrorCode::invalid_producer_id_mapping;
+  return request.acks < -1 || request.acks > 1 ? ErrorCode::invalid_required_acks : ErrorCode::none;
 }
 
 // Returns when the request may be appended: without a suspension where nothing has to be asked or waited for.
@@ -232,13 +220,14 @@ env::Task<> admit(Services& services, const Call& call, const std::string& trans
 
 env::Task<Result<std::optional<wire::ProduceResponse>>> produce(Services& services, Call call,
                                                                 wire::ProduceRequest request) {
+  drop_repeated_partitions(
+      request.topic_data, [](const auto& topic) { return std::pair(topic.name, topic.topic_id); },
+      &wire::ProduceRequest::TopicProduceData::partition_data, &wire::ProduceRequest::PartitionProduceData::index);
   replica::AppendParams params = to_params(services, call, request);
   const std::size_t count = params.requests.size();
   std::vector<replica::AppendResult> results;
-  if (const RequestFault fault = fault_of_transaction(request); fault.code != ErrorCode::none) {
-    results = refuse_all(count, fault.code, fault.text);
-  } else if (request.acks < -1 || request.acks > 1) {
-    results = refuse_all(count, ErrorCode::invalid_required_acks, fmt::format("acks={}", request.acks));
+  if (const ErrorCode fault = fault_of_request(request); fault != ErrorCode::none) {
+    results.assign(count, refused(fault));
   } else {
     Refusals refusals = internal_topics(services, params);
     if (request.transactional_id) co_await admit(services, call, *request.transactional_id, params, refusals);
@@ -254,6 +243,7 @@ env::Task<Result<std::optional<wire::ProduceResponse>>> produce(Services& servic
     out.name = topic.name;
     out.topic_id = topic.topic_id;
     for (const auto& partition : topic.partition_data) {
+      if (call.version >= kProducesById && topic.topic_id.is_zero()) results[at].error = ErrorCode::unknown_topic_id;
       const ErrorCode error = results[at].error;
       if (request.acks == 0 && error != ErrorCode::none) {
         // The client asked for no answer: a closed connection is the only way to tell it.

@@ -3,6 +3,7 @@
 
 #include "broker/base/check.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/repeats.h"
 #include "broker/server/internal_topics.h"
 
 namespace ordeal::server {
@@ -10,6 +11,8 @@ namespace ordeal::server {
 using wire::ErrorCode;
 
 env::Task<wire::DeleteRecordsResponse> delete_records(Services& services, wire::DeleteRecordsRequest request) {
+  drop_repeated_partitions(request.topics, kByName, &wire::DeleteRecordsRequest::DeleteRecordsTopic::partitions,
+                           &wire::DeleteRecordsRequest::DeleteRecordsPartition::partition_index);
   wire::DeleteRecordsResponse response;
   std::vector<replica::DeleteRecordsQuery> queries;
   std::vector<std::pair<std::size_t, std::size_t>> places;  // in the response

@@ -32,11 +32,7 @@ PagedPartition paged(const meta::ClusterImage& image, const std::string& listene
     if (broker == nullptr || broker->fenced) out.offline_replicas.push_back(replica);
   }
   const meta::BrokerImage* leader = image.broker(partition.leader);
-  if (leader == nullptr) {
-    out.error_code = ErrorCode::leader_not_available;
-  } else if (leader->endpoint(listener) == nullptr) {
-    out.error_code = ErrorCode::listener_not_found;
-  }
+  if (leader == nullptr || leader->endpoint(listener) == nullptr) out.leader_id = kNoNode;
   return out;
 }
 

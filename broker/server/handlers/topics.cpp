@@ -6,6 +6,7 @@
 
 #include "broker/meta/control.pb.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/repeats.h"
 #include "broker/server/handlers/transactions.h"
 #include "broker/server/internal_topics.h"
 #include "broker/server/producer_ids.h"
@@ -75,6 +76,29 @@ void add_configs(const Services& services, const meta::CreateTopicsResponse::Top
   }
 }
 
+Created not_created(std::string name, ErrorCode code, std::string why) {
+  Created created;
+  created.name = std::move(name);
+  created.error_code = code;
+  created.error_message = std::move(why);
+  created.configs.emplace();
+  return created;
+}
+
+// nullopt: the controller decides.
+std::optional<Deleted> not_deleted(const meta::ClusterImage& image,
+                                   const wire::DeleteTopicsRequest::DeleteTopicState& topic, int times) {
+  const auto refusal = [&](ErrorCode code, const char* why) { return Deleted{topic.name, topic.topic_id, code, why}; };
+  if (topic.name.has_value() != topic.topic_id.is_zero()) return refusal(ErrorCode::invalid_request, "give either a name or an id");
+  if (times > 1) return refusal(ErrorCode::invalid_request, "the request names the topic twice");
+  if (topic.name == "") return refusal(ErrorCode::unknown_topic_or_partition, "there is no such topic");
+  // Without their topics coordinators would forget what they acknowledged.
+  const meta::TopicPtr known = image.topic(topic.topic_id);
+  if (is_internal_topic(known ? known->name : topic.name.value_or("")))
+    return refusal(ErrorCode::invalid_request, "the brokers need this topic");
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::optional<ControllerFailure> failure_of(const Result<meta::ControllerResponse>& response) {
@@ -98,38 +122,27 @@ env::Task<wire::CreateTopicsResponse> create_topics(Services& services, Call, wi
   const Instant deadline = deadline_of(services, request.timeout_ms);
   wire::CreateTopicsResponse response;
   std::erase_if(request.topics, [&](const wire::CreateTopicsRequest::CreatableTopic& topic) {
-    const bool internal = is_internal_topic(topic.name);
+    // Once it is there, the controller says so.
+    const bool internal = is_internal_topic(topic.name) && !services.metadata.image()->topic(topic.name);
     std::optional<std::string> wrong = internal ? "the brokers make this topic" : other_durability(services, topic);
     if (!wrong) return false;
-    Created refused;
-    refused.name = topic.name;
-    refused.error_code = internal ? ErrorCode::invalid_request : ErrorCode::invalid_config;
-    refused.error_message = std::move(wrong);
-    response.topics.push_back(std::move(refused));
+    response.topics.push_back(not_created(topic.name, internal ? ErrorCode::invalid_request : ErrorCode::invalid_config, *wrong));
     return true;
   });
   if (request.topics.empty()) co_return response;
   meta::ControllerRequest forward = to_controller(request);
   Result<meta::ControllerResponse> answer = co_await services.metadata.call_controller(std::move(forward), deadline);
   if (const std::optional<ControllerFailure> failure = failure_of(answer)) {
-    for (const auto& topic : request.topics) {
-      Created created;
-      created.name = topic.name;
-      created.error_code = failure->code;
-      created.error_message = failure->text;
-      response.topics.push_back(std::move(created));
-    }
+    for (const auto& topic : request.topics) response.topics.push_back(not_created(topic.name, failure->code, failure->text));
     co_return response;
   }
   for (const meta::CreateTopicsResponse::Topic& topic : answer->create_topics().topics()) {
-    Created created;
-    created.name = topic.name();
-    created.error_code = static_cast<ErrorCode>(topic.error_code());
-    if (created.error_code != ErrorCode::none) {
-      created.error_message = topic.error_message();
-      response.topics.push_back(std::move(created));
+    if (topic.error_code() != 0) {
+      response.topics.push_back(not_created(topic.name(), static_cast<ErrorCode>(topic.error_code()), topic.error_message()));
       continue;
     }
+    Created created;
+    created.name = topic.name();
     created.topic_id = to_uuid(topic.topic_id());
     created.num_partitions = topic.num_partitions();
     created.replication_factor = static_cast<std::int16_t>(topic.replication_factor());
@@ -138,6 +151,7 @@ env::Task<wire::CreateTopicsResponse> create_topics(Services& services, Call, wi
     // It is created whether or not the local image has it in time: the answer stays the same.
     if (!request.validate_only) co_await wait_for_topic(services, topic.name(), true, deadline);
   }
+  drop_repeated(response.topics, kByName);
   co_return response;
 }
 
@@ -154,14 +168,14 @@ env::Task<wire::DeleteTopicsResponse> delete_topics(Services& services, Call cal
                "delete.topic.enable is false");
     co_return response;
   }
-  // Without their topics coordinators would forget what they acknowledged.
+  const auto key_of = [](const auto& topic) { return std::pair(topic.name, topic.topic_id); };
+  std::map<std::pair<std::optional<std::string>, Uuid>, int> times;
+  for (const auto& topic : wanted) ++times[key_of(topic)];
+  drop_repeated(wanted, key_of);
   std::erase_if(wanted, [&](const wire::DeleteTopicsRequest::DeleteTopicState& topic) {
-    const meta::TopicPtr known = topic.topic_id.is_zero() ? nullptr : services.metadata.image()->topic(topic.topic_id);
-    const std::string name = known ? known->name : topic.name.value_or("");
-    if (!is_internal_topic(name)) return false;
-    response.responses.push_back(
-        {topic.name, topic.topic_id, ErrorCode::invalid_request, "the brokers need this topic"});
-    return true;
+    std::optional<Deleted> refusal = not_deleted(*services.metadata.image(), topic, times.at(key_of(topic)));
+    if (refusal) response.responses.push_back(*refusal);
+    return refusal.has_value();
   });
   if (wanted.empty()) co_return response;
   meta::ControllerRequest forward;
@@ -192,7 +206,8 @@ env::Task<wire::InitProducerIdResponse> init_producer_id(Services& services, Cal
                                                          wire::InitProducerIdRequest request) {
   wire::InitProducerIdResponse response;
   response.producer_epoch = wire::kNoProducerEpoch;
-  if (request.transactional_id && request.transactional_id->empty()) {
+  const bool half_known = (request.producer_id == kNoProducerId) != (request.producer_epoch == wire::kNoProducerEpoch);
+  if (half_known || request.transactional_id == "") {
     response.error_code = ErrorCode::invalid_request;
     co_return response;
   }
@@ -208,7 +223,6 @@ env::Task<wire::InitProducerIdResponse> init_producer_id(Services& services, Cal
     co_return response;
   }
   response.producer_id = *id;
-  response.producer_epoch = 0;
   response.producer_epoch = 0;
   co_return response;
 }

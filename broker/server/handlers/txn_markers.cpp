@@ -9,6 +9,7 @@
 #include "broker/coord/placement.h"
 #include "broker/coord/runtime.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/repeats.h"
 #include "broker/server/internal_topics.h"
 #include "broker/wire/record_batch.h"
 
@@ -54,6 +55,25 @@ replica::AppendRequest control_batch(const Marker& marker, const TopicPartition&
   return append;
 }
 
+// Of values that no coordinator sends: -1 stands for none, and what is below it is older than anything.
+ErrorCode fault_of_marker(const Marker& marker) {
+  if (marker.producer_id == kNoProducerId || marker.producer_epoch == -1 || marker.transaction_version == -1)
+    return ErrorCode::unknown_server_error;
+  if (marker.producer_epoch < -1) return ErrorCode::invalid_producer_epoch;
+  return marker.coordinator_epoch < -1 ? ErrorCode::transaction_coordinator_fenced : ErrorCode::none;
+}
+
+// Markers for no partition are not answered, and copies are answered once.
+void drop_idle_markers(std::vector<Marker>& markers) {
+  for (Marker& marker : markers) std::erase_if(marker.topics, [](const auto& topic) { return topic.partition_indexes.empty(); });
+  std::erase_if(markers, [](const Marker& marker) { return marker.topics.empty(); });
+  drop_repeated(markers, [](const Marker& marker) {
+    std::vector<std::pair<std::string, std::vector<std::int32_t>>> places;
+    for (const auto& topic : marker.topics) places.emplace_back(topic.name, topic.partition_indexes);
+    return std::tuple(marker.producer_id, marker.producer_epoch, marker.coordinator_epoch, marker.transaction_result, places);
+  });
+}
+
 wire::WriteTxnMarkersResponse answer_of(const wire::WriteTxnMarkersRequest& request, const Round& round) {
   wire::WriteTxnMarkersResponse response;
   for (const Marker& marker : request.markers) {
@@ -71,6 +91,7 @@ wire::WriteTxnMarkersResponse answer_of(const wire::WriteTxnMarkersRequest& requ
 env::Task<wire::WriteTxnMarkersResponse> write_txn_markers(Services& services, wire::WriteTxnMarkersRequest request) {
   env::Scheduler& scheduler = services.env.scheduler;
   const Instant deadline = services.in(kMarkerWait);
+  drop_idle_markers(request.markers);
   auto round = std::make_shared<Round>(scheduler);
   for (std::size_t m = 0; m < request.markers.size(); ++m) {
     for (std::size_t t = 0; t < request.markers[m].topics.size(); ++t) {
@@ -86,7 +107,9 @@ env::Task<wire::WriteTxnMarkersResponse> write_txn_markers(Services& services, w
   for (std::size_t i = 0; i < round->all.size(); ++i) {
     const Written& written = round->all[i];
     const Marker& marker = request.markers[written.marker];
-    if (services.group_runtime != nullptr && written.at.topic == coord::kOffsetsTopic) {
+    if (const ErrorCode fault = fault_of_marker(marker); fault != ErrorCode::none) {
+      round->all[i].error = fault;
+    } else if (services.group_runtime != nullptr && written.at.topic == coord::kOffsetsTopic) {
       const coord::Marker ended{marker.producer_id, marker.producer_epoch, marker.transaction_result};
       coord::Runtime::MarkerOrigin origin;
       origin.coordinator_epoch = marker.coordinator_epoch;

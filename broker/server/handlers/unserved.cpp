@@ -66,8 +66,6 @@ constexpr std::array kUnserved = {
     UnservedApi{78, "ShareFetch", versions(1, 2), 0, "", "tem4aa"},
     UnservedApi{79, "ShareAcknowledge", versions(1, 1), 0, "", "temaa"},
     UnservedApi{79, "ShareAcknowledge", versions(2, 2), 0, "", "tem4aa"},
-    UnservedApi{80, "AddRaftVoter", versions(0, 1), 0, "", "tem"},
-    UnservedApi{81, "RemoveRaftVoter", versions(0, 0), 0, "", "tem"},
     UnservedApi{83, "InitializeShareGroupState", versions(0, 0), 0, "s[u[448]]", "[1:$0[1:$0em]]"},
     UnservedApi{84, "ReadShareGroupState", versions(0, 0), 0, "s[u[44]]", "[1:$0[1:$0em48a]]"},
     UnservedApi{85, "WriteShareGroupState", versions(0, 0), 0, "s[u[4448[8812]]]", "[1:$0[1:$0em]]"},

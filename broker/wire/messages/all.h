@@ -23,6 +23,7 @@
 #include "broker/wire/messages/transactions.h"
 #include "broker/wire/messages/txn_admin.h"
 #include "broker/wire/messages/txn_markers.h"
+#include "broker/wire/messages/voters.h"
 
 namespace ordeal::wire {
 
@@ -70,6 +71,8 @@ void for_each_request(Fn&& fn) {
   fn.template operator()<DescribeTopicPartitionsRequest>();
   fn.template operator()<UpdateFeaturesRequest>();
   fn.template operator()<UnregisterBrokerRequest>();
+  fn.template operator()<AddRaftVoterRequest>();
+  fn.template operator()<RemoveRaftVoterRequest>();
 }
 
 }  // namespace ordeal::wire

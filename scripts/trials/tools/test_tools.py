@@ -73,6 +73,16 @@ def test_the_quorum_is_described(tools, cluster, at):
     assert next(row for row in rows[1:] if row[-1] == "Leader")[0] == said["LeaderId"]
 
 
+def test_an_observer_is_made_a_voter_and_removed_again(tools, cluster, at, tmp_path):
+    config = tmp_path / "n4.properties"
+    config.write_text((cluster.folder / "n4.properties").read_text() + "process.roles=broker,controller\ncontroller.listener.names=CONTROLLER\n")
+    assert "Added controller 4" in tools.says("MetadataQuorumCommand", *at, "--command-config", config, "add-controller")
+    rows = [line.split() for line in tools.says("MetadataQuorumCommand", *at, "describe", "--replication").splitlines()]
+    fourth = next(row for row in rows if row[0] == "4")
+    assert fourth[-1] != "Observer"
+    assert "Removed" in tools.says("MetadataQuorumCommand", *at, "remove-controller", "--controller-id", 4, "--controller-directory-id", fourth[1])
+
+
 # ---- topics
 
 def test_a_topic_from_its_creation_to_its_end(tools, at):
@@ -156,7 +166,7 @@ def test_a_group_has_settings(tools, at):
 
 def test_features_and_brokers_that_are_not_there(tools, at):
     assert "transaction.version" in tools.says("FeatureCommand", *at, "describe")
-    assert "levels 1 to 2 are supported" in tools.refuses("FeatureCommand", *at, "upgrade", "--feature", "transaction.version=9")
+    assert "levels 0 to 2 are supported" in tools.refuses("FeatureCommand", *at, "upgrade", "--feature", "transaction.version=9")
     said = tools.run("ClusterTool", "unregister", *at, "--id", 9)
     assert "not currently registered" in said.stdout + said.stderr
 

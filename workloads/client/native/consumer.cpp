@@ -341,15 +341,38 @@ void NativeConsumer::take_partition(NodeId node, const TopicPartition& tp,
 
 void NativeConsumer::take_error(NodeId node, const TopicPartition& tp, Assigned& assigned,
                                 const wire::FetchResponse::PartitionData& data) {
-  if (data.error_code == ErrorCode::offset_out_of_range && data.log_start_offset > assigned.position) {
-    add_event(
-        {ConsumerEvent::Kind::out_of_range, tp, assigned.position, data.log_start_offset, "below the log's start"});
-    assigned.position = data.log_start_offset;
-    assigned.last_epoch = kNoEpoch;
-    return;
-  }
-  add_event({ConsumerEvent::Kind::error, tp, assigned.position, assigned.position,
-             std::string(wire::error_name(data.error_code))});
+  if (data.error_code != ErrorCode::offset_out_of_range) return back_off(node, tp, assigned, data.error_code);
+  assigned.busy = true;
+  gate_.spawn(find_start(node, tp, assigned.generation), "consumer-start");
+}
+
+// The answer to a fetch out of range does not say on which side of the log it was.
+Task<> NativeConsumer::find_start(NodeId node, TopicPartition tp, std::uint64_t generation) {
+  if (!current(tp, generation)) co_return;
+  wire::ListOffsetsRequest request;
+  request.replica_id = -1;
+  auto& topic = request.topics.emplace_back();
+  topic.name = tp.topic;
+  auto& asked = topic.partitions.emplace_back();
+  asked.partition_index = tp.partition;
+  if (assigned_[tp].leader) asked.current_leader_epoch = assigned_[tp].leader->epoch;
+  asked.timestamp = wire::kEarliestTimestamp;
+  auto reply = co_await cluster_.call(node, std::move(request), now() + cluster_.options().request_timeout);
+  if (!current(tp, generation)) co_return;
+  Assigned& assigned = assigned_[tp];
+  assigned.busy = false;
+  const bool answered = reply && reply->topics.size() == 1 && reply->topics[0].partitions.size() == 1 &&
+                        reply->topics[0].partitions[0].error_code == ErrorCode::none;
+  const Offset start = answered ? reply->topics[0].partitions[0].offset : kNoOffset;
+  if (start <= assigned.position) co_return back_off(node, tp, assigned, ErrorCode::offset_out_of_range);
+  add_event({ConsumerEvent::Kind::out_of_range, tp, assigned.position, start, "below the log's start"});
+  assigned.position = start;
+  assigned.last_epoch = kNoEpoch;
+  work_.notify_all();
+}
+
+void NativeConsumer::back_off(NodeId node, const TopicPartition& tp, Assigned& assigned, ErrorCode error) {
+  add_event({ConsumerEvent::Kind::error, tp, assigned.position, assigned.position, std::string(wire::error_name(error))});
   cluster_.mark_stale(tp, node);
   assigned.leader.reset();
   assigned.moved = true;

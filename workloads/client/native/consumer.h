@@ -103,6 +103,8 @@ class NativeConsumer {
   wire::FetchRequest make_request(NodeId node, std::map<TopicPartition, std::uint64_t>* asked);
   void take_reply(NodeId node, const wire::FetchResponse& reply, const std::map<TopicPartition, std::uint64_t>& asked);
   void take_partition(NodeId node, const TopicPartition& tp, const wire::FetchResponse::PartitionData& data);
+  env::Task<> find_start(NodeId node, TopicPartition tp, std::uint64_t generation);
+  void back_off(NodeId node, const TopicPartition& tp, Assigned& assigned, wire::ErrorCode error);
   void take_error(NodeId node, const TopicPartition& tp, Assigned& assigned,
                   const wire::FetchResponse::PartitionData& data);
   void release(const std::map<TopicPartition, std::uint64_t>& asked, NodeId node, bool stale);

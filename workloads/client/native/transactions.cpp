@@ -24,6 +24,14 @@ ProducerOptions producer_options(const TransactionOptions& options) {
   return of_producer;
 }
 
+// Another producer id though epochs were left: the coordinator has forgotten the transactional id, and with it whether
+// somebody else had taken it over. An abort on the producer's behalf may have used up one epoch.
+bool forgotten(const wire::InitProducerIdResponse& answer, const NativeProducer& producer) {
+  constexpr ProducerEpoch kEpochsRunOut = 32765;
+  return answer.error_code == ErrorCode::none && answer.producer_id != producer.producer_id() &&
+         producer.producer_epoch() < kEpochsRunOut;
+}
+
 }  // namespace
 
 TxnSeverity severity_of(ErrorCode error) {
@@ -145,6 +153,10 @@ Task<TxnReport> NativeTransactions::ask_identity(Instant deadline, bool bump) {
     const std::int16_t ceiling = options_.version_max >= 2 ? 5 : 4;
     auto answer = co_await coordinator_.call(std::move(request), until(deadline), ceiling);
     if (answer.sent) ++asked.attempts;
+    if (bump && answer.body && forgotten(*answer.body, producer_) &&
+        !cluster_.switches().active(mutation::Bug::txn_reinit_after_expiry)) {
+      answer.body->error_code = ErrorCode::producer_fenced;
+    }
     if (answer.body && answer.body->error_code == ErrorCode::none) {
       take_identity(answer.body->producer_id, answer.body->producer_epoch, false);
       asked.outcome = TxnReport::Outcome::ok;

@@ -164,7 +164,10 @@ bool NativeTransactions::take_end_error(bool commit, ErrorCode error, NodeId use
   }
   // A commit that was asked for before, without an answer, may have been taken before this refusal.
   report->outcome = end_lost_ && commit ? TxnReport::Outcome::unknown : TxnReport::Outcome::fail;
-  const bool abortable = commit && severity == TxnSeverity::abortable && !end_lost_;
+  // So a coordinator answers a commit after the time limit. The id is still this producer's: an abort gets it the next epoch.
+  const bool timed_out = commit && version_ >= 2 && error == ErrorCode::invalid_txn_state &&
+                         !cluster_.switches().active(mutation::Bug::txn_timeout_as_invalid_state);
+  const bool abortable = commit && (severity == TxnSeverity::abortable || timed_out) && !end_lost_;
   report->severity = abortable ? TxnSeverity::abortable : TxnSeverity::fatal;
   state_ = State::open;  // so that fall() takes it
   fall(report->severity, report->error, commit ? "EndTxn, commit" : "EndTxn, abort");
