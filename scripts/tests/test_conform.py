@@ -121,14 +121,16 @@ def test_each_field_that_differs_is_a_difference():
 
 
 def test_an_excuse_counts_for_one_field_of_one_case_and_no_longer_than_needed(tmp_path):
-    wanted, mending = tmp_path / "known.yaml", tmp_path / "mending.txt"
-    wanted.write_text("a default that was released: ['talks/one@3 1.ErrorCode']\n")
+    wanted = tmp_path / "known.yaml"
+    wanted.write_text(
+        "a default that was released: [{in: talks/one@3, at: 1.ErrorCode}]\n"
+        "not served: [{in: 'talks/two@3-5 talks/two@9', at: '2.Topics[id 1].X; 2.Y'}]\n"
+    )
     needed = [compare.Difference("talks/one@3", 1, "ErrorCode", 0, 1)]
     more = [compare.Difference(f"talks/two@{v}", 2, place, 0, 1) for v in (3, 4, 5, 9) for place in ("Topics[id 1].X", "Y")]
-    mending.write_text(known.noted(more))
-    assert mending.read_text().splitlines()[1:] == ["talks/two@3-5,9 2.Topics[id 1].X; 2.Y"]
-    excuses = known.Known(wanted, mending)
-    assert excuses.reason(needed[0]) == "a default that was released" and excuses.reason(more[0]) == "to be mended"
+    excuses = known.Known(wanted)
+    assert excuses.reason(needed[0]) == "a default that was released" and {excuses.reason(d) for d in more} == {"not served"}
+    assert excuses.unneeded({"talks/two@3"}, more[1:]) == ["talks/two@3 2.Topics[id 1].X"]
     assert not excuses.reason(compare.Difference("talks/one@4", 1, "ErrorCode", 0, 1))
     assert not excuses.reason(compare.Difference("talks/one@3", 1, "Other", 0, 1))
     held = {"talks/one@3", "talks/two@3"}
@@ -139,9 +141,9 @@ def test_an_excuse_counts_for_one_field_of_one_case_and_no_longer_than_needed(tm
 def test_a_torn_list_of_excuses_is_no_list_of_none(tmp_path):
     (tmp_path / "known.yaml").write_text("reason: [nonsense]\n")
     with pytest.raises(OrdealError, match="cannot be read"):
-        known.Known(tmp_path / "known.yaml", tmp_path / "none")
+        known.Known(tmp_path / "known.yaml")
 
 
 def test_the_page_has_the_table_of_wanted_differences():
     text = known.PAGE.read_text()
-    assert known.page(text, known.Known().reasons) == text, "./ordeal conform --note writes it"
+    assert known.page(text, known.Known().reasons) == text, "./ordeal conform --document writes it"

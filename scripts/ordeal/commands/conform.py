@@ -3,13 +3,16 @@
 import argparse
 import fnmatch
 import json
+import shlex
+import sys
 import tempfile
+from collections import Counter
 from dataclasses import replace
 from pathlib import Path
 
 from ordeal import build, paths, targets
 from ordeal.cli import Parser
-from ordeal.conform import conversation, describe, generated, known, report, rounds, schema, stored
+from ordeal.conform import conversation, describe, generated, known, report, rounds, schema, stage, stored
 from ordeal.conform.cluster import Cluster, External, Started
 from ordeal.conform.compare import differences
 from ordeal.conform.conversation import Conversation
@@ -17,6 +20,7 @@ from ordeal.errors import PASS, UNKNOWN, VIOLATION, usage
 from ordeal.targets import kafka_files
 from ordeal.terminal import Terminal, count, seconds
 
+UNSUPPORTED_VERSION = 35
 SHOWN = 20  # differing conversations
 DOUBTFUL_MAX = 100  # that are held a second time
 
@@ -33,7 +37,7 @@ def parser() -> Parser:
     targets.add_options(p)
     p.add_argument("--fresh", action="store_true", help="ask Apache Kafka now, not its recorded answers (needs Java)")
     p.add_argument("--record", action="store_true", help="ask Apache Kafka now and record its answers")
-    p.add_argument("--note", action="store_true", help="write what differs now into the list of what is to be mended")
+    p.add_argument("--document", action="store_true", help="write the table of known differences into docs/conform.md")
     p.add_argument("--all", action="store_true", help=f"show every differing conversation, not only {SHOWN}")
     p.add_argument("--list", action="store_true", help="show the conversations and hold none")
     p.add_argument("--fields", metavar="API", help="show the fields of an API's request and answer")
@@ -51,6 +55,9 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
         jar = next(j for j in kafka_files.from_maven(kafka_files.DEFAULT_VERSION, terminal).jars if j.name.startswith("kafka-clients"))
         terminal.line(f"{count(describe.write(jar), 'message')} described in {paths.shown(schema.FILE)}")
         return PASS
+    if arguments.document:
+        known.PAGE.write_text(known.page(known.PAGE.read_text(), known.Known().reasons))
+        return PASS
     everything = [*conversation.written(), *generated.everything()]
     chosen = wanted(everything, arguments.what)
     if arguments.list:
@@ -63,7 +70,11 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
 def wanted(known_ones: list[Conversation], words: list[str]) -> list[Conversation]:
     found = []
     for word in words:
-        here = [c for c in known_ones if c.api == word or fnmatch.fnmatchcase(c.name, word) or c.name.startswith((f"{word}@", f"{word}/"))]
+        here = [
+            c
+            for c in known_ones
+            if word in (c.api, c.name) or fnmatch.fnmatchcase(c.name, word) or c.name.startswith((f"{word}@", f"{word}/"))
+        ]
         if not here:
             schema.find(word)
             raise usage(f"no conversation is about {word}", "./ordeal conform --list shows them all")
@@ -95,36 +106,43 @@ def talked(
 
 def compared(arguments: argparse.Namespace, terminal: Terminal, everything: list[Conversation], chosen: list[Conversation]) -> int:
     name = arguments.target or targets.DEFAULT
-    if arguments.note and (arguments.what or name != targets.DEFAULT):
-        raise usage("--note writes the whole list of our broker", "./ordeal conform --note")
     options = targets.options_of(name, arguments)
-    build.ensure(terminal, ("ordeal-broker", "ordeal-nemesis"))
+    fresh = arguments.fresh or arguments.record
+    if name != "external" or fresh:
+        build.ensure(terminal, ("ordeal-nemesis", *(["ordeal-broker"] if name == targets.DEFAULT else [])))
     answers = stored.Stored()
-    if arguments.fresh or arguments.record:
-        kafka = talked("kafka", {}, chosen, terminal)
-        fresh = {c.name: (c.digest, kafka.answers[c.name]) for c in chosen if c.name in kafka.answers}
-        if arguments.record:
-            if stored.FILE.is_file():
-                answers.load()
-            answers.keep(kafka_files.DEFAULT_VERSION, fresh, {c.name for c in everything})
-            terminal.phase("record", f"{count(len(fresh), 'conversation')} in {paths.shown(stored.FILE)}")
-        else:
-            answers.take(kafka_files.DEFAULT_VERSION, fresh)
-    else:
+    if not fresh or (arguments.record and stored.FILE.is_file()):
         answers.load()
-    other = talked(name, options, chosen, terminal)
-    excuses = None if name != targets.DEFAULT else known.Known(mending=None) if arguments.note else known.Known()
-    cases = [judged(one, answers, other, excuses) for one in chosen]
-    doubtful = [c.conversation for c in cases if in_doubt(c, excuses)]
+    excuses = known.Known() if name == targets.DEFAULT else None
+
+    def one_round(some: list[Conversation], abreast: int) -> tuple[rounds.Round, dict[str, report.Case]]:
+        if fresh:
+            kafka = talked("kafka", {}, some, terminal, abreast).answers
+            answers.take(kafka_files.DEFAULT_VERSION, {c.name: (c.digest, kafka[c.name]) for c in some if c.name in kafka})
+        other = talked(name, options, some, terminal, abreast)
+        other.lacking |= refused(some, answers, other)
+        return other, {c.name: judged(c, answers, other, excuses) for c in some}
+
+    other, cases = one_round(chosen, rounds.ABREAST)
+    doubtful = [c.conversation for c in cases.values() if in_doubt(c, excuses)]
     if 0 < len(doubtful) <= DOUBTFUL_MAX:
-        second = talked(name, options, doubtful, terminal, abreast=1)
-        again = {c.name: judged(c, answers, second, excuses) for c in doubtful}
-        cases = [again.get(c.conversation.name, c) for c in cases]
-    if arguments.note:
-        second = talked(name, options, chosen, terminal)
-        cases = [steady(case, judged(case.conversation, answers, second, excuses)) for case in cases]
-        note(cases)
-    return finished(arguments, terminal, cases, excuses, other, answers.version)
+        cases |= one_round(doubtful, 1)[1]
+    if arguments.record:
+        answers.keep({c.name for c in everything})
+        terminal.phase("record", paths.shown(stored.FILE))
+    given = {"target": arguments.target, **options}
+    words = tuple(word for key, value in given.items() if value for word in ("--" + key.replace("_", "-"), value))
+    return finished(arguments, terminal, [replace(c, options=words) for c in cases.values()], excuses, other, answers.version)
+
+
+def refused(chosen: list[Conversation], answers: stored.Stored, other: rounds.Round) -> dict[str, str]:
+    """Conversations about APIs that the broker lists, but of which it serves not even the plain request at any version."""
+    served: dict[str, bool] = {}
+    for one in chosen:
+        if "/plain@" in one.name and one.name in other.answers:
+            errors = stage.error_codes(other.answers[one.name]) - stage.error_codes(answers.find(one))
+            served[one.api] = served.get(one.api, False) or UNSUPPORTED_VERSION not in errors
+    return {c.name: f"{c.api} (it is listed, and refused as unsupported)" for c in chosen if not served.get(c.api, True)}
 
 
 def in_doubt(case: report.Case, excuses: known.Known | None) -> bool:
@@ -132,20 +150,6 @@ def in_doubt(case: report.Case, excuses: known.Known | None) -> bool:
     if case.state in (report.DIFFERING, report.UNHELD):
         return True
     return bool(excuses and excuses.unneeded({case.conversation.name}, (d for d, _ in case.excused)))
-
-
-def steady(first: report.Case, second: report.Case) -> report.Case:
-    """With only what differed both times: what a busy machine made late is no difference of the broker's."""
-    again = {(d.case, d.place) for d in second.differences}
-    both = [d for d in first.differences if (d.case, d.place) in again]
-    if both or first.state != report.DIFFERING:
-        return replace(first, differences=both)
-    return replace(first, differences=both, state=report.EXCUSED if first.excused else report.EQUAL)
-
-
-def note(cases: list[report.Case]) -> None:
-    known.MENDING.write_text(known.noted(d for case in cases for d in case.differences))
-    known.PAGE.write_text(known.page(known.PAGE.read_text(), known.Known().reasons))
 
 
 def judged(one: Conversation, answers: stored.Stored, other: rounds.Round, excuses: known.Known | None) -> report.Case:
@@ -175,16 +179,18 @@ def finished(arguments: argparse.Namespace, terminal: Terminal, cases: list[repo
         terminal.line(f"  nothing needs this excuse any more: {excuse}")
     terminal.line("\n".join(report.table(cases)))
     unheld = [c for c in cases if c.state == report.UNHELD]
-    for case in unheld[:SHOWN]:
-        terminal.line(f"  not held: {case.conversation.name}: {case.why}")
-    code = VIOLATION if differing or unneeded else UNKNOWN if unheld else PASS
+    for why, times in Counter(c.why for c in unheld).most_common(SHOWN):
+        first = next(c.conversation.name for c in unheld if c.why == why)
+        terminal.line(f"  not held: {first}{f' and {times - 1} more' if times > 1 else ''}: {why}")
+    code = VIOLATION if differing or unneeded else UNKNOWN if unheld or not compared_ones else PASS
     word = {VIOLATION: ("FAIL", "red"), UNKNOWN: ("UNKNOWN", "yellow"), PASS: ("PASS", "green")}[code]
     fields = sum(len(c.differences) for c in differing)
     terminal.line(f"{terminal.paint(word[0], word[1])}  {other.title} beside Apache Kafka {version}: {count(fields, 'field')} of "
                   f"{count(len(differing), 'conversation')} differ, {len(compared_ones)} compared")  # fmt: skip
     if arguments.junit:
         report.write_junit(Path(arguments.junit), cases, unneeded, other.took_s)
+    document = report.as_json(cases, {"exit": code, "kafka": version, "other": other.title, "unneeded": unneeded})
     if arguments.json:
-        outcome = {"exit": code, "kafka": version, "other": other.title, "unneeded": unneeded}
-        print(json.dumps(report.as_json(cases, outcome), ensure_ascii=False))
+        print(json.dumps(document, ensure_ascii=False))
+    terminal.line(f"      report  {paths.shown(report.write_page(cases, document, shlex.join(['./ordeal', *sys.argv[1:]])))}")
     return code

@@ -12,6 +12,7 @@ from types import TracebackType
 from ordeal import layout, paths, targets
 from ordeal.bench import field
 from ordeal.conform import door
+from ordeal.conform.dynamic_quorum import DynamicQuorum
 from ordeal.errors import OrdealError
 from ordeal.nemesis import Nemesis, Refused
 from ordeal.options import Spec
@@ -19,12 +20,13 @@ from ordeal.targets.base import Target
 from ordeal.targets.external import ask_any, endpoints
 from ordeal.terminal import Terminal
 
-# The same for every broker that is started: small internal topics, so that all of them are there at once, and no waiting for members.
+# The same for every broker that is started: small internal topics, so that all of them are there at once, and no long waits.
 SETTINGS = {
     "offsets.topic.num.partitions": "4",
     "transaction.state.log.num.partitions": "4",
     "group.initial.rebalance.delay.ms": "0",
     "auto.create.topics.enable": "false",
+    "transaction.abort.timed.out.transaction.cleanup.interval.ms": "200",
 }
 
 
@@ -76,7 +78,7 @@ class External(Cluster):
 
 class Started(Cluster):
     def __init__(self, name: str, nodes: int, options: dict[str, str], folder: Path, terminal: Terminal):
-        self.target: Target = targets.find(name)(spec_of(name, nodes, options))
+        self.target: Target = (DynamicQuorum if name == DynamicQuorum.name else targets.find(name))(spec_of(name, nodes, options))
         self.folder, self.terminal = folder.resolve(), terminal
         self._scratch = Path(tempfile.mkdtemp(prefix="ordeal-door-"))  # a Unix socket's path has to be short
 

@@ -15,6 +15,7 @@ VERBS = ("topic", "settle", "wait", "answer", "close", "kill", "start")
 OF_REQUESTS = "version via to keep until patience once given later unanswered within tags more cut key claims"
 OF_TOPICS = "partitions replicas configs as"
 OPTIONS = {*OF_REQUESTS.split(), *OF_TOPICS.split()}
+KEYS = {"about", "steps", "why", "versions", "nodes", "anyway", "own"}
 STEP_S = 10.0  # how long an answer is waited for
 
 
@@ -59,6 +60,7 @@ class Conversation:
     why: str = ""
     nodes: int = 1
     anyway: bool = False  # also with a broker that says it does not serve this
+    own: bool = False  # only with a cluster that was started for it: it could change what is not the conversation's
 
     @property
     def mark(self) -> str:
@@ -82,7 +84,7 @@ class Conversation:
     @property
     def alone(self) -> bool:
         """Whether others would notice."""
-        return any(step.verb in ("kill", "start") for step in self.steps)
+        return (self.own and self.nodes > 1) or any(step.verb in ("kill", "start") for step in self.steps)
 
     def apis(self) -> Iterator[tuple[schema.Api, int]]:
         yield from ((step.api, step.version) for step in self.steps if step.api)
@@ -124,14 +126,14 @@ def read(path: Path) -> Iterator[Conversation]:
         raise usage(f"{path}: a file has conversations by their names")
     for name, row in rows.items():
         where = f"{path.name}, {name}"
-        if not isinstance(row, dict) or not {"about", "steps"} <= set(row) <= {"about", "steps", "why", "versions", "nodes", "anyway"}:
-            raise usage(f"{where}: a conversation has about, steps, and if it likes why, versions, nodes and anyway")
+        if not isinstance(row, dict) or not {"about", "steps"} <= set(row) <= KEYS:
+            raise usage(f"{where}: a conversation has about, steps, and if it likes why, versions, nodes, anyway and own")
         api = schema.find(row["about"])
         ranges = [schema.Range.parse(part.strip()) for part in str(row.get("versions", "0-")).split(",")]
         for version in (v for v in api.versions if any(v in part for part in ranges) and v <= newest(api)):
             steps = [to_step(step, api.name, version, f"{where}, step {n}") for n, step in enumerate(row["steps"], 1)]
             yield Conversation(f"{path.stem}/{name}@{version}", api.name, version, steps, row.get("why", ""), int(row.get("nodes", 1)),
-                               bool(row.get("anyway")))  # fmt: skip
+                               bool(row.get("anyway")), bool(row.get("own")))  # fmt: skip
 
 
 def written() -> list[Conversation]:

@@ -16,7 +16,7 @@ from ordeal.conform.schema import Field
 from ordeal.errors import usage
 
 FILE = Path(__file__).with_name("seeds.yaml")
-PARTS = {"with", "before", "after", "values", "leave"}
+PARTS = {"with", "before", "after", "values", "leave", "own"}
 UNKNOWN_ID = "AAAAAAAAAAAAAAAAAAAAZw"
 NUMBERS = {"int8": (-2, -1, 0, 1, 127), "int16": (-2, -1, 0, 1, 32767), "uint16": (0, 65535), "int32": (-2, -1, 0, 1, 2**31 - 1),
            "int64": (-2, -1, 0, 1, 2**63 - 1), "float64": (-1.0, 0.0)}  # fmt: skip
@@ -91,7 +91,7 @@ def of(api: schema.Api, seed: dict[str, Any]) -> Iterator[Conversation]:
     def one(name: str, version: int, request: dict[str, Any], **options: Any) -> Conversation:
         rows = [*seed.get("before", []), {api.name: request, "version": version, **options}, *seed.get("after", [])]
         steps = [to_step(row, "", 0, f"{FILE.name}, {api.name}") for row in rows]
-        return Conversation(f"generated/{api.name}/{name}@{version}", api.name, version, steps)
+        return Conversation(f"generated/{api.name}/{name}@{version}", api.name, version, steps, own=bool(seed.get("own")))
 
     for version in versions:
         yield one("plain", version, values)

@@ -1,7 +1,6 @@
 """Holds one conversation with a cluster and writes down what was answered, in the form in which answers are compared."""
 
 import re
-import socket
 import time
 from typing import Any
 
@@ -9,7 +8,7 @@ from ordeal.conform import codec, schema
 from ordeal.conform.cluster import Cluster
 from ordeal.conform.conversation import Conversation, Step
 from ordeal.conform.link import Closed, Link, Silent
-from ordeal.conform.primitives import Malformed, to_bytes
+from ordeal.conform.primitives import ZERO_ID, Malformed, to_bytes
 from ordeal.conform.roles import Roles
 from ordeal.conform.stage import READY_S, NotReady, Stage, error_codes
 from ordeal.errors import usage
@@ -52,6 +51,7 @@ class _Talk:
         if stage.topic_id:
             self._known |= {"stage": stage.topic, "stage_id": stage.topic_id}
         self._links: dict[str, Link] = {}
+        self._nodes: dict[str, int] = {}  # by connection
         self._pending: dict[str, Step] = {}
         self._barriers = 0
 
@@ -100,8 +100,13 @@ class _Talk:
         return self._known[name]
 
     def _link(self, step: Step, name: str) -> Link:
+        """A connection stays with its broker until a step names another."""
+        before = self._nodes.get(name, self._known["n1"])
+        self._nodes[name] = self._node(str(self.filled(step.options.get("to", before))))
+        if name in self._links and self._nodes[name] != before:
+            self._links.pop(name).close()
         if name not in self._links:
-            self._links[name] = self._dial(self._node(str(self.filled(step.options.get("to", "$n1")))))
+            self._links[name] = self._dial(self._nodes[name])
         return self._links[name]
 
     def _node(self, words: str) -> int:
@@ -110,8 +115,10 @@ class _Talk:
         return int(other) if other == words else next(node for node in sorted(self._cluster.brokers) if str(node) != other)
 
     def _dial(self, node: int) -> Link:
-        sock: socket.socket = self._cluster.connect(node)
-        return Link(sock)
+        try:
+            return Link(self._cluster.connect(node))
+        except OSError as error:
+            raise Unfit(f"broker {node} takes no connection: {error}") from error
 
     def _ask(self, step: Step, api: schema.Api) -> Outcome | None:
         name, options = str(step.options.get("via", "main")), step.options
@@ -180,7 +187,7 @@ class _Talk:
         if "ended" in outcome or step.api is None:
             return outcome
         for name, path in step.options.get("keep", {}).items():
-            found = _at(outcome["answer"], path)
+            found = _at(outcome["answer"], self.filled(path))
             if found is not None:
                 self._known[name] = found
         return {"answer": self._roles.answer(step.api.response, outcome["answer"])}
@@ -193,7 +200,7 @@ class _Talk:
             return self._stage.asked(self._link(Step("ask", {}), "main"), api, version, values, READY_S)
         except (Closed, Silent, Malformed, NotReady) as error:
             self._links.pop("main").close()
-            raise Unfit(f"{api}: {error or type(error).__name__}") from error
+            raise Unfit(f"{api}: {str(error) or type(error).__name__}") from error
 
     def _settle(self) -> None:
         """Brokers apply what was decided in its order: once a new topic is there, so is everything before it."""
@@ -208,7 +215,7 @@ class _Talk:
         replicas = int(options.get("replicas", len(self._cluster.brokers)))
         described = {"Name": name, "NumPartitions": partitions, "ReplicationFactor": replicas, "Configs": configs}
         made = self._must("CreateTopics", 7, {"Topics": [described], "timeoutMs": 10000})
-        self._known[str(options.get("as", "id"))] = made["Topics"][0]["TopicId"]
+        self._known[str(options.get("as", "id"))] = made["Topics"][0].get("TopicId", ZERO_ID)
         if len(self._cluster.brokers) == 1:
             ends = [{"PartitionIndex": n, "Timestamp": -1} for n in range(partitions)]
             self._must("ListOffsets", 7, {"ReplicaId": -1, "Topics": [{"Name": name, "Partitions": ends}]})
@@ -216,10 +223,14 @@ class _Talk:
 
 
 def _at(values: Any, path: str) -> Any:
-    """`Topics.0.TopicId`; None where there is nothing."""
+    """`Topics.0.TopicId`, `Nodes.NodeId=3.Listeners`; None where there is nothing."""
     for word in str(path).split("."):
+        name, chosen, wanted = word.partition("=")
         try:
-            values = values[int(word)] if isinstance(values, list) else values[word]
+            if chosen:
+                values = {str(one[name]): one for one in values}[wanted]
+            else:
+                values = values[int(word)] if isinstance(values, list) else values[word]
         except (KeyError, IndexError, TypeError, ValueError):
             return None
     return values

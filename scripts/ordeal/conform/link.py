@@ -1,12 +1,15 @@
 """One connection to a broker: requests out, answers in, in their order, and what it means when none comes."""
 
+import contextlib
 import socket
 import struct
 import time
+from collections.abc import Callable
 
-from ordeal.conform import codec
+from ordeal.conform import codec, schema
 from ordeal.conform import primitives as raw
 from ordeal.conform.schema import Api
+from ordeal.errors import OrdealError
 
 CLIENT = b"conform"
 API_VERSIONS = 18
@@ -84,3 +87,20 @@ class Link:
 
     def close(self) -> None:
         self._sock.close()
+
+
+def offered_apis(connect: Callable[[], socket.socket], who: str) -> dict[int, schema.Range]:
+    """By their keys, the APIs that a broker says it serves."""
+    api, trouble = schema.find("ApiVersions"), ""
+    for version in (3, 0):
+        try:
+            with contextlib.closing(Link(connect())) as link:
+                link.send(api, version, codec.encode(api.request, version, {"ClientSoftwareName": "ordeal", "ClientSoftwareVersion": "1"}))
+                answer = link.receive(30)
+        except (Closed, Silent, raw.Malformed, OSError) as error:
+            trouble = str(error) or type(error).__name__.lower()
+            continue
+        if answer["ErrorCode"] == 0:
+            return {row["ApiKey"]: schema.Range(row["MinVersion"], row["MaxVersion"]) for row in answer["ApiKeys"]}
+        trouble = f"error {answer['ErrorCode']}"
+    raise OrdealError(f"{who} does not say which APIs it serves (ApiVersions: {trouble})", "without that no client can talk to it")

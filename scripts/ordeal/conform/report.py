@@ -1,6 +1,9 @@
-"""What a comparison found: a table by API, each difference with the conversation and both answers, JSON, JUnit."""
+"""What a comparison found: a table by API, each difference with the conversation and both answers, JSON, JUnit, a page."""
 
 import json
+import shlex
+import tempfile
+import time
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field
@@ -8,6 +11,7 @@ from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree
 
+from ordeal import facts, paths
 from ordeal.conform.compare import Difference
 from ordeal.conform.conversation import Conversation
 from ordeal.conform.known import ranges
@@ -25,10 +29,11 @@ class Case:
     differences: list[Difference] = field(default_factory=list)  # those that nobody excuses
     excused: list[tuple[Difference, str]] = field(default_factory=list)
     answers: tuple[list[dict[str, Any]], list[dict[str, Any]]] = ([], [])  # Kafka's, the other's
+    options: tuple[str, ...] = ()  # of the command line, which say whose answers they are
 
     @property
     def again(self) -> str:
-        return f"./ordeal conform '{self.conversation.name}'"
+        return shlex.join(["./ordeal", "conform", *self.options, self.conversation.name])
 
 
 def by_api(cases: Iterable[Case]) -> dict[str, Counter[str]]:
@@ -99,6 +104,26 @@ def as_json(cases: list[Case], about: dict[str, Any]) -> dict[str, Any]:
     }
 
 
+def _plain_text(case: Case, versions: str = "") -> str:
+    plain = Terminal()
+    plain.colour = False
+    return "\n".join(told(case, plain, True, versions))
+
+
+def write_page(cases: list[Case], document: dict[str, Any], command: str) -> Path:
+    """Into a new folder among the runs."""
+    from reports import conform
+
+    paths.runs_dir().mkdir(parents=True, exist_ok=True)
+    folder = Path(tempfile.mkdtemp(prefix=f"conform-{time.strftime('%Y%m%dT%H%M%S')}-", dir=paths.runs_dir()))
+    folder.chmod(0o755)
+    stories = [
+        {"api": c.conversation.api, "name": c.conversation.name, "fields": len(c.differences), "text": _plain_text(c, versions)}
+        for c, versions in alike([c for c in cases if c.state == DIFFERING])
+    ]
+    return conform.render(folder, document | {"command": command, "stories": stories, "versions": facts.versions()})
+
+
 def write_junit(path: Path, cases: list[Case], unneeded: list[str], took_s: float) -> None:
     """One test case a conversation; what nobody excuses is a failure, what could not be held an error."""
     suite = ElementTree.Element("testsuite", name="ordeal.conform", time=f"{took_s:.1f}", tests=str(len(cases) + len(unneeded)))
@@ -111,10 +136,8 @@ def write_junit(path: Path, cases: list[Case], unneeded: list[str], took_s: floa
             tally[tag] += 1
 
     tags = {DIFFERING: "failure", UNHELD: "error", LACKING: "skipped", EXCUSED: "skipped", EQUAL: ""}
-    plain = Terminal()
-    plain.colour = False
     for case in cases:
-        text = "\n".join(told(case, plain, True)) if case.differences else ""
+        text = _plain_text(case) if case.differences else ""
         add(case.conversation.api, case.conversation.name, tags[case.state], case.why or f"{len(case.differences)} fields differ", text)
     for excuse in unneeded:
         add("known", excuse, "failure", "nothing needs this excuse any more")

@@ -64,16 +64,21 @@ class Roles:
 
     def _value(self, field: Field | None, name: str, value: Any, api: str, final: bool) -> Any:
         if field is not None and field.type == "records":
+            if value and len(value) > 1 and value[-1].get("Incomplete"):  # a limit may cut the last batch, and clients drop it
+                value = value[:-1]
             return None if value is None else [self._batch(batch, api, final) for batch in value]
         if isinstance(value, list):
             if field is not None and field.element == "struct":
                 if whose := LISTINGS.get((api, name)):
-                    value = [one for one in value if one[whose] in self._said or any(name in str(one[whose]) for name in self._names)]
+                    value = [one for one in value if self._concerns_us(one[whose])]
                 # Ids are numbered as they are met, so the order has to be there before them.
                 value = sorted(value, key=lambda one: json.dumps(self._fields(field.fields, one, api, False), sort_keys=True))
             found = [self._one(field, name, one, api, final) for one in value]
             return sorted(found) if name in SETS else found
         return self._one(field, name, value, api, final)
+
+    def _concerns_us(self, name: Any) -> bool:
+        return name in self._said or self._renamed(name) in self._said or "$me" in str(self._renamed(name))
 
     def _one(self, field: Field | None, name: str, value: Any, api: str, final: bool) -> Any:
         if isinstance(value, dict):

@@ -29,6 +29,8 @@ def lacks(conversation: Conversation, offered: dict[int, schema.Range], cluster:
         return f"a cluster of {count(conversation.nodes, 'broker')}"
     if conversation.alone and not cluster.ours:
         return "brokers that may be killed"
+    if conversation.own and not cluster.ours:
+        return "a cluster that may be changed"
     if conversation.anyway:
         return ""
     for api, version in conversation.apis():
@@ -63,6 +65,7 @@ def held(conversations: Iterable[Conversation], cluster: Cluster, terminal: Term
         for conversation in (c for c in wanted if c.alone):
             one_of(conversation)
     finally:
-        place.close()
+        if trouble := place.close():
+            terminal.line(f"  topics with {place.run} in their names are left in the cluster: {trouble}")
     done.took_s = time.monotonic() - began
     return done

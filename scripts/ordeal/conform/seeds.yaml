@@ -1,6 +1,6 @@
 # One valid request of each API, from which generated.py makes the conversations in which one field is wrong.
 # with: the request, with the fields of all its versions. before, after: steps around it. leave: fields, or single values of them, that are not tried:
-# most of them because Kafka gives no answer at all.
+# most of them because Kafka gives no answer at all. own: as of a written conversation.
 
 Produce:
   before: [{topic: $me}]
@@ -53,13 +53,13 @@ FindCoordinator:
   values: {KeyType: [1, 2, 3]}
 
 JoinGroup:
-  with: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 1000, ProtocolType: consumer, Protocols: [{Name: range, Metadata: "hex:0000000000000000"}]}
+  with: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 9000, ProtocolType: consumer, Protocols: [{Name: range, Metadata: "hex:0000000000000000"}]}
   values: {SessionTimeoutMs: [5999, 6000, 1800000, 1800001]}
   leave: [Protocols=twice, Protocols.Metadata=unknown, Protocols.Metadata=long, Protocols.Metadata=odd]
 
 Heartbeat:
   before: &member
-    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 1000, ProtocolType: consumer, Protocols: [{Name: range, Metadata: meta}]}
+    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 9000, ProtocolType: consumer, Protocols: [{Name: range, Metadata: meta}]}
       version: 3
       keep: {member: MemberId}
       given: true
@@ -77,7 +77,7 @@ LeaveGroup:
 
 SyncGroup:
   before:
-    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 1000, ProtocolType: consumer, Protocols: [{Name: range, Metadata: meta}]}
+    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 9000, ProtocolType: consumer, Protocols: [{Name: range, Metadata: meta}]}
       version: 3
       keep: {member: MemberId}
       given: true
@@ -106,7 +106,7 @@ ApiVersions:
 CreateTopics:
   with: &topics
     timeoutMs: 5000
-    Topics: [{Name: $me, NumPartitions: 2, ReplicationFactor: 1, Configs: [{Name: retention.ms, Value: "1000000"}]}]
+    Topics: [{Name: $me, NumPartitions: 2, ReplicationFactor: 1, Configs: [{Name: retention.ms, Value: "2000000"}]}]
   after:
     - settle: true
     - Metadata: {Topics: [{Name: $me}], AllowAutoTopicCreation: false}
@@ -211,9 +211,11 @@ DescribeAcls:
   with: {ResourceTypeFilter: 1, PatternTypeFilter: 1, Operation: 1, PermissionType: 1}
 
 CreateAcls:
+  own: true
   with: {Creations: [{ResourceType: 2, ResourceName: $me, Principal: "User:a", Host: "*", Operation: 3, PermissionType: 3}]}
 
 DeleteAcls:
+  own: true
   with: {Filters: [{ResourceTypeFilter: 2, ResourceNameFilter: $me, Operation: 1, PermissionType: 1}]}
 
 DescribeConfigs:
@@ -244,6 +246,7 @@ CreatePartitions:
   leave: [TimeoutMs, Topics.Count=2147483647]
 
 CreateDelegationToken:
+  own: true
   with: {MaxLifetimeMs: 1000}
 
 RenewDelegationToken:
@@ -264,6 +267,7 @@ DeleteGroups:
   leave: ["GroupsNames=[empty]"]
 
 ElectLeaders:
+  own: true
   before: [{topic: $me}]
   with: {ElectionType: 0, TopicPartitions: [{Topic: $me, Partitions: [0]}], TimeoutMs: 5000}
   leave: [TimeoutMs]
@@ -315,6 +319,7 @@ DescribeQuorum:
   with: {Topics: [{TopicName: __cluster_metadata, Partitions: [{PartitionIndex: 0}]}]}
 
 UpdateFeatures:
+  own: true
   with: {timeoutMs: 5000, ValidateOnly: true, FeatureUpdates: [{Feature: nonsense.version, MaxVersionLevel: 1}]}
   leave: [timeoutMs, ValidateOnly]
 
@@ -334,6 +339,7 @@ DescribeProducers:
   with: {Topics: [{Name: $me, PartitionIndexes: [0]}]}
 
 UnregisterBroker:
+  own: true
   with: {BrokerId: 99}
   leave: [BrokerId=1, BrokerId=0]
 
@@ -367,9 +373,11 @@ DescribeTopicPartitions:
   values: {ResponsePartitionLimit: [1, 2], Cursor: [{TopicName: $me, PartitionIndex: 1}]}
 
 AddRaftVoter:
+  own: true
   with: {ClusterId: nonsense, TimeoutMs: 1000, VoterId: 99, VoterDirectoryId: AAAAAAAAAAAAAAAAAAAAAQ, Listeners: [{Name: CONTROLLER, Host: 127.0.0.1, Port: 1}]}
   leave: [ClusterId, TimeoutMs]
 
 RemoveRaftVoter:
+  own: true
   with: {ClusterId: nonsense, VoterId: 99, VoterDirectoryId: AAAAAAAAAAAAAAAAAAAAAQ}
   leave: [ClusterId]

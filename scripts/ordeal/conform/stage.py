@@ -1,39 +1,27 @@
 """What conversations find in a cluster: internal topics that serve, and one topic with records that all of them may read."""
 
+import contextlib
 import re
 import secrets
 import time
+from collections.abc import Callable
 from typing import Any
 
 from ordeal.conform import codec, schema
 from ordeal.conform import primitives as raw
 from ordeal.conform.cluster import Cluster
-from ordeal.conform.link import Closed, Link, Silent
+from ordeal.conform.link import Closed, Link, Silent, offered_apis
 from ordeal.conform.primitives import Malformed
-from ordeal.errors import OrdealError
 
 TOPIC, PARTITIONS, RECORDS = "stage", 2, 10
 READY_S, PAUSE_S = 60.0, 0.02
+FINAL = {-1, 17, 29, 31, 35, 36, 40, 42, 44}  # errors that no waiting mends
 PROBES = 16  # names, so that each partition of an internal topic is asked through one of them
 STAMP = 1_700_000_000_000  # of the first record; the others follow by a second each
 
 
 def offered(cluster: Cluster) -> dict[int, schema.Range]:
-    """By their keys, the APIs that it says it serves."""
-    api = schema.find("ApiVersions")
-    for version in (3, 0):
-        link = Link(cluster.connect(min(cluster.brokers)))
-        try:
-            link.send(api, version, codec.encode(api.request, version, {"ClientSoftwareName": "ordeal", "ClientSoftwareVersion": "1"}))
-            answer = link.receive(10)
-            if answer["ErrorCode"] == 0:
-                return {row["ApiKey"]: schema.Range(row["MinVersion"], row["MaxVersion"]) for row in answer["ApiKeys"]}
-        except (Closed, Silent, Malformed):
-            continue
-        finally:
-            link.close()
-    raise OrdealError(f"{cluster.title} does not say which APIs it serves: ApiVersions has no answer that Kafka's clients could read",
-                      "without it no client can talk to it")  # fmt: skip
+    return offered_apis(lambda: cluster.connect(min(cluster.brokers)), cluster.title)
 
 
 class NotReady(Exception):
@@ -47,33 +35,42 @@ class Stage:
         self.topic = TOPIC + self.run
         self.topic_id = ""  # empty without the topic, and then
         self.missing = ""  # says why
-        self._link = Link(cluster.connect(min(cluster.brokers)))
+        self._link: Link
 
     def build(self) -> None:
         """Internal topics are made by the first who asks, and each of their partitions has to be loaded."""
         for number in range(PROBES):
-            name = f"warm-{number}"
+            name = f"warm-{number}{self.run}"
             self._ask("FindCoordinator", 3, {"Key": name, "KeyType": 0})
             self._ask("FindCoordinator", 3, {"Key": name, "KeyType": 1})
             if len(self._cluster.brokers) == 1:
                 self._ask("OffsetFetch", 7, {"GroupId": name, "Topics": None})
                 self._ask("InitProducerId", 4, {"TransactionalId": name, "TransactionTimeoutMs": 60000})
 
+    def _set_minimum(self) -> None:
+        """A new Kafka cluster does this by itself, and every answer about a topic's settings would differ by that."""
+        if self._cluster.ours and len(self._cluster.brokers) == 1:
+            for_all = {"ResourceType": 4, "ResourceName": "", "Configs": [{"Name": "min.insync.replicas", "Value": "1"}]}
+            self._ask("IncrementalAlterConfigs", 1, {"Resources": [for_all]})
+
     def furnish(self) -> None:
-        """The topic with records. Without it most conversations cannot be held, but others can."""
+        """What cannot be made shows in the conversations that need it; the others are held all the same."""
+        self._tried(self.build)
+        self._tried(self._set_minimum)
+        self.missing = self._tried(self._furnish)
+
+    def _tried(self, work: Callable[[], None]) -> str:
+        """On a connection of its own; what went wrong, if anything."""
         try:
-            if self._cluster.ours:
-                self.build()
-            self._furnish()
-        except (Closed, Silent, Malformed, NotReady) as error:
-            if self._cluster.ours:
-                raise OrdealError(f"{self._cluster.title} did not become ready: {error or type(error).__name__}") from error
-            self.missing = str(error) or type(error).__name__
-            self._link.close()
-            self._link = Link(self._cluster.connect(min(self._cluster.brokers)))
+            with contextlib.closing(Link(self._cluster.connect(min(self._cluster.brokers)))) as self._link:
+                work()
+        except (Closed, Silent, Malformed, NotReady, OSError) as error:
+            return str(error) or type(error).__name__
+        return ""
 
     def _furnish(self) -> None:
         described = {"Name": self.topic, "NumPartitions": PARTITIONS, "ReplicationFactor": len(self._cluster.brokers)}
+        described["Configs"] = [{"Name": "retention.ms", "Value": "-1"}]  # its records are years old
         made = self._ask("CreateTopics", 7, {"timeoutMs": 10000, "Topics": [described]})
         if len(self._cluster.brokers) == 1:  # of several nobody knows here who leads it
             for partition in range(PARTITIONS):
@@ -96,14 +93,15 @@ class Stage:
             finally:
                 link.close()
 
-    def close(self) -> None:
-        """Leaves no topic behind in a cluster that goes on."""
-        if self.run and not self.missing:
-            topics = self._ask("Metadata", 1, {"Topics": None})["Topics"]
-            names = [row["Name"] for row in topics if row["Name"] == self.topic or re.match(rf"c[0-9a-f]{{11}}{self.run}", row["Name"])]
-            if names:
-                self._ask("DeleteTopics", 4, {"TopicNames": names, "TimeoutMs": 10000})
-        self._link.close()
+    def close(self) -> str:
+        """Leaves no topic behind in a cluster that goes on; else says why."""
+        return self._tried(self._delete_topics) if self.run else ""
+
+    def _delete_topics(self) -> None:
+        topics = self._ask("Metadata", 1, {"Topics": None})["Topics"]
+        names = [row["Name"] for row in topics if row["Name"] == self.topic or re.search(rf"c[0-9a-f]{{11}}{self.run}", row["Name"])]
+        if names:
+            self._ask("DeleteTopics", 4, {"TopicNames": names, "TimeoutMs": 60000})
 
     def _ask(self, name: str, version: int, values: codec.Values) -> codec.Values:
         return self.asked(self._link, name, version, values, READY_S)
@@ -120,7 +118,7 @@ class Stage:
             answer = link.receive(patience_s)
             if not (errors := error_codes(answer) - {0}):
                 return answer
-            if time.monotonic() > until:
+            if time.monotonic() > until or errors & FINAL:
                 raise NotReady(f"{name} is answered with error {min(errors)}")
             time.sleep(PAUSE_S)
 

@@ -36,13 +36,12 @@ class Stored:
         return outcomes if digest == conversation.digest else None
 
     def take(self, version: str, answers: dict[str, tuple[str, list[dict[str, Any]]]]) -> None:
-        self.version, self._rows = version, answers
+        """In the place of what it has of these conversations."""
+        self.version, self._rows = version, self._rows | answers
 
-    def keep(self, version: str, answers: dict[str, tuple[str, list[dict[str, Any]]]], known: set[str]) -> None:
-        """Adds answers; those of conversations that are not `known` any more go."""
-        self.version = version
-        self._rows = {name: row for name, row in sorted((self._rows | answers).items()) if name in known}
-        lines = [{"version": version}, *([name, *row] for name, row in self._rows.items())]
+    def keep(self, known: set[str]) -> None:
+        """Writes the file, without conversations that are not `known` any more."""
+        lines = [{"version": self.version}, *([name, *row] for name, row in sorted(self._rows.items()) if name in known)]
         fresh = self._path.with_suffix(".new")
         with lzma.open(fresh, "wt", preset=9) as file:
             file.writelines(json.dumps(line, separators=(",", ":"), ensure_ascii=False) + "\n" for line in lines)

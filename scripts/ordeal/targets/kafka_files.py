@@ -206,20 +206,20 @@ def logging() -> str:
     return f"-Dlog4j2.configurationFile={FILES / 'log4j2.properties'}"
 
 
-def storage_format(kafka: Kafka, properties: Path, cluster: str) -> subprocess.CompletedProcess:
+def storage_format(kafka: Kafka, properties: Path, cluster: str, *options: str) -> subprocess.CompletedProcess:
     """Kafka's own storage tool. It reads the settings as a node would, so it is also what refuses their values."""
     archive = [f"-XX:SharedArchiveFile={kafka.archive}"] if kafka.archive.is_file() else []
     command = [kafka.java, "-Xmx128m", "-XX:TieredStopAtLevel=1", *archive, "-cp", kafka.classpath, "kafka.tools.StorageTool", "format",
-               "--cluster-id", cluster, "--config", str(properties)]
+               "--cluster-id", cluster, "--config", str(properties), *options]
     return subprocess.run(command, capture_output=True, text=True, timeout=ARCHIVE_S)
 
 
-def format_all(kafka: Kafka, files: list[Path], cluster: str) -> None:
+def format_all(kafka: Kafka, files: list[Path], cluster: str, *options: str) -> None:
     """All nodes at once: most of the time is the JVM's start."""
     from concurrent.futures import ThreadPoolExecutor
 
     with ThreadPoolExecutor(max(1, len(files))) as pool:
-        outcomes = list(pool.map(lambda path: storage_format(kafka, path, cluster), files))
+        outcomes = list(pool.map(lambda path: storage_format(kafka, path, cluster, *options), files))
     for done in outcomes:
         if done.returncode != 0:
             raise OrdealError(f"Kafka {kafka.version} refused its settings", "mend them as said above", USAGE, _complaint(done.stdout + done.stderr))

@@ -10,7 +10,7 @@ from selenium.webdriver.common.action_chains import ActionChains
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
-from reports import corpus, render, simulation
+from reports import conform, corpus, render, simulation
 from reports.samples import world
 
 SIZES = {"phone": (390, 844), "wide": (1440, 900)}
@@ -37,7 +37,11 @@ def pages(tmp_path_factory):
     sweep = simulation.render_sweep(folder, {**facts, "command": "./ordeal sim --seeds 40", "worlds": rows,
                                              "marks": {"raft.vote_refused": 7, "log.tail_cut": 2, "replica.never_seen": 0}})
     bugs = corpus.render(folder, {**facts, "command": "./ordeal corpus", "bugs": json.loads(json.dumps(BUGS))}, folder / "no-scripts")
-    return {"world": page, "sweep": sweep, "corpus": bugs}
+    story = {"api": "Fetch", "name": "fetch/at-the-end@4", "fields": 1, "text": f"  1. Fetch v4 <{'x' * 300}>\n     ≠ ErrorCode: Kafka 1, here 0"}
+    compared = conform.render(tmp_path_factory.mktemp("conform"), {
+        **facts, "command": "./ordeal conform", "exit": 1, "kafka": "4.3.1", "other": "mine", "unneeded": [], "stories": [story], "differences": [],
+        "apis": {"Fetch": dict.fromkeys(conform.STATES, 1)}, "not_compared": {f"end@{v}": f"EndTxn v{v} (it has none)" for v in range(3)}})
+    return {"conform": compared, "world": page, "sweep": sweep, "corpus": bugs}
 
 
 @pytest.fixture(params=SIZES)
@@ -199,3 +203,13 @@ def test_the_rows_of_the_corpus_open(show):
     assert "search 3/3, 6 seeds" in text and "plan double-failover, caught at seed 1" in text
     assert "its branch never ran" in driver.find_element(By.ID, "bug-F5").text
     assert "not applicable" in driver.find_element(By.ID, "bug-E12").text
+
+
+def test_a_comparison_with_kafka_leads_from_an_api_to_its_differences(show):
+    driver = show("conform")
+    assert "1 of 3 conversations" in driver.find_element(By.ID, "sentence").text
+    driver.find_element(By.LINK_TEXT, "Fetch").click()
+    driver.find_element(By.CSS_SELECTOR, "#differences summary").click()
+    assert driver.find_element(By.CSS_SELECTOR, "#differences pre b").text.strip() == "≠ ErrorCode: Kafka 1, here 0"
+    assert driver.execute_script("return document.documentElement.scrollWidth <= innerWidth")
+    assert driver.find_element(By.CSS_SELECTOR, "#left-out tbody").text == "EndTxn (it has none) 3"

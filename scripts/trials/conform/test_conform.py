@@ -1,137 +1,121 @@
-"""Our broker's answers beside Apache Kafka's recorded ones, and whether the comparison sees every field."""
+"""Our broker's answers beside Apache Kafka's recorded ones, and whether the comparison sees a single changed field."""
 
+import contextlib
 import json
-import os
-import subprocess
-import sys
+import socket
+from dataclasses import replace
 
 import pytest
-from harness import ROOT
+from harness import ordeal
+from proxy import Proxy
 
-from ordeal.conform import compare, generated, hold, link, schema, stage
+from ordeal.conform import codec, compare, conversation, generated, hold, roles, schema, stage, stored
 from ordeal.conform.cluster import Started
-from ordeal.conform.conversation import Conversation
+from ordeal.conform.primitives import Malformed
 from ordeal.terminal import Terminal
 
+SERVED = 43  # APIs
 
-def conform(*words: str) -> subprocess.CompletedProcess:
-    command = [sys.executable, "-m", "ordeal", "conform", *words]
-    return subprocess.run(
-        command, capture_output=True, text=True, env={**os.environ, "PYTHONPATH": f"{ROOT / 'scripts'}:{ROOT}", "NO_COLOR": "1"}
-    )
+
+def unexcused(told):
+    found = (d for d in told["differences"] if not d["excused"])
+    return "\n".join(f"{d['conversation']} {d['step']}.{d['field']}: recorded {d['kafka']}, now {d['other']}" for d in found)[:8000]
 
 
 def test_answers_are_kafkas_but_for_what_is_known(tmp_path):
-    done = conform("--json", "--junit", str(tmp_path / "junit.xml"))
+    done = ordeal(tmp_path, "conform", "--json", "--junit", str(tmp_path / "junit.xml"))
     told = json.loads(done.stdout)
-    new = [
-        f"{d['conversation']} {d['step']}.{d['field']}: Kafka {d['kafka']}, ours {d['other']}"
-        for d in told["differences"]
-        if not d["excused"]
-    ]
-    assert not new, "\n".join(new[:50])
-    assert not told["unneeded"], "mended? then: ./ordeal conform --note"
+    assert not unexcused(told)
+    assert not told["unneeded"], "take them out of known.yaml, then: ./ordeal conform --document"
     assert done.returncode == 0, done.stderr[-3000:]
-    assert sum(row["equal"] + row["excused"] for row in told["apis"].values()) >= 2000
+    served = [row for row in told["apis"].values() if row["equal"]]
+    assert len(served) == SERVED and not any(row["lacking"] for row in served)
+    assert sum(row["equal"] for row in served) >= 2000
     assert (tmp_path / "junit.xml").read_text().count("<testcase") > 2000
 
 
 @pytest.mark.long
-def test_kafka_still_answers_as_it_was_recorded():
-    done = conform("--target", "kafka", "--json")
+def test_kafka_asked_afresh_answers_as_our_broker_does(tmp_path):
+    done = ordeal(tmp_path, "conform", "--fresh", "--json")
+    assert not unexcused(json.loads(done.stdout))
     assert done.returncode == 0, done.stderr[-3000:]
-
-
-# ---- the comparison's own power
-
-
-FIELDS = 6  # about so many of each API are changed, one after the other
-
-
-class Rewriting(link.Link):
-    """Changes one field of the first answer of one API on its way."""
-
-    api, place, changed = "", (), False
-
-    def receive(self, timeout_s):
-        api = self._waiting[0][1].name
-        found = super().receive(timeout_s)
-        if api == self.api and not self.changed:
-            self.changed, inner = True, found
-            for name in self.place[:-1]:
-                inner = inner[name]
-            inner[self.place[-1]] = other_than(inner[self.place[-1]])
-        return found
-
-
-def other_than(value):
-    if value is None:
-        return "something"
-    if isinstance(value, bool):
-        return not value
-    return value + 7 if isinstance(value, (int, float)) else value + "x"
-
-
-def leaves(values, path=()):
-    """Every place of a decoded answer that has a plain value."""
-    if isinstance(values, dict):
-        for name, value in values.items():
-            yield from leaves(value, (*path, name))
-    elif isinstance(values, list):
-        for number, value in enumerate(values[:1]):
-            yield from leaves(value, (*path, number))
-    else:
-        yield path
 
 
 @pytest.fixture(scope="module")
 def place(tmp_path_factory):
     with Started("ordeal", 1, {}, tmp_path_factory.mktemp("conform") / "cluster", Terminal()) as cluster:
-        there = stage.Stage(cluster, stage.offered(cluster))
+        offered = stage.offered(cluster)
+        there = stage.Stage(cluster, offered)
         there.furnish()
-        yield cluster, there
-        there.close()
+        del offered[schema.find("ConsumerGroupHeartbeat").key]  # listed to be refused
+        yield cluster, there, offered
 
 
-def test_a_single_changed_field_is_seen_in_every_api(place, monkeypatch):
-    cluster, there = place
-    offered, seen = stage.offered(cluster), {}
-    plain = {
-        c.api: c for c in generated.everything() if "/plain@" in c.name and c.version in offered.get(schema.find(c.api).key, schema.NONE)
-    }
-    assert len(plain) >= 30
-    for name, conversation in plain.items():
-        again = numbered(conversation)
-        raw = []
-        monkeypatch.setattr(hold, "Link", recorder(name, raw))
-        usual = hold.held(next(again), cluster, there)
-        places = list(leaves(raw[0]))
-        places = places[:: max(1, len(places) // FIELDS)]
-        hits = 0
-        for path in places:
-            monkeypatch.setattr(hold, "Link", type("One", (Rewriting,), {"api": name, "place": path}))
-            changed = hold.held(next(again), cluster, there)
-            found = compare.differences(conversation, usual, changed)
-            hits += any(str(path[-1]) in d.field or d.field == "answer" for d in found)
-        seen[name] = hits, len(places)
-    assert not [name for name, (hits, _) in seen.items() if not hits], seen
+def leaves(values, path=()):
+    """Every plain value of a decoded answer, by its place."""
+    if not isinstance(values, (dict, list)):
+        return {path: values}
+    inner = values.items() if isinstance(values, dict) else enumerate(values)
+    return {at: leaf for name, value in inner for at, leaf in leaves(value, (*path, name)).items()}
 
 
-def numbered(conversation: Conversation):
-    """The same again, under names of its own each time."""
-    number = 0
-    while True:
-        number += 1
-        yield Conversation(f"{conversation.name}#{number}", conversation.api, conversation.version, conversation.steps)
+def test_every_version_of_every_api_has_a_successful_answer_with_data(place):
+    _, _, offered = place
+    wanted = {(api.name, v) for api in schema.apis().values() for v in api.versions if v in offered.get(api.key, schema.NONE)}
+    recorded = stored.Stored().load()
+    for one in [*conversation.written(), *generated.everything()]:
+        for number, outcome in zip(one.answered(), recorded.find(one) or ()):
+            step, answer = one.steps[number - 1], outcome.get("answer")
+            if step.api and answer and (step.api.name, step.version) in wanted:
+                lists = [value for value in answer.values() if isinstance(value, list)]
+                errors = [code for at, code in leaves(answer).items() if str(at[-1]).endswith("ErrorCode")]
+                if not any(errors) and (any(lists) or not lists):
+                    wanted.remove((step.api.name, step.version))
+    assert not wanted
 
 
-def recorder(api: str, found: list):
-    class Recording(link.Link):
-        def receive(self, timeout_s):
-            asked = self._waiting[0][1].name
-            answer = super().receive(timeout_s)
-            if asked == api:
-                found.append(json.loads(json.dumps(answer)))
-            return answer
+class OneField:
+    """Flips a bit in the first answer of an API: the first from `share` of its length on that changes exactly one field."""
 
-    return Recording
+    # Ids, texts and times may be any the first time that they are seen.
+    FREE = {*roles.TEXTS, *roles.NUMBERED, *roles.MEASURED, *roles.OF_QUORUM, *roles.TIMES, "TopicId", "ReplicaDirectoryId"}
+
+    def __init__(self, api, share):
+        self.api, self.share, self.changed = api, share, None
+
+    def __call__(self, api, version, body):
+        if api.name != self.api or self.changed:
+            return body
+        before, start = leaves(codec.decode(api.response, version, body)), int(self.share * len(body))
+        of_all = api.name in ("ListGroups", "ListTransactions", "ListConfigResources")  # entries of other conversations do not count
+        for at in [*range(0 if of_all else start, len(body)), *range(start)]:
+            other = body[:at] + bytes([body[at] ^ 1]) + body[at + 1 :]
+            with contextlib.suppress(Malformed):
+                after = leaves(codec.decode(api.response, version, other))
+                places = [path for path in before | after if before.get(path, ...) != after.get(path, ...)]
+                if len(places) == 1 and places[0][-1] not in self.FREE:
+                    self.changed = places[0]
+                    return other
+        return body
+
+
+def test_a_proxy_that_changes_one_field_is_found_out_each_time_in_every_api(place, monkeypatch):
+    cluster, there, offered = place
+    plain = {c.api: c for c in generated.everything() if "/plain@" in c.name and schema.find(c.api).key in offered}
+    assert len(plain) == SERVED
+    direct = cluster.connect
+    with contextlib.closing(Proxy(lambda: direct(1), None)) as proxy:
+        monkeypatch.setattr(cluster, "connect", lambda node: socket.create_connection(proxy.address))
+
+        def through(one, change, mark):
+            proxy.change = change
+            return hold.held(replace(one, name=f"{one.name}#{mark}"), cluster, there)
+
+        for name, whole in plain.items():
+            last = next(n for n, step in enumerate(whole.steps) if step.api and step.api.name == name)
+            one = replace(whole, steps=whole.steps[: last + 1])
+            usual = through(one, OneField(None, 0), "usual")
+            assert not compare.differences(one, usual, through(one, OneField(None, 0), "again")), name
+            for share in (0, 0.3, 0.6, 0.9):
+                change = OneField(name, share)
+                assert compare.differences(one, usual, through(one, change, share)), f"{name}: {change.changed}"

@@ -51,3 +51,10 @@ def test_the_documented_example_tries_a_broker_by_its_command_line(tmp_path):
     assert len({e["kind"] for e in acted(tmp_path)}) >= 2 and any(t.startswith("n") for e in acted(tmp_path) for t in e["targets"])
     assert any(e["event"] == "role.change" and e["role"].startswith("leader(") for e in events(tmp_path)), "roles were seen from outside"
     assert verdict(tmp_path)["counts"]["partitions_drained"] == 18
+
+
+def test_the_documented_example_is_compared_with_kafka(tmp_path):
+    done = ordeal(tmp_path, "conform", "--target", str(EXAMPLE), "generated/Fetch/plain", "restart/*", "--json",
+                  ORDEAL_BROKER=FOREIGN.format(program=paths.binary("ordeal-broker")))
+    assert done.returncode == 0, told(done)
+    assert {name: row["equal"] for name, row in json.loads(done.stdout)["apis"].items()} == {"Fetch": 15, "Produce": 1}

@@ -10,6 +10,7 @@ asked-of-a-follower:
       CreateTopics: {timeoutMs: 5000, Topics: [{Name: $me, NumPartitions: -1, ReplicationFactor: -1, Assignments: [{PartitionIndex: 0, BrokerIds: [$n1, $n2, $n3]}]}]}
       version: 7
       keep: {id: Topics.0.TopicId}
+      given: true
     - &everywhere
       ListOffsets: {ReplicaId: -1, Topics: [{Name: $me, Partitions: [{PartitionIndex: 0, Timestamp: -1}]}]}
       version: 7
@@ -27,16 +28,15 @@ asked-of-a-follower:
 
 read-from-a-follower:
   about: Fetch
-  versions: 4,11,12,18
+  versions: 4,10,11,12
   nodes: 3
   steps:
     - *make
     - *everywhere
-    - Metadata: {Topics: [{Name: $me}], AllowAutoTopicCreation: false}
-      version: 9
+    - DescribeProducers: {Topics: [{Name: $me, PartitionIndexes: [0]}]}
       via: follower
       to: $n3
-      until: {Topics.0.Partitions.0.LeaderId: $n1}
+      patience: 30
     - Fetch: {MaxWaitMs: 50, MinBytes: 1, MaxBytes: 100000, Topics: [{Topic: $me, TopicId: $id, Partitions: [{Partition: 0, FetchOffset: 0, PartitionMaxBytes: 100000}]}]}
       via: follower
 
@@ -72,6 +72,63 @@ asked-of-another-coordinator:
       via: coordinator
       to: $coordinator
 
+administered-at-a-follower:
+  about: DeleteRecords
+  nodes: 3
+  steps:
+    - *make
+    - *everywhere
+    - DescribeProducers: {Topics: [{Name: $me, PartitionIndexes: [0]}]}
+      via: follower
+      to: $n2
+      patience: 30
+    - DeleteRecords: {TimeoutMs: 5000, Topics: [{Name: $me, Partitions: [{PartitionIndex: 0, Offset: 0}]}]}
+      via: follower
+    - OffsetForLeaderEpoch: {ReplicaId: -1, Topics: [{Topic: $me, Partitions: [{Partition: 0, LeaderEpoch: 0}]}]}
+      via: follower
+    - WriteTxnMarkers: {Markers: [{ProducerId: 797000, Topics: [{Name: $me, PartitionIndexes: [0]}]}]}
+      via: follower
+
+group-of-another-coordinator:
+  about: OffsetFetch
+  nodes: 3
+  steps:
+    - FindCoordinator: {Key: $me, KeyType: 0}
+      version: 3
+      keep: {coordinator: NodeId}
+    - OffsetFetch: {GroupId: $me, Topics: [{Name: $stage, PartitionIndexes: [0]}], Groups: [{GroupId: $me, Topics: null}]}
+      to: not $coordinator
+    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 1000, ProtocolType: consumer, Protocols: [{Name: range, Metadata: m}]}
+    - SyncGroup: {GroupId: $me, GenerationId: 1, MemberId: nobody, ProtocolType: consumer, ProtocolName: range}
+    - Heartbeat: {GroupId: $me, GenerationId: 1, MemberId: nobody}
+    - LeaveGroup: {GroupId: $me, Members: [{MemberId: nobody}]}
+    - DescribeGroups: {Groups: [$me], IncludeAuthorizedOperations: true}
+    - DeleteGroups: {GroupsNames: [$me]}
+    - OffsetDelete: {GroupId: $me, Topics: [{Name: $stage, Partitions: [{PartitionIndex: 0}]}]}
+    - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: 797000, Topics: [{Name: $stage, Partitions: [{PartitionIndex: 0}]}]}
+
+transaction-of-another-coordinator:
+  about: InitProducerId
+  nodes: 3
+  steps:
+    - FindCoordinator: {Key: $me, KeyType: 1}
+      version: 3
+      keep: {coordinator: NodeId}
+    - InitProducerId: {TransactionalId: $me, TransactionTimeoutMs: 60000}
+      to: not $coordinator
+    - AddPartitionsToTxn: {V3AndBelowTransactionalId: $me, V3AndBelowProducerId: 797000, V3AndBelowTopics: [{Name: $stage, Partitions: [0]}]}
+      version: 3
+    - AddOffsetsToTxn: {TransactionalId: $me, ProducerId: 797000, GroupId: $me}
+    - EndTxn: {TransactionalId: $me, ProducerId: 797000}
+    - DescribeTransactions: {TransactionalIds: [$me]}
+
+minimum-of-a-new-cluster:
+  about: DescribeConfigs
+  versions: 4
+  nodes: 3
+  steps:
+    - DescribeConfigs: {Resources: [{ResourceType: 2, ResourceName: $stage, ConfigurationKeys: [min.insync.replicas]}]}
+
 leader-killed:
   about: Metadata
   versions: 9
@@ -80,7 +137,7 @@ leader-killed:
   steps:
     - *make
     - *everywhere
-    - Produce: {Acks: -1, TimeoutMs: 5000, TopicData: [{Name: $me, PartitionData: [{Index: 0, Records: {Records: [{Value: a, Timestamp: 1700000000000}]}}]}]}
+    - Produce: {Acks: -1, TimeoutMs: 5000, TopicData: [{Name: $me, PartitionData: [{Index: 0, Records: {Records: [{Value: a}]}}]}]}
       version: 9
     - kill: $n1
     - Metadata: {Topics: [{Name: $me}], AllowAutoTopicCreation: false}
@@ -91,8 +148,11 @@ leader-killed:
     - Fetch: {MaxWaitMs: 500, MinBytes: 1, MaxBytes: 100000, Topics: [{Topic: $me, Partitions: [{Partition: 0, CurrentLeaderEpoch: 1, FetchOffset: 0, PartitionMaxBytes: 100000}]}]}
       version: 12
       via: second
+      until: {Responses.0.Partitions.0.HighWatermark: 1}
     - Fetch: {MaxWaitMs: 500, MinBytes: 1, MaxBytes: 100000, Topics: [{Topic: $me, Partitions: [{Partition: 0, CurrentLeaderEpoch: 0, FetchOffset: 0, PartitionMaxBytes: 100000}]}]}
       version: 12
+      via: second
+    - Fetch: {MaxWaitMs: 500, MinBytes: 1, MaxBytes: 100000, Topics: [{TopicId: $id, Partitions: [{Partition: 0, CurrentLeaderEpoch: 0, FetchOffset: 0, PartitionMaxBytes: 100000}]}]}
       via: second
     - OffsetForLeaderEpoch: {ReplicaId: -1, Topics: [{Topic: $me, Partitions: [{Partition: 0, CurrentLeaderEpoch: 1, LeaderEpoch: 0}]}]}
       via: second
@@ -111,14 +171,54 @@ too-few-in-sync:
   steps:
     - CreateTopics: {timeoutMs: 5000, Topics: [{Name: $me, NumPartitions: -1, ReplicationFactor: -1, Assignments: [{PartitionIndex: 0, BrokerIds: [$n1, $n2, $n3]}], Configs: [{Name: min.insync.replicas, Value: "3"}]}]}
       version: 7
+      given: true
     - *everywhere
     - kill: $n3
+    - Produce: {Acks: -1, TimeoutMs: 50, TopicData: [{Name: $me, PartitionData: [{Index: 0, Records: {Records: [{Value: a}]}}]}]}
     - Metadata: {Topics: [{Name: $me}], AllowAutoTopicCreation: false}
       version: 9
       until: {Topics.0.Partitions.0.IsrNodes: [$n1, $n2]}
       patience: 40
+    - wait: 1  # Kafka tells clients of a change before its partitions know
     - Produce: &one {Acks: -1, TimeoutMs: 5000, TopicData: [{Name: $me, PartitionData: [{Index: 0, Records: {Records: [{Value: a}]}}]}]}
     - Produce: {Acks: 1, TimeoutMs: 5000, TopicData: [{Name: $me, PartitionData: [{Index: 0, Records: {Records: [{Value: a}]}}]}]}
     - start: $n3
     - *whole
     - Produce: *one
+      patience: 30
+
+elections:
+  about: ElectLeaders
+  versions: 2
+  nodes: 3
+  why: Three partitions prefer a broker that is lost, and a fourth has no other.
+  steps:
+    - CreateTopics:
+        timeoutMs: 5000
+        Topics:
+          - {Name: $me, NumPartitions: -1, ReplicationFactor: -1, Assignments: [{PartitionIndex: 0, BrokerIds: &third-first [$n3, $n1, $n2]}, {PartitionIndex: 1, BrokerIds: *third-first}, {PartitionIndex: 2, BrokerIds: *third-first}]}
+          - {Name: $me-alone, NumPartitions: -1, ReplicationFactor: -1, Assignments: [{PartitionIndex: 0, BrokerIds: [$n3]}]}
+      given: true
+    - settle: true
+    - kill: $n3
+    - Metadata: {Topics: [{Name: $me-alone}], AllowAutoTopicCreation: false}
+      until: {Topics.0.Partitions.0.LeaderId: -1}
+      patience: 40
+    - DescribeTopicPartitions: {Topics: [{Name: $me-alone}]}
+    - DescribeCluster: {IncludeFencedBrokers: true}
+    - *everywhere
+    - ListOffsets: {ReplicaId: -1, Topics: [{Name: $me, Partitions: [{PartitionIndex: 0, CurrentLeaderEpoch: 0, Timestamp: -1}]}]}
+    - OffsetForLeaderEpoch: {ReplicaId: -1, Topics: [{Topic: $me, Partitions: [{Partition: 0, CurrentLeaderEpoch: 0, LeaderEpoch: 0}]}]}
+    - ElectLeaders: {TimeoutMs: 30000, TopicPartitions: [{Topic: $me, Partitions: [0]}]}
+      within: 40
+    - ElectLeaders: {TimeoutMs: 5000, ElectionType: 1, TopicPartitions: [{Topic: $me-alone, Partitions: [0]}]}
+    - UnregisterBroker: {BrokerId: $n3}
+    - start: $n3
+    - Metadata: {Topics: [{Name: $me}], AllowAutoTopicCreation: false}
+      until: {Topics.0.Partitions.0.IsrNodes: *third-first, Topics.0.Partitions.1.IsrNodes: *third-first, Topics.0.Partitions.2.IsrNodes: *third-first}
+      patience: 60
+    - ElectLeaders: {TimeoutMs: 5000, TopicPartitions: [{Topic: $me, Partitions: [0]}]}
+      version: 0
+    - ElectLeaders: {TimeoutMs: 5000, TopicPartitions: [{Topic: $me, Partitions: [1]}]}
+      version: 1
+    - ElectLeaders: {TimeoutMs: 5000, TopicPartitions: [{Topic: $me, Partitions: [2]}]}

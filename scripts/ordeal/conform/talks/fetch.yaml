@@ -64,3 +64,52 @@ deleted-topic:
       version: 5
     - settle: true
     - Fetch: {MaxWaitMs: 50, MinBytes: 0, MaxBytes: 100000, Topics: [{Topic: $me, TopicId: $id, Partitions: [{Partition: 0, FetchOffset: 0, PartitionMaxBytes: 100000}]}]}
+
+session-changes-to-ids:
+  about: Fetch
+  versions: 13-
+  why: A session names its topics in one way.
+  steps:
+    - Fetch: {MinBytes: 0, MaxBytes: 100000, SessionId: 0, SessionEpoch: 0, Topics: *end}
+      version: 12
+      keep: {session: SessionId}
+    - Fetch: {MinBytes: 0, MaxBytes: 100000, SessionId: $session, SessionEpoch: 1, Topics: *end}
+
+before-the-start:
+  about: Fetch
+  steps:
+    - topic: $me
+    - &two
+      Produce: {Acks: -1, TimeoutMs: 5000, TopicData: [{Name: $me, PartitionData: [{Index: 0, Records: {Records: [{Value: a, Timestamp: 1700000000000}, {Value: b, Timestamp: 1700000000000}]}}]}]}
+      version: 9
+    - DeleteRecords: {TimeoutMs: 5000, Topics: [{Name: $me, Partitions: [{PartitionIndex: 0, Offset: 1}]}]}
+    - &from-the-start
+      Fetch: {MinBytes: 0, MaxBytes: 100000, Topics: [{Topic: $me, TopicId: $id, Partitions: [{Partition: 0, FetchOffset: 0, PartitionMaxBytes: 100000}]}]}
+    - Fetch: {MinBytes: 0, MaxBytes: 100000, Topics: [{Topic: $me, TopicId: $id, Partitions: [{Partition: 0, FetchOffset: 1, PartitionMaxBytes: 100000}]}]}
+
+woken-by-a-record:
+  about: Fetch
+  versions: 4,12,18
+  steps:
+    - topic: $me
+    - Fetch: {MaxWaitMs: 20000, MinBytes: 1, MaxBytes: 100000, Topics: [{Topic: $me, TopicId: $id, Partitions: [{Partition: 0, FetchOffset: 0, PartitionMaxBytes: 100000}]}]}
+      via: reader
+      later: true
+    - wait: 0.1
+    - *two
+    - answer: reader
+
+zstd-for-an-old-client:
+  about: Fetch
+  versions: 4,9,10
+  steps:
+    - topic: $me
+      configs: {compression.type: zstd}
+    - *from-the-start
+
+past-the-end-of-its-epoch:
+  about: Fetch
+  versions: 12-
+  why: A consumer that has read what the log does not have is told where the two part.
+  steps:
+    - Fetch: {MinBytes: 0, MaxBytes: 100000, Topics: [{Topic: $stage, TopicId: $stage_id, Partitions: [{Partition: 0, LastFetchedEpoch: 0, FetchOffset: 15, PartitionMaxBytes: 100000}]}]}

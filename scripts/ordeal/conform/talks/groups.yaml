@@ -4,9 +4,9 @@ first-join-is-told-its-id:
   about: JoinGroup
   why: Since version 4 a member has to know its id before it counts.
   steps:
-    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 1000, ProtocolType: consumer, Protocols: &range [{Name: range, Metadata: meta}]}
+    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 9000, ProtocolType: consumer, Protocols: &range [{Name: range, Metadata: meta}]}
       keep: {member: MemberId}
-    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 1000, ProtocolType: consumer, MemberId: $member, Protocols: *range}
+    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 9000, ProtocolType: consumer, MemberId: $member, Protocols: *range}
 
 two-members:
   about: JoinGroup
@@ -37,11 +37,11 @@ static-member-returns:
   why: A static member that comes back in time changes nothing, whatever it subscribes to now.
   steps:
     - &static
-      JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 1000, GroupInstanceId: one, ProtocolType: consumer, Protocols: [{Name: range, Metadata: "hex:000000000001000161ffffffff"}]}
+      JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 9000, GroupInstanceId: one, ProtocolType: consumer, Protocols: [{Name: range, Metadata: "hex:000000000001000161ffffffff"}]}
       keep: {first: MemberId}
-    - SyncGroup: {GroupId: $me, GenerationId: 1, MemberId: $first, GroupInstanceId: one, Assignments: [{MemberId: $first, Assignment: all}]}
+    - SyncGroup: {GroupId: $me, GenerationId: 1, MemberId: $first, GroupInstanceId: one, ProtocolType: consumer, ProtocolName: range, Assignments: [{MemberId: $first, Assignment: all}]}
     - *static
-    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 1000, GroupInstanceId: one, ProtocolType: consumer, Protocols: [{Name: range, Metadata: "hex:000000000001000162ffffffff"}]}
+    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 9000, GroupInstanceId: one, ProtocolType: consumer, Protocols: [{Name: range, Metadata: "hex:000000000001000162ffffffff"}]}
     - Heartbeat: {GroupId: $me, GenerationId: 1, MemberId: $first, GroupInstanceId: one}
     - DescribeGroups: {Groups: [$me]}
 
@@ -50,9 +50,9 @@ other-protocols:
   versions: 3,6,9
   steps:
     - *joins
-    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 1000, ProtocolType: consumer, Protocols: [{Name: sticky, Metadata: m}]}
-    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 1000, ProtocolType: connect, Protocols: *range}
-    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 1000, ProtocolType: consumer, MemberId: nobody, Protocols: *range}
+    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 9000, ProtocolType: consumer, Protocols: [{Name: sticky, Metadata: m}]}
+    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 9000, ProtocolType: connect, Protocols: *range}
+    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 9000, ProtocolType: consumer, MemberId: nobody, Protocols: *range}
 
 leave-and-stay-away:
   about: LeaveGroup
@@ -89,3 +89,39 @@ described-and-listed:
     - *syncs
     - DescribeGroups: {Groups: [$me]}
     - ListGroups: {StatesFilter: [Stable]}
+
+replaced-instance:
+  about: SyncGroup
+  versions: 3-
+  why: Whatever a static member says under the id that it had before is fenced.
+  steps:
+    - *static
+    - SyncGroup: {GroupId: $me, GenerationId: 1, MemberId: $first, GroupInstanceId: one, ProtocolType: consumer, ProtocolName: range}
+    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 9000, GroupInstanceId: one, ProtocolType: consumer, Protocols: *range}
+    - SyncGroup: {GroupId: $me, GenerationId: 1, MemberId: $first, GroupInstanceId: one, ProtocolType: consumer, ProtocolName: range}
+    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 9000, MemberId: $first, GroupInstanceId: one, ProtocolType: consumer, Protocols: *range}
+    - OffsetCommit: {GroupId: $me, GenerationIdOrMemberEpoch: 1, MemberId: $first, GroupInstanceId: one, Topics: [{TopicId: $stage_id, Partitions: [{PartitionIndex: 0, CommittedOffset: 5}]}]}
+    - LeaveGroup: {GroupId: $me, Members: [{MemberId: $first, GroupInstanceId: one}]}
+    - LeaveGroup: {GroupId: $me, Members: [{GroupInstanceId: one}]}
+
+sync-during-a-rebalance:
+  about: SyncGroup
+  steps:
+    - *joins
+    - *syncs
+    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 5000, ProtocolType: consumer, Protocols: *range}
+      version: 3
+      via: second
+      later: true
+    - Heartbeat: {GroupId: $me, GenerationId: 1, MemberId: $first}
+      until: {ErrorCode: 27}
+    - SyncGroup: {GroupId: $me, GenerationId: 1, MemberId: $first, ProtocolType: consumer, ProtocolName: range}
+    - DescribeGroups: {Groups: [$me]}
+
+offsets-of-another-protocol:
+  about: OffsetDelete
+  why: Nobody knows what its members read.
+  steps:
+    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 5000, ProtocolType: connect, Protocols: *range}
+      version: 3
+    - OffsetDelete: {GroupId: $me, Topics: [{Name: $stage, Partitions: [{PartitionIndex: 0}]}]}

@@ -26,7 +26,7 @@ commit-as-a-member:
   why: The right generation commits; an old one, a future one and a stranger do not.
   steps:
     - &join
-      JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 1000, ProtocolType: consumer, Protocols: [{Name: range, Metadata: meta}]}
+      JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 9000, ProtocolType: consumer, Protocols: [{Name: range, Metadata: meta}]}
       version: 3
       keep: {member: MemberId}
     - &sync
@@ -70,7 +70,7 @@ delete-while-subscribed:
   about: OffsetDelete
   why: A consumer's own protocol says which topics it reads; their offsets stay.
   steps:
-    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 1000, ProtocolType: consumer, Protocols: [{Name: range, Metadata: "hex:0000000000010005737461676500000000"}]}
+    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 9000, ProtocolType: consumer, Protocols: [{Name: range, Metadata: "hex:0000000000010005737461676500000000"}]}
       version: 3
       keep: {member: MemberId}
     - *sync

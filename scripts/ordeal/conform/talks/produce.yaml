@@ -87,3 +87,17 @@ far-future:
   steps:
     - topic: $me
     - Produce: {Acks: -1, TimeoutMs: 5000, TopicData: [{Name: $me, TopicId: $id, PartitionData: [{Index: 0, Records: {Records: [{Value: a, Timestamp: 1700000000000}, {Value: b, Timestamp: 4000000000000}]}}]}]}
+
+to-an-internal-topic:
+  about: Produce
+  versions: 3,9,12
+  own: true
+  steps:
+    - Produce: {Acks: -1, TimeoutMs: 5000, TopicData: [{Name: __consumer_offsets, PartitionData: [{Index: 0, Records: {Records: [{Value: a}]}}]}]}
+
+refused-without-an-acknowledgement:
+  about: Produce
+  versions: 3,9,13
+  why: Only a closed connection can tell the client.
+  steps:
+    - Produce: {Acks: 0, TimeoutMs: 5000, TopicData: [{Name: $stage, TopicId: $stage_id, PartitionData: [{Index: 7, Records: {Records: [{Value: a}]}}]}]}

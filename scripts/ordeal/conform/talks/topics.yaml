@@ -97,3 +97,24 @@ more-and-fewer-partitions:
     - CreatePartitions: {TimeoutMs: 5000, Topics: [{Name: $me, Count: 2, Assignments: null}]}
     - CreatePartitions: {TimeoutMs: 5000, Topics: [{Name: $me, Count: 5, Assignments: [{BrokerIds: [$n1]}]}]}
     - CreatePartitions: {TimeoutMs: 5000, Topics: [{Name: no-such-topic, Count: 5, Assignments: null}]}
+
+records-of-a-compacted-topic:
+  about: DeleteRecords
+  steps:
+    - topic: $me
+      configs: {cleanup.policy: compact}
+    - DeleteRecords: {TimeoutMs: 5000, Topics: [{Name: $me, Partitions: [{PartitionIndex: 0, Offset: 0}]}]}
+
+partitions-placed-by-hand:
+  about: CreatePartitions
+  steps:
+    - topic: $me
+    - CreatePartitions: {TimeoutMs: 5000, Topics: [{Name: $me, Count: 2, Assignments: [{BrokerIds: [99]}]}]}
+    - CreatePartitions: {TimeoutMs: 5000, Topics: [{Name: $me, Count: 3, Assignments: [{BrokerIds: [$n1]}]}]}
+    - CreatePartitions: {TimeoutMs: 5000, Topics: [{Name: $me, Count: 2, Assignments: [{BrokerIds: [$n1]}]}]}
+
+small-segments:
+  about: CreateTopics
+  versions: 4
+  steps:
+    - CreateTopics: {timeoutMs: 5000, validateOnly: true, Topics: [{Name: $me, NumPartitions: 1, ReplicationFactor: 1, Configs: [{Name: segment.bytes, Value: "1000"}]}]}

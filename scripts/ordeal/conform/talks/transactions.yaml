@@ -92,7 +92,7 @@ init-with-the-last-epoch:
 init-with-an-older-epoch:
   about: InitProducerId
   versions: 3-
-  why: A producer that was replaced must not throw out its successor, whose transaction is open.
+  why: A producer that was replaced is refused, but not before it has aborted the open transaction of its successor.
   steps:
     - topic: $me
     - *init
@@ -145,3 +145,195 @@ offsets-of-a-stranger:
     - AddOffsetsToTxn: {TransactionalId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GroupId: $me}
       version: 3
     - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GenerationId: 3, MemberId: nobody, Topics: [{Name: $stage, Partitions: [{PartitionIndex: 0, CommittedOffset: 5}]}]}
+
+init-while-its-own-is-open:
+  about: InitProducerId
+  versions: 3-
+  why: So a producer recovers from a gap in its sequences (KIP-360).
+  steps:
+    - topic: $me
+    - *init
+    - *add
+    - &bump
+      InitProducerId: {TransactionalId: $me, TransactionTimeoutMs: 60000, ProducerId: $pid, ProducerEpoch: $epoch}
+    - *described
+
+init-repeated:
+  about: InitProducerId
+  versions: 3-
+  why: The answer was lost; later a copy of the request arrives in the middle of the next transaction.
+  steps:
+    - topic: $me
+    - *init
+    - *bump
+    - *bump
+    - AddPartitionsToTxn: {V3AndBelowTransactionalId: $me, V3AndBelowProducerId: $pid, V3AndBelowProducerEpoch: $epoch+1, V3AndBelowTopics: [{Name: $me, Partitions: [0]}]}
+      version: 3
+    - *bump
+    - *described
+
+end-after-the-time-limit:
+  about: EndTxn
+  steps:
+    - topic: $me
+    - &brief
+      InitProducerId: {TransactionalId: $me, TransactionTimeoutMs: 100}
+      version: 5
+      keep: {pid: ProducerId, epoch: ProducerEpoch}
+    - *add
+    - &timed-out
+      DescribeTransactions: {TransactionalIds: [$me]}
+      until: {TransactionStates.0.TransactionState: CompleteAbort}
+      patience: 20
+    - *end
+    - EndTxn: {TransactionalId: $me, ProducerId: $pid, ProducerEpoch: $epoch, Committed: false}
+
+init-after-the-time-limit:
+  about: InitProducerId
+  versions: 3-
+  why: Nobody else has the id, so its producer may go on (KIP-588).
+  steps:
+    - topic: $me
+    - *brief
+    - *add
+    - *timed-out
+    - *add
+    - *write
+    - *bump
+    - *described
+
+fenced-adds-partitions:
+  about: AddPartitionsToTxn
+  steps:
+    - topic: $me
+    - *init
+    - &successor
+      InitProducerId: {TransactionalId: $me, TransactionTimeoutMs: 60000}
+      version: 5
+    - AddPartitionsToTxn: {V3AndBelowTransactionalId: $me, V3AndBelowProducerId: $pid, V3AndBelowProducerEpoch: $epoch, V3AndBelowTopics: [{Name: $me, Partitions: [0]}],
+                           Transactions: [{TransactionalId: $me, ProducerId: $pid, ProducerEpoch: $epoch, Topics: [{Name: $me, Partitions: [0]}]}]}
+
+one-of-two-partitions-unknown:
+  about: AddPartitionsToTxn
+  why: Neither is added.
+  steps:
+    - topic: $me
+    - *init
+    - AddPartitionsToTxn: {V3AndBelowTransactionalId: $me, V3AndBelowProducerId: $pid, V3AndBelowProducerEpoch: $epoch, V3AndBelowTopics: [{Name: $me, Partitions: [0, 7]}],
+                           Transactions: [{TransactionalId: $me, ProducerId: $pid, ProducerEpoch: $epoch, Topics: [{Name: $me, Partitions: [0, 7]}]}]}
+    - *described
+
+verified:
+  about: AddPartitionsToTxn
+  versions: 4-
+  steps:
+    - topic: $me
+      partitions: 2
+    - *init
+    - *add
+    - AddPartitionsToTxn: {Transactions: [{TransactionalId: $me, ProducerId: $pid, ProducerEpoch: $epoch, VerifyOnly: true, Topics: [{Name: $me, Partitions: [0, 1]}]}]}
+
+fenced-adds-offsets:
+  about: AddOffsetsToTxn
+  steps:
+    - *init
+    - *successor
+    - AddOffsetsToTxn: {TransactionalId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GroupId: $me}
+
+fenced-ends:
+  about: EndTxn
+  steps:
+    - topic: $me
+    - *init
+    - *add
+    - *successor
+    - *end
+    - EndTxn: {TransactionalId: $me, ProducerId: $pid, ProducerEpoch: $epoch, Committed: false}
+
+fenced-writes:
+  about: Produce
+  steps:
+    - topic: $me
+    - *init
+    - *add
+    - *write
+    - *successor
+    - Produce: {TransactionalId: $me, Acks: -1, TimeoutMs: 5000, TopicData: [{Name: $me, TopicId: $id, PartitionData: [{Index: 0, Records: {Transactional: true, ProducerId: $pid, ProducerEpoch: $epoch, BaseSequence: 1, Records: [{Value: b}]}}]}]}
+    - *read
+
+writes-under-an-unknown-id:
+  about: Produce
+  steps:
+    - topic: $me
+    - Produce: {TransactionalId: $me, Acks: -1, TimeoutMs: 5000, TopicData: [{Name: $me, TopicId: $id, PartitionData: [{Index: 0, Records: {Transactional: true, ProducerId: 794000, ProducerEpoch: 0, BaseSequence: 0, Records: [{Value: b}]}}]}]}
+
+plain-batch-inside-a-transaction:
+  about: Produce
+  versions: 3,9,13
+  steps:
+    - topic: $me
+    - *init
+    - *add
+    - *write
+    - Produce: {Acks: -1, TimeoutMs: 5000, TopicData: [{Name: $me, TopicId: $id, PartitionData: [{Index: 0, Records: {ProducerId: $pid, ProducerEpoch: $epoch, BaseSequence: 1, Records: [{Value: b}]}}]}]}
+
+offsets-without-adding:
+  about: TxnOffsetCommit
+  why: Since version 5 the request adds the group to the transaction by itself.
+  steps:
+    - *init
+    - &stage-offsets
+      TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, Topics: [{Name: $stage, Partitions: [{PartitionIndex: 0, CommittedOffset: 5}]}]}
+    - *successor
+    - *stage-offsets
+
+offsets-of-a-member:
+  about: TxnOffsetCommit
+  versions: 3-
+  why: The right generation commits; an old one, a stranger and a static member that was replaced do not (KIP-447).
+  steps:
+    - *init
+    - &add-offsets
+      AddOffsetsToTxn: {TransactionalId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GroupId: $me}
+      version: 3
+    - JoinGroup: {GroupId: $me, SessionTimeoutMs: 30000, RebalanceTimeoutMs: 30000, GroupInstanceId: one, ProtocolType: consumer, Protocols: [{Name: range, Metadata: meta}]}
+      keep: {member: MemberId}
+    - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GenerationId: 1, MemberId: $member, Topics: &five [{Name: $stage, Partitions: [{PartitionIndex: 0, CommittedOffset: 5}]}]}
+    - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GenerationId: 0, MemberId: $member, Topics: *five}
+    - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GenerationId: 1, MemberId: nobody, Topics: *five}
+    - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GenerationId: 1, MemberId: nobody, GroupInstanceId: one, Topics: *five}
+
+unstable-offsets:
+  about: OffsetFetch
+  versions: 7-
+  steps:
+    - *init
+    - *add-offsets
+    - *stage-offsets
+    - OffsetFetch: {GroupId: $me, RequireStable: true, Topics: *zero, Groups: [{GroupId: $me, Topics: [{Name: $stage, TopicId: $stage_id, PartitionIndexes: [0, 1]}]}]}
+      once: true
+
+open-one-holds-readers-back:
+  about: ListOffsets
+  versions: 2-
+  steps:
+    - topic: $me
+    - *init
+    - *add
+    - *write
+    - ListOffsets: {ReplicaId: -1, IsolationLevel: 1, Topics: &latest [{Name: $me, Partitions: [{PartitionIndex: 0, Timestamp: -1}]}]}
+    - ListOffsets: {ReplicaId: -1, IsolationLevel: 0, Topics: *latest}
+    - Fetch: {MinBytes: 0, MaxBytes: 100000, IsolationLevel: 1, Topics: [{Topic: $me, Partitions: [{Partition: 0, FetchOffset: 0, PartitionMaxBytes: 100000}]}]}
+      version: 12
+    - DescribeProducers: {Topics: [{Name: $me, PartitionIndexes: [0]}]}
+    - ListTransactions: {StateFilters: [Ongoing]}
+
+stale-markers:
+  about: WriteTxnMarkers
+  why: Neither an older epoch of the producer nor a deposed coordinator ends anything.
+  steps:
+    - topic: $me
+    - WriteTxnMarkers: {Markers: [{ProducerId: 795000, ProducerEpoch: 5, CoordinatorEpoch: 5, Topics: &here [{Name: $me, PartitionIndexes: [0]}]}]}
+    - WriteTxnMarkers: {Markers: [{ProducerId: 795000, ProducerEpoch: 4, CoordinatorEpoch: 5, Topics: *here}]}
+    - WriteTxnMarkers: {Markers: [{ProducerId: 795000, ProducerEpoch: 5, CoordinatorEpoch: 4, Topics: *here}]}
+    - DescribeProducers: {Topics: *here}
