@@ -4,7 +4,7 @@ import dataclasses
 import json
 
 from ordeal import clients, facts, layout, workloads
-from ordeal.effective import settings
+from ordeal.effective import settings, untold
 
 
 def write(trial) -> None:
@@ -28,7 +28,7 @@ def write(trial) -> None:
 
 
 def _not_covered(trial) -> list[str]:
-    missing = [*trial.target.not_covered(), workloads.find(trial.spec.workload).not_covered]
+    missing = [*trial.target.not_covered(), workloads.find(trial.spec.workload).not_covered, *untold(trial.spec, trial.read_back)]
     if trial.spec.nodes < 3:
         missing.append("failover: fewer than three brokers")
     return missing

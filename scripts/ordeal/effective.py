@@ -16,7 +16,15 @@ def settings(spec: Spec, read_back: dict | None) -> dict:
                 "log.flush.interval.messages": "1" if spec.durability == "fsync" else PAGE_CACHE, **spec.settings}
     if read_back is None:
         return intended
-    topic = read_back["topics"][spec.topic]
-    flushes = [broker["log.flush.interval.messages"] for broker in read_back["brokers"].values()] + [topic["flush.messages"]]
+    topic = read_back["topics"].get(spec.topic, {})
+    flushes = [broker.get("log.flush.interval.messages", PAGE_CACHE) for broker in read_back["brokers"].values()] + [topic.get("flush.messages", PAGE_CACHE)]
     return intended | {key: topic[key] for key in _OF_TOPIC if key in topic} | {
-        "replication.factor": read_back["replication"][spec.topic], "log.flush.interval.messages": max(flushes, key=int)}
+        "replication.factor": read_back["replication"].get(spec.topic, spec.rf), "log.flush.interval.messages": max(flushes, key=int)}
+
+
+def untold(spec: Spec, read_back: dict | None) -> list[str]:
+    """For the list of what a trial does not cover."""
+    if read_back is None or "flush.messages" in read_back["topics"].get(spec.topic, {}):
+        return []
+    return [f"the cluster's settings, which DescribeConfigs does not tell ({read_back.get('unread', 'its answer lacks them')}): "
+            "it is judged by the settings that were asked for, and as if it never flushed"]

@@ -6,7 +6,7 @@ Each takes the trial (trial.py), uses its nemesis and leaves what it learnt in i
 import json
 import time
 
-from ordeal import clients, failfast, paths, workloads
+from ordeal import clients, effective, failfast, paths, workloads
 from ordeal.errors import HARNESS, UNKNOWN, OrdealError, usage
 from ordeal.nemesis import Nemesis, Refused
 from ordeal.tail import Tail, last_lines
@@ -16,6 +16,7 @@ TICK_S = 0.2
 SETTLE_S = 0.5  # so that the watcher has looked at the others too since the last one answered
 AFTER_HEAL_S = 2  # writes go on for so long after the cluster is whole again, in a short trial for a fifth of its time
 FLUSH_S = 45  # for clients to learn the fate of what they sent
+SETTINGS_TRIES = 3
 AUDIT_S = 300
 
 
@@ -76,11 +77,17 @@ def _read_back(trial) -> None:
     while True:
         _spawn_client(trial, host, "settings", ["settings"])
         ended = trial.wait_while(trial.nemesis.send("wait", id="settings", timeout_ms=limit * 1000), "drive", "reading the settings back", limit + 5)
-        rows = [r for r in Tail(log.with_name("out-settings.log")).read() if r.get("event") == "settings"]
+        said = Tail(log.with_name("out-settings.log")).read()
+        rows, errors = [r for r in said if r.get("event") == "settings"], [r["text"] for r in said if r.get("event") == "error"]
         if ended.get("code") == 0 and rows:
             break
+        if not trial.target.tells_settings and len(errors) >= SETTINGS_TRIES:
+            trial.read_back = {"brokers": {}, "topics": {}, "replication": {}, "unread": errors[-1]}
+            trial.terminal.line(f"  not tried here: {effective.untold(trial.spec, trial.read_back)[0]}")
+            return
         if ended.get("code") != HARNESS or time.monotonic() - began > limit:
             raise trial.client_failed("reading the settings back", ended, log)
+        time.sleep(SETTLE_S)
     trial.read_back = rows[-1]
 
 
@@ -92,7 +99,8 @@ def drive(trial) -> None:
     trial.wait_for(lambda: all(trial.live.totals.get(h, {}).get("ok") for h in trial.hosts), limit, "drive", "waiting for a first write")
     late = [h for h in trial.hosts if not trial.live.totals.get(h, {}).get("ok")]
     if late:
-        raise OrdealError(f"no write of {', '.join(late)} was acknowledged within {limit} s", f"its log: "
+        driving = "".join(f" ({name} {version})" for name, version in clients.versions([trial.folder / "clients" / late[0] / "out.log"]).items())
+        raise OrdealError(f"no write of {', '.join(late)} was acknowledged within {limit} s{driving}", f"its log: "
                           f"{trial.shown('clients', late[0], 'err.log')}", detail=last_lines(trial.folder / "clients" / late[0] / "err.log"))
     _read_back(trial)
     try:

@@ -14,6 +14,7 @@ from tree import ROOT
 
 from ordeal import build, options
 from ordeal.cli import Parser
+from ordeal.conform import codec, schema
 from ordeal.errors import HARNESS, USAGE, OrdealError
 from ordeal.targets import compose, external
 from ordeal.terminal import Terminal
@@ -36,6 +37,12 @@ def metadata(brokers: dict) -> bytes:
     return struct.pack(">i", len(body)) + body
 
 
+def every_api() -> bytes:
+    listed = {"ApiKeys": [{"ApiKey": api.key, "MaxVersion": api.versions[-1]} for api in schema.apis().values() if api.versions]}
+    body = struct.pack(">i", 1) + codec.encode(schema.find("ApiVersions").response, 3, listed)
+    return struct.pack(">i", len(body)) + body
+
+
 @pytest.fixture
 def cluster():
     """Answers every connection's first request with what `answers` holds; the request is kept."""
@@ -51,7 +58,7 @@ def cluster():
                 return
             with link:
                 state["asked"].append(link.recv(1000))
-                link.sendall(state["answer"])
+                link.sendall(every_api() if state["asked"][-1][4:6] == struct.pack(">h", 18) else state["answer"])
 
     thread = threading.Thread(target=serve, daemon=True)
     thread.start()

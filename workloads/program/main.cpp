@@ -5,6 +5,7 @@
 //   ordeal-workload settings --config FILE --out DIR              print what brokers and topics are really set to
 //   ordeal-workload audit --config FILE --out DIR [--host NAME]   read everything back to its proven end
 //   ordeal-workload watch --config FILE --out FILE                write who leads what, for brokers that write no trace
+//   ordeal-workload probe HOST:PORT,...                           whether librdkafka can talk to a cluster
 //
 // Status lines (JSON) go to standard output; SIGTERM and SIGINT stop the sending, outcomes are then awaited.
 // Exit: 0 done, 2 the audit could not prove every end, 3 something of ours failed, 64 bad usage.
@@ -25,6 +26,7 @@ void print_usage() {
   fmt::print(stderr,
              "usage: ordeal-workload log|eos|group|txn|register|full|settings|audit --config FILE --out DIR [--host NAME]\n"
              "       ordeal-workload watch --config FILE --out FILE\n"
+             "       ordeal-workload probe HOST:PORT,...\n"
              "  log    create the topics, produce and consume until the configured time is over\n"
              "  eos    the same, with workers that carry what is produced from a source topic to a sink topic\n"
              "  group  the same, read by members of one group that come and go\n"
@@ -33,6 +35,7 @@ void print_usage() {
              "  full   several of these beside one another, each with topics of its own\n"
              "  settings  print the effective settings of brokers and topics\n"
              "  watch  write who leads what into a trace file, for brokers that write none, until SIGTERM\n"
+             "  probe  exit 0 if librdkafka can talk to these brokers; else 2, and why not\n"
              "  audit  read every partition to its proven end with the native client\n"
              "example: ordeal-workload log --config workload.json --out runs/latest/history --host c1\n");
 }
@@ -67,6 +70,7 @@ int main(int argc, char** argv) {
     print_usage();
     return 0;
   }
+  if (argc == 3 && std::string(argv[1]) == "probe") return run_probe(argv[2]);
   const auto arguments = parse_arguments(argc, argv);
   if (!arguments) {
     print_usage();

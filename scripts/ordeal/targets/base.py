@@ -26,6 +26,7 @@ class Target:
     quorum = True  # the active controller can be seen: the cluster is whole only with one
     controllers = "kafka"  # what is spoken on the controllers' listener: Kafka's protocol, or our own (`ordeal`)
     traces = True  # its brokers write trace.jsonl; otherwise a watcher does
+    tells_settings = False  # it serves DescribeConfigs for certain; a trial of another goes on if the answer cannot be had
     impossible: dict[str, str] = {}  # verbs that the real world can do but not with this target, and why
     start_s = 30  # for a node to serve
     connect_s = 30  # for every client host to complete a first write

@@ -34,6 +34,7 @@ BUILD_S = 900
 
 class ComposeBrokers(Target):
     name = "compose"
+    tells_settings = True
     title = "ordeal in containers"
     impossible = {"net.message": "the process that carries single messages does not stand before containers"}
     start_s = 90

@@ -15,7 +15,9 @@ import struct
 import subprocess
 import time
 
-from ordeal import paths
+from ordeal import paths, reach
+from ordeal.conform import schema
+from ordeal.conform.link import offered_apis
 from ordeal.errors import HARNESS, OrdealError, usage
 from ordeal.targets.base import Target, no_mutations
 from ordeal.terminal import Terminal, count
@@ -43,6 +45,7 @@ class ExternalCluster(Target):
         super().__init__(spec)
         self._brokers: dict[int, tuple[str, int]] = {}
         self._left_out: list[str] = []
+        self._beyond_reach: list[str] = []
         self._no_links = ""  # why clients run in the caller's network, and their links cannot be cut
 
     @property
@@ -69,8 +72,15 @@ class ExternalCluster(Target):
                 raise usage(f"broker {node} is advertised as {host}:{port}, and the auditor needs an IPv4 address there", "advertised.listeners with one")
         if self.spec.rf > len(self._brokers):
             raise usage(f"--rf {self.spec.rf}: the cluster has {count(len(self._brokers), 'broker')}", f"--rf {len(self._brokers)} --min-isr 1")
+        self._fit(terminal)
         self.spec.nodes = len(self._brokers)
         self.spec.topic = f"ordeal-{self.spec.seed}-{time.strftime('%Y%m%dT%H%M%S')}"  # what is there already is not ours to write to
+
+    def _fit(self, terminal: Terminal) -> None:
+        trouble = reach.librdkafka_trouble(self.bootstrap()) if self.spec.client == "librdkafka" else ""
+        self._beyond_reach = reach.fit(self.spec, served(self._brokers[min(self._brokers)]), trouble)
+        for words in self._beyond_reach:
+            terminal.line(f"  not tried here: {words}")
 
     def _trim_plan(self, terminal: Terminal) -> None:
         self.spec.plan_text, left_out = possible_part(self.spec.plan_name, self.spec.plan_text, self.spec.min_faults, not self._no_links)
@@ -105,6 +115,7 @@ class ExternalCluster(Target):
         return ["every fault of brokers, links between them and disks: the cluster is not ours. If brokers died "
                 "or lost power meanwhile, this trial does not know, and what they lost then is found but not explained",
                 *([f"cuts of clients' links: {self._no_links}"] if self._no_links else []),
+                *self._beyond_reach,
                 *(f"left out of the plan: {words}" for words in self._left_out)]
 
 
@@ -221,6 +232,12 @@ def numeric(host: str) -> bool:
         return host.count(".") == 3
     except OSError:
         return False
+
+
+def served(broker: tuple[str, int]) -> set[str]:
+    """The names of the APIs that it lists."""
+    offered = offered_apis(lambda: socket.create_connection(broker, ANSWER_S), "the broker at %s:%d" % broker)
+    return {name for name, api in schema.apis().items() if api.key in offered}
 
 
 def ask_any(servers: list[tuple[str, int]]) -> dict[int, tuple[str, int]]:

@@ -29,6 +29,7 @@ DIFFERENT = {
 
 class KafkaBroker(Target):
     name = "kafka"
+    tells_settings = True
     OPTIONS = ("kafka_version", "kafka_home")
     defaults = {"durability": "page-cache"}  # Kafka's own: an acknowledgement does not wait for the disk
     traces = False

@@ -9,6 +9,7 @@ from ordeal.targets.base import Target, refused
 
 class OrdealBroker(Target):
     name = "ordeal"
+    tells_settings = True
     title = "ordeal"
     controllers = "ordeal"
 

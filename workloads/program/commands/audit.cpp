@@ -14,6 +14,12 @@ namespace ordeal::program {
 
 using nlohmann::json;
 
+int run_probe(const std::string& bootstrap) {
+  const Status reached = client::probe({{"bootstrap.servers", bootstrap}, {"log_level", "0"}}, 20'000);
+  if (!reached) say({{"event", "error"}, {"text", reached.error().text}});
+  return reached ? 0 : kExitUnproven;
+}
+
 int run_settings(const workload::LogConfig& config) {
   EnvThread world;
   auto read = [&config](env::Env& env) -> env::Task<Result<workload::EffectiveSettings>> {

@@ -24,6 +24,7 @@ int block_signals();
 bool signalled(int signals);
 
 int run_clients(const Arguments& arguments, workload::LogConfig config, int signals);
+int run_probe(const std::string& bootstrap);
 int run_settings(const workload::LogConfig& config);
 int run_audit(const Arguments& arguments, workload::LogConfig config);
 int run_watch(const Arguments& arguments, int signals);

@@ -1,4 +1,6 @@
 // The clients of a trial, from the first topic to the last outcome.
+#include <fmt/format.h>
+
 #include <thread>
 
 #include "workloads/adapter/family.h"
@@ -28,7 +30,7 @@ void print_status(const workload::Progress& progress, const char* phase) {
        {"connected", progress.connected.load()}});
 }
 
-// Topics are no part of what is tried: librdkafka makes them for every client but the native one.
+// Topics are no part of what is tried: librdkafka makes them for every client but the native one, if it can.
 Status create_by_librdkafka(const workload::LogConfig& config, Duration timeout) {
   std::vector<client::NewTopicSpec> topics;
   for (const auto& topic : config.topics)
@@ -37,12 +39,19 @@ Status create_by_librdkafka(const workload::LogConfig& config, Duration timeout)
   return client::create_topics(client::rdkafka_properties(settings), topics, timeout / 1ms);
 }
 
+bool librdkafka_reaches(const workload::LogConfig& config) {
+  const client::ClientSettings settings{config.bootstrap, "ordeal-admin", config.request_timeout_ms};
+  const Status reached = client::probe(client::rdkafka_properties(settings), 10'000);
+  if (!reached) fmt::print(stderr, "ordeal-workload: {}\n", reached.error().text);
+  return reached.has_value();
+}
+
 // No client begins before each leader knows that it leads: Apache Kafka takes any sequence for a producer's first, so
 // batches that are sent again meanwhile would change places (KAFKA-14359).
 Status create_topics(const workload::LogConfig& config, workload::EnvDriver& driver, EnvThread& world) {
   if (!config.create_topics) return {};
   static constexpr Duration kTimeout = 60s;
-  const bool native = config.client == "native";
+  const bool native = config.client == "native" || !librdkafka_reaches(config);
   if (!native) ORDEAL_TRY(create_by_librdkafka(config, kTimeout));
   auto make = [&driver, native](env::Env& env) -> env::Task<Status> {
     const Instant deadline = env.scheduler.now() + kTimeout;
