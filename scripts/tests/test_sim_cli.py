@@ -70,7 +70,7 @@ def test_a_world_in_which_a_broker_ends_the_process_is_a_violation_that_is_store
     assert done.returncode == 1 and "12 worlds: 11 passed, 1 failed" in done.stdout, told(done)
     [folder] = tmp_path.glob("*-sim/seed-4")
     assert (folder / "scenario.yaml").is_file() and (folder / "report.html").is_file()
-    assert f"next: ./ordeal replay {folder}" in done.stdout, told(done)
+    assert folder.samefile(done.stdout.partition("next: ./ordeal replay ")[2].strip()), told(done)
 
 
 def test_a_violation_outranks_a_crash_elsewhere(tmp_path):
