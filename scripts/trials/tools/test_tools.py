@@ -102,7 +102,7 @@ def test_a_topic_from_its_creation_to_its_end(tools, at):
 
 def test_what_cannot_be_created_is_refused_with_kafkas_error(tools, at):
     assert "InvalidReplicationFactorException" in tools.refuses("TopicCommand", *at, "--create", "--topic", "wide", "--replication-factor", 5)
-    assert "InvalidPartitionsException" in tools.refuses("TopicCommand", *at, "--create", "--topic", "many", "--partitions", 1_000_000)
+    assert "PolicyViolationException" in tools.refuses("TopicCommand", *at, "--create", "--topic", "many", "--partitions", 1_000_000)
     create(at, "a.b")
     assert "InvalidTopicException: topic 'a_b' collides with 'a.b'" in tools.refuses("TopicCommand", *at, "--create", "--topic", "a_b")
     assert "does not exist as expected" in tools.refuses("TopicCommand", *at, "--delete", "--topic", "never")
