@@ -130,7 +130,6 @@ struct Handle {
   }
 };
 
-// One attempt; the first error that is not "already there".
 Status open_admin(rd_kafka_conf_t* conf, Handle& client) {
   char error[512];
   client.handle = rd_kafka_new(RD_KAFKA_PRODUCER, conf, error, sizeof error);
@@ -139,6 +138,7 @@ Status open_admin(rd_kafka_conf_t* conf, Handle& client) {
   return fail(Errc::invalid_argument, fmt::format("librdkafka admin: {}", error));
 }
 
+// One attempt; the first error that is not "already there".
 Status try_create(rd_kafka_t* handle, const std::vector<NewTopicSpec>& topics, int timeout_ms) {
   std::vector<rd_kafka_NewTopic_t*> wanted;
   char error[256];

@@ -120,7 +120,8 @@ def compared(arguments: argparse.Namespace, terminal: Terminal, everything: list
             kafka = talked("kafka", {}, some, terminal, abreast).answers
             answers.take(kafka_files.DEFAULT_VERSION, {c.name: (c.digest, kafka[c.name]) for c in some if c.name in kafka})
         other = talked(name, options, some, terminal, abreast)
-        other.lacking |= refused(some, answers, other)
+        if some is chosen:  # a second look leaves out the versions that were served
+            other.lacking |= refused(some, answers, other)
         return other, {c.name: judged(c, answers, other, excuses) for c in some}
 
     other, cases = one_round(chosen, rounds.ABREAST)

@@ -11,6 +11,7 @@ from cluster import Cluster, free_ports
 from harness import ordeal, row, told, until, verdict
 from proxy import APIS, Proxy
 
+from ordeal.commands.conform import UNSUPPORTED_VERSION
 from ordeal.conform import codec
 
 KEPT = {"ApiVersions", "Metadata", "Produce", "Fetch", "ListOffsets", "CreateTopics", "DeleteTopics", "OffsetForLeaderEpoch"}
@@ -18,6 +19,12 @@ ALONE = ("--rf", "1", "--min-isr", "1", "--plan", "none", "--time", "2s", "--rat
 
 
 def records_only(api, version, body):
+    if (api.name, version) == ("ListOffsets", 10):
+        answer = codec.decode(api.response, version, body)
+        for topic in answer["Topics"]:
+            for partition in topic["Partitions"]:
+                partition["ErrorCode"] = UNSUPPORTED_VERSION
+        return codec.encode(api.response, version, answer)
     if api.name != "ApiVersions":
         return body if api.name in KEPT else None
     listed = [one for one in codec.decode(api.response, version, body)["ApiKeys"] if APIS[one["ApiKey"]].name in KEPT]
@@ -46,6 +53,13 @@ def test_the_table_has_what_is_served_and_what_is_lacking(partial, tmp_path):
     missing = next(d for d in found["differences"] if d["field"] == "ApiKeys[26]")
     assert missing["again"] == f"./ordeal conform {' '.join(partial)} generated/ApiVersions/plain@0"
     assert "ApiKeys[26]" in next(tmp_path.glob("conform-*/report.html")).read_text()
+
+
+def test_an_api_that_refuses_one_version_differs_and_is_not_lacking(partial, tmp_path):
+    done = ordeal(tmp_path, "conform", *partial, "generated/ListOffsets/plain@*", "--json")
+    assert done.returncode == 1, told(done)
+    found = json.loads(done.stdout)
+    assert found["apis"]["ListOffsets"]["differing"] == 1 and not found["not_compared"]
 
 
 def test_a_trial_names_the_missing_apis_and_judges_the_rest(partial, tmp_path):
