@@ -11,11 +11,8 @@ namespace {
 
 constexpr std::size_t kSmallest = 128 << 10;  // what is below it is the heap's business
 
-// Four sizes between a power of two and the next, so that blocks fit many requests and waste a fifth of them at most.
-std::size_t block_size(std::size_t bytes) {
-  const std::size_t step = std::bit_floor(bytes) / 4;
-  return (bytes + step - 1) / step * step;
-}
+// Few sizes, so that a block fits many requests. Pages that none of them reaches take no memory.
+std::size_t block_size(std::size_t bytes) { return std::bit_ceil(bytes); }
 
 }  // namespace
 
@@ -26,6 +23,18 @@ KeptBlocks::~KeptBlocks() {
 std::size_t KeptBlocks::kept() const {
   const std::scoped_lock lock(mutex_);
   return kept_;
+}
+
+void KeptBlocks::trim(std::size_t bytes_max) {
+  const std::scoped_lock lock(mutex_);
+  const std::size_t before = kept_;
+  auto first = blocks_.begin();
+  for (; first != blocks_.end() && first->idle && before - kept_ < bytes_max; ++first) {
+    kept_ -= first->size;
+    ::munmap(first->at, first->size);
+  }
+  blocks_.erase(blocks_.begin(), first);
+  for (Block& block : blocks_) block.idle = true;
 }
 
 void* KeptBlocks::do_allocate(std::size_t bytes, std::size_t alignment) {

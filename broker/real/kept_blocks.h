@@ -2,7 +2,7 @@
 //
 // Left to the allocator, each such block goes back to the kernel, and the next one is faulted in and zeroed page by
 // page, which takes longer than all that a broker does with the bytes. Here the newest blocks wait for the next who
-// needs their size; what exceeds the limit goes back at once.
+// needs their size; what exceeds the limit goes back at once, and what nobody has needed for a while at trim().
 #pragma once
 
 #include <cstddef>
@@ -21,10 +21,14 @@ class KeptBlocks final : public std::pmr::memory_resource {
 
   std::size_t kept() const;  // bytes that nobody uses; never above the limit
 
+  // Gives back the blocks that have lain here since the call before, up to about `bytes_max`: it takes time.
+  void trim(std::size_t bytes_max);
+
  private:
   struct Block {
     void* at;
     std::size_t size;
+    bool idle = false;  // was here at the last trim()
   };
 
   void* do_allocate(std::size_t bytes, std::size_t alignment) override;

@@ -49,6 +49,20 @@ TEST_CASE("no more than the limit is kept, and the oldest goes first") {
   blocks.deallocate(taken[4], kMegabyte);
 }
 
+TEST_CASE("blocks that nobody needed between two trims go back, so many at a time") {
+  KeptBlocks blocks(8 * kMegabyte);
+  void* taken[4];
+  for (void*& block : taken) block = blocks.allocate(kMegabyte);
+  for (void* block : taken) blocks.deallocate(block, kMegabyte);
+  for (const std::size_t left : {4, 2, 1, 1}) {
+    blocks.deallocate(blocks.allocate(kMegabyte), kMegabyte);
+    blocks.trim(2 * kMegabyte);
+    CHECK(blocks.kept() == left * kMegabyte);
+  }
+  blocks.trim(2 * kMegabyte);
+  CHECK(blocks.kept() == 0);
+}
+
 TEST_CASE("small pieces are the heap's") {
   KeptBlocks blocks(kMegabyte);
   void* small = blocks.allocate(1000);

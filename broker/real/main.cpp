@@ -140,12 +140,22 @@ void block_signals(int how) {
   pthread_sigmask(how, &set, nullptr);
 }
 
+// Answers to followers have up to 10 MB each, and several are on their way to the disk.
+real::KeptBlocks& kept_blocks() {
+  static real::KeptBlocks blocks(128 << 20);
+  return blocks;
+}
+
+void trim_blocks_from_now_on(env::Scheduler& scheduler) {
+  kept_blocks().trim(32 << 20);
+  scheduler.call_at(scheduler.now() + std::chrono::milliseconds(500), [&scheduler] { trim_blocks_from_now_on(scheduler); });
+}
+
 // Frames and reads have their blocks (kept_blocks.h). What else is large, as batches that are compressed anew, is the
 // heap's: left to its defaults the allocator gives each back to the kernel and asks again, and every page is faulted in
 // and zeroed anew.
 void keep_large_blocks() {
-  static real::KeptBlocks blocks(16 << 20);
-  std::pmr::set_default_resource(&blocks);
+  std::pmr::set_default_resource(&kept_blocks());
   constexpr int kLargeBlock = 32 << 20;  // glibc allows no more
   constexpr int kKeptAtTop = 6 << 20;
   mallopt(M_MMAP_THRESHOLD, kLargeBlock);
@@ -181,6 +191,7 @@ int serve(const BrokerConfig& config) {
     world.scheduler.spawn(stop_on_signal(&world.scheduler, &broker, &signals), "signals");
     world.scheduler.spawn(start(&world.scheduler, &broker, &config, &exit_code), "start");
     if (!config.mutations.empty()) world.scheduler.spawn(tell_first_uses(&world.env, switches->get()), "mutations");
+    trim_blocks_from_now_on(world.scheduler);
     world.scheduler.run();
   }
   return exit_code;

@@ -17,7 +17,7 @@ RealScheduler::RealScheduler(TraceSink& trace, std::size_t blocking_threads)
       work_(asio::make_work_guard(io_)),
       parking_(queue_.executor("task", false)),
       wake_(io_),
-      pool_(blocking_threads) {}
+      pool_(io_, blocking_threads) {}
 
 RealScheduler::~RealScheduler() {
   pool_.join();
@@ -97,7 +97,7 @@ void RealScheduler::start(env::Task<> task, std::string_view name, bool first) {
 
 env::Task<> RealScheduler::run_blocking(std::function<void()> fn) {
   const env::ParkingLot::Token token = parking_.reserve();
-  asio::post(queue_.runs_first() ? first_pool_ : pool_, [this, token, work = std::move(fn)] {
+  (queue_.runs_first() ? first_pool_ : pool_).submit([this, token, work = std::move(fn)] {
     work();
     asio::post(io_, [this, token] { parking_.release(token); });
   });

@@ -4,12 +4,12 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/asio/thread_pool.hpp>
 #include <map>
 #include <unordered_map>
 
 #include "broker/env/parking.h"
 #include "broker/env/scheduler.h"
+#include "broker/real/blocking_pool.h"
 #include "broker/real/run_queue.h"
 
 namespace ordeal::real {
@@ -49,8 +49,8 @@ class RealScheduler final : public env::Scheduler {
   std::map<Key, std::function<void()>> timers_;
   std::unordered_map<env::TimerId, Instant> due_;
   env::TimerId next_timer_ = 1;
-  boost::asio::thread_pool pool_;
-  boost::asio::thread_pool first_pool_{1};  // what the first lane waits for must not queue behind bulk work either
+  BlockingPool pool_;
+  BlockingPool first_pool_{io_, 1};  // what the first lane waits for must not queue behind bulk work either
 };
 
 }  // namespace ordeal::real
