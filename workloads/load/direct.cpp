@@ -174,7 +174,7 @@ Result<LatencyFigures> latency(const Options& options) {
     ::usleep(100);
   }
   figures.cpu_s = cpu_seconds() - std::max(cpu, 0.0);
-  for (int round = 0; round < 600 && (*producer)->queued() > 0; ++round) (*producer)->poll(50);
+  await_deliveries(**producer, 30 * kSecond);
   for (int round = 0; round < 100 && receiver.received() < figures.acked; ++round) ::usleep(50'000);
   receiver.stop();
   figures.received = receiver.received();

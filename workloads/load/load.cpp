@@ -62,6 +62,12 @@ client::Properties producer_properties(const Options& options) {
   return all;
 }
 
+// By the clock: a poll returns with the first answer, and thousands of requests may be under way.
+void await_deliveries(client::RdProducer& producer, std::int64_t patience_ns) {
+  const std::int64_t until = now_ns() + patience_ns;
+  while (producer.queued() > 0 && now_ns() < until) producer.poll(50);
+}
+
 Bytes make_values() {
   Bytes pool(kPool);
   std::uint64_t state = 12345;
@@ -168,7 +174,7 @@ Result<ProduceFigures> produce(const Options& options) {
     if (paced) ::usleep(200);
   }
   figures.cpu_s = cpu_seconds() - std::max(cpu, 0.0);
-  for (int round = 0; round < 600 && (*producer)->queued() > 0; ++round) (*producer)->poll(50);
+  await_deliveries(**producer, 30 * kSecond);
   const auto stored = records_stored(options, *before, figures.acked);
   if (!stored) return fail(stored.error());
   figures.stored = *stored;
@@ -270,8 +276,7 @@ Result<ProbeFigures> probe(const Options& options, std::int32_t partition, std::
     for (const auto& producer : producers) producer->poll(0);
     ::usleep(static_cast<useconds_t>(interval_us));
   }
-  for (const auto& producer : producers)
-    for (int round = 0; round < 100 && producer->queued() > 0; ++round) producer->poll(50);
+  for (const auto& producer : producers) await_deliveries(*producer, 5 * kSecond);
   return figures;
 }
 

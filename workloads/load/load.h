@@ -111,6 +111,7 @@ Bytes make_values();    // a pool to take values from: compresses two to one, do
 ByteView value_of(const Bytes& pool, std::uint64_t record, std::int32_t size);
 client::Properties common_properties(const Options& options);
 client::Properties producer_properties(const Options& options);
+void await_deliveries(client::RdProducer& producer, std::int64_t patience_ns);
 // The sum of the partitions' ends, as their leaders tell.
 Result<std::int64_t> log_ends(const Options& options);
 

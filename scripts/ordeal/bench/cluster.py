@@ -70,7 +70,7 @@ class Cluster(Loads):
 
 
 def failover(cluster: Cluster, topic: str, step: dict, settle_s: float, hold_s: float) -> float:
-    """Milliseconds from the fault taking hold on the leader of `topic` to the first acknowledgement of a write sent after it."""
+    """Milliseconds from the order of a fault of the leader of `topic` to the first acknowledgement of a write sent once it was proven."""
     cluster.nemesis.events()
     name, out = cluster.start_load("probe", "--topic", topic, "--partition", 0, "--size", 100, "--seconds", settle_s + hold_s,
                                    "--interval-us", 1000)
@@ -78,24 +78,14 @@ def failover(cluster: Cluster, topic: str, step: dict, settle_s: float, hold_s: 
     begun = cluster.nemesis.call("fault.begin", 30, **step)
     if not begun.get("verified"):
         raise OrdealError(f"the fault did not take hold: {begun.get('evidence') or begun}")
-    at = _begin_time(cluster, begun["id"])
+    invoked, proven = cluster.fault_times(begun["id"])
     figures = cluster.wait_load(name, out, settle_s + hold_s + 60)
     cluster.nemesis.call("fault.heal", 60, id=begun["id"])
     cluster.nemesis.call("converge", 70, timeout_ms=60_000)
-    after = [acked for sent, acked in figures["acks"] if sent > at]
+    after = [acked for sent, acked in figures["acks"] if sent > proven]
     if not after:
         raise OrdealError(f"no write was acknowledged within {hold_s:g} s of the fault", f"logs: {paths.shown(cluster.folder)}")
-    return (min(after) - at) / 1e6
-
-
-def _begin_time(cluster: Cluster, fault: str) -> int:
-    until = time.monotonic() + 5
-    while time.monotonic() < until:
-        for event in cluster.nemesis.events():
-            if event.get("id") == fault and event.get("event") == "fault.invoke":
-                return event["t"]
-        time.sleep(0.02)
-    raise OrdealError(f"fault {fault} left no fault.invoke event")
+    return (min(after) - invoked) / 1e6
 
 
 def median(values: list[float]) -> float:

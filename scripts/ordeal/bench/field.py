@@ -138,7 +138,7 @@ class Field(Loads):
             raise OrdealError(f"the fault did not take hold: {begun.get('evidence') or begun}")
         self.nemesis.call("signal", id=name, signal="USR1")
         figures = self.wait_load(name, out, FAULT_S + settle_s + 60)
-        invoked, proven = self._times(begun["id"])
+        invoked, proven = self.fault_times(begun["id"])
         after = [acked for sent, acked in figures["acks"] if sent > proven]
         if not after:
             raise OrdealError(f"no write was acknowledged within {FAULT_S} s of the fault", f"logs: {paths.shown(self.folder)}")
@@ -148,15 +148,6 @@ class Field(Loads):
         self.nemesis.call("fault.heal", self.target.start_s + 30, id=begun["id"])
         self.whole(self.target.start_s)
         return {"failover_ms": (min(after) - invoked) / 1e6, "whole_ms": (time.monotonic() - healing) * 1e3, "controller": controller}
-
-    def _times(self, fault: str) -> tuple[int, int]:
-        seen, until = {}, time.monotonic() + 5
-        while time.monotonic() < until and not {"fault.invoke", "fault.begin"} <= seen.keys():
-            seen |= {row["event"]: row["t"] for row in self.nemesis.events() if row.get("id") == fault and "t" in row}
-            time.sleep(0.02)
-        if not {"fault.invoke", "fault.begin"} <= seen.keys():
-            raise OrdealError("the fault injector did not say when the fault began")
-        return seen["fault.invoke"], seen["fault.begin"]
 
 
 def _host(node) -> str:

@@ -2,6 +2,7 @@
 
 import json
 import os
+import time
 from pathlib import Path
 
 from ordeal import paths
@@ -45,6 +46,16 @@ class Loads:
 
     def load(self, command: str, *words) -> dict:
         return self.wait_load(*self.start_load(command, *words), self.load_s)
+
+    def fault_times(self, fault: str) -> tuple[int, int]:
+        """When it was ordered, and when it was proven."""
+        seen, until = {}, time.monotonic() + 5
+        while time.monotonic() < until and not {"fault.invoke", "fault.begin"} <= seen.keys():
+            seen |= {row["event"]: row["t"] for row in self.nemesis.events() if row.get("id") == fault and "t" in row}
+            time.sleep(0.02)
+        if not {"fault.invoke", "fault.begin"} <= seen.keys():
+            raise OrdealError("the fault injector did not say when the fault began")
+        return seen["fault.invoke"], seen["fault.begin"]
 
 
 def _status_kb(pid: int, field: str) -> int:
