@@ -6,7 +6,8 @@
 #
 # Whoever edits one file shall not wait for its neighbours: `./ordeal` names the files that somebody works on in
 # apart.cmake of the build folder. They are compiled alone. The rest of their batch is compiled once more, a large one in
-# two halves for two cores, and everybody else stays as he was.
+# two halves for two cores, and everybody else stays as he was. For the tests of single files all these are drafts: not
+# optimised, and with precompiled headers, which halves their time. Any other command compiles them properly.
 set(ORDEAL_BATCH 12 CACHE STRING "Sources compiled as one; 1: each alone, as compile_commands.json has to name them for tools")
 # What the first trial waits for is in large batches. Tests, the simulator and the checker, whose files take long each, are in
 # small ones: whoever edits one has less to wait for.
@@ -16,12 +17,22 @@ if(ORDEAL_BATCH LESS ORDEAL_SMALL_BATCH)
 endif()
 set(ORDEAL_EDITED "")  # existing files that are being changed
 set(ORDEAL_ADDED "")   # new ones, which take no place in a batch yet
+set(ORDEAL_DRAFT OFF)
 set(apart ${CMAKE_BINARY_DIR}/apart.cmake)
 if(NOT EXISTS ${apart})
   file(TOUCH ${apart})
 endif()
 include(${apart})
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${apart})
+
+# ordeal_draft(SOURCE...): in a draft build these are compiled as quickly as can be. Targets.cmake makes the headers.
+function(ordeal_draft)
+  set(headers ${CMAKE_BINARY_DIR}/CMakeFiles/ordeal_draft_headers.dir/cmake/draft_headers.h.o)
+  if(ORDEAL_DRAFT AND ARGN)
+    set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O0 -include-pch ${headers})
+    set_property(SOURCE ${ARGN} APPEND PROPERTY OBJECT_DEPENDS ${headers})
+  endif()
+endfunction()
 
 # Writes the batch NAME of these sources, unless there are none, and adds it to the list OUT.
 function(ordeal_batch out name)
@@ -38,6 +49,9 @@ function(ordeal_batches out target)
   set(sharing "")
   foreach(source IN LISTS ARGN)
     file(RELATIVE_PATH name ${CMAKE_SOURCE_DIR} ${source})
+    if(name IN_LIST ORDEAL_EDITED OR name IN_LIST ORDEAL_ADDED)
+      ordeal_draft(${source})
+    endif()
     get_source_file_property(alone ${source} ORDEAL_APART)
     if(ORDEAL_BATCH EQUAL 1 OR alone OR name IN_LIST ORDEAL_ADDED)
       list(APPEND compiled ${source})
@@ -62,19 +76,22 @@ function(ordeal_batches out target)
       endif()
     endforeach()
     list(LENGTH calm left)
+    set(rest "")
     if(left EQUAL size)
       ordeal_batch(compiled ${target}_${batch} ${calm})
     elseif(left EQUAL 1)
-      list(APPEND compiled ${CMAKE_SOURCE_DIR}/${calm})
+      set(rest ${CMAKE_SOURCE_DIR}/${calm})
     elseif(left LESS ORDEAL_SMALL_BATCH)
-      ordeal_batch(compiled ${target}_${batch}a ${calm})
+      ordeal_batch(rest ${target}_${batch}a ${calm})
     else()
       math(EXPR half "(${left} + 1) / 2")
       list(SUBLIST calm 0 ${half} first)
       list(SUBLIST calm ${half} -1 second)
-      ordeal_batch(compiled ${target}_${batch}a ${first})
-      ordeal_batch(compiled ${target}_${batch}b ${second})
+      ordeal_batch(rest ${target}_${batch}a ${first})
+      ordeal_batch(rest ${target}_${batch}b ${second})
     endif()
+    ordeal_draft(${rest})
+    list(APPEND compiled ${rest})
     set(begin ${end})
     math(EXPR batch "${batch} + 1")
   endwhile()

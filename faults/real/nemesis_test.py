@@ -10,10 +10,21 @@ import subprocess
 import sys
 import time
 import traceback
+from concurrent.futures import ProcessPoolExecutor
+from functools import partial
 
 from nemesis_tests import cuts, lives, messages, outside, plans, processes
 
-ROOMS = (cuts, processes, plans, messages, outside, lives)
+
+def passes(test, binary):
+    name, start = test.__name__[5:].replace("_", " "), time.monotonic()
+    try:
+        test(binary)
+    except Exception as error:  # a test's own words, whatever they are
+        print(f"{traceback.format_exc()}FAIL {name}: {error}\n", end="", flush=True)
+        return False
+    print(f"ok   {name} ({time.monotonic() - start:.1f} s)\n", end="", flush=True)
+    return True
 
 
 def main():
@@ -23,19 +34,14 @@ def main():
     if doctor.returncode == 3:
         print(f"skipped: this machine cannot build the network\n{doctor.stdout}")
         return 77
-    failed = 0
-    for name, test in sorted((pair for room in ROOMS for pair in vars(room).items()), key=lambda pair: pair[0]):
-        if not name.startswith("test_") or (wanted and not any(w in name for w in wanted)):
-            continue
-        start = time.monotonic()
-        try:
-            test(binary)
-            print(f"ok   {name[5:].replace('_', ' ')} ({time.monotonic() - start:.1f} s)", flush=True)
-        except Exception as error:  # a test's own words, whatever they are
-            failed += 1
-            traceback.print_exc()
-            print(f"FAIL {name[5:].replace('_', ' ')}: {error}", flush=True)
-    return 1 if failed else 0
+
+    def tests(*rooms):
+        return [test for room in rooms for name, test in vars(room).items() if name.startswith("test_") and (not wanted or any(w in name for w in wanted))]
+
+    passed = [passes(test, binary) for test in tests(lives)]  # these look at all processes and namespaces of the machine
+    with ProcessPoolExecutor(3) as pool:  # the others mostly wait
+        passed += pool.map(partial(passes, binary=binary), tests(outside, processes, plans, messages, cuts))
+    return 0 if all(passed) else 1
 
 
 if __name__ == "__main__":

@@ -14,20 +14,23 @@ APART_MAX = 20  # more files than that are compiled sooner in their batches than
 EDITED, ADDED = "ORDEAL_EDITED", "ORDEAL_ADDED"
 
 
-def update(folder: Path, whole: bool) -> None:
-    """Writes the list into a build folder if it says something else by now; that makes CMake run again."""
+def update(folder: Path, whole: bool, draft: bool = False) -> None:
+    """Writes the list into a build folder if it says something else by now; that makes CMake run again. With `draft` the files
+    are not optimised."""
     file = folder / "apart.cmake"
     known = file.read_text() if file.is_file() else ""
     kinds: dict[str, str] = {}
     if not whole:
         kinds = dict.fromkeys(_git("diff", "--name-only", "HEAD"), EDITED)
         kinds |= dict.fromkeys(_git("ls-files", "--others", "--exclude-standard"), ADDED)
-        kinds |= {name: kind for kind, names in re.findall(r"set\((\w+)([^)]*)\)", known) for name in names.split()}
+        kinds |= {name: kind for kind, names in re.findall(rf"set\(({EDITED}|{ADDED})([^)]*)\)", known) for name in names.split()}
     there = [name for name in kinds if (paths.ROOT / name).is_file()]
     newest = sorted(there, key=lambda name: (paths.ROOT / name).stat().st_mtime, reverse=True)[:APART_MAX]
     text = ""
     for kind in (EDITED, ADDED):
         text += "\n  ".join([f"set({kind}", *sorted(name for name in newest if kinds[name] == kind)]) + ")\n"
+    if draft and newest:
+        text += "set(ORDEAL_DRAFT ON)\n"
     if text != known:
         file.write_text(text)
 

@@ -24,8 +24,8 @@ ELSEWHERE = {
     "broker/env": ("broker/real/real_env_test.cpp", "faults/sim/sim_executor_test.cpp"),
     "broker/mutation": ("broker/meta/raft_mutation_test.cpp", "workloads/common/config_test.cpp"),
     "checker/command": ("scripts/tests/test_check_operations.py",),
-    "workloads/program/commands": ("scripts/trials/real/test_partial_brokers.py",),
-    "workloads/program/main.cpp": ("scripts/trials/real/test_partial_brokers.py",),
+    "workloads/program/commands": ("scripts/trials/real/test_workload_program.py",),
+    "workloads/program/main.cpp": ("scripts/trials/real/test_workload_program.py",),
     "workloads/program": ("workloads/log", "workloads/register"),
     "cmake": ("scripts/tests/test_building.py",),
 }

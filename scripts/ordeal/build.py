@@ -18,6 +18,7 @@ from ordeal.terminal import Terminal, seconds
 TRIAL_TARGETS = ("ordeal-broker", "ordeal-nemesis", "ordeal-workload", "ordeal-check")
 OTHER_PROGRAMS = ("ordeal-judge", "ordeal-sim", "ordeal-load")  # what else tests run
 COMPANIONS = {"ordeal-check": ("ordeal-judge",)}  # who asks for a program gets what it hands over to
+DRAFT = "ORDEAL_DRAFT"  # in the environment: what is being edited is not optimised
 MEMORY_PER_JOB = 1_500_000_000  # a heavy translation unit (Asio, RocksDB) at its peak
 
 _STATUS = re.compile(r"^\[(\d+)/(\d+)\] (.*)$")
@@ -39,7 +40,7 @@ def ensure(terminal: Terminal, targets=TRIAL_TARGETS, preset: str = "dev", quiet
     directory.mkdir(parents=True, exist_ok=True)
     with open(directory / ".ordeal.lock", "w") as lock:
         _take(lock, terminal)
-        apart.update(directory, whole=whole or not targets)
+        apart.update(directory, whole=whole or not targets, draft=preset == "dev" and DRAFT in os.environ)
         _configure_when_stale(terminal, preset, directory)
         steps = _ninja(terminal, directory, targets)
     took = time.monotonic() - started

@@ -57,22 +57,28 @@ def test_an_edited_file_leaves_its_batch_and_nobody_else_moves(tmp_path, monkeyp
     folder = tmp_path / "build" / "dev"
     folder.mkdir(parents=True)
 
-    def configured(whole=False):
-        apart.update(folder, whole)
+    def configured(whole=False, draft=False):
+        apart.update(folder, whole, draft)
         subprocess.run(["cmake", "--preset", "dev"], cwd=tmp_path, capture_output=True, check=True)
         return compiled(tmp_path)
+
+    def drafts():
+        commands = json.loads((folder / "compile_commands.json").read_text())
+        return {one["file"].removeprefix(f"{tmp_path}/") for one in commands if "-O0 -include-pch" in one["command"]}
 
     before = configured()
     assert all(file.startswith("build/dev/batches/") for file in before)
     (tmp_path / "broker/base/random.cpp").open("a").write("// changed\n")
     (tmp_path / "broker/base/a_new_file.cpp").write_text("// new\n")
-    after = configured()
+    after = configured(draft=True)
+    assert drafts() == set(after) - set(before)
     assert {"broker/base/random.cpp", "broker/base/a_new_file.cpp"} <= set(after)
     shared = "".join(text for file, text in after.items() if file.startswith("build/"))
     assert "random.cpp" not in shared and "a_new_file.cpp" not in shared
     assert sorted((shared + '#include "broker/base/random.cpp"\n').splitlines()) == sorted("".join(before.values()).splitlines())
     subprocess.run([*git, "commit", "-qam", "edited"], cwd=tmp_path, check=True)
     assert "broker/base/random.cpp" in configured(), "a commit alone moves nothing"
+    assert not drafts(), "what runs a trial or a benchmark is optimised"
     everything = configured(whole=True)
     assert all(file.startswith("build/dev/batches/") for file in everything)
     assert "a_new_file.cpp" in "".join(everything.values())

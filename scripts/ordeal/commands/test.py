@@ -2,6 +2,7 @@
 
 import argparse
 import json
+import os
 import subprocess
 import time
 
@@ -42,6 +43,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
 
 def _beside(terminal: Terminal, level: str, files: list[str], changed: list[str]) -> list[course.Outcome]:
     """The tests of single files: only what they need is built."""
+    os.environ[build.DRAFT] = "1"  # also for the commands that tests start, which would compile the same files again
     folder = paths.build_dir("dev")
     build.ensure(terminal, ("build.ninja",))
     table = beside.table(folder)

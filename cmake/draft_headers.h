@@ -1,0 +1,44 @@
+// What most sources include of other libraries, precompiled for drafts (Batches.cmake).
+// Not Asio: its static objects would have every program link with it.
+#pragma once
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <charconv>
+#include <chrono>
+#include <deque>
+#include <expected>
+#include <filesystem>
+#include <fstream>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <thread>
+#include <unordered_map>
+#include <variant>
+#include <vector>
+
+namespace ordeal::draft {
+
+// Never called: what is instantiated here need not be in each source.
+template <class Json>
+std::string use_json(const std::string& text) {
+  Json json = Json::parse(text);
+  json["key"] = {{"number", json.value("number", 1)}, {"text", json.value("text", text)}};
+  return json.dump();
+}
+inline std::string use_all(const std::string& text) {
+  return fmt::format("{} {} {}", 1, use_json<nlohmann::json>(text), use_json<nlohmann::ordered_json>(text));
+}
+
+}  // namespace ordeal::draft
