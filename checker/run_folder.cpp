@@ -118,6 +118,7 @@ Status parse_trial(const std::string& text, const std::string& name, Context& in
       into.promise_set = in.at("promises").get<std::string>();
     into.min_faults = in.value("min_faults", std::uint64_t{0});
     for (const Json& id : in.value("required_faults", Json::array())) into.required_faults.push_back(scalar(id));
+    for (const Json& why : in.value("unmet", Json::array())) into.harness_gaps.push_back(scalar(why));
     if (in.contains("nodes")) read_nodes(in.at("nodes"), into);
     if (in.contains("effective")) {
       if (auto settings = read_settings(in.at("effective"), into.settings); !settings)

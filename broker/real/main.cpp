@@ -17,9 +17,11 @@
 
 #include "broker/base/config.h"
 #include "broker/mutation/mutation.h"
+#include "broker/real/broker_state.h"
 #include "broker/real/kept_blocks.h"
 #include "broker/real/real_env.h"
 #include "broker/real/real_trace.h"
+#include "broker/real/state_file.h"
 #include "broker/server/broker.h"
 
 using namespace ordeal;
@@ -32,6 +34,7 @@ constexpr int kExitUsage = 64;
 struct Arguments {
   std::string config;
   std::vector<std::string> sets;
+  std::string state;
   bool check_only = false;
 };
 
@@ -41,6 +44,7 @@ void print_usage(std::FILE* to) {
              "  --config FILE     server.properties with Kafka's key names\n"
              "  --set key=value   overrides one key; may be repeated\n"
              "  --check-config    reads the configuration, says what is wrong with it, and ends\n"
+             "  --state FILE      writes there how far its replicas are, for the script of a trial\n"
              "  --version\n"
              "example: ordeal-broker --config server.properties --set log.retention.hours=1\n");
 }
@@ -53,6 +57,8 @@ std::optional<Arguments> parse_arguments(int argc, char** argv) {
       arguments.check_only = true;
     } else if (flag == "--config" && i + 1 < argc) {
       arguments.config = argv[++i];
+    } else if (flag == "--state" && i + 1 < argc) {
+      arguments.state = argv[++i];
     } else if (flag == "--set" && i + 1 < argc) {
       arguments.sets.emplace_back(argv[++i]);
     } else {
@@ -132,6 +138,16 @@ env::Task<> tell_first_uses(env::Env* env, const mutation::Switches* switches) {
   }
 }
 
+env::Task<> tell_state(env::Scheduler* scheduler, server::Broker* broker, std::string path, void (*fatal)(const Error&)) {
+  real::StateFile file(path);
+  const std::string host = fmt::format("n{}", broker->config().node_id);
+  while (true) {
+    const Instant began = scheduler->now();
+    if (const Status told = file.tell(began, host, real::state_of(*broker)); !told) fatal(told.error());
+    co_await scheduler->sleep_for(std::clamp<Duration>(20 * (scheduler->now() - began), 2ms, 50ms));
+  }
+}
+
 void block_signals(int how) {
   sigset_t set;
   sigemptyset(&set);
@@ -162,7 +178,7 @@ void keep_large_blocks() {
   mallopt(M_TRIM_THRESHOLD, kKeptAtTop);
 }
 
-int serve(const BrokerConfig& config) {
+int serve(const BrokerConfig& config, const std::string& state) {
   auto switches = make_switches(config);
   if (!switches) {
     fmt::print(stderr, "ordeal-broker: {}\n", switches.error().text);
@@ -191,6 +207,7 @@ int serve(const BrokerConfig& config) {
     world.scheduler.spawn(stop_on_signal(&world.scheduler, &broker, &signals), "signals");
     world.scheduler.spawn(start(&world.scheduler, &broker, &config, &exit_code), "start");
     if (!config.mutations.empty()) world.scheduler.spawn(tell_first_uses(&world.env, switches->get()), "mutations");
+    if (!state.empty()) world.scheduler.spawn(tell_state(&world.scheduler, &broker, state, fatal), "state");
     trim_blocks_from_now_on(world.scheduler);
     world.scheduler.run();
   }
@@ -228,5 +245,5 @@ int main(int argc, char** argv) {
   if (const std::vector<std::string> idle = given_without_meaning(*config); !idle.empty())
     fmt::print(stderr, "ordeal-broker: these settings of Apache Kafka have no effect here: {}\n", fmt::join(idle, ", "));
   keep_large_blocks();
-  return serve(*config);
+  return serve(*config, arguments->state);
 }

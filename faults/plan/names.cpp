@@ -10,120 +10,47 @@ namespace ordeal::plan {
 
 namespace {
 
-constexpr std::pair<Verb, std::string_view> kVerbs[] = {{Verb::net_partition, "net.partition"},
-                                                        {Verb::net_simplex, "net.simplex"},
-                                                        {Verb::proc_kill, "proc.kill"},
-                                                        {Verb::proc_pause, "proc.pause"},
-                                                        {Verb::proc_restart, "proc.restart"},
-                                                        {Verb::node_crash, "node.crash"},
-                                                        {Verb::node_power_cut, "node.power_cut"},
-                                                        {Verb::net_delay, "net.delay"},
-                                                        {Verb::net_clog, "net.clog"},
-                                                        {Verb::net_reset, "net.reset"},
-                                                        {Verb::net_half_open, "net.half_open"},
-                                                        {Verb::net_refuse, "net.refuse"},
-                                                        {Verb::net_message, "net.message"},
-                                                        {Verb::disk_eio, "disk.eio"},
-                                                        {Verb::disk_short_write, "disk.short_write"},
-                                                        {Verb::disk_full, "disk.full"},
-                                                        {Verb::disk_slow, "disk.slow"},
-                                                        {Verb::disk_stall, "disk.stall"},
-                                                        {Verb::disk_fsync_lie, "disk.fsync_lie"},
-                                                        {Verb::disk_bitflip, "disk.bitflip"},
-                                                        {Verb::node_amnesia, "node.amnesia"},
-                                                        {Verb::clock_jump, "clock.jump"},
-                                                        {Verb::clock_drift, "clock.drift"},
-                                                        {Verb::partition_elect, "partition.elect"},
-                                                        {Verb::quorum_voters, "quorum.voters"},
-                                                        {Verb::clients_pause, "clients.pause"},
-                                                        {Verb::topic_set, "topic.set"}};
-
 constexpr std::pair<std::string_view, std::string_view> kBuiltin[] = {
 #include "faults/plan/builtin_plans.inc"
 };
 
+template <class Visit>
+void for_each_fault(const Plan& plan, Visit visit) {
+  for (const Step& step : plan.steps) visit(step.verb, step.params);
+  if (!plan.random) return;
+  for (const Choice& choice : plan.random->choose) {
+    if (choice.moves.empty()) visit(choice.verb, choice.params);
+    for (const Move& move : choice.moves) visit(move.step.verb, move.step.params);
+  }
+}
+
 }  // namespace
 
-std::string_view verb_name(Verb verb) {
-  for (const auto& [known, name] : kVerbs) {
-    if (known == verb) return name;
-  }
-  ORDEAL_CHECK(false, "verb {} has no name", static_cast<int>(verb));
+const FaultKind& kind_of(Verb verb) {
+  const auto* const found = std::ranges::find(kFaultKinds, verb, &FaultKind::verb);
+  ORDEAL_CHECK(found != kFaultKinds.end(), "verb {} has no description", static_cast<int>(verb));
+  return *found;
 }
 
 std::optional<Verb> parse_verb(std::string_view name) {
-  for (const auto& [verb, known] : kVerbs) {
-    if (known == name) return verb;
-  }
-  return std::nullopt;
+  const auto* const found = std::ranges::find(kFaultKinds, name, &FaultKind::name);
+  return found == kFaultKinds.end() ? std::nullopt : std::optional(found->verb);
 }
 
-const std::vector<Verb>& all_verbs() {
-  static const std::vector<Verb> verbs = [] {
-    std::vector<Verb> list;
-    for (const auto& entry : kVerbs) list.push_back(entry.first);
-    return list;
-  }();
+std::vector<Verb> real_verbs() {
+  std::vector<Verb> verbs;
+  for (const FaultKind& kind : kFaultKinds) {
+    if (kind.not_real.empty()) verbs.push_back(kind.verb);
+  }
   return verbs;
 }
 
-bool is_network(Verb verb) { return verb == Verb::net_partition || verb == Verb::net_simplex; }
-
-bool is_link_fault(Verb verb) {
-  switch (verb) {
-    case Verb::net_delay:
-    case Verb::net_clog:
-    case Verb::net_reset:
-    case Verb::net_half_open:
-    case Verb::net_message:
-      return true;
-    default:
-      return false;
-  }
+std::string_view why_not_real(Verb verb, const Params& params) {
+  if (params.one_in > 0) return "connections are reset at the begin there, not by draw";
+  return params.action == MessageAction::damage ? "messages are not damaged there" : kind_of(verb).not_real;
 }
 
-bool is_call_fault(Verb verb) {
-  switch (verb) {
-    case Verb::disk_eio:
-    case Verb::disk_short_write:
-    case Verb::disk_full:
-    case Verb::disk_slow:
-    case Verb::disk_stall:
-    case Verb::disk_fsync_lie:
-    case Verb::disk_bitflip:
-      return true;
-    default:
-      return false;
-  }
-}
-
-bool is_request(Verb verb) {
-  return verb == Verb::partition_elect || verb == Verb::quorum_voters || verb == Verb::topic_set;
-}
-
-bool is_damage(Verb verb) {
-  return verb == Verb::node_amnesia || verb == Verb::disk_fsync_lie || verb == Verb::disk_bitflip;
-}
-
-std::string_view shape_name(Shape shape) {
-  switch (shape) {
-    case Shape::isolate:
-      return "isolate";
-    case Shape::halves:
-      return "halves";
-    case Shape::link:
-      return "link";
-    case Shape::bridge:
-      return "bridge";
-    case Shape::ring:
-      return "ring";
-    case Shape::brokers_not_clients:
-      return "brokers-not-clients";
-    case Shape::client_broker:
-      return "client-broker";
-  }
-  ORDEAL_CHECK(false, "unknown shape");
-}
+std::string_view shape_name(Shape shape) { return kShapeNames.at(static_cast<std::size_t>(shape)); }
 
 std::string_view listener_name(ListenerClass listener) {
   switch (listener) {
@@ -151,15 +78,14 @@ std::uint16_t listener_port(ListenerClass listener) {
 
 std::string node_name(NodeId node) { return "n" + std::to_string(node); }
 
+const Resolution& resolved(const Step& step) {
+  ORDEAL_CHECK(step.resolved.has_value(), "step {} has not fired", step.id);
+  return *step.resolved;
+}
+
 std::vector<Verb> verbs_of(const Plan& plan) {
   std::set<Verb> needed;
-  for (const Step& step : plan.steps) needed.insert(step.verb);
-  if (plan.random) {
-    for (const Choice& choice : plan.random->choose) {
-      if (choice.moves.empty()) needed.insert(choice.verb);
-      for (const Move& move : choice.moves) needed.insert(move.step.verb);
-    }
-  }
+  for_each_fault(plan, [&](Verb verb, const Params&) { needed.insert(verb); });
   return {needed.begin(), needed.end()};
 }
 
@@ -175,6 +101,19 @@ Status check_verbs(const Plan& plan, const std::vector<Verb>& world, std::string
   for (const Verb verb : world) able += (able.empty() ? "" : ", ") + std::string(verb_name(verb));
   return fail(Errc::unsupported,
               fmt::format("plan '{}' needs {}, which {} cannot do (it can: {})", plan.name, missing, world_name, able));
+}
+
+Status check_real(const Plan& plan) {
+  std::set<std::string> reasons;
+  for_each_fault(plan, [&](Verb verb, const Params& params) {
+    const std::string_view why = why_not_real(verb, params);
+    if (!why.empty()) reasons.insert(fmt::format("\n{}: {}", verb_name(verb), why));
+  });
+  if (reasons.empty()) return {};
+  const Status able = check_verbs(plan, real_verbs(), "the real world");
+  std::string text = able ? fmt::format("plan '{}' needs what the real world cannot do", plan.name) : able.error().text;
+  for (const std::string& reason : reasons) text += reason;
+  return fail(Errc::unsupported, text);
 }
 
 std::vector<std::string> builtin_plan_names() {

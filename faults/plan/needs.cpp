@@ -18,14 +18,9 @@ void check_targets(Reader& reader, const YAML::Node& at, const std::string& path
       reader.complain(at, path, fmt::format("{} needs on: {{from: ..., to: ...}}", what));
     }
   };
-  const auto need = [&](bool given, std::string_view what) {
-    if (!given) reader.complain(at, path, fmt::format("{} needs params: {{{}: ...}}", verb_name(verb), what));
-  };
-  if (verb == Verb::net_delay) need(params.by + params.jitter > Duration::zero(), "by");
-  if (verb == Verb::disk_slow) need(params.by > Duration::zero(), "by");
-  if (verb == Verb::clock_jump) need(params.offset != Duration::zero(), "offset");
-  if (verb == Verb::clock_drift) need(params.ppm != 0, "ppm");
-  if (verb == Verb::topic_set) need(!params.set.empty(), "set");
+  if (const std::string_view missing = missing_param(params, verb); !missing.empty()) {
+    reader.complain(at, path, fmt::format("{} needs params: {{{}: ...}}", verb_name(verb), missing));
+  }
   if (is_request(verb) || verb == Verb::clients_pause) {
     if (!on.to.empty()) reader.complain(at, path, fmt::format("{} goes nowhere: no to", verb_name(verb)));
     if (verb == Verb::quorum_voters && on.nodes.empty()) {
@@ -36,7 +31,6 @@ void check_targets(Reader& reader, const YAML::Node& at, const std::string& path
     }
     return;
   }
-  if (verb == Verb::net_message && params.action == MessageAction::delay) need(params.by > Duration::zero(), "by");
   if (verb == Verb::net_message) {  // either end may be left open
     if (!on.nodes.empty()) reader.complain(at, path, "net.message takes on: {from: ..., to: ...}, or none");
     return;

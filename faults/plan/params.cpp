@@ -1,9 +1,10 @@
+// The table of all parameters of faults: how each is read and printed.
 #include "faults/plan/params.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <initializer_list>
+#include <functional>
+#include <map>
+#include <utility>
 
 #include "faults/plan/text.h"
 
@@ -13,164 +14,201 @@ namespace {
 constexpr std::int64_t kParameterMax = 1'000'000'000;
 constexpr std::int64_t kPpmMax = 500'000;
 
-constexpr std::pair<std::string_view, MessageAction> kActions[] = {{"delay", MessageAction::delay},
-                                                                   {"drop", MessageAction::drop},
-                                                                   {"duplicate", MessageAction::duplicate},
-                                                                   {"hold", MessageAction::hold}};
-constexpr std::string_view kOps[] = {
-    "open",           "read", "write", "sync", "truncate", "rename", "remove", "list", "create_directory",
-    "sync_directory", "any"};
-constexpr std::string_view kErrors[] = {"io", "no_space"};
-constexpr std::string_view kChanges[] = {"add", "remove"};
+struct GivenParam {
+  Reader& reader;
+  YAML::Node node;
+  std::string path;
 
-bool is_one_of(Verb verb, std::initializer_list<Verb> list) {
-  return std::find(list.begin(), list.end(), verb) != list.end();
+  [[nodiscard]] std::size_t place_among(const std::vector<std::string>& words) const {
+    const std::string word = reader.text(node, path);
+    const auto found = std::ranges::find(words, word);
+    if (found != words.end()) return static_cast<std::size_t>(found - words.begin());
+    reader.complain(node, path, "'" + word.substr(0, 64) + "' is unknown" + suggest(word, words));
+    return 0;
+  }
+};
+
+struct Param {
+  std::function<void(const GivenParam&, Params&)> read;
+  std::function<nlohmann::json(const Params&)> print;
+  bool always_printed = false;
+};
+
+Param truth_param(bool Params::* field) {
+  return {[=](const GivenParam& given, Params& into) { into.*field = given.reader.boolean(given.node, given.path); },
+          [=](const Params& params) { return params.*field; }};
 }
 
-bool takes_by(Verb verb) { return is_one_of(verb, {Verb::net_delay, Verb::net_message, Verb::disk_slow}); }
-bool takes_count(Verb verb) { return verb == Verb::net_message || (is_call_fault(verb) && verb != Verb::disk_full); }
-bool takes_op(Verb verb) { return is_one_of(verb, {Verb::disk_eio, Verb::disk_slow, Verb::disk_stall}); }
-bool takes_path(Verb verb) { return (is_call_fault(verb) && verb != Verb::disk_full) || verb == Verb::node_crash; }
-
-// One of a few words.
-template <class Words>
-std::string word(Reader& reader, const YAML::Node& node, const std::string& field, const Words& words) {
-  const std::string given = reader.text(node, field);
-  if (std::find(std::begin(words), std::end(words), given) == std::end(words))
-    reader.complain(node, field,
-                    "'" + given.substr(0, 64) + "' is unknown" +
-                        suggest(given, std::vector<std::string>(std::begin(words), std::end(words))));
-  return given;
+Param text_param(std::string Params::* field, const std::vector<std::string>& words = {}) {
+  return {[=](const GivenParam& given, Params& into) {
+            into.*field = words.empty() ? given.reader.text(given.node, given.path) : words[given.place_among(words)];
+          },
+          [=](const Params& params) { return params.*field; }};
 }
 
-void read_message(Fields& fields, Reader& reader, Params& into) {
-  const auto at = [&](std::string_view key) { return fields.path(key); };
-  if (const auto value = fields.get("api")) into.api = reader.text(*value, at("api"));
-  if (const auto value = fields.get("reply")) into.reply = reader.boolean(*value, at("reply"));
-  if (const auto value = fields.get("action")) {
-    std::vector<std::string> names;
-    for (const auto& [name, action] : kActions) names.emplace_back(name);
-    const std::string given = word(reader, *value, at("action"), names);
-    for (const auto& [name, action] : kActions) {
-      if (name == given) into.action = action;
-    }
-  }
+Param duration_param(Duration Params::* field) {
+  return {[=](const GivenParam& given, Params& into) { into.*field = given.reader.duration(given.node, given.path); },
+          [=](const Params& params) { return format_duration(params.*field); }};
 }
 
-void read_clock(Fields& fields, Reader& reader, Verb verb, Params& into) {
-  const auto at = [&](std::string_view key) { return fields.path(key); };
-  if (verb == Verb::clock_jump) {
-    if (const auto value = fields.get("offset")) {
-      std::string text = reader.text(*value, at("offset"));
-      const bool back = text.starts_with("-");
-      if (back) text.erase(0, 1);
-      if (const auto offset = parse_duration(text))
-        into.offset = back ? -*offset : *offset;
-      else
-        reader.complain(*value, at("offset"), offset.error().text);
-    }
-  }
-  if (verb == Verb::clock_drift) {
-    if (const auto value = fields.get("ppm")) into.ppm = reader.integer(*value, at("ppm"), -kPpmMax, kPpmMax);
-    if (const auto value = fields.get("timers")) into.timers = reader.boolean(*value, at("timers"));
-  }
+template <class Number>
+Param number_param(Number Params::* field, std::int64_t low = 0, std::int64_t high = kParameterMax) {
+  return {[=](const GivenParam& given, Params& into) {
+            into.*field = static_cast<Number>(given.reader.integer(given.node, given.path, low, high));
+          },
+          [=](const Params& params) { return std::optional(params.*field).value_or(0); }};
 }
 
-void read_request(Fields& fields, Reader& reader, Verb verb, Params& into) {
-  const auto at = [&](std::string_view key) { return fields.path(key); };
-  if (verb == Verb::partition_elect) {
-    if (const auto value = fields.get("unclean")) into.unclean = reader.boolean(*value, at("unclean"));
-  }
-  if (verb == Verb::quorum_voters) {
-    if (const auto value = fields.get("change")) into.remove = word(reader, *value, at("change"), kChanges) == "remove";
-  }
-  if (verb != Verb::topic_set) return;
-  if (const auto value = fields.get("topic")) into.topic = reader.text(*value, at("topic"));
-  const auto value = fields.get("set");
-  if (!value) return;
-  if (!value->IsMap()) {
-    reader.complain(*value, at("set"), "a mapping such as {retention.ms: 1000} is expected");
+// `words` are in the order of the values.
+template <class Enum>
+Param choice_param(Enum Params::* field, const std::vector<std::string>& words, bool always_printed = false) {
+  return {[=](const GivenParam& given, Params& into) { into.*field = static_cast<Enum>(given.place_among(words)); },
+          [=](const Params& params) { return words[static_cast<std::size_t>(params.*field)]; }, always_printed};
+}
+
+void read_listeners(const GivenParam& given, Params& into) {
+  if (!given.node.IsSequence() || given.node.size() > 3) {
+    given.reader.complain(given.node, given.path, "a list such as [replication, control] is expected");
     return;
   }
-  for (const auto& entry : *value) {
-    into.set.emplace_back(reader.text(entry.first, at("set")), reader.text(entry.second, at("set")));
+  for (const YAML::Node& entry : given.node) {
+    const GivenParam one{given.reader, entry, given.path};
+    const auto listener = static_cast<ListenerClass>(one.place_among({"client", "replication", "control"}));
+    if (std::ranges::count(into.listeners, listener) == 0) into.listeners.push_back(listener);
   }
+}
+
+nlohmann::json print_listeners(const Params& params) {
+  nlohmann::json names;
+  for (const ListenerClass listener : params.listeners) names.push_back(listener_name(listener));
+  return names;
+}
+
+void read_offset(const GivenParam& given, Params& into) {
+  const std::string text = given.reader.text(given.node, given.path);
+  const bool back = text.starts_with("-");
+  if (const auto offset = parse_duration(text.substr(back ? 1 : 0))) {
+    into.offset = back ? -*offset : *offset;
+  } else {
+    given.reader.complain(given.node, given.path, offset.error().text);
+  }
+}
+
+nlohmann::json print_offset(const Params& params) {
+  return (params.offset < Duration::zero() ? "-" : "") + format_duration(std::chrono::abs(params.offset));
+}
+
+void read_settings(const GivenParam& given, Params& into) {
+  if (!given.node.IsMap()) {
+    given.reader.complain(given.node, given.path, "a mapping such as {retention.ms: 1000} is expected");
+    return;
+  }
+  for (const auto& entry : given.node) {
+    into.set.emplace_back(given.reader.text(entry.first, given.path), given.reader.text(entry.second, given.path));
+  }
+}
+
+nlohmann::json print_settings(const Params& params) {
+  nlohmann::json set;
+  for (const auto& [key, value] : params.set) set[key] = value;
+  return set;
+}
+
+const Param& param_named(std::string_view name) {
+  static const std::map<std::string_view, Param> table{
+      {"shape", choice_param(&Params::shape, {kShapeNames.begin(), kShapeNames.end()}, true)},
+      {"clients", choice_param(&Params::clients, {"by-shape", "keep", "cut"})},
+      {"direction", choice_param(&Params::direction, {"out", "in"}, true)},
+      {"listeners", {read_listeners, print_listeners}},
+      {"purge", truth_param(&Params::purge)},
+      {"timeout", duration_param(&Params::timeout)},
+      {"restart", truth_param(&Params::restart)},
+      {"call", number_param(&Params::call, 1)},
+      {"process", truth_param(&Params::process)},
+      {"by", duration_param(&Params::by)},
+      {"jitter", duration_param(&Params::jitter)},
+      {"one_in", number_param(&Params::one_in)},
+      {"api", text_param(&Params::api)},
+      {"reply", truth_param(&Params::reply)},
+      {"action", choice_param(&Params::action, {"delay", "drop", "duplicate", "hold", "damage"}, true)},
+      {"op", text_param(&Params::op, {"open", "read", "write", "sync", "truncate", "rename", "remove", "list",
+                                      "create_directory", "sync_directory", "exists", "any"})},
+      {"path", text_param(&Params::path)},
+      {"skip", number_param(&Params::skip)},
+      {"count", number_param(&Params::count, 1)},
+      {"error", choice_param(&Params::no_space, {"io", "no_space"})},
+      {"room", number_param(&Params::room)},
+      {"transient", truth_param(&Params::transient)},
+      {"at", choice_param(&Params::at, {"drawn", "byte", "value"})},
+      {"byte", number_param(&Params::byte, -kParameterMax)},
+      {"bit", number_param(&Params::bit, 0, 7)},
+      {"offset", {read_offset, print_offset}},
+      {"ppm", number_param(&Params::ppm, -kPpmMax, kPpmMax)},
+      {"timers", truth_param(&Params::timers)},
+      {"unclean", truth_param(&Params::unclean)},
+      {"change", choice_param(&Params::remove, {"add", "remove"}, true)},
+      {"topic", text_param(&Params::topic)},
+      {"set", {read_settings, print_settings}},
+  };
+  return table.at(name);
+}
+
+constexpr std::string_view kRestartAfter = "restart_after";  // another word for the step's hold
+
+std::vector<std::string_view> names_in(std::string_view list) {
+  std::vector<std::string_view> names;
+  while (!list.empty()) {
+    names.push_back(list.substr(0, list.find(' ')));
+    list.remove_prefix(std::min(list.size(), names.back().size() + 1));
+  }
+  return names;
+}
+
+bool is_given(const Params& params, std::string_view name) {
+  return param_named(name).print(params) != param_named(name).print({});
 }
 
 }  // namespace
 
-void read_fault_params(Fields& fields, Reader& reader, Verb verb, Params& into) {
-  const auto at = [&](std::string_view key) { return fields.path(key); };
-  const auto count = [&](const YAML::Node& node, std::string_view key, std::int64_t low) {
-    return static_cast<std::uint64_t>(reader.integer(node, at(key), low, kParameterMax));
-  };
-  if (takes_by(verb)) {
-    if (const auto value = fields.get("by")) into.by = reader.duration(*value, at("by"));
+Params read_params(Reader& reader, const YAML::Node& node, const std::string& path, Verb verb,
+                   std::optional<Duration>* hold) {
+  Params params;
+  Fields fields(reader, node, path);
+  for (const std::string_view name : names_in(kind_of(verb).params)) {
+    if (name == kRestartAfter && hold == nullptr) continue;
+    const auto value = fields.get(std::string(name));
+    if (!value) continue;
+    if (name != kRestartAfter) {
+      param_named(name).read({reader, *value, fields.path(name)}, params);
+    } else if (std::exchange(*hold, reader.duration(*value, fields.path(name)))) {
+      reader.complain(*value, fields.path(name), "it means the same as hold; give one");
+    }
   }
-  if (verb == Verb::net_delay) {
-    if (const auto value = fields.get("jitter")) into.jitter = reader.duration(*value, at("jitter"));
-  }
-  if (verb == Verb::net_reset) {
-    if (const auto value = fields.get("one_in")) into.one_in = count(*value, "one_in", 0);
-  }
-  if (verb == Verb::net_message) read_message(fields, reader, into);
-  if (takes_op(verb)) {
-    if (const auto value = fields.get("op")) into.op = word(reader, *value, at("op"), kOps);
-  }
-  if (takes_path(verb)) {
-    if (const auto value = fields.get("path")) into.path = reader.text(*value, at("path"));
-  }
-  if (takes_count(verb)) {
-    if (const auto value = fields.get("skip")) into.skip = count(*value, "skip", 0);
-    if (const auto value = fields.get("count")) into.count = count(*value, "count", 1);
-  }
-  if (is_one_of(verb, {Verb::disk_eio, Verb::disk_short_write})) {
-    if (const auto value = fields.get("error"))
-      into.no_space = word(reader, *value, at("error"), kErrors) == "no_space";
-  }
-  if (verb == Verb::disk_full) {
-    if (const auto value = fields.get("room")) into.room = count(*value, "room", 0);
-  }
-  if (verb == Verb::disk_bitflip) {
-    if (const auto value = fields.get("transient")) into.transient = reader.boolean(*value, at("transient"));
-  }
-  read_clock(fields, reader, verb, into);
-  read_request(fields, reader, verb, into);
+  fields.finish();
+  return params;
 }
 
-void print_fault_params(const Params& params, Verb verb, nlohmann::json& into) {
-  const Params none;
-  if (takes_by(verb) && params.by != none.by) into["by"] = format_duration(params.by);
-  if (verb == Verb::net_delay && params.jitter != none.jitter) into["jitter"] = format_duration(params.jitter);
-  if (verb == Verb::net_reset && params.one_in != none.one_in) into["one_in"] = params.one_in;
-  if (verb == Verb::net_message) {
-    if (!params.api.empty()) into["api"] = params.api;
-    if (params.reply) into["reply"] = true;
-    into["action"] = kActions[static_cast<std::size_t>(params.action)].first;
+Result<Params> parse_params(Verb verb, const std::string& text) {
+  Reader reader("params");
+  Params params = read_params(reader, YAML::Load(text), "", verb);
+  if (const auto& error = reader.error()) return fail(*error);
+  return params;
+}
+
+nlohmann::json print_params(const Params& params, Verb verb) {
+  nlohmann::json out = nlohmann::json::object();
+  for (const std::string_view name : names_in(kind_of(verb).params)) {
+    if (name == kRestartAfter) continue;
+    if (param_named(name).always_printed || is_given(params, name)) out[name] = param_named(name).print(params);
   }
-  if (takes_op(verb) && !params.op.empty()) into["op"] = params.op;
-  if (takes_path(verb) && !params.path.empty()) into["path"] = params.path;
-  if (takes_count(verb)) {
-    if (params.skip != 0) into["skip"] = params.skip;
-    if (params.count) into["count"] = *params.count;
-  }
-  if (is_one_of(verb, {Verb::disk_eio, Verb::disk_short_write}) && params.no_space) into["error"] = "no_space";
-  if (verb == Verb::disk_full && params.room != 0) into["room"] = params.room;
-  if (verb == Verb::disk_bitflip && params.transient) into["transient"] = true;
-  if (verb == Verb::clock_jump) {
-    const bool back = params.offset < Duration::zero();
-    into["offset"] = (back ? "-" : "") + format_duration(back ? -params.offset : params.offset);
-  }
-  if (verb == Verb::clock_drift) {
-    into["ppm"] = params.ppm;
-    if (params.timers) into["timers"] = true;
-  }
-  if (verb == Verb::partition_elect && params.unclean) into["unclean"] = true;
-  if (verb == Verb::quorum_voters) into["change"] = params.remove ? "remove" : "add";
-  if (verb == Verb::topic_set) {
-    if (!params.topic.empty()) into["topic"] = params.topic;
-    for (const auto& [key, value] : params.set) into["set"][key] = value;
-  }
+  return out;
+}
+
+std::string_view missing_param(const Params& params, Verb verb) {
+  const bool delays = verb == Verb::net_message && params.action == MessageAction::delay;
+  const std::vector<std::string_view> needed = names_in(delays ? "by" : kind_of(verb).needs);
+  const bool given = std::ranges::any_of(needed, [&](std::string_view name) { return is_given(params, name); });
+  return given || needed.empty() ? "" : needed.front();
 }
 
 }  // namespace ordeal::plan

@@ -1,5 +1,4 @@
-// Parameters of the verbs that reach past links and processes: messages, disks, clocks, single links. One table says
-// which verb takes what; parser, printer and documentation follow it.
+// Reads, checks and prints the parameters of faults, as catalog.h gives them to each.
 #pragma once
 
 #include "faults/plan/plan.h"
@@ -7,10 +6,13 @@
 
 namespace ordeal::plan {
 
-void read_fault_params(Fields& fields, Reader& reader, Verb verb, Params& into);
+// `hold`: where restart_after goes; null where that has no meaning.
+Params read_params(Reader& reader, const YAML::Node& node, const std::string& path, Verb verb,
+                   std::optional<Duration>* hold = nullptr);
+nlohmann::json print_params(const Params& params, Verb verb);  // those that are not as by default
+std::string_view missing_param(const Params& params, Verb verb);  // empty: none
 // Which targets a verb and shape need; fills in the documented defaults.
 void check_targets(Reader& reader, const YAML::Node& at, const std::string& path, Verb verb, const Params& params,
                    Targets& on);
-void print_fault_params(const Params& params, Verb verb, nlohmann::json& into);
 
 }  // namespace ordeal::plan

@@ -11,32 +11,10 @@
 
 namespace ordeal::plan {
 
-namespace {
-
-const std::vector<std::pair<std::string, Shape>>& shapes() {
-  static const std::vector<std::pair<std::string, Shape>> table = [] {
-    std::vector<std::pair<std::string, Shape>> list;
-    for (const Shape shape : {Shape::isolate, Shape::halves, Shape::link, Shape::bridge, Shape::ring,
-                              Shape::brokers_not_clients, Shape::client_broker}) {
-      list.emplace_back(shape_name(shape), shape);
-    }
-    return list;
-  }();
-  return table;
-}
-
-const std::vector<std::pair<std::string, ListenerClass>>& listener_classes() {
-  static const std::vector<std::pair<std::string, ListenerClass>> table = {{"client", ListenerClass::client},
-                                                                           {"replication", ListenerClass::replication},
-                                                                           {"control", ListenerClass::control}};
-  return table;
-}
-
-}  // namespace
 
 Verb Parser::verb(const Node& node, const std::string& path) {
   std::vector<std::pair<std::string, Verb>> table;
-  for (const Verb known : all_verbs()) table.emplace_back(verb_name(known), known);
+  for (const FaultKind& kind : kFaultKinds) table.emplace_back(kind.name, kind.verb);
   return one_of(node, path, table);
 }
 
@@ -86,57 +64,6 @@ Targets Parser::targets(const Node& node, const std::string& path) {
   if (const auto value = fields.get("to")) on.to = expression(*value, fields.path("to"));
   fields.finish();
   return on;
-}
-
-void Parser::listeners_of(Fields& fields, Verb verb, Params& into) {
-  const bool all_ports = verb == Verb::net_delay || verb == Verb::net_clog || verb == Verb::net_message;
-  const auto value = all_ports ? std::nullopt : fields.get("listeners");
-  if (!value) return;
-  const std::string path = fields.path("listeners");
-  if (!value->IsSequence() || value->size() > 3) {
-    reader_.complain(*value, path, "a list such as [replication, control] is expected");
-    return;
-  }
-  for (const auto& entry : *value) {
-    const ListenerClass listener = one_of(entry, path, listener_classes());
-    if (std::find(into.listeners.begin(), into.listeners.end(), listener) == into.listeners.end())
-      into.listeners.push_back(listener);
-  }
-}
-
-Params Parser::params(const Node& node, const std::string& path, Verb verb, std::optional<Duration>* hold) {
-  Params result;
-  Fields fields(reader_, node, path);
-  const auto at = [&](std::string_view key) { return fields.path(key); };
-  if (is_network(verb)) {
-    if (verb == Verb::net_partition) {
-      if (const auto value = fields.get("shape")) result.shape = one_of(*value, at("shape"), shapes());
-      if (const auto value = fields.get("clients")) {
-        result.clients = one_of<Clients>(*value, at("clients"), {{"keep", Clients::keep}, {"cut", Clients::cut}});
-      }
-    } else if (const auto value = fields.get("direction")) {
-      result.direction = one_of<Direction>(*value, at("direction"), {{"out", Direction::out}, {"in", Direction::in}});
-    }
-    listeners_of(fields, verb, result);
-    if (const auto value = fields.get("purge")) result.purge = reader_.boolean(*value, at("purge"));
-  } else if (is_link_fault(verb) || verb == Verb::net_refuse) {
-    listeners_of(fields, verb, result);
-  } else if (verb != Verb::clock_jump && verb != Verb::clock_drift && !is_request(verb) &&
-             verb != Verb::clients_pause) {
-    if (const auto value = fields.get("timeout")) result.timeout = reader_.duration(*value, at("timeout"));
-    if (verb != Verb::proc_pause && verb != Verb::proc_restart) {
-      if (const auto value = fields.get("restart")) result.restart = reader_.boolean(*value, at("restart"));
-    }
-    if (hold != nullptr && verb != Verb::proc_pause) {
-      if (const auto value = fields.get("restart_after")) {
-        if (hold->has_value()) reader_.complain(*value, at("restart_after"), "it means the same as hold; give one");
-        *hold = reader_.duration(*value, at("restart_after"));
-      }
-    }
-  }
-  read_fault_params(fields, reader_, verb, result);
-  fields.finish();
-  return result;
 }
 
 std::vector<FieldTest> Parser::field_tests(const Node& node, const std::string& path) {

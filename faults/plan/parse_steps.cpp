@@ -33,7 +33,7 @@ Step Parser::step(const Node& node, const std::string& path, std::size_t index) 
     if (result.hold) reader_.complain(*value, at("until"), "give hold or until, not both");
     result.until = until(*value, at("until"));
   }
-  if (const auto value = fields.get("params")) result.params = params(*value, at("params"), result.verb, &result.hold);
+  if (const auto value = fields.get("params")) result.params = read_params(reader_, *value, at("params"), result.verb, &result.hold);
   if (const auto value = fields.get("required")) result.required = reader_.boolean(*value, at("required"));
   if (const auto value = fields.get("of")) result.of = reader_.text(*value, at("of"));
   if (const auto value = fields.get("seed")) result.seed = reader_.unsigned64(*value, at("seed"));
@@ -63,7 +63,7 @@ Choice Parser::choice(const Node& node, const std::string& path) {
   if (const auto value = fields.get("on")) result.on = targets(*value, fields.path("on"));
   if (const auto value = fields.get("hold")) result.hold = distribution(*value, fields.path("hold"));
   if (const auto value = fields.get("params"))
-    result.params = params(*value, fields.path("params"), result.verb, nullptr);
+    result.params = read_params(reader_, *value, fields.path("params"), result.verb);
   if (const auto value = fields.get("weight")) {
     result.weight = reader_.integer(*value, fields.path("weight"), 1, 1'000'000);
   }
@@ -100,7 +100,7 @@ Move Parser::move(const Node& node, const std::string& path) {
     if (result.hold) reader_.complain(*value, at("until"), "give hold or until, not both");
     step.until = until(*value, at("until"));
   }
-  if (const auto value = fields.get("params")) step.params = params(*value, at("params"), step.verb, nullptr);
+  if (const auto value = fields.get("params")) step.params = read_params(reader_, *value, at("params"), step.verb);
   fields.finish();
   if (fields.ok()) check_targets(reader_, node, path, step.verb, step.params, step.on);
   return result;

@@ -116,7 +116,7 @@ TEST_CASE("fractions in what is passed on stay numbers, and survive print and pa
 TEST_CASE("a plan that needs more than a world can do is refused by name") {
   const auto plan = parse_plan("name: p\nsteps: [{do: node.power_cut, on: n1}, {do: proc.kill, on: n1}]", "p");
   REQUIRE(plan.has_value());
-  CHECK(check_verbs(*plan, all_verbs(), "sim").has_value());
+  CHECK(check_verbs(*plan, verbs_of(*plan), "sim").has_value());
   const Status refused = check_verbs(*plan, {Verb::proc_kill}, "the real world");
   REQUIRE_FALSE(refused.has_value());
   CHECK(refused.error().code == Errc::unsupported);

@@ -42,8 +42,6 @@ class Parser {
   std::vector<FieldTest> field_tests(const Node& node, const std::string& path);
   Targets targets(const Node& node, const std::string& path);
   std::string expression(const Node& node, const std::string& path);
-  Params params(const Node& node, const std::string& path, Verb verb, std::optional<Duration>* hold);
-  void listeners_of(Fields& fields, Verb verb, Params& into);
   Verb verb(const Node& node, const std::string& path);
   Distribution distribution(const Node& node, const std::string& path);
   Resolution resolution(const Node& node, const std::string& path);

@@ -15,40 +15,9 @@
 
 #include "broker/base/result.h"
 #include "broker/base/types.h"
+#include "faults/plan/catalog.h"
 
 namespace ordeal::plan {
-
-enum class Verb {
-  net_partition,
-  net_simplex,
-  proc_kill,
-  proc_pause,
-  proc_restart,
-  node_crash,
-  node_power_cut,
-  // Worlds with simulated devices only.
-  net_delay,      // links are slower
-  net_clog,       // nothing arrives until the heal
-  net_reset,      // connections end with RST, at the begin and by draw while it holds
-  net_half_open,  // one end forgets its connections
-  net_refuse,     // new connections are refused
-  net_message,    // single messages of one api are late, lost, doubled or held
-  disk_eio,
-  disk_short_write,
-  disk_full,
-  disk_slow,
-  disk_stall,      // calls do not return until the heal
-  disk_fsync_lie,  // sync says yes and does nothing
-  disk_bitflip,
-  node_amnesia,  // power cut, and a new, empty disk
-  clock_jump,
-  clock_drift,
-  // Worlds in which the harness speaks to the controller and to the clients itself.
-  partition_elect,  // an ElectLeaders request
-  quorum_voters,    // a voter is added to the metadata quorum, or removed from it
-  clients_pause,    // producers send nothing new
-  topic_set,        // topic settings, as before at the heal
-};
 
 // What a net.partition cuts. Cuts of a partition work in both directions; net.simplex is the one-way cut.
 enum class Shape {
@@ -61,24 +30,19 @@ enum class Shape {
   client_broker,        // client hosts (`from`, default: one client) from the targets
 };
 
+inline constexpr std::array kShapeNames{"isolate", "halves", "link", "bridge", "ring", "brokers-not-clients", "client-broker"};
 enum class Clients { by_shape, keep, cut };
 enum class ListenerClass { client, replication, control };  // ports 9092, 9093, 9094
 enum class Direction { out, in };                           // of a net.simplex with one target set: what it drops
 
-std::string_view verb_name(Verb verb);
-std::optional<Verb> parse_verb(std::string_view name);
-const std::vector<Verb>& all_verbs();
-bool is_network(Verb verb);     // cuts links
-bool is_link_fault(Verb verb);  // does something else to links between hosts, or to what travels on them
-bool is_call_fault(Verb verb);  // concerns calls to a node's disk
-bool is_request(Verb verb);     // asks the controller for something; it may refuse, and nobody waits for the answer
-bool is_damage(Verb verb);      // what a node had acknowledged as durable may be gone or wrong: see Plan::loss
 std::string_view shape_name(Shape shape);
 std::string_view listener_name(ListenerClass listener);
 std::uint16_t listener_port(ListenerClass listener);
 std::string node_name(NodeId node);  // 2 -> "n2"
 
-enum class MessageAction { delay, drop, duplicate, hold };
+enum class MessageAction { delay, drop, duplicate, hold, damage };
+
+enum class FlipAt { drawn, byte, value };  // value: inside the last value of a log's middle batch
 
 // Target expressions (targets.h has the language). `nodes` is the plain form; links use from/to. A request's `from` is
 // the node that asks.
@@ -97,7 +61,7 @@ struct Params {
   bool restart = true;                   // proc.kill and crashes: start again at the end of the hold
   Duration timeout = 30s;                // for a clean stop, and for a node to serve again
 
-  // params.h says which verb takes what.
+  // catalog.h says which verb takes what.
   Duration by{};             // later by
   Duration jitter{};         // and by up to so much more
   std::uint64_t one_in = 0;  // net.reset: one write in so many meets it; 0: none after the begin
@@ -111,6 +75,11 @@ struct Params {
   bool no_space = false;               // instead of an I/O error
   std::uint64_t room = 0;              // disk.full: bytes left
   bool transient = false;              // disk.bitflip: of what is read, not of what is there
+  FlipAt at = FlipAt::drawn;           // else in the first file, by name, that `path` fits
+  std::int64_t byte = 0;               // from the end when negative
+  std::uint64_t bit = 3;               //
+  std::uint64_t call = 0;              // node.crash: which changing file call from now; 0: drawn
+  bool process = false;                // and only the process dies
   Duration offset{};                   // clock.jump
   std::int64_t ppm = 0;                // clock.drift
   bool timers = false;                 // and of the node's timeouts too
@@ -186,6 +155,8 @@ struct Step {
   std::optional<Resolution> resolved;  // set after firing; a replay uses it instead of the roles
 };
 
+const Resolution& resolved(const Step& step);  // of a step that has fired
+
 struct Distribution {
   enum class Kind { fixed, uniform, exponential };
   Kind kind = Kind::fixed;
@@ -228,7 +199,7 @@ struct Final {
   Duration converge = 30s;  // budget for every partition to have a leader and a full ISR again
 };
 
-// How many nodes a plan may damage (is_damage) over its whole run. Beyond that a step misses.
+// How many nodes a plan may damage over its whole run. Beyond that a step misses.
 enum class Loss { none, minority, any };
 
 struct Plan {
@@ -266,6 +237,12 @@ std::string format_duration(Duration duration);  // exact: the largest unit that
 // The verbs a plan needs, without repetition; and the refusal when a world cannot do them all.
 std::vector<Verb> verbs_of(const Plan& plan);
 Status check_verbs(const Plan& plan, const std::vector<Verb>& world, std::string_view world_name);
+
+// The `params` of a step by themselves, as JSON.
+Result<Params> parse_params(Verb verb, const std::string& text);
+// Why real processes cannot be given this; empty: they can.
+std::string_view why_not_real(Verb verb, const Params& params);
+Status check_real(const Plan& plan);
 
 // Plans that come with the program: mixed (the default), kills, partitions, pauses, ...
 std::vector<std::string> builtin_plan_names();

@@ -1,5 +1,6 @@
 // Prints a plan in the parser's own language, so that a saved run is a plan again.
 #include <algorithm>
+#include <set>
 
 #include "faults/plan/params.h"
 #include "faults/plan/plan.h"
@@ -64,23 +65,6 @@ json print(const Targets& on) {
   return out;
 }
 
-json print(const Params& params, Verb verb) {
-  json out = json::object();
-  if (is_network(verb)) {
-    if (verb == Verb::net_partition) out["shape"] = shape_name(params.shape);
-    if (params.clients != Clients::by_shape) out["clients"] = params.clients == Clients::keep ? "keep" : "cut";
-    if (verb == Verb::net_simplex) out["direction"] = params.direction == Direction::out ? "out" : "in";
-    for (const ListenerClass listener : params.listeners) out["listeners"].push_back(listener_name(listener));
-    if (!params.purge) out["purge"] = false;
-    return out;
-  }
-  print_fault_params(params, verb, out);
-  for (const ListenerClass listener : params.listeners) out["listeners"].push_back(listener_name(listener));
-  if (params.timeout != Params{}.timeout) out["timeout"] = format_duration(params.timeout);
-  if (!params.restart) out["restart"] = false;
-  return out;
-}
-
 void print_until(json& into, const Until& until) {
   print_event(into, until.event);
   into["timeout"] = format_duration(until.timeout);
@@ -95,7 +79,7 @@ json print(const Move& move) {
       out["when"]["delay"] = print(move.delay);
   }
   if (const json on = print(step.on); on != "") out["on"] = on;
-  if (json params = print(step.params, step.verb); !params.empty()) out["params"] = std::move(params);
+  if (json params = print_params(step.params, step.verb); !params.empty()) out["params"] = std::move(params);
   if (move.hold) out["hold"] = print(*move.hold);
   if (step.until) print_until(out["until"], *step.until);
   return out;
@@ -109,7 +93,7 @@ json print(const Choice& choice) {
   }
   json out = {{"do", verb_name(choice.verb)}, {"weight", choice.weight}};
   if (const json on = print(choice.on); on != "") out["on"] = on;
-  if (json params = print(choice.params, choice.verb); !params.empty()) out["params"] = std::move(params);
+  if (json params = print_params(choice.params, choice.verb); !params.empty()) out["params"] = std::move(params);
   if (choice.hold) out["hold"] = print(*choice.hold);
   return out;
 }
@@ -146,7 +130,7 @@ json to_json(const Resolution& resolution) {
 json to_json(const Step& step) {
   json out = {{"id", step.id}, {"do", verb_name(step.verb)}, {"when", print(step.when)}};
   if (const json on = print(step.on); on != "") out["on"] = on;
-  if (json params = print(step.params, step.verb); !params.empty()) out["params"] = std::move(params);
+  if (json params = print_params(step.params, step.verb); !params.empty()) out["params"] = std::move(params);
   if (step.hold) out["hold"] = format_duration(*step.hold);
   if (step.until) print_until(out["until"], *step.until);
   if (step.required) out["required"] = true;
@@ -179,8 +163,7 @@ std::string describe(const Step& step) {
   std::string text(verb_name(step.verb));
   if (step.verb == Verb::net_partition) text += " " + std::string(shape_name(step.params.shape));
   if (step.verb == Verb::net_message) {
-    json said = json::object();
-    print_fault_params(step.params, step.verb, said);
+    const json said = print_params(step.params, step.verb);
     text += " " + said.value("action", "") + (step.params.api.empty() ? "" : " " + step.params.api) +
             (step.params.reply ? " reply" : "");
   }
@@ -205,9 +188,9 @@ std::string describe(const Resolution& resolution) {
   for (const std::string& target : resolution.targets) {
     if (resolution.cuts.empty()) add(target);
   }
-  const auto& cuts = resolution.cuts;
+  const std::set<Cut> cuts(resolution.cuts.begin(), resolution.cuts.end());
   for (const Cut& cut : cuts) {
-    const bool both = std::binary_search(cuts.begin(), cuts.end(), Cut{cut.to, cut.from});
+    const bool both = cut.from != cut.to && cuts.contains({cut.to, cut.from});
     if (!both) add(cut.from + " -> " + cut.to);
     if (both && cut.from < cut.to) add(cut.from + " <-> " + cut.to);
   }

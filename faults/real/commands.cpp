@@ -8,6 +8,7 @@
 #include "faults/plan/draw.h"
 #include "faults/real/clock.h"
 #include "faults/real/nemesis.h"
+#include "faults/scenario/refusals.h"
 
 namespace ordeal::nemesis {
 
@@ -180,7 +181,7 @@ void Nemesis::exec(const json& command, const json& re) {
 // ---- plans and faults ----
 
 void Nemesis::plan_start(const json& command, const json& re) {
-  if (plan_ && !plan_->over()) return journal_.refuse(re, "a plan runs already");
+  if (script_ || (plan_ && !plan_->over())) return journal_.refuse(re, "a plan runs already");
   auto plan = plan_of(command.at("plan"));
   if (!plan) return journal_.refuse(re, plan.error().text);
   if (const Status able = world_.can_do(*plan); !able) {
@@ -211,7 +212,48 @@ void Nemesis::plan_stop(const json& re) {
       [this, re] { journal_.reply(re, {{"summary", plan_->summary()}, {"plan", plan::to_json(plan_->plan())}}); });
 }
 
+void Nemesis::script_play(const json& command, const json& re) {
+  if (script_ || (plan_ && !plan_->over()) || !injector_.active().empty()) return journal_.refuse(re, "faults are scheduled already");
+  const auto read = scenario::parse_scenario(command.at("scenario").get<std::string>(), command.value("origin", "scenario"));
+  if (!read) return journal_.refuse(re, read.error().text);
+  if (read->cluster.nodes != std::ssize(world_.view.nodes)) return journal_.refuse(re, "the scenario has another number of nodes");
+  if (const auto refused = scenario::refusals(*read, scenario::Depth::state); !refused.empty()) {
+    return journal_.refuse(re, refused[0].what + ": " + refused[0].why);
+  }
+  plan::Plan needs{.name = read->name};
+  for (const plan::Verb verb : scenario::verbs_of(read->script)) needs.steps.push_back({.verb = verb});
+  if (const Status able = world_.can_do(needs); !able) return journal_.refuse(re, able.error().text);
+  RealStage::Wiring wiring{command.at("states"), command.at("orders"), std::clamp(command.value("patience", 1), 1, 100)};
+  injector_.forget_finished();
+  script_ = std::make_unique<RealStage>(loop_, world_, injector_, std::move(wiring));
+  loop_.call_at(now(), [this, re, played = *read] {  // not from within the reading of commands, which goes on meanwhile
+    journal_.event("script.start", {{"name", played.name}});
+    const Status ended = script_->play(played);
+    json outcome = json::object();
+    if (!ended) outcome[ended.error().code == Errc::timed_out ? "unmet" : "mistake"] = ended.error().text;
+    journal_.event("script.done", outcome);
+    journal_.reply(re, outcome);
+    while (!script_stop_) {
+      if (!loop_.round(kForever)) return;
+    }
+    const Status whole = script_->make_whole();
+    json unproven = whole ? json::array() : json::array({whole.error().text});
+    for (const auto& [id, fault] : injector_.faults()) {
+      if (fault->outcome == Fault::Outcome::failed) unproven.push_back(plan::describe(fault->step) + ": " + fault->evidence);
+    }
+    script_.reset();
+    journal_.reply(*std::exchange(script_stop_, std::nullopt), {{"unproven", unproven}});
+  });
+}
+
+void Nemesis::script_stop(const json& re) {
+  if (!script_ || script_stop_) return journal_.refuse(re, "no script is played");
+  script_stop_.emplace(re);
+  script_->interrupt();
+}
+
 void Nemesis::fault_begin(const json& command, const json& re) {
+  if (script_) return journal_.refuse(re, "a script is played");
   json step = command;
   for (const char* key : {"cmd", "re"}) step.erase(key);
   if (!step.contains("id")) step["id"] = fmt::format("f{}", next_fault_++);

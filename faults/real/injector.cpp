@@ -39,7 +39,7 @@ void Injector::event(const std::string& name, const Fault& fault, json fields) {
 
 // Why other faults leave nothing for this one to do; empty when there is something.
 std::string Injector::why_superseded(const plan::Resolution& resolution, const plan::Step& step) const {
-  if (!plan::is_network(step.verb)) return {};  // processes that are down, paused or starting are not drawn at all
+  if (cuts_add_up || !plan::is_network(step.verb)) return {};  // processes that are down, paused or starting are not drawn at all
   const std::set<PortCut> before = sum_of_cuts(nullptr);
   const std::set<PortCut> cuts = cuts_of(resolution, step);
   const bool all = std::includes(before.begin(), before.end(), cuts.begin(), cuts.end());
@@ -78,6 +78,18 @@ Result<plan::Resolution> Injector::resolve(const plan::Step& step, bool again, j
   }
 }
 
+Injector::Effect Injector::effect_of(Verb verb) {
+  static const std::map<Verb, Effect> effects{{Verb::net_partition, {&Injector::begin_network, &Injector::heal_network}},
+                                              {Verb::net_simplex, {&Injector::begin_network, &Injector::heal_network}},
+                                              {Verb::net_reset, {&Injector::begin_reset, &Injector::heal_nothing}},
+                                              {Verb::net_message, {&Injector::begin_messages, &Injector::heal_messages}},
+                                              {Verb::proc_kill, {&Injector::begin_kill, &Injector::heal_by_start}},
+                                              {Verb::proc_pause, {&Injector::begin_pause, &Injector::heal_pause}},
+                                              {Verb::proc_restart, {&Injector::begin_restart, &Injector::heal_by_start}}};
+  ORDEAL_CHECK(effects.contains(verb), "{} has no real effect, and no reason for that", plan::verb_name(verb));
+  return effects.at(verb);
+}
+
 void Injector::begin(const plan::Step& step, FaultEvents events, bool again) {
   auto& slot = faults_[step.id];
   ORDEAL_CHECK(!slot || slot->state == Fault::State::over, "fault {} is active already", step.id);
@@ -99,22 +111,7 @@ void Injector::begin(const plan::Step& step, FaultEvents events, bool again) {
   resolved["resolved"] = plan::describe(fault.resolution);
   event("fault.resolve", fault, std::move(resolved));
   if (fault.events.resolved) fault.events.resolved(fault.resolution);
-  switch (step.verb) {
-    case Verb::net_partition:
-    case Verb::net_simplex:
-      return begin_network(fault);
-    case Verb::proc_kill:
-      return begin_kill(fault);
-    case Verb::proc_pause:
-      return begin_pause(fault);
-    case Verb::proc_restart:
-      return begin_restart(fault);
-    case Verb::net_message:
-      return begin_messages(fault);
-    default:  // check_verbs() refused the plan
-      break;
-  }
-  failed_to_begin(fault, fmt::format("the real world cannot do {}", plan::verb_name(step.verb)));
+  (this->*effect_of(step.verb).begin)(fault);
 }
 
 void Injector::heal(const std::string& id) {
@@ -129,17 +126,7 @@ void Injector::heal(const std::string& id) {
   fault.state = Fault::State::healing;
   fault.heal_invoked = now();
   event("fault.heal.invoke", fault, {{"targets", fault.resolution.targets}});
-  switch (fault.step.verb) {
-    case Verb::net_partition:
-    case Verb::net_simplex:
-      return heal_network(fault);
-    case Verb::proc_pause:
-      return heal_pause(fault);
-    case Verb::net_message:
-      return heal_messages(fault);
-    default:
-      return heal_by_start(fault);
-  }
+  (this->*effect_of(fault.step.verb).heal)(fault);
 }
 
 void Injector::begun(Fault& fault, const std::string& evidence) {

@@ -41,6 +41,7 @@ struct Fault {
   Instant heal_invoked{};
   std::map<std::string, int> victims;  // process id -> incarnation that was hit
   std::set<PortCut> cuts;
+  std::int64_t touched = 0;  // messages, as far as they are told one by one
   int pending = 0;  // restarts under way
   std::string trouble;
   std::vector<std::function<void(bool verified)>> inherited;  // heals of earlier faults that end with this one's
@@ -67,8 +68,17 @@ class Injector {
   // Emits fault.converged for healed faults; call when the view changed and now and then.
   void check_convergence(Duration budget);
 
+  bool cuts_add_up = false;  // a link that is cut already is cut once more, as scripts count them
+
  private:
   void begin_network(Fault& fault);
+  void begin_reset(Fault& fault);
+  void heal_nothing(Fault& fault) { healed(fault, true, "over"); }
+  struct Effect {
+    void (Injector::*begin)(Fault&);
+    void (Injector::*heal)(Fault&);
+  };
+  static Effect effect_of(plan::Verb verb);
   void begin_kill(Fault& fault);
   void begin_pause(Fault& fault);
   void begin_restart(Fault& fault);

@@ -26,6 +26,7 @@ std::string words_of(const json& touched, const plan::Params& params) {
       return words + "dropped";
     case MessageAction::duplicate:
       return words + "sent twice";
+    case MessageAction::damage:
     case MessageAction::hold:
       break;
   }
@@ -93,6 +94,7 @@ void Injector::on_message(const json& told) {
   fields.erase("event");
   fields["kind"] = plan::verb_name(fault.step.verb);
   journal_.event("fault.message." + what, std::move(fields));
+  if (what == "touched") ++fault.touched;
   if (what == "touched" && fault.state == Fault::State::beginning) begun(fault, words_of(told, fault.step.params));
 }
 

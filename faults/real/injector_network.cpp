@@ -39,8 +39,10 @@ std::set<PortCut> Injector::cuts_of(const plan::Resolution& resolution, const pl
 
 // Of a cluster that is not ours only the links of our clients are.
 std::string Injector::why_not_ours(const plan::Resolution& resolution) const {
-  if (world_.owns_brokers()) return {};
   for (const plan::Cut& cut : resolution.cuts) {
+    for (const std::string& host : {cut.from, cut.to}) {
+      if (world_.network().find(host) == nullptr) return "there is no host " + host;
+    }
     const bool foreign = world_.network().find(cut.from)->stands_for && world_.network().find(cut.to)->stands_for;
     if (foreign) return fmt::format("the link {} -> {} is not ours", cut.from, cut.to);
   }
@@ -49,11 +51,6 @@ std::string Injector::why_not_ours(const plan::Resolution& resolution) const {
 
 void Injector::begin_network(Fault& fault) {
   json listeners = json::array();
-  for (const plan::Cut& cut : fault.resolution.cuts) {
-    for (const std::string& host : {cut.from, cut.to}) {
-      if (world_.network().find(host) == nullptr) return missed(fault, "there is no host " + host);
-    }
-  }
   if (const std::string why = why_not_ours(fault.resolution); !why.empty()) return missed(fault, why);
   const std::set<PortCut> cuts = cuts_of(fault.resolution, fault.step);
   for (const auto listener : fault.step.params.listeners) listeners.push_back(plan::listener_name(listener));
@@ -80,6 +77,16 @@ void Injector::begin_network(Fault& fault) {
     return failed_to_begin(fault, report.evidence + (undone ? "" : "; and the undo failed: " + undone.error().text));
   }
   begun(fault, fmt::format("{} directed cuts applied in {:.2f} ms; {}", cuts.size(), ms(applied), report.evidence));
+}
+
+void Injector::begin_reset(Fault& fault) {
+  if (const std::string why = why_not_ours(fault.resolution); !why.empty()) return missed(fault, why);
+  event("fault.invoke", fault, {{"targets", fault.resolution.targets}});
+  std::string trouble;
+  const int destroyed = purge(fault, trouble);
+  if (!trouble.empty()) return failed_to_begin(fault, trouble);
+  if (destroyed == 0) return missed(fault, "there was no connection");
+  begun(fault, fmt::format("{} connections destroyed", destroyed));
 }
 
 int Injector::purge(const Fault& fault, std::string& trouble) {

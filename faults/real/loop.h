@@ -20,10 +20,11 @@ class Loop {
   void on_idle(std::function<Instant()> fn) { idle_ = std::move(fn); }
 
   void run();  // until stop()
+  // One round, which waits until then at most; false once it is stopped. A timer's callback that takes long calls it.
+  bool round(Instant until);
   void stop() { stopping_ = true; }
 
  private:
-  void round();
 
   std::map<int, std::function<void()>> watched_;
   std::multimap<Instant, std::function<void()>> timers_;

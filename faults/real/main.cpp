@@ -5,6 +5,7 @@
 
 #include <cstdio>
 #include <fstream>
+#include <sstream>
 #include <iterator>
 
 #include "faults/plan/draw.h"
@@ -12,6 +13,7 @@
 #include "faults/real/doctor.h"
 #include "faults/real/nemesis.h"
 #include "faults/real/netns.h"
+#include "faults/scenario/refusals.h"
 
 namespace {
 
@@ -23,9 +25,11 @@ constexpr const char* kHelp =
     R"(ordeal-nemesis                      control loop: JSON lines on stdin and stdout (docs/formats/nemesis.md)
 ordeal-nemesis --doctor [--json]    what this machine can do, and what each missing thing costs
 ordeal-nemesis --verbs              the faults this world can inject
+ordeal-nemesis --faults             every kind of fault, as a table in Markdown
 ordeal-nemesis --list-plans         the built-in plans
 ordeal-nemesis --show-plan NAME     one of them
 ordeal-nemesis --check-plan PLAN    is it a plan that this world can carry out? (a file or a built-in name)
+ordeal-nemesis --read-scenario FILE  a scenario as JSON, with what real processes cannot play of it
 ordeal-nemesis --draw PLAN --seed 7 --time 60s    the concrete steps, as JSON
 )";
 
@@ -48,14 +52,40 @@ Result<plan::Plan> load(const std::string& name) {
 
 int check_plan(const std::string& name) {
   const auto plan = load(name);
-  const Status able =
-      plan ? plan::check_verbs(*plan, nemesis::real_verbs(), "the real world") : Status(fail(plan.error()));
+  const Status able = plan ? plan::check_real(*plan) : Status(fail(plan.error()));
   if (!able) {
     fmt::print(stderr, "{}\n", able.error().text);
     return kUsage;
   }
   fmt::print("{}: {} steps{}, at least {} faults\n", plan->name, plan->steps.size(),
              plan->random ? " and a random section" : "", plan->min_faults);
+  return 0;
+}
+
+int read_scenario(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  std::ostringstream text;
+  text << file.rdbuf();
+  const auto read = file ? scenario::parse_scenario(text.str(), path) : fail(Errc::not_found, path + ": cannot be read");
+  if (!read) {
+    fmt::print(stderr, "{}\n", read.error().text);
+    return kUsage;
+  }
+  nlohmann::ordered_json out = scenario::to_json(*read);
+  out["clients"] = scenario::clients_of(read->script);
+  for (const plan::Verb verb : scenario::verbs_of(read->script)) out["faults"].push_back(plan::verb_name(verb));
+  for (const auto& [key, seen] : {std::pair{"refused", scenario::Depth::state}, {"refused_if_watched", scenario::Depth::protocol}}) {
+    for (const auto& [what, why, where] : scenario::refusals(*read, seen)) out[key].push_back({what, why, where});
+  }
+  fmt::print("{}\n", out.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+  return 0;
+}
+
+int list_faults() {
+  fmt::print("| fault | parameters | proven by | on real processes |\n|---|---|---|---|\n");
+  for (const plan::FaultKind& kind : plan::kFaultKinds) {
+    fmt::print("| `{}` | {} | {} | {}{} |\n", kind.name, kind.params, kind.proof, kind.not_real.empty() ? "yes" : "no: ", kind.not_real);
+  }
   return 0;
 }
 
@@ -120,9 +150,10 @@ int main(int argc, char** argv) {
   }
   if (first == "--doctor") return doctor(options.size() > 1 && options[1] == "--json");
   if (first == "--verbs") {
-    for (const plan::Verb verb : nemesis::real_verbs()) fmt::print("{}\n", plan::verb_name(verb));
+    for (const plan::Verb verb : plan::real_verbs()) fmt::print("{}\n", plan::verb_name(verb));
     return 0;
   }
+  if (first == "--faults") return list_faults();
   if (first == "--list-plans") {
     for (const std::string& name : plan::builtin_plan_names()) {
       fmt::print("{:16} {}\n", name, load(name).value_or(plan::Plan{}).description);
@@ -137,6 +168,7 @@ int main(int argc, char** argv) {
     return 0;
   }
   if (first == "--check-plan") return check_plan(options[1]);
+  if (first == "--read-scenario") return read_scenario(options[1]);
   if (first == "--draw") return draw_plan(options[1], {options.begin() + 2, options.end()});
   return usage("unknown option '" + first + "'");
 }

@@ -92,6 +92,8 @@ void Nemesis::execute(const std::string& name, const json& command, const json& 
   if (name == "exec") return exec(command, re);
   if (name == "plan.start") return plan_start(command, re);
   if (name == "plan.stop") return plan_stop(re);
+  if (name == "script.play") return script_play(command, re);
+  if (name == "script.stop") return script_stop(re);
   if (name == "fault.begin") return fault_begin(command, re);
   if (name == "fault.heal") return fault_heal(command, re);
   if (name == "heal.all") return heal_all(re);
@@ -178,7 +180,7 @@ Status Nemesis::prepare_messages(const json& command) {
   const auto plan = plan_of(command["plan"]);
   if (!plan) return fail(plan.error());
   const std::vector<plan::Verb> verbs = plan::verbs_of(*plan);
-  if (std::ranges::find(verbs, plan::Verb::net_message) == verbs.end()) return {};
+  if (std::ranges::find(verbs, plan::Verb::net_message) == verbs.end() && !command.value("messages", false)) return {};
   const std::string controllers = command.value("controllers", "ordeal");
   if (controllers != "ordeal" && controllers != "kafka") {
     return fail(Errc::invalid_argument, "controllers speak ordeal or kafka, not '" + controllers + "'");
@@ -292,6 +294,7 @@ void Nemesis::observe(const plan::TraceEvent& event) {
                                    {"at", event.time_ns}});
   }
   if (plan_) plan_->observe(event);
+  if (script_) script_->observe(event);
 }
 
 Instant Nemesis::idle() {

@@ -14,6 +14,7 @@
 #include "faults/real/journal.h"
 #include "faults/real/loop.h"
 #include "faults/real/plan_run.h"
+#include "faults/real/real_stage.h"
 #include "faults/real/tail.h"
 #include "faults/real/world.h"
 
@@ -45,6 +46,8 @@ class Nemesis {
   void exec(const json& command, const json& re);
   void plan_start(const json& command, const json& re);
   void plan_stop(const json& re);
+  void script_play(const json& command, const json& re);
+  void script_stop(const json& re);
   void fault_begin(const json& command, const json& re);
   void fault_heal(const json& command, const json& re);
   void heal_all(const json& re);
@@ -69,6 +72,8 @@ class Nemesis {
   World world_{loop_, journal_};
   Injector injector_{loop_, journal_, world_};
   std::unique_ptr<PlanRun> plan_;
+  std::unique_ptr<RealStage> script_;
+  std::optional<json> script_stop_;  // whom to answer when all is healed
   std::map<std::string, Tail> tails_;
   std::string tcp_profile_;
   std::int64_t lost_trace_events_ = 0;

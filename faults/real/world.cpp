@@ -46,15 +46,10 @@ Status check_names(const World::Hosts& hosts, char prefix) {
 
 }  // namespace
 
-std::vector<plan::Verb> real_verbs() {
-  return {plan::Verb::net_partition, plan::Verb::net_simplex, plan::Verb::proc_kill, plan::Verb::proc_pause,
-          plan::Verb::proc_restart, plan::Verb::net_message};
-}
-
 std::vector<plan::Verb> World::verbs() const {
   if (!owns_network()) return {plan::Verb::proc_pause};
   if (!owns_brokers()) return {plan::Verb::net_partition, plan::Verb::net_simplex, plan::Verb::proc_pause};
-  return real_verbs();
+  return plan::real_verbs();
 }
 
 bool World::in_containers() const {
@@ -63,6 +58,7 @@ bool World::in_containers() const {
 
 Status World::can_do(const plan::Plan& plan) const {
   ORDEAL_TRY(plan::check_verbs(plan, verbs(), whose()));
+  ORDEAL_TRY(plan::check_real(plan));
   const std::vector<plan::Verb> needed = plan::verbs_of(plan);
   if (messages_ || std::ranges::find(needed, plan::Verb::net_message) == needed.end()) return {};
   return fail(Errc::unsupported, in_containers()

@@ -22,8 +22,6 @@
 
 namespace ordeal::nemesis {
 
-std::vector<plan::Verb> real_verbs();  // what this world can do with brokers of its own
-
 // A process under a name that outlives its incarnations.
 struct Managed {
   std::string id;

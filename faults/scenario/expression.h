@@ -55,9 +55,17 @@ class Sight {
 };
 
 enum class Parameter { node, partition, word };
+// How far into brokers a world sees.
+enum class Depth {
+  protocol,  // what any broker answers
+  state,     // what our real broker tells of itself
+  simulation,
+};
 struct Function {
   std::string_view name;
   std::vector<Parameter> parameters;
+  Value otherwise{};  // when nobody is there to tell
+  Depth depth = Depth::protocol;
 };
 const std::vector<Function>& functions();  // but count, all, any, only and size, which are the language's own
 

@@ -5,8 +5,9 @@
 #include <cctype>
 
 #include "broker/mutation/mutation.h"
-#include "faults/plan/reader.h"
+#include "faults/plan/params.h"
 #include "faults/plan/text.h"
+#include "faults/scenario/convert.h"
 #include "faults/scenario/expression.h"
 #include "faults/scenario/scenario.h"
 #include "faults/scenario/verbs.h"
@@ -219,6 +220,11 @@ nlohmann::ordered_json Parser::argument(const Field& field, const Node& node, co
       return client(node, path);
     case Kind::counts:
       return counts(node, path);
+    case Kind::params: {
+      const auto verb = plan::parse_verb(into.arguments["fault"].get<std::string>());
+      if (!verb) return nullptr;  // told already
+      return plan::print_params(plan::read_params(reader_, node, path, *verb), *verb);
+    }
     case Kind::steps:
       (field.key == "else" ? into.otherwise : into.steps) = steps(node, path);
       return nullptr;
@@ -276,6 +282,13 @@ Step Parser::step(const Node& node, const std::string& path) {
   }
   for (const Field& field : spec->beside) take(fields, field, out.arguments);
   fields.finish();
+  if (out.verb == "fault" && !reader_.error()) {
+    const plan::Step fault = faults_of(out).front().step;
+    plan::Targets on{out.arguments.value("on", ""), out.arguments.value("from", ""), out.arguments.value("to", "")};
+    plan::check_targets(reader_, node, path, fault.verb, fault.params, on);
+    if (on.nodes != out.arguments.value("on", "") || on.from != out.arguments.value("from", ""))
+      reader_.complain(node, path, "a script draws no targets: this shape needs " + std::string(on.from.empty() ? "on" : "from and to"));
+  }
   return out;
 }
 
@@ -332,24 +345,36 @@ Result<Scenario> Parser::parse(const Node& document) {
 
 }  // namespace
 
-namespace {
-void collect_clients(const Script& script, std::vector<std::string>& into) {
+void for_each_step(const Script& script, const std::function<void(const Step&)>& visit) {
   for (const Step& step : script) {
-    const auto& given = step.arguments.contains(step.verb) ? step.arguments[step.verb] : nlohmann::ordered_json();
-    if (given.is_object() && given.contains("client")) {
-      const std::string name = given["client"].get<std::string>();
-      if (std::ranges::find(into, name) == into.end()) into.push_back(name);
-    }
-    collect_clients(step.steps, into);
-    collect_clients(step.otherwise, into);
+    visit(step);
+    for_each_step(step.steps, visit);
+    for_each_step(step.otherwise, visit);
   }
 }
-}  // namespace
 
 std::vector<std::string> clients_of(const Script& script) {
   std::vector<std::string> names;
-  collect_clients(script, names);
+  for_each_step(script, [&](const Step& step) {
+    if (!step.arguments.contains(step.verb) || !step.arguments[step.verb].contains("client")) return;
+    const std::string name = step.arguments[step.verb]["client"];
+    if (std::ranges::count(names, name) == 0) names.push_back(name);
+  });
   return names;
+}
+
+Scope scope_of(const Script& script, int nodes) {
+  const std::vector<std::string> clients = clients_of(script);
+  Scope scope{nodes, {clients.begin(), clients.end()}, {}};
+  for_each_step(script, [&](const Step& step) {
+    const auto& given = step.arguments[step.verb];
+    if (step.verb == "let")
+      for (const auto& [name, text] : given.items()) scope.names.insert(name);
+    if (step.verb == "each") scope.names.insert(given["as"].get<std::string>());
+    if (step.verb == "hold") scope.holds.insert(given["as"].get<std::string>());
+    if (step.arguments.contains("as")) scope.holds.insert(step.arguments["as"].get<std::string>());
+  });
+  return scope;
 }
 
 Result<Scenario> parse_scenario(std::string_view text, const std::string& origin) {

@@ -1,9 +1,12 @@
-// The steps of a scenario's script, parsed. Shapes only; faults/sim/scenarios runs them.
+// The steps of a scenario's script, parsed. player.h plays them.
 #pragma once
 
+#include <functional>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
+
+#include "faults/scenario/expression.h"
 
 namespace ordeal::scenario {
 
@@ -17,6 +20,9 @@ struct Step {
   std::string where;                 // "a1.yaml:12:5"
 };
 using Script = std::vector<Step>;
+
+void for_each_step(const Script& script, const std::function<void(const Step&)>& visit);  // nested ones too
+Scope scope_of(const Script& script, int nodes);  // every name that its steps introduce
 
 // The clients that a script's steps name by `client`, in the order of their first steps. Each has a host of its own, and
 // is kClients plus its place (from 1) in expressions.

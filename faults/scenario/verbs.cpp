@@ -1,5 +1,7 @@
 #include "faults/scenario/verbs.h"
 
+#include "faults/plan/catalog.h"
+
 namespace ordeal::scenario {
 namespace {
 
@@ -42,6 +44,15 @@ const std::vector<Field> kDisk{
     {"bit", Kind::integer, false, {}},
     {"at", Kind::choice, false, {"offset", "value"}}};
 
+// Requests have steps of their own, which wait for the answer.
+std::vector<std::string_view> fault_names() {
+  std::vector<std::string_view> names;
+  for (const plan::FaultKind& kind : plan::kFaultKinds) {
+    if (kind.subject != plan::Subject::request && kind.subject != plan::Subject::clients) names.push_back(kind.name);
+  }
+  return names;
+}
+
 }  // namespace
 
 const std::vector<VerbSpec>& verbs() {
@@ -56,6 +67,7 @@ const std::vector<VerbSpec>& verbs() {
         {"every", Kind::choice, false, {"step"}}},
        {}},
       {"expect", Kind::condition, {}, {{"say", Kind::text, false, {}}}, {}},
+      {"fault", Kind::choice, {}, {{"on"}, {"from"}, {"to"}, {"params", Kind::params}, {"as", Kind::new_hold}}, fault_names()},
       {"kill", Kind::expression, {}, {}, {}},
       {"start", Kind::expression, {}, {}, {}},
       {"stop", Kind::expression, {}, {}, {}},

@@ -1,5 +1,4 @@
-// The verbs of a script as a table: what each takes, and of what kind. The parser checks by it, and so does no one
-// else.
+// The verbs of a script as a table: what each takes, and of what kind. 
 #pragma once
 
 #include <string_view>
@@ -23,6 +22,7 @@ enum class Kind {
   hold,      // one that an earlier step made
   client,    // a client of the script: named by whoever speaks of it first
   counts,    // a mapping of partitions to numbers: {t/0: 2}
+  params,    // of the fault that the step names
   steps,     // do, then, else
   mapping,   // the fields below
 };

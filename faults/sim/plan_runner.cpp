@@ -36,32 +36,20 @@ std::string FaultEvent::to_json() const {
   return line.dump();
 }
 
-std::vector<plan::Verb> simulated_verbs() { return plan::all_verbs(); }
-
 PlanRunner::PlanRunner(World& world, plan::Plan drawn, std::vector<std::string> client_hosts,
                        std::function<void(NodeId)> stop, PlanHands hands)
     : world_(world),
       conductor_(std::move(drawn)),
-      stop_(std::move(stop)),
-      hands_(std::move(hands)),
-      draw_(world.random().fork("plan runner")) {
-  for (const NodeId id : world_.nodes()) {
-    addresses_[plan::node_name(id)] = world_.host(id);
-    view_.nodes.push_back(plan::node_name(id));
-  }
-  for (std::size_t i = 0; i < client_hosts.size(); ++i) {
-    const std::string name = fmt::format("c{}", i + 1);
-    addresses_[name] = client_hosts[i];
-    view_.clients.push_back(name);
-  }
+      effects_(
+          world, client_hosts,
+          [&world, stop = std::move(stop)](NodeId id) {
+            if (world.state(id) == NodeState::running) stop(id);
+          },
+          std::move(hands)) {
+  for (const NodeId id : world_.nodes()) view_.nodes.push_back(plan::node_name(id));
+  for (std::size_t i = 0; i < client_hosts.size(); ++i) view_.clients.push_back(fmt::format("c{}", i + 1));
   for (const TraceEvent& event : world_.trace().events()) observe(event);  // what the nodes said before
   world_.trace().observe([this](const TraceEvent& event) { observe(event); });
-}
-
-std::string PlanRunner::address(const std::string& name) const {
-  auto found = addresses_.find(name);
-  ORDEAL_CHECK(found != addresses_.end(), "no host is named {}", name);
-  return found->second;
 }
 
 const plan::WorldView& PlanRunner::view() {
@@ -151,13 +139,20 @@ void PlanRunner::note(std::string event, std::size_t index, bool verified, std::
   events_.push_back(std::move(line));
 }
 
-std::vector<NodeId> PlanRunner::nodes_of(const plan::Step& step) const {
-  std::vector<NodeId> ids;
-  for (const NodeId id : world_.nodes()) {
-    const auto& targets = step.resolved->targets;
-    if (std::find(targets.begin(), targets.end(), plan::node_name(id)) != targets.end()) ids.push_back(id);
-  }
-  return ids;
+// No plan damages more nodes than it declares: beyond that nothing is promised, and nothing would be learnt.
+Status PlanRunner::within_envelope(const plan::Step& step) {
+  if (!plan::kind_of(step.verb).damages) return {};
+  std::set<NodeId> damaged = damaged_;
+  for (const NodeId id : effects_.nodes_of(step)) damaged.insert(id);
+  const plan::Loss loss = conductor_.plan().loss;
+  std::size_t whole = world_.nodes().size();
+  if (effects_.hands().voters) whole = std::min(whole, effects_.hands().voters().size());  // what few nodes vote on must survive too
+  const std::size_t minority = (whole - 1) / 2;
+  if (loss != plan::Loss::any && damaged.size() > (loss == plan::Loss::minority ? minority : 0))
+    return fail(Errc::unsupported, fmt::format("it would damage {} of {} nodes, more than the plan's loss allows",
+                                               damaged.size(), world_.nodes().size()));
+  damaged_ = std::move(damaged);
+  return {};
 }
 
 void PlanRunner::miss(std::size_t index, std::string why) {
@@ -178,82 +173,30 @@ void PlanRunner::begin(std::size_t index) {
     miss(index, allowed.error().text);
     return;
   }
-  if (!is_device(step.verb) && !is_asked(step.verb)) {
-    strike(index, step);
-    return;
-  }
-  Result<std::string> struck = is_asked(step.verb) ? ask(step) : strike_device(step);
-  if (struck)
-    began(index, std::move(*struck));
-  else
+  Result<std::string> struck = effects_.begin(step);
+  if (!struck)
     miss(index, struck.error().text);
+  else if (plan::subject_of(step.verb) == plan::Subject::process)
+    await_struck(index, step);
+  else
+    began(index, std::move(*struck));
 }
 
-void PlanRunner::strike(std::size_t index, const plan::Step& step) {
-  if (plan::is_network(step.verb)) {
-    apply_cuts(step, true);
-    began(index, fmt::format("{} directed links cut", step.resolved->cuts.size()));
-    return;
-  }
-  const std::vector<NodeId> nodes = nodes_of(step);
-  for (const NodeId id : nodes) {
-    switch (step.verb) {
-      case plan::Verb::proc_kill:
-        world_.kill(id);
-        break;
-      case plan::Verb::proc_pause:
-        world_.pause(id);
-        break;
-      case plan::Verb::proc_restart:
-        if (world_.state(id) == NodeState::running) stop_(id);
-        break;
-      case plan::Verb::node_crash:  // inside one of its next file calls
-        world_.disk(id).crash_in_call(1 + draw_.fork(step.id).fork(world_.host(id)).below(20), CrashKind::power,
-                                      step.params.path);
-        break;
-      case plan::Verb::node_amnesia:
-        world_.power_cut(id);
-        world_.wipe(id);
-        break;
-      default:
-        world_.power_cut(id);
-        break;
-    }
-  }
+void PlanRunner::await_struck(std::size_t index, const plan::Step& step) {
+  const std::vector<NodeId> nodes = effects_.nodes_of(step);
   const NodeState wanted = step.verb == plan::Verb::proc_pause ? NodeState::paused : NodeState::down;
   auto struck = [this, nodes, wanted] {
     return std::all_of(nodes.begin(), nodes.end(), [&](NodeId id) { return world_.state(id) == wanted; });
   };
   const bool crash = step.verb == plan::Verb::node_crash;
-  when(struck, crash ? Duration(1s) : step.params.timeout, [this, index, nodes, crash](bool done) {
+  const bool power = crash && !step.params.process;
+  when(struck, crash ? Duration(1s) : step.params.timeout, [this, index, nodes, power](bool done) {
     for (const NodeId id : nodes) {  // neither a file call nor an orderly end came: by force
-      if (!done && crash) world_.power_cut(id);
-      if (!done && !crash) world_.kill(id);
+      if (!done && power) world_.power_cut(id);
+      if (!done && !power) world_.kill(id);
     }
     began(index, done ? "seen down or stopped" : "ended by force after the timeout");
   });
-}
-
-std::vector<std::uint16_t> PlanRunner::ports_of(const plan::Step& step) const {
-  std::vector<std::uint16_t> ports;
-  for (const plan::ListenerClass listener : step.params.listeners) ports.push_back(plan::listener_port(listener));
-  if (ports.empty()) ports.push_back(0);
-  return ports;
-}
-
-void PlanRunner::apply_cuts(const plan::Step& step, bool cut) {
-  const std::vector<std::uint16_t> ports = ports_of(step);
-  for (const plan::Cut& link : step.resolved->cuts) {
-    const std::string from = address(link.from);
-    const std::string to = address(link.to);
-    for (const std::uint16_t port : ports) {
-      if (cut)
-        world_.cut_one_way(from, to, port);
-      else
-        world_.heal_one_way(from, to, port);
-      if (!cut && step.params.purge) world_.network().reset_connections(from, to, port);
-    }
-  }
 }
 
 void PlanRunner::began(std::size_t index, std::string evidence) {
@@ -269,30 +212,29 @@ void PlanRunner::heal(std::size_t index) {
     healed(index, false, "it never began");
     return;
   }
-  if (plan::is_network(step.verb)) {
-    apply_cuts(step, false);
-    healed(index, true, "links open");
-    return;
+  const Result<std::string> done = effects_.heal(step);
+  if (!done) return healed(index, false, done.error().text);
+  const plan::Subject subject = plan::subject_of(step.verb);
+  std::vector<NodeId> nodes = effects_.nodes_of(step);
+  if (subject == plan::Subject::process && step.verb != plan::Verb::proc_pause) {
+    if (!step.params.restart) return healed(index, true, "stays down as the plan wants");
+    return wait_serving(index, std::move(nodes), "serving again");
   }
-  if (is_device(step.verb)) {
-    heal_device(index);
-    return;
-  }
-  if (is_asked(step.verb)) {
-    healed(index, true, heal_asked(step));
-    return;
-  }
-  const std::vector<NodeId> nodes = nodes_of(step);
-  if (step.verb == plan::Verb::proc_pause) {
-    for (const NodeId id : nodes) world_.resume(id);
-    healed(index, true, "resumed");
-    return;
-  }
-  if (!step.params.restart) {
-    healed(index, true, "stays down as the plan wants");
-    return;
-  }
-  wait_serving(index, nodes, "serving again");
+  // A broker may have ended itself over what its disk did to it: then it is started again on the healed disk.
+  std::erase_if(nodes, [&](NodeId id) { return world_.state(id) != NodeState::down || kept_down(index, id); });
+  if (subject != plan::Subject::disk || !step.params.restart || nodes.empty()) return healed(index, true, *done);
+  wait_serving(index, std::move(nodes), *done + ", started again");
+}
+
+// Whether another step that still holds has taken this node down.
+bool PlanRunner::kept_down(std::size_t by_others_than, NodeId id) const {
+  return std::any_of(holding_.begin(), holding_.end(), [&](std::size_t index) {
+    const plan::Step& step = conductor_.plan().steps[index];
+    if (index == by_others_than || !step.resolved) return false;
+    if (plan::subject_of(step.verb) != plan::Subject::process) return false;
+    const std::vector<NodeId> nodes = effects_.nodes_of(step);
+    return std::find(nodes.begin(), nodes.end(), id) != nodes.end();
+  });
 }
 
 // Starts those of the nodes that are down, and calls the step healed when all of them have said that they are ready.

@@ -1,6 +1,6 @@
 // Runs a drawn fault plan against a simulated world: the simulator's counterpart of ordeal-nemesis.
 //
-// The Conductor decides when; this class resolves targets against what the traces say and performs the verbs. Every
+// The Conductor decides when; this class resolves targets against what the traces say and has Effects perform the verbs. Every
 // begin and heal is verified against the world itself (a cut stands in the network, a node is down, a node said that
 // it is ready again) and noted as a fault event with the names of faults.jsonl.
 #pragma once
@@ -14,24 +14,9 @@
 #include "faults/plan/conductor.h"
 #include "faults/plan/plan.h"
 #include "faults/plan/roles.h"
-#include "faults/sim/sim_world.h"
-
-namespace ordeal::meta {
-class ControllerRequest;
-}
+#include "faults/sim/effects.h"
 
 namespace ordeal::sim {
-
-// What a plan's requests go through: the cluster's controller and its clients. A world without them (it has no
-// brokers) lets such steps miss.
-struct PlanHands {
-  // Asks as node `via` (kNoNode: whoever can); the answer is not awaited.
-  std::function<Status(const meta::ControllerRequest& request, NodeId via)> ask;
-  std::function<void(bool off)> pause_clients;
-  std::function<std::vector<NodeId>()> voters;
-  // What a topic overrides of the settings named; one it does not override is not in the answer.
-  std::function<std::map<std::string, std::string>(const std::string& topic)> topic_settings;
-};
 
 struct FaultEvent {
   Instant at{};
@@ -44,9 +29,6 @@ struct FaultEvent {
 
   std::string to_json() const;  // one line of faults.jsonl
 };
-
-// Every verb: a simulated world has disks that forget, messages that can be told apart and clocks that drift.
-std::vector<plan::Verb> simulated_verbs();
 
 class PlanRunner {
  public:
@@ -77,50 +59,24 @@ class PlanRunner {
   void heal(std::size_t index);
   void began(std::size_t index, std::string evidence);
   void healed(std::size_t index, bool verified, std::string evidence);
-  void strike(std::size_t index, const plan::Step& step);
-  void apply_cuts(const plan::Step& step, bool cut);
-  // The verbs of plan_devices.cpp: links, messages, refusals, disks and clocks. What was done, or why nothing could be.
-  static bool is_device(plan::Verb verb);
-  Result<std::string> strike_device(const plan::Step& step);
-  Result<std::string> strike_links(const plan::Step& step);
-  Result<std::string> strike_disk(const plan::Step& step, NodeId id);
-  void strike_clock(const plan::Step& step, NodeId id, bool heal);
-  void refuse(const plan::Step& step, NodeId id, bool heal);
-  void heal_device(std::size_t index);
-  // The verbs of plan_requests.cpp, likewise.
-  static bool is_asked(plan::Verb verb);
-  Result<std::string> ask(const plan::Step& step);
-  Result<std::string> ask_election(const plan::Step& step, NodeId via);
-  Result<std::string> ask_voters(const plan::Step& step, NodeId via);
-  Result<std::string> ask_settings(const plan::Step& step, NodeId via);
-  std::string heal_asked(const plan::Step& step);
-  void pause_clients(bool off);
-  std::string heal_links(const plan::Step& step);
+  void await_struck(std::size_t index, const plan::Step& step);
   Status within_envelope(const plan::Step& step);
   bool kept_down(std::size_t by_others_than, NodeId id) const;
   void miss(std::size_t index, std::string why);
   void wait_serving(std::size_t index, std::vector<NodeId> nodes, std::string done);
-  std::vector<std::uint16_t> ports_of(const plan::Step& step) const;
   void arm();
   // Runs `then(true)` as soon as `condition` holds, `then(false)` if it does not within `patience`.
   void when(std::function<bool()> condition, Duration patience, std::function<void(bool)> then);
   void note(std::string event, std::size_t index, bool verified, std::string evidence);
-  std::vector<NodeId> nodes_of(const plan::Step& step) const;
-  std::string address(const std::string& name) const;
 
   World& world_;
   plan::Conductor conductor_;
-  std::function<void(NodeId)> stop_;
-  PlanHands hands_;
-  std::map<std::string, std::map<std::string, std::string>> settings_before_;  // by step: what its topic overrode
-  int pauses_ = 0;                                                             // of the clients, that hold
+  Effects effects_;
   plan::WorldView view_;
-  std::map<std::string, std::string> addresses_;  // n1, c1 -> host
   std::map<NodeId, std::uint64_t> ready_;         // the incarnation that last said it is ready
   std::vector<FaultEvent> events_;
   std::set<std::size_t> holding_;  // steps that have begun and are not healed
   std::set<NodeId> damaged_;       // by verbs that cost a node what it had promised to keep
-  Random draw_;
   Instant zero_{};
   std::int64_t operations_ = 0;
   std::int64_t verified_ = 0;

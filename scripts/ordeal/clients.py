@@ -137,7 +137,6 @@ class Python:
 
 ADAPTERS = {"java": Java(), "python": Python()}
 CHOICES = (*BUILT_IN, *ADAPTERS)
-GROUPS = ("librdkafka", "java", "python")  # whose groups and transactions the harness can use
 
 
 def make_ready(client: str, version: str, terminal: Terminal) -> None:

@@ -19,7 +19,24 @@ def settings(spec: Spec, read_back: dict | None) -> dict:
     topic = read_back["topics"].get(spec.topic, {})
     flushes = [broker.get("log.flush.interval.messages", PAGE_CACHE) for broker in read_back["brokers"].values()] + [topic.get("flush.messages", PAGE_CACHE)]
     return intended | {key: topic[key] for key in _OF_TOPIC if key in topic} | {
-        "replication.factor": read_back["replication"].get(spec.topic, spec.rf), "log.flush.interval.messages": max(flushes, key=int)}
+        "replication.factor": read_back["replication"].get(spec.topic, spec.rf), "log.flush.interval.messages": max(flushes, key=int)} | _of_all_topics(spec, read_back)
+
+
+def _of_all_topics(spec: Spec, read_back: dict) -> dict:
+    """Where a scenario or plan brings topics of its own, the weakest counts, as in a simulated world."""
+    load, topics = spec.workload_extra, list(read_back["topics"].values())
+    if "topics" not in load or not topics:
+        return {}
+    found = {"replication.factor": min(read_back["replication"].values(), default=spec.rf),
+             "min.insync.replicas": min((t.get("min.insync.replicas", str(spec.min_isr)) for t in topics), key=int)}
+    if spec.script.get("unclean") or any(t.get("unclean.leader.election.enable") == "true" for t in topics):
+        found["unclean.leader.election.enable"] = "true"
+    if any("compact" in t.get("cleanup.policy", "") for t in topics):
+        found["cleanup.policy"] = "compact"
+    if any(int(t.get("retention.bytes", -1)) >= 0 or 0 <= int(t.get("retention.ms", -1)) < 3_600_000 for t in topics):
+        found["log.retention.acts"] = "true"
+    names = {"max_in_flight": "max.in.flight.requests.per.connection", "isolation": "isolation.level"} | ({"keys": "record.keys"} if spec.workload == "log" else {})
+    return found | {name: load[key] for key, name in names.items() if key in load}
 
 
 def untold(spec: Spec, read_back: dict | None) -> list[str]:

@@ -2,6 +2,7 @@
 
 import argparse
 import difflib
+import json
 import random
 import re
 import shlex
@@ -9,8 +10,8 @@ import sys
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ordeal import clients, paths, workloads
-from ordeal.errors import usage
+from ordeal import clients, paths, scenarios, workloads
+from ordeal.errors import USAGE, OrdealError, usage
 
 MAX_NODES = 7
 PAGE_CACHE = "9223372036854775807"
@@ -62,6 +63,7 @@ class Spec:
     mutations: list = field(default_factory=list)
     settings: dict = field(default_factory=dict)  # --set, Kafka's names
     workload_extra: dict = field(default_factory=dict)  # fields of the plan's workload that have no option
+    script: dict = field(default_factory=dict)  # of a scenario, in place of the plan's steps (scenarios.py)
     keep: bool = False
     fail_fast: bool = False  # the driving ends with the first thing that is certainly wrong
     out: str | None = None
@@ -154,7 +156,12 @@ def resolve(arguments) -> Spec:
 
     target = arguments.target or targets.DEFAULT
     target = str(Path(target).resolve()) if target.endswith(".py") else target  # so that a replay finds it from anywhere
-    plan_name, plan_text, plan = read_plan(arguments.plan or targets.find(target).defaults.get("plan", DEFAULTS["plan"]))
+    scenario = _scenario(arguments, targets.find(target))
+    if scenario:
+        plan = scenario.as_plan(ours=targets.find(target).traces)
+        plan_name, plan_text = scenario.read.get("name") or scenario.path.stem, json.dumps(plan, indent=1)
+    else:
+        plan_name, plan_text, plan = read_plan(arguments.plan or targets.find(target).defaults.get("plan", DEFAULTS["plan"]))
     workload, cluster = plan.get("workload") or {}, plan.get("cluster") or {}
     for section, value in (("workload", workload), ("cluster", cluster)):
         if not isinstance(value, dict):
@@ -187,6 +194,10 @@ def resolve(arguments) -> Spec:
         target=target, target_options=targets.options_of(target, arguments), mutations=list(arguments.mutate), settings=settings,
         workload_extra={k: v for k, v in workload.items() if k not in PLAN_WORKLOAD},
         keep=arguments.keep, fail_fast=arguments.fail_fast, out=arguments.out, workload=work.name, order=str(chosen["order"]), workers=int(chosen["workers"]))
+    if scenario:
+        spec.script, spec.topic, spec.order = scenario.script(), workload["topics"][0]["name"], workload.get("eos", {}).get("order", "")
+        if scenario.bugs[:1] == spec.mutations:
+            spec.mutations = scenario.bugs
     if work.name in PIPELINES and not spec.order:
         spec.order = workloads.ORDERS[0]
     if spec.acks != -1 and spec.idempotence and arguments.idempotence is None and "idempotence" not in workload:
@@ -196,11 +207,30 @@ def resolve(arguments) -> Spec:
     return spec
 
 
+def _scenario(arguments, target) -> scenarios.Scenario | None:
+    if not getattr(arguments, "scenario", None):
+        return None
+    for option in ("plan", "nodes", "rf", "min_isr", "partitions", "clients", "workload", "order", "workers"):
+        if getattr(arguments, option) is not None:
+            raise usage(f"--{option.replace('_', '-')}: the scenario decides that", "change it in a copy of its file")
+    if not target.plays_scenarios():
+        raise usage(f"--scenario needs brokers that the trial starts and can look at, which --target {target.name} has not", "--target ordeal or kafka")
+    found = scenarios.find(arguments.scenario)
+    if refusals := found.refusals(watched=not target.traces):
+        raise OrdealError(f"{found.path.name} needs {', '.join(what for what, _, _ in refusals)}, which these real processes do not offer",
+                          f"./ordeal sim --scenario {shlex.quote(arguments.scenario)}", USAGE, "\n".join(f"{where}: {what}: {why}" for what, why, where in refusals))
+    return found
+
+
+def add_scenario_option(p) -> None:
+    p.add_argument("--scenario", metavar="FILE|NAME", help="play a scenario, as ./ordeal sim does: its cluster, load and script (--time: at most so long, default 10m)")
+
+
 def _usual_workload(arguments, workload: dict) -> str:
     """The full picture, unless this is about plain records: the plan has a load of its own, the producers are to be weak, or the client
-    knows no groups."""
+    is the native one."""
     client = arguments.client or workload.get("client") or DEFAULTS["client"]
-    plain = workload or arguments.acks in ("0", "1") or arguments.idempotence is False or client not in clients.GROUPS
+    plain = workload or arguments.acks in ("0", "1") or arguments.idempotence is False or client == "native"
     return "log" if plain else DEFAULTS["workload"]
 
 
@@ -208,6 +238,7 @@ def of_command(command: str, out: Path) -> Spec:
     """The spec of `./ordeal run ...`, with a folder of its own; a campaign shows the command to whoever wants that trial alone."""
     parser = argparse.ArgumentParser()
     add_trial_options(parser)
+    add_scenario_option(parser)
     spec = resolve(parser.parse_args([*shlex.split(command)[2:], "--out", str(out)]))
     spec.command = command
     return spec
@@ -227,7 +258,7 @@ def _check(spec: Spec) -> None:
              (1 <= spec.rf <= spec.nodes, f"--rf {spec.rf}: there are {spec.nodes} brokers"),
              (1 <= spec.min_isr <= spec.rf, f"--min-isr {spec.min_isr}: there are {spec.rf} replicas"),
              (1 <= spec.partitions <= 1000, "--partitions must be 1 to 1000"),
-             (spec.workload == "txn" or 1 <= spec.producers <= 100, "--producers must be 1 to 100"),
+             (spec.workload == "txn" or (0 if spec.script else 1) <= spec.producers <= 100, "--producers must be 1 to 100"),
              (0 <= spec.consumers <= 100, "--consumers must be 0 to 100"),
              (1 <= spec.clients <= 20, "--clients must be 1 to 20"),
              (spec.client in clients.CHOICES, f"there is no client '{spec.client}': one of {', '.join(clients.CHOICES)}"),
@@ -235,7 +266,6 @@ def _check(spec: Spec) -> None:
              (not spec.order or spec.workload in PIPELINES, f"--order is for --workload {' and '.join(PIPELINES)}, not {spec.workload}"),
              (spec.order in ("", *workloads.ORDERS), f"there is no order '{spec.order}': one of {', '.join(workloads.ORDERS)}"),
              (0 <= spec.workers <= 100, "--workers must be 1 to 100"),
-             (spec.workload == "log" or spec.client in clients.GROUPS, f"--workload {spec.workload} is driven by {' or '.join(clients.GROUPS)} so far"),
              (1 <= spec.time_s <= 86400, "--time must be 1s to 24h"),
              (spec.seed >= 0, "--seed must not be negative"),
              (not (spec.idempotence and spec.acks != -1), "idempotent producers need acks=all: add --no-idempotence"))

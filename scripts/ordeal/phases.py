@@ -10,12 +10,15 @@ from ordeal import clients, effective, failfast, paths, workloads
 from ordeal.errors import HARNESS, UNKNOWN, OrdealError, usage
 from ordeal.nemesis import Nemesis, Refused
 from ordeal.tail import Tail, last_lines
+from ordeal.targets.base import STATE
 from ordeal.terminal import clock, count, seconds
 
+ORDERS = "orders.jsonl"
 TICK_S = 0.2
 SETTLE_S = 0.5  # so that the watcher has looked at the others too since the last one answered
 AFTER_HEAL_S = 2  # writes go on for so long after the cluster is whole again, in a short trial for a fifth of its time
 FLUSH_S = 45  # for clients to learn the fate of what they sent
+SCRIPT_FLUSH_S = 120  # for its clients to find out whether the healed cluster serves them
 SETTINGS_TRIES = 3
 AUDIT_S = 300
 
@@ -26,7 +29,7 @@ def start(trial) -> None:
     trial.nemesis = Nemesis(paths.binary("ordeal-nemesis"), trial.folder / "nemesis.log")
     try:
         trial.nemesis.call("setup", 60, faults=str(trial.folder / "faults.jsonl"), network=trial.target.network, quorum=trial.target.quorum,
-                           plan=s.plan_text, controllers=trial.target.controllers, **trial.topology())
+                           plan=s.plan_text, messages="net.message" in s.script.get("faults", ()), controllers=trial.target.controllers, **trial.topology())
     except Refused as refused:
         raise OrdealError(f"the trial's network could not be built: {refused}", "./ordeal doctor") from refused
     began_nodes, target = time.monotonic(), trial.target
@@ -65,6 +68,9 @@ def _spawn_client(trial, host: str, name: str, words: list[str]) -> None:
     folder = trial.folder / "clients" / host
     argv = [str(paths.binary("ordeal-workload")), *words, "--config", str(folder / "workload.json"), "--out",
             str(trial.folder / "history"), "--host", host]
+    if trial.spec.script and name == host:
+        (folder / ORDERS).touch()
+        argv += ["--orders", str(folder / ORDERS), "--state", str(folder / STATE)]
     suffix = "" if name == host else f"-{name}"
     trial.nemesis.call("spawn", id=name, kind="client", host=host, argv=argv, cwd=str(folder),
                       stdout=str(folder / f"out{suffix}.log"), stderr=str(folder / f"err{suffix}.log"))
@@ -91,8 +97,30 @@ def _read_back(trial) -> None:
     trial.read_back = rows[-1]
 
 
-def drive(trial) -> None:
-    trial.phases["drive"] = time.monotonic_ns()
+def _start_script(trial):
+    """A script begins together with its clients. Returns the reply that comes at its end."""
+    script, hosts = trial.spec.script, [*trial.hosts, *trial.script_hosts]
+    folders = {host: trial.folder / "clients" / host for host in hosts}
+    for host in hosts:
+        _spawn_client(trial, host, host, [trial.spec.workload if host in trial.hosts else "script"])
+    trial.wait_for(lambda: '"started"' in (folders["c1"] / "out.log").read_text(errors="replace"),
+                   trial.target.connect_s + clients.start_s(trial.spec.client), "drive", "waiting for the clients")
+    _read_back(trial)
+    states = [str(folder / STATE) for folder in (*folders.values(), *(trace.parent for trace in trial.target.trace_files(trial.folder)))]
+    return trial.nemesis.send("script.play", scenario=script["text"], origin=script["origin"], states=states, patience=trial.target.patience,
+                              orders={host: str(folder / ORDERS) for host, folder in folders.items()})
+
+
+def _end_script(trial, playing) -> None:
+    ended = playing.wait(1) if playing.done() else {"unmet": "the script had not ended when the driving did"}
+    if "mistake" in ended:
+        raise OrdealError(ended["mistake"], "docs/formats/scenario.md says what each step takes")
+    if "unmet" in ended:
+        trial.unmet.append(ended["unmet"])
+        trial.terminal.phase("script", ended["unmet"])
+
+
+def _start_plan(trial) -> None:
     for host in trial.hosts:
         _spawn_client(trial, host, host, [trial.spec.workload])
     limit = trial.target.connect_s + clients.start_s(trial.spec.client)
@@ -107,24 +135,33 @@ def drive(trial) -> None:
         trial.nemesis.call("plan.start", plan=trial.spec.plan_text, seed=trial.spec.seed, time=f"{round(trial.spec.time_s * 1000)}ms")
     except Refused as refused:
         raise usage(f"plan {trial.spec.plan_name}: {refused}", "docs/formats/plan.md shows the form") from refused
+
+
+def drive(trial) -> None:
+    trial.phases["drive"] = time.monotonic_ns()
+    playing = _start_script(trial) if trial.spec.script else _start_plan(trial)
     began = time.monotonic()
     trial.watch = failfast.Watch(trial.spec, trial.folder) if trial.spec.fail_fast else None
-    while (now := time.monotonic() - began) < trial.spec.time_s and not (trial.watch and trial.watch.alarmed()):
+    while (now := time.monotonic() - began) < trial.spec.time_s and not (trial.watch and trial.watch.alarmed()) and not (playing and playing.done()):
         trial.tick()
         trial.terminal.live("drive", f"{clock(now)}  {trial.live.line(began + now)}", trial.live.below(began + now))
         time.sleep(TICK_S)
+    trial.tick()
     drove = time.monotonic() - began
     average = trial.live.total("ok") / max(0.1, drove)
     trial.terminal.phase("drive", f"{clock(drove)}  {average:,.0f} writes/s · {trial.live.total('ok'):,} ok · "
                                  f"{trial.live.total('info'):,} unknown · {trial.live.total('fail'):,} failed · {trial.live.fault_words()}")
     if trial.watch and trial.watch.alarm:
         trial.terminal.phase("alarm", f"{trial.watch.words()}; so the driving ends here")
+    if playing:
+        _end_script(trial, playing)
 
 
 def heal(trial) -> None:
     trial.phases["heal"] = time.monotonic_ns()
     limit, patience = trial.target.converge_s, max(trial.target.converge_s, trial.target.start_s)
-    reply = trial.wait_while(trial.nemesis.send("plan.stop"), "heal", "healing what is still active", patience + 10)
+    reply = trial.wait_while(trial.nemesis.send("script.stop" if trial.spec.script else "plan.stop"), "heal", "healing what is still active", patience + 10)
+    trial.unmet += reply.get("unproven", [])
     trial.summary = reply.get("summary") or {}
     (trial.folder / "resolved-plan.json").write_text(json.dumps(reply.get("plan") or {}, indent=2) + "\n")
     left_down = any((step.get("params") or {}).get("restart") is False for step in (reply.get("plan") or {}).get("steps", []))
@@ -157,12 +194,16 @@ def _all_answer(trial, limit: int) -> None:
 
 def drain(trial) -> None:
     trial.phases["drain"] = time.monotonic_ns()
-    flush = FLUSH_S + workloads.find(trial.spec.workload).finish_s
-    stopping = [trial.nemesis.send("stop", id=h, timeout_ms=flush * 1000) for h in trial.hosts if h not in trial.ended_clients]
-    for pending in stopping:
-        ended = trial.wait_while(pending, "drain", "waiting for the fate of the last writes", flush + 10)
-        if ended.get("code") != 0:
-            raise trial.client_failed("a client", ended, trial.folder / "clients" / trial.hosts[0] / "err.log")
+    flush = FLUSH_S + workloads.find(trial.spec.workload).finish_s + (SCRIPT_FLUSH_S if trial.script_hosts else 0)
+    for hosts in (*([host] for host in trial.script_hosts), trial.hosts):  # those of a script would take each other's transactional ids
+        stopping = {h: trial.nemesis.send("stop", id=h, timeout_ms=flush * 1000) for h in hosts if h not in trial.ended_clients}
+        for host, pending in stopping.items():
+            ended = trial.wait_while(pending, "drain", "waiting for the fate of the last writes", flush + 10)
+            if ended.get("code") != 0:
+                raise trial.client_failed("a client", ended, trial.folder / "clients" / host / "err.log")
+            trial.unmet += [row["text"] for row in Tail(trial.folder / "clients" / host / "out.log").read() if row.get("event") == "unserved"]
+    if effective.settings(trial.spec, trial.read_back).get("log.retention.acts"):  # it would delete under the auditor's hands
+        trial.wait_for(lambda: False, 1 + min(10, int(trial.spec.settings.get("log.retention.check.interval.ms", 0)) / 500))
     _spawn_client(trial, trial.hosts[0], "audit", ["audit"])
     ended = trial.wait_while(trial.nemesis.send("wait", id="audit", timeout_ms=AUDIT_S * 1000), "drain", "reading every partition to its end", AUDIT_S + 10)
     log = trial.folder / "clients" / trial.hosts[0] / "err-audit.log"

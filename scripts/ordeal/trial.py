@@ -39,6 +39,8 @@ class Trial:
         self.summary: dict = {}
         self.read_back: dict | None = None
         self.hosts = [f"c{i}" for i in range(1, spec.clients + 1)]
+        self.script_hosts = [f"c{2 + i}" for i in range(len(spec.script.get("clients", ())))]  # of a script's own clients
+        self.unmet: list[str] = []  # why a script showed nothing
         self._client_tails = {h: Tail(self.folder / "clients" / h / "out.log") for h in self.hosts}
         self._trace_tails = [Tail(path) for path in self.target.trace_files(self.folder)]
         self.ended_clients: dict[str, dict] = {}
@@ -67,8 +69,8 @@ class Trial:
 
     def _headline(self) -> None:
         s = self.spec
-        words = [f"ordeal trial {s.name}", *([self.target.title] if s.target != targets.DEFAULT else []), count(s.nodes, "broker") + (f" ({s.durability})" if self.target.controlled else ""), f"plan {s.plan_name}", f"{s.time_s:g} s",
-                 f"seed {s.seed}"] + [f"bug {m} on" for m in s.mutations]
+        words = [f"ordeal trial {s.name}", *([self.target.title] if s.target != targets.DEFAULT else []), count(s.nodes, "broker") + (f" ({s.durability})" if self.target.controlled else ""),
+                 *([f"scenario {s.plan_name}"] if s.script else [f"plan {s.plan_name}", f"{s.time_s:g} s"]), f"seed {s.seed}"] + [f"bug {m} on" for m in s.mutations]
         self.terminal.line(" · ".join(words))
 
     # Files, and everything that can be refused as bad usage before anything starts.
@@ -79,7 +81,7 @@ class Trial:
         _check_plan(self.folder / "plan.yaml", s.plan_name)
         _check_possible(s, self.target)
         self.target.prepare(self.folder)
-        for i in range(1, s.clients + 1):
+        for i in range(1, s.clients + len(self.script_hosts) + 1):
             layout.write_workload(s, self.run_id, i, self.folder, self.target.bootstrap())
         (self.folder / "topology.json").write_text(json.dumps(self.topology(), indent=2) + "\n")
         self.write_document()
@@ -87,7 +89,7 @@ class Trial:
     def topology(self) -> dict:
         s = self.spec
         return {"nodes": self.target.hosts(),
-                "clients": [{"id": f"c{c}", "ip": layout.client_address(c)} for c in range(1, s.clients + 1)]}
+                "clients": [{"id": f"c{c}", "ip": layout.client_address(c)} for c in range(1, s.clients + len(self.script_hosts) + 1)]}
 
     def write_document(self) -> None:
         document.write(self)
@@ -112,7 +114,7 @@ class Trial:
         doubts = list(self.crashes) + ([self.not_whole] if self.not_whole else [])
         if self.watch and self.watch.alarm:
             doubts.append(f"the live check ended the driving early, and the full check does not confirm it: {self.watch.words()}")
-        if not self.summary.get("enough", False):
+        if not self.spec.script and not self.summary.get("enough", False):
             doubts.append(f"only {self.summary.get('verified', 0)} of {self.spec.min_faults} faults took hold and were healed")
         return doubts + [f"the required fault {step} did not act" for step in self.summary.get("required_missed", [])]
 
@@ -141,7 +143,7 @@ class Trial:
         if kind == "node.exit" and not event.get("expected"):
             self.crashes.append(f"broker {name} ended by itself with {how}")
             self.terminal.line(f"  {'crash'.ljust(9)} broker {name} ended by itself with {how}: {paths.shown(self.target.log(self.folder, int(name[1:])))}")
-        if kind == "client.exit" and name in self.hosts:
+        if kind == "client.exit" and name in self.hosts + self.script_hosts:
             self.ended_clients[name] = event
             if not event.get("expected"):
                 raise self.client_failed(f"client {name}", event, self.folder / "clients" / name / "err.log")
@@ -185,7 +187,7 @@ def _check_possible(spec: Spec, target) -> None:
     """What the fault injector can do, but not to these brokers."""
     import yaml
 
-    for verb in sorted(_verbs(yaml.safe_load(spec.plan_text)) & set(target.impossible)):
+    for verb in sorted(_verbs(yaml.safe_load(spec.plan_text)).union(spec.script.get("faults", ())) & set(target.impossible)):
         raise usage(f"plan {spec.plan_name}: {verb} cannot be had with {target.title}: {target.impossible[verb]}", "another plan, or another --target")
 
 

@@ -24,6 +24,8 @@ class Workload:
     parts: tuple = ()  # of several beside one another
 
     def topics(self, spec) -> list[str]:
+        if spec.script:
+            return [topic["name"] for topic in spec.workload_extra["topics"]]
         return [spec.topic, *(spec.topic + suffix for suffix in self.more_topics)]
 
     def section(self, spec, share, topics: list[str] | None = None) -> dict:

@@ -24,22 +24,23 @@ ALLOWED = {
     "broker/real": {"broker/base", "broker/env", "broker/mutation"},
     "faults/plan": {"broker/base"},
     "faults/scenario": {"broker/base", "broker/mutation", "faults/plan"},
-    "faults/real": {"broker/base", "faults/plan", "faults/sim/framer"},
+    "faults/real": {"broker/base", "faults/plan", "faults/scenario", "faults/sim/framer"},
     "faults/sim/framer": {"broker/base", "broker/wire"},  # one meaning of `a message` in both worlds
     "faults/sim": {"broker/base", "broker/env", "broker/wire", "broker/channel", "broker/log", "broker/kv", "broker/meta", "broker/replica",
                    "broker/coord", "broker/server", "broker/mutation", "workloads/client", "workloads/history",
-                   "workloads/common", "workloads/log", "workloads/program", "faults/plan", "faults/scenario", "faults/sim/framer", "checker"},
+                   "workloads/common", "workloads/log", "workloads/program", "workloads/script", "faults/plan", "faults/scenario", "faults/sim/framer", "checker"},
     "workloads/history": {"broker/base"},
     "workloads/client": {"broker/base", "broker/env", "broker/wire", "broker/channel", "broker/mutation", "workloads/history"},  # known bugs of clients are switches too
     "workloads/adapter": {"broker/base", "workloads/client"},
     "workloads/common": {"broker/base", "broker/env", "broker/wire", "broker/mutation", "workloads/client", "workloads/history"},
     "workloads/log": {"broker/base", "broker/env", "broker/wire", "workloads/client", "workloads/common", "workloads/history"},
+    "workloads/script": {"broker/base", "broker/env", "broker/wire", "workloads/client", "workloads/common", "workloads/history"},
     "workloads/eos": {"broker/base", "workloads/client", "workloads/common", "workloads/history"},
     "workloads/group": {"broker/base", "workloads/client", "workloads/common", "workloads/history"},
     "workloads/txn": {"broker/base", "workloads/client", "workloads/common", "workloads/history"},
     "workloads/register": {"broker/base", "workloads/client", "workloads/common", "workloads/history"},
     "workloads/program": {"broker/base", "broker/env", "broker/mutation", "broker/real", "workloads/adapter", "workloads/client", "workloads/common", "workloads/history",
-                          "workloads/eos", "workloads/group", "workloads/log", "workloads/register", "workloads/txn", "workloads/watch"},  # which client a workload gets is decided here, and nowhere below
+                          "workloads/eos", "workloads/group", "workloads/log", "workloads/register", "workloads/script", "workloads/txn", "workloads/watch"},  # which client a workload gets is decided here, and nowhere below
     "workloads/watch": {"broker/base", "broker/env", "broker/wire", "broker/channel"},
     "workloads/load": {"broker/base", "broker/env", "broker/wire", "workloads/client", "workloads/history"},
     "checker": {"broker/base", "workloads/history"},
@@ -48,6 +49,7 @@ ALLOWED = {
 # Single files that may go further than their folder, and why.
 EXCEPTIONS = {
     ("broker/real/main.cpp", "broker/server"): "the program puts the broker on the real Env",
+    ("broker/real/broker_state.h", "broker/server"): "a part of that program",
     ("workloads/load/main.cpp", "broker/real"): "as workloads/program",
 }
 # Tests may look one way further than the code beside them.

@@ -71,7 +71,11 @@ Duration EnvWorkers::longest_finish() const {
 env::Task<Status> EnvWorkers::finish() {
   stage_.paused = false;
   stage_.draining = true;
-  std::function<void()> draining = [this] { drain(plan_, stage_, fibers_); };
+  draining_ = true;
+  std::function<void()> draining = [this] {
+    drain(plan_, stage_, fibers_);
+    draining_ = false;
+  };
   env_.scheduler.spawn(fibers_.run(std::move(draining)), "drain");
   while (working_ > 0) co_await ended_.wait();
   stage_.ended = true;

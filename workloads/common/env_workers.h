@@ -29,6 +29,8 @@ class EnvWorkers {
   void pause(bool paused) { stage_.paused = paused; }
   // Nothing new arrives: the workers do what is there and end, then the sink. The first error any of them met.
   env::Task<Status> finish();
+  const Status& failure() const { return first_failure_; }
+  bool draining() const { return draining_; }  // a fiber of finish() outlives it by a moment
   Duration longest_finish() const;
 
   std::vector<history::Recorder*> recorders() const { return recorders_; }
@@ -51,6 +53,7 @@ class EnvWorkers {
   std::vector<history::Recorder*> recorders_;  // owned by the bodies
   std::vector<Body> workers_;
   std::vector<Body> readers_;
+  bool draining_ = false;
   std::size_t working_ = 0;
   std::size_t reading_ = 0;
   env::Signal ended_;

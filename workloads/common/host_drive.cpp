@@ -20,12 +20,13 @@ history::Header host_header(const LogConfig& config, const HostPlan& plan, const
   history::Header header = client_header(config, writer, family.kind(), family.version());
   for (const auto& [key, value] : family.facts()) header.config.insert_or_assign(key, value);
   for (const auto& [key, value] : plan.header) header.config.insert_or_assign(key, value);
+  if (sender >= 0) give_values(header, config, sender, senders);
+  if (!plan.make_worker) return header;
   // Transactions of version 2 (KIP-890) need both sides: clients that end them with EndTxn 5 or later, and brokers that
   // have agreed on it.
   const auto ends = header.protocol_versions.find("EndTxn");
   const bool second = ends != header.protocol_versions.end() && ends->second >= 5 && config.transaction_version >= 2;
   header.config.try_emplace("transaction.version", second ? "2" : "1");  // unless the client tells what it speaks
-  if (sender >= 0) give_values(header, config, sender, senders);
   return header;
 }
 
@@ -72,7 +73,7 @@ Status HostDrive::start() {
     if (!into) return fail(into.error());
     auto loop = std::make_shared<ProducerLoop>(config_, family_, i, std::move(*into), progress_);
     ORDEAL_TRY(loop->open());
-    producers_.spawn([this, loop] { return loop->run(producing_); });
+    producers_.spawn([this, loop] { return loop->run(producing_, stage_.paused); });
   }
   ORDEAL_TRY(start_workers());
   return start_readers();
@@ -108,6 +109,7 @@ Status HostDrive::start_readers() {
 Status HostDrive::finish() {
   producing_ = false;
   const Status produced = producers_.join();
+  stage_.paused = false;
   stage_.draining = true;
   std::thread draining([this] { drain(plan_, stage_, client::kernel_time()); });
   const Status worked = workers_.join();

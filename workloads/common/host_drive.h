@@ -21,7 +21,7 @@ namespace ordeal::workload {
 // How far the end has come. Draining: nothing new arrives, workers end when they have done what is there. Ended: at
 // once.
 struct Stage {
-  std::atomic<bool> paused{false};  // nothing new is begun meanwhile; in simulated worlds only
+  std::atomic<bool> paused{false};  // nothing new is begun meanwhile
   std::atomic<bool> draining{false};
   std::atomic<bool> ended{false};
 };
@@ -67,6 +67,7 @@ class HostDrive final : public Drive {
   ~HostDrive() override;
 
   Status start() override;
+  void pause(bool paused) override { stage_.paused = paused; }
   Status finish() override;
   bool failed() const override { return producers_.failed() || workers_.failed() || readers_.failed(); }
 

@@ -100,7 +100,7 @@ Status ProducerLoop::replace_client_if_dead() {
   return reopened ? reopened : fail(reopened.error().at("a producer could not be replaced"));
 }
 
-Status ProducerLoop::run(const std::atomic<bool>& producing) {
+Status ProducerLoop::run(const std::atomic<bool>& producing, const std::atomic<bool>& paused) {
   const double rate = config_.producers > 0 ? static_cast<double>(config_.rate) / config_.producers : 0;
   const Instant start = monotonic_now();
   std::uint64_t sent = 0;
@@ -110,6 +110,7 @@ Status ProducerLoop::run(const std::atomic<bool>& producing) {
     const auto room_max = static_cast<std::size_t>(config_.outstanding_max);
     // When the client is stuck the schedule does not pile up: what could not be sent in its time is skipped.
     if (due > sent + 4096) sent = due - 4096;
+    if (paused) sent = due;
     while (sent < due && producer_->queued() < room_max) {
       send_one();
       ++sent;

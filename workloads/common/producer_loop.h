@@ -22,7 +22,8 @@ class ProducerLoop {
   ProducerLoop(const LogConfig& config, client::ClientFamily& family, std::int32_t index,
                std::unique_ptr<history::Recorder> recorder, Progress& progress);
   Status open();                                   // makes the first client
-  Status run(const std::atomic<bool>& producing);  // until told to stop and all outcomes are in, or grace ran out
+  // Until told to stop and all outcomes are in, or grace ran out. What a pause left out is not made up for.
+  Status run(const std::atomic<bool>& producing, const std::atomic<bool>& paused);
 
  private:
   Status open_client();

@@ -19,6 +19,9 @@ class SideBySide final : public Drive {
     for (const auto& drive : drives_) ORDEAL_TRY(drive->start());
     return {};
   }
+  void pause(bool paused) override {
+    for (const auto& drive : drives_) drive->pause(paused);
+  }
   Status finish() override {
     ClientThreads ending;
     for (const auto& drive : drives_) ending.spawn([&drive] { return drive->finish(); });

@@ -1,4 +1,4 @@
-#include "workloads/log/client_driver.h"
+#include "workloads/common/host_drive.h"
 
 #include <doctest/doctest.h>
 
@@ -107,12 +107,12 @@ struct DrivenProducer {
     config.rate = 2000;
     PretendedFamily family(behaviour);
     workload::Progress progress;
-    workload::ClientDriver driver(config, family, folder.string(), "c1", progress);
+    workload::HostDrive driver(config, {}, family, folder.string(), "c1", progress);
     REQUIRE(driver.start().has_value());
     for (int round = 0; round < 400 && progress.invoked.load() < 300 && !driver.failed(); ++round)
       std::this_thread::sleep_for(10ms);
     failed_meanwhile = driver.failed();
-    ended = driver.join();
+    ended = driver.finish();
     auto read = history::read_folder(folder.string());
     REQUIRE_MESSAGE(read.has_value(), (read ? "" : read.error().text));
     history = std::move(*read);

@@ -138,7 +138,7 @@ class EnvDriver {
   // Until each leader knows that it leads. Kafka takes any sequence for a producer's first: where it refuses the first of
   // several batches under way and takes the second, their order is gone (KAFKA-14359).
   env::Task<Status> await_leaders(Instant deadline);
-  void start(bool native_clients);  // false: the watcher only (librdkafka does the rest)
+  void start();
   env::Task<> stop_sending();       // no new records; what is under way finishes
   env::Task<Status> stop();         // the same, then the readers; closes the recorders
   void pause_sending(bool paused);  // of the producers that start() began; records under way finish

@@ -140,9 +140,8 @@ EnvDriver::EnvDriver(env::Env& env, LogConfig config, std::string host, MakeReco
 EnvDriver::~EnvDriver() = default;
 
 Status EnvDriver::open(bool with_sends, std::int32_t others) {
-  const bool native = config_.client == "native";
   const std::int32_t senders = config_.producers + (with_sends ? 1 : 0) + others;
-  for (std::int32_t i = 0; native && i < config_.producers; ++i) {
+  for (std::int32_t i = 0; i < config_.producers; ++i) {
     history::Header header = producer_header(config_, fmt::format("{}-producer-{}", host_, i));
     give_values(header, config_, i, senders);
     auto recorder = make_recorder_(std::move(header));
@@ -156,7 +155,7 @@ Status EnvDriver::open(bool with_sends, std::int32_t others) {
     if (!recorder) return fail(recorder.error());
     sends_ = std::make_unique<EnvSends>(env_, config_, std::move(*recorder), progress_);
   }
-  for (std::int32_t i = 0; native && i < config_.consumers; ++i) {
+  for (std::int32_t i = 0; i < config_.consumers; ++i) {
     auto recorder = make_recorder_(native_header(config_, fmt::format("{}-consumer-{}", host_, i)));
     if (!recorder) return fail(recorder.error());
     const auto process = static_cast<std::uint16_t>(config_.process_base + kConsumerProcesses + i);
@@ -205,11 +204,9 @@ Task<Status> EnvDriver::await_leaders(Instant deadline) {
   co_return ready;
 }
 
-void EnvDriver::start(bool native_clients) {
-  if (native_clients) {
-    for (auto& producer : producers_) producing_->spawn(producer->run(producing_.get()), "log-producer");
-    for (auto& consumer : consumers_) reading_->spawn(consumer->run(reading_.get()), "log-consumer");
-  }
+void EnvDriver::start() {
+  for (auto& producer : producers_) producing_->spawn(producer->run(producing_.get()), "log-producer");
+  for (auto& consumer : consumers_) reading_->spawn(consumer->run(reading_.get()), "log-consumer");
   if (watcher_) reading_->spawn(watcher_->run(reading_.get()), "log-watcher");
 }
 

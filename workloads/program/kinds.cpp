@@ -5,10 +5,8 @@
 #include <set>
 
 #include "workloads/common/parts.h"
-#include "workloads/common/side_by_side.h"
 #include "workloads/eos/driver.h"
 #include "workloads/group/driver.h"
-#include "workloads/log/client_driver.h"
 #include "workloads/register/driver.h"
 #include "workloads/txn/driver.h"
 
@@ -80,24 +78,11 @@ Result<std::unique_ptr<Chosen>> choose_workload(const std::string& name, LogConf
 
 HostPlan plan_of(const Chosen& chosen, client::ClientFamily& family, const std::string& host, Progress& progress) {
   const LogConfig& config = chosen.config;
+  if (chosen.name == "log") return {};
   if (chosen.name == "eos") return eos_plan(config, chosen.eos, family, host, progress);
   if (chosen.name == "txn") return txn_plan(config, chosen.txn, family, host, progress);
   if (chosen.name == "group") return group_plan(config, chosen.group, family, host, progress);
   return register_plan(config, chosen.reg, family, host, progress);
-}
-
-std::unique_ptr<Drive> make_drive(const Chosen& chosen, client::ClientFamily& family, const std::string& history_dir,
-                                  const std::string& host, Progress& progress) {
-  const LogConfig& config = chosen.config;
-  if (chosen.name == "log") return std::make_unique<ClientDriver>(config, family, history_dir, host, progress);
-  if (chosen.name == kFull) {
-    std::vector<std::unique_ptr<Drive>> drives;
-    for (const auto& part : chosen.parts)  // their clients are told apart by the workload's name
-      drives.push_back(make_drive(*part, family, history_dir, host + "-" + part->name, progress));
-    return std::make_unique<SideBySide>(std::move(drives));
-  }
-  return std::make_unique<HostDrive>(config, plan_of(chosen, family, host, progress), family, history_dir, host,
-                                     progress);
 }
 
 Result<std::vector<AuditedGroup>> audited_groups(const LogConfig& config, const std::string& where) {

@@ -34,11 +34,8 @@ struct Chosen {
 };
 Result<std::unique_ptr<Chosen>> choose_workload(const std::string& name, LogConfig config, const std::string& where);
 
-// The workers of a workload beside `log` and `full`. What is given outlives what the plan makes.
+// The workers of a workload that has no parts. What is given outlives what the plan makes.
 HostPlan plan_of(const Chosen& chosen, client::ClientFamily& family, const std::string& host, Progress& progress);
-
-std::unique_ptr<Drive> make_drive(const Chosen& chosen, client::ClientFamily& family, const std::string& history_dir,
-                                  const std::string& host, Progress& progress);
 
 // Whose committed offsets are evidence at the end; none where the file has no section of a workload with a group.
 Result<std::vector<AuditedGroup>> audited_groups(const LogConfig& config, const std::string& where);

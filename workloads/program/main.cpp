@@ -27,6 +27,10 @@ void print_usage() {
              "usage: ordeal-workload log|eos|group|txn|register|full|settings|audit --config FILE --out DIR [--host NAME]\n"
              "       ordeal-workload watch --config FILE --out FILE\n"
              "       ordeal-workload probe HOST:PORT,...\n"
+             "       ordeal-workload script --config FILE --out DIR --host NAME --orders FILE --state FILE\n"
+             "       ordeal-workload scenario JSON\n"
+             "  script  one client that does what a script orders; workloads take --orders and --state too\n"
+             "  scenario  print the workload and broker settings of a scenario, with their defaults\n"
              "  log    create the topics, produce and consume until the configured time is over\n"
              "  eos    the same, with workers that carry what is produced from a source topic to a sink topic\n"
              "  group  the same, read by members of one group that come and go\n"
@@ -50,6 +54,10 @@ std::optional<Arguments> parse_arguments(int argc, char** argv) {
       arguments.config = argv[i + 1];
     } else if (flag == "--out") {
       arguments.out = argv[i + 1];
+    } else if (flag == "--orders") {
+      arguments.orders = argv[i + 1];
+    } else if (flag == "--state") {
+      arguments.state = argv[i + 1];
     } else if (flag == "--host") {
       arguments.host = argv[i + 1];
     } else {
@@ -57,7 +65,7 @@ std::optional<Arguments> parse_arguments(int argc, char** argv) {
       return std::nullopt;
     }
   }
-  static const std::set<std::string> others{"audit", "settings", "watch"};
+  static const std::set<std::string> others{"audit", "script", "settings", "watch"};
   const bool known = workload::is_workload(arguments.command) || others.contains(arguments.command);
   if (!known || argc % 2 != 0 || arguments.config.empty() || arguments.out.empty()) return std::nullopt;
   return arguments;
@@ -71,6 +79,7 @@ int main(int argc, char** argv) {
     return 0;
   }
   if (argc == 3 && std::string(argv[1]) == "probe") return run_probe(argv[2]);
+  if (argc == 3 && std::string(argv[1]) == "scenario") return run_scenario(argv[2]);
   const auto arguments = parse_arguments(argc, argv);
   if (!arguments) {
     print_usage();
@@ -82,12 +91,6 @@ int main(int argc, char** argv) {
     fmt::print(stderr, "ordeal-workload: {}\n", config.error().text);
     return kExitUsage;
   }
-  if (arguments->command != "log" && workload::is_workload(arguments->command) && config->client == "native") {
-    fmt::print(stderr,
-               "ordeal-workload: {}: the native client drives only the log workload on real processes, not {}\n",
-               arguments->config, arguments->command);
-    return kExitUsage;
-  }
   if (workload::is_workload(arguments->command)) {  // before anything is started
     const auto chosen = workload::choose_workload(arguments->command, *config, arguments->config);
     if (!chosen) {
@@ -96,6 +99,7 @@ int main(int argc, char** argv) {
     }
   }
   const int signals = block_signals();
+  if (arguments->command == "script") return run_script_client(*arguments, *config, signals);
   if (arguments->command == "settings") return run_settings(*config);
   return arguments->command == "audit" ? run_audit(*arguments, *config) : run_clients(*arguments, *config, signals);
 }

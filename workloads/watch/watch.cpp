@@ -7,6 +7,7 @@
 #include "broker/wire/messages/api_versions.h"
 #include "broker/wire/messages/metadata.h"
 #include "broker/wire/messages/quorum.h"
+#include "workloads/watch/node_state.h"
 
 namespace ordeal::watch {
 
@@ -124,6 +125,25 @@ Task<> Watch::watch_cluster(const WatchedNode* node) {
     const Duration pause = std::max(left, Duration(1ms));
     bool go_on = co_await gate_->sleep_for(pause);
     if (!go_on) co_return;
+  }
+}
+
+void Watch::watch_states(const TellState& tell) {
+  for (const WatchedNode& node : config_.nodes) gate_->spawn(watch_state(&node, tell), "watch-state");
+}
+
+Task<> Watch::watch_state(const WatchedNode* node, TellState tell) {
+  Line line;
+  line.to = node->client;
+  for (bool go_on = true; go_on; go_on = co_await gate_->sleep_for(config_.interval / 2)) {
+    const Instant asked = env_.scheduler.now();
+    NodeState state(node->id);
+    if (const auto cluster = co_await ask(&line, wire::MetadataRequest{}, asked + kPatience)) {
+      if (const auto ends = co_await ask(&line, state.take(*cluster), asked + kPatience)) {
+        if (const auto marks = co_await ask(&line, state.take(*ends), asked + kPatience)) state.take(*marks);
+      }
+    }
+    tell(asked, node->id, state.told());
   }
 }
 

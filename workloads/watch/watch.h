@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <memory>
+#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
 #include <vector>
@@ -43,6 +44,9 @@ class Watch {
   Watch(env::Env& env, WatchConfig config, Write write);
 
   void start();
+  // Also asks every node for all its replicas, and tells its state after each look: empty when it does not answer.
+  using TellState = std::function<void(Instant asked, NodeId node, const nlohmann::json& state)>;
+  void watch_states(const TellState& tell);
   env::Task<> stop();
 
  private:
@@ -55,6 +59,7 @@ class Watch {
 
   env::Task<> watch_cluster(const WatchedNode* node);
   env::Task<> watch_quorum(const WatchedNode* node);
+  env::Task<> watch_state(const WatchedNode* node, TellState tell);
   env::Task<Status> ready(Line* line, Instant deadline);
   template <class Request>
   env::Task<Result<typename Request::Response>> ask(Line* line, Request request, Instant deadline);

@@ -45,6 +45,7 @@ void Lane::begin(const sim::MessageId& message, ByteView) {
   if (!rule) return;
   Touched touched{rule->id, message.api, route_.from, route_.to};
   switch (rule->action) {
+    case MessageAction::damage:  // plan::check_real() refuses it
     case MessageAction::drop:
       swallow_ = true;
       if (route_.protocol == sim::Protocol::kafka) muted_by_ = rule->id;

@@ -6,6 +6,7 @@
 
 #include "broker/base/check.h"
 #include "broker/kv/rocks_store.h"
+#include "workloads/program/modest.h"
 
 namespace ordeal::sim {
 
@@ -19,19 +20,14 @@ ConfigMap cluster_config(NodeId node, int nodes) {
   std::string voters;
   for (NodeId id = 1; id <= std::min(nodes, static_cast<int>(kVotersMax)); ++id)
     voters += fmt::format("{}{}@{}:{}", id == 1 ? "" : ",", id, node_host(id), kControllerPort);
-  return {{"node.id", std::to_string(node)},
+  ConfigMap config{{"node.id", std::to_string(node)},
           {"cluster.id", "ordeal-sim"},
           {"listeners", fmt::format("CLIENT://{}:{},REPLICATION://{}:{},CONTROLLER://{}:{}", host, kClientPort, host,
                                     kReplicationPort, host, kControllerPort)},
           {"controller.quorum.voters", voters},
-          {"log.dirs", SimCluster::kLogDir},
-          {"default.replication.factor", std::to_string(std::min(nodes, 3))},
-          {"min.insync.replicas", nodes >= 3 ? "2" : "1"},
-          {"auto.create.topics.enable", "false"},
-          {"replica.lag.time.max.ms", "3000"},
-          {"replica.high.watermark.checkpoint.interval.ms", "1000"},
-          {"ordeal.trace.hw.interval.ms", "0"},
-          {"log.segment.bytes", "65536"}};
+          {"log.dirs", SimCluster::kLogDir}};
+  config.merge(workload::modest_brokers(nodes));
+  return config;
 }
 
 // What a simulated node runs: one broker, started at once.
@@ -165,6 +161,7 @@ void SimCluster::note_heal(const std::string& kind, NodeId node) {
   for (std::size_t i = faults_.size(); i-- > 0;) {
     const FaultEvent& begun = faults_[i];
     if (begun.event != "fault.begin" || !begun.kind.starts_with(kind)) continue;
+    if (begun.kind == "disk.bitflip" || begun.kind == "disk.wipe") continue;  // nothing ends damage
     if (node != kNoNode && std::ranges::find(begun.targets, plan::node_name(node)) == begun.targets.end()) continue;
     const bool ended = std::ranges::any_of(
         faults_, [&](const FaultEvent& other) { return other.event == "fault.heal" && other.step == begun.step; });
@@ -184,9 +181,7 @@ void SimCluster::start_all() {
 
 void SimCluster::start(NodeId node) {
   world_.start(node);
-  note_heal("proc.kill", node);
-  note_heal("node.power_cut", node);
-  note_heal("node.crash", node);
+  for (const char* kind : {"proc.kill", "proc.restart", "node.power_cut", "node.crash", "node.amnesia"}) note_heal(kind, node);
 }
 
 void SimCluster::kill(NodeId node) {
@@ -241,11 +236,6 @@ void SimCluster::heal(const std::string& a, const std::string& b, std::uint16_t 
   note_heal("net.", nodes.empty() ? kNoNode : nodes.front());
 }
 
-void SimCluster::cut_one_way(const std::string& from, const std::string& to, std::uint16_t port) {
-  world_.cut_one_way(from, to, port);
-  note_begin("net.simplex", nodes_among({from, to}, options_.nodes), fmt::format("{} to {}, port {}", from, to, port));
-}
-
 void SimCluster::isolate(NodeId node, std::uint16_t port) {
   for (const NodeId other : world_.nodes())
     if (other != node) world_.cut(node_host(node), node_host(other), port);
@@ -261,13 +251,8 @@ void SimCluster::rejoin(NodeId node, std::uint16_t port) {
 void SimCluster::heal_all() {
   world_.heal_all();
   for (std::size_t open = faults_.size(); open > 0; --open) note_heal("net.", kNoNode);
-  for (const NodeId id : world_.nodes()) disk_heal(id);
-}
-
-Status SimCluster::flip_bit(NodeId node, const std::string& path, std::uint64_t offset, unsigned bit) {
-  const Status flipped = world_.disk(node).flip_bit(path, offset, bit);
-  if (flipped) note_begin("disk.bitflip", {node}, fmt::format("{} byte {} bit {}", path, offset, bit));
-  return flipped;
+  for (const NodeId id : world_.nodes()) world_.disk(id).clear_faults();
+  for (std::size_t open = faults_.size(); open > 0; --open) note_heal("disk.", kNoNode);
 }
 
 // ---- sight

@@ -1,4 +1,4 @@
-// A whole cluster of real brokers in one simulated world, with the verbs a scripted scenario is written in.
+// A whole cluster of real brokers in one simulated world, with the verbs that a trial and its tests need.
 //
 //   SimCluster cluster({.seed = 7});
 //   cluster.start_all();
@@ -91,22 +91,10 @@ class SimCluster {
   // Links between two hosts; port 0: all traffic, else that listener's only.
   void cut(const std::string& a, const std::string& b, std::uint16_t port = 0);
   void heal(const std::string& a, const std::string& b, std::uint16_t port = 0);
-  void cut_one_way(const std::string& from, const std::string& to, std::uint16_t port = 0);  // heal_all() ends it
   void isolate(NodeId node, std::uint16_t port = 0);                                         // from every other node
   void rejoin(NodeId node, std::uint16_t port = 0);                                          // the opposite
   void heal_all();
-  Status flip_bit(NodeId node, const std::string& path, std::uint64_t offset, unsigned bit);
-  void heal_one_way(const std::string& from, const std::string& to, std::uint16_t port = 0);
-  void message_fault(MessageFault fault);  // ends by its count, by release_messages() or with heal_all()
-  void release_messages(const std::string& name);
-  // The node dies inside its `calls`-th changing file call from now, of those whose path contains `path_part`.
-  void crash_in_call(NodeId node, std::uint64_t calls, CrashKind kind, const std::string& path_part);
-  void disk_fault(NodeId node, DiskFault fault);
-  void fill_disk(NodeId node);    // no byte more fits
-  void disk_heal(NodeId node);    // ends what the two above began
-  Status wipe_disk(NodeId node);  // refused while it runs
-  void set_clock(NodeId node, Duration offset);
-  void set_clock_drift(NodeId node, std::int64_t ppm);  // of the wall clock
+  void note(FaultEvent event) { faults_.push_back(std::move(event)); }  // of a script
   // A request to the active controller from a node that serves; an error when no answer came within `bound`.
   // `via`: the node that asks; kNoNode: the active controller, or else any.
   Result<meta::ControllerResponse> ask_controller(meta::ControllerRequest request, Duration bound,
@@ -125,7 +113,6 @@ class SimCluster {
   std::vector<NodeId> replicas(const TopicPartition& at);   // in order of preference
   meta::ImagePtr newest_image();                            // of the nodes that serve; null when none does
   std::optional<replica::PartitionStatus> status(NodeId node, const TopicPartition& at);
-  std::string partition_dir(const TopicPartition& at) const;
   // Every node serves, and every partition has a leader that knows a full ISR. Empty: so it is; else what is missing.
   std::string why_not_whole();
 

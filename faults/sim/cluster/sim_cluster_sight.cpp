@@ -65,10 +65,6 @@ std::optional<replica::PartitionStatus> SimCluster::status(NodeId node, const To
   return running == nullptr ? std::nullopt : running->replicas().status(at);
 }
 
-std::string SimCluster::partition_dir(const TopicPartition& at) const {
-  return fmt::format("{}/{}-{}", kLogDir, at.topic, at.partition);
-}
-
 std::string SimCluster::why_not_whole() {
   for (const NodeId id : world_.nodes())
     if (!serving(id)) return fmt::format("node {} does not serve", id);

@@ -67,12 +67,12 @@ Result<TrialOptions> trial_options(const scenario::Scenario& scenario, bool with
       cluster.mutations.push_back(*other);
     }
   }
-  auto workload = workload_of(scenario.workload, cluster.nodes);
+  auto workload = workload::workload_of(scenario.workload, cluster.nodes);
   if (!workload) return fail(workload.error());
   const auto chosen = workload::choose_workload(workload::workload_name(*workload), *workload, "workload");
   if (!chosen) return fail(chosen.error());
   if ((*chosen)->name != "log") {
-    for (const auto& [key, value] : quick_coordinators()) cluster.config.try_emplace(key, value);
+    for (const auto& [key, value] : workload::quick_coordinators()) cluster.config.try_emplace(key, value);
   }
   const auto broker = broker_config(cluster.config, cluster.nodes);
   if (!broker) return fail(broker.error());
@@ -82,7 +82,7 @@ Result<TrialOptions> trial_options(const scenario::Scenario& scenario, bool with
 }
 
 std::map<std::string, std::string> effective_settings(const TrialOptions& options) {
-  const workload::LogConfig workload = options.workload.value_or(modest_workload(options.cluster.nodes));
+  const workload::LogConfig workload = options.workload.value_or(workload::modest_workload(options.cluster.nodes));
   const auto broker = broker_config(options.cluster.config, options.cluster.nodes);
   ORDEAL_CHECK(broker.has_value(), "{}", broker.error().to_string());
   bool fsync = true;

@@ -9,7 +9,7 @@
 #include "checker/check.h"
 #include "faults/scenario/scenario.h"
 #include "faults/sim/cluster/sim_trial.h"
-#include "faults/sim/cluster/sim_workload.h"
+#include "workloads/program/modest.h"
 
 namespace ordeal::sim {
 

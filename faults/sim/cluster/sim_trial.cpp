@@ -79,7 +79,7 @@ WorldPromises promises_of(const std::map<std::string, std::string>& effective) {
 }  // namespace
 
 Trial::Trial(TrialOptions options)
-    : options_(std::move(options)), workload_(options_.workload.value_or(modest_workload(options_.cluster.nodes))) {
+    : options_(std::move(options)), workload_(options_.workload.value_or(workload::modest_workload(options_.cluster.nodes))) {
   result_.seed = options_.cluster.seed;
   cluster_ = std::make_unique<SimCluster>(options_.cluster);
   if (options_.on_trace) world().trace().observe(options_.on_trace);
@@ -153,7 +153,7 @@ void Trial::start_clients() {
   ORDEAL_CHECK(driver_ != nullptr, "prepare() comes first");
   begin_phase("drive");
   driven_ = world().now();
-  driver_->start(true);
+  driver_->start();
   if (workers_) workers_->start();
   watching_ = true;
   if (options_.check_files) watch_files();

@@ -12,7 +12,7 @@
 #include "checker/check.h"
 #include "faults/sim/cluster/liveness.h"
 #include "faults/sim/cluster/sim_cluster.h"
-#include "faults/sim/cluster/sim_workload.h"
+#include "workloads/program/modest.h"
 #include "workloads/common/progress.h"
 
 namespace ordeal::history {
@@ -21,6 +21,7 @@ class Recorder;
 namespace ordeal::workload {
 class Auditor;
 class EnvDriver;
+class ScriptedClient;
 struct Chosen;
 }  // namespace ordeal::workload
 
@@ -30,7 +31,7 @@ class SimWorkers;
 
 struct TrialOptions {
   ClusterOptions cluster;
-  std::optional<workload::LogConfig> workload;  // modest_workload() if none; bootstrap and seed are filled in
+  std::optional<workload::LogConfig> workload;  // workload::modest_workload() if none; bootstrap and seed are filled in
   Duration ready_bound = 30s;
   LivenessBounds bounds;
   bool core_first = false;                             // a quarter of the seeds heals a majority before the rest
@@ -76,16 +77,6 @@ struct TrialResult {
   std::string sentence() const;      // one line for people
 };
 
-// A client beside the workload's own, such as a script has them: it ends before those, and its history counts.
-class Guest {
- public:
-  virtual ~Guest() = default;
-  virtual env::Env& env() = 0;
-  // Ends what is under way, and closes its history. Errc::timed_out: the healed cluster does not serve it.
-  virtual env::Task<Status> leave() = 0;
-  virtual history::Recorder& recorder() = 0;
-};
-
 class Trial {
  public:
   explicit Trial(TrialOptions options);
@@ -99,7 +90,8 @@ class Trial {
   const workload::LogConfig& workload() const { return workload_; }
   workload::Progress& progress() { return progress_; }
   workload::EnvDriver& clients() { return *driver_; }  // after prepare()
-  void welcome(std::shared_ptr<Guest> guest) { guests_.push_back(std::move(guest)); }
+  // A client beside the workload's own: it ends before those, and its history counts.
+  void welcome(std::shared_ptr<workload::ScriptedClient> guest) { guests_.push_back(std::move(guest)); }
   void pause_clients(bool paused);                     // nothing new is sent or begun meanwhile
 
   // In this order; a script does what it likes in between.
@@ -150,7 +142,7 @@ class Trial {
   std::unique_ptr<SimCluster> cluster_;
   env::Env* client_ = nullptr;
   std::unique_ptr<workload::EnvDriver> driver_;
-  std::vector<std::shared_ptr<Guest>> guests_;
+  std::vector<std::shared_ptr<workload::ScriptedClient>> guests_;
   std::unique_ptr<SimWorkers> workers_;  // null with the log workload
   std::unique_ptr<history::Recorder> audit_recorder_;
   std::unique_ptr<workload::Auditor> auditor_;

@@ -10,6 +10,7 @@
 #include "faults/sim/cluster/sim_setup.h"
 #include "faults/sim/cluster/sim_trial.h"
 #include "faults/sim/cluster/sim_trial_parts.h"
+#include "workloads/script/client.h"
 
 namespace ordeal::sim {
 namespace {
@@ -63,7 +64,7 @@ void Trial::end_faults() {
 
 bool Trial::end_guests() {
   constexpr Duration kBound = 60s;
-  for (const std::shared_ptr<Guest>& guest : guests_) {
+  for (const auto& guest : guests_) {
     auto left = std::make_shared<std::optional<Status>>();
     world().spawn(guest->env(), hold_status(guest->leave(), left), "leave");
     if (!cluster_->wait_until([left] { return left->has_value(); }, kBound)) {

@@ -184,7 +184,7 @@ TEST_CASE("a coordinator that dies between decision and markers is succeeded by 
     lost.action = MessageFault::Action::drop;
     lost.count = 1'000'000;
     lost.name = "markers";
-    bank.cluster.message_fault(lost);
+    bank.cluster.world().network().add_message_fault(lost);
     CHECK(bank.ending(*producer, commit) == "");
     bank.cluster.run_for(1s);
     CHECK(bank.read(true).empty());

@@ -40,7 +40,6 @@ Result<plan::Plan> load_plan(const std::string& name) {
 std::string take_plan(Arguments& into, const std::string& value) {
   auto plan = load_plan(value);
   if (!plan) return plan.error().text;
-  if (const Status able = plan::check_verbs(*plan, simulated_verbs(), "the simulator"); !able) return able.error().text;
   into.world.plan = std::move(*plan);
   return "";
 }

@@ -53,7 +53,7 @@ Json trial_json(const scenario::Scenario& scenario, const Played& played, const 
   for (const auto& [name, count] : result.mutations_ran) trial["mutations"].push_back(name);
   trial["mutations_ran"] = result.mutations_ran;
   trial["config"] = scenario.cluster.set;
-  trial["workload"] = workload_json(evidence.workload);
+  trial["workload"] = workload::workload_json(evidence.workload);
   trial["workload"]["run_id"] = evidence.workload.run_id;
   trial["workload"]["client"] = evidence.workload.client;
   return trial;

@@ -7,7 +7,7 @@
 #include <ctime>
 
 #include "faults/sim/cluster/sim_setup.h"
-#include "faults/sim/scenarios/player.h"
+#include "faults/sim/scenarios/sim_stage.h"
 
 namespace ordeal::sim {
 namespace {

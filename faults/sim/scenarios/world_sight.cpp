@@ -41,12 +41,6 @@ Result<Value> WorldSight::ask(std::string_view function, std::span<const Value> 
     answer = Value::number(static_cast<std::int64_t>(trial_.world().network().held(*name)));
   } else {
     const std::int64_t number = std::get<std::int64_t>(arguments[0].is);
-    if (function == "idle" || function == "said") return of_client(function, number);
-    for (const auto& client : clients_) {
-      if (answer || scenario::kClients + client->place().number != number) continue;
-      answer = client->tell(function, arguments.size() == 2 ? std::get_if<TopicPartition>(&arguments[1].is) : nullptr);
-    }
-    if (answer) return std::move(*answer);
     const bool known = number >= 1 && number <= trial_.cluster().options().nodes;
     const NodeId node = known ? static_cast<NodeId>(number) : kNoNode;
     answer = arguments.size() == 2 ? of_replica(function, node, std::get<TopicPartition>(arguments[1].is))
@@ -81,15 +75,6 @@ std::optional<Value> WorldSight::of_replica(std::string_view function, NodeId no
   if (function == "epoch_of") return Value::number(own ? own->leader_epoch : -1);
   if (function == "maximal_isr") return own && own->leading ? set_of(own->maximal_isr) : Value::nodes({});
   return std::nullopt;
-}
-
-// A client that has done nothing yet is idle.
-Value WorldSight::of_client(std::string_view function, std::int64_t number) const {
-  const auto found = std::ranges::find_if(
-      clients_, [&](const auto& client) { return scenario::kClients + client->place().number == number; });
-  const bool known = found != clients_.end();
-  if (function == "said") return Value::text(known ? (*found)->said() : "");
-  return Value::truth(!known || (*found)->idle());
 }
 
 std::optional<Value> WorldSight::of_node(std::string_view function, NodeId node) const {

@@ -7,21 +7,22 @@
 #include <utility>
 #include <vector>
 
-#include "faults/scenario/expression.h"
+#include "faults/scenario/stage.h"
 #include "faults/sim/cluster/sim_trial.h"
-#include "faults/sim/scenarios/scripted_client.h"
 
 namespace ordeal::sim {
 
-class WorldSight final : public scenario::Sight {
+class WorldSight : public scenario::Stage {
  public:
   // Counts trace events from now on. `bug`: what ran() tells of.
   WorldSight(Trial& trial, std::optional<mutation::Bug> bug);
 
-  void know(std::shared_ptr<const ScriptedClient> client) { clients_.push_back(std::move(client)); }
   Result<scenario::Value> ask(std::string_view function, std::span<const scenario::Value> arguments) const override;
   Result<scenario::Value> count(const std::string& kind,
                                 const std::vector<std::pair<std::string, scenario::Value>>& fields) const override;
+
+ protected:
+  Trial& trial_;
 
  private:
   struct Counted {
@@ -32,13 +33,10 @@ class WorldSight final : public scenario::Sight {
   std::optional<scenario::Value> of_partition(std::string_view function, const TopicPartition& at) const;
   std::optional<scenario::Value> of_replica(std::string_view function, NodeId node, const TopicPartition& at) const;
   std::optional<scenario::Value> of_node(std::string_view function, NodeId node) const;
-  scenario::Value of_client(std::string_view function, std::int64_t number) const;
   scenario::Value voters() const;
   std::optional<scenario::Value> of_world(std::string_view function) const;
 
-  Trial& trial_;
   std::optional<mutation::Bug> bug_;
-  std::vector<std::shared_ptr<const ScriptedClient>> clients_;
   std::size_t began_;
   mutable std::map<std::string, Counted> counts_;  // by query: events are only ever added
 };

@@ -23,12 +23,12 @@ std::int64_t count_steps(const scenario::Script& script) {
 
 json topics_of(const Scenario& scenario) {
   if (scenario.workload.contains("topics")) return scenario.workload.at("topics");
-  return workload_json(modest_workload(scenario.cluster.nodes)).at("topics");
+  return workload::workload_json(workload::modest_workload(scenario.cluster.nodes)).at("topics");
 }
 
 json value_of(const Scenario& scenario, const char* key) {
   if (scenario.workload.contains(key)) return scenario.workload.at(key);
-  return json(workload_json(modest_workload(scenario.cluster.nodes))).at(key);
+  return json(workload::workload_json(workload::modest_workload(scenario.cluster.nodes))).at(key);
 }
 
 // A step is told apart by its id; whatever names another step needs it.
@@ -266,12 +266,12 @@ class Shrinker {
     }
     for (const char* key : {"max_in_flight", "outstanding_max", "request_timeout_ms", "delivery_timeout_ms",
                             "poll_interval_ms", "isolation"})
-      try_workload(key, json(workload_json(modest_workload(now().cluster.nodes))).at(key));
+      try_workload(key, json(workload::workload_json(workload::modest_workload(now().cluster.nodes))).at(key));
   }
 
   // What says nothing need not stand in the file.
   void forget_defaults() {
-    const json defaults = workload_json(modest_workload(now().cluster.nodes));
+    const json defaults = workload::workload_json(workload::modest_workload(now().cluster.nodes));
     for (const auto& [key, value] : defaults.items())
       if (now().workload.contains(key) && now().workload.at(key) == value) result_.scenario.workload.erase(key);
   }

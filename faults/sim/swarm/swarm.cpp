@@ -87,7 +87,7 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& overrides) {
   world.cluster.nodes = overrides.nodes.value_or(draw_nodes(root.fork("nodes"), overrides.small, overrides.focus));
   const int nodes = world.cluster.nodes;
   ConfigMap& set = world.cluster.set;
-  workload::LogConfig workload = modest_workload(nodes);
+  workload::LogConfig workload = workload::modest_workload(nodes);
   workload.topics = draw_topics(root.fork("topics"), nodes, overrides.small);
   forget_topic_settings(overrides, workload.topics);
   draw_guarantees(root.fork("guarantees"), set, workload, overrides.focus);
@@ -109,7 +109,7 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& overrides) {
   world.cluster.shuffle = root.fork("shuffle").chance(3, 4);
   world.cluster.buggify = overrides.buggify.value_or(root.fork("buggify").chance(1, 2));
   world.time = overrides.time.value_or(draw_time(root.fork("time"), overrides.small));
-  world.workload = workload_json(workload);
+  world.workload = workload::workload_json(workload);
   take_workload(overrides, world.workload);
   const plan::Plan mix = overrides.plan
                              ? *overrides.plan

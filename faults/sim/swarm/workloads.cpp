@@ -2,7 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include "broker/base/json.h"
-#include "faults/sim/cluster/sim_workload.h"
+#include "workloads/program/modest.h"
 #include "faults/sim/swarm/settings.h"
 
 namespace ordeal::sim {
@@ -131,7 +131,7 @@ void draw_workers(Random random, const std::string& name, workload::LogConfig& w
 
   const std::int64_t timeout = random.between(2000, 8000);
   const std::int64_t scan = random.between(300, 2000);
-  nlohmann::json section = parse_json(modest_workload(3, name).sections.at(name));
+  nlohmann::json section = parse_json(workload::modest_workload(3, name).sections.at(name));
   section["workers"] = random.between(1, 4);
   if (name != "register") draw_membership(random.fork("membership"), timeout, name, section);
   if (name == "eos") draw_pipeline(random.fork("pipeline"), section);
@@ -151,7 +151,7 @@ void draw_workers(Random random, const std::string& name, workload::LogConfig& w
   }
   workload.audit_stable_s = static_cast<double>(timeout + scan) / 1000 + 20;
 
-  for (const auto& [key, value] : quick_coordinators()) set.try_emplace(key, value);
+  for (const auto& [key, value] : workload::quick_coordinators()) set.try_emplace(key, value);
   set["offsets.topic.num.partitions"] = text(random.between(1, 4));
   set["transaction.state.log.num.partitions"] = text(random.between(1, 4));
   set["group.initial.rebalance.delay.ms"] = text(one_of(random, {0, 0, 500}));

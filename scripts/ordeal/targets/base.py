@@ -13,6 +13,7 @@ from ordeal.options import PAGE_CACHE, Spec
 from ordeal.terminal import Terminal
 
 WATCH_FOLDER = "watch"  # under nodes/: where the watcher's trace stands, so that whoever reads traces finds it
+STATE = "state.jsonl"
 WATCH_EVERY_MS = 100
 DISK_FAULTS = "power loss and other disk faults: on real processes only crashes of processes were injected"
 
@@ -28,6 +29,8 @@ class Target:
     traces = True  # its brokers write trace.jsonl; otherwise a watcher does
     tells_settings = False  # it serves DescribeConfigs for certain; a trial of another goes on if the answer cannot be had
     impossible: dict[str, str] = {}  # verbs that the real world can do but not with this target, and why
+    tells_state = False  # its brokers write state.jsonl beside their trace, when a script is played
+    patience = 4  # a script waits so many times as long as it says: its times are those of our broker
     start_s = 30  # for a node to serve
     connect_s = 30  # for every client host to complete a first write
     converge_s = 60
@@ -39,6 +42,13 @@ class Target:
     @classmethod
     def add_options(cls, p) -> None:
         """Adds what OPTIONS names; each with default None."""
+
+    @classmethod
+    def plays_scenarios(cls) -> bool:
+        return cls.controlled and (cls.tells_state or not cls.traces)
+
+    def state_words(self, folder: Path) -> list[str]:
+        return ["--state", str(folder / STATE)] if self.spec.script else []
 
     def make_ready(self, terminal: Terminal) -> None:
         """Before the run's folder exists: what must be there (a download, an interpreter). Says what takes long."""
@@ -121,7 +131,7 @@ class Target:
         trace = folder / "trace.jsonl"
         return {"id": "watch", "kind": "client", "host": "harness", "cwd": str(folder), "stdout": str(folder / "out.log"),
                 "stderr": str(folder / "err.log"), "trace": str(trace),
-                "argv": [str(paths.binary("ordeal-workload")), "watch", "--config", str(config), "--out", str(trace)]}
+                "argv": [str(paths.binary("ordeal-workload")), "watch", "--config", str(config), "--out", str(trace), *self.state_words(folder)]}
 
 
 def refused(what: str, code: int, said: str) -> OrdealError:

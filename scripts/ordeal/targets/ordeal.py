@@ -10,6 +10,8 @@ from ordeal.targets.base import Target, refused
 class OrdealBroker(Target):
     name = "ordeal"
     tells_settings = True
+    tells_state = True
+    patience = 1
     title = "ordeal"
     controllers = "ordeal"
 
@@ -22,7 +24,7 @@ class OrdealBroker(Target):
 
     def node(self, run: Path, node: int) -> dict:
         folder, log = self.folder(run, node), str(self.log(run, node))
-        return {"id": f"n{node}", "kind": "node", "argv": [str(paths.binary("ordeal-broker")), "--config", str(folder / "server.properties")],
+        return {"id": f"n{node}", "kind": "node", "argv": [str(paths.binary("ordeal-broker")), "--config", str(folder / "server.properties"), *self.state_words(folder)],
                 "cwd": str(folder), "stdout": log, "stderr": log, "port": layout.CLIENT_PORT, "ready_timeout_ms": self.start_s * 1000,
                 "trace": str(folder / "trace.jsonl"), "wait": True}
 

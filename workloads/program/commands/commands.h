@@ -17,6 +17,8 @@ struct Arguments {
   std::string config;
   std::string out;
   std::string host = "c1";
+  std::string orders;  // of a script: where they come, and where this host says how far it is
+  std::string state;
 };
 
 // SIGTERM and SIGINT stop a command. Called before any thread is started; the descriptor says whether one has come.
@@ -24,6 +26,8 @@ int block_signals();
 bool signalled(int signals);
 
 int run_clients(const Arguments& arguments, workload::LogConfig config, int signals);
+int run_script_client(const Arguments& arguments, workload::LogConfig config, int signals);
+int run_scenario(const std::string& scenario);
 int run_probe(const std::string& bootstrap);
 int run_settings(const workload::LogConfig& config);
 int run_audit(const Arguments& arguments, workload::LogConfig config);

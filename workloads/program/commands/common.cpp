@@ -19,6 +19,12 @@ void say(const json& line) {
   std::fflush(stdout);
 }
 
+void say_done(const workload::LogConfig& config) {
+  for (const mutation::Bug bug : config.mutations)
+    say({{"event", "mutation.ran"}, {"name", mutation::info_of(bug).name}, {"count", config.switches->ran(bug)}});
+  say({{"event", "done"}});
+}
+
 int harness_failure(const Error& error) {
   say({{"event", "error"}, {"text", error.text}});
   fmt::print(stderr, "ordeal-workload: {}\n", error.to_string());

@@ -6,11 +6,13 @@
 #include "workloads/adapter/family.h"
 #include "workloads/client/rdkafka.h"
 #include "workloads/common/native.h"
+#include "workloads/common/side_by_side.h"
 #include "workloads/common/stopwatch.h"
 #include "workloads/log/env_clients.h"
 #include "workloads/program/commands/commands.h"
 #include "workloads/program/commands/env_thread.h"
-#include "workloads/program/kinds.h"
+#include "workloads/program/commands/native_drive.h"
+#include "workloads/program/commands/orders.h"
 
 namespace ordeal::program {
 
@@ -90,15 +92,17 @@ int run_clients(const Arguments& arguments, workload::LogConfig config, int sign
   config.switches = &switches;
   workload::Progress progress;
   EnvThread world;
-  const workload::MakeRecorder make_recorder = [&arguments](history::Header header) {
-    const std::string path = arguments.out + "/" + header.writer + ".ohist";
-    return history::Recorder::create(path, std::move(header));
-  };
+  const workload::MakeRecorder make_recorder = recorders_in(arguments.out);
+  const bool scripted = !arguments.orders.empty();
+  const auto scripted_version = static_cast<std::int16_t>(scripted ? config.transaction_version : 0);
   const bool native = config.client == "native";
   const auto family = make_family(config);
   if (!family) return harness_failure(family.error());
   learn_versions(world, config, native ? "native" : (*family)->kind(), speaks_of(config, **family));
-  workload::EnvDriver env_driver(world.env(), config, arguments.host, make_recorder, progress);
+  workload::LogConfig beside = config;  // the watcher of ends, and a script's sends: they take the last value of each round
+  beside.producers = beside.consumers = 0;
+  beside.value_offset = config.value_stride - 1;
+  workload::EnvDriver env_driver(world.env(), beside, arguments.host, make_recorder, progress);
   if (native) {
     const history::Header header = workload::native_header(config, arguments.host);
     say({{"event", "client"},
@@ -114,43 +118,44 @@ int run_clients(const Arguments& arguments, workload::LogConfig config, int sign
 
   const auto chosen = workload::choose_workload(arguments.command, config, arguments.config);
   if (!chosen) return harness_failure(chosen.error());
-  const auto driver = workload::make_drive(**chosen, **family, arguments.out, arguments.host, progress);
-  auto start = [&env_driver, native](env::Env&) -> env::Task<Status> {
-    Status opened = env_driver.open();
-    if (opened) env_driver.start(native);
-    co_return opened;
+  std::vector<std::unique_ptr<workload::Drive>> drives;
+  const auto add = [&](const workload::Chosen& one, const std::string& host) {
+    if (native) return drives.push_back(std::make_unique<NativeDrive>(world, one, scripted_version, host, make_recorder, progress));
+    drives.push_back(std::make_unique<workload::HostDrive>(one.config, workload::plan_of(one, **family, host, progress), **family,
+                                                           arguments.out, host, progress));
   };
-  const Status opened = world.run<Status>(start, [] {});
+  for (const auto& part : (*chosen)->parts) add(*part, arguments.host + "-" + part->name);
+  if (drives.empty()) add(**chosen, arguments.host);
+  workload::SideBySide driver(std::move(drives));
+  Orders orders(world.env(), arguments, config, progress, &driver, &env_driver);
+  if (const Status started = driver.start(); !started) return harness_failure(started.error());
+  const Status opened = world.call([&]() -> Status {
+    ORDEAL_TRY(env_driver.open(scripted));
+    if (scripted) ORDEAL_TRY(orders.start());
+    env_driver.start();
+    return {};
+  });
   if (!opened) return harness_failure(opened.error());
-  if (!native) {
-    const Status started = driver->start();
-    if (!started) return harness_failure(started.error());
-  }
   say({{"event", "started"}});
 
   const Instant until =
       workload::monotonic_now() + std::chrono::milliseconds(static_cast<std::int64_t>(config.duration_s * 1000));
-  while (workload::monotonic_now() < until && !signalled(signals) && !driver->failed()) {
+  while (workload::monotonic_now() < until && !signalled(signals) && !driver.failed()) {
     std::this_thread::sleep_for(std::chrono::milliseconds(250));
     print_status(progress, "drive");
   }
   say({{"event", "stopping"}});
-  Status ended;
-  if (!native) ended = driver->finish();
-  auto stop = [&env_driver](env::Env&) -> env::Task<Status> {
-    Status stopped = co_await env_driver.stop();
-    co_return stopped;
-  };
-  const Status env_ended = world.run<Status>(stop, [&progress] { print_status(progress, "stop"); });
+  const Status obeyed = world.await([&] { return orders.stop(); });
+  const Status ended = driver.finish();
+  const Status env_ended = world.await([&] { return env_driver.stop(); }, [&] { print_status(progress, "stop"); });
   print_status(progress, "done");
+  if (!obeyed) return harness_failure(obeyed.error());
   if (!ended) return harness_failure(ended.error());
   if (!env_ended) return harness_failure(env_ended.error());
-  if (progress.connected.load() == 0) {
+  if (progress.connected.load() == 0 && !scripted) {
     return harness_failure({Errc::timed_out, "no client completed a single operation"});
   }
-  for (const mutation::Bug bug : config.mutations)
-    say({{"event", "mutation.ran"}, {"name", mutation::info_of(bug).name}, {"count", switches.ran(bug)}});
-  say({{"event", "done"}});
+  say_done(config);
   return 0;
 }
 

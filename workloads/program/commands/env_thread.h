@@ -54,6 +54,14 @@ class EnvThread {
     return std::move(*shared->result);
   }
 
+  // The same for a task that `begin` returns, and for what does not wait.
+  Status await(const std::function<env::Task<Status>()>& begin, const std::function<void()>& meanwhile = [] {}) {
+    return run<Status>([&begin](env::Env&) { return begin(); }, meanwhile);
+  }
+  Status call(const std::function<Status()>& act) {
+    return await([&act]() -> env::Task<Status> { co_return act(); });
+  }
+
  private:
   NullTrace trace_;
   real::RealEnv world_;
@@ -61,6 +69,7 @@ class EnvThread {
 };
 
 void say(const nlohmann::json& line);
+void say_done(const workload::LogConfig& config);  // and before that how often each known bug ran
 int harness_failure(const Error& error);  // says it, and is the exit code
 
 // Before the first history is begun: the headers say which versions were spoken.

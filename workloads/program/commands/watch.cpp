@@ -8,6 +8,7 @@
 #include <cstring>
 #include <nlohmann/json.hpp>
 
+#include "broker/real/state_file.h"
 #include "workloads/program/commands/commands.h"
 #include "workloads/program/commands/env_thread.h"
 
@@ -22,12 +23,17 @@ int run_watch(const Arguments& arguments, int signals) {
   std::FILE* out = std::fopen(arguments.out.c_str(), "ae");
   if (out == nullptr) return harness_failure({Errc::io, arguments.out + ": " + std::strerror(errno)});
   std::atomic<bool> lost{false};
+  real::StateFile states(arguments.state);
   EnvThread world;
   watch::Watch watch(world.env(), std::move(*config), [out, &lost](const std::string& line) {
     if (std::fputs(line.c_str(), out) < 0 || std::fflush(out) != 0) lost = true;
   });
-  auto start = [&watch](env::Env&) -> env::Task<Status> {
+  const auto tell = [&](Instant asked, NodeId node, const nlohmann::json& state) {
+    if (!states.tell(asked, fmt::format("n{}", node), state)) lost = true;
+  };
+  auto start = [&](env::Env&) -> env::Task<Status> {
     watch.start();
+    if (!arguments.state.empty()) watch.watch_states(tell);
     co_return Status{};
   };
   auto stop = [&watch](env::Env&) -> env::Task<Status> {

@@ -1,17 +1,15 @@
-#include "faults/sim/scenarios/player_members.h"
+#include "workloads/script/member.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 #include <set>
 
-#include "faults/sim/scenarios/player.h"
 
-namespace ordeal::sim {
+namespace ordeal::workload {
 
 using env::Task;
-using scenario::Step;
-using scenario::Value;
 
 namespace {
 
@@ -20,11 +18,11 @@ constexpr Duration kOrderWithin = 10s;  // of one order
 
 }  // namespace
 
-ScriptedMember::ScriptedMember(Trial& trial, Place place, Habits habits)
-    : ScriptedClient(trial, std::move(place), {}),
+ScriptedMember::ScriptedMember(Place place, Habits habits)
+    : ScriptedClient(std::move(place)),
       habits_(std::move(habits)),
-      member_(std::make_unique<workload::EnvMember>(cluster_, trial.workload(), next_process(), *recorder_,
-                                                    trial.progress(), habits_.client)),
+      member_(std::make_unique<EnvMember>(cluster_, place_.workload, next_process(), *recorder_,
+                                                    place_.progress, habits_.client)),
       living_(env_.scheduler) {
   member_->commit_when_revoked(habits_.commits);
   living_.spawn(live(), "member");
@@ -36,23 +34,10 @@ Task<> ScriptedMember::live() {
       (void)co_await living_.sleep_for(kPoll);
       continue;
     }
-    const std::vector<workload::Taken> taken = co_await member_->poll(in(kPoll));
+    const std::vector<Taken> taken = co_await member_->poll(in(kPoll));
     if (taken.empty() || !habits_.commits) continue;
     (void)co_await member_->commit_positions(in(3s));  // recorded, however it ends
   }
-}
-
-void ScriptedMember::commit(client::Offsets next, std::optional<std::int32_t> generation) {
-  then([this, next = std::move(next), generation] { return run_commit(next, generation); });
-}
-void ScriptedMember::ask() {
-  then([this] { return run_ask(); });
-}
-void ScriptedMember::rewind() {
-  then([this] { return run_rewind(); });
-}
-void ScriptedMember::end(bool leave) {
-  then([this, leave] { return run_end(leave); });
 }
 
 Task<std::string> ScriptedMember::run_commit(client::Offsets next, std::optional<std::int32_t> generation) {
@@ -69,7 +54,7 @@ Task<std::string> ScriptedMember::run_commit(client::Offsets next, std::optional
 }
 
 Task<std::string> ScriptedMember::run_ask() {
-  const bool told = co_await member_->fetch_committed(trial_.workload().objects(), in(kOrderWithin));
+  const bool told = co_await member_->fetch_committed(place_.workload.objects(), in(kOrderWithin));
   co_return told ? "ok" : "refused";
 }
 
@@ -86,13 +71,18 @@ Task<std::string> ScriptedMember::run_end(bool leave) {
   co_return "ok";
 }
 
-std::optional<Value> ScriptedMember::tell(std::string_view function, const TopicPartition* at) const {
+nlohmann::json ScriptedMember::state() const {
   const client::NativeGroup& group = member_->subscriber().group();
-  if (at != nullptr) return function == "owns" ? std::optional(Value::truth(group.owned().contains(*at))) : std::nullopt;
-  if (function == "owned") return Value::number(std::ssize(group.owned()));
-  if (function == "generation") return Value::number(group.identity().generation);
-  if (function == "received") return Value::number(static_cast<std::int64_t>(member_->records_read()));
-  return std::nullopt;
+  const client::GroupIdentity who = member_->last_name();
+  nlohmann::json state = ScriptedClient::state();
+  state["owned"] = group.owned().size();
+  state["generation"] = group.identity().generation;
+  state["received"] = member_->records_read();
+  state["owns"] = nlohmann::json::object();
+  for (const TopicPartition& at : group.owned()) state["owns"][at.to_string()] = true;
+  state["member"] = {{"group", who.group_id}, {"generation", who.generation}, {"id", who.member_id}};
+  if (who.instance_id) state["member"]["static"] = *who.instance_id;
+  return state;
 }
 
 // Whatever other members do: who polls gets a part of a generation, within the time that a round may take and sessions
@@ -117,12 +107,12 @@ Task<Status> ScriptedMember::close() {
   co_return served;
 }
 
-GroupAuditor::GroupAuditor(Trial& trial, Place place, std::set<std::string> groups)
-    : ScriptedClient(trial, std::move(place), {}), groups_(std::move(groups)) {}
+GroupAuditor::GroupAuditor(Place place, std::set<std::string> groups)
+    : ScriptedClient(std::move(place)), groups_(std::move(groups)) {}
 
 Task<Status> GroupAuditor::close() {
   const std::uint16_t process = next_process();
-  const std::vector<TopicPartition> objects = trial_.workload().objects();
+  const std::vector<TopicPartition> objects = place_.workload.objects();
   for (const std::string& id : groups_) {
     client::GroupOptions options;
     options.group_id = id;
@@ -143,7 +133,7 @@ Task<Status> GroupAuditor::close() {
 
 namespace {
 
-ScriptedMember::Habits habits_of(const nlohmann::ordered_json& given) {
+ScriptedMember::Habits habits_of(const nlohmann::json& given) {
   ScriptedMember::Habits habits;
   client::GroupOptions& group = habits.client.group;
   group.group_id = given["group"].get<std::string>();
@@ -160,57 +150,34 @@ ScriptedMember::Habits habits_of(const nlohmann::ordered_json& given) {
 
 }  // namespace
 
-Result<std::shared_ptr<ScriptedMember>> Player::consumer(const Json& given) {
-  const std::string name = given["client"].get<std::string>();
-  if (const auto known = clients_.find(name); known != clients_.end()) {
-    auto member = std::dynamic_pointer_cast<ScriptedMember>(known->second);
-    if (!member) return fail(Errc::invalid_argument, name + " is no member of a group");
-    if (given.contains("group")) return fail(Errc::invalid_argument, name + " has a group already");
-    return member;
-  }
-  if (!given.contains("group") || !given.contains("topics"))
+Result<std::shared_ptr<ScriptedClient>> ScriptedMember::make(Place place, const nlohmann::json& order) {
+  if (!order.contains("group") || !order.contains("topics"))
     return fail(Errc::invalid_argument, "a member needs a group and topics first");
-  const ScriptedMember::Habits habits = habits_of(given);
+  const Habits habits = habits_of(order);
   for (const std::string& topic : habits.client.group.topics)
-    if (std::ranges::none_of(trial_.workload().topics, [&](const auto& spec) { return spec.name == topic; }))
+    if (std::ranges::count(place.workload.topics, topic, &TopicSpec::name) == 0)
       return fail(Errc::not_found, topic + " is no topic of the workload");
-  auto member = std::make_shared<ScriptedMember>(trial_, place_of(name), habits);
-  join(member);
-  return member;
+  return std::make_shared<ScriptedMember>(std::move(place), habits);
 }
 
-Status Player::member(const Step& step, const Json& given) {
-  const auto found = consumer(given);
-  if (!found) return fail(found.error());
-  ScriptedMember& member = **found;
-  if (given.contains("polls")) member.poll(given["polls"].get<bool>());
-  if (given.contains("commit")) {
-    const auto counts = objects(given["commit"]);
+Status ScriptedMember::obey(const nlohmann::json& order) {
+  if (order["verb"] != "member") return fail(Errc::invalid_argument, place_.name + " is no producer");
+  if (std::exchange(obeyed_, true) && order.contains("group"))
+    return fail(Errc::invalid_argument, place_.name + " has a group already");
+  polls_ = order.value("polls", polls_);
+  if (order.contains("commit")) {
+    const auto counts = objects(order["commit"]);
     if (!counts) return fail(counts.error());
-    client::Offsets next;
-    for (const auto& [object, offset] : *counts) next[trial_.workload().objects()[object]] = {offset, kNoEpoch};
+    client::Offsets next;  // none: its positions
+    for (const auto& [object, offset] : *counts) next[place_.workload.objects()[object]] = {offset, kNoEpoch};
     std::optional<std::int32_t> generation;
-    if (given.contains("generation")) {
-      const Result<std::int64_t> named = number(given["generation"]);
-      if (!named) return fail(named.error());
-      generation = static_cast<std::int32_t>(*named);
-    }
-    member.commit(std::move(next), generation);
+    if (order.contains("generation")) generation = order["generation"].get<std::int32_t>();
+    then([this, next, generation] { return run_commit(next, generation); });
   }
-  if (given.value("ask", false)) member.ask();
-  if (given.value("rewind", false)) member.rewind();
-  if (given.contains("end")) member.end(given["end"].get<std::string>() == "leave");
-  if (!step.arguments.value("wait", true)) return {};
-  return await_idle(member);
+  if (order.value("ask", false)) then([this] { return run_ask(); });
+  if (order.value("rewind", false)) then([this] { return run_rewind(); });
+  if (order.contains("end")) then([this, leave = order["end"] == "leave"] { return run_end(leave); });
+  return {};
 }
 
-void Player::end_script() {
-  std::set<std::string> groups;
-  for (const auto& [name, client] : clients_)
-    if (const auto member = std::dynamic_pointer_cast<ScriptedMember>(client)) groups.insert(member->group());
-  if (groups.empty()) return;
-  const int last = static_cast<int>(client_names_.size()) + 1;
-  trial_.welcome(std::make_shared<GroupAuditor>(trial_, ScriptedClient::Place{"groups", last}, std::move(groups)));
-}
-
-}  // namespace ordeal::sim
+}  // namespace ordeal::workload

@@ -1,17 +1,16 @@
-#include "faults/sim/cluster/sim_workload.h"
+#include "workloads/program/modest.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "faults/sim/cluster/sim_cluster.h"
 
-namespace ordeal::sim {
+namespace ordeal::workload {
 namespace {
 
-nlohmann::ordered_json topics_json(const std::vector<workload::TopicSpec>& topics) {
+nlohmann::ordered_json topics_json(const std::vector<TopicSpec>& topics) {
   auto list = nlohmann::ordered_json::array();
-  for (const workload::TopicSpec& topic : topics) {
+  for (const TopicSpec& topic : topics) {
     nlohmann::ordered_json one{
         {"name", topic.name}, {"partitions", topic.partitions}, {"replication", topic.replication}};
     for (const auto& [key, value] : topic.configs) one["configs"][key] = value;
@@ -34,9 +33,9 @@ nlohmann::json modest_section(const std::string& name) {
 }  // namespace
 
 workload::LogConfig modest_workload(int nodes, const std::string& name) {
-  workload::LogConfig config;
+  LogConfig config;
   config.client = "native";
-  workload::TopicSpec topic;
+  TopicSpec topic;
   topic.name = "t";
   topic.partitions = 2;
   topic.replication = static_cast<std::int16_t>(std::min(nodes, 3));
@@ -69,13 +68,13 @@ workload::LogConfig modest_workload(int nodes, const std::string& name) {
   return config;
 }
 
-nlohmann::ordered_json workload_json(const workload::LogConfig& config) {
+nlohmann::ordered_json workload_json(const LogConfig& config) {
   nlohmann::ordered_json json{{"topics", topics_json(config.topics)},
                               {"producers", config.producers},
                               {"consumers", config.consumers},
                               {"rate", config.rate},
                               {"value_size", config.value_size},
-                              {"keys", workload::key_mode_name(config.keys)},
+                              {"keys", key_mode_name(config.keys)},
                               {"acks", config.acks},
                               {"idempotence", config.idempotence},
                               {"compression", config.compression},
@@ -98,7 +97,7 @@ nlohmann::ordered_json workload_json(const workload::LogConfig& config) {
   return json;
 }
 
-Result<workload::LogConfig> workload_of(const nlohmann::json& given, int nodes) {
+Result<LogConfig> workload_of(const nlohmann::json& given, int nodes) {
   std::string name = "log";
   for (const char* other : {"eos", "group", "txn", "register"}) {
     if (!given.contains(other)) continue;
@@ -114,8 +113,18 @@ Result<workload::LogConfig> workload_of(const nlohmann::json& given, int nodes) 
   }
   whole["run_id"] = "sim";
   whole["client"] = "native";
-  if (!whole.contains("bootstrap")) whole["bootstrap"] = fmt::format("{}:{}", node_host(1), kClientPort);
-  return workload::parse_config(whole.dump(), "workload");
+  if (!whole.contains("bootstrap")) whole["bootstrap"] = "127.0.0.1:9092";
+  return parse_config(whole.dump(), "workload");
+}
+
+ConfigMap modest_brokers(int nodes) {
+  return {{"default.replication.factor", std::to_string(std::min(nodes, 3))},
+          {"min.insync.replicas", nodes >= 3 ? "2" : "1"},
+          {"auto.create.topics.enable", "false"},
+          {"replica.lag.time.max.ms", "3000"},
+          {"replica.high.watermark.checkpoint.interval.ms", "1000"},
+          {"ordeal.trace.hw.interval.ms", "0"},
+          {"log.segment.bytes", "65536"}};
 }
 
 ConfigMap quick_coordinators() {
@@ -126,4 +135,4 @@ ConfigMap quick_coordinators() {
           {"transaction.abort.timed.out.transaction.cleanup.interval.ms", "1000"}};
 }
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::workload

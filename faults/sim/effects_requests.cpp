@@ -1,4 +1,4 @@
-// The plan verbs that ask instead of break: elections, voters, topic settings, and producers that rest.
+// The effects of faults that ask instead of break: elections, voters, topic settings, and producers that rest.
 //
 // A request is sent and not waited for: under the faults around it, it may be refused, be late or get lost, and a plan
 // is to go on meanwhile. What would leave the metadata to fewer than three voters is not asked for: then one lost disk
@@ -8,14 +8,19 @@
 #include <algorithm>
 
 #include "broker/meta/control.pb.h"
-#include "faults/sim/plan_runner.h"
+#include "faults/sim/effects.h"
 
 namespace ordeal::sim {
 namespace {
 
-using plan::Verb;
 
 constexpr std::size_t kVotersLeast = 3;
+
+std::string topic_of(const plan::Step& step) {
+  return step.params.topic.empty() ? step.resolved->partition->topic : step.params.topic;
+}
+
+}  // namespace
 
 meta::ControllerRequest settings_request(const std::string& topic,
                                          const std::map<std::string, std::optional<std::string>>& set) {
@@ -30,62 +35,56 @@ meta::ControllerRequest settings_request(const std::string& topic,
   return request;
 }
 
-std::string topic_of(const plan::Step& step) {
-  return step.params.topic.empty() ? step.resolved->partition->topic : step.params.topic;
-}
-
-}  // namespace
-
-bool PlanRunner::is_asked(Verb verb) { return plan::is_request(verb) || verb == Verb::clients_pause; }
-
-void PlanRunner::pause_clients(bool off) {
-  const int before = pauses_;
-  pauses_ += off ? 1 : -1;
-  if ((before == 0) != (pauses_ == 0)) hands_.pause_clients(pauses_ > 0);
-}
-
-Result<std::string> PlanRunner::ask(const plan::Step& step) {
-  if (step.verb == Verb::clients_pause) {
-    if (!hands_.pause_clients) return fail(Errc::unsupported, "this world has no clients");
-    pause_clients(true);
-    return "producers rest";
-  }
-  if (!hands_.ask) return fail(Errc::unsupported, "this world has no controller to ask");
-  NodeId via = kNoNode;
-  for (const NodeId id : world_.nodes()) {
-    if (std::ranges::find(step.resolved->from, plan::node_name(id)) != step.resolved->from.end()) via = id;
-  }
-  if (step.verb == Verb::partition_elect) return ask_election(step, via);
-  if (step.verb == Verb::quorum_voters) return ask_voters(step, via);
-  return ask_settings(step, via);
-}
-
-Result<std::string> PlanRunner::ask_election(const plan::Step& step, NodeId via) {
-  const TopicPartition& at = *step.resolved->partition;
+meta::ControllerRequest election_request(const TopicPartition& at, bool unclean) {
   meta::ControllerRequest request;
   auto* body = request.mutable_elect_leaders();
-  body->set_unclean(step.params.unclean);
+  body->set_unclean(unclean);
   auto* one = body->add_partitions();
   one->set_topic(at.topic);
   one->set_partition(at.partition);
-  ORDEAL_TRY(hands_.ask(request, via));
+  return request;
+}
+
+meta::ControllerRequest voters_request(NodeId node, const std::string& host, bool remove) {
+  meta::ControllerRequest request;
+  auto* body = request.mutable_alter_voters();
+  body->set_remove(remove);
+  body->set_node_id(node);
+  body->set_host(host);
+  body->set_port(plan::listener_port(plan::ListenerClass::control));
+  return request;
+}
+
+Result<std::string> Effects::pause_clients(bool begins) {
+  if (!hands_.pause_clients) return fail(Errc::unsupported, "this world has no clients");
+  const int before = pauses_;
+  pauses_ += begins ? 1 : -1;
+  if ((before == 0) != (pauses_ == 0)) hands_.pause_clients(pauses_ > 0);
+  return begins ? "producers rest" : "producers go on";
+}
+
+Status Effects::ask(const plan::Step& step, const meta::ControllerRequest& request) const {
+  NodeId via = kNoNode;
+  for (const NodeId id : world_.nodes()) {
+    if (std::ranges::count(step.resolved->from, plan::node_name(id)) > 0) via = id;
+  }
+  return hands_.ask(request, via);
+}
+
+Result<std::string> Effects::ask_election(const plan::Step& step) {
+  const TopicPartition& at = *step.resolved->partition;
+  ORDEAL_TRY(ask(step, election_request(at, step.params.unclean)));
   return fmt::format("asked for an election of {}/{}", at.topic, at.partition);
 }
 
-Result<std::string> PlanRunner::ask_voters(const plan::Step& step, NodeId via) {
+Result<std::string> Effects::ask_voters(const plan::Step& step) {
   const std::vector<NodeId> voters = hands_.voters();
   std::string said;
   std::size_t left = voters.size();
   for (const NodeId id : nodes_of(step)) {
     const bool votes = std::ranges::find(voters, id) != voters.end();
     if (votes != step.params.remove || (step.params.remove && left <= kVotersLeast)) continue;
-    meta::ControllerRequest request;
-    auto* body = request.mutable_alter_voters();
-    body->set_remove(step.params.remove);
-    body->set_node_id(id);
-    body->set_host(world_.host(id));
-    body->set_port(plan::listener_port(plan::ListenerClass::control));
-    ORDEAL_TRY(hands_.ask(request, via));
+    ORDEAL_TRY(ask(step, voters_request(id, world_.host(id), step.params.remove)));
     left -= step.params.remove ? 1 : 0;
     said += fmt::format("{} {}", said.empty() ? (step.params.remove ? "asked to remove" : "asked to add") : ",",
                         plan::node_name(id));
@@ -94,23 +93,19 @@ Result<std::string> PlanRunner::ask_voters(const plan::Step& step, NodeId via) {
   return said;
 }
 
-Result<std::string> PlanRunner::ask_settings(const plan::Step& step, NodeId via) {
+Result<std::string> Effects::ask_settings(const plan::Step& step) {
   const std::string topic = topic_of(step);
   const std::map<std::string, std::string> before = hands_.topic_settings(topic);
   std::map<std::string, std::optional<std::string>> set;
   for (const auto& [key, value] : step.params.set) set[key] = value;
-  ORDEAL_TRY(hands_.ask(settings_request(topic, set), via));
+  ORDEAL_TRY(ask(step, settings_request(topic, set)));
   settings_before_[step.id] = before;
   return "asked to change the settings of " + topic;
 }
 
-std::string PlanRunner::heal_asked(const plan::Step& step) {
-  if (step.verb == Verb::clients_pause) {
-    pause_clients(false);
-    return "producers go on";
-  }
+std::string Effects::restore_settings(const plan::Step& step) {
   const auto before = settings_before_.find(step.id);
-  if (step.verb != Verb::topic_set || before == settings_before_.end()) return "over";
+  if (before == settings_before_.end()) return "over";
   std::map<std::string, std::optional<std::string>> set;
   for (const auto& [key, value] : step.params.set) {
     const auto old = before->second.find(key);

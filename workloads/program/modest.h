@@ -1,4 +1,4 @@
-// What the clients of a simulated world do, as data: the defaults, and a scenario's `workload` (docs/formats/workload.md).
+// What the clients of a scenario do, as data: the defaults, and a scenario's `workload` (docs/formats/workload.md).
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
@@ -7,20 +7,22 @@
 #include "broker/base/config.h"
 #include "workloads/common/config.h"
 
-namespace ordeal::sim {
+namespace ordeal::workload {
 
 // Modest rates: a simulated minute is to cost seconds. `name`: log, eos, group, txn or register.
 workload::LogConfig modest_workload(int nodes, const std::string& name = "log");
 
 // The workload under the names of workload.md; run id, addresses and seed, which the trial fills in, are left out.
-nlohmann::ordered_json workload_json(const workload::LogConfig& config);
+nlohmann::ordered_json workload_json(const LogConfig& config);
 
+// Broker settings, unless a scenario has its own.
+ConfigMap modest_brokers(int nodes);
 // Broker settings of worlds with groups or transactions, unless a scenario has its own: few internal partitions, so that
 // faults strike coordinators often, and nobody is waited for long.
 ConfigMap quick_coordinators();
 
 // The modest defaults with `given` over them; a section `eos`, `group`, `txn` or `register` chooses the workload. invalid_argument
 // names the field.
-Result<workload::LogConfig> workload_of(const nlohmann::json& given, int nodes);
+Result<LogConfig> workload_of(const nlohmann::json& given, int nodes);
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::workload

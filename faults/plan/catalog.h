@@ -1,0 +1,115 @@
+// Describes every kind of fault once. Plans, scripts and drawn worlds only schedule these.
+//
+// Parser, printer and targets follow the description; each world has one effect for each verb that it can play.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+namespace ordeal::plan {
+
+enum class Verb : std::uint8_t {
+  net_partition,
+  net_simplex,
+  proc_kill,
+  proc_pause,
+  proc_restart,
+  node_crash,
+  node_power_cut,
+  net_delay,      // links are slower
+  net_clog,       // nothing arrives until the heal
+  net_reset,      // connections end with RST, at the begin and by draw while it holds
+  net_half_open,  // one end forgets its connections
+  net_refuse,     // new connections are refused
+  net_message,    // single messages of one api are late, lost, doubled or held
+  disk_eio,
+  disk_short_write,
+  disk_full,
+  disk_slow,
+  disk_stall,      // calls do not return until the heal
+  disk_fsync_lie,  // sync says yes and does nothing
+  disk_bitflip,
+  node_amnesia,  // power cut, and a new, empty disk
+  clock_jump,
+  clock_drift,
+  partition_elect,  // an ElectLeaders request
+  quorum_voters,    // a voter is added to the metadata quorum, or removed from it
+  clients_pause,    // producers send nothing new
+  topic_set,        // topic settings, as before at the heal
+  disk_wipe,  // a node that is down gets an empty disk
+};
+
+// What a fault acts on, which decides the form of its targets.
+enum class Subject : std::uint8_t {
+  cut,       // links, by shape
+  links,     // from and to, or all links of some nodes
+  messages,  // from and to, either may be left open
+  process,   // nodes, which are down or stopped while it holds
+  disk,      // nodes, which may end themselves over it
+  host,      // nodes
+  request,   // the controller, which may refuse; nobody waits for its answer
+  clients,   // every producer
+};
+
+struct FaultKind {
+  Verb verb;
+  std::string_view name;
+  Subject subject;
+  std::string_view params;    // of params.cpp, with blanks between
+  std::string_view needs;     // one of these must be given
+  bool damages = false;       // what a node had acknowledged as durable may be gone or wrong: see Plan::loss
+  std::string_view not_real;  // why only simulated worlds play it
+  std::string_view proof;
+};
+
+inline constexpr std::string_view kOnlyCuts = "links are only cut or open there";
+inline constexpr std::string_view kSoundDisks = "real disks cannot be made to fail yet";
+inline constexpr std::string_view kNoPowerCut = "what a real process wrote survives its death";
+inline constexpr std::string_view kOneClock = "all processes share one clock";
+inline constexpr std::string_view kNoRequests = "only the steps of a script send requests there";
+
+inline constexpr auto kFaultKinds = std::to_array<FaultKind>({
+    {.verb = Verb::net_partition, .name = "net.partition", .subject = Subject::cut, .params = "shape clients listeners purge", .proof = "probes between all hosts"},
+    {.verb = Verb::net_simplex, .name = "net.simplex", .subject = Subject::cut, .params = "direction listeners purge", .proof = "probes between all hosts"},
+    {.verb = Verb::proc_kill, .name = "proc.kill", .subject = Subject::process, .params = "timeout restart restart_after", .proof = "the process is reaped"},
+    {.verb = Verb::proc_pause, .name = "proc.pause", .subject = Subject::process, .params = "timeout", .proof = "every thread is stopped"},
+    {.verb = Verb::proc_restart, .name = "proc.restart", .subject = Subject::process, .params = "timeout restart_after", .proof = "the process left in order"},
+    {.verb = Verb::node_crash, .name = "node.crash", .subject = Subject::process, .params = "path call process timeout restart restart_after", .not_real = kNoPowerCut, .proof = "the node is down"},
+    {.verb = Verb::node_power_cut, .name = "node.power_cut", .subject = Subject::process, .params = "timeout restart restart_after", .not_real = kNoPowerCut, .proof = "the node is down"},
+    {.verb = Verb::net_delay, .name = "net.delay", .subject = Subject::links, .params = "by jitter", .needs = "by jitter", .not_real = kOnlyCuts, .proof = "the links are set"},
+    {.verb = Verb::net_clog, .name = "net.clog", .subject = Subject::links, .not_real = kOnlyCuts, .proof = "the links are set"},
+    {.verb = Verb::net_reset, .name = "net.reset", .subject = Subject::links, .params = "listeners one_in", .proof = "connections ended"},
+    {.verb = Verb::net_half_open, .name = "net.half_open", .subject = Subject::links, .params = "listeners", .not_real = kOnlyCuts, .proof = "connections ended"},
+    {.verb = Verb::net_refuse, .name = "net.refuse", .subject = Subject::host, .params = "listeners", .not_real = kOnlyCuts, .proof = "the ports are closed"},
+    {.verb = Verb::net_message, .name = "net.message", .subject = Subject::messages, .params = "by api reply action skip count", .proof = "such a message came"},
+    {.verb = Verb::disk_eio, .name = "disk.eio", .subject = Subject::disk, .params = "op path skip count error timeout restart restart_after", .not_real = kSoundDisks, .proof = "the calls it struck"},
+    {.verb = Verb::disk_short_write, .name = "disk.short_write", .subject = Subject::disk, .params = "path skip count error timeout restart restart_after", .not_real = kSoundDisks, .proof = "the calls it struck"},
+    {.verb = Verb::disk_full, .name = "disk.full", .subject = Subject::disk, .params = "room timeout restart restart_after", .not_real = kSoundDisks, .proof = "the bytes left"},
+    {.verb = Verb::disk_slow, .name = "disk.slow", .subject = Subject::disk, .params = "by op path skip count timeout restart restart_after", .needs = "by", .not_real = kSoundDisks, .proof = "the calls it struck"},
+    {.verb = Verb::disk_stall, .name = "disk.stall", .subject = Subject::disk, .params = "op path skip count timeout restart restart_after", .not_real = kSoundDisks, .proof = "the calls it struck"},
+    {.verb = Verb::disk_fsync_lie, .name = "disk.fsync_lie", .subject = Subject::disk, .params = "path skip count timeout restart restart_after", .damages = true, .not_real = kSoundDisks, .proof = "the calls it struck"},
+    {.verb = Verb::disk_bitflip, .name = "disk.bitflip", .subject = Subject::disk, .params = "path skip count transient at byte bit timeout restart restart_after", .damages = true, .not_real = kSoundDisks, .proof = "file, byte and bit"},
+    {.verb = Verb::node_amnesia, .name = "node.amnesia", .subject = Subject::process, .params = "timeout restart restart_after", .damages = true, .not_real = kNoPowerCut, .proof = "the node is down"},
+    {.verb = Verb::clock_jump, .name = "clock.jump", .subject = Subject::host, .params = "offset", .needs = "offset", .not_real = kOneClock, .proof = "what the clock shows"},
+    {.verb = Verb::clock_drift, .name = "clock.drift", .subject = Subject::host, .params = "ppm timers", .needs = "ppm", .not_real = kOneClock, .proof = "what the clock shows"},
+    {.verb = Verb::partition_elect, .name = "partition.elect", .subject = Subject::request, .params = "unclean", .not_real = kNoRequests, .proof = "the request was sent"},
+    {.verb = Verb::quorum_voters, .name = "quorum.voters", .subject = Subject::request, .params = "change", .not_real = kNoRequests, .proof = "the request was sent"},
+    {.verb = Verb::clients_pause, .name = "clients.pause", .subject = Subject::clients, .not_real = kNoRequests, .proof = "the producers were told"},
+    {.verb = Verb::topic_set, .name = "topic.set", .subject = Subject::request, .params = "topic set", .needs = "set", .not_real = kNoRequests, .proof = "the request was sent"},
+    {.verb = Verb::disk_wipe, .name = "disk.wipe", .subject = Subject::host, .damages = true, .not_real = kSoundDisks, .proof = "the node was down"},
+});
+
+const FaultKind& kind_of(Verb verb);
+std::optional<Verb> parse_verb(std::string_view name);
+std::vector<Verb> real_verbs();  // what real brokers of ours can be given
+
+inline std::string_view verb_name(Verb verb) { return kind_of(verb).name; }
+inline Subject subject_of(Verb verb) { return kind_of(verb).subject; }
+inline bool is_network(Verb verb) { return subject_of(verb) == Subject::cut; }
+inline bool is_request(Verb verb) { return subject_of(verb) == Subject::request; }
+inline bool is_link_fault(Verb verb) { return subject_of(verb) == Subject::links || subject_of(verb) == Subject::messages; }
+
+}  // namespace ordeal::plan

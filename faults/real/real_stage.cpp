@@ -1,0 +1,134 @@
+// What each step of a script does to real processes, and how it waits for them.
+#include "faults/real/real_stage.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <fstream>
+
+#include "faults/real/clock.h"
+
+namespace ordeal::nemesis {
+
+RealStage::RealStage(Loop& loop, World& world, Injector& injector, Wiring wiring)
+    : loop_(loop), world_(world), injector_(injector), wiring_(std::move(wiring)), sight_(world.view) {
+  for (const std::string& path : wiring_.states) states_.emplace_back(path);
+}
+
+Status RealStage::play(const scenario::Scenario& scenario) {
+  const auto listens = [&](const auto& host) { return !sight_.told(host.first, "orders").empty(); };
+  const auto ready = [&] { return std::ranges::all_of(wiring_.orders, listens) && std::get<bool>(ask("whole", {})->is); };
+  if (!wait(ready, 30s, false)) return fail(Errc::timed_out, "brokers and clients were not ready for the first step");
+  began_ = now();
+  injector_.cuts_add_up = true;
+  Status played = scenario::play(scenario.script, scenario.cluster.nodes, *this);
+  injector_.cuts_add_up = false;
+  if (!played && played.error().code == Errc::not_found) played.error().code = Errc::timed_out;  // it depends on real time
+  return played;
+}
+
+Status RealStage::make_whole() {
+  interrupted_ = false;
+  for (const std::string& id : injector_.active()) injector_.heal(id);
+  if (!wait([&] { return injector_.active().empty(); }, 60s, false)) return fail(Errc::timed_out, "not every fault was healed");
+  return order({{"verb", "clients"}, {"paused", false}});
+}
+
+void RealStage::observe(const plan::TraceEvent& event) {
+  if (Instant(Duration(event.time_ns)) >= began_) sight_.observe(event);
+}
+
+Status RealStage::pass(Duration time) {
+  const Instant until = now() + time;
+  if (wait([until] { return now() >= until; }, time + 1s, time < 100ms)) return {};
+  return fail(Errc::timed_out, "the script was stopped");
+}
+
+bool RealStage::wait(const std::function<bool()>& done, Duration within, bool closely) {
+  const Instant limit = now() + within * wiring_.patience;
+  do {
+    for (Tail& tail : states_) tail.poll([this](std::string_view line) { sight_.take(line); });
+    if (done()) return true;
+  } while (!interrupted_ && now() < limit && loop_.round(now() + (closely ? 200us : 5ms)));
+  return false;
+}
+
+Status RealStage::outcome_of(const std::string& id) const {
+  const Fault& fault = *injector_.find(id);
+  if (fault.outcome == Fault::Outcome::failed) return fail(Errc::timed_out, "not proven: " + fault.evidence);
+  return {};
+}
+
+Status RealStage::begin(const scenario::Fault& fault) {
+  plan::Step step = fault.step;
+  step.params.timeout *= wiring_.patience;
+  injector_.begin(step, {});
+  const Fault& begun = *injector_.find(step.id);
+  if (begun.outcome == Fault::Outcome::missed) return fail(Errc::not_found, begun.evidence);
+  return outcome_of(step.id);
+}
+
+Status RealStage::heal(const scenario::Fault& fault) {
+  injector_.heal(fault.step.id);
+  return outcome_of(fault.step.id);
+}
+
+Status RealStage::heal_all(const std::vector<scenario::Fault>& of_links_and_disks) {
+  for (const scenario::Fault& fault : of_links_and_disks) ORDEAL_TRY(heal(fault));
+  return {};
+}
+
+Status RealStage::start(NodeId node) {
+  const std::string host = plan::node_name(node);
+  sight_.started(host, now());
+  for (const std::string& id : injector_.active()) {
+    if (injector_.find(id)->victims.contains(host)) injector_.heal(id);
+  }
+  Managed* const process = world_.find(host);
+  if (process == nullptr) return fail(Errc::invalid_argument, host + " was never started");
+  if (process->running()) return {};
+  ORDEAL_TRY(world_.start(*process));  // it had ended by itself
+  world_.when_serving(*process, process->ready_timeout, [](const Result<Duration>&) {});  // told by its own events
+  return {};
+}
+
+Status RealStage::order(const nlohmann::json& order) {
+  const std::string own = fmt::format("c{}", 1 + order.value("number", 0));
+  const std::string host = wiring_.orders.contains(own) ? own : "c1";
+  nlohmann::json line = order;
+  line.emplace("via", std::get<std::int64_t>(ask("controller", {})->is));
+  std::ofstream file(wiring_.orders[host], std::ios::app);
+  if (!(file << line.dump() << std::endl)) return fail(Errc::io, "the orders of " + host + " cannot be written");
+  const std::int64_t number = ++ordered_[host];
+  const auto reached = [&](const char* key) { return sight_.told(host, "orders").value(key, 0) >= number; };
+  const Duration within = Duration(order.value("within", std::int64_t{0})) + 30s;
+  if (!wait([&] { return reached(order.value("wait", true) ? "answered" : "taken"); }, within, false)) {
+    return fail(Errc::timed_out, "no answer of " + host);
+  }
+  if (!reached("answered")) return {};
+  const nlohmann::json& answer = sight_.told(host, "orders");
+  if (answer.contains("mistake")) return fail(Errc::invalid_argument, answer["mistake"]);
+  if (answer.contains("unmet") && order.value("wait", true)) return fail(Errc::timed_out, answer["unmet"]);
+  return {};
+}
+
+nlohmann::json RealStage::client(int number) const {
+  const nlohmann::json& state = sight_.told(fmt::format("c{}", 1 + number), "client");
+  return state.empty() ? nlohmann::json() : state;
+}
+
+Result<scenario::Value> RealStage::ask(std::string_view function, std::span<const scenario::Value> arguments) const {
+  if (function == "held") return scenario::Value::number(injector_.find(std::get<std::string>(arguments[0].is))->touched);
+  return sight_.ask(function, arguments);
+}
+
+Result<scenario::Value> RealStage::count(const std::string& kind, const std::vector<std::pair<std::string, scenario::Value>>& fields) const {
+  plan::EventPattern pattern{.kind = kind};
+  for (const auto& [field, value] : fields) {
+    const auto* text = std::get_if<std::string>(&value.is);
+    pattern.where.push_back({.field = field, .value = text != nullptr ? *text : value.to_string()});
+  }
+  return scenario::Value::number(sight_.count(pattern));
+}
+
+}  // namespace ordeal::nemesis

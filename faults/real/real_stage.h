@@ -1,0 +1,51 @@
+// Plays a scenario's script on real processes: faults go to the injector, orders into the files of client hosts.
+//
+// Whatever waits here lets the loop go on meanwhile.
+#pragma once
+
+#include "faults/real/injector.h"
+#include "faults/real/state_sight.h"
+#include "faults/real/tail.h"
+#include "faults/scenario/scenario.h"
+
+namespace ordeal::nemesis {
+
+class RealStage final : private scenario::Stage {
+ public:
+  struct Wiring {
+    std::vector<std::string> states;            // files
+    std::map<std::string, std::string> orders;  // a file for each client host
+    int patience = 1;                           // waits last so many times as long as the script says
+  };
+  RealStage(Loop& loop, World& world, Injector& injector, Wiring wiring);
+
+  Status play(const scenario::Scenario& scenario);
+  void interrupt() { interrupted_ = true; }  // play() ends at its next wait
+  Status make_whole();                       // afterwards: heals every fault, and lets producers go on
+  void observe(const plan::TraceEvent& event);
+
+ private:
+  Status pass(Duration time) override;
+  bool wait(const std::function<bool()>& done, Duration within, bool closely) override;
+  Status begin(const scenario::Fault& fault) override;
+  Status heal(const scenario::Fault& fault) override;
+  Status heal_all(const std::vector<scenario::Fault>& of_links_and_disks) override;
+  Status start(NodeId node) override;
+  Status order(const nlohmann::json& order) override;
+  [[nodiscard]] nlohmann::json client(int number) const override;
+  [[nodiscard]] Result<scenario::Value> ask(std::string_view function, std::span<const scenario::Value> arguments) const override;
+  [[nodiscard]] Result<scenario::Value> count(const std::string& kind, const std::vector<std::pair<std::string, scenario::Value>>& fields) const override;
+  [[nodiscard]] Status outcome_of(const std::string& id) const;
+
+  Loop& loop_;
+  World& world_;
+  Injector& injector_;
+  Wiring wiring_;
+  std::vector<Tail> states_;
+  StateSight sight_;
+  std::map<std::string, std::int64_t> ordered_;  // by host
+  Instant began_ = kForever;
+  bool interrupted_ = false;
+};
+
+}  // namespace ordeal::nemesis

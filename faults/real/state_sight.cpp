@@ -1,0 +1,97 @@
+// Keeps the last state of each host, and decides whose word counts where they differ.
+#include "faults/real/state_sight.h"
+
+#include <algorithm>
+
+#include "broker/base/json.h"
+
+namespace ordeal::nemesis {
+namespace {
+
+std::string host_of(std::int64_t node) { return "n" + std::to_string(node); }
+std::int64_t number_of(const std::string& host) { return std::stoll(host.substr(1)); }
+std::string key_of(const scenario::Value& partition) { return partition.to_string(); }
+
+}  // namespace
+
+void StateSight::take(std::string_view line) {
+  const nlohmann::json news = try_json(line);
+  if (!news.is_object()) return;  // torn by a kill
+  HostState& host = hosts_[news.at("host")];
+  host.seen = Instant(Duration(news.at("t").get<std::int64_t>()));
+  if (news.at("first") == true) host.state.clear();
+  for (const auto& [key, value] : news.at("changed").items()) {
+    host.state.erase(key);
+    if (value.is_object()) host.state.emplace(key, value);
+  }
+}
+
+const nlohmann::json& StateSight::told(const std::string& host, const std::string& key) const {
+  static const nlohmann::json nothing = nlohmann::json::object();
+  const auto found = hosts_.find(host);
+  if (found == hosts_.end() || view_.killed.contains(host) || found->second.seen < found->second.started) return nothing;
+  const auto row = found->second.state.find(key);
+  return row == found->second.state.end() ? nothing : row->second;
+}
+
+// By the newest metadata. Brokers that do not tell how new theirs is: by the leader epoch, then the controller, then the leader.
+const nlohmann::json& StateSight::newest(const std::string& key) const {
+  const auto rank = [&](const std::string& host) {
+    const nlohmann::json& row = told(host, key);
+    return std::tuple(told(host, "node").value("image", std::int64_t{-1}), !row.empty(), row.value("epoch", -1), host == view_.controller, row.value("leads", false));
+  };
+  return told(*std::ranges::max_element(view_.nodes, {}, rank), key);
+}
+
+bool StateSight::whole() const {
+  for (const std::string& node : view_.nodes) {
+    if (!told(node, "node").contains("serving")) return false;
+    for (const auto& [key, own] : hosts_.at(node).state) {
+      const nlohmann::json& known = newest(key);
+      if (!known.contains("replicas")) continue;
+      const nlohmann::json& leader = told(host_of(known["leader"]), key);
+      const std::size_t all = known["replicas"].size();
+      if (known["isr"].size() != all || !leader.value("leads", false) || leader["isr"].size() != all) return false;
+    }
+  }
+  return true;
+}
+
+scenario::Value StateSight::of_world(std::string_view function) const {
+  using scenario::Value;
+  if (function == "whole") return Value::truth(whole());
+  if (function == "voters") return scenario::value_in(newest("node"), function);
+  if (function == "controller") return Value::number(told(view_.controller, "node").contains("serving") ? number_of(view_.controller) : scenario::kNobody);
+  if (function == "nodes") {
+    scenario::Nodes nodes;
+    std::ranges::transform(view_.nodes, std::back_inserter(nodes), number_of);
+    return Value::nodes(nodes);
+  }
+  std::int64_t records = 0;
+  for (const std::string& host : view_.clients) records += told(host, "records").value(function, std::int64_t{0});
+  return Value::number(records);
+}
+
+Result<scenario::Value> StateSight::ask(std::string_view function, std::span<const scenario::Value> arguments) const {
+  using scenario::Value;
+  if (arguments.empty()) return of_world(function);
+  if (const auto* node = std::get_if<std::int64_t>(&arguments[0].is)) {
+    const std::string host = host_of(*node);
+    if (function == "down") return Value::truth(view_.killed.contains(host) || std::ranges::count(view_.nodes, host) == 0);
+    if (function == "fenced") return Value::truth(std::ranges::count(newest("node").value("unfenced", scenario::Nodes{}), *node) == 0);
+    return scenario::value_in(told(host, arguments.size() == 2 ? key_of(arguments[1]) : "node"), function);
+  }
+  const nlohmann::json& partition = newest(key_of(arguments[0]));
+  if (function != "followers" && function != "isr") return scenario::value_in(partition, function);
+  scenario::Nodes nodes = partition.value(function == "isr" ? "isr" : "replicas", scenario::Nodes{});
+  if (function == "followers") std::erase(nodes, partition.value("leader", 0));
+  std::ranges::sort(nodes);
+  return Value::nodes(nodes);
+}
+
+std::int64_t StateSight::count(const plan::EventPattern& pattern) const {
+  if (!events_.contains(pattern.kind)) return 0;
+  return std::ranges::count_if(events_.at(pattern.kind), [&](const auto& event) { return plan::matches(pattern, event); });
+}
+
+}  // namespace ordeal::nemesis

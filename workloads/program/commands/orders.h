@@ -1,0 +1,44 @@
+// Carries out the orders of a script on one real client host, and tells how far it is (docs/formats/nemesis.md).
+#pragma once
+
+#include "broker/real/state_file.h"
+#include "workloads/log/env_clients.h"
+#include "workloads/program/commands/commands.h"
+#include "workloads/script/client.h"
+
+namespace ordeal::program {
+
+// Lives on the Env's thread. What it is given outlives it.
+class Orders {
+ public:
+  // `drive` and `sends` are those of the workload; null on the host of a script's own client.
+  Orders(env::Env& env, const Arguments& arguments, const workload::LogConfig& config, workload::Progress& progress,
+         workload::Drive* drive, workload::EnvDriver* sends);
+  Status start();
+  env::Task<Status> stop();
+
+ private:
+  env::Task<> follow();
+  env::Task<> carry_out(nlohmann::json order, std::int64_t number);
+  env::Task<Status> obey(const nlohmann::json* order);
+  [[nodiscard]] nlohmann::json state() const;
+
+  env::Env& env_;
+  const Arguments& arguments_;
+  const workload::LogConfig& config_;
+  workload::Progress& progress_;
+  workload::Drive* drive_;
+  workload::EnvDriver* sends_;
+  std::ifstream orders_;
+  real::StateFile states_;
+  std::shared_ptr<workload::ScriptedClient> client_;
+  std::int64_t taken_ = 0;
+  std::int64_t answered_ = 0;  // the latest order that has its answer
+  Status answer_;
+  Status told_;
+  env::Gate tasks_;
+};
+
+workload::MakeRecorder recorders_in(const std::string& folder);
+
+}  // namespace ordeal::program

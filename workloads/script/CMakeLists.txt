@@ -1,0 +1,1 @@
+ordeal_library(ordeal_workload_script ordeal_workload_common)

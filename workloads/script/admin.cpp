@@ -1,0 +1,56 @@
+// One request for each administrative step of a script, and what its answer says.
+#include "workloads/script/admin.h"
+
+#include <nlohmann/json.hpp>
+
+#include "broker/wire/messages/configs.h"
+#include "broker/wire/messages/elections.h"
+
+namespace ordeal::workload {
+namespace {
+
+constexpr std::int32_t kAdminMs = 10'000;
+constexpr std::int8_t kResourceOfTopic = 2;
+
+Status granted(wire::ErrorCode error) {
+  if (error == wire::ErrorCode::none || error == wire::ErrorCode::election_not_needed) return {};
+  return fail(Errc::refused, "refused with " + std::string(wire::error_name(error)));
+}
+
+Status all_granted(const auto& items) {
+  for (const auto& item : items) ORDEAL_TRY(granted(item.error_code));
+  return {};
+}
+
+}  // namespace
+
+env::Task<Status> administer(client::NativeCluster* cluster, const nlohmann::json* order) {
+  const Instant deadline = cluster->env().scheduler.now() + std::chrono::milliseconds(kAdminMs);
+  const std::string verb = order->at("verb");
+  const std::string topic = order->at("topic");
+  const auto set = order->value("set", std::map<std::string, std::string>());
+  if (verb == "create") {
+    const client::TopicToCreate wanted{topic, order->value("partitions", 1), order->value("replication", std::int16_t{-1}), {set.begin(), set.end()}};
+    co_return co_await cluster->create_topics({wanted}, deadline);
+  }
+  if (verb == "elect") {
+    wire::ElectLeadersRequest request{.election_type = static_cast<std::int8_t>(order->value("unclean", false)), .timeout_ms = kAdminMs};
+    request.topic_partitions.emplace().push_back({topic, {order->at("partition").get<PartitionId>()}});
+    const auto answer = co_await cluster->call_any(std::move(request), deadline);
+    if (!answer) co_return fail(answer.error());
+    for (const auto& result : answer->replica_election_results) ORDEAL_CO_TRY(all_granted(result.partition_result));
+    co_return granted(answer->error_code);
+  }
+  if (verb == "alter") {
+    wire::IncrementalAlterConfigsRequest request{.resources = {{kResourceOfTopic, topic, {}}}};
+    for (const auto& [key, value] : set) request.resources[0].configs.push_back({.name = key, .value = value});
+    const auto answer = co_await cluster->call_any(std::move(request), deadline);
+    co_return answer ? all_granted(answer->responses) : fail(answer.error());
+  }
+  if (verb != "delete") co_return fail(Errc::invalid_argument, "there is no order " + verb);
+  constexpr std::int16_t kByName = 5;
+  const auto answer = co_await cluster->call_any(wire::DeleteTopicsRequest{.topic_names = {topic}, .timeout_ms = kAdminMs}, deadline, kByName);
+  co_return answer ? all_granted(answer->responses) : fail(answer.error());
+}
+
+}  // namespace ordeal::workload

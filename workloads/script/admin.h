@@ -1,0 +1,13 @@
+// Sends the requests of a script (elect, alter, create, delete) in Kafka's protocol.
+#pragma once
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "workloads/client/native/cluster.h"
+
+namespace ordeal::workload {
+
+// Errc::refused has the broker's error. Both outlive the task.
+env::Task<Status> administer(client::NativeCluster* cluster, const nlohmann::json* order);
+
+}  // namespace ordeal::workload

@@ -1,0 +1,33 @@
+// Puts together what one broker answers about its replicas, under the names of a script's functions.
+//
+// Followers answer too, to Kafka's "debugging replica" and to a consumer (KIP-392).
+#pragma once
+
+#include <map>
+#include <nlohmann/json.hpp>
+
+#include "broker/wire/messages/fetch.h"
+#include "broker/wire/messages/metadata.h"
+#include "broker/wire/messages/offsets.h"
+
+namespace ordeal::watch {
+
+class NodeState {
+ public:
+  explicit NodeState(NodeId node) : node_(node) {}
+
+  // Each answer leads to the next question.
+  wire::ListOffsetsRequest take(const wire::MetadataResponse& cluster);
+  wire::FetchRequest take(const wire::ListOffsetsResponse& ends);
+  void take(const wire::FetchResponse& marks);
+  [[nodiscard]] const nlohmann::json& told() const { return state_; }
+
+ private:
+  nlohmann::json& row(const std::string& topic, PartitionId partition);
+
+  NodeId node_;
+  std::map<std::string, Uuid> ids_;
+  nlohmann::json state_ = nlohmann::json::object();
+};
+
+}  // namespace ordeal::watch
