@@ -11,10 +11,9 @@
 set(ORDEAL_BATCH 12 CACHE STRING "Sources compiled as one; 1: each alone, as compile_commands.json has to name them for tools")
 # What the first trial waits for is in large batches. Tests, the simulator and the checker, whose files take long each, are in
 # small ones: whoever edits one has less to wait for.
-set(ORDEAL_SMALL_BATCH 4)
-if(ORDEAL_BATCH LESS ORDEAL_SMALL_BATCH)
-  set(ORDEAL_SMALL_BATCH ${ORDEAL_BATCH})
-endif()
+math(EXPR ORDEAL_HALF_BATCH "(${ORDEAL_BATCH} + 1) / 2")
+math(EXPR ORDEAL_SMALL_BATCH "(${ORDEAL_BATCH} + 2) / 3")
+math(EXPR ORDEAL_PAIR "(${ORDEAL_BATCH} + 5) / 6")
 set(ORDEAL_EDITED "")  # existing files that are being changed
 set(ORDEAL_ADDED "")   # new ones, which take no place in a batch yet
 set(ORDEAL_DRAFT OFF)
