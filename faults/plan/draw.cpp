@@ -4,7 +4,7 @@
 #include <map>
 
 #include "broker/base/random.h"
-#include "faults/plan/expression.h"
+#include "faults/plan/short_targets.h"
 #include "faults/plan/sample.h"
 
 namespace ordeal::plan {

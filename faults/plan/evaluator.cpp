@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <limits>
 
+#include "faults/plan/text.h"
+
 namespace ordeal::plan {
 
 namespace {
@@ -37,10 +39,36 @@ Evaluator::Evaluator(const Step& step, const WorldView& view, const std::vector<
   if (waited_for != nullptr) chosen_ = waited_for->partition;
 }
 
+class Evaluator::RoleSight final : public Sight {
+ public:
+  explicit RoleSight(Evaluator& roles) : roles_(roles) {}
+  Result<Value> ask(std::string_view function, std::span<const Value> arguments) const override {
+    const std::string word(function.substr(function.starts_with('@') ? 1 : 0));
+    const Result<Set> hosts = roles_.hosts_of(word, arguments.empty() ? nullptr : arguments.data());
+    if (!hosts) return fail(hosts.error());
+    Nodes numbers;
+    for (const std::string& host : *hosts) {
+      const auto number = host.empty() ? std::nullopt : parse_int<NodeId>(std::string_view(host).substr(1));
+      if (!number && host != "harness") return fail(Errc::not_found, "there is no host " + host);
+      numbers.push_back(number.value_or(0) + (host.starts_with('n') ? 0 : kHarness));
+    }
+    std::ranges::sort(numbers);
+    return function == "leader" || function == "controller" ? Value::number(numbers.front()) : Value::nodes(numbers);
+  }
+  Result<Value> count(const std::string&, const std::vector<std::pair<std::string, Value>>&) const override {
+    return fail(Errc::unsupported, "count() is seen by scripts only");
+  }
+
+ private:
+  Evaluator& roles_;
+};
+
 Result<Set> Evaluator::evaluate(const std::string& text) {
-  auto expression = parse_expression(text);
+  auto expression = parse_targets(text);
   if (!expression) return fail(expression.error());
-  auto result = walk(*expression);
+  const Result<Value> value = plan::evaluate(*expression, {}, RoleSight(*this));
+  if (!value) return fail(value.error());
+  auto result = hosts_in(*value);
   if (result && result->empty()) return fail(Errc::not_found, "'" + text + "' is empty now");
   return result;
 }
@@ -71,34 +99,29 @@ Result<TopicPartition> Evaluator::any_partition() {
   return *chosen_;
 }
 
-Result<Set> Evaluator::walk(const Expression& expression) {
-  switch (expression.kind) {
-    case Expression::Kind::name:
-      return host(expression.word);
-    case Expression::Kind::set:
-      return set(expression);
-    case Expression::Kind::role:
-      return role(expression);
-    case Expression::Kind::coordinator:
-      return coordinator(expression);
-    case Expression::Kind::bound:
-      return bound(expression);
-    case Expression::Kind::pick: {
-      auto inner = walk(expression.parts[0]);
-      if (!inner) return inner;
-      return sample(*inner, 1);
+Result<Set> Evaluator::hosts_in(const Value& value) const {
+  const auto* one = std::get_if<std::int64_t>(&value.is);
+  const auto* several = std::get_if<Nodes>(&value.is);
+  if (one == nullptr && several == nullptr) return fail(Errc::invalid_argument, "hosts are expected, not " + value.to_string());
+  Set hosts;
+  for (const std::int64_t host : one != nullptr ? Nodes{*one} : *several) {
+    if (host == kClients && std::ranges::count(view_.nodes, node_name(kClients)) == 0) {
+      hosts.insert(view_.clients.begin(), view_.clients.end());
+    } else {
+      hosts.insert(host == kHarness ? "harness" : host > kHarness ? fmt::format("c{}", host - kHarness) : fmt::format("n{}", host));
     }
-    default:
-      break;
   }
-  auto left = walk(expression.parts[0]);
-  if (!left) return left;
-  auto right = walk(expression.parts[1]);
-  if (!right) return right;
-  if (expression.kind == Expression::Kind::subtract) return minus(*left, *right);
-  if (expression.kind == Expression::Kind::intersect) return minus(*left, minus(*left, *right));
-  left->insert(right->begin(), right->end());
-  return left;
+  return hosts;
+}
+
+Result<Set> Evaluator::hosts_of(const std::string& word, const Value* argument) {
+  const auto* given = argument == nullptr ? nullptr : &argument->is;
+  const auto* text = std::get_if<std::string>(given);
+  if (is_partition_role(word)) return role(word, std::get_if<TopicPartition>(given));
+  if (word.ends_with("_coordinator")) return coordinator(word, text == nullptr ? "" : *text);
+  if (word == "pick") return sample(*hosts_in(*argument), 1);
+  if (text != nullptr) return word == "host" ? host(*text) : bound(word, *text);
+  return set(word == "nodes" ? "all" : word, given == nullptr ? 1 : std::get<std::int64_t>(*given));
 }
 
 const Resolution* Evaluator::resolution_of(const std::string& id) const {
@@ -106,11 +129,11 @@ const Resolution* Evaluator::resolution_of(const std::string& id) const {
   return found == plan_.end() || !found->resolved ? nullptr : &*found->resolved;
 }
 
-Result<Set> Evaluator::bound(const Expression& expression) {
-  const Resolution* meant = resolution_of(expression.step);
-  if (meant == nullptr) return fail(Errc::not_found, "step '" + expression.step + "' has not acted");
-  Set hosts = to_set(expression.word == "same"   ? meant->targets
-                     : expression.word == "from" ? meant->from
+Result<Set> Evaluator::bound(const std::string& word, const std::string& step) {
+  const Resolution* meant = resolution_of(step);
+  if (meant == nullptr) return fail(Errc::not_found, "step '" + step + "' has not acted");
+  Set hosts = to_set(word == "same"   ? meant->targets
+                     : word == "from" ? meant->from
                                                  : meant->to);
   hosts.erase("*");
   return hosts;
@@ -127,13 +150,12 @@ Set Evaluator::running() const {
   return processes_ ? minus(minus(up, view_.paused), view_.starting) : up;
 }
 
-Result<Set> Evaluator::set(const Expression& expression) {
-  const std::string& word = expression.word;
+Result<Set> Evaluator::set(const std::string& word, std::int64_t count) {
   const std::size_t nodes = view_.nodes.size();
   if (word == "all") return to_set(view_.nodes);
   if (word == "clients") return to_set(view_.clients);
   if (word == "client") return sample(to_set(view_.clients), 1);
-  if (word == "one" || word == "random") return sample(running(), static_cast<std::size_t>(expression.count));
+  if (word == "one" || word == "random") return sample(running(), static_cast<std::size_t>(count));
   if (word == "minority") return sample(to_set(view_.nodes), std::max<std::size_t>((nodes - 1) / 2, 1));
   if (word == "majority") return sample(to_set(view_.nodes), nodes / 2 + 1);
   if (word == "killed") return view_.killed;
@@ -155,8 +177,8 @@ void Evaluator::note(std::string role, const std::string& holder, std::int64_t e
   resolution_.epoch = epoch;
 }
 
-Result<Set> Evaluator::role(const Expression& expression) {
-  auto partition = chosen(expression);
+Result<Set> Evaluator::role(const std::string& word, const TopicPartition* named) {
+  auto partition = chosen(named);
   if (!partition) return fail(partition.error());
   const auto found = view_.partitions.find(*partition);
   const std::string name = fmt::format("{}/{}", partition->topic, partition->partition);
@@ -165,31 +187,29 @@ Result<Set> Evaluator::role(const Expression& expression) {
   if (state.leader.empty()) return fail(Errc::not_found, "no leader of " + name + " is known");
   note("leader(" + name + ")", state.leader, state.leader_epoch);
   const Set leader{state.leader};
-  if (expression.word == "leader") return leader;
-  if (expression.word == "followers") return minus(state.replicas, leader);
-  if (expression.word == "isr") return state.isr;
-  if (expression.word == "outsiders") return minus(state.replicas, state.isr);
+  if (word == "leader") return leader;
+  if (word == "followers") return minus(state.replicas, leader);
+  if (word == "isr") return state.isr;
+  if (word == "outsiders") return minus(state.replicas, state.isr);
   return sample(minus(state.isr, leader), 1);
 }
 
-Result<Set> Evaluator::coordinator(const Expression& expression) {
-  const std::string topic = expression.word == "group_coordinator" ? "__consumer_offsets" : "__transaction_state";
-  Expression leader;
-  leader.kind = Expression::Kind::role;
-  leader.word = "leader";
-  if (!expression.key.empty()) {
+Result<Set> Evaluator::coordinator(const std::string& word, const std::string& key) {
+  const std::string topic = word == "group_coordinator" ? "__consumer_offsets" : "__transaction_state";
+  TopicPartition kept;
+  if (!key.empty()) {
     const auto of_topic = [&](const auto& entry) { return entry.first.topic == topic; };
     const auto count = static_cast<std::int32_t>(std::ranges::count_if(view_.partitions, of_topic));
     if (count == 0) return fail(Errc::not_found, "no partition of " + topic + " is known");
-    leader.partition = {topic, partition_of_key(expression.key, count)};
+    kept = {topic, partition_of_key(key, count)};
   } else if (chosen_ && chosen_->topic == topic) {
-    leader.partition = chosen_;
+    kept = *chosen_;
   } else {
     auto any = any_led(topic);
     if (!any) return fail(any.error());
-    leader.partition = *any;
+    kept = *any;
   }
-  return role(leader);
+  return role("leader", &kept);
 }
 
 Result<TopicPartition> Evaluator::any_led(const std::string& topic) {
@@ -204,10 +224,10 @@ Result<TopicPartition> Evaluator::any_led(const std::string& topic) {
   return led[random_.below(led.size())];
 }
 
-Result<TopicPartition> Evaluator::chosen(const Expression& expression) {
-  if (expression.partition) {
-    if (!chosen_) chosen_ = expression.partition;
-    return *expression.partition;
+Result<TopicPartition> Evaluator::chosen(const TopicPartition* named) {
+  if (named != nullptr) {
+    if (!chosen_) chosen_ = *named;
+    return *named;
   }
   if (chosen_) return *chosen_;
   auto any = any_led("");

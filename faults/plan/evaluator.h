@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "broker/base/random.h"
-#include "faults/plan/expression.h"
+#include "faults/plan/short_targets.h"
 #include "faults/plan/targets.h"
 
 namespace ordeal::plan {
@@ -33,20 +33,22 @@ class Evaluator {
   Resolution resolution() const;
 
  private:
-  Result<Set> walk(const Expression& expression);
+  class RoleSight;
+  Result<Set> hosts_in(const Value& value) const;
+  Result<Set> hosts_of(const std::string& word, const Value* argument);
   const Resolution* resolution_of(const std::string& id) const;
-  Result<Set> bound(const Expression& expression);
+  Result<Set> bound(const std::string& word, const std::string& step);
   Result<Set> host(const std::string& name);
   Set running() const;
-  Result<Set> set(const Expression& expression);
+  Result<Set> set(const std::string& word, std::int64_t count);
   void note(std::string role, const std::string& holder, std::int64_t epoch);
-  Result<Set> role(const Expression& expression);
+  Result<Set> role(const std::string& word, const TopicPartition* named);
   // A coordinator is who leads the partition of its internal topic that keeps the group or transactional id.
-  Result<Set> coordinator(const Expression& expression);
+  Result<Set> coordinator(const std::string& word, const std::string& key);
   // Prefers one whose leader runs, so that the fault can act. `topic` empty: of any.
   Result<TopicPartition> any_led(const std::string& topic);
   // A bare role means one partition for the whole step.
-  Result<TopicPartition> chosen(const Expression& expression);
+  Result<TopicPartition> chosen(const TopicPartition* named);
 
   const WorldView& view_;
   const std::vector<Step>& plan_;

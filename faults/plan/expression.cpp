@@ -1,228 +1,268 @@
+// Values, and the evaluation of expressions.
 #include "faults/plan/expression.h"
 
 #include <fmt/format.h>
-#include <algorithm>
-#include <array>
+#include <fmt/ranges.h>
 
-#include "faults/plan/text.h"
+#include <algorithm>
+
+#include "faults/plan/plan.h"
 
 namespace ordeal::plan {
-
 namespace {
 
-constexpr std::array<std::string_view, 5> kPartitionRoles = {"leader", "follower", "followers", "isr", "outsiders"};
-constexpr std::array<std::string_view, 13> kSets = {"voters", "observers", "all",      "clients",    "client",
-                                                    "random", "minority",  "majority", "controller", "killed",
-                                                    "paused", "up",        "one"};
-constexpr std::array<std::string_view, 2> kCoordinators = {"group_coordinator", "txn_coordinator"};
-constexpr std::array<std::string_view, 3> kBound = {"same", "from", "to"};
-constexpr int kExpressionDepthMax = 50;
-constexpr std::size_t kExpressionMax = 4096;
+// The members of a variant in the order of Value::is.
+constexpr const char* kKinds[] = {"a number", "a duration", "a truth value", "a text", "a set", "a partition"};
 
-class ExpressionParser {
+Error mistake(std::string text) { return {Errc::invalid_argument, std::move(text)}; }
+
+std::string member_text(std::int64_t member) {
+  if (member > kClients) return fmt::format("the script's client {}", member - kClients);
+  return member == kClients ? "clients" : member == kNobody ? "0" : fmt::format("n{}", member);
+}
+
+Nodes sorted(Nodes nodes) {
+  std::ranges::sort(nodes);
+  nodes.erase(std::ranges::unique(nodes).begin(), nodes.end());
+  return nodes;
+}
+
+class TreeWalker {
  public:
-  explicit ExpressionParser(std::string_view text) : text_(text) {}
+  TreeWalker(Bindings bindings, const Sight& sight) : bindings_(std::move(bindings)), sight_(sight) {}
 
-  Result<Expression> parse() {
-    if (text_.size() > kExpressionMax) return bad("the expression is too long");
-    auto result = sum(0);
-    if (!result) return result;
-    skip_spaces();
-    if (at_ < text_.size()) return bad(fmt::format("unexpected '{}'", text_[at_]));
-    return result;
+  Result<Value> run(const Expression& at) {
+    switch (at.kind) {
+      case Expression::Kind::literal:
+        return at.literal;
+      case Expression::Kind::name:
+        return name(at.word);
+      case Expression::Kind::negate:
+        return negate(at);
+      case Expression::Kind::invert:
+        return invert(at);
+      case Expression::Kind::binary:
+        return binary(at);
+      case Expression::Kind::index:
+        return index(at);
+      case Expression::Kind::set:
+        return set(at);
+      case Expression::Kind::all:
+      case Expression::Kind::any:
+        return quantify(at);
+      case Expression::Kind::call:
+        return call(at);
+    }
+    return fail(mistake("an expression of no kind"));
   }
-
-  // Position and length of each step's id, after parse().
-  const std::vector<std::pair<std::size_t, std::size_t>>& named() const { return named_; }
 
  private:
-  std::unexpected<Error> bad(const std::string& why) const {
-    return fail(Errc::invalid_argument,
-                fmt::format("target '{}': {} (character {})", text_.substr(0, 100), why, at_ + 1));
-  }
-  void skip_spaces() {
-    while (at_ < text_.size() && text_[at_] == ' ') ++at_;
-  }
-  bool take(char c) {
-    skip_spaces();
-    if (at_ >= text_.size() || text_[at_] != c) return false;
-    ++at_;
-    return true;
+  template <class T>
+  Result<T> as(const Expression& at, const char* what) {
+    Result<Value> value = run(at);
+    if (!value) return fail(value.error());
+    if (T* found = std::get_if<T>(&value->is)) return std::move(*found);
+    return fail(mistake(fmt::format("{} is expected, not {}: {}", what, value->kind(), value->to_string())));
   }
 
-  Result<Expression> sum(int depth) {
-    auto left = product(depth);
-    while (left) {
-      const bool unite = take('|');
-      if (!unite && !take('-')) return left;
-      auto right = product(depth);
-      if (!right) return right;
-      left = join(unite ? Expression::Kind::unite : Expression::Kind::subtract, std::move(*left), std::move(*right));
+  Result<Value> name(const std::string& word) {
+    const auto found = bindings_.find(word);
+    if (found == bindings_.end()) return fail(mistake(fmt::format("{} has no value yet", word)));
+    return found->second;
+  }
+
+  Result<Value> negate(const Expression& at) {
+    const Result<Value> value = run(at.parts[0]);
+    if (!value) return value;
+    if (const auto* length = std::get_if<Duration>(&value->is)) return Value{-*length};
+    const auto* number = std::get_if<std::int64_t>(&value->is);
+    if (number == nullptr) return fail(mistake(fmt::format("'-' cannot take {}", value->kind())));
+    return Value::number(-*number);
+  }
+
+  Result<Value> invert(const Expression& at) {
+    const Result<bool> value = as<bool>(at.parts[0], "a truth value");
+    if (!value) return fail(value.error());
+    return Value::truth(!*value);
+  }
+
+  Result<Value> binary(const Expression& at) {
+    if (at.word == "and" || at.word == "or") {
+      const Result<bool> left = as<bool>(at.parts[0], "a truth value");
+      if (!left) return fail(left.error());
+      if (*left == (at.word == "or")) return Value::truth(*left);
+      const Result<bool> right = as<bool>(at.parts[1], "a truth value");
+      if (!right) return fail(right.error());
+      return Value::truth(*right);
     }
-    return left;
+    const Result<Value> left = run(at.parts[0]);
+    if (!left) return left;
+    const Result<Value> right = run(at.parts[1]);
+    if (!right) return right;
+    if (at.word == "in") return contains(*left, *right);
+    if (at.word == "+" || at.word == "-" || at.word == "|" || at.word == "&") return combine(at.word, *left, *right);
+    return compare(at.word, *left, *right);
   }
 
-  Result<Expression> product(int depth) {
-    auto left = atom(depth);
-    while (left && take('&')) {
-      auto right = atom(depth);
-      if (!right) return right;
-      left = join(Expression::Kind::intersect, std::move(*left), std::move(*right));
+  static Result<Value> contains(const Value& member, const Value& in) {
+    const auto* wanted = std::get_if<std::int64_t>(&member.is);
+    const auto* nodes = std::get_if<Nodes>(&in.is);
+    if (wanted == nullptr || nodes == nullptr)
+      return fail(mistake(fmt::format("'in' takes a node and a set, not {} and {}", member.kind(), in.kind())));
+    return Value::truth(std::ranges::find(*nodes, *wanted) != nodes->end());
+  }
+
+  static Result<Value> combine(const std::string& op, const Value& left, const Value& right) {
+    const auto* one = std::get_if<Nodes>(&left.is);
+    const auto* other = std::get_if<Nodes>(&right.is);
+    if (one != nullptr && other != nullptr && op != "+") {
+      Nodes out;
+      const auto in_other = [&](std::int64_t member) { return std::ranges::find(*other, member) != other->end(); };
+      for (const std::int64_t member : *one)
+        if (op == "|" || in_other(member) == (op == "&")) out.push_back(member);
+      if (op == "|") out.insert(out.end(), other->begin(), other->end());
+      return Value::nodes(sorted(std::move(out)));
     }
-    return left;
-  }
-
-  static Expression join(Expression::Kind kind, Expression left, Expression right) {
-    Expression joined;
-    joined.kind = kind;
-    joined.parts.push_back(std::move(left));
-    joined.parts.push_back(std::move(right));
-    return joined;
-  }
-
-  Result<Expression> atom(int depth) {
-    if (depth > kExpressionDepthMax) return bad("nested too deeply");
-    if (take('(')) {
-      auto inner = sum(depth + 1);
-      if (inner && !take(')')) return bad("')' is missing");
-      return inner;
+    const auto* a = std::get_if<std::int64_t>(&left.is);
+    const auto* b = std::get_if<std::int64_t>(&right.is);
+    std::int64_t sum = 0;
+    if (a != nullptr && b != nullptr && (op == "+" || op == "-")) {
+      if (op == "+" ? __builtin_add_overflow(*a, *b, &sum) : __builtin_sub_overflow(*a, *b, &sum))
+        return fail(mistake("the number is too large"));
+      return Value::number(sum);
     }
-    skip_spaces();
-    const std::size_t from = at_;
-    while (at_ < text_.size() && (std::isalnum(static_cast<unsigned char>(text_[at_])) != 0 || text_[at_] == '_'))
-      ++at_;
-    const std::string word(text_.substr(from, at_ - from));
-    const bool called = at_ < text_.size() && text_[at_] == '(';
-    if (word.empty()) return bad("a host, a role or '(' is expected");
-    if (is_partition_role(word)) return partition_role(word);
-    if (std::find(kCoordinators.begin(), kCoordinators.end(), word) != kCoordinators.end()) return coordinator(word);
-    if (word == "one" && called) return one_of(depth);
-    if (std::find(kBound.begin(), kBound.end(), word) != kBound.end()) return bound(word);
-    if (std::find(kSets.begin(), kSets.end(), word) != kSets.end()) return set(word);
-    return host(word, from);
+    return fail(mistake(fmt::format("'{}' cannot take {} and {}", op, left.kind(), right.kind())));
   }
 
-  Result<Expression> partition_role(const std::string& word) {
-    Expression role;
-    role.kind = Expression::Kind::role;
-    role.word = word;
-    if (at_ >= text_.size() || text_[at_] != '(') return role;
-    const std::size_t close = text_.find(')', at_);
-    if (close == std::string_view::npos) return bad("')' is missing");
-    const std::string_view inside = text_.substr(at_ + 1, close - at_ - 1);
-    const std::size_t slash = inside.rfind('/');
-    const auto partition =
-        slash == std::string_view::npos ? std::nullopt : parse_int<PartitionId>(inside.substr(slash + 1));
-    if (!inside.empty()) {
-      if (!partition || *partition < 0 || slash == 0)
-        return bad(fmt::format("{} takes topic/partition, as in {}(t/0)", word, word));
-      role.partition = TopicPartition{std::string(inside.substr(0, slash)), *partition};
+  static Result<Value> compare(const std::string& op, const Value& left, const Value& right) {
+    if (left.is.index() != right.is.index())
+      return fail(mistake(fmt::format("'{}' cannot compare {} with {}", op, left.kind(), right.kind())));
+    if (op == "==" || op == "!=") {
+      const auto* one = std::get_if<Nodes>(&left.is);
+      const bool same = one != nullptr ? sorted(*one) == sorted(std::get<Nodes>(right.is)) : left.is == right.is;
+      return Value::truth(same == (op == "=="));
     }
-    at_ = close + 1;
-    return role;
-  }
-
-  Result<Expression> coordinator(const std::string& word) {
-    Expression result;
-    result.kind = Expression::Kind::coordinator;
-    result.word = word;
-    if (at_ >= text_.size() || text_[at_] != '(') return result;
-    const std::size_t close = text_.find(')', at_);
-    if (close == std::string_view::npos) return bad("')' is missing");
-    result.key = text_.substr(at_ + 1, close - at_ - 1);
-    at_ = close + 1;
-    return result;
-  }
-
-  Result<Expression> bound(const std::string& word) {
-    const std::size_t close = at_ < text_.size() && text_[at_] == '(' ? text_.find(')', at_) : std::string_view::npos;
-    if (close == std::string_view::npos || close == at_ + 1)
-      return bad(fmt::format("{} takes the id of a step, as in {}(s1)", word, word));
-    Expression result;
-    result.kind = Expression::Kind::bound;
-    result.word = word;
-    result.step = text_.substr(at_ + 1, close - at_ - 1);
-    named_.emplace_back(at_ + 1, result.step.size());
-    at_ = close + 1;
-    return result;
-  }
-
-  Result<Expression> one_of(int depth) {
-    ++at_;
-    auto inner = sum(depth + 1);
-    if (!inner) return inner;
-    if (!take(')')) return bad("')' is missing");
-    Expression pick;
-    pick.kind = Expression::Kind::pick;
-    pick.parts.push_back(std::move(*inner));
-    return pick;
-  }
-
-  Result<Expression> set(const std::string& word) {
-    Expression result;
-    result.kind = Expression::Kind::set;
-    result.word = word;
-    if (word == "random" && at_ < text_.size() && text_[at_] == '(') {
-      const std::size_t close = text_.find(')', at_);
-      const auto count = close == std::string_view::npos
-                             ? std::nullopt
-                             : parse_int<std::int64_t>(text_.substr(at_ + 1, close - at_ - 1));
-      if (!count || *count < 1 || *count > 1000) return bad("random takes a number, as in random(2)");
-      result.count = *count;
-      at_ = close + 1;
+    std::int64_t a = 0;
+    std::int64_t b = 0;
+    if (std::holds_alternative<std::int64_t>(left.is)) {
+      a = std::get<std::int64_t>(left.is);
+      b = std::get<std::int64_t>(right.is);
+    } else if (std::holds_alternative<Duration>(left.is)) {
+      a = std::get<Duration>(left.is).count();
+      b = std::get<Duration>(right.is).count();
+    } else {
+      return fail(mistake(fmt::format("'{}' takes numbers or durations, not {}", op, left.kind())));
     }
-    return result;
+    return Value::truth(op == "<" ? a < b : op == "<=" ? a <= b : op == ">" ? a > b : a >= b);
   }
 
-  Result<Expression> host(const std::string& word, std::size_t from) {
-    const bool numbered =
-        word.size() > 1 && (word[0] == 'n' || word[0] == 'c') && parse_int<std::uint16_t>(word.substr(1));
-    if (!numbered && word != "harness") {
-      std::vector<std::string> known(kPartitionRoles.begin(), kPartitionRoles.end());
-      known.insert(known.end(), kSets.begin(), kSets.end());
-      known.insert(known.end(), kCoordinators.begin(), kCoordinators.end());
-      known.insert(known.end(), kBound.begin(), kBound.end());
-      at_ = from;
-      return bad("'" + word.substr(0, 64) + "' is no host (n1, c1) and no role" + suggest(word, known));
+  Result<Value> index(const Expression& at) {
+    const Result<Nodes> nodes = as<Nodes>(at.parts[0], "a set");
+    if (!nodes) return fail(nodes.error());
+    const Result<std::int64_t> place = as<std::int64_t>(at.parts[1], "a number");
+    if (!place) return fail(place.error());
+    if (*place < 0 || *place >= static_cast<std::int64_t>(nodes->size()))
+      return fail(Errc::not_found, fmt::format("there is no [{}] in {}", *place, Value::nodes(*nodes).to_string()));
+    return Value::number((*nodes)[static_cast<std::size_t>(*place)]);
+  }
+
+  Result<Value> set(const Expression& at) {
+    Nodes out;
+    for (const Expression& part : at.parts) {
+      const Result<std::int64_t> member = as<std::int64_t>(part, "a node");
+      if (!member) return fail(member.error());
+      out.push_back(*member);
     }
-    Expression name;
-    name.word = word;
-    return name;
+    return Value::nodes(sorted(std::move(out)));
   }
 
-  std::string_view text_;
-  std::size_t at_ = 0;
-  std::vector<std::pair<std::size_t, std::size_t>> named_;
+  Result<Value> quantify(const Expression& at) {
+    const Result<Nodes> over = as<Nodes>(at.parts[0], "a set");
+    if (!over) return fail(over.error());
+    const bool decides = at.kind == Expression::Kind::any;  // the answer of one member that ends it
+    Result<Value> answer = Value::truth(!decides);
+    const auto hidden = bindings_.find(at.word) != bindings_.end() ? bindings_.extract(at.word) : Bindings::node_type{};
+    for (const std::int64_t member : *over) {
+      bindings_[at.word] = Value::number(member);
+      const Result<bool> holds = as<bool>(at.parts[1], "a truth value");
+      if (!holds) answer = fail(holds.error());
+      if (!holds || *holds == decides) {
+        if (holds) answer = Value::truth(decides);
+        break;
+      }
+    }
+    bindings_.erase(at.word);
+    if (hidden) bindings_[hidden.key()] = hidden.mapped();
+    return answer;
+  }
+
+  Result<Value> call(const Expression& at) {
+    if (at.word == "count") return count(at);
+    std::vector<Value> arguments;
+    for (const Expression& part : at.parts) {
+      Result<Value> value = run(part);
+      if (!value) return value;
+      arguments.push_back(std::move(*value));
+    }
+    if (at.word == "only" || at.word == "size") return of_set(at.word, arguments[0]);
+    const auto function = std::ranges::find(functions(), at.word, &Function::name);
+    for (std::size_t i = 0; function != functions().end() && i < arguments.size(); ++i) {
+      const Parameter wanted = function->parameters[i];
+      const bool fits = wanted == Parameter::node        ? std::holds_alternative<std::int64_t>(arguments[i].is)
+                        : wanted == Parameter::partition ? std::holds_alternative<TopicPartition>(arguments[i].is)
+                                                         : std::holds_alternative<std::string>(arguments[i].is);
+      if (!fits)
+        return fail(mistake(fmt::format("{} takes {}, not {}: {}", at.word,
+                                        wanted == Parameter::node        ? "a node"
+                                        : wanted == Parameter::partition ? "a partition such as t/0"
+                                                                         : "a name",
+                                        arguments[i].kind(), arguments[i].to_string())));
+    }
+    return sight_.ask(at.word, arguments);
+  }
+
+  static Result<Value> of_set(const std::string& word, const Value& given) {
+    const auto* nodes = std::get_if<Nodes>(&given.is);
+    if (nodes == nullptr) return fail(mistake(fmt::format("{} takes a set, not {}", word, given.kind())));
+    if (word == "size") return Value::number(static_cast<std::int64_t>(nodes->size()));
+    if (nodes->size() != 1) return fail(Errc::not_found, fmt::format("{} has not just one member", given.to_string()));
+    return Value::number(nodes->front());
+  }
+
+  Result<Value> count(const Expression& at) {
+    std::vector<std::pair<std::string, Value>> fields;
+    for (std::size_t i = 0; i < at.fields.size(); ++i) {
+      Result<Value> value = run(at.parts[i]);
+      if (!value) return value;
+      fields.emplace_back(at.fields[i], std::move(*value));
+    }
+    return sight_.count(std::get<std::string>(at.literal.is), fields);
+  }
+
+  Bindings bindings_;
+  const Sight& sight_;
 };
 
 }  // namespace
 
-bool is_partition_role(std::string_view word) {
-  return std::find(kPartitionRoles.begin(), kPartitionRoles.end(), word) != kPartitionRoles.end();
-}
+const char* Value::kind() const { return kKinds[is.index()]; }
 
-Result<Expression> parse_expression(std::string_view text) { return ExpressionParser(text).parse(); }
-
-std::vector<std::string> steps_named(std::string_view text) {
-  ExpressionParser parser(text);
-  std::vector<std::string> ids;
-  if (!parser.parse()) return ids;
-  for (const auto& [at, size] : parser.named()) ids.emplace_back(text.substr(at, size));
-  return ids;
-}
-
-std::string rename_steps(std::string_view text, const std::function<std::string(const std::string&)>& rename) {
-  ExpressionParser parser(text);
-  std::string out;
-  std::size_t done = 0;
-  if (parser.parse()) {
-    for (const auto& [at, size] : parser.named()) {
-      out += text.substr(done, at - done);
-      out += rename(std::string(text.substr(at, size)));
-      done = at + size;
-    }
+std::string Value::to_string() const {
+  if (const auto* number = std::get_if<std::int64_t>(&is)) return std::to_string(*number);
+  if (const auto* duration = std::get_if<Duration>(&is)) return format_duration(*duration);
+  if (const auto* truth = std::get_if<bool>(&is)) return *truth ? "true" : "false";
+  if (const auto* word = std::get_if<std::string>(&is)) return "'" + *word + "'";
+  if (const auto* nodes = std::get_if<Nodes>(&is)) {
+    std::string out;
+    for (const std::int64_t member : *nodes) out += (out.empty() ? "" : ", ") + member_text(member);
+    return "{" + out + "}";
   }
-  return out += text.substr(done);
+  const auto& at = std::get<TopicPartition>(is);
+  return fmt::format("{}/{}", at.topic, at.partition);
+}
+
+Result<Value> evaluate(const Expression& expression, const Bindings& bindings, const Sight& sight) {
+  return TreeWalker(bindings, sight).run(expression);
 }
 
 }  // namespace ordeal::plan

@@ -151,7 +151,7 @@ Result<Resolution> resolve_request(const Step& step, Evaluator& evaluator) {
 }  // namespace
 
 Status check_expression(std::string_view expression) {
-  const auto parsed = parse_expression(expression);
+  const auto parsed = parse_targets(expression);
   if (!parsed) return fail(parsed.error());
   return {};
 }

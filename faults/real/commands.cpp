@@ -217,7 +217,7 @@ void Nemesis::script_play(const json& command, const json& re) {
   const auto read = scenario::parse_scenario(command.at("scenario").get<std::string>(), command.value("origin", "scenario"));
   if (!read) return journal_.refuse(re, read.error().text);
   if (read->cluster.nodes != std::ssize(world_.view.nodes)) return journal_.refuse(re, "the scenario has another number of nodes");
-  if (const auto refused = scenario::refusals(*read, scenario::Depth::state); !refused.empty()) {
+  if (const auto refused = scenario::refusals(*read, plan::Depth::state); !refused.empty()) {
     return journal_.refuse(re, refused[0].what + ": " + refused[0].why);
   }
   plan::Plan needs{.name = read->name};

@@ -74,7 +74,7 @@ int read_scenario(const std::string& path) {
   nlohmann::ordered_json out = scenario::to_json(*read);
   out["clients"] = scenario::clients_of(read->script);
   for (const plan::Verb verb : scenario::verbs_of(read->script)) out["faults"].push_back(plan::verb_name(verb));
-  for (const auto& [key, seen] : {std::pair{"refused", scenario::Depth::state}, {"refused_if_watched", scenario::Depth::protocol}}) {
+  for (const auto& [key, seen] : {std::pair{"refused", plan::Depth::state}, {"refused_if_watched", plan::Depth::protocol}}) {
     for (const auto& [what, why, where] : scenario::refusals(*read, seen)) out[key].push_back({what, why, where});
   }
   fmt::print("{}\n", out.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));

@@ -117,18 +117,18 @@ nlohmann::json RealStage::client(int number) const {
   return state.empty() ? nlohmann::json() : state;
 }
 
-Result<scenario::Value> RealStage::ask(std::string_view function, std::span<const scenario::Value> arguments) const {
-  if (function == "held") return scenario::Value::number(injector_.find(std::get<std::string>(arguments[0].is))->touched);
+Result<plan::Value> RealStage::ask(std::string_view function, std::span<const plan::Value> arguments) const {
+  if (function == "held") return plan::Value::number(injector_.find(std::get<std::string>(arguments[0].is))->touched);
   return sight_.ask(function, arguments);
 }
 
-Result<scenario::Value> RealStage::count(const std::string& kind, const std::vector<std::pair<std::string, scenario::Value>>& fields) const {
+Result<plan::Value> RealStage::count(const std::string& kind, const std::vector<std::pair<std::string, plan::Value>>& fields) const {
   plan::EventPattern pattern{.kind = kind};
   for (const auto& [field, value] : fields) {
     const auto* text = std::get_if<std::string>(&value.is);
     pattern.where.push_back({.field = field, .value = text != nullptr ? *text : value.to_string()});
   }
-  return scenario::Value::number(sight_.count(pattern));
+  return plan::Value::number(sight_.count(pattern));
 }
 
 }  // namespace ordeal::nemesis

@@ -10,7 +10,7 @@ namespace {
 
 std::string host_of(std::int64_t node) { return "n" + std::to_string(node); }
 std::int64_t number_of(const std::string& host) { return std::stoll(host.substr(1)); }
-std::string key_of(const scenario::Value& partition) { return partition.to_string(); }
+std::string key_of(const plan::Value& partition) { return partition.to_string(); }
 
 }  // namespace
 
@@ -57,13 +57,13 @@ bool StateSight::whole() const {
   return true;
 }
 
-scenario::Value StateSight::of_world(std::string_view function) const {
-  using scenario::Value;
+plan::Value StateSight::of_world(std::string_view function) const {
+  using plan::Value;
   if (function == "whole") return Value::truth(whole());
   if (function == "voters") return scenario::value_in(newest("node"), function);
-  if (function == "controller") return Value::number(told(view_.controller, "node").contains("serving") ? number_of(view_.controller) : scenario::kNobody);
+  if (function == "controller") return Value::number(told(view_.controller, "node").contains("serving") ? number_of(view_.controller) : plan::kNobody);
   if (function == "nodes") {
-    scenario::Nodes nodes;
+    plan::Nodes nodes;
     std::ranges::transform(view_.nodes, std::back_inserter(nodes), number_of);
     return Value::nodes(nodes);
   }
@@ -72,18 +72,18 @@ scenario::Value StateSight::of_world(std::string_view function) const {
   return Value::number(records);
 }
 
-Result<scenario::Value> StateSight::ask(std::string_view function, std::span<const scenario::Value> arguments) const {
-  using scenario::Value;
+Result<plan::Value> StateSight::ask(std::string_view function, std::span<const plan::Value> arguments) const {
+  using plan::Value;
   if (arguments.empty()) return of_world(function);
   if (const auto* node = std::get_if<std::int64_t>(&arguments[0].is)) {
     const std::string host = host_of(*node);
     if (function == "down") return Value::truth(view_.killed.contains(host) || std::ranges::count(view_.nodes, host) == 0);
-    if (function == "fenced") return Value::truth(std::ranges::count(newest("node").value("unfenced", scenario::Nodes{}), *node) == 0);
+    if (function == "fenced") return Value::truth(std::ranges::count(newest("node").value("unfenced", plan::Nodes{}), *node) == 0);
     return scenario::value_in(told(host, arguments.size() == 2 ? key_of(arguments[1]) : "node"), function);
   }
   const nlohmann::json& partition = newest(key_of(arguments[0]));
   if (function != "followers" && function != "isr") return scenario::value_in(partition, function);
-  scenario::Nodes nodes = partition.value(function == "isr" ? "isr" : "replicas", scenario::Nodes{});
+  plan::Nodes nodes = partition.value(function == "isr" ? "isr" : "replicas", plan::Nodes{});
   if (function == "followers") std::erase(nodes, partition.value("leader", 0));
   std::ranges::sort(nodes);
   return Value::nodes(nodes);

@@ -14,7 +14,7 @@ class StateSight {
   void observe(const plan::TraceEvent& event) { events_[event.kind].push_back(event); }
   void started(const std::string& host, Instant at) { hosts_[host].started = at; }  // what it told before is void
 
-  [[nodiscard]] Result<scenario::Value> ask(std::string_view function, std::span<const scenario::Value> arguments) const;
+  [[nodiscard]] Result<plan::Value> ask(std::string_view function, std::span<const plan::Value> arguments) const;
   [[nodiscard]] std::int64_t count(const plan::EventPattern& pattern) const;
   [[nodiscard]] const nlohmann::json& told(const std::string& host, const std::string& key) const;  // empty: nothing
 
@@ -26,7 +26,7 @@ class StateSight {
   };
   [[nodiscard]] const nlohmann::json& newest(const std::string& key) const;
   [[nodiscard]] bool whole() const;
-  [[nodiscard]] scenario::Value of_world(std::string_view function) const;
+  [[nodiscard]] plan::Value of_world(std::string_view function) const;
 
   const plan::WorldView& view_;
   std::map<std::string, HostState> hosts_;

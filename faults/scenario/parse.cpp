@@ -8,7 +8,7 @@
 #include "faults/plan/params.h"
 #include "faults/plan/text.h"
 #include "faults/scenario/convert.h"
-#include "faults/scenario/expression.h"
+#include "faults/plan/expression.h"
 #include "faults/scenario/scenario.h"
 #include "faults/scenario/verbs.h"
 

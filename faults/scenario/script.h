@@ -6,9 +6,12 @@
 #include <string>
 #include <vector>
 
-#include "faults/scenario/expression.h"
+#include "faults/plan/expression.h"
 
 namespace ordeal::scenario {
+
+using plan::Bindings, plan::Depth, plan::Expression, plan::Function, plan::functions, plan::kClients, plan::kNobody,
+    plan::may_be_named, plan::Nodes, plan::parse_expression, plan::Scope, plan::Sight, plan::Value;
 
 // One step: its verb, its arguments as written (expressions stay text until they are evaluated; parse_scenario has
 // checked that they parse), nested steps, and where it stands in the file.

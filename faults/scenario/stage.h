@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "faults/scenario/convert.h"
-#include "faults/scenario/expression.h"
+#include "faults/plan/expression.h"
 
 namespace ordeal::scenario {
 

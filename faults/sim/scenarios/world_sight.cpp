@@ -6,12 +6,12 @@
 
 namespace ordeal::sim {
 
-using scenario::Nodes;
-using scenario::Value;
+using plan::Nodes;
+using plan::Value;
 
 namespace {
 
-std::int64_t shown(NodeId node) { return node == kNoNode ? scenario::kNobody : node; }
+std::int64_t shown(NodeId node) { return node == kNoNode ? plan::kNobody : node; }
 
 template <class Container>
 Value set_of(const Container& nodes) {
@@ -66,7 +66,7 @@ std::optional<Value> WorldSight::of_partition(std::string_view function, const T
 
 std::optional<Value> WorldSight::of_replica(std::string_view function, NodeId node, const TopicPartition& at) const {
   const auto own = node == kNoNode ? std::nullopt : trial_.cluster().status(node, at);
-  if (function == "follows") return Value::number(own && !own->leading ? shown(own->leader) : scenario::kNobody);
+  if (function == "follows") return Value::number(own && !own->leading ? shown(own->leader) : plan::kNobody);
   if (function == "leads") return Value::truth(own && own->leading);
   if (function == "hw") return Value::number(own ? own->high_watermark : -1);
   if (function == "end") return Value::number(own ? own->log_end : -1);
@@ -89,7 +89,7 @@ std::optional<Value> WorldSight::of_node(std::string_view function, NodeId node)
   }
   const std::optional<meta::QuorumStatus> quorum = known ? cluster.quorum(node) : std::nullopt;
   if (function == "raft_term") return Value::number(quorum ? quorum->term : -1);
-  if (function == "raft_leader") return Value::number(quorum ? shown(quorum->leader) : scenario::kNobody);
+  if (function == "raft_leader") return Value::number(quorum ? shown(quorum->leader) : plan::kNobody);
   if (function == "raft_commit") return Value::number(quorum ? quorum->commit : -1);
   if (function == "raft_end") return Value::number(quorum ? quorum->end : -1);
   return std::nullopt;

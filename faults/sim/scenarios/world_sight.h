@@ -17,9 +17,9 @@ class WorldSight : public scenario::Stage {
   // Counts trace events from now on. `bug`: what ran() tells of.
   WorldSight(Trial& trial, std::optional<mutation::Bug> bug);
 
-  Result<scenario::Value> ask(std::string_view function, std::span<const scenario::Value> arguments) const override;
-  Result<scenario::Value> count(const std::string& kind,
-                                const std::vector<std::pair<std::string, scenario::Value>>& fields) const override;
+  Result<plan::Value> ask(std::string_view function, std::span<const plan::Value> arguments) const override;
+  Result<plan::Value> count(const std::string& kind,
+                                const std::vector<std::pair<std::string, plan::Value>>& fields) const override;
 
  protected:
   Trial& trial_;
@@ -30,11 +30,11 @@ class WorldSight : public scenario::Stage {
     std::int64_t found = 0;
   };
 
-  std::optional<scenario::Value> of_partition(std::string_view function, const TopicPartition& at) const;
-  std::optional<scenario::Value> of_replica(std::string_view function, NodeId node, const TopicPartition& at) const;
-  std::optional<scenario::Value> of_node(std::string_view function, NodeId node) const;
-  scenario::Value voters() const;
-  std::optional<scenario::Value> of_world(std::string_view function) const;
+  std::optional<plan::Value> of_partition(std::string_view function, const TopicPartition& at) const;
+  std::optional<plan::Value> of_replica(std::string_view function, NodeId node, const TopicPartition& at) const;
+  std::optional<plan::Value> of_node(std::string_view function, NodeId node) const;
+  plan::Value voters() const;
+  std::optional<plan::Value> of_world(std::string_view function) const;
 
   std::optional<mutation::Bug> bug_;
   std::size_t began_;

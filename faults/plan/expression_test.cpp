@@ -1,9 +1,9 @@
 // Expressions against a small pretended world: what they give, and what is refused where.
 #include <doctest/doctest.h>
 
-#include "faults/scenario/expression.h"
+#include "faults/plan/expression.h"
 
-namespace ordeal::scenario {
+namespace ordeal::plan {
 namespace {
 
 // Three nodes; n2 leads t/0 in epoch 5 with the ISR {1, 2}; n3 is down.
@@ -139,4 +139,4 @@ TEST_CASE("names that mean something cannot be taken") {
 }
 
 }  // namespace
-}  // namespace ordeal::scenario
+}  // namespace ordeal::plan

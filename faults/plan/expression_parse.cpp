@@ -7,9 +7,9 @@
 
 #include "faults/plan/plan.h"
 #include "faults/plan/text.h"
-#include "faults/scenario/expression.h"
+#include "faults/plan/expression.h"
 
-namespace ordeal::scenario {
+namespace ordeal::plan {
 namespace {
 
 constexpr std::size_t kExpressionMax = 4000;
@@ -76,7 +76,7 @@ const std::set<std::string, std::less<>>& reserved() {
 }
 
 bool is_node(std::string_view word) {
-  return word.size() > 1 && word[0] == 'n' && plan::parse_int<std::int64_t>(word.substr(1)).has_value();
+  return word.size() > 1 && word[0] == 'n' && parse_int<std::int64_t>(word.substr(1)).has_value();
 }
 
 std::vector<std::string> callable() {
@@ -187,7 +187,7 @@ class ExpressionParser {
       case Token::Kind::number:
         return constant(Value::number(number(token)));
       case Token::Kind::duration: {
-        const Result<Duration> length = plan::parse_duration(token.text);
+        const Result<Duration> length = parse_duration(token.text);
         if (!length) throw Wrong{token.at, length.error().text};
         return constant(Value{*length});
       }
@@ -212,7 +212,7 @@ class ExpressionParser {
   }
 
   static std::int64_t number(const Token& token) {
-    const auto value = plan::parse_int<std::int64_t>(token.text);
+    const auto value = parse_int<std::int64_t>(token.text);
     if (!value) throw Wrong{token.at, token.text + " is too large"};
     return *value;
   }
@@ -221,7 +221,7 @@ class ExpressionParser {
     expect("/");
     const Token index = take();
     if (index.kind != Token::Kind::number) throw Wrong{index.at, "a partition's number is expected, as in t/0"};
-    const auto value = plan::parse_int<PartitionId>(index.text);
+    const auto value = parse_int<PartitionId>(index.text);
     if (!value) throw Wrong{index.at, index.text + " is too large"};
     return constant(Value{TopicPartition{topic.text, *value}});
   }
@@ -243,7 +243,7 @@ class ExpressionParser {
     if (token.text == "true" || token.text == "false") return constant(Value::truth(token.text == "true"));
     if (token.text == "clients") return constant(Value::number(kClients));
     if (is_node(token.text)) {
-      const std::int64_t node = *plan::parse_int<std::int64_t>(std::string_view(token.text).substr(1));
+      const std::int64_t node = *parse_int<std::int64_t>(std::string_view(token.text).substr(1));
       if (node < 1 || node > scope_.nodes)
         throw Wrong{token.at, fmt::format("there is no {}: the cluster has {} nodes", token.text, scope_.nodes)};
       return constant(Value::number(node));
@@ -255,7 +255,7 @@ class ExpressionParser {
       return out;
     }
     std::vector<std::string> known(scope_.names.begin(), scope_.names.end());
-    const std::string near = plan::nearest(token.text, known);
+    const std::string near = nearest(token.text, known);
     throw Wrong{token.at, fmt::format("nothing is named {} here{}", token.text,
                                       near.empty() ? "; texts stand in 'quotes'" : "; did you mean " + near + "?")};
   }
@@ -271,7 +271,7 @@ class ExpressionParser {
     const auto function = std::ranges::find(functions(), std::string_view(name.text), &Function::name);
     if (name.text != "only" && name.text != "size") {
       if (function == functions().end())
-        throw Wrong{name.at, fmt::format("there is no function {}{}", name.text, plan::suggest(name.text, callable()))};
+        throw Wrong{name.at, fmt::format("there is no function {}{}", name.text, suggest(name.text, callable()))};
       wanted = function->parameters.size();
     }
     for (std::size_t i = 0; !is(")"); ++i) {
@@ -398,4 +398,4 @@ Result<Expression> parse_expression(std::string_view text, const Scope& scope) {
   }
 }
 
-}  // namespace ordeal::scenario
+}  // namespace ordeal::plan
