@@ -180,4 +180,5 @@ def _real(row: dict) -> str:
     if not real["tried"]:
         return real["why"]
     other = f" (as {real['expected']})" if real.get("expected", row["property"]) != row["property"] else ""
-    return f"caught by `--plan {real['plan']}`{other}" if real["caught"] else f"**not caught** by `--plan {real['plan']}` in {model.plural(real['seeds'], 'trial')}"
+    by = "its script" if real.get("option") == "--scenario" else f"`--plan {real['plan']}`"
+    return f"caught by {by}{other}" if real["caught"] else f"**not caught** by {by} in {model.plural(real['seeds'], 'trial')}"

@@ -56,6 +56,18 @@ Resolution partition(Shape shape, Targets on, const WorldView& view, Verb verb =
 
 using Names = std::vector<std::string>;
 
+TEST_CASE("a target may be written as in a script") {
+  const WorldView view = three_nodes();
+  CHECK(hosts("nodes() - {leader(t/0), controller()}", view) == Names{"n1"});
+  CHECK(hosts("followers(t/0)[1]", view) == Names{"n3"});
+  CHECK(hosts("only(followers(t/0) & isr(t/0))", view) == Names{"n1"});
+  CHECK(hosts("{clients}", view) == Names{"c1", "c2"});
+  CHECK(hosts("harness | c2 | n3", view) == Names{"c2", "harness", "n3"});
+  CHECK(hosts("isr(t/0)[2]", view).front().contains("there is no [2]"));
+  CHECK(hosts("nodes() == {}", view).front().contains("hosts are expected"));
+  CHECK(check_expression("{raft_leader(n1)}").error().text == "raft_leader() is seen by scripts only");
+}
+
 // The ids and where Kafka's clients look for them were worked out with Java's String.hashCode().
 TEST_CASE("a coordinator leads the partition of its internal topic that keeps the id") {
   WorldView view = three_nodes();

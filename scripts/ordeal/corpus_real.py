@@ -1,8 +1,7 @@
-"""Known bugs on real processes: which fault plans of `ordeal run` can show which bug, and trials until one does.
+"""Known bugs on real processes: each by its own script, or by a plan that repeats its schedule until real time plays along.
 
-Which schedule the machine plays is its own affair, so a bug gets a few seeds; a plan is kept here only if it passes without
-the bug. What needs a power cut or damaged bytes cannot be shown: real disks lose nothing when a process dies. Only what the history
-shows can be named: a bug that the simulator names by an invariant is named here by what clients see of it.
+Which schedule the machine plays is its own affair, so a bug gets a few seeds. Only what the history shows can be named: a bug that the
+simulator names by an invariant is named here by what clients see of it.
 """
 
 import json
@@ -11,14 +10,12 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-from ordeal import build, options, runs
+from ordeal import build, options, runs, scenarios
 from ordeal.errors import HARNESS, VIOLATION
+from ordeal.tail import Tail
 from ordeal.trial import Trial
 
 SEEDS = (1, 2, 3)
-POWER = "the real disk layer has no power cut yet: what a process wrote survives its death"
-DAMAGE = "the real disk layer damages no bytes yet"
-RETENTION = "retention has to act for a while only, and plans on real processes change no topic's settings; where it acts all the time whole logs are not judged"
 
 
 class Real(NamedTuple):
@@ -53,60 +50,46 @@ PLANS = {
     "raft.apply_uncommitted": Real("zombie-controller", "22s", "lost-write"),
     "ctl.accept_stale_epoch": Real("late-proposal", "22s"),
 }
-NO_PLAN = {
-    "repl.fetch_without_epoch_lookup": POWER, "isr.keep_unclean_last": POWER, "disk.no_dir_fsync": POWER, "disk.epoch_ckpt_unsynced": POWER,
-    "disk.producer_snapshot_unsynced": POWER, "disk.keep_clean_marker": POWER, "disk.skip_crc": DAMAGE,
-    "isr.hw_uses_committed_isr_only": "the follower would have to be admitted and lost again before its leader hears of it: one trial in eight played it "
-                                      "by luck",
-    "isr.ignore_broker_epoch": "the real disk layer cannot lose a replica's log yet, so one that restarted has all that it had fetched",
-    "repl.epoch_start_on_first_append": "the follower cuts at its own high watermark, which on a real network lags for less than a round trip; "
-                                        "that one word would have to be lost alone",
-    "repl.truncate_on_stale_reply": "one answer would have to be late while later messages of the same replica are not: real faults hit whole links",
-    "disk.delete_past_hw": RETENTION, "disk.reuse_offset_after_prefix_truncate": RETENTION,
-    "disk.stale_index_after_truncate": "a lookup past its target only costs time or an answer that is asked for again; histories show nothing of it",
-    "raft.no_fsync": POWER,
-    "raft.relead_same_epoch": "the restarted controller still has its log, so what it does in its old term follows from it; only with a power cut "
-                              "would clients see two histories",
-    "raft.vote_not_persisted": "the process would have to die between the answer and the write, within less than a millisecond",
-    "raft.commit_old_term": "three elections with partial copies of single entries: too narrow for real time, and the metadata is not in the history",
-    "raft.truncate_below_hw": POWER,
-    "raft.no_check_quorum": "two controllers come about (zombie-controller), but the old one commits nothing without a majority, and brokers act only "
-                            "on what is committed: clients see nothing of it",
-    "raft.overlapping_reconfig": "plans on real processes change no voters",
-    "raft.snapshot_off_by_one": "the broker with the wrong snapshot misses one record of metadata, which histories do not hold",
-    "ctl.isr_allows_fenced": "a fenced member is never elected, and the leader waits for it: writes stop for a while, and nothing else is seen",
-}
-UNTRIED = "no plan on real processes has been made for it yet"
-OTHERWISE = "no plan of real faults plays its schedule often enough"
+NAMED = {}
+UNSHOWN = {}
+
+
+def why_not(bug: dict) -> str:
+    """The missing fault or condition; empty if its script is played."""
+    if refusals := scenarios.find(bug["name"]).refusals(watched=False):
+        return "needs " + "; ".join(f"`{what}`: {why}" for what, why, _ in refusals)
+    if bug["property"][:1].isupper() and bug["name"] not in NAMED:
+        return f"{bug['property']} is asserted by the simulator only"
+    return UNSHOWN.get(bug["name"], "")
 
 
 def play(bug: dict, folder: Path, terminal) -> dict:
-    """What goes into the row as `real`: caught or not, by which plan, or why it is not tried."""
+    """What goes into the row as `real`: caught or not, by which plan or script, or why it is not tried."""
     name = bug["name"]
-    if name not in PLANS:
-        if bug.get("group") in ("B", "C"):
-            return {"tried": False, "why": UNTRIED}
-        only = f"{bug['property']} is asserted by the simulator only" if bug["property"][:1].isupper() else OTHERWISE
-        return {"tried": False, "why": NO_PLAN.get(name, only)}
-    plan, words, expected = PLANS[name].plan, PLANS[name].words, PLANS[name].named or bug["property"]
-    row, began = {"tried": True, "plan": plan, "caught": False, "seeds": 0, "expected": expected}, time.monotonic()
+    build.ensure(terminal)
+    if real := PLANS.get(name):
+        option, plan, words, expected = "--plan", real.plan, real.words, real.named or bug["property"]
+    elif why := why_not(bug):
+        return {"tried": False, "why": why}
+    else:
+        option, plan, words, expected = "--scenario", name, [], NAMED.get(name, bug["property"])
+    row, began = {"tried": True, "option": option, "plan": plan, "caught": False, "seeds": 0, "expected": expected}, time.monotonic()
     for seed in SEEDS:
         row["seeds"] += 1
-        code, where = _trial(plan, seed, [*words, "--mutate", name], folder / f"real-{bug['id']}-{seed}", terminal)
+        row["again"] = " ".join(["./ordeal run", option, plan, "--seed", str(seed), *words, "--mutate", name])
+        code, where = _trial(row["again"], folder / f"real-{bug['id']}-{seed}", terminal)
         named = _broken(where)
         row |= {"seed": seed, "folder": str(where), "ran": ran(where, name), "named": named, "exit": code}
         if code == VIOLATION and expected in named and row["ran"]:
             row["caught"] = True
             break
     row["took_s"] = round(time.monotonic() - began, 1)
-    row["again"] = f"./ordeal run --plan {plan} --seed {row['seed']} {' '.join(words)} --mutate {name}"
     return row
 
 
-def _trial(plan: str, seed: int, words: list[str], where: Path, terminal) -> tuple[int, Path]:
+def _trial(command: str, where: Path, terminal) -> tuple[int, Path]:
     shutil.rmtree(where, ignore_errors=True)
-    spec = options.of_command(f"./ordeal run --plan {plan} --seed {seed} {' '.join(words)}", where)
-    build.ensure(terminal)
+    spec = options.of_command(command, where)
     code, why = runs.attempt(lambda: Trial(spec, terminal).run())
     if why:
         terminal.line(f"  {why}")
@@ -121,9 +104,9 @@ def _broken(folder: Path) -> list[str]:
 
 
 def ran(folder: Path, bug: str) -> int:
-    """How often the switched-on branch decided, over all brokers. One that was stopped told the sum at the end; one that was
+    """How often the switched-on branch decided, over all brokers and clients. One that was stopped told the sum at the end; one that was
     killed had told at least its first time."""
-    total = 0
+    total = sum(row["count"] for log in folder.glob("clients/*/out.log") for row in Tail(log).read() if row.get("event") == "mutation.ran" and row["name"] == bug)
     for trace in folder.glob("nodes/*/trace.jsonl"):
         told = 0
         for line in trace.read_text().splitlines():

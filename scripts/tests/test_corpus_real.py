@@ -34,4 +34,4 @@ def test_a_line_cut_short_by_a_kill_is_no_event(tmp_path):
 
 def test_a_bug_has_a_built_in_plan_or_a_reason_why_not():
     assert {real.plan for real in corpus_real.PLANS.values()} <= set(options.plan_names())
-    assert not set(corpus_real.PLANS) & set(corpus_real.NO_PLAN)
+    assert not set(corpus_real.PLANS) & set(corpus_real.UNSHOWN)

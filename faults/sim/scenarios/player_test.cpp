@@ -261,6 +261,19 @@ TEST_CASE("a situation that does not come about makes the world unknown, with it
   CHECK(wanting.trouble.ends_with("(there is no [0] in {})"));
 }
 
+TEST_CASE("a script schedules any fault by its name, and releases it") {
+  passes(R"yaml(
+  - let: {old: leader(t/0)}
+  - {fault: net.clog, on: old, as: clogged}
+  - {wait: "not leader(t/0) in {old, 0}"}
+  - release: clogged
+  - {wait: whole()}
+  - {fault: proc.restart, on: old, as: away}
+  - release: away
+  - {wait: "whole() and count(broker.stopped, n=old) == 1"}
+)yaml");
+}
+
 TEST_CASE("a step that makes no sense here is told from a situation that did not come about") {
   const std::pair<const char*, const char*> kTable[] = {
       {"  - kill: leader(t/9)\n", "test:6:5: kill: leader(t/9) is 0: no node"},

@@ -7,7 +7,7 @@ in CI they fail instead.
 import json
 
 import pytest
-from harness import events, ordeal, row, told, verdict
+from harness import ROOT, events, ordeal, row, told, verdict
 
 from ordeal.targets import kafka_files
 
@@ -62,3 +62,9 @@ def test_the_native_client_speaks_with_kafka(tmp_path):
     assert done.returncode == 0, told(done)
     found = verdict(tmp_path)
     assert found["counts"]["sends_ok"] > 1000 and found["counts"]["reads"] > 1000
+
+
+@pytest.mark.long
+def test_a_script_is_played_on_kafka(tmp_path):
+    done = ordeal(tmp_path, "run", "--target", "kafka", "--scenario", str(ROOT / "scripts/trials/every_world.yaml"))
+    assert done.returncode == 0, told(done)

@@ -35,3 +35,12 @@ def test_groups_and_transactions_at_will_pass(tmp_path, workload, plan):
     done = ordeal(tmp_path, "run", "--workload", workload, "--plan", plan, "--seed", "36", "--time", "25s")
     assert done.returncode == 0, told(done)
     assert verdict(tmp_path)["counts"]["sends_ok"] > 300
+
+
+@pytest.mark.parametrize("workload", ["full", *(pytest.param(name, marks=pytest.mark.long) for name in ("eos", "group", "txn", "register"))])
+def test_the_native_client_drives_every_workload(tmp_path, workload):
+    plan = tmp_path / "plan.yaml"
+    plan.write_text("steps: [{when: 3s, do: proc.kill, on: leader(t/0), hold: 1s, required: true}]")
+    done = ordeal(tmp_path, "run", "--client", "native", "--workload", workload, "--plan", str(plan), "--seed", "37", "--time", "8s", *QUICK)
+    assert done.returncode == 0, told(done)
+    assert verdict(tmp_path)["counts"]["offset_commits"] > 0

@@ -1,0 +1,31 @@
+// Tests whose word counts when real brokers tell different things.
+#include "faults/real/state_sight.h"
+
+#include <doctest/doctest.h>
+
+namespace ordeal::nemesis {
+
+TEST_CASE("the newest metadata of a running node counts, and nothing that a node told before its start") {
+  plan::WorldView view{.nodes = {"n1", "n2"}};
+  StateSight sight(view);
+  const auto ask = [&](const char* function, const std::vector<plan::Value>& arguments) { return sight.ask(function, arguments)->to_string(); };
+  const plan::Value at{TopicPartition{"t", 0}};
+  const plan::Value second = plan::Value::number(2);
+  sight.take(R"({"t":1,"host":"n1","first":true,"changed":{"node":{"image":4},"t/0":{"leader":1,"epoch":7}}})");
+  sight.take(R"({"t":1,"host":"n2","first":true,"changed":{"node":{"image":5},"t/0":{"leader":2,"epoch":0,"end":9}}})");
+  sight.take(R"({"t":2,"host":"n2","fir)");
+  CHECK(ask("leader", {at}) == "2");
+  CHECK(ask("end", {second, at}) == "9");
+  view.killed = {"n2"};
+  CHECK(ask("leader", {at}) == "1");
+  view.killed.clear();
+  sight.started("n2", Instant(Duration(3)));
+  CHECK(ask("end", {second, at}) == "-1");
+  sight.take(R"({"t":4,"host":"n2","first":true,"changed":{}})");
+  CHECK(ask("end", {second, at}) == "-1");
+  sight.take(R"({"t":5,"host":"n1","first":false,"changed":{"t/0":null}})");
+  CHECK(ask("leader", {at}) == "0");
+  CHECK(ask("whole", {}) == "false");
+}
+
+}  // namespace ordeal::nemesis

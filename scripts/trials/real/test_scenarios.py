@@ -1,0 +1,73 @@
+"""Scenarios on real processes: played as in a simulated world, or refused by name."""
+
+import json
+import subprocess
+
+import pytest
+from harness import ROOT, events, ordeal, row, told, verdict
+
+from ordeal import paths
+
+EVERY_WORLD = str(ROOT / "scripts/trials/every_world.yaml")
+
+
+def written(folder, text):
+    (folder / "mine.yaml").write_text(text)
+    return "--scenario", str(folder / "mine.yaml")
+
+
+@pytest.mark.parametrize("client", ["native", pytest.param("librdkafka", marks=pytest.mark.long)])
+def test_one_script_is_played_in_both_worlds(tmp_path, client):
+    for words in (["sim"], ["run", "--client", client]):
+        done = ordeal(tmp_path, *words, "--scenario", EVERY_WORLD)
+        assert done.returncode == 0, told(done)
+    healed = [one["kind"] for one in events(tmp_path) if one["event"] == "fault.heal" and one["verified"]]
+    assert healed == ["net.message", "net.partition", "net.partition", "proc.kill", "net.reset"]
+    assert row(verdict(tmp_path), "lost-commit")["status"] == "held"
+
+
+def test_a_known_bug_shows_by_its_script(tmp_path):
+    done = ordeal(tmp_path, "corpus", "--real", "--bug", "fetch.lso_inclusive", "--json")
+    real = json.loads(done.stdout)["real"]
+    assert real["caught"] and "--scenario fetch.lso_inclusive" in real["again"], told(done)
+
+
+@pytest.mark.parametrize(("step", "more", "why"), [
+    ("{wait: down(n2), within: 300ms, say: n2 dies}", [], "mine.yaml:1:32: wait: never came to pass: n2 dies"),
+    pytest.param("{run: 1h}", ["--time", "2s"], "the script had not ended", marks=pytest.mark.long),
+])
+def test_a_script_that_does_not_end_is_unknown_also_when_judged_or_played_again(tmp_path, step, more, why):
+    scenario = written(tmp_path, f"script: [run: 1s, {{pause: n1}}, {step}]")
+    for words in (["run", *scenario, *more], ["check", "latest"], ["replay", "latest"]):
+        done = ordeal(tmp_path, *words)
+        assert done.returncode == 2 and why in verdict(tmp_path)["sentence"], told(done)
+        (tmp_path / "mine.yaml").unlink(missing_ok=True)
+
+
+@pytest.mark.parametrize(("text", "more", "code", "said"), [
+    ("script: [power_cut: n1, wait: ran() > 0]", [], 64, "needs node.power_cut, ran()"),
+    ("script: [wait: raft_term(n1) > 1]", ["--target", "kafka"], 64, "mine.yaml:1:10: raft_term(): only Ordeal's own broker tells it"),
+    ("plan: {steps: [{do: disk.stall, on: n1}]}", [], 64, "disk.stall: real disks"),
+    ("script: [kil: n1]", [], 64, "mine.yaml:1:10"),
+    ("workload: {rat: 1}", [], 64, "rat"),
+    ("script: [run: 1s]", ["--nodes", "5"], 64, "--nodes: the scenario decides"),
+    ("script: [run: 1s]", ["--target", "compose"], 64, "--target compose"),
+    ("script: [send: {topic: other}]", [], 3, "mine.yaml:1:10: send: other-0 is no partition"),
+])
+def test_what_cannot_be_played_is_named_and_gets_no_verdict(tmp_path, text, more, code, said):
+    done = ordeal(tmp_path, "run", *written(tmp_path, text), *more)
+    assert done.returncode == code and said in done.stdout + done.stderr, told(done)
+    assert not list(tmp_path.glob("*/verdict.json"))
+    assert code == 3 or not list(tmp_path.glob("*/faults.jsonl"))
+
+
+@pytest.mark.long
+def test_a_scenario_with_a_plan_and_a_pipeline(tmp_path):
+    text = "{time: 6s, workload: {eos: {}}, plan: {min_faults: 1, steps: [{when: 2s, do: proc.kill, on: 'followers(t/0)[0]', hold: 1s}]}}"
+    done = ordeal(tmp_path, "run", *written(tmp_path, text))
+    assert done.returncode == 0 and verdict(tmp_path)["counts"]["inputs"] > 100, told(done)
+
+
+def test_the_manual_has_the_table_of_faults():
+    table = subprocess.run([paths.binary("ordeal-nemesis"), "--faults"], capture_output=True, text=True, check=True).stdout
+    assert table in (ROOT / "docs/formats/plan.md").read_text()
