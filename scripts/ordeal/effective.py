@@ -4,7 +4,7 @@ Promises are judged by these (trial.json, `effective`), so where the answers dif
 and of several brokers the weakest.
 """
 
-from ordeal.options import PAGE_CACHE, Spec
+from ordeal.spec import PAGE_CACHE, Spec
 
 _OF_TOPIC = ("min.insync.replicas", "unclean.leader.election.enable", "cleanup.policy", "retention.ms", "retention.bytes")
 

@@ -7,14 +7,13 @@ import random
 import re
 import shlex
 import sys
-from dataclasses import dataclass, field
 from pathlib import Path
 
-from ordeal import clients, paths, scenarios, workloads
+from ordeal import clients, paths, scenarios, targets, workloads
 from ordeal.errors import USAGE, OrdealError, usage
+from ordeal.spec import PAGE_CACHE as PAGE_CACHE, Spec as Spec  # users' targets import both from here
 
 MAX_NODES = 7
-PAGE_CACHE = "9223372036854775807"
 PROMISES = ("declared", "durable", "ordered", "idempotent", "exactly-once", "client")
 PIPELINES = ("full", "eos")  # workloads that have one
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
@@ -28,65 +27,8 @@ PLAN_WORKLOAD = {"acks": "acks", "idempotence": "idempotence", "producers": "pro
 PLAN_CLUSTER = {"nodes": "nodes", "min_isr": "min_isr", "rf": "rf", "durability": "durability"}
 
 
-@dataclass
-class Spec:
-    """One trial, fully decided."""
-
-    seed: int
-    time_s: float
-    nodes: int
-    acks: int
-    idempotence: bool
-    min_isr: int
-    rf: int
-    partitions: int
-    producers: int
-    consumers: int
-    clients: int
-    rate: int
-    value_size: int
-    compression: str
-    client: str
-    durability: str
-    promises: str
-    plan_name: str
-    plan_text: str
-    min_faults: int
-    required: list
-    target: str = "ordeal"
-    topic: str = "t"  # what the workload writes to
-    workload: str = "log"
-    order: str = ""  # of a pipeline's fetch, process and commit
-    workers: int = 0  # of a pipeline or a group; 0: the workload's default
-    client_version: str = ""
-    target_options: dict = field(default_factory=dict)  # the target's own, by their names in OPTIONS
-    mutations: list = field(default_factory=list)
-    settings: dict = field(default_factory=dict)  # --set, Kafka's names
-    workload_extra: dict = field(default_factory=dict)  # fields of the plan's workload that have no option
-    script: dict = field(default_factory=dict)  # of a scenario, in place of the plan's steps (scenarios.py)
-    keep: bool = False
-    fail_fast: bool = False  # the driving ends with the first thing that is certainly wrong
-    out: str | None = None
-    command: str = ""
-
-    @property
-    def client_mutations(self) -> list[str]:
-        return [name for name in self.mutations if name.startswith("cli.")]
-
-    @property
-    def broker_mutations(self) -> list[str]:
-        return [name for name in self.mutations if not name.startswith("cli.")]
-
-    @property
-    def name(self) -> str:
-        mine = f"{self.workload}-{self.seed}"
-        return mine if self.target == "ordeal" else f"{Path(self.target).stem}-{mine}"
-
-
 def add_trial_options(p) -> None:
     """Options without a default here have one in DEFAULTS; None means `not given`, so that a plan may decide."""
-    from ordeal import targets
-
     targets.add_options(p)
     p.add_argument("--seed", type=int, metavar="N", help="draws the faults and the load (default: a random one, printed)")
     p.add_argument("--time", metavar="T", help="how long to drive and break: 60s, 2m (default 60s)")
@@ -152,8 +94,6 @@ def read_plan(name: str) -> tuple[str, str, dict]:
 
 
 def resolve(arguments) -> Spec:
-    from ordeal import targets
-
     target = arguments.target or targets.DEFAULT
     target = str(Path(target).resolve()) if target.endswith(".py") else target  # so that a replay finds it from anywhere
     scenario = _scenario(arguments, targets.find(target))

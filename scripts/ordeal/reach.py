@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterable
 
 from ordeal import paths
 from ordeal.errors import HARNESS, UNKNOWN, OrdealError
-from ordeal.options import Spec
+from ordeal.spec import Spec
 
 RECORDS = ("CreateTopics", "Produce", "Fetch", "ListOffsets")
 OFFSETS = ("FindCoordinator", "OffsetCommit", "OffsetFetch")

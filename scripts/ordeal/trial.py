@@ -15,7 +15,7 @@ from ordeal import clients, document, layout, paths, phases, runs, targets, verd
 from ordeal.errors import HARNESS, PASS, OrdealError, usage
 from ordeal.live import Live
 from ordeal.nemesis import Nemesis, Refused
-from ordeal.options import Spec
+from ordeal.spec import Spec
 from ordeal.tail import Tail, last_lines
 from ordeal.targets.base import refused
 from ordeal.terminal import Terminal, count, seconds

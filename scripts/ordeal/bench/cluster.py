@@ -8,7 +8,7 @@ from ordeal import layout, paths
 from ordeal.bench.loads import CLIENT, Loads
 from ordeal.errors import OrdealError
 from ordeal.nemesis import Nemesis, Refused
-from ordeal.options import PAGE_CACHE
+from ordeal.spec import PAGE_CACHE
 
 START_MS = 30_000
 

@@ -14,7 +14,7 @@ from ordeal import layout, paths, targets
 from ordeal.bench.loads import CLIENT, Loads
 from ordeal.errors import OrdealError
 from ordeal.nemesis import Nemesis, Refused
-from ordeal.options import Spec
+from ordeal.spec import Spec
 
 NODES = 3
 TOPIC = "f"  # of the faults: its leaders are what the watcher looks at

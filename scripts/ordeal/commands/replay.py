@@ -8,7 +8,7 @@ from ordeal.cli import Parser
 from ordeal.commands import sim
 from ordeal.errors import HARNESS, VIOLATION, OrdealError, usage, worst
 from ordeal.errors import OUTCOME_WORDS as WORDS
-from ordeal.options import Spec
+from ordeal.spec import Spec
 from ordeal.trial import Trial
 
 

@@ -15,7 +15,7 @@ from ordeal.conform import door
 from ordeal.conform.dynamic_quorum import DynamicQuorum
 from ordeal.errors import OrdealError
 from ordeal.nemesis import Nemesis, Refused
-from ordeal.options import Spec
+from ordeal.spec import Spec
 from ordeal.targets.base import Target
 from ordeal.targets.external import ask_any, endpoints
 from ordeal.terminal import Terminal

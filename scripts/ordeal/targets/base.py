@@ -9,7 +9,7 @@ from pathlib import Path
 
 from ordeal import layout, paths, runs, workloads
 from ordeal.errors import HARNESS, USAGE, OrdealError, usage
-from ordeal.options import PAGE_CACHE, Spec
+from ordeal.spec import PAGE_CACHE, Spec
 from ordeal.terminal import Terminal
 
 WATCH_FOLDER = "watch"  # under nodes/: where the watcher's trace stands, so that whoever reads traces finds it

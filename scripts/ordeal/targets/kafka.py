@@ -11,7 +11,7 @@ from pathlib import Path
 
 from ordeal import layout
 from ordeal.errors import usage
-from ordeal.options import PAGE_CACHE
+from ordeal.spec import PAGE_CACHE
 from ordeal.targets import kafka_files, kafka_metadata
 from ordeal.targets.base import Target, no_mutations
 from ordeal.terminal import Terminal

@@ -1,0 +1,62 @@
+"""Holds everything that is decided about one trial before it starts."""
+
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+PAGE_CACHE = "9223372036854775807"  # as log.flush.interval.messages: never
+
+
+@dataclass
+class Spec:
+    """One trial, fully decided."""
+
+    seed: int
+    time_s: float
+    nodes: int
+    acks: int
+    idempotence: bool
+    min_isr: int
+    rf: int
+    partitions: int
+    producers: int
+    consumers: int
+    clients: int
+    rate: int
+    value_size: int
+    compression: str
+    client: str
+    durability: str
+    promises: str
+    plan_name: str
+    plan_text: str
+    min_faults: int
+    required: list[str]
+    target: str = "ordeal"
+    topic: str = "t"  # what the workload writes to
+    workload: str = "log"
+    order: str = ""  # of a pipeline's fetch, process and commit
+    workers: int = 0  # of a pipeline or a group; 0: the workload's default
+    client_version: str = ""
+    target_options: dict[str, Any] = field(default_factory=dict)  # the target's own, by their names in OPTIONS
+    mutations: list[str] = field(default_factory=list)
+    settings: dict[str, Any] = field(default_factory=dict)  # --set, Kafka's names
+    workload_extra: dict[str, Any] = field(default_factory=dict)  # fields of the plan's workload that have no option
+    script: dict[str, Any] = field(default_factory=dict)  # of a scenario, in place of the plan's steps (scenarios.py)
+    keep: bool = False
+    fail_fast: bool = False  # the driving ends with the first thing that is certainly wrong
+    out: str | None = None
+    command: str = ""
+
+    @property
+    def client_mutations(self) -> list[str]:
+        return [name for name in self.mutations if name.startswith("cli.")]
+
+    @property
+    def broker_mutations(self) -> list[str]:
+        return [name for name in self.mutations if not name.startswith("cli.")]
+
+    @property
+    def name(self) -> str:
+        mine = f"{self.workload}-{self.seed}"
+        return mine if self.target == "ordeal" else f"{Path(self.target).stem}-{mine}"
