@@ -50,7 +50,7 @@ void fault_changes(const std::vector<FaultSpan>& faults, Changes& changes) {
   for (const FaultSpan& fault : faults) {
     if (!fault.acted()) continue;
     const bool pause = fault.kind == "proc.pause";
-    const bool cut = fault.kind.starts_with("net.") && fault.kind != "net.message";
+    const bool cut = fault.kind.starts_with("net.") && fault.kind != "net.message" && fault.kind != "net.reset";
     if (!pause && !cut) continue;
     for (const std::int32_t node : fault.nodes) {
       changes[node].push_back({fault.begin_ns, 0, pause ? 1 : 0, cut ? 1 : 0});

@@ -173,7 +173,7 @@ Result<Context> read_context(const std::string& folder) {
     auto faults = parse_faults(*text, faults_path, gaps);
     if (!faults) return fail(faults.error());
     context.faults = std::move(*faults);
-    if (world != "sim") context.harness_gaps = std::move(gaps);
+    if (world != "sim") context.harness_gaps.insert(context.harness_gaps.end(), gaps.begin(), gaps.end());
   } else if (world != "sim") {
     context.harness_gaps.push_back(faults_path + " is missing: what the harness did is not known");
   }

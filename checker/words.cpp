@@ -25,6 +25,7 @@ std::string_view family(std::string_view kind) {
   if (kind == "proc.pause") return "pause";
   if (kind == "proc.restart" || kind == "proc.term") return "restart";
   if (kind == "net.message") return "message fault";
+  if (kind == "net.reset") return "connection reset";
   if (kind.starts_with("net.")) return "partition";
   if (kind == "node.power_cut" || kind == "node.crash") return "power cut";
   if (kind.starts_with("disk.")) return "disk fault";

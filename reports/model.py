@@ -24,7 +24,7 @@ KIND_WORDS = {
     "net.isolate": "cut off", "net.partition": "partitioned", "net.halves": "split in halves", "net.link": "link cut",
     "net.simplex": "cut one way", "net.bridge": "bridged", "net.client": "cut from clients",
     "net.leader_from_brokers": "cut from the brokers", "net.message": "messages touched", "proc.kill": "killed", "proc.pause": "paused",
-    "proc.restart": "restarted", "proc.stop": "stopped",
+    "proc.restart": "restarted", "proc.stop": "stopped", "net.reset": "connections reset",
 }
 
 

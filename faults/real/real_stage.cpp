@@ -19,6 +19,8 @@ Status RealStage::play(const scenario::Scenario& scenario) {
   const auto listens = [&](const auto& host) { return !sight_.told(host.first, "orders").empty(); };
   const auto ready = [&] { return std::ranges::all_of(wiring_.orders, listens) && std::get<bool>(ask("whole", {})->is); };
   if (!wait(ready, 30s, false)) return fail(Errc::timed_out, "brokers and clients were not ready for the first step");
+  const bool says_when = !scenario.script.empty() && scenario.script.front().verb == "clients";
+  if (!says_when) ORDEAL_TRY(order({{"verb", "clients"}, {"paused", false}}));
   began_ = now();
   injector_.cuts_add_up = true;
   Status played = scenario::play(scenario.script, scenario.cluster.nodes, *this);

@@ -1,7 +1,7 @@
 """Known bugs on real processes: each by its own script, or by a plan that repeats its schedule until real time plays along.
 
-Which schedule the machine plays is its own affair, so a bug gets a few seeds. Only what the history shows can be named: a bug that the
-simulator names by an invariant is named here by what clients see of it.
+Which schedule the machine plays is its own affair, so a bug gets a few seeds. Only what the history shows can be named: with a plan, a bug
+that the simulator names by an invariant is named by what clients see of it.
 """
 
 import json
@@ -50,15 +50,25 @@ PLANS = {
     "raft.apply_uncommitted": Real("zombie-controller", "22s", "lost-write"),
     "ctl.accept_stale_epoch": Real("late-proposal", "22s"),
 }
-NAMED = {}
-UNSHOWN = {}
+ALONE = "needs one request lost alone: on a real connection those behind it are dropped with it"
+ITSELF = "needs a fault of a message that a node sends to itself, which passes no relay"
+PLACES = "needs coordinators and leaders on certain nodes: the script expects them where its simulated seed puts them"
+# Scripts that real processes play, without coming to the point.
+UNSHOWN = {
+    "idem.accept_gap": ALONE, "idem.any_first_seq": ALONE, "idem.evict_state_with_log_start": ALONE,
+    "txn.drop_marker_on_error": ITSELF, "txn.marker_epoch_ge": ITSELF,
+    "txn.expire_state_ignoring_markers": PLACES, "grp.ignore_pending_txn_offsets": PLACES,
+    "repl.epoch_start_on_first_append": "needs a kill between a follower's cut and its next fetch, within one round trip",
+}
 
 
 def why_not(bug: dict) -> str:
     """The missing fault or condition; empty if its script is played."""
+    if not bug.get("scripted"):
+        return "it has no script: only the search of simulated worlds finds it"
     if refusals := scenarios.find(bug["name"]).refusals(watched=False):
         return "needs " + "; ".join(f"`{what}`: {why}" for what, why, _ in refusals)
-    if bug["property"][:1].isupper() and bug["name"] not in NAMED:
+    if bug["property"][:1].isupper():
         return f"{bug['property']} is asserted by the simulator only"
     return UNSHOWN.get(bug["name"], "")
 
@@ -72,7 +82,7 @@ def play(bug: dict, folder: Path, terminal) -> dict:
     elif why := why_not(bug):
         return {"tried": False, "why": why}
     else:
-        option, plan, words, expected = "--scenario", name, [], NAMED.get(name, bug["property"])
+        option, plan, words, expected = "--scenario", name, [], bug["property"]
     row, began = {"tried": True, "option": option, "plan": plan, "caught": False, "seeds": 0, "expected": expected}, time.monotonic()
     for seed in SEEDS:
         row["seeds"] += 1

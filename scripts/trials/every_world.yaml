@@ -6,6 +6,9 @@ cluster:
         offsets.topic.num.partitions: 1, transaction.state.log.num.partitions: 1}
 workload: {topics: [{name: t, partitions: 1, replication: 3}]}
 script:
+  - clients: off
+  - expect: acked() == 0
+  - clients: on
   - member: {client: m, group: g, topics: [t]}
   - wait: owns(m, t/0) and received(m) > 0
   - hold: {api: EndTxn, as: late}

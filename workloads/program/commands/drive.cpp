@@ -128,6 +128,7 @@ int run_clients(const Arguments& arguments, workload::LogConfig config, int sign
   if (drives.empty()) add(**chosen, arguments.host);
   workload::SideBySide driver(std::move(drives));
   Orders orders(world.env(), arguments, config, progress, &driver, &env_driver);
+  driver.pause(scripted);  // nothing is written before the first step
   if (const Status started = driver.start(); !started) return harness_failure(started.error());
   const Status opened = world.call([&]() -> Status {
     ORDEAL_TRY(env_driver.open(scripted));
