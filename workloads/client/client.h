@@ -48,6 +48,7 @@ struct Reset {
   std::optional<TopicPartition> refused;
   std::int32_t sequence = -1;  // the first one of the refused batch
   NodeId node = kNoNode;       // who refused it
+  std::optional<Instant> at;   // where the client tells
 };
 
 class ProducerClient {
@@ -188,12 +189,15 @@ struct ProducerSettings : ClientSettings {
   std::int32_t max_in_flight = 5;
   std::int32_t retries = -1;  // -1: the client's default
   std::int32_t delivery_timeout_ms = 15000;
+  std::int32_t first_sequence = 0;  // these two of the native client only
+  std::size_t records_max = 0;      // that await their outcome; 0: its default
 };
 
 struct ConsumerSettings : ClientSettings {
   std::string isolation = "read_committed";
   std::int32_t poll_interval_ms = 100;
   std::size_t poll_max = 2000;  // records of one poll
+  bool shows_damage = false;    // the native client hands out batches whose checksum is wrong
 };
 
 struct GroupSettings : ConsumerSettings {
@@ -217,6 +221,7 @@ class ClientFamily {
   virtual std::string version() const = 0;                                 // of the client library
   virtual std::map<std::string, std::string> facts() const { return {}; }  // more for the history's header
   virtual Time& time() { return kernel_time(); }                           // as its clients' users see it pass
+  virtual Duration tick() const { return {}; }  // of producers that need no poll(): how long a paced sender sleeps
   virtual Result<std::unique_ptr<ProducerClient>> producer(const ProducerSettings& settings,
                                                            OnDelivery on_delivery) = 0;
   virtual Result<std::unique_ptr<ConsumerClient>> consumer(const ConsumerSettings& settings,

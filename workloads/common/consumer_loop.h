@@ -1,4 +1,4 @@
-// One consumer thread: reads every partition from its start, by assignment, through a client of any family.
+// One consumer, on a thread or a fiber: reads every partition from its start, by assignment, through a client of any family.
 #pragma once
 
 #include <atomic>
@@ -19,10 +19,12 @@ class ConsumerLoop {
   Status open();
   Status run(const std::atomic<bool>& consuming);
 
+  void close() { consumer_.reset(); }  // for a client that must end where it ran
+
  private:
   Status assign_all();
   void record(const client::ConsumedBatch& batch);
-  void recover(const client::ConsumeError& error);
+  void recover(const client::ConsumeError& error, bool moved);  // moved: the client did so by itself
 
   const LogConfig& config_;
   client::ClientFamily& family_;

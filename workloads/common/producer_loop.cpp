@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "workloads/common/record_delivery.h"
-#include "workloads/common/stopwatch.h"
 
 namespace ordeal::workload {
 namespace {
@@ -24,6 +23,8 @@ client::ProducerSettings producer_settings(const LogConfig& config, const std::s
   settings.max_in_flight = config.max_in_flight;
   settings.retries = config.retries;
   settings.delivery_timeout_ms = config.delivery_timeout_ms;
+  settings.first_sequence = config.first_sequence;
+  settings.records_max = static_cast<std::size_t>(config.outstanding_max);
   return settings;
 }
 
@@ -53,7 +54,7 @@ Status ProducerLoop::open_client() {
 }
 
 void ProducerLoop::on_delivery(const client::Delivery& delivery) {
-  const bool acknowledged = record_delivery(*recorder_, progress_, monotonic_now(), process_, delivery);
+  const bool acknowledged = record_delivery(*recorder_, progress_, family_.time().now(), process_, delivery);
   if (acknowledged && !std::exchange(seen_ok_, true)) progress_.connected.fetch_add(1);
 }
 
@@ -62,31 +63,16 @@ void ProducerLoop::send_one() {
   const std::uint16_t object = targets_[random_.below(targets_.size())];
   const Bytes payload = history::make_payload(run_hash_, {value, object}, static_cast<std::size_t>(config_.value_size));
   const std::string key = key_of(config_.keys, value);
-  recorder_->send_invoke(monotonic_now(), process_, object, value);
+  recorder_->send_invoke(family_.time().now(), process_, object, value);
   progress_.invoked.fetch_add(1, std::memory_order_relaxed);
   const auto refused =
       producer_->produce(objects_[object], key_to_send(as_bytes(key)), payload, pack_tag(value, object));
   if (!refused) return;
-  record_refusal(*recorder_, progress_, monotonic_now(), process_, object, value, refused->error, refused->text);
+  record_refusal(*recorder_, progress_, family_.time().now(), process_, object, value, refused->error, refused->text);
 }
 
-// The time is later than the refusal was, which blames nobody more.
 void ProducerLoop::record_resets() {
-  for (const client::Reset& told : producer_->take_resets()) {
-    history::ProducerReset reset;
-    reset.process = process_;
-    reset.time_ns = static_cast<std::uint64_t>(monotonic_now().time_since_epoch().count());
-    reset.old_producer_id = told.old_id;
-    reset.old_producer_epoch = told.old_epoch;
-    reset.new_producer_id = told.new_id;
-    reset.new_producer_epoch = told.new_epoch;
-    reset.cause_code = told.code;
-    reset.cause_sequence = told.sequence;
-    reset.cause_node = told.node;
-    const auto object = told.refused ? std::ranges::find(objects_, *told.refused) : objects_.end();
-    if (object != objects_.end()) reset.cause_object = static_cast<std::uint16_t>(object - objects_.begin());
-    recorder_->producer_reset(reset);
-  }
+  for (const client::Reset& told : producer_->take_resets()) record_reset(*recorder_, family_.time().now(), process_, told);
 }
 
 Status ProducerLoop::replace_client_if_dead() {
@@ -102,11 +88,11 @@ Status ProducerLoop::replace_client_if_dead() {
 
 Status ProducerLoop::run(const std::atomic<bool>& producing, const std::atomic<bool>& paused) {
   const double rate = config_.producers > 0 ? static_cast<double>(config_.rate) / config_.producers : 0;
-  const Instant start = monotonic_now();
+  const Instant start = family_.time().now();
   std::uint64_t sent = 0;
   while (producing.load(std::memory_order_relaxed)) {
-    const double elapsed = std::chrono::duration<double>(monotonic_now() - start).count();
-    const auto due = rate > 0 ? static_cast<std::uint64_t>(elapsed * rate) : sent + 256;
+    const auto elapsed_us = static_cast<double>((family_.time().now() - start) / 1us);
+    const auto due = rate > 0 ? static_cast<std::uint64_t>(elapsed_us * rate / 1e6) : sent + 256;
     const auto room_max = static_cast<std::size_t>(config_.outstanding_max);
     // When the client is stuck the schedule does not pile up: what could not be sent in its time is skipped.
     if (due > sent + 4096) sent = due - 4096;
@@ -115,7 +101,10 @@ Status ProducerLoop::run(const std::atomic<bool>& producing, const std::atomic<b
       send_one();
       ++sent;
     }
-    producer_->poll(sent < due ? 10 : 1);
+    if (const Duration tick = family_.tick(); tick > Duration::zero())
+      family_.time().sleep_for(rate > 0 ? tick : tick / 10);
+    else
+      producer_->poll(sent < due ? 10 : 1);
     record_resets();
     ORDEAL_TRY(replace_client_if_dead());
     ORDEAL_TRY(health());
@@ -132,8 +121,8 @@ Status ProducerLoop::health() const {
 
 Status ProducerLoop::wind_down() {
   const Instant until =
-      monotonic_now() + std::chrono::milliseconds(static_cast<std::int64_t>(config_.stop_grace_s * 1000));
-  while (producer_->queued() > 0 && !producer_->broken() && monotonic_now() < until) producer_->poll(20);
+      family_.time().now() + std::chrono::milliseconds(static_cast<std::int64_t>(config_.stop_grace_s * 1000));
+  while (producer_->queued() > 0 && !producer_->broken() && family_.time().now() < until) producer_->poll(20);
   producer_->purge_all();
   record_resets();
   const auto broken = producer_->broken();

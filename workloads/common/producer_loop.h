@@ -1,4 +1,4 @@
-// One producer thread: sends unique values through a client of any family and records what becomes of them.
+// One producer, on a thread or a fiber: sends unique values through a client of any family and records what becomes of them.
 #pragma once
 
 #include <atomic>

@@ -1,5 +1,7 @@
 #include "workloads/common/record_delivery.h"
 
+#include <algorithm>
+
 #include "workloads/client/outcome.h"
 
 namespace ordeal::workload {
@@ -52,6 +54,23 @@ void record_refusal(history::Recorder& recorder, Progress& progress, Instant now
                     std::uint16_t object, std::uint64_t value, const std::string& error, const std::string& text) {
   recorder.send_fail(now, process, object, value, detail(error, text, client::Persistence::not_persisted));
   progress.fail.fetch_add(1, std::memory_order_relaxed);
+}
+
+void record_reset(history::Recorder& recorder, Instant now, std::uint16_t process, const client::Reset& told) {
+  history::ProducerReset reset;
+  reset.process = process;
+  reset.time_ns = static_cast<std::uint64_t>(told.at.value_or(now).time_since_epoch().count());
+  reset.old_producer_id = told.old_id;
+  reset.old_producer_epoch = told.old_epoch;
+  reset.new_producer_id = told.new_id;
+  reset.new_producer_epoch = told.new_epoch;
+  reset.cause_code = told.code;
+  reset.cause_sequence = told.sequence;
+  reset.cause_node = told.node;
+  const std::vector<TopicPartition>& objects = recorder.header().objects;
+  const auto object = told.refused ? std::ranges::find(objects, *told.refused) : objects.end();
+  if (object != objects.end()) reset.cause_object = static_cast<std::uint16_t>(object - objects.begin());
+  recorder.producer_reset(reset);
 }
 
 }  // namespace ordeal::workload

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "broker/base/bytes.h"
-#include "workloads/client/delivery.h"
+#include "workloads/client/client.h"
 #include "workloads/common/progress.h"
 #include "workloads/history/writer.h"
 
@@ -28,5 +28,8 @@ bool record_delivery(history::Recorder& recorder, Progress& progress, Instant no
 // The client took nothing, so nothing can have been sent: a definite failure.
 void record_refusal(history::Recorder& recorder, Progress& progress, Instant now, std::uint16_t process,
                     std::uint16_t object, std::uint64_t value, const std::string& error, const std::string& text);
+
+// Where the client does not tell the time, `now` is later than the refusal was, which blames nobody more.
+void record_reset(history::Recorder& recorder, Instant now, std::uint16_t process, const client::Reset& told);
 
 }  // namespace ordeal::workload

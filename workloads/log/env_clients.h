@@ -1,5 +1,5 @@
-// The log workload on Env: native producers and consumers, and the watcher of end offsets. Coroutines on one run queue,
-// so the same code drives the simulator and, with `--client native`, real processes.
+// The log workload on Env: producers and consumers on fibers with the native client, a script's sends, and the watcher of end
+// offsets. The same code drives the simulator and, with `--client native`, real processes.
 #pragma once
 
 #include <functional>
@@ -11,50 +11,18 @@
 #include "broker/env/env.h"
 #include "broker/env/sync.h"
 #include "workloads/client/native/cluster.h"
-#include "workloads/client/native/consumer.h"
+#include "workloads/client/native/family.h"
 #include "workloads/client/native/producer.h"
 #include "workloads/common/config.h"
+#include "workloads/common/consumer_loop.h"
 #include "workloads/common/host_drive.h"
 #include "workloads/common/native.h"
+#include "workloads/common/producer_loop.h"
 #include "workloads/common/progress.h"
 #include "workloads/history/payload.h"
 #include "workloads/history/writer.h"
 
 namespace ordeal::workload {
-
-// How the history tells that a producer has taken another identity. `objects`: as its header has them.
-history::ProducerReset reset_of(const client::EpochChange& change, Instant now, std::uint16_t process,
-                                const std::vector<TopicPartition>& objects);
-
-// Sends unique values at its share of the rate.
-class EnvProducer {
- public:
-  EnvProducer(env::Env& env, const LogConfig& config, std::int32_t index, std::unique_ptr<history::Recorder> recorder,
-              Progress& progress);
-  env::Task<> run(env::Gate* stop);              // until `stop` closes; then awaits outcomes within config.stop_grace_s
-  void pause(bool paused) { paused_ = paused; }  // nothing new is sent meanwhile, nor made up for afterwards
-  history::Recorder& recorder() { return *recorder_; }
-
- private:
-  void send_one();
-  void on_delivery(const client::Delivery& delivery);
-  void on_epoch_change(const client::EpochChange& change);
-
-  env::Env& env_;
-  const LogConfig& config_;
-  std::unique_ptr<history::Recorder> recorder_;
-  Progress& progress_;
-  std::vector<TopicPartition> objects_;
-  std::vector<std::uint16_t> targets_;  // what it writes to
-  std::uint64_t run_hash_;
-  Random random_;
-  std::uint16_t process_;
-  std::uint64_t next_value_ = 0;
-  bool seen_ok_ = false;
-  bool paused_ = false;
-  client::NativeCluster cluster_;
-  std::unique_ptr<client::NativeProducer> producer_;
-};
 
 // Sends records when told to, each burst through a producer of its own. One recorder takes all of them.
 class EnvSends {
@@ -83,31 +51,6 @@ class EnvSends {
   std::vector<TopicPartition> objects_;
   std::uint64_t next_value_ = 0;
   std::uint16_t bursts_ = 0;
-};
-
-// Reads every partition from its start and records what it sees.
-class EnvConsumer {
- public:
-  EnvConsumer(env::Env& env, const LogConfig& config, std::uint16_t process,
-              std::unique_ptr<history::Recorder> recorder, Progress& progress);
-  env::Task<> run(env::Gate* stop);
-  history::Recorder& recorder() { return *recorder_; }
-
- private:
-  std::int64_t record(const client::Fetched& chunk);
-  void record_event(const client::ConsumerEvent& event);
-
-  env::Env& env_;
-  const LogConfig& config_;
-  std::unique_ptr<history::Recorder> recorder_;
-  Progress& progress_;
-  std::vector<TopicPartition> objects_;
-  std::map<TopicPartition, std::uint16_t> object_of_;
-  std::uint64_t run_hash_;
-  std::uint16_t process_;
-  bool seen_record_ = false;
-  client::NativeCluster cluster_;
-  client::NativeConsumer consumer_;
 };
 
 // Asks for the end offset of each partition again and again: one logical process a partition.
@@ -145,7 +88,8 @@ class EnvDriver {
   Result<std::shared_ptr<const EnvSends::Burst>> send(const TopicPartition& at, std::int64_t count, std::int16_t acks,
                                                       Duration within);
 
-  std::vector<history::Recorder*> recorders();
+  std::vector<history::Recorder*> recorders() const { return recorders_; }
+  const Status& failure() const { return first_failure_; }
 
  private:
   env::Env& env_;
@@ -153,8 +97,15 @@ class EnvDriver {
   std::string host_;
   MakeRecorder make_recorder_;
   Progress& progress_;
-  std::vector<std::unique_ptr<EnvProducer>> producers_;
-  std::vector<std::unique_ptr<EnvConsumer>> consumers_;
+  client::Fibers fibers_;
+  client::NativeFamily family_;
+  std::atomic<bool> sending_{true};
+  std::atomic<bool> paused_{false};
+  std::atomic<bool> consuming_{true};
+  Status first_failure_;
+  std::vector<history::Recorder*> recorders_;
+  std::vector<std::unique_ptr<ProducerLoop>> producers_;
+  std::vector<std::unique_ptr<ConsumerLoop>> consumers_;
   std::unique_ptr<EndWatcher> watcher_;
   std::unique_ptr<EnvSends> sends_;
   std::unique_ptr<env::Gate> producing_;  // closing it stops the sending; its tasks are the producers

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "workloads/common/header.h"
-#include "workloads/common/record_fetched.h"
 #include "workloads/log/env_clients.h"
 
 namespace ordeal::workload {
@@ -15,14 +14,6 @@ namespace {
 constexpr std::size_t kWatchedMax = 100;
 constexpr std::uint16_t kConsumerProcesses = 500;
 constexpr std::uint16_t kWatcherProcesses = 700;
-
-client::ConsumerOptions consumer_options(const LogConfig& config) {
-  client::ConsumerOptions options;
-  options.read_committed = config.isolation == "read_committed";
-  options.max_wait = std::chrono::milliseconds(config.poll_interval_ms);
-  options.check_crcs = false;  // that a broker serves damaged batches is to be seen
-  return options;
-}
 
 // It sends a batch again under another identity only if a broker refused it as out of order; the checker holds it to that.
 history::Header producer_header(const LogConfig& config, const std::string& writer) {
@@ -43,54 +34,6 @@ history::ErrorDetail detail_of(const Error& error) {
 }
 
 }  // namespace
-
-EnvConsumer::EnvConsumer(env::Env& env, const LogConfig& config, std::uint16_t process,
-                         std::unique_ptr<history::Recorder> recorder, Progress& progress)
-    : env_(env),
-      config_(config),
-      recorder_(std::move(recorder)),
-      progress_(progress),
-      objects_(config.objects()),
-      run_hash_(history::run_hash(config.run_id)),
-      process_(process),
-      cluster_(env, tested_cluster_options(config, recorder_->header().writer)),
-      consumer_(cluster_, consumer_options(config)) {
-  for (std::size_t i = 0; i < objects_.size(); ++i) object_of_[objects_[i]] = static_cast<std::uint16_t>(i);
-}
-
-std::int64_t EnvConsumer::record(const client::Fetched& chunk) {
-  const ReadBy by{process_, object_of_.at(chunk.tp), run_hash_};
-  return static_cast<std::int64_t>(
-      record_fetched(*recorder_, env_.scheduler.now(), by, chunk, cluster_.switches()).size());
-}
-
-void EnvConsumer::record_event(const client::ConsumerEvent& event) {
-  recorder_->note(fmt::format("process {}: {} at {}: {}", process_, event.tp.to_string(), event.position, event.text));
-  if (event.kind == client::ConsumerEvent::Kind::error) return;
-  recorder_->assign(env_.scheduler.now(), process_, object_of_.at(event.tp), event.offset);
-}
-
-Task<> EnvConsumer::run(env::Gate* stop) {
-  for (std::size_t i = 0; i < objects_.size(); ++i) {
-    recorder_->assign(env_.scheduler.now(), process_, static_cast<std::uint16_t>(i), 0);
-    consumer_.assign(objects_[i], 0);
-  }
-  while (!stop->closing()) {
-    recorder_->poll_invoke(env_.scheduler.now(), process_);
-    client::Polled polled =
-        co_await consumer_.poll(env_.scheduler.now() + std::chrono::milliseconds(config_.poll_interval_ms));
-    std::int64_t count = 0;
-    for (const client::Fetched& chunk : polled.chunks) count += record(chunk);
-    recorder_->poll_done(env_.scheduler.now(), process_, history::Type::ok, count);
-    // A changed position orders nothing before it: it comes after the poll that noticed.
-    for (const client::ConsumerEvent& event : polled.events) record_event(event);
-    progress_.polls.fetch_add(1, std::memory_order_relaxed);
-    progress_.reads.fetch_add(static_cast<std::uint64_t>(count), std::memory_order_relaxed);
-    if (count > 0 && !std::exchange(seen_record_, true)) progress_.connected.fetch_add(1);
-  }
-  cluster_.close();
-  co_await consumer_.close();
-}
 
 EndWatcher::EndWatcher(env::Env& env, const LogConfig& config, std::unique_ptr<history::Recorder> recorder)
     : env_(env),
@@ -134,10 +77,12 @@ EnvDriver::EnvDriver(env::Env& env, LogConfig config, std::string host, MakeReco
       host_(std::move(host)),
       make_recorder_(std::move(make_recorder)),
       progress_(progress),
+      fibers_(env),
+      family_(env, fibers_, {config_.switches}),
       producing_(std::make_unique<env::Gate>(env.scheduler)),
       reading_(std::make_unique<env::Gate>(env.scheduler)) {}
 
-EnvDriver::~EnvDriver() = default;
+EnvDriver::~EnvDriver() { fibers_.end_all(); }
 
 Status EnvDriver::open(bool with_sends, std::int32_t others) {
   const std::int32_t senders = config_.producers + (with_sends ? 1 : 0) + others;
@@ -146,24 +91,29 @@ Status EnvDriver::open(bool with_sends, std::int32_t others) {
     give_values(header, config_, i, senders);
     auto recorder = make_recorder_(std::move(header));
     if (!recorder) return fail(recorder.error());
-    producers_.push_back(std::make_unique<EnvProducer>(env_, config_, i, std::move(*recorder), progress_));
+    recorders_.push_back(recorder->get());
+    producers_.push_back(std::make_unique<ProducerLoop>(config_, family_, i, std::move(*recorder), progress_));
+    ORDEAL_TRY(producers_.back()->open());
   }
   if (with_sends) {
     history::Header header = producer_header(config_, host_ + "-sends");
     give_values(header, config_, config_.producers, senders);
     auto recorder = make_recorder_(std::move(header));
     if (!recorder) return fail(recorder.error());
+    recorders_.push_back(recorder->get());
     sends_ = std::make_unique<EnvSends>(env_, config_, std::move(*recorder), progress_);
   }
   for (std::int32_t i = 0; i < config_.consumers; ++i) {
     auto recorder = make_recorder_(native_header(config_, fmt::format("{}-consumer-{}", host_, i)));
     if (!recorder) return fail(recorder.error());
+    recorders_.push_back(recorder->get());
     const auto process = static_cast<std::uint16_t>(config_.process_base + kConsumerProcesses + i);
-    consumers_.push_back(std::make_unique<EnvConsumer>(env_, config_, process, std::move(*recorder), progress_));
+    consumers_.push_back(std::make_unique<ConsumerLoop>(config_, family_, process, std::move(*recorder), progress_));
   }
   if (config_.list_end_interval_ms > 0) {
     auto recorder = make_recorder_(native_header(config_, host_ + "-watcher"));
     if (!recorder) return fail(recorder.error());
+    recorders_.push_back(recorder->get());
     watcher_ = std::make_unique<EndWatcher>(env_, config_, std::move(*recorder));
   }
   return {};
@@ -205,17 +155,32 @@ Task<Status> EnvDriver::await_leaders(Instant deadline) {
 }
 
 void EnvDriver::start() {
-  for (auto& producer : producers_) producing_->spawn(producer->run(producing_.get()), "log-producer");
-  for (auto& consumer : consumers_) reading_->spawn(consumer->run(reading_.get()), "log-consumer");
+  const auto note = [this](const Status& ended) {
+    if (first_failure_) first_failure_ = ended;
+  };
+  for (auto& loop : producers_)
+    producing_->spawn(fibers_.run([this, &loop, note] { note(loop->run(sending_, paused_)); }), "log-producer");
+  for (auto& loop : consumers_) {
+    const auto read = [this, &loop, note] {
+      const Status opened = loop->open();
+      note(opened ? loop->run(consuming_) : opened);
+      loop->close();
+    };
+    reading_->spawn(fibers_.run(read), "log-consumer");
+  }
   if (watcher_) reading_->spawn(watcher_->run(reading_.get()), "log-watcher");
 }
 
-Task<> EnvDriver::stop_sending() { co_await producing_->close(); }
+Task<> EnvDriver::stop_sending() {
+  sending_ = false;
+  co_await producing_->close();
+}
 
 Task<Status> EnvDriver::stop() {
-  co_await producing_->close();
+  co_await stop_sending();
+  consuming_ = false;
   co_await reading_->close();
-  Status first;
+  Status first = first_failure_;
   for (history::Recorder* recorder : recorders()) {
     const Status closed = recorder->close();
     if (!closed && first) first = closed;
@@ -223,23 +188,12 @@ Task<Status> EnvDriver::stop() {
   co_return first;
 }
 
-void EnvDriver::pause_sending(bool paused) {
-  for (auto& producer : producers_) producer->pause(paused);
-}
+void EnvDriver::pause_sending(bool paused) { paused_ = paused; }
 
 Result<std::shared_ptr<const EnvSends::Burst>> EnvDriver::send(const TopicPartition& at, std::int64_t count,
                                                                std::int16_t acks, Duration within) {
   if (!sends_) return fail(Errc::unsupported, "the clients were opened without sends");
   return sends_->send(at, count, acks, within, *producing_);
-}
-
-std::vector<history::Recorder*> EnvDriver::recorders() {
-  std::vector<history::Recorder*> all;
-  for (auto& producer : producers_) all.push_back(&producer->recorder());
-  if (sends_) all.push_back(&sends_->recorder());
-  for (auto& consumer : consumers_) all.push_back(&consumer->recorder());
-  if (watcher_) all.push_back(&watcher_->recorder());
-  return all;
 }
 
 }  // namespace ordeal::workload

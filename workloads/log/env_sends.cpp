@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "workloads/client/native/waiting_clients.h"
 #include "workloads/common/record_delivery.h"
 #include "workloads/log/env_clients.h"
 
@@ -34,7 +35,8 @@ struct EnvSends::Sender {
             ++acknowledged;
         },
         [this, &owner](const client::EpochChange& change) {
-          owner.recorder_->producer_reset(reset_of(change, owner.env_.scheduler.now(), process, owner.objects_));
+          for (const client::Reset& reset : client::resets_of({change}))
+            record_reset(*owner.recorder_, owner.env_.scheduler.now(), process, reset);
         });
   }
   static client::ClusterOptions options(EnvSends& owner, std::uint16_t process) {

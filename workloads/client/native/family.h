@@ -26,6 +26,7 @@ class NativeFamily final : public ClientFamily {
   std::string version() const override { return ORDEAL_VERSION; }
   std::map<std::string, std::string> facts() const override;
   Time& time() override { return fibers_; }
+  Duration tick() const override { return 5ms; }
   Result<std::unique_ptr<ProducerClient>> producer(const ProducerSettings& settings, OnDelivery on_delivery) override;
   Result<std::unique_ptr<ConsumerClient>> consumer(const ConsumerSettings& settings,
                                                    std::vector<TopicPartition> table) override;

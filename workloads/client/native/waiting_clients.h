@@ -1,4 +1,4 @@
-// The clients that NativeFamily makes; private to family.cpp and waiting_*.cpp.
+// The clients that NativeFamily makes.
 //
 // Each has connections of its own. Destroying one is a crash: its connections end, nobody is told anything.
 #pragma once
@@ -26,13 +26,13 @@ class WaitingProducer final : public ProducerClient {
   std::size_t queued() const override { return producer_.queued(); }
   std::optional<Error> fatal_error() const override { return std::nullopt; }  // it goes on under another epoch
   void purge_all() override;
-  std::vector<Reset> take_resets() override { return resets_of(std::exchange(changes_, {})); }
+  std::vector<Reset> take_resets() override { return std::exchange(resets_, {}); }
 
  private:
   Fibers& fibers_;
   int served_ = 0;
   bool purged_ = false;
-  std::vector<EpochChange> changes_;
+  std::vector<Reset> resets_;
   NativeCluster cluster_;
   NativeProducer producer_;
 };

@@ -15,6 +15,7 @@ ConsumerOptions consumer_options(const GroupSettings& settings) {
   ConsumerOptions options;
   options.read_committed = settings.isolation == "read_committed";
   options.max_wait = std::chrono::milliseconds(settings.poll_interval_ms);
+  options.check_crcs = !settings.shows_damage;
   return options;
 }
 
@@ -137,13 +138,14 @@ void WaitingMember::take(const Fetched& chunk, ConsumedBatch& batch) {
   if (!batches) return trouble(batches.error());
   for (const UnpackedBatch& one : *batches) {
     if (one.view.is_control() || one.aborted) continue;
+    if (!one.crc_ok && cluster_.switches().is_on(mutation::Bug::cli_skip_corrupt)) continue;
     auto reader = wire::RecordReader::open(one.view);
-    if (!reader) return trouble(reader.error());
+    if (!reader) trouble(reader.error());
     wire::Record record;
-    while (true) {
+    while (reader) {
       const auto more = reader->next(record);
-      if (!more) return trouble(more.error());
-      if (!*more) break;
+      if (!more) trouble(more.error());
+      if (!more || !*more) break;
       if (record.offset < chunk.from) continue;
       Held held;
       held.object = object->second;

@@ -60,6 +60,8 @@ ProducerOptions native_producer_options(const ProducerSettings& settings) {
   options.linger = std::chrono::milliseconds(settings.linger_ms);
   options.delivery_timeout = std::chrono::milliseconds(settings.delivery_timeout_ms);
   options.retries = settings.retries;
+  options.first_sequence = settings.first_sequence;
+  if (settings.records_max > 0) options.records_max = settings.records_max;
   return options;
 }
 
@@ -93,7 +95,9 @@ WaitingProducer::WaitingProducer(env::Env& env, Fibers& fibers, ClusterOptions c
             ++served_;
             told(delivery);
           },
-          [this](const EpochChange& change) { changes_.push_back(change); }) {}
+          [this](const EpochChange& change) {
+            for (Reset& reset : resets_of({change})) resets_.emplace_back(std::move(reset)).at = fibers_.now();
+          }) {}
 
 WaitingProducer::~WaitingProducer() { purge_all(); }
 

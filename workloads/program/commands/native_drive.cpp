@@ -42,7 +42,7 @@ void NativeDrive::pause(bool paused) {
   workers_.pause(paused);
 }
 
-bool NativeDrive::failed() const { return !world_.call([this] { return workers_.failure(); }); }
+bool NativeDrive::failed() const { return !world_.call([this] { return plain_.failure() ? workers_.failure() : plain_.failure(); }); }
 
 env::Task<Status> NativeDrive::wind_down() {
   co_await plain_.stop_sending();
