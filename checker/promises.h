@@ -40,7 +40,6 @@ class Promises {
   static Result<Promises> parse(std::string_view json);
 
   const std::vector<PropertyInfo>& properties() const { return properties_; }
-  const std::map<std::string, std::vector<std::string>>& fact_values() const { return facts_; }
   std::vector<std::string> set_names() const;
 
   // First rule that matches. With a set that names `property`, the set's assumptions replace the facts first, so that

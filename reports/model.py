@@ -21,9 +21,8 @@ VERDICT_SAYS = {"pass": "every promise of this configuration was kept, and all t
                 "unknown": "nothing was found broken, but something is missing to say that every promise was kept"}
 
 KIND_WORDS = {
-    "net.isolate": "cut off", "net.partition": "partitioned", "net.halves": "split in halves", "net.link": "link cut",
-    "net.simplex": "cut one way", "net.bridge": "bridged", "net.client": "cut from clients",
-    "net.leader_from_brokers": "cut from the brokers", "net.message": "messages touched", "proc.kill": "killed", "proc.pause": "paused",
+    "net.isolate": "cut off", "net.partition": "partitioned", "net.link": "link cut",
+    "net.simplex": "cut one way", "net.message": "messages touched", "proc.kill": "killed", "proc.pause": "paused",
     "proc.restart": "restarted", "proc.stop": "stopped", "net.reset": "connections reset",
 }
 

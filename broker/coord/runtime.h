@@ -100,7 +100,7 @@ class Runtime {
   // The epoch in which the shard is loaded; nullopt: it is not.
   std::optional<LeaderEpoch> epoch_of(PartitionId partition) const;
   // Replays the log into a fresh shard, as far as the loaded one has come, and says what only one of the two holds
-  // (Shard::durable). Empty: they agree, or there is none loaded. For whoever tests this (CORPUS 37).
+  // (Shard::durable). Empty: they agree, or there is none loaded. For whoever tests this.
   env::Task<std::vector<std::string>> differs_from_log(PartitionId partition);
 
   // Decides on the shard now: the call reaches `decide` before it first suspends, unless the log is held by a blocking

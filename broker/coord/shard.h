@@ -108,7 +108,7 @@ class Shard {
   // has to come due again. May answer others, but writes nothing.
   virtual Effects refused(const Batch& batch, bool too_large, const Now& now) = 0;
   // What replay has made of the records, a line for each thing, in a fixed order: shards that have replayed the same log
-  // have the same lines, whatever else they know (CORPUS 37).
+  // have the same lines, whatever else they know.
   virtual std::vector<std::string> durable() const = 0;
 
   // From now on it is noted which keys' state replay changes: once everything that the view has was replayed.

@@ -131,7 +131,6 @@ class PartitionLog {
   // prepare (run queue) -> run (anywhere, once) -> complete (run queue, always). complete advances flushed_end or, if
   // run failed, fails the log and returns the error.
   bool needs_flush() const;
-  bool flush_outstanding() const { return flush_outstanding_; }
   FlushTicket prepare_flush();
   Status complete_flush(const FlushTicket& ticket);
   Status flush();  // [slow] all three

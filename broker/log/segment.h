@@ -76,7 +76,6 @@ class Segment {
     if (max_timestamp_ >= 0) return max_timestamp_;
     return file_ ? file_->modified() : kNoTimestamp;
   }
-  Offset max_timestamp_offset() const { return max_timestamp_offset_; }  // last offset of the batch that holds it
   const OffsetIndex& offsets() const { return offsets_; }
   const TimeIndex& times() const { return times_; }
   TxnIndex& aborted() { return aborted_; }
@@ -163,7 +162,7 @@ class Segment {
   std::uint64_t bytes_since_entry_ = 0;
   WallMs first_timestamp_ = kNoTimestamp;
   WallMs max_timestamp_ = kNoTimestamp;
-  Offset max_timestamp_offset_ = kNoOffset;
+  Offset max_timestamp_offset_ = kNoOffset;  // last offset of the batch that holds it
   LeaderEpoch last_epoch_ = kNoEpoch;
 };
 

@@ -1,5 +1,5 @@
 // Which transactional batches compaction may drop: the data of aborted transactions at once, a marker only when a whole
-// pass met nothing of its transaction any more (CORPUS C13). Pure.
+// pass met nothing of its transaction any more. Pure.
 //
 // A pass reads from the start of the log in offset order and never beyond what is stable, so that it meets every batch
 // of a transaction before its marker.

@@ -3,7 +3,7 @@
 // The coordinator alone knows whether a partition is in a producer's open transaction, and asking it takes a while in
 // which that transaction may end: then the batch would open one that nobody ends. So a guard is taken before the
 // coordinator is asked, every marker of the producer voids the guards that are out, and the append is refused with a
-// void one (CORPUS C2, C3). Guards are of this log object only: a restart or a truncation voids them all.
+// void one. Guards are of this log object only: a restart or a truncation voids them all.
 #pragma once
 
 #include <cstdint>

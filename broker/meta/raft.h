@@ -15,7 +15,7 @@
 // would have to halts. The voters change by one at a time, each change committed before the next begins.
 //
 // Sources: Ongaro's thesis (pre-vote 9.6, check-quorum 6.2, transfer 3.10, single-server
-// changes 4.1 with the author's correction), KIP-595, KIP-853, KIP-996; CORPUS.md group F.
+// changes 4.1 with the author's correction), KIP-595, KIP-853, KIP-996; docs/corpus.md, group F.
 #pragma once
 
 #include <deque>
@@ -142,7 +142,6 @@ class Raft {
   const VoterSet& voters() const { return voters_.back().set; }
   Index voters_index() const { return voters_.back().index; }  // of the entry that brought them; 0: configured
   bool is_voter(NodeId node) const { return voters().contains(node); }
-  const VoterSet& guides() const { return guides_; }  // voters as others named them, while this node asks for the log
   // A leader with a blank voter needs one more entry to see that all others still follow: any will do.
   bool wants_entry() const;
   // Of a leader, for its followers: that it lives. They say nothing else, so they may leave while effects are still

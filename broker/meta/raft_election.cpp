@@ -109,7 +109,7 @@ void Raft::take_lead(Instant now) {
     progress.heard = now + (patience() - 1) * config_.election_timeout;
     progress_.emplace(voter, progress);
   }
-  // Entries of earlier terms commit only together with this one (CORPUS F3).
+  // Entries of earlier terms commit only together with this one.
   append_own(EntryKind::leader_change, {});
   term_start_ = last_index();
   replicate_to_all(now);

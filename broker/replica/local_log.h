@@ -2,7 +2,7 @@
 //
 // Everything is asked for in one leader epoch, the one in which the caller took the partition over: as soon as this
 // node leads it in another epoch, or not at all, every call answers NOT_LEADER_OR_FOLLOWER. So nothing is ever written
-// on behalf of a leadership that is over (CORPUS C14).
+// on behalf of a leadership that is over.
 //
 // A log may be held for a while by a blocking job; then append() nothing may be appended to it: busy() tells,
 // when_free() waits.

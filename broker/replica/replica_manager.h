@@ -224,7 +224,7 @@ struct Options {
   bool fsync = true;                     // log.flush.interval.messages=1; false: page-cache durability
   log::LogConfig log;                    // defaults of every topic; topic configs from the image override
   std::int32_t min_insync_replicas = 1;  // default of every topic
-  Duration replica_lag_time_max = 30s;
+  Duration replica_lag_time_max{};  // replica.lag.time.max.ms
   Duration replica_fetch_wait_max = 500ms;
   Duration replica_fetch_backoff = 100ms;
   Duration replica_request_timeout = 30s;

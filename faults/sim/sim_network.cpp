@@ -227,7 +227,6 @@ void SimNetwork::process(const ConnectionPtr& connection, int side, Packet packe
       to.wake(to.writer);
       return;
     case Packet::Kind::data:
-      delivered_bytes_ += packet.bytes.size();
       to.inbox.insert(to.inbox.end(), packet.bytes.begin(), packet.bytes.end());
       break;
     default:

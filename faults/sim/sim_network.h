@@ -105,7 +105,6 @@ class SimNetwork {
   // `host` forgets its connections with `peer`: errors here at once, silence there until it sends. How many.
   std::size_t half_open(const std::string& host, const std::string& peer, std::uint16_t port = 0);
 
-  std::uint64_t delivered_bytes() const { return delivered_bytes_; }
   std::size_t open_connections() { return alive().size(); }
 
  private:
@@ -161,7 +160,6 @@ class SimNetwork {
   std::map<std::string, std::uint16_t> ephemeral_;
   std::map<Link, std::uint64_t> opened_;  // connections so far, to name their streams of draws
   std::uint64_t next_connection_ = 1;
-  std::uint64_t delivered_bytes_ = 0;
 };
 
 // The env::Network of one incarnation on one host.

@@ -4,7 +4,7 @@
 // becomes of them). JoinGroup and SyncGroup are answered by later events: the end of the round, the leader's
 // assignment, a timer.
 //
-// Invariants (CORPUS 34, 36, 37)
+// Invariants
 //   - What is in Group::durable, offsets and staged is replay's doing alone: a shard rebuilt from its records has the
 //     same. An assignment leaves only together with the record that has it, so a generation handed out is in the log.
 //   - An offset commit is taken from a member of the present generation, or while nobody is in the group.

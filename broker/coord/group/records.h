@@ -3,7 +3,7 @@
 //
 // A key begins with its version, which also says what it is: 0 and 1 a committed offset, 2 a group. Others are of
 // Kafka's newer kinds of groups: whoever replays passes over them. Values begin with their version; every version Kafka
-// has ever written is read (a field a version lacks means "none": CORPUS D1), the newest is written.
+// has ever written is read (a field a version lacks means "none"), the newest is written.
 #pragma once
 
 #include <optional>

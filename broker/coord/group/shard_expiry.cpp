@@ -1,6 +1,6 @@
 // What goes by itself: offsets nobody has used for long, those of deleted topics, groups with nothing left in them.
 //
-// Never (CORPUS D2, D11): offsets of a group that is between rounds, of topics that its members read, or that an open
+// Never: offsets of a group that is between rounds, of topics that its members read, or that an open
 // transaction has staged.
 #include <algorithm>
 

@@ -9,7 +9,7 @@ namespace ordeal::coord::group {
 using wire::OffsetFetchRequest;
 using wire::OffsetFetchResponse;
 
-// The fence of CORPUS D5 and D8: a member that missed a round commits nothing, in a transaction or out of one.
+// A member that missed a round commits nothing, in a transaction or out of one.
 wire::ErrorCode GroupShard::check_commit(const Group* group, std::int32_t generation, const std::string& member_id,
                                          const std::optional<std::string>& instance_id, bool transactional) const {
   const Code refusal = fence_commit(group, generation, member_id, instance_id, transactional);

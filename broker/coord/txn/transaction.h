@@ -32,9 +32,6 @@ enum class State : std::int8_t {
 std::string_view state_name(State state);  // "PrepareCommit"
 std::optional<State> find_state(std::string_view name);
 inline bool ending(State state) { return state == State::prepare_commit || state == State::prepare_abort; }
-inline bool at_rest(State state) {
-  return state == State::empty || state == State::complete_commit || state == State::complete_abort;
-}
 
 // Epochs go from 0 to 32766; 32767 is only ever a marker's, to fence 32766.
 inline constexpr ProducerEpoch kNoProducerEpoch = -1;
