@@ -5,6 +5,7 @@ from pathlib import Path
 from typing import Any
 
 PAGE_CACHE = "9223372036854775807"  # as log.flush.interval.messages: never
+PRODUCER_BUGS = ("txn.reinit_after_expiry", "txn.timeout_as_invalid_state")  # of the native client, despite their names
 
 
 @dataclass
@@ -50,7 +51,8 @@ class Spec:
 
     @property
     def client_mutations(self) -> list[str]:
-        return [name for name in self.mutations if name.startswith("cli.")]
+        also = PRODUCER_BUGS if self.client == "native" else ()
+        return [name for name in self.mutations if name.startswith("cli.") or name in also]
 
     @property
     def broker_mutations(self) -> list[str]:

@@ -94,7 +94,8 @@ void set_mutations(LogConfig& config, const json& value) {
   for (const std::string& name : string_list(value)) {
     const auto bug = mutation::find_bug(name);
     if (!bug) throw FieldError{fmt::format("'{}' is no known bug", name)};
-    if (!mutation::info_of(*bug).name.starts_with("cli."))
+    const bool of_producer = *bug == mutation::Bug::txn_reinit_after_expiry || *bug == mutation::Bug::txn_timeout_as_invalid_state;
+    if (!of_producer && !mutation::info_of(*bug).name.starts_with("cli."))
       throw FieldError{fmt::format("{} is a bug of brokers, not of clients", name)};
     config.mutations.push_back(*bug);
   }
