@@ -29,7 +29,8 @@ class StateFile {
       if (before[key] != value) changed[key] = value;
     }
     before = std::move(state);
-    const nlohmann::json line{{"t", seen.time_since_epoch().count()}, {"host", host}, {"first", first}, {"changed", changed}};
+    const nlohmann::json line{
+        {"t", seen.time_since_epoch().count()}, {"host", host}, {"first", first}, {"changed", changed}};
     if (first) file_ << '\n';  // a process that was killed may have left half a line
     file_ << line.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) << std::endl;
     return file_ ? Status{} : fail(Errc::io, path_ + ": cannot be written");

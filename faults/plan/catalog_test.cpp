@@ -6,7 +6,14 @@
 namespace ordeal::plan {
 
 TEST_CASE("every fault is found by its name, and what is printed of its parameters is read again") {
-  const Params odd{.listeners = {ListenerClass::control}, .by = 2s, .path = "log", .count = 3, .byte = -4, .offset = -5s, .ppm = -7, .set = {{"a", "b"}}};
+  const Params odd{.listeners = {ListenerClass::control},
+                   .by = 2s,
+                   .path = "log",
+                   .count = 3,
+                   .byte = -4,
+                   .offset = -5s,
+                   .ppm = -7,
+                   .set = {{"a", "b"}}};
   for (const FaultKind& kind : kFaultKinds) {
     CAPTURE(std::string(kind.name));
     CHECK(parse_verb(kind.name) == kind.verb);

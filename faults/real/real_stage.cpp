@@ -17,7 +17,9 @@ RealStage::RealStage(Loop& loop, World& world, Injector& injector, Wiring wiring
 
 Status RealStage::play(const scenario::Scenario& scenario) {
   const auto listens = [&](const auto& host) { return !sight_.told(host.first, "orders").empty(); };
-  const auto ready = [&] { return std::ranges::all_of(wiring_.orders, listens) && std::get<bool>(ask("whole", {})->is); };
+  const auto ready = [&] {
+    return std::ranges::all_of(wiring_.orders, listens) && std::get<bool>(ask("whole", {})->is);
+  };
   if (!wait(ready, 30s, false)) return fail(Errc::timed_out, "brokers and clients were not ready for the first step");
   const bool says_when = !scenario.script.empty() && scenario.script.front().verb == "clients";
   if (!says_when) ORDEAL_TRY(order({{"verb", "clients"}, {"paused", false}}));
@@ -25,14 +27,16 @@ Status RealStage::play(const scenario::Scenario& scenario) {
   injector_.cuts_add_up = true;
   Status played = scenario::play(scenario.script, scenario.cluster.nodes, *this);
   injector_.cuts_add_up = false;
-  if (!played && played.error().code == Errc::not_found) played.error().code = Errc::timed_out;  // it depends on real time
+  if (!played && played.error().code == Errc::not_found)
+    played.error().code = Errc::timed_out;  // it depends on real time
   return played;
 }
 
 Status RealStage::make_whole() {
   interrupted_ = false;
   for (const std::string& id : injector_.active()) injector_.heal(id);
-  if (!wait([&] { return injector_.active().empty(); }, 60s, false)) return fail(Errc::timed_out, "not every fault was healed");
+  if (!wait([&] { return injector_.active().empty(); }, 60s, false))
+    return fail(Errc::timed_out, "not every fault was healed");
   return order({{"verb", "clients"}, {"paused", false}});
 }
 
@@ -89,7 +93,7 @@ Status RealStage::start(NodeId node) {
   Managed* const process = world_.find(host);
   if (process == nullptr) return fail(Errc::invalid_argument, host + " was never started");
   if (process->running()) return {};
-  ORDEAL_TRY(world_.start(*process));  // it had ended by itself
+  ORDEAL_TRY(world_.start(*process));                                                     // it had ended by itself
   world_.when_serving(*process, process->ready_timeout, [](const Result<Duration>&) {});  // told by its own events
   return {};
 }
@@ -124,7 +128,8 @@ Result<plan::Value> RealStage::ask(std::string_view function, std::span<const pl
   return sight_.ask(function, arguments);
 }
 
-Result<plan::Value> RealStage::count(const std::string& kind, const std::vector<std::pair<std::string, plan::Value>>& fields) const {
+Result<plan::Value> RealStage::count(const std::string& kind,
+                                     const std::vector<std::pair<std::string, plan::Value>>& fields) const {
   plan::EventPattern pattern{.kind = kind};
   for (const auto& [field, value] : fields) {
     const auto* text = std::get_if<std::string>(&value.is);

@@ -33,8 +33,10 @@ class RealStage final : private scenario::Stage {
   Status start(NodeId node) override;
   Status order(const nlohmann::json& order) override;
   [[nodiscard]] nlohmann::json client(int number) const override;
-  [[nodiscard]] Result<plan::Value> ask(std::string_view function, std::span<const plan::Value> arguments) const override;
-  [[nodiscard]] Result<plan::Value> count(const std::string& kind, const std::vector<std::pair<std::string, plan::Value>>& fields) const override;
+  [[nodiscard]] Result<plan::Value> ask(std::string_view function,
+                                        std::span<const plan::Value> arguments) const override;
+  [[nodiscard]] Result<plan::Value> count(
+      const std::string& kind, const std::vector<std::pair<std::string, plan::Value>>& fields) const override;
   [[nodiscard]] Status outcome_of(const std::string& id) const;
 
   Loop& loop_;

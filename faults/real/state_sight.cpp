@@ -29,16 +29,19 @@ void StateSight::take(std::string_view line) {
 const nlohmann::json& StateSight::told(const std::string& host, const std::string& key) const {
   static const nlohmann::json nothing = nlohmann::json::object();
   const auto found = hosts_.find(host);
-  if (found == hosts_.end() || view_.killed.contains(host) || found->second.seen < found->second.started) return nothing;
+  if (found == hosts_.end() || view_.killed.contains(host) || found->second.seen < found->second.started)
+    return nothing;
   const auto row = found->second.state.find(key);
   return row == found->second.state.end() ? nothing : row->second;
 }
 
-// By the newest metadata. Brokers that do not tell how new theirs is: by the leader epoch, then the controller, then the leader.
+// By the newest metadata. Brokers that do not tell how new theirs is: by the leader epoch, then the controller, then
+// the leader.
 const nlohmann::json& StateSight::newest(const std::string& key) const {
   const auto rank = [&](const std::string& host) {
     const nlohmann::json& row = told(host, key);
-    return std::tuple(told(host, "node").value("image", std::int64_t{-1}), !row.empty(), row.value("epoch", -1), host == view_.controller, row.value("leads", false));
+    return std::tuple(told(host, "node").value("image", std::int64_t{-1}), !row.empty(), row.value("epoch", -1),
+                      host == view_.controller, row.value("leads", false));
   };
   return told(*std::ranges::max_element(view_.nodes, {}, rank), key);
 }
@@ -61,7 +64,9 @@ plan::Value StateSight::of_world(std::string_view function) const {
   using plan::Value;
   if (function == "whole") return Value::truth(whole());
   if (function == "voters") return scenario::value_in(newest("node"), function);
-  if (function == "controller") return Value::number(told(view_.controller, "node").contains("serving") ? number_of(view_.controller) : plan::kNobody);
+  if (function == "controller")
+    return Value::number(told(view_.controller, "node").contains("serving") ? number_of(view_.controller)
+                                                                            : plan::kNobody);
   if (function == "nodes") {
     plan::Nodes nodes;
     std::ranges::transform(view_.nodes, std::back_inserter(nodes), number_of);
@@ -77,8 +82,10 @@ Result<plan::Value> StateSight::ask(std::string_view function, std::span<const p
   if (arguments.empty()) return of_world(function);
   if (const auto* node = std::get_if<std::int64_t>(&arguments[0].is)) {
     const std::string host = host_of(*node);
-    if (function == "down") return Value::truth(view_.killed.contains(host) || std::ranges::count(view_.nodes, host) == 0);
-    if (function == "fenced") return Value::truth(std::ranges::count(newest("node").value("unfenced", plan::Nodes{}), *node) == 0);
+    if (function == "down")
+      return Value::truth(view_.killed.contains(host) || std::ranges::count(view_.nodes, host) == 0);
+    if (function == "fenced")
+      return Value::truth(std::ranges::count(newest("node").value("unfenced", plan::Nodes{}), *node) == 0);
     return scenario::value_in(told(host, arguments.size() == 2 ? key_of(arguments[1]) : "node"), function);
   }
   const nlohmann::json& partition = newest(key_of(arguments[0]));
@@ -91,7 +98,8 @@ Result<plan::Value> StateSight::ask(std::string_view function, std::span<const p
 
 std::int64_t StateSight::count(const plan::EventPattern& pattern) const {
   if (!events_.contains(pattern.kind)) return 0;
-  return std::ranges::count_if(events_.at(pattern.kind), [&](const auto& event) { return plan::matches(pattern, event); });
+  return std::ranges::count_if(events_.at(pattern.kind),
+                               [&](const auto& event) { return plan::matches(pattern, event); });
 }
 
 }  // namespace ordeal::nemesis

@@ -8,7 +8,9 @@ namespace ordeal::nemesis {
 TEST_CASE("the newest metadata of a running node counts, and nothing that a node told before its start") {
   plan::WorldView view{.nodes = {"n1", "n2"}};
   StateSight sight(view);
-  const auto ask = [&](const char* function, const std::vector<plan::Value>& arguments) { return sight.ask(function, arguments)->to_string(); };
+  const auto ask = [&](const char* function, const std::vector<plan::Value>& arguments) {
+    return sight.ask(function, arguments)->to_string();
+  };
   const plan::Value at{TopicPartition{"t", 0}};
   const plan::Value second = plan::Value::number(2);
   sight.take(R"({"t":1,"host":"n1","first":true,"changed":{"node":{"image":4},"t/0":{"leader":1,"epoch":7}}})");

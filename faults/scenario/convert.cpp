@@ -10,7 +10,8 @@ namespace ordeal::scenario {
 namespace {
 
 // The parser has checked the words. Numbers are set afterwards: scripts allow larger ones than plans.
-Fault fault_named(const std::string& name, const nlohmann::ordered_json& params = nlohmann::ordered_json::object(), std::string recorded_as = {}) {
+Fault fault_named(const std::string& name, const nlohmann::ordered_json& params = nlohmann::ordered_json::object(),
+                  std::string recorded_as = {}) {
   const plan::Verb verb = plan::parse_verb(name).value_or(plan::Verb{});
   const Result<plan::Params> read = plan::parse_params(verb, params.dump());
   ORDEAL_CHECK(read.has_value() && plan::verb_name(verb) == name, "the parser let {} {} through", name, params.dump());
@@ -44,8 +45,11 @@ Fault message_fault(const std::string& verb, const nlohmann::ordered_json& given
 
 Fault disk_fault(const nlohmann::ordered_json& given) {
   static const std::map<std::string, std::pair<std::string, std::string>> renamed{
-      {"eio", {"disk.eio", "disk.error"}}, {"enospc", {"disk.eio", "disk.error"}},
-      {"short_write", {"disk.short_write", "disk.short"}}, {"lie", {"disk.fsync_lie", ""}}, {"flip", {"disk.bitflip", ""}}};
+      {"eio", {"disk.eio", "disk.error"}},
+      {"enospc", {"disk.eio", "disk.error"}},
+      {"short_write", {"disk.short_write", "disk.short"}},
+      {"lie", {"disk.fsync_lie", ""}},
+      {"flip", {"disk.bitflip", ""}}};
   const std::string word = given["fault"];
   Fault fault = fault_named(renamed.contains(word) ? renamed.at(word).first : "disk." + word);
   if (renamed.contains(word)) fault.recorded_as = renamed.at(word).second;
@@ -73,9 +77,14 @@ Duration duration_in(const nlohmann::ordered_json& given, const std::string& key
 }
 
 std::vector<Fault> faults_of(const Step& step) {
-  static const std::map<std::string, std::string> plain{{"kill", "proc.kill"}, {"make_leader", "proc.kill"}, {"stop", "proc.restart"},
-                                                        {"pause", "proc.pause"}, {"power_cut", "node.power_cut"}};
-  const auto is = [&](std::initializer_list<std::string_view> verbs) { return std::ranges::count(verbs, step.verb) > 0; };
+  static const std::map<std::string, std::string> plain{{"kill", "proc.kill"},
+                                                        {"make_leader", "proc.kill"},
+                                                        {"stop", "proc.restart"},
+                                                        {"pause", "proc.pause"},
+                                                        {"power_cut", "node.power_cut"}};
+  const auto is = [&](std::initializer_list<std::string_view> verbs) {
+    return std::ranges::count(verbs, step.verb) > 0;
+  };
   const nlohmann::ordered_json& given = step.arguments[step.verb];
   if (plain.contains(step.verb)) return {fault_named(plain.at(step.verb))};
   if (is({"cut", "heal", "isolate", "rejoin", "reset"})) return {link_fault(step.verb, given)};
@@ -84,7 +93,8 @@ std::vector<Fault> faults_of(const Step& step) {
   if (is({"crash"})) return {crash_fault(step.arguments)};
   std::vector<Fault> faults;
   if (is({"clock"}) && given.contains("drift_ppm")) faults.push_back(fault_named("clock.drift"));
-  if (is({"clock"}) && given.contains("offset")) faults.emplace_back(fault_named("clock.jump")).recorded_as = "clock.offset";
+  if (is({"clock"}) && given.contains("offset"))
+    faults.emplace_back(fault_named("clock.jump")).recorded_as = "clock.offset";
   if (is({"fault"})) {
     faults.push_back(fault_named(given, step.arguments.value("params", nlohmann::ordered_json::object())));
     faults.back().name = step.arguments.value("as", "");

@@ -31,7 +31,8 @@ Status Player::play_all() {
     played = fail(stopped.error);
   }
   if (groups_.empty()) return played;
-  const Status told = stage_.order({{"verb", "audit"}, {"client", "groups"}, {"number", clients_.size() + 1}, {"groups", groups_}});
+  const Status told =
+      stage_.order({{"verb", "audit"}, {"client", "groups"}, {"number", clients_.size() + 1}, {"groups", groups_}});
   return played ? told : played;
 }
 
@@ -42,7 +43,8 @@ void Player::play(const Script& steps) {
       if (!flow(step, given) && !break_or_heal(step, given)) order(step, given);
     } catch (Stopped& stopped) {
       const bool nests = step.verb == "repeat" || step.verb == "each" || step.verb == "if";
-      if (!std::exchange(stopped.placed, true)) stopped.error = stopped.error.at(step.where + (nests ? "" : ": " + step.verb));
+      if (!std::exchange(stopped.placed, true))
+        stopped.error = stopped.error.at(step.where + (nests ? "" : ": " + step.verb));
       throw;
     }
   }
@@ -109,10 +111,12 @@ void Player::order(const Step& step, const Given& given) {
       order.update(named(text));
     } else if (key == "send" || key == "offsets" || key == "commit") {
       order[key] = nlohmann::json::array();
-      for (const auto& [at, count] : text.items()) order[key].emplace_back(named(at))["number"] = count.get<std::int64_t>();
+      for (const auto& [at, count] : text.items())
+        order[key].emplace_back(named(at))["number"] = count.get<std::int64_t>();
     } else if (key == "member") {
       const nlohmann::json member = stage_.client(static_cast<int>(number(text) - kClients));
-      if (member.is_null()) stop(Errc::invalid_argument, text.get<std::string>() + " is no client that has done anything yet");
+      if (member.is_null())
+        stop(Errc::invalid_argument, text.get<std::string>() + " is no client that has done anything yet");
       if (!member.contains("member")) stop(Errc::invalid_argument, "its `member` is in no group");
       order[key] = member["member"];
     } else {
@@ -127,7 +131,8 @@ void Player::order(const Step& step, const Given& given) {
   if (step.verb == "member" && order.contains("group")) groups_.insert(order["group"].get<std::string>());
   constexpr Duration kBound = 120s;  // what it does has bounds of its own
   const auto idle = [&] { return stage_.client(place).value("idle", true); };
-  if (order["wait"] == true && !stage_.wait(idle, kBound, false)) stop(Errc::timed_out, name + " did not end what it was told to do");
+  if (order["wait"] == true && !stage_.wait(idle, kBound, false))
+    stop(Errc::timed_out, name + " did not end what it was told to do");
 }
 
 Result<Value> Player::ask(std::string_view function, std::span<const Value> arguments) const {
@@ -168,7 +173,8 @@ std::vector<NodeId> Player::nodes(const std::string& text, bool or_clients) {
   std::vector<NodeId> out;
   for (const std::int64_t member : one != nullptr ? Nodes{*one} : value<Nodes>(text, "nodes are expected")) {
     const bool client = or_clients && member >= kClients && member <= kClients + std::ssize(clients_);
-    if (!client && (member < 1 || member > scope_.nodes)) stop(Errc::invalid_argument, fmt::format("{} is {}: no node", text, member));
+    if (!client && (member < 1 || member > scope_.nodes))
+      stop(Errc::invalid_argument, fmt::format("{} is {}: no node", text, member));
     out.push_back(static_cast<NodeId>(member));
   }
   return out;
@@ -182,7 +188,8 @@ NodeId Player::node(const std::string& text) {
 
 Player::Hosts Player::hosts(const std::string& text) {
   Hosts names;
-  for (const NodeId id : nodes(text, true)) names.push_back(id < kClients ? plan::node_name(id) : fmt::format("c{}", 1 + id - kClients));
+  for (const NodeId id : nodes(text, true))
+    names.push_back(id < kClients ? plan::node_name(id) : fmt::format("c{}", 1 + id - kClients));
   return names;
 }
 

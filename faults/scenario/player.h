@@ -48,7 +48,8 @@ class Player final : private Sight {
   [[nodiscard]] bool is_down(NodeId node) const;
 
   [[nodiscard]] Result<Value> ask(std::string_view function, std::span<const Value> arguments) const override;
-  [[nodiscard]] Result<Value> count(const std::string& kind, const std::vector<std::pair<std::string, Value>>& fields) const override {
+  [[nodiscard]] Result<Value> count(const std::string& kind,
+                                    const std::vector<std::pair<std::string, Value>>& fields) const override {
     return stage_.count(kind, fields);
   }
   Result<Value> evaluated(const std::string& text);

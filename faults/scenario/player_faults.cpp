@@ -10,7 +10,9 @@
 namespace ordeal::scenario {
 namespace {
 
-bool is_on(const Fault& fault, NodeId node) { return resolved(fault.step).targets == std::vector{plan::node_name(node)}; }
+bool is_on(const Fault& fault, NodeId node) {
+  return resolved(fault.step).targets == std::vector{plan::node_name(node)};
+}
 auto verb_on(plan::Verb verb, NodeId node) {
   return [=](const Fault& fault) { return fault.step.verb == verb && is_on(fault, node); };
 }
@@ -32,14 +34,16 @@ bool Player::break_or_heal(const Step& step, const Given& given) {
   } else if (step.verb == "release") {
     const auto named = [&](const Fault& fault) { return given == fault.name; };
     for (NodeId id = 1; id <= scope_.nodes; ++id) {
-      if (std::ranges::any_of(open_, [&](auto& fault) { return named(fault) && takes_down(fault) && is_on(fault, id); })) {
+      if (std::ranges::any_of(open_,
+                              [&](auto& fault) { return named(fault) && takes_down(fault) && is_on(fault, id); })) {
         reach(fmt::format("down({})", id), 60s, false, fmt::format("n{} is down", id));
         start(id);
       }
     }
     heal(named);
   } else if (step.verb == "heal_all") {
-    must(stage_.heal_all(take_open([](const Fault& fault) { return of_disk(fault) || plan::verb_name(fault.step.verb).starts_with("net."); })));
+    must(stage_.heal_all(take_open(
+        [](const Fault& fault) { return of_disk(fault) || plan::verb_name(fault.step.verb).starts_with("net."); })));
   } else {
     std::vector<Fault> faults = faults_of(step);
     for (Fault& fault : faults) {
@@ -49,7 +53,8 @@ bool Player::break_or_heal(const Step& step, const Given& given) {
         make_leader(fault, node(given["node"]), partition(given["partition"]));
       } else if (!of_links(fault)) {
         begin_on_nodes(step, given, fault);
-      } else if (const plan::Resolution links = links_of(fault.step, given); step.verb == "heal" || step.verb == "rejoin") {
+      } else if (const plan::Resolution links = links_of(fault.step, given);
+                 step.verb == "heal" || step.verb == "rejoin") {
         open_links(fault.step, links.cuts);
       } else if (!links.cuts.empty()) {
         begin(fault, links);
@@ -75,7 +80,8 @@ void Player::begin(Fault fault, plan::Resolution on) {
 void Player::begin_on_node(const Fault& fault, NodeId node) {
   using enum plan::Verb;
   const plan::Verb verb = fault.step.verb;
-  if (verb == node_crash && is_down(node)) stop(Errc::invalid_argument, fmt::format("n{} is down and makes no file call", node));
+  if (verb == node_crash && is_down(node))
+    stop(Errc::invalid_argument, fmt::format("n{} is down and makes no file call", node));
   if ((verb == proc_kill || verb == proc_restart || verb == proc_pause) && is_down(node)) return;
   if (verb == proc_pause && std::ranges::any_of(open_, verb_on(verb, node))) return;
   begin(fault, {.targets = {plan::node_name(node)}});
@@ -87,7 +93,8 @@ void Player::begin_on_nodes(const Step& step, const Given& given, Fault fault) {
   fault.step.on.nodes = given.is_object() ? given["node"] : given;
   const std::vector<NodeId> targets = nodes(fault.step.on.nodes);
   if (verb == plan::Verb::clock_drift) params.ppm = number(given["drift_ppm"]);
-  if (verb == plan::Verb::clock_jump) params.offset = value<Duration>(given["offset"], "offset: a duration is expected");
+  if (verb == plan::Verb::clock_jump)
+    params.offset = value<Duration>(given["offset"], "offset: a duration is expected");
   if (verb == plan::Verb::disk_bitflip && given.contains("offset")) params.byte = number(given["offset"]);
   for (const NodeId id : targets) {
     if (step.verb == "clock") heal(verb_on(verb, id));  // it is set, not moved further
@@ -120,7 +127,8 @@ plan::Resolution Player::links_of(plan::Step& fault, const Given& given) {
   fault.on = {given.value("node", ""), given.value("from", ""), given.value("to", "")};
   const bool around = !fault.on.nodes.empty();
   const auto end = [&](const std::string& text) { return text.empty() ? Hosts{"*"} : hosts(text); };
-  plan::Resolution links{.from = end(around ? fault.on.nodes : fault.on.from), .to = end(around ? "nodes()" : fault.on.to)};
+  plan::Resolution links{.from = end(around ? fault.on.nodes : fault.on.from),
+                         .to = end(around ? "nodes()" : fault.on.to)};
   if (given.value("clients", false)) links.to.emplace_back("c1");
   for (const std::string& from : links.from) {
     for (const std::string& to : links.to) {
@@ -160,7 +168,9 @@ void Player::heal(const std::function<bool(const Fault&)>& which) {
   for (const Fault& fault : take_open(which)) must(stage_.heal(fault));
 }
 
-bool Player::is_down(NodeId node) const { return std::get<bool>(must(ask("down", std::array{Value::number(node)})).is); }
+bool Player::is_down(NodeId node) const {
+  return std::get<bool>(must(ask("down", std::array{Value::number(node)})).is);
+}
 
 void Player::start(NodeId node) {
   if (!is_down(node)) return;

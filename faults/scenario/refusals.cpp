@@ -28,7 +28,8 @@ std::vector<std::string> expressions_of(const Step& step) {
 }
 
 void refuse_unseen(const Expression& expression, Depth seen, const Refuse& refuse) {
-  static const std::set<std::string> watched{"partition.leader", "partition.follower", "partition.isr", "controller.active", "controller.resigned"};
+  static const std::set<std::string> watched{"partition.leader", "partition.follower", "partition.isr",
+                                             "controller.active", "controller.resigned"};
   for (const Expression& part : expression.parts) refuse_unseen(part, seen, refuse);
   if (expression.kind != Expression::Kind::call) return;
   if (expression.word == "count" && seen == Depth::protocol) {
@@ -47,7 +48,8 @@ std::vector<Refusal> refusals(const Scenario& scenario, Depth seen) {
   const Scope scope = scope_of(scenario.script, scenario.cluster.nodes);
   for_each_step(scenario.script, [&](const Step& step) {
     const Refuse refuse = [&](const std::string& what, std::string_view why) {
-      if (!why.empty() && std::ranges::count(found, what, &Refusal::what) == 0) found.push_back({what, std::string(why), step.where});
+      if (!why.empty() && std::ranges::count(found, what, &Refusal::what) == 0)
+        found.push_back({what, std::string(why), step.where});
     };
     for (const Fault& fault : faults_of(step)) {
       refuse(std::string(plan::verb_name(fault.step.verb)), plan::why_not_real(fault.step.verb, fault.step.params));
@@ -57,7 +59,8 @@ std::vector<Refusal> refusals(const Scenario& scenario, Depth seen) {
       }
     }
     if (step.verb == "voters") refuse("quorum.voters", "the voters of a real trial are fixed");
-    for (const std::string& text : expressions_of(step)) refuse_unseen(parse_expression(text, scope).value(), seen, refuse);
+    for (const std::string& text : expressions_of(step))
+      refuse_unseen(parse_expression(text, scope).value(), seen, refuse);
   });
   return found;
 }

@@ -10,7 +10,8 @@ TEST_CASE("faults and conditions are refused by name, each once, with their plac
   - let: {a: raft_leader(n1)}
   - repeat: {times: ran(), do: [{disk: {node: a, fault: stall}}, {fault: disk.stall, on: elr(t/0)}]}
   - {if: "count(log.cleaned) > count(partition.isr)", then: [{kill: a}], else: [{drop: {api: raft_append}}]}
-)yaml", "s");
+)yaml",
+                                   "s");
   REQUIRE(read.has_value());
   const auto names = [&](Depth seen) {
     std::string all;

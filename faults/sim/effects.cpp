@@ -36,7 +36,8 @@ Result<std::uint64_t> place_of_value(const Bytes& bytes, const std::string& path
 Result<std::string> flip_named_bit(SimDisk& disk, NodeId node, const plan::Params& params) {
   const std::vector<std::string> files = disk.files();  // by name: of a log's segments the first comes first
   const auto path = std::ranges::find_if(files, [&](const std::string& name) { return name.contains(params.path); });
-  if (path == files.end()) return fail(Errc::not_found, fmt::format("n{} has no file whose path contains '{}'", node, params.path));
+  if (path == files.end())
+    return fail(Errc::not_found, fmt::format("n{} has no file whose path contains '{}'", node, params.path));
   const auto bytes = disk.cached(*path);
   Result<std::uint64_t> place = static_cast<std::uint64_t>(params.byte + (params.byte < 0 ? std::ssize(*bytes) : 0));
   if (params.at == plan::FlipAt::value) place = place_of_value(*bytes, *path);
@@ -48,7 +49,8 @@ Result<std::string> flip_named_bit(SimDisk& disk, NodeId node, const plan::Param
 
 }  // namespace
 
-Effects::Effects(World& world, const std::vector<std::string>& client_hosts, std::function<void(NodeId)> stop, PlanHands hands)
+Effects::Effects(World& world, const std::vector<std::string>& client_hosts, std::function<void(NodeId)> stop,
+                 PlanHands hands)
     : world_(world), stop_(std::move(stop)), hands_(std::move(hands)), draw_(world.random().fork("plan runner")) {
   addresses_["*"] = "";
   for (const NodeId id : world_.nodes()) addresses_[plan::node_name(id)] = world_.host(id);
@@ -93,7 +95,8 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
   const auto clocks = [&](const std::function<void(NodeId)>& act) -> std::string {
     std::ranges::for_each(nodes, act);
     if (!begins || nodes.empty()) return "over";
-    return fmt::format("clock {} ms ahead, {} ppm fast", world_.wall_offset(nodes.back()) / 1ms, world_.clock_drift(nodes.back()));
+    return fmt::format("clock {} ms ahead, {} ppm fast", world_.wall_offset(nodes.back()) / 1ms,
+                       world_.clock_drift(nodes.back()));
   };
   switch (step.verb) {
     case net_partition:
@@ -115,7 +118,8 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
       });
     case net_reset:
       if (begins) return end_connections(step);
-      for (const plan::Cut& link : resolved(step).cuts) network.lose(addresses_.at(link.from), addresses_.at(link.to), 0);
+      for (const plan::Cut& link : resolved(step).cuts)
+        network.lose(addresses_.at(link.from), addresses_.at(link.to), 0);
       return "links as before";
     case net_half_open:
       return begins ? end_connections(step) : "links as before";
@@ -130,7 +134,8 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
         network.remove_message_fault(step.id);
         return fmt::format("acted on {} messages", network.message_hits(step.id));
       }
-      static_assert(std::to_underlying(plan::MessageAction::damage) == std::to_underlying(MessageFault::Action::damage));
+      static_assert(std::to_underlying(plan::MessageAction::damage) ==
+                    std::to_underlying(MessageFault::Action::damage));
       return links([&](auto& from, auto& to, auto) {
         network.add_message_fault({params.api, params.reply, from, to, static_cast<MessageFault::Action>(params.action),
                                    params.by, params.skip, params.count.value_or(1), step.id});
@@ -178,7 +183,9 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
         world_.disk(id).set_capacity(begins ? world_.disk(id).used_bytes() + params.room : UINT64_MAX);
       });
     case clock_jump:
-      return clocks([&](NodeId id) { world_.set_wall_offset(id, world_.wall_offset(id) + (begins ? params.offset : -params.offset)); });
+      return clocks([&](NodeId id) {
+        world_.set_wall_offset(id, world_.wall_offset(id) + (begins ? params.offset : -params.offset));
+      });
     case clock_drift:
       return clocks([&](NodeId id) { world_.set_clock_drift(id, begins ? params.ppm : 0, begins && params.timers); });
     case partition_elect:
@@ -199,14 +206,16 @@ Result<std::string> Effects::end_connections(const plan::Step& step) {
   std::size_t ended = 0;
   each_link(step, [&](auto& from, auto& to, auto port) {
     if (one_in > 0 && port == ports_of(step).front()) network.lose(from, to, one_in);
-    ended += step.verb == plan::Verb::net_reset ? network.reset_connections(from, to, port) : network.half_open(from, to, port);
+    ended += step.verb == plan::Verb::net_reset ? network.reset_connections(from, to, port)
+                                                : network.half_open(from, to, port);
   });
   if (one_in == 0 && ended == 0) return fail(Errc::not_found, "there was no connection");
   return fmt::format("{} connections ended", ended);
 }
 
 // `op` and `count` are for a step that names none.
-std::string Effects::strike_calls(const plan::Step& step, bool begins, DiskFault::Kind kind, FileOp op, std::uint64_t count) {
+std::string Effects::strike_calls(const plan::Step& step, bool begins, DiskFault::Kind kind, FileOp op,
+                                  std::uint64_t count) {
   const plan::Params& params = step.params;
   std::uint64_t hits = 0;
   for (const NodeId id : nodes_of(step)) {

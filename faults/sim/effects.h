@@ -29,14 +29,17 @@ struct PlanHands {
 meta::ControllerRequest election_request(const TopicPartition& at, bool unclean);
 meta::ControllerRequest voters_request(NodeId node, const std::string& host, bool remove);
 // A setting without a value goes back to its default.
-meta::ControllerRequest settings_request(const std::string& topic, const std::map<std::string, std::optional<std::string>>& set);
+meta::ControllerRequest settings_request(const std::string& topic,
+                                         const std::map<std::string, std::optional<std::string>>& set);
 
 class Effects {
  public:
   // Client hosts are named c1, c2, ... in the order given. `stop` asks a node to end in order.
-  Effects(World& world, const std::vector<std::string>& client_hosts, std::function<void(NodeId)> stop, PlanHands hands);
+  Effects(World& world, const std::vector<std::string>& client_hosts, std::function<void(NodeId)> stop,
+          PlanHands hands);
 
-  // Of a resolved step, at once: what was done, or why there was nothing to do. Nobody is waited for, nor started again.
+  // Of a resolved step, at once: what was done, or why there was nothing to do. Nobody is waited for, nor started
+  // again.
   Result<std::string> begin(const plan::Step& step) { return apply(step, true); }
   Result<std::string> heal(const plan::Step& step) { return apply(step, false); }
 

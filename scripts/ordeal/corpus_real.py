@@ -16,6 +16,7 @@ from ordeal.tail import Tail
 from ordeal.trial import Trial
 
 SEEDS = (1, 2, 3)
+SCRIPT_SEEDS = range(1, 9)  # a script may expect leaders and coordinators on different nodes, and ends at once where they are not
 
 
 class Real(NamedTuple):
@@ -52,12 +53,11 @@ PLANS = {
 }
 ALONE = "needs one request lost alone: on a real connection those behind it are dropped with it"
 ITSELF = "needs a fault of a message that a node sends to itself, which passes no relay"
-PLACES = "needs coordinators and leaders on certain nodes: the script expects them where its simulated seed puts them"
 # Scripts that real processes play, without coming to the point.
 UNSHOWN = {
     "idem.accept_gap": ALONE, "idem.any_first_seq": ALONE, "idem.evict_state_with_log_start": ALONE,
     "txn.drop_marker_on_error": ITSELF, "txn.marker_epoch_ge": ITSELF,
-    "txn.expire_state_ignoring_markers": PLACES, "grp.ignore_pending_txn_offsets": PLACES,
+    "isr.hw_uses_committed_isr_only": "needs a cut between a leader's proposal and the follower's next fetch, within one round trip",
     "repl.epoch_start_on_first_append": "needs a kill between a follower's cut and its next fetch, within one round trip",
 }
 
@@ -84,7 +84,7 @@ def play(bug: dict, folder: Path, terminal) -> dict:
     else:
         option, plan, words, expected = "--scenario", name, [], bug["property"]
     row, began = {"tried": True, "option": option, "plan": plan, "caught": False, "seeds": 0, "expected": expected}, time.monotonic()
-    for seed in SEEDS:
+    for seed in SEEDS if real else SCRIPT_SEEDS:
         row["seeds"] += 1
         row["again"] = " ".join(["./ordeal run", option, plan, "--seed", str(seed), *words, "--mutate", name])
         code, where = _trial(row["again"], folder / f"real-{bug['id']}-{seed}", terminal)

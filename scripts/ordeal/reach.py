@@ -47,7 +47,11 @@ def fit(spec: Spec, served: Collection[str], client_trouble: str) -> list[str]:
     if client_trouble:
         give_up("the client librdkafka", client_trouble, {"client"}, "--client native, java or python")
         spec.client = "native"
-        why = why or f"the native client drives instead, with plain records, since offsets are audited through librdkafka ({client_trouble.partition(':')[0]})"
+        why = (
+            why
+            or "the native client drives instead, with plain records, since offsets are audited through librdkafka "
+            f"({client_trouble.partition(':')[0]})"
+        )
     if why and spec.workload != "log":
         give_up("groups and transactions", why, {"workload", "order", "workers", "promise"}, "--workload log")
         spec.workload, spec.order, spec.workload_extra = "log", "", {}

@@ -32,7 +32,9 @@ class Scenario:
     def as_plan(self, ours: bool) -> dict[str, Any]:
         """Its cluster and load, with the defaults that a simulated world has, as the fields of a plan."""
         cluster = self.read["cluster"]
-        whole = _asked("ordeal-workload", "scenario", json.dumps({"cluster": cluster, "workload": self.read.get("workload", {})}), self.path)
+        whole = _asked(
+            "ordeal-workload", "scenario", json.dumps({"cluster": cluster, "workload": self.read.get("workload", {})}), self.path
+        )
         defaults = {key: value for key, value in whole["brokers"].items() if ours or key not in ONLY_OURS}
         settings = {key: value for key, value in (defaults | cluster.get("set", {})).items() if ours or not key.startswith("ordeal.")}
         load, own = whole["workload"], len(self.read["clients"])
@@ -47,8 +49,13 @@ class Scenario:
             "name": "scenario",
             "seed": self.read.get("seed", 1),
             "time": LONGEST if "script" in self.read else self.read.get("time", "60s"),
-            "cluster": {"nodes": cluster["nodes"], "rf": first["replication"], "min_isr": min(minimum, first["replication"]), "config": settings,
-                        **({"durability": "page-cache"} if settings.get("log.flush.interval.messages", "1") != "1" else {})},
+            "cluster": {
+                "nodes": cluster["nodes"],
+                "rf": first["replication"],
+                "min_isr": min(minimum, first["replication"]),
+                "config": settings,
+                **({"durability": "page-cache"} if settings.get("log.flush.interval.messages", "1") != "1" else {}),
+            },
             "workload": load | {"name": whole["name"], "client": "native", "clients": 1, "partitions": first["partitions"]},
         }
 
@@ -56,9 +63,16 @@ class Scenario:
         """What a trial keeps of it; nothing if it has a plan."""
         if "script" not in self.read:
             return {}
-        unclean = any(part.get("unclean") or part.get("unclean.leader.election.enable") == "true" for part in _mappings(self.read["script"]))
-        return {"text": self.path.read_text(errors="replace"), "origin": self.path.name, "clients": self.read["clients"],
-                "faults": self.read.get("faults", []), "unclean": unclean}
+        unclean = any(
+            part.get("unclean") or part.get("unclean.leader.election.enable") == "true" for part in _mappings(self.read["script"])
+        )
+        return {
+            "text": self.path.read_text(errors="replace"),
+            "origin": self.path.name,
+            "clients": self.read["clients"],
+            "faults": self.read.get("faults", []),
+            "unclean": unclean,
+        }
 
 
 def find(name: str) -> Scenario:

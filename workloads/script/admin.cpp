@@ -30,11 +30,13 @@ env::Task<Status> administer(client::NativeCluster* cluster, const nlohmann::jso
   const std::string topic = order->at("topic");
   const auto set = order->value("set", std::map<std::string, std::string>());
   if (verb == "create") {
-    const client::TopicToCreate wanted{topic, order->value("partitions", 1), order->value("replication", std::int16_t{-1}), {set.begin(), set.end()}};
+    const client::TopicToCreate wanted{
+        topic, order->value("partitions", 1), order->value("replication", std::int16_t{-1}), {set.begin(), set.end()}};
     co_return co_await cluster->create_topics({wanted}, deadline);
   }
   if (verb == "elect") {
-    wire::ElectLeadersRequest request{.election_type = static_cast<std::int8_t>(order->value("unclean", false)), .timeout_ms = kAdminMs};
+    wire::ElectLeadersRequest request{.election_type = static_cast<std::int8_t>(order->value("unclean", false)),
+                                      .timeout_ms = kAdminMs};
     request.topic_partitions.emplace().push_back({topic, {order->at("partition").get<PartitionId>()}});
     const auto answer = co_await cluster->call_any(std::move(request), deadline);
     if (!answer) co_return fail(answer.error());
@@ -49,7 +51,8 @@ env::Task<Status> administer(client::NativeCluster* cluster, const nlohmann::jso
   }
   if (verb != "delete") co_return fail(Errc::invalid_argument, "there is no order " + verb);
   constexpr std::int16_t kByName = 5;
-  const auto answer = co_await cluster->call_any(wire::DeleteTopicsRequest{.topic_names = {topic}, .timeout_ms = kAdminMs}, deadline, kByName);
+  const auto answer = co_await cluster->call_any(
+      wire::DeleteTopicsRequest{.topic_names = {topic}, .timeout_ms = kAdminMs}, deadline, kByName);
   co_return answer ? all_granted(answer->responses) : fail(answer.error());
 }
 

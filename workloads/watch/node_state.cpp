@@ -8,7 +8,9 @@ namespace {
 constexpr std::int32_t kDebuggingReplica = -2;
 }
 
-nlohmann::json& NodeState::row(const std::string& topic, PartitionId partition) { return state_[topic + "/" + std::to_string(partition)]; }
+nlohmann::json& NodeState::row(const std::string& topic, PartitionId partition) {
+  return state_[topic + "/" + std::to_string(partition)];
+}
 
 wire::ListOffsetsRequest NodeState::take(const wire::MetadataResponse& cluster) {
   wire::ListOffsetsRequest next{.replica_id = kDebuggingReplica};
@@ -29,7 +31,8 @@ wire::ListOffsetsRequest NodeState::take(const wire::MetadataResponse& cluster) 
       seen["leads"] = leader == node_;
       seen["follows"] = leader == node_ ? 0 : leader;
       seen["epoch_of"] = partition.leader_epoch;
-      next.topics.back().partitions.push_back({.partition_index = partition.partition_index, .timestamp = wire::kLatestTimestamp});
+      next.topics.back().partitions.push_back(
+          {.partition_index = partition.partition_index, .timestamp = wire::kLatestTimestamp});
     }
   }
   return next;
@@ -43,7 +46,8 @@ wire::FetchRequest NodeState::take(const wire::ListOffsetsResponse& ends) {
       if (partition.error_code != wire::ErrorCode::none) continue;
       nlohmann::json& seen = row(topic.name, partition.partition_index);
       seen["flushed"] = seen["end"] = partition.offset;  // no real fault takes from a broker what it has written
-      next.topics.back().partitions.push_back({.partition = partition.partition_index, .fetch_offset = partition.offset});
+      next.topics.back().partitions.push_back(
+          {.partition = partition.partition_index, .fetch_offset = partition.offset});
     }
   }
   return next;

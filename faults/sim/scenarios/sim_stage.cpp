@@ -43,7 +43,8 @@ Status accepted(const meta::ControllerResponse& answer) {
   Status status;
   const auto look = [&status](const auto& item) {
     if (item.error_code() == 0 || item.error_code() == std::to_underlying(wire::ErrorCode::election_not_needed)) return;
-    status = fail(Errc::refused, fmt::format("the controller refused with error {}: {}", item.error_code(), item.error_message()));
+    status = fail(Errc::refused,
+                  fmt::format("the controller refused with error {}: {}", item.error_code(), item.error_message()));
   };
   for (const auto& item : answer.elect_leaders().partitions()) look(item);
   for (const auto& item : answer.alter_topic_configs().topics()) look(item);
@@ -103,7 +104,8 @@ class SimStage final : public WorldSight {
     const std::string kind = fault.recorded_as.empty() ? std::string(plan::verb_name(step.verb)) : fault.recorded_as;
     const bool links = event == "fault.begin" && !resolved(step).cuts.empty();
     const bool cuts_nobody_off = plan::subject_of(step.verb) == plan::Subject::messages;
-    cluster_.note({trial_.world().now(), event, step.id, kind, cuts_nobody_off ? std::vector<std::string>() : resolved(step).targets, true,
+    cluster_.note({trial_.world().now(), event, step.id, kind,
+                   cuts_nobody_off ? std::vector<std::string>() : resolved(step).targets, true,
                    links ? plan::describe(step) + ": " + plan::describe(resolved(step)) : *done});
     return {};
   }
@@ -147,7 +149,8 @@ class SimStage final : public WorldSight {
 
 TrialResult play_script(TrialOptions options, const scenario::Scenario& scenario) {
   if (const std::size_t own = scenario::clients_of(scenario.script).size(); own > 0) {
-    workload::LogConfig& load = options.workload.emplace(options.workload.value_or(workload::modest_workload(options.cluster.nodes)));
+    workload::LogConfig& load =
+        options.workload.emplace(options.workload.value_or(workload::modest_workload(options.cluster.nodes)));
     load.value_stride = static_cast<std::uint32_t>(1 + own);  // each client has values of its own
     constexpr double kLongerThanTheyLast = 40;
     if (load.audit_stable_s == 0) load.audit_stable_s = kLongerThanTheyLast;

@@ -32,10 +32,13 @@ def test_a_known_bug_shows_by_its_script(tmp_path):
     assert real["caught"] and "--scenario fetch.lso_inclusive" in real["again"], told(done)
 
 
-@pytest.mark.parametrize(("step", "more", "why"), [
-    ("{wait: down(n2), within: 300ms, say: n2 dies}", [], "mine.yaml:1:32: wait: never came to pass: n2 dies"),
-    pytest.param("{run: 1h}", ["--time", "2s"], "the script had not ended", marks=pytest.mark.long),
-])
+@pytest.mark.parametrize(
+    ("step", "more", "why"),
+    [
+        ("{wait: down(n2), within: 300ms, say: n2 dies}", [], "mine.yaml:1:32: wait: never came to pass: n2 dies"),
+        pytest.param("{run: 1h}", ["--time", "2s"], "the script had not ended", marks=pytest.mark.long),
+    ],
+)
 def test_a_script_that_does_not_end_is_unknown_also_when_judged_or_played_again(tmp_path, step, more, why):
     scenario = written(tmp_path, f"script: [run: 1s, {{pause: n1}}, {step}]")
     for words in (["run", *scenario, *more], ["check", "latest"], ["replay", "latest"]):
@@ -44,16 +47,19 @@ def test_a_script_that_does_not_end_is_unknown_also_when_judged_or_played_again(
         (tmp_path / "mine.yaml").unlink(missing_ok=True)
 
 
-@pytest.mark.parametrize(("text", "more", "code", "said"), [
-    ("script: [power_cut: n1, wait: ran() > 0]", [], 64, "needs node.power_cut, ran()"),
-    ("script: [wait: raft_term(n1) > 1]", ["--target", "kafka"], 64, "mine.yaml:1:10: raft_term(): only Ordeal's own broker tells it"),
-    ("plan: {steps: [{do: disk.stall, on: n1}]}", [], 64, "disk.stall: real disks"),
-    ("script: [kil: n1]", [], 64, "mine.yaml:1:10"),
-    ("workload: {rat: 1}", [], 64, "rat"),
-    ("script: [run: 1s]", ["--nodes", "5"], 64, "--nodes: the scenario decides"),
-    ("script: [run: 1s]", ["--target", "compose"], 64, "--target compose"),
-    ("script: [send: {topic: other}]", [], 3, "mine.yaml:1:10: send: other-0 is no partition"),
-])
+@pytest.mark.parametrize(
+    ("text", "more", "code", "said"),
+    [
+        ("script: [power_cut: n1, wait: ran() > 0]", [], 64, "needs node.power_cut, ran()"),
+        ("script: [wait: raft_term(n1) > 1]", ["--target", "kafka"], 64, "mine.yaml:1:10: raft_term(): only Ordeal's own broker tells it"),
+        ("plan: {steps: [{do: disk.stall, on: n1}]}", [], 64, "disk.stall: real disks"),
+        ("script: [kil: n1]", [], 64, "mine.yaml:1:10"),
+        ("workload: {rat: 1}", [], 64, "rat"),
+        ("script: [run: 1s]", ["--nodes", "5"], 64, "--nodes: the scenario decides"),
+        ("script: [run: 1s]", ["--target", "compose"], 64, "--target compose"),
+        ("script: [send: {topic: other}]", [], 3, "mine.yaml:1:10: send: other-0 is no partition"),
+    ],
+)
 def test_what_cannot_be_played_is_named_and_gets_no_verdict(tmp_path, text, more, code, said):
     done = ordeal(tmp_path, "run", *written(tmp_path, text), *more)
     assert done.returncode == code and said in done.stdout + done.stderr, told(done)

@@ -11,8 +11,9 @@ workload::LogConfig without_watcher(workload::LogConfig config) {
 
 }  // namespace
 
-NativeDrive::NativeDrive(EnvThread& world, const workload::Chosen& chosen, std::int16_t transaction_version, const std::string& host,
-                         const workload::MakeRecorder& make_recorder, workload::Progress& progress)
+NativeDrive::NativeDrive(EnvThread& world, const workload::Chosen& chosen, std::int16_t transaction_version,
+                         const std::string& host, const workload::MakeRecorder& make_recorder,
+                         workload::Progress& progress)
     : world_(world),
       chosen_(chosen),
       plain_(world.env(), without_watcher(chosen.config), host, make_recorder, progress),
@@ -42,7 +43,9 @@ void NativeDrive::pause(bool paused) {
   workers_.pause(paused);
 }
 
-bool NativeDrive::failed() const { return !world_.call([this] { return plain_.failure() ? workers_.failure() : plain_.failure(); }); }
+bool NativeDrive::failed() const {
+  return !world_.call([this] { return plain_.failure() ? workers_.failure() : plain_.failure(); });
+}
 
 env::Task<Status> NativeDrive::wind_down() {
   co_await plain_.stop_sending();

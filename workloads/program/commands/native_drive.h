@@ -12,8 +12,8 @@ namespace ordeal::program {
 class NativeDrive final : public workload::Drive {
  public:
   // `transaction_version` 0: what the brokers have agreed on.
-  NativeDrive(EnvThread& world, const workload::Chosen& chosen, std::int16_t transaction_version, const std::string& host,
-              const workload::MakeRecorder& make_recorder, workload::Progress& progress);
+  NativeDrive(EnvThread& world, const workload::Chosen& chosen, std::int16_t transaction_version,
+              const std::string& host, const workload::MakeRecorder& make_recorder, workload::Progress& progress);
   ~NativeDrive() override;
 
   Status start() override;

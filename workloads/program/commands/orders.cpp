@@ -16,10 +16,17 @@ workload::MakeRecorder recorders_in(const std::string& folder) {
   };
 }
 
-Orders::Orders(env::Env& env, const Arguments& arguments, const workload::LogConfig& config, workload::Progress& progress,
-               workload::Drive* drive, workload::EnvDriver* sends)
-    : env_(env), arguments_(arguments), config_(config), progress_(progress), drive_(drive), sends_(sends),
-      orders_(arguments.orders), states_(arguments.state), tasks_(env.scheduler) {}
+Orders::Orders(env::Env& env, const Arguments& arguments, const workload::LogConfig& config,
+               workload::Progress& progress, workload::Drive* drive, workload::EnvDriver* sends)
+    : env_(env),
+      arguments_(arguments),
+      config_(config),
+      progress_(progress),
+      drive_(drive),
+      sends_(sends),
+      orders_(arguments.orders),
+      states_(arguments.state),
+      tasks_(env.scheduler) {}
 
 Status Orders::start() {
   if (!orders_) return fail(Errc::not_found, "--orders " + arguments_.orders + ": cannot be read");
@@ -88,7 +95,8 @@ nlohmann::json Orders::state() const {
   state["orders"] = {{"taken", taken_}, {"answered", answered_}};
   if (!answer_) {
     const Error& error = answer_.error();
-    state["orders"][error.code == Errc::invalid_argument || error.code == Errc::not_found ? "mistake" : "unmet"] = error.text;
+    state["orders"][error.code == Errc::invalid_argument || error.code == Errc::not_found ? "mistake" : "unmet"] =
+        error.text;
   }
   const std::uint64_t ended = progress_.ok + progress_.fail + progress_.info;
   const std::uint64_t sent = progress_.invoked;
@@ -114,7 +122,8 @@ int run_script_client(const Arguments& arguments, workload::LogConfig config, in
   EnvThread world;
   learn_versions(world, config, "native", client::native_speaks());
   Orders orders(world.env(), arguments, config, progress, nullptr, nullptr);
-  if (const Status started = world.call([&] { return orders.start(); }); !started) return harness_failure(started.error());
+  if (const Status started = world.call([&] { return orders.start(); }); !started)
+    return harness_failure(started.error());
   while (!signalled(signals)) std::this_thread::sleep_for(20ms);
   if (const Status ended = world.await([&] { return orders.stop(); }); !ended) return harness_failure(ended.error());
   say_done(config);
@@ -125,11 +134,14 @@ int run_scenario(const std::string& scenario) try {
   const nlohmann::json given = parse_json(scenario);
   const int nodes = given.at("cluster").at("nodes");
   const auto config = workload::workload_of(given.value("workload", nlohmann::json::object()), nodes);
-  const auto chosen = config ? workload::choose_workload(workload::workload_name(*config), *config, "workload") : fail(config.error());
+  const auto chosen =
+      config ? workload::choose_workload(workload::workload_name(*config), *config, "workload") : fail(config.error());
   if (!chosen) throw std::invalid_argument(chosen.error().text);
   ConfigMap brokers = workload::modest_brokers(nodes);
   if (!config->sections.empty()) brokers.merge(workload::quick_coordinators());
-  say({{"name", (*chosen)->name}, {"workload", parse_json(workload::workload_json(*config).dump())}, {"brokers", brokers}});
+  say({{"name", (*chosen)->name},
+       {"workload", parse_json(workload::workload_json(*config).dump())},
+       {"brokers", brokers}});
   return 0;
 } catch (const std::exception& error) {
   fmt::print(stderr, "{}\n", error.what());
