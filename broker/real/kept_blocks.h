@@ -26,8 +26,8 @@ class KeptBlocks final : public std::pmr::memory_resource {
 
  private:
   struct Block {
-    void* at;
-    std::size_t size;
+    void* at = nullptr;
+    std::size_t size = 0;
     bool idle = false;  // was here at the last trim()
   };
 

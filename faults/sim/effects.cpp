@@ -39,6 +39,7 @@ Result<std::string> flip_named_bit(SimDisk& disk, NodeId node, const plan::Param
   if (path == files.end())
     return fail(Errc::not_found, fmt::format("n{} has no file whose path contains '{}'", node, params.path));
   const auto bytes = disk.cached(*path);
+  if (!bytes) return fail(Errc::not_found, *path + " is gone");
   Result<std::uint64_t> place = static_cast<std::uint64_t>(params.byte + (params.byte < 0 ? std::ssize(*bytes) : 0));
   if (params.at == plan::FlipAt::value) place = place_of_value(*bytes, *path);
   if (!place) return fail(place.error());

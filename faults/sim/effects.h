@@ -56,7 +56,7 @@ class Effects {
   Random draw_for(const plan::Step& step, NodeId id) { return draw_.fork(step.id).fork(world_.host(id)); }
   // effects_requests.cpp
   Result<std::string> pause_clients(bool begins);
-  Status ask(const plan::Step& step, const meta::ControllerRequest& request) const;
+  [[nodiscard]] Status ask(const plan::Step& step, const meta::ControllerRequest& request) const;
   Result<std::string> ask_election(const plan::Step& step);
   Result<std::string> ask_voters(const plan::Step& step);
   Result<std::string> ask_settings(const plan::Step& step);

@@ -114,6 +114,7 @@ env::Task<Status> Orders::stop() {
   co_return told_;
 }
 
+// NOLINTBEGIN(misc-const-correctness,performance-unnecessary-value-param): clang-tidy 19 sees none of the changes here
 int run_script_client(const Arguments& arguments, workload::LogConfig config, int signals) {
   mutation::Switches switches;
   for (const mutation::Bug bug : config.mutations) switches.turn_on(bug);
@@ -129,6 +130,7 @@ int run_script_client(const Arguments& arguments, workload::LogConfig config, in
   say_done(config);
   return 0;
 }
+// NOLINTEND(misc-const-correctness,performance-unnecessary-value-param)
 
 int run_scenario(const std::string& scenario) try {
   const nlohmann::json given = parse_json(scenario);
