@@ -58,6 +58,7 @@ UNSHOWN = {
     "idem.accept_gap": ALONE, "idem.any_first_seq": ALONE, "idem.evict_state_with_log_start": ALONE,
     "txn.drop_marker_on_error": ITSELF, "txn.marker_epoch_ge": ITSELF,
     "isr.hw_uses_committed_isr_only": "needs a cut between a leader's proposal and the follower's next fetch, within one round trip",
+    "cli.resend_in_doubt": "needs a written batch in doubt at the moment when an older one is given up, which real time does not bring about",
     "repl.epoch_start_on_first_append": "needs a kill between a follower's cut and its next fetch, within one round trip",
 }
 
