@@ -130,7 +130,7 @@ def resolve(arguments) -> Spec:
         compression=chosen["compression"], client=chosen["client"], client_version=str(chosen["client_version"]), durability=chosen["durability"],
         promises=arguments.promise or plan.get("promises") or "declared", plan_name=plan_name, plan_text=plan_text,
         min_faults=int(plan.get("min_faults") or 0),
-        required=[str(s.get("id", "")) for s in plan.get("steps") or [] if isinstance(s, dict) and s.get("required")],
+        required=[str(s.get("id", f"s{n}")) for n, s in enumerate(plan.get("steps") or [], 1) if isinstance(s, dict) and s.get("required")],
         target=target, target_options=targets.options_of(target, arguments), mutations=list(arguments.mutate), settings=settings,
         workload_extra={k: v for k, v in workload.items() if k not in PLAN_WORKLOAD},
         keep=arguments.keep, fail_fast=arguments.fail_fast, out=arguments.out, workload=work.name, order=str(chosen["order"]), workers=int(chosen["workers"]))

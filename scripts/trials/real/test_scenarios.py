@@ -71,7 +71,7 @@ def test_what_cannot_be_played_is_named_and_gets_no_verdict(tmp_path, text, more
 def test_a_scenario_with_a_plan_and_a_pipeline(tmp_path):
     text = "{time: 6s, workload: {eos: {}}, plan: {min_faults: 1, steps: [{when: 2s, do: proc.kill, on: 'followers(t/0)[0]', hold: 1s}]}}"
     done = ordeal(tmp_path, "run", *written(tmp_path, text))
-    assert done.returncode == 0 and verdict(tmp_path)["counts"]["inputs"] > 100, told(done)
+    assert done.returncode == 0 and "inputs have their output" in done.stdout, told(done)
 
 
 def test_the_manual_has_the_table_of_faults():
