@@ -27,6 +27,7 @@ ELSEWHERE = {
     "workloads/program/commands": ("scripts/trials/real/test_workload_program.py",),
     "workloads/program/main.cpp": ("scripts/trials/real/test_workload_program.py",),
     "workloads/program": ("workloads/log", "workloads/register"),
+    "workloads/script": ("faults/sim/scenarios",),
     "cmake": ("scripts/tests/test_building.py",),
 }
 PAGES = "scripts/tests/test_documents.py"

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 from ordeal.effective import settings
 from ordeal.options import PAGE_CACHE
 
-SPEC = SimpleNamespace(acks=-1, idempotence=True, rf=3, min_isr=2, durability="fsync", settings={}, topic="t")
+SPEC = SimpleNamespace(acks=-1, idempotence=True, rf=3, min_isr=2, durability="fsync", settings={}, topic="t", workload_extra={})
 TOPIC = {"flush.messages": "1", "min.insync.replicas": "2", "unclean.leader.election.enable": "false"}
 
 
@@ -27,3 +27,10 @@ def test_one_weak_broker_makes_the_cluster_weak():
     back = answers()
     back["brokers"]["2"]["log.flush.interval.messages"] = PAGE_CACHE
     assert settings(SPEC, back)["log.flush.interval.messages"] == PAGE_CACHE
+
+
+def test_of_the_topics_of_a_scenario_the_weakest_counts():
+    spec = SimpleNamespace(**vars(SPEC) | {"workload": "log", "script": {}, "workload_extra": {"topics": [{"name": "t"}, {"name": "u"}]}})
+    weak = TOPIC | {"min.insync.replicas": "1", "cleanup.policy": "compact"}
+    found = settings(spec, answers(topics={"t": TOPIC, "u": weak}, replication={"t": 3, "u": 1}))
+    assert (found["replication.factor"], found["min.insync.replicas"], found["cleanup.policy"]) == (1, "1", "compact")

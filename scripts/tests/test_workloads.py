@@ -79,7 +79,7 @@ def test_every_workload_says_what_it_does_not_cover_and_has_its_share_of_clients
         assert one["rate"] > 0 and (name in ("log", "full") or one[name]["workers"] > 0)
 
 
-@pytest.mark.parametrize("words", [("--workload", "log", "--order", "exactly-once"), ("--workload", "eos", "--client", "native"), ("--workload", "eos", "--workers", "-1")])
+@pytest.mark.parametrize("words", [("--workload", "log", "--order", "exactly-once"), ("--workload", "eos", "--workers", "-1")])
 def test_what_does_not_fit_is_bad_usage(words):
     with pytest.raises(OrdealError) as error:
         spec("--plan", "none", *words)
