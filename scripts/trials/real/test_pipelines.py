@@ -2,7 +2,7 @@
 
 import pipelines
 import pytest
-from harness import ordeal, told, verdict
+from harness import ordeal, row, told, verdict
 
 QUICK = ("--rate", "300")
 
@@ -43,4 +43,4 @@ def test_the_native_client_drives_every_workload(tmp_path, workload):
     plan.write_text("steps: [{when: 3s, do: proc.kill, on: leader(t/0), hold: 1s, required: true}]")
     done = ordeal(tmp_path, "run", "--client", "native", "--workload", workload, "--plan", str(plan), "--seed", "37", "--time", "8s", *QUICK)
     assert done.returncode == 0, told(done)
-    assert verdict(tmp_path)["counts"]["offset_commits"] > 0
+    assert row(verdict(tmp_path), "committed-offset-regression")["status"] == "held"
