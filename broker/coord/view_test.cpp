@@ -2,7 +2,7 @@
 #include "broker/coord/view.h"
 
 #include "broker/coord/counting_test.h"
-#include "faults/sim/sim_disk.h"
+#include "broker/simulated/sim_disk.h"
 
 using namespace ordeal;
 using namespace ordeal::coord::testing;

@@ -17,12 +17,12 @@
 #include "broker/meta/controller.h"
 #include "broker/meta/error_code.h"
 #include "broker/replica/replica_manager.h"
+#include "broker/simulated/sim_world.h"
 #include "broker/wire/api.h"
 #include "broker/wire/frame.h"
 #include "broker/wire/messages/fetch.h"
 #include "broker/wire/messages/offsets.h"
 #include "broker/wire/record_batch.h"
-#include "faults/sim/sim_world.h"
 
 namespace ordeal::replica::testing {
 

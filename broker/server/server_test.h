@@ -14,10 +14,10 @@
 #include "broker/meta/image_builder.h"
 #include "broker/server/producer_ids.h"
 #include "broker/server/server.h"
+#include "broker/simulated/sim_world.h"
 #include "broker/wire/api.h"
 #include "broker/wire/frame.h"
 #include "broker/wire/messages/all.h"
-#include "faults/sim/sim_world.h"
 
 namespace ordeal::server::testing {
 

@@ -4,8 +4,8 @@
 #include <map>
 
 #include "broker/base/random.h"
+#include "broker/base/sample.h"
 #include "faults/plan/short_targets.h"
-#include "faults/plan/sample.h"
 
 namespace ordeal::plan {
 

@@ -21,13 +21,13 @@ ELSEWHERE = {
     "adapters": ("scripts/trials/clients/test_adapters.py",),
     "compose": ("scripts/trials/compose",),
     "broker/channel": ("workloads/client/native/world",),
-    "broker/env": ("broker/real/real_env_test.cpp", "faults/sim/sim_executor_test.cpp"),
+    "broker/env": ("broker/real/real_env_test.cpp", "broker/simulated/sim_executor_test.cpp"),
     "broker/mutation": ("broker/meta/raft_mutation_test.cpp", "workloads/common/config_test.cpp"),
     "checker/command": ("scripts/tests/test_check_operations.py",),
     "workloads/program/commands": ("scripts/trials/real/test_workload_program.py",),
     "workloads/program/main.cpp": ("scripts/trials/real/test_workload_program.py",),
     "workloads/program": ("workloads/log", "workloads/register"),
-    "workloads/script": ("faults/sim/scenarios",),
+    "workloads/script": ("simulator/scripts",),
     "cmake": ("scripts/tests/test_building.py",),
 }
 PAGES = "scripts/tests/test_documents.py"
@@ -88,7 +88,7 @@ def named(words: Iterable[str]) -> list[str]:
 
 
 def _python_tests() -> list[str]:
-    folders = ("broker", "checker", "faults", "workloads", "scripts/tests", "scripts/trials")
+    folders = ("broker", "checker", "faults", "simulator", "workloads", "scripts/tests", "scripts/trials")
     found = (p for folder in folders for p in (paths.ROOT / folder).rglob("*.py"))
     return [str(p.relative_to(paths.ROOT)) for p in found if p.name.startswith("test_") or p.name.endswith("_test.py")]
 

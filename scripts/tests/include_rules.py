@@ -22,13 +22,13 @@ ALLOWED = {
     "broker/coord": MOVER_BASE | {"broker/channel", "broker/log", "broker/meta", "broker/replica", "broker/kv"},
     "broker/server": MOVER_BASE | {"broker/log", "broker/meta", "broker/replica", "broker/coord", "broker/kv"},
     "broker/real": {"broker/base", "broker/env", "broker/mutation"},
+    "broker/simulated": MOVER_BASE | {"broker/kv", "broker/meta"},  # it puts the controller's messages into words
     "faults/plan": {"broker/base"},
     "faults/scenario": {"broker/base", "broker/mutation", "faults/plan"},
-    "faults/real": {"broker/base", "faults/plan", "faults/scenario", "faults/sim/framer"},
-    "faults/sim/framer": {"broker/base", "broker/wire"},  # one meaning of `a message` in both worlds
-    "faults/sim": {"broker/base", "broker/env", "broker/wire", "broker/channel", "broker/log", "broker/kv", "broker/meta", "broker/replica",
+    "faults/real": {"broker/base", "faults/plan", "faults/scenario", "broker/wire"},
+    "simulator": {"broker/base", "broker/env", "broker/wire", "broker/channel", "broker/log", "broker/kv", "broker/meta", "broker/replica",
                    "broker/coord", "broker/server", "broker/mutation", "workloads/client", "workloads/history",
-                   "workloads/common", "workloads/log", "workloads/program", "workloads/script", "faults/plan", "faults/scenario", "faults/sim/framer", "checker"},
+                   "workloads/common", "workloads/log", "workloads/program", "workloads/script", "faults/plan", "faults/scenario", "broker/simulated", "checker"},
     "workloads/history": {"broker/base"},
     "workloads/client": {"broker/base", "broker/env", "broker/wire", "broker/channel", "broker/mutation", "workloads/history"},  # known bugs of clients are switches too
     "workloads/adapter": {"broker/base", "workloads/client"},
@@ -55,7 +55,7 @@ EXCEPTIONS = {
 # Tests may look one way further than the code beside them.
 TEST_EXTRA = {
     "broker/real": {"broker/kv", "broker/log", "broker/wire"},  # the real Env is tested with what stands on it
-} | {mover: {"broker/real", "faults/sim"}  # movers are tested in both worlds
+} | {mover: {"broker/real", "broker/simulated", "simulator"}  # movers are tested in both worlds
      for mover in ("broker/channel", "broker/kv", "broker/log", "broker/meta", "broker/replica", "broker/coord", "broker/server",
                    "workloads/client", "workloads/common", "workloads/log")}
 
@@ -81,7 +81,7 @@ BANNED = (
     (r"std::(map|set)<[^,<>]*\*\s*[,>]", "a key that is no pointer: addresses differ from run to run"),
 )
 BANNED_SCOPE = "broker/"
-BANNED_EXEMPT = ("broker/real/", "broker/base/doctest_main.cpp")
+BANNED_EXEMPT = ("broker/real/", "broker/simulated/", "broker/base/doctest_main.cpp")
 # A file that needs one of them and why; the pattern's index is not named, so keep such files small.
 BANNED_EXCEPTIONS: dict[str, str] = {}
 # Asio sockets: nowhere else in the tree at all.

@@ -12,7 +12,7 @@ from tree import ROOT
 
 from ordeal import apart, paths
 
-SOURCES = ("CMakeLists.txt", "CMakePresets.json", "cmake", "broker", "checker", "faults", "workloads")
+SOURCES = ("CMakeLists.txt", "CMakePresets.json", "cmake", "broker", "checker", "faults", "simulator", "workloads")
 
 
 def copied(folder):

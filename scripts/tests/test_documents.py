@@ -60,7 +60,7 @@ def test_the_workflow_is_valid_and_uploads_what_a_run_writes():
 def test_every_folder_of_code_stands_on_the_map():
     """The map nests folders by indentation; a name under its parent counts."""
     text = (ROOT / "ARCHITECTURE.md").read_text()
-    for top in ("broker", "faults", "workloads"):
+    for top in ("broker", "faults", "simulator", "workloads"):
         for folder in sorted(p for p in (ROOT / top).iterdir() if list(p.glob("*.h"))):
             assert f"{folder.name}/" in text or f"{top}/{folder.name}" in text, f"{top}/{folder.name} is not on the map"
 

@@ -216,7 +216,7 @@ def test_every_invariant_of_the_simulator_has_words():
     from reports.invariants import TITLES
 
     root = render.HERE.parent
-    sources = [p for folder in ("invariants", "cluster") for p in (root / "faults" / "sim" / folder).glob("*.cpp") if not p.name.endswith("_test.cpp")]
+    sources = [p for folder in ("invariants", "trial") for p in (root / "simulator" / folder).glob("*.cpp") if not p.name.endswith("_test.cpp")]
     reported = {name for p in sources for name in re.findall(r'(?:report|violate)\w*\(\s*"([A-Z][A-Za-z]+)"', p.read_text())}
     assert len(reported) > 10 and reported <= TITLES.keys(), reported - TITLES.keys()
 

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "faults/sim/sim_world.h"
+#include "broker/simulated/sim_world.h"
 
 namespace ordeal::client {
 namespace {

@@ -11,9 +11,9 @@
 
 #include "broker/env/sync.h"
 #include "broker/meta/image_builder.h"
+#include "broker/simulated/sim_world.h"
 #include "broker/wire/api.h"
 #include "broker/wire/frame.h"
-#include "faults/sim/sim_world.h"
 
 namespace ordeal::coord::txn::testing {
 

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "broker/wire/framer.h"
 #include "faults/real/fd.h"
 #include "faults/real/sockets.h"
-#include "faults/sim/framer/framer.h"
 
 namespace ordeal::nemesis {
 

@@ -11,8 +11,8 @@
 #include <string>
 
 #include "broker/base/bytes.h"
+#include "broker/wire/framer.h"
 #include "faults/real/messages/rules.h"
-#include "faults/sim/framer/framer.h"
 
 namespace ordeal::nemesis {
 

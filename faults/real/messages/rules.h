@@ -14,8 +14,8 @@
 #include <string>
 
 #include "broker/base/types.h"
+#include "broker/wire/framer.h"
 #include "faults/plan/plan.h"
-#include "faults/sim/framer/framer.h"
 
 namespace ordeal::nemesis {
 

@@ -94,7 +94,7 @@ def test_a_known_bug_of_each_layer_is_caught(tmp_path, bug):
 
 @pytest.mark.slow
 def test_every_known_bug_of_a_group_is_caught(tmp_path):
-    """Of one group: faults/sim/scenarios/corpus/corpus_test.cpp plays the scripts of all."""
+    """Of one group: simulator/scripts/corpus/corpus_test.cpp plays the scripts of all."""
     done = ordeal(tmp_path, "corpus", "--group", "D", "--json")
     assert {row["id"]: row.get("why") for row in rows(done) if row["code"] == "MISSED"} == {}, told(done)
     assert done.returncode == 0 and len(rows(done)) > 8

@@ -13,11 +13,11 @@
 #include <vector>
 
 #include "broker/env/sync.h"
+#include "broker/simulated/sim_world.h"
 #include "broker/wire/api.h"
 #include "broker/wire/frame.h"
 #include "broker/wire/messages/api_versions.h"
 #include "broker/wire/messages/metadata.h"
-#include "faults/sim/sim_world.h"
 #include "workloads/client/native/cluster.h"
 
 namespace ordeal::client::testing {

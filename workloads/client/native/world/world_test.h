@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "broker/env/sync.h"
-#include "faults/sim/cluster/sim_cluster.h"
+#include "simulator/trial/sim_cluster.h"
 #include "workloads/client/native/subscriber.h"
 #include "workloads/client/native/transactions.h"
 

@@ -1,0 +1,243 @@
+#include "simulator/command/apart.h"
+
+#include <fmt/format.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <ctime>
+#include <fstream>
+#include <memory>
+#include <new>
+#include <string_view>
+#include <utility>
+
+#include "broker/base/check.h"
+#include "broker/simulated/sim_executor.h"
+
+namespace ordeal::sim {
+namespace {
+
+constexpr auto kLook = std::chrono::milliseconds(50);
+constexpr std::string_view kCheckFailed = "CHECK failed at ";
+constexpr std::string_view kThrew = kTaskThrew;
+
+// Memory that a child process shares with its parent.
+class SharedStep {
+ public:
+  SharedStep() : page_(::mmap(nullptr, sizeof(LastStep), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0)) {
+    ORDEAL_CHECK(page_ != MAP_FAILED, "no memory to share: {}", std::strerror(errno));
+    step_ = new (page_) LastStep;
+  }
+  ~SharedStep() { ::munmap(page_, sizeof(LastStep)); }
+  SharedStep(const SharedStep&) = delete;
+  SharedStep& operator=(const SharedStep&) = delete;
+  LastStep& operator*() const { return *step_; }
+
+ private:
+  void* page_;
+  LastStep* step_ = nullptr;
+};
+
+// A file without a name, through which a process that may die leaves its words.
+class Words {
+ public:
+  Words() : file_(std::tmpfile(), &std::fclose) {
+    ORDEAL_CHECK(file_ != nullptr, "no temporary file: {}", std::strerror(errno));
+  }
+  [[nodiscard]] int descriptor() const { return ::fileno(file_.get()); }
+  [[nodiscard]] std::string read() const {
+    std::string text;
+    char part[4096];
+    ORDEAL_CHECK(std::fseek(file_.get(), 0, SEEK_SET) == 0);
+    while (const std::size_t count = std::fread(part, 1, sizeof part, file_.get())) text.append(part, count);
+    return text;
+  }
+
+ private:
+  std::unique_ptr<std::FILE, int (*)(std::FILE*)> file_;
+};
+
+struct Ended {
+  std::optional<std::string> answer;
+  std::string how;        // "ended by signal 11 (Segmentation fault)"
+  std::string said;       // on stderr
+  std::string invariant;  // that a broker breaks by this
+  bool killed = false;    // by the watch, over what a broker's step did
+};
+
+void write_all(int to, std::string_view text) {
+  while (!text.empty()) {
+    const ssize_t count = ::write(to, text.data(), text.size());
+    if (count < 0 && errno == EINTR) continue;
+    if (count <= 0) std::abort();  // a full disk: no answer, which is told
+    text.remove_prefix(static_cast<std::size_t>(count));
+  }
+}
+
+double cpu_spent(pid_t process) {
+  clockid_t clock{};
+  timespec now{};
+  if (::clock_getcpuclockid(process, &clock) != 0 || ::clock_gettime(clock, &now) != 0) return 0;
+  return static_cast<double>(now.tv_sec) + static_cast<double>(now.tv_nsec) / 1e9;
+}
+
+std::uint64_t resident_bytes(pid_t process) {
+  std::ifstream file(fmt::format("/proc/{}/statm", process));
+  std::uint64_t whole = 0;
+  std::uint64_t resident = 0;
+  file >> whole >> resident;
+  return resident * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+}
+
+// Looks at the step that a process is in, and ends the process when a broker does not come back from it.
+class Watch {
+ public:
+  Watch(pid_t process, const LastStep& last, const ApartLimits& limits)
+      : process_(process), last_(last), limits_(limits) {}
+
+  void look(Ended& ended) {
+    const std::pair step{last_.number.load(), last_.digest.load()};
+    const bool brokers = last_.node > 0 && last_.aside == 0;
+    const double cpu = cpu_spent(process_);
+    const std::uint64_t bytes = resident_bytes(process_);
+    if (!brokers || std::exchange(step_, step) != step) {
+      cpu_ = cpu;
+      bytes_ = bytes;
+      return;
+    }
+    if (bytes > bytes_ + limits_.step_bytes)
+      return end(ended, "OutOfMemory", "it takes more and more memory in one step");
+    if (cpu > cpu_ + limits_.step_cpu_s) return end(ended, "BrokerStuck", "it does not come back from a step");
+  }
+
+ private:
+  void end(Ended& ended, std::string invariant, std::string how) {
+    ended.killed = true;
+    ended.invariant = std::move(invariant);
+    ended.how = std::move(how);
+    ::kill(process_, SIGKILL);
+  }
+
+  pid_t process_;
+  const LastStep& last_;
+  const ApartLimits& limits_;
+  std::pair<std::uint64_t, std::uint64_t> step_{};
+  double cpu_ = 0;
+  std::uint64_t bytes_ = 0;
+};
+
+void await_end(pid_t child, const LastStep& last, const ApartLimits& limits, Ended& ended) {
+  Watch watch(child, last, limits);
+  const int handle = static_cast<int>(::syscall(SYS_pidfd_open, child, 0));
+  int status = 0;
+  while (::waitpid(child, &status, WNOHANG) == 0) {
+    pollfd end{handle, POLLIN, 0};
+    ::poll(&end, handle < 0 ? 0 : 1, static_cast<int>(kLook.count()));
+    if (!ended.killed) watch.look(ended);
+  }
+  if (handle >= 0) ::close(handle);
+  if (ended.killed) return;
+  ended.how = WIFSIGNALED(status)
+                  ? fmt::format("it ended with signal {} ({})", WTERMSIG(status), ::strsignal(WTERMSIG(status)))
+                  : fmt::format("it ended with code {}", WEXITSTATUS(status));
+  // Nobody but the machine and its users sends these.
+  const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+  if (signal != SIGKILL && signal != SIGTERM && signal != SIGINT && signal != SIGHUP) ended.invariant = "Fatal";
+}
+
+Ended run(const std::function<std::string(const Watched&)>& work, const Watched& watched, const ApartLimits& limits) {
+  const Words answer;
+  const Words errors;
+  std::fflush(nullptr);
+  const pid_t parent = ::getpid();
+  const pid_t child = ::fork();
+  ORDEAL_CHECK(child >= 0, "cannot fork: {}", std::strerror(errno));
+  if (child == 0) {
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (::getppid() != parent) ::_exit(1);
+    ::dup2(errors.descriptor(), STDERR_FILENO);
+    const std::string text = work(watched);
+    std::fflush(nullptr);
+    write_all(answer.descriptor(), text + "\n");
+    ::_exit(0);
+  }
+  Ended ended;
+  await_end(child, *watched.last_step, limits, ended);
+  ended.said = errors.read();
+  std::string text = answer.read();
+  if (!text.empty()) {
+    text.pop_back();
+    ended.answer = std::move(text);
+  }
+  return ended;
+}
+
+// "broker/log/segment.cpp:12: condition: text", wherever it was compiled.
+std::string_view failed_check(std::string_view said) {
+  static constexpr std::string_view kHere = __FILE__;
+  static constexpr std::string_view kRoot =
+      kHere.substr(0, kHere.size() - std::string_view("simulator/command/apart.cpp").size());
+  const auto at = said.rfind(kCheckFailed);
+  if (at == std::string_view::npos) return {};
+  std::string_view check = said.substr(at + kCheckFailed.size());
+  check = check.substr(0, check.find('\n'));
+  if (check.starts_with(kRoot)) check.remove_prefix(kRoot.size());
+  return check;
+}
+
+// What a library said before it gave up.
+std::string last_line(std::string_view said) {
+  while (said.ends_with('\n')) said.remove_suffix(1);
+  const auto before = said.rfind('\n');
+  return std::string(before == std::string_view::npos ? said : said.substr(before + 1));
+}
+
+}  // namespace
+
+std::optional<std::string> brokers_fault(const LastStep& last, const std::string& said, const std::string& how) {
+  if (last.node <= 0 || last.aside != 0) return std::nullopt;
+  const std::string_view check = failed_check(said);
+  if (check.empty()) return said.empty() ? how : fmt::format("{}: {}", how, last_line(said));
+  const auto threw = check.find(kThrew);
+  if (threw != std::string_view::npos)
+    return fmt::format("it threw an exception: {}", check.substr(threw + kThrew.size() + 2));
+  if (!check.starts_with("broker/")) return std::nullopt;
+  return fmt::format("it ended itself, CHECK failed at {}", check);
+}
+
+Result<std::string> apart(const std::function<std::string(const Watched&)>& work, const ApartLimits& limits) {
+  const SharedStep shared;
+  LastStep& last = *shared;
+  const Ended first = run(work, {&last}, limits);
+  if (first.answer) {
+    std::fputs(first.said.c_str(), stderr);
+    return *first.answer;
+  }
+  const auto why =
+      first.invariant.empty() ? std::nullopt : brokers_fault(last, first.killed ? "" : first.said, first.how);
+  const auto harness = [&](const std::string& what) {
+    std::fputs(first.said.c_str(), stderr);
+    return fail(Errc::internal, what);
+  };
+  if (!why) return harness("the simulator's process died: " + first.how);
+  const Ending ending{last.number, last.digest, last.node, first.invariant, *why};
+  last.ended = false;
+  const Ended again = run(work, {&last, ending}, limits);
+  if (!again.answer || !last.ended)
+    return harness(
+        fmt::format("node {} was done for ({}), but when the world was played again it was not", ending.node, *why));
+  std::fputs(again.said.c_str(), stderr);
+  return *again.answer;
+}
+
+}  // namespace ordeal::sim

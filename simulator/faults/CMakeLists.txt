@@ -1,0 +1,1 @@
+ordeal_library(ordeal_sim_faults ordeal_sim_lib ordeal_plan)

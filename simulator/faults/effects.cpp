@@ -1,0 +1,249 @@
+// The effects on simulated links, processes, disks and clocks.
+//
+// Each fault carries its step's id as its name, so that a heal ends exactly what its begin had set up.
+#include "simulator/faults/effects.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace ordeal::sim {
+namespace {
+
+constexpr Duration kClogMax = 24h;  // ends with the step
+
+std::vector<std::uint16_t> ports_of(const plan::Step& step) {
+  std::vector<std::uint16_t> ports;
+  std::ranges::transform(step.params.listeners, std::back_inserter(ports), plan::listener_port);
+  if (ports.empty()) ports.push_back(0);
+  return ports;
+}
+
+// A place inside the last value of the batch in the middle of a segment.
+Result<std::uint64_t> place_of_value(const Bytes& bytes, const std::string& path) {
+  constexpr std::size_t kHead = 12;    // base offset and length
+  constexpr std::size_t kFromEnd = 8;  // after the value comes only the headers' count
+  std::vector<std::size_t> ends;
+  for (std::size_t at = 0; at + kHead <= bytes.size();) {
+    at += kHead + load_be<std::uint32_t>(bytes.data() + at + 8);
+    if (at <= bytes.size()) ends.push_back(at);
+  }
+  if (ends.size() < 3) return fail(Errc::not_found, "too few batches in " + path);
+  return ends[ends.size() / 2] - kFromEnd;
+}
+
+Result<std::string> flip_named_bit(SimDisk& disk, NodeId node, const plan::Params& params) {
+  const std::vector<std::string> files = disk.files();  // by name: of a log's segments the first comes first
+  const auto path = std::ranges::find_if(files, [&](const std::string& name) { return name.contains(params.path); });
+  if (path == files.end())
+    return fail(Errc::not_found, fmt::format("n{} has no file whose path contains '{}'", node, params.path));
+  const auto bytes = disk.cached(*path);
+  if (!bytes) return fail(Errc::not_found, *path + " is gone");
+  Result<std::uint64_t> place = static_cast<std::uint64_t>(params.byte + (params.byte < 0 ? std::ssize(*bytes) : 0));
+  if (params.at == plan::FlipAt::value) place = place_of_value(*bytes, *path);
+  if (!place) return fail(place.error());
+  if (*place >= bytes->size()) return fail(Errc::out_of_range, fmt::format("{} has {} bytes", *path, bytes->size()));
+  ORDEAL_TRY(disk.flip_bit(*path, *place, static_cast<unsigned>(params.bit)));
+  return fmt::format("{} byte {} bit {}", *path, *place, params.bit);
+}
+
+}  // namespace
+
+Effects::Effects(World& world, const std::vector<std::string>& client_hosts, std::function<void(NodeId)> stop,
+                 PlanHands hands)
+    : world_(world), stop_(std::move(stop)), hands_(std::move(hands)), draw_(world.random().fork("plan runner")) {
+  addresses_["*"] = "";
+  for (const NodeId id : world_.nodes()) addresses_[plan::node_name(id)] = world_.host(id);
+  for (std::size_t i = 0; i < client_hosts.size(); ++i) addresses_[fmt::format("c{}", i + 1)] = client_hosts[i];
+}
+
+std::vector<NodeId> Effects::nodes_of(const plan::Step& step) const {
+  std::vector<NodeId> ids = world_.nodes();
+  std::erase_if(ids, [&](NodeId id) { return std::ranges::count(resolved(step).targets, plan::node_name(id)) == 0; });
+  return ids;
+}
+
+void Effects::each_link(const plan::Step& step, const OnLink& act) const {
+  for (const plan::Cut& link : resolved(step).cuts) {
+    for (const std::uint16_t port : ports_of(step)) act(addresses_.at(link.from), addresses_.at(link.to), port);
+  }
+}
+
+// NOLINTNEXTLINE(readability-function-size): a table, one case for each fault
+Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
+  using enum plan::Verb;
+  if (plan::is_request(step.verb) && !hands_.ask) return fail(Errc::unsupported, "this world has no controller to ask");
+  for (const plan::Cut& link : resolved(step).cuts) {
+    for (const std::string& host : {link.from, link.to}) {
+      if (!addresses_.contains(host)) return fail(Errc::not_found, "there is no host " + host);
+    }
+  }
+  SimNetwork& network = world_.network();
+  const plan::Params& params = step.params;
+  const std::vector<NodeId> nodes = nodes_of(step);
+  const auto links = [&](const OnLink& act) {
+    each_link(step, act);
+    return begins ? fmt::format("{} directed links", resolved(step).cuts.size()) : "links as before";
+  };
+  const auto each_node = [&](const std::string& done, const std::function<void(NodeId)>& act) {
+    std::ranges::for_each(nodes, act);
+    return begins ? done : "over";
+  };
+  const auto once = [&](const std::string& done, const std::function<void(NodeId)>& act) {
+    return begins ? each_node(done, act) : "over";
+  };
+  const auto clocks = [&](const std::function<void(NodeId)>& act) -> std::string {
+    std::ranges::for_each(nodes, act);
+    if (!begins || nodes.empty()) return "over";
+    return fmt::format("clock {} ms ahead, {} ppm fast", world_.wall_offset(nodes.back()) / 1ms,
+                       world_.clock_drift(nodes.back()));
+  };
+  switch (step.verb) {
+    case net_partition:
+    case net_simplex:
+      if (begins) return links([&](auto& from, auto& to, auto port) { world_.cut_one_way(from, to, port); }) + " cut";
+      each_link(step, [&](auto& from, auto& to, auto port) {
+        world_.heal_one_way(from, to, port);
+        if (params.purge) network.reset_connections(from, to, port);
+      });
+      return "links open";
+    case net_delay:
+      return links([&](auto& from, auto& to, auto) {
+        begins ? network.slow(from, to, params.by, params.jitter) : network.slow(from, to, {});
+      });
+    case net_clog:
+      return links([&](auto& from, auto& to, auto) {
+        const Duration longest = step.hold.value_or(step.until ? step.until->timeout + 1min : kClogMax);
+        begins ? network.clog(from, to, world_.now() + longest) : network.unclog(from, to);
+      });
+    case net_reset:
+      if (begins) return end_connections(step);
+      for (const plan::Cut& link : resolved(step).cuts)
+        network.lose(addresses_.at(link.from), addresses_.at(link.to), 0);
+      return "links as before";
+    case net_half_open:
+      return begins ? end_connections(step) : "links as before";
+    case net_refuse:
+      return each_node("connections are refused", [&](NodeId id) {
+        for (const std::uint16_t port : ports_of(step)) {
+          begins ? network.refuse(world_.host(id), port) : network.accept_again(world_.host(id), port);
+        }
+      });
+    case net_message:
+      if (!begins) {
+        network.remove_message_fault(step.id);
+        return fmt::format("acted on {} messages", network.message_hits(step.id));
+      }
+      static_assert(std::to_underlying(plan::MessageAction::damage) ==
+                    std::to_underlying(MessageFault::Action::damage));
+      return links([&](auto& from, auto& to, auto) {
+        network.add_message_fault({params.api, params.reply, from, to, static_cast<MessageFault::Action>(params.action),
+                                   params.by, params.skip, params.count.value_or(1), step.id});
+      });
+    case proc_kill:
+      return once("killed", [&](NodeId id) { world_.kill(id); });
+    case proc_pause:
+      for (const NodeId id : nodes) begins ? world_.pause(id) : world_.resume(id);
+      return begins ? "paused" : "resumed";
+    case proc_restart:
+      return once("asked to stop", stop_);
+    case node_crash:
+      return once("dies inside a file call", [&](NodeId id) {
+        const std::uint64_t call = params.call > 0 ? params.call : 1 + draw_for(step, id).below(20);
+        world_.disk(id).crash_in_call(call, params.process ? CrashKind::process : CrashKind::power, params.path);
+      });
+    case node_power_cut:
+      return once("without power", [&](NodeId id) { world_.power_cut(id); });
+    case node_amnesia:
+      return once("without power, and wiped", [&](NodeId id) {
+        world_.power_cut(id);
+        world_.wipe(id);
+      });
+    case disk_wipe:
+      for (const NodeId id : nodes) {
+        if (!begins || world_.state(id) == NodeState::down) continue;
+        return fail(Errc::invalid_argument, fmt::format("node {} runs: its disk cannot be wiped", id));
+      }
+      return once("wiped", [&](NodeId id) { world_.disk(id).wipe(); });
+    case disk_eio:
+      return strike_calls(step, begins, DiskFault::Kind::error, FileOp::write, 1);
+    case disk_short_write:
+      return strike_calls(step, begins, DiskFault::Kind::short_write, FileOp::write, 1);
+    case disk_slow:
+      return strike_calls(step, begins, DiskFault::Kind::slow, FileOp::sync, kUntilHealed);
+    case disk_stall:
+      return strike_calls(step, begins, DiskFault::Kind::stall, FileOp::sync, kUntilHealed);
+    case disk_fsync_lie:
+      return strike_calls(step, begins, DiskFault::Kind::lie, FileOp::any, kUntilHealed);
+    case disk_bitflip:
+      if (begins && !params.transient) return flip_bits(step);
+      return strike_calls(step, begins, DiskFault::Kind::corrupt_read, FileOp::read, 1);
+    case disk_full:
+      return each_node(fmt::format("{} bytes left", params.room), [&](NodeId id) {
+        world_.disk(id).set_capacity(begins ? world_.disk(id).used_bytes() + params.room : UINT64_MAX);
+      });
+    case clock_jump:
+      return clocks([&](NodeId id) {
+        world_.set_wall_offset(id, world_.wall_offset(id) + (begins ? params.offset : -params.offset));
+      });
+    case clock_drift:
+      return clocks([&](NodeId id) { world_.set_clock_drift(id, begins ? params.ppm : 0, begins && params.timers); });
+    case partition_elect:
+      return begins ? ask_election(step) : "over";
+    case quorum_voters:
+      return begins ? ask_voters(step) : "over";
+    case topic_set:
+      return begins ? ask_settings(step) : restore_settings(step);
+    case clients_pause:
+      return pause_clients(begins);
+  }
+  std::unreachable();
+}
+
+Result<std::string> Effects::end_connections(const plan::Step& step) {
+  SimNetwork& network = world_.network();
+  const std::uint64_t one_in = step.params.one_in;
+  std::size_t ended = 0;
+  each_link(step, [&](auto& from, auto& to, auto port) {
+    if (one_in > 0 && port == ports_of(step).front()) network.lose(from, to, one_in);
+    ended += step.verb == plan::Verb::net_reset ? network.reset_connections(from, to, port)
+                                                : network.half_open(from, to, port);
+  });
+  if (one_in == 0 && ended == 0) return fail(Errc::not_found, "there was no connection");
+  return fmt::format("{} connections ended", ended);
+}
+
+// `op` and `count` are for a step that names none.
+std::string Effects::strike_calls(const plan::Step& step, bool begins, DiskFault::Kind kind, FileOp op,
+                                  std::uint64_t count) {
+  const plan::Params& params = step.params;
+  std::uint64_t hits = 0;
+  for (const NodeId id : nodes_of(step)) {
+    SimDisk& disk = world_.disk(id);
+    if (begins) {
+      disk.inject({parse_file_op(params.op).value_or(op), params.path, params.no_space ? Errc::no_space : Errc::io,
+                   params.skip, params.count.value_or(count), kind, params.by, step.id});
+    } else {
+      hits += disk.fault_hits(step.id);
+      disk.heal(step.id);
+    }
+  }
+  if (begins) return fmt::format("{} armed", plan::verb_name(step.verb));
+  return hits > 0 ? fmt::format("struck {} calls", hits) : "over";
+}
+
+Result<std::string> Effects::flip_bits(const plan::Step& step) {
+  std::string said;
+  for (const NodeId id : nodes_of(step)) {
+    Random random = draw_for(step, id);
+    const Result<std::string> flipped = step.params.at == plan::FlipAt::drawn
+                                            ? world_.disk(id).flip_drawn_bit(step.params.path, random)
+                                            : flip_named_bit(world_.disk(id), id, step.params);
+    if (!flipped) return fail(flipped.error());
+    said += (said.empty() ? "" : ", ") + *flipped;
+  }
+  return said;
+}
+
+}  // namespace ordeal::sim

@@ -1,0 +1,118 @@
+// The effects of faults that ask instead of break: elections, voters, topic settings, and producers that rest.
+//
+// A request is sent and not waited for: under the faults around it, it may be refused, be late or get lost, and a plan
+// is to go on meanwhile. What would leave the metadata to fewer than three voters is not asked for: then one lost disk
+// could be too many.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "broker/meta/control.pb.h"
+#include "simulator/faults/effects.h"
+
+namespace ordeal::sim {
+namespace {
+
+
+constexpr std::size_t kVotersLeast = 3;
+
+std::string topic_of(const plan::Step& step) {
+  return step.params.topic.empty() ? step.resolved->partition->topic : step.params.topic;
+}
+
+}  // namespace
+
+meta::ControllerRequest settings_request(const std::string& topic,
+                                         const std::map<std::string, std::optional<std::string>>& set) {
+  meta::ControllerRequest request;
+  auto* changed = request.mutable_alter_topic_configs()->add_topics();
+  changed->set_name(topic);
+  for (const auto& [key, value] : set) {
+    auto* config = changed->add_configs();
+    config->set_name(key);
+    if (value) config->set_value(*value);
+  }
+  return request;
+}
+
+meta::ControllerRequest election_request(const TopicPartition& at, bool unclean) {
+  meta::ControllerRequest request;
+  auto* body = request.mutable_elect_leaders();
+  body->set_unclean(unclean);
+  auto* one = body->add_partitions();
+  one->set_topic(at.topic);
+  one->set_partition(at.partition);
+  return request;
+}
+
+meta::ControllerRequest voters_request(NodeId node, const std::string& host, bool remove) {
+  meta::ControllerRequest request;
+  auto* body = request.mutable_alter_voters();
+  body->set_remove(remove);
+  body->set_node_id(node);
+  body->set_host(host);
+  body->set_port(plan::listener_port(plan::ListenerClass::control));
+  return request;
+}
+
+Result<std::string> Effects::pause_clients(bool begins) {
+  if (!hands_.pause_clients) return fail(Errc::unsupported, "this world has no clients");
+  const int before = pauses_;
+  pauses_ += begins ? 1 : -1;
+  if ((before == 0) != (pauses_ == 0)) hands_.pause_clients(pauses_ > 0);
+  return begins ? "producers rest" : "producers go on";
+}
+
+Status Effects::ask(const plan::Step& step, const meta::ControllerRequest& request) const {
+  NodeId via = kNoNode;
+  for (const NodeId id : world_.nodes()) {
+    if (std::ranges::count(step.resolved->from, plan::node_name(id)) > 0) via = id;
+  }
+  return hands_.ask(request, via);
+}
+
+Result<std::string> Effects::ask_election(const plan::Step& step) {
+  const TopicPartition& at = *step.resolved->partition;
+  ORDEAL_TRY(ask(step, election_request(at, step.params.unclean)));
+  return fmt::format("asked for an election of {}/{}", at.topic, at.partition);
+}
+
+Result<std::string> Effects::ask_voters(const plan::Step& step) {
+  const std::vector<NodeId> voters = hands_.voters();
+  std::string said;
+  std::size_t left = voters.size();
+  for (const NodeId id : nodes_of(step)) {
+    const bool votes = std::ranges::find(voters, id) != voters.end();
+    if (votes != step.params.remove || (step.params.remove && left <= kVotersLeast)) continue;
+    ORDEAL_TRY(ask(step, voters_request(id, world_.host(id), step.params.remove)));
+    left -= step.params.remove ? 1 : 0;
+    said += fmt::format("{} {}", said.empty() ? (step.params.remove ? "asked to remove" : "asked to add") : ",",
+                        plan::node_name(id));
+  }
+  if (said.empty()) return fail(Errc::not_found, "nobody to add or to remove");
+  return said;
+}
+
+Result<std::string> Effects::ask_settings(const plan::Step& step) {
+  const std::string topic = topic_of(step);
+  const std::map<std::string, std::string> before = hands_.topic_settings(topic);
+  std::map<std::string, std::optional<std::string>> set;
+  for (const auto& [key, value] : step.params.set) set[key] = value;
+  ORDEAL_TRY(ask(step, settings_request(topic, set)));
+  settings_before_[step.id] = before;
+  return "asked to change the settings of " + topic;
+}
+
+std::string Effects::restore_settings(const plan::Step& step) {
+  const auto before = settings_before_.find(step.id);
+  if (before == settings_before_.end()) return "over";
+  std::map<std::string, std::optional<std::string>> set;
+  for (const auto& [key, value] : step.params.set) {
+    const auto old = before->second.find(key);
+    set[key] = old == before->second.end() ? std::nullopt : std::optional(old->second);
+  }
+  const Status asked = hands_.ask(settings_request(topic_of(step), set), kNoNode);
+  return asked ? "asked for the settings from before" : "not restored: " + asked.error().text;
+}
+
+}  // namespace ordeal::sim

@@ -1,0 +1,65 @@
+// Invariants over transactions as the partitions' logs tell them: what is committed, batch by batch, once.
+//
+// A partition's committed batches are followed in order, with a state for each producer: its epoch, the transaction it
+// has open there, the coordinator epoch of its last marker. Where a world's truth begins anew (an unclean election), so
+// does what was learnt from it.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "simulator/invariants/breach.h"
+#include "simulator/invariants/replica_files.h"
+
+namespace ordeal::sim {
+
+class TransactionInvariants {
+ public:
+  explicit TransactionInvariants(const WorldPromises& promises, Breaches& breaches)
+      : promises_(promises), breaches_(breaches) {}
+
+  void committed(const TopicPartition& at, const BatchId& batch);  // the next one below the HW
+  void restarted(const TopicPartition& at, const std::vector<BatchId>& left);
+  // An unclean election chose its leader, which then aborts what it finds open: no coordinator has decided that.
+  void recovering(const TopicPartition& at, LeaderEpoch epoch) { recovering_.emplace(at, epoch); }
+
+  // The last stable offset that a leader has together with this HW. Retention may delete what an open transaction wrote;
+  // then it is where the log starts.
+  void stable(const TopicPartition& at, NodeId node, LeaderEpoch epoch, Offset last_stable, Offset high_watermark,
+              Offset log_start = 0);
+  // Some transaction has written there: else the two are always the same.
+  bool has(const TopicPartition& at) const { return partitions_.contains(at); }
+
+ private:
+  struct Producer {
+    ProducerEpoch epoch = -1;
+    std::optional<Offset> open;     // where its transaction began here
+    ProducerEpoch open_epoch = -1;  // under which
+    bool end_lost = false;          // perhaps: with committed records that this world may lose
+    std::int32_t coordinator_epoch = -1;
+  };
+  struct Partition {
+    std::map<ProducerId, Producer> producers;
+    std::map<std::pair<NodeId, LeaderEpoch>, Offset> stable;
+  };
+
+  void follow(const TopicPartition& at, const BatchId& batch, bool silent);
+  void marker(const TopicPartition& at, const BatchId& batch, Producer& producer, bool silent);
+  void one_outcome(const TopicPartition& at, const BatchId& marker);
+
+  const WorldPromises& promises_;
+  Breaches& breaches_;
+  std::map<TopicPartition, Partition> partitions_;
+  struct Outcome {
+    bool commit = false;
+    TopicPartition at;
+  };
+  std::map<std::pair<ProducerId, ProducerEpoch>, Outcome> outcomes_;
+  std::set<std::pair<TopicPartition, LeaderEpoch>> recovering_;
+};
+
+}  // namespace ordeal::sim

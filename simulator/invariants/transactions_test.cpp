@@ -1,0 +1,147 @@
+#include "simulator/invariants/transactions.h"
+
+#include <doctest/doctest.h>
+
+namespace ordeal::sim {
+namespace {
+
+const TopicPartition kAt{"t", 0};
+const TopicPartition kOther{"u", 1};
+constexpr ProducerId kProducer = 7;
+
+struct Log {
+  Log() : breaches(world), transactions(promises, breaches) { promises.transaction_version = 2; }
+
+  void data(ProducerEpoch epoch, const TopicPartition& at = kAt) {
+    BatchId batch;
+    batch.transactional = true;
+    add(batch, epoch, at);
+  }
+  void marker(ProducerEpoch epoch, bool commit, std::int32_t coordinator = 1, const TopicPartition& at = kAt) {
+    BatchId batch;
+    batch.transactional = batch.control = true;
+    batch.commit = commit;
+    batch.coordinator_epoch = coordinator;
+    add(batch, epoch, at);
+  }
+  std::string broken() const { return breaches.all().empty() ? "" : breaches.all().front().invariant; }
+
+  World world{WorldOptions{}};
+  Breaches breaches;
+  WorldPromises promises;
+  TransactionInvariants transactions;
+
+ private:
+  void add(BatchId batch, ProducerEpoch epoch, const TopicPartition& at) {
+    batch.base_offset = batch.last_offset = next_++;
+    batch.producer_id = kProducer;
+    batch.producer_epoch = epoch;
+    transactions.committed(at, batch);
+  }
+  Offset next_ = 0;
+};
+
+TEST_CASE("transactions that follow each other under rising epochs break nothing") {
+  Log log;
+  log.data(0);
+  log.data(0);
+  log.data(0, kOther);
+  log.marker(1, true);
+  log.marker(1, true, 1, kOther);
+  log.data(1);
+  log.transactions.stable(kAt, 1, 3, 5, 6);
+  log.marker(2, false, 2);
+  log.marker(2, false, 2, kOther);  // added, and never written to
+  log.transactions.stable(kAt, 1, 3, 8, 8);
+  CHECK(log.broken().empty());
+}
+
+TEST_CASE("who lost committed records may have lost a marker with them, and the next transaction of its producer is right") {
+  Log log;
+  log.data(0);
+  log.marker(1, true);
+  BatchId left;
+  left.transactional = true;
+  left.producer_id = kProducer;
+  left.producer_epoch = 0;
+  log.transactions.restarted(kAt, {left});
+  log.data(1);
+  CHECK(log.broken().empty());
+  log.data(2);  // but this one nobody lost
+  CHECK(log.broken() == "MarkerMatch");
+}
+
+TEST_CASE("what a leader aborts after an unclean election, and what a coordinator decides anew, is no second outcome") {
+  const auto aborted_after_commit = [](bool unclean) {
+    Log log;
+    log.marker(1, true);
+    log.data(1);
+    if (unclean) log.transactions.recovering(kAt, kNoEpoch);
+    log.marker(1, false);
+    return log.broken();
+  };
+  CHECK(aborted_after_commit(true).empty());
+  CHECK(aborted_after_commit(false) == "OneOutcome");
+  Log log;
+  log.data(0);
+  log.marker(1, true);
+  log.transactions.restarted({"__transaction_state", 3}, {});
+  log.marker(1, false, 2, kOther);
+  CHECK(log.broken().empty());
+}
+
+TEST_CASE("each invariant is named by what breaks it") {
+  SUBCASE("a zombie's record") {
+    Log log;
+    log.marker(3, false);
+    log.data(2);
+    CHECK(log.broken() == "ProducerFenced");
+  }
+  SUBCASE("a transaction that nobody ended before the next") {
+    Log log;
+    log.data(2);
+    log.data(3);
+    CHECK(log.broken() == "MarkerMatch");
+  }
+  SUBCASE("a deposed coordinator's marker") {
+    Log log;
+    log.marker(1, true, 5);
+    log.marker(2, true, 4);
+    CHECK(log.broken() == "CoordinatorEpoch");
+  }
+  SUBCASE("half committed, half aborted") {
+    Log log;
+    log.data(0);
+    log.data(0, kOther);
+    log.marker(1, true);
+    log.marker(1, false, 1, kOther);
+    CHECK(log.broken() == "OneOutcome");
+  }
+  SUBCASE("stable past an open transaction") {
+    Log log;
+    log.data(0);
+    log.transactions.stable(kAt, 1, 0, 1, 1);
+    CHECK(log.broken() == "StableBelowOpen");
+    Log shortened;
+    shortened.data(0);
+    shortened.data(0);
+    shortened.transactions.stable(kAt, 1, 0, 1, 2, 1);
+    CHECK(shortened.broken().empty());
+  }
+  SUBCASE("stable past the HW, and falling") {
+    Log log;
+    log.data(0);
+    log.marker(1, true);
+    log.transactions.stable(kAt, 1, 0, 2, 1);
+    CHECK(log.broken() == "StableWithinCommitted");
+    Log other;
+    other.data(0);
+    other.marker(1, true);
+    other.transactions.stable(kAt, 1, 0, 2, 2);
+    other.transactions.stable(kAt, 1, 0, 1, 2);
+    CHECK(other.broken() == "MonotonicStable");
+  }
+}
+
+}  // namespace
+}  // namespace ordeal::sim

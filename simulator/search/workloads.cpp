@@ -1,0 +1,161 @@
+// Which workload a drawn world has, and what its workers are like.
+#include <nlohmann/json.hpp>
+
+#include "broker/base/json.h"
+#include "simulator/search/settings.h"
+#include "workloads/program/modest.h"
+
+namespace ordeal::sim {
+namespace {
+
+template <class T>
+std::string text(T value) {
+  return std::to_string(value);
+}
+
+// Clients that die and stand still, each in some worlds only.
+void draw_accidents(Random random, nlohmann::json& section) {
+  section["crash_every_s"] = one_of(random, {0, 0, 6, 15, 30});
+  section["back_after_s"] = one_of(random, {0.3, 1.0, 2.0, 5.0});
+  section["slow_every_s"] = one_of(random, {0, 0, 8, 20, 30});
+  section["slow_s"] = one_of(random, {1, 4, 8, 14});
+}
+
+void draw_pipeline(Random random, nlohmann::json& section) {
+  section["order"] = one_of<std::string>(random, {"exactly-once", "exactly-once", "exactly-once", "exactly-once",
+                                                  "at-least-once", "at-least-once", "at-most-once", "effectively-once"});
+  section["batch_max"] = one_of(random, {10, 50, 200});  // one by one, a slow network would never be done
+  section["static_members"] = random.chance(1, 4);
+}
+
+void draw_transactions(Random random, workload::LogConfig& workload, nlohmann::json& section) {
+  workload.producers = random.chance(1, 4) ? 1 : 0;  // plain records between those of transactions
+  workload.rate = one_of(random, {10, 20, 40, 60});
+  section["length_max"] = one_of(random, {1, 3, 4, 8});
+  section["poll_share"] = one_of(random, {0.3, 0.4, 0.6});  // who polls too seldom is thrown out of its group
+  section["abort_share"] = one_of(random, {0.0, 0.06, 0.3});
+  section["subscribe_share"] = one_of(random, {0.0, 0.5, 1.0});
+}
+
+void draw_members(Random random, nlohmann::json& section) {
+  section["leave_every_s"] = one_of(random, {0, 8, 20, 40});
+  section["static_share"] = one_of(random, {0.0, 0.3, 1.0});
+  section["commit_share"] = one_of(random, {0.2, 0.5, 1.0});
+  section["poll_max"] = one_of(random, {1, 20, 50, 200});
+}
+
+void draw_registers(Random random, nlohmann::json& section) {
+  section["registers"] = random.between(1, 3);
+  section["commit_share"] = one_of(random, {0.2, 0.4, 0.7});
+  section["pause_ms"] = one_of(random, {5, 20, 100});
+  section["crash_every_s"] = one_of(random, {0, 5, 20});
+}
+
+// What all have that are members of a group.
+void draw_membership(Random random, std::int64_t transaction_timeout, const std::string& name,
+                     nlohmann::json& section) {
+  section["session_timeout_ms"] = random.between(1500, 6000);
+  section["assignor"] = one_of<std::string>(random, {"range", "range", "roundrobin", "cooperative-sticky"});
+  if (name != "group") section["transaction_timeout_ms"] = transaction_timeout;
+  draw_accidents(random.fork("accidents"), section);
+}
+
+// What the bugs of one group need beside that, each in some of its worlds.
+void suit_group(Random random, char group, const std::string& name, nlohmann::json& section,
+                workload::LogConfig& workload, ConfigMap& set) {
+  if (group == 'C' && random.chance(1, 3))  // the last epoch is near
+    set["ordeal.transaction.first.epoch"] = text(random.between(32'760, 32'766));
+  if (group != 'D') return;
+  workload.topics.front().partitions = static_cast<std::int32_t>(random.between(2, 5));
+  if (section.contains("session_timeout_ms") && random.chance(1, 2)) {
+    // Who waits in vain for an answer asks anew, and is still a member.
+    workload.request_timeout_ms = static_cast<std::int32_t>(random.between(500, 800));
+    section["session_timeout_ms"] = random.between(2500, 4000);
+  }
+  if (name != "register" && random.chance(1, 2)) section["crash_every_s"] = one_of(random, {4, 8});
+  if (name == "group" && random.chance(1, 2)) section["leave_every_s"] = one_of(random, {4, 8});
+}
+
+// Time limits that a search is to come past within half a minute, in some of its worlds: of members, of transactions, and
+// of what brokers remember. Whoever is forgotten by them has been silent for longer than any request may take.
+void hurry_workers(Random random, const std::string& name, nlohmann::json& section, ConfigMap& set) {
+  if (section.contains("session_timeout_ms") && random.chance(1, 2))
+    section["session_timeout_ms"] = random.between(1200, 2500);
+  if (section.contains("transaction_timeout_ms") && random.chance(1, 2))
+    section["transaction_timeout_ms"] = random.between(1000, 3000);
+  if (section.contains("assignor") && random.chance(1, 3)) section["assignor"] = "cooperative-sticky";
+  if (name == "txn" || name == "eos") section["workers"] = random.between(2, 4);
+  set["offsets.retention.check.interval.ms"] = text(random.between(300, 2000));
+  if (random.chance(1, 4)) set["transactional.id.expiration.ms"] = text(random.between(1500, 4000));
+  if (random.chance(1, 4)) {
+    set["producer.id.expiration.ms"] = text(random.between(5000, 8000));
+    set["log.retention.check.interval.ms"] = text(random.between(200, 1000));
+  }
+}
+
+// The clients that come past the code in which a group's bugs are: replication, storage and metadata need no others than
+// those of plain records.
+std::string focused_workload(Random& random, char group) {
+  switch (group) {
+    case 'B':
+      return one_of<std::string>(random, {"log", "log", "log", "txn", "eos"});
+    case 'C':
+      return one_of<std::string>(random, {"txn", "txn", "txn", "eos", "eos"});
+    case 'D':
+      return one_of<std::string>(random, {"group", "group", "group", "eos", "eos", "txn"});
+    case 'G':
+      return one_of<std::string>(random, {"log", "log", "group", "txn", "txn", "eos"});
+    default:
+      return "log";
+  }
+}
+
+}  // namespace
+
+std::string draw_workload(Random random, std::string_view focus) {
+  if (!focus.empty()) return focused_workload(random, focus.front());
+  if (!random.chance(2, 5)) return "log";
+  return one_of<std::string>(random, {"eos", "eos", "eos", "eos", "txn", "txn", "txn", "group", "group", "register"});
+}
+
+void draw_workers(Random random, const std::string& name, workload::LogConfig& workload, ConfigMap& set,
+                  std::string_view focus) {
+  // What a world forgets by its settings is forgotten in the log workload: here it would only hide what workers do.
+  set.erase("log.retention.bytes");
+  set.erase("log.retention.check.interval.ms");
+  workload.acks = -1;
+  workload.isolation = "read_committed";  // else nobody's reads are judged by what transactions promise
+  workload.transaction_version = static_cast<std::int32_t>(random.between(1, 2));
+  workload.consumers = 1;
+  workload.poll_interval_ms = one_of(random, {20, 100, 400});
+
+  const std::int64_t timeout = random.between(2000, 8000);
+  const std::int64_t scan = random.between(300, 2000);
+  nlohmann::json section = parse_json(workload::modest_workload(3, name).sections.at(name));
+  section["workers"] = random.between(1, 4);
+  if (name != "register") draw_membership(random.fork("membership"), timeout, name, section);
+  if (name == "eos") draw_pipeline(random.fork("pipeline"), section);
+  if (name == "txn") draw_transactions(random.fork("transactions"), workload, section);
+  if (name == "group") draw_members(random.fork("members"), section);
+  if (name == "register") draw_registers(random.fork("registers"), section);
+  if (!focus.empty()) {
+    hurry_workers(random.fork("haste"), name, section, set);
+    suit_group(random.fork("group"), focus.front(), name, section, workload, set);
+  }
+  workload.sections[name] = section.dump();
+  if (name == "eos") {
+    workload.topics.resize(1);
+    workload.topics.push_back(workload.topics.front());
+    workload.topics.back().name = "t-out";
+    workload.topics.back().partitions = static_cast<std::int32_t>(random.between(1, 3));
+  }
+  workload.audit_stable_s = static_cast<double>(timeout + scan) / 1000 + 20;
+
+  for (const auto& [key, value] : workload::quick_coordinators()) set.try_emplace(key, value);
+  set["offsets.topic.num.partitions"] = text(random.between(1, 4));
+  set["transaction.state.log.num.partitions"] = text(random.between(1, 4));
+  set["group.initial.rebalance.delay.ms"] = text(one_of(random, {0, 0, 500}));
+  set["transaction.abort.timed.out.transaction.cleanup.interval.ms"] = text(scan);
+}
+
+}  // namespace ordeal::sim

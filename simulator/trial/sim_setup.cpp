@@ -1,0 +1,131 @@
+#include "simulator/trial/sim_setup.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "broker/meta/topic_config.h"
+#include "workloads/program/kinds.h"
+
+namespace ordeal::sim {
+namespace {
+
+// The settings that every broker of that world has, parsed.
+Result<BrokerConfig> broker_config(const ConfigMap& set, int nodes) {
+  ConfigMap config = cluster_config(1, nodes);
+  for (const auto& [key, value] : set) config[key] = value;
+  return make_broker_config(std::move(config));
+}
+
+// What is set for the topic alone, over what its brokers have. Some keys exist for topics only.
+Result<TopicConfig> topic_config(const BrokerConfig& broker, const workload::TopicSpec& topic) {
+  ConfigMap overrides;
+  for (const auto& [key, value] : topic.configs) {
+    if (find_topic_key(key) != nullptr)
+      overrides[key] = value;
+    else if (const auto wrong = meta::check_topic_config(key, value))
+      return fail(Errc::invalid_argument, *wrong);
+  }
+  return make_topic_config(broker, overrides);
+}
+
+Status check_topics(const BrokerConfig& broker, const workload::LogConfig& workload, int nodes) {
+  for (const workload::TopicSpec& topic : workload.topics) {
+    if (topic.replication < 1 || topic.replication > nodes)
+      return fail(Errc::invalid_argument,
+                  fmt::format("topic {}: {} replicas on {} nodes", topic.name, topic.replication, nodes));
+    if (const auto parsed = topic_config(broker, topic); !parsed) return fail(parsed.error().at("topic " + topic.name));
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<TrialOptions> trial_options(const scenario::Scenario& scenario, bool with_bug) {
+  TrialOptions options;
+  ClusterOptions& cluster = options.cluster;
+  cluster.seed = scenario.seed;
+  cluster.nodes = scenario.cluster.nodes;
+  if (cluster.nodes < 1 || cluster.nodes > 7) return fail(Errc::invalid_argument, "a world has 1 to 7 nodes");
+  cluster.config = scenario.cluster.set;
+  const scenario::NetworkSpec& network = scenario.cluster.network;
+  cluster.network.latency_min = network.latency_min;
+  cluster.network.latency_max = std::max(network.latency_min, network.latency_max);
+  cluster.network.slow_in = static_cast<std::uint64_t>(network.slow_in);
+  cluster.network.slow_max = network.slow_max;
+  cluster.network.window = static_cast<std::size_t>(network.window);
+  cluster.network.split_in = static_cast<std::uint64_t>(network.split_in);
+  cluster.loop.shuffle = scenario.cluster.shuffle;
+  cluster.buggify = scenario.cluster.buggify;
+  if (with_bug && !scenario.bug.empty()) {
+    const auto bug = mutation::find_bug(scenario.bug);
+    if (!bug) return fail(Errc::invalid_argument, scenario.bug + " is no known bug");
+    cluster.mutations.push_back(*bug);
+    for (const std::string& name : scenario.with) {
+      const auto other = mutation::find_bug(name);
+      if (!other) return fail(Errc::invalid_argument, name + " is no known bug");
+      cluster.mutations.push_back(*other);
+    }
+  }
+  auto workload = workload::workload_of(scenario.workload, cluster.nodes);
+  if (!workload) return fail(workload.error());
+  const auto chosen = workload::choose_workload(workload::workload_name(*workload), *workload, "workload");
+  if (!chosen) return fail(chosen.error());
+  if ((*chosen)->name != "log") {
+    for (const auto& [key, value] : workload::quick_coordinators()) cluster.config.try_emplace(key, value);
+  }
+  const auto broker = broker_config(cluster.config, cluster.nodes);
+  if (!broker) return fail(broker.error());
+  ORDEAL_TRY(check_topics(*broker, *workload, cluster.nodes));
+  options.workload = std::move(*workload);
+  return options;
+}
+
+std::map<std::string, std::string> effective_settings(const TrialOptions& options) {
+  const workload::LogConfig workload = options.workload.value_or(workload::modest_workload(options.cluster.nodes));
+  const auto broker = broker_config(options.cluster.config, options.cluster.nodes);
+  ORDEAL_CHECK(broker.has_value(), "{}", broker.error().to_string());
+  bool fsync = true;
+  bool unclean = false;
+  bool retention = false;
+  bool compact = false;
+  std::int64_t min_isr = 1 << 15;
+  std::int64_t replication = 1 << 15;
+  constexpr std::int64_t kLongerThanAnyWorld = 3600 * 1000;
+  for (const workload::TopicSpec& topic : workload.topics) {
+    const auto config = topic_config(*broker, topic);
+    ORDEAL_CHECK(config.has_value(), "{}", config.error().to_string());
+    fsync = fsync && config->fsync();
+    unclean = unclean || config->unclean_leader_election;
+    compact = compact || config->cleanup_compact;
+    retention = retention || config->retention_bytes >= 0 ||
+                (config->retention_ms >= 0 && config->retention_ms < kLongerThanAnyWorld);
+    min_isr = std::min<std::int64_t>(min_isr, config->min_insync_replicas);
+    replication = std::min<std::int64_t>(replication, topic.replication);
+  }
+  const auto truth = [](bool is) { return is ? "true" : "false"; };
+  std::map<std::string, std::string> effective{
+      {"acks", workload.acks == -1 ? "all" : std::to_string(workload.acks)},
+      {"enable.idempotence", truth(workload.idempotence)},
+      {"producer.id.expiration.ms", std::to_string(broker->producer_id_expiration_ms)},
+      {"max.in.flight.requests.per.connection", std::to_string(workload.max_in_flight)},
+      {"isolation.level", workload.isolation},
+      {"replication.factor", std::to_string(replication)},
+      {"min.insync.replicas", std::to_string(min_isr)},
+      {"unclean.leader.election.enable", truth(unclean)},
+      {"log.flush.interval.messages", fsync ? "1" : "9223372036854775807"},
+      {"log.cleanup.policy", compact ? "compact" : "delete"},
+      {"log.retention.acts", truth(retention)},
+      {"transaction.abort.timed.out.transaction.cleanup.interval.ms",
+       std::to_string(broker->transactions.abort_check_interval / 1ms)}};
+  // The workers of the others have keys of their own.
+  if (workload.sections.empty()) effective["record.keys"] = workload::key_mode_name(workload.keys);
+  if (workload.retries >= 0) effective["retries"] = std::to_string(workload.retries);
+  if (!workload.sections.empty()) {
+    effective["transaction.version"] = std::to_string(workload.transaction_version);
+    effective["offsets.topic.num.partitions"] = std::to_string(broker->groups.offsets_partitions);
+  }
+  return effective;
+}
+
+}  // namespace ordeal::sim

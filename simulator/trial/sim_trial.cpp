@@ -1,0 +1,274 @@
+#include "simulator/trial/sim_trial.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "broker/base/check.h"
+#include "broker/meta/control.pb.h"
+#include "simulator/trial/sim_setup.h"
+#include "simulator/trial/sim_trial_parts.h"
+
+namespace ordeal::sim {
+namespace {
+
+constexpr std::string_view kDefaultPlan = R"(
+name: sim
+description: Everything a simulated world can do to its nodes and links, drawn from the seed.
+min_faults: 1
+random:
+  start: 2s
+  every: {exp: 4s}
+  hold: {uniform: [500ms, 7s]}
+  overlap: 2
+  swarm: true
+  choose:
+    - {do: proc.kill, on: leader, weight: 3}
+    - {do: proc.kill, on: controller, weight: 1}
+    - {do: proc.kill, on: random, weight: 1}
+    - {do: node.power_cut, on: leader, weight: 2}
+    - {do: node.power_cut, on: random, weight: 1}
+    - {do: node.power_cut, on: all, weight: 1, hold: {uniform: [0s, 2s]}}
+    - {do: node.crash, on: leader, weight: 2}
+    - {do: node.crash, on: random, weight: 1}
+    - {do: proc.pause, on: leader, weight: 2}
+    - {do: proc.pause, on: random, weight: 1}
+    - {do: proc.restart, on: random, weight: 1, hold: {uniform: [0s, 2s]}}
+    - {do: net.partition, on: one, weight: 2}
+    - {do: net.partition, on: leader, weight: 2, params: {shape: brokers-not-clients}}
+    - {do: net.partition, on: {from: leader, to: follower}, weight: 2, params: {shape: link}}
+    - {do: net.partition, on: {from: controller, to: one(all - controller)}, weight: 2, params: {shape: link, listeners: [control]}}
+    - {do: net.simplex, on: {from: one(all), to: controller}, weight: 1}
+)";
+
+constexpr Duration kFilesEvery = 5s;
+constexpr Duration kRequestBound = 10s;  // for what a plan asks the controller
+
+}  // namespace
+
+plan::Plan default_plan() {
+  Result<plan::Plan> parsed = plan::parse_plan(kDefaultPlan, "the simulator's plan");
+  ORDEAL_CHECK(parsed.has_value(), "{}", parsed.error().to_string());
+  return std::move(*parsed);
+}
+
+checker::Outcome TrialResult::outcome() const {
+  if (verdict.outcome == checker::Outcome::fail || !violations.empty()) return checker::Outcome::fail;
+  return trouble.empty() ? verdict.outcome : checker::Outcome::unknown;
+}
+
+std::string TrialResult::sentence() const {
+  if (!violations.empty()) return fmt::format("{}: {}", violations.front().invariant, violations.front().text);
+  if (!trouble.empty() && verdict.outcome != checker::Outcome::fail) return trouble;
+  return verdict.sentence;
+}
+
+namespace {
+
+// What the invariants may hold the brokers to.
+WorldPromises promises_of(const std::map<std::string, std::string>& effective) {
+  WorldPromises promises;
+  promises.fsync = effective.at("log.flush.interval.messages") == "1";
+  promises.unclean = effective.at("unclean.leader.election.enable") == "true";
+  promises.min_isr = std::stoi(effective.at("min.insync.replicas"));
+  const auto version = effective.find("transaction.version");
+  if (version != effective.end()) promises.transaction_version = std::stoi(version->second);
+  return promises;
+}
+
+}  // namespace
+
+Trial::Trial(TrialOptions options)
+    : options_(std::move(options)), workload_(options_.workload.value_or(workload::modest_workload(options_.cluster.nodes))) {
+  result_.seed = options_.cluster.seed;
+  cluster_ = std::make_unique<SimCluster>(options_.cluster);
+  if (options_.on_trace) world().trace().observe(options_.on_trace);
+  if (options_.keep_messages || options_.on_message)
+    world().network().on_message([this](const MessageSeen& seen) {
+      if (options_.on_message) options_.on_message(seen);
+      if (options_.keep_messages) evidence_.messages.push_back(seen);
+    });
+  workload_.run_id = fmt::format("sim-{}", options_.cluster.seed);
+  workload_.seed = options_.cluster.seed;
+  workload_.bootstrap = cluster_->bootstrap();
+  workload_.switches = &cluster_->client_switches();
+  auto chosen = workload::choose_workload(workload::workload_name(workload_), workload_, "workload");
+  ORDEAL_CHECK(chosen.has_value(), "{}", chosen.error().to_string());
+  chosen_ = std::move(*chosen);
+  workload_ = chosen_->config;
+  evidence_.effective = effective_settings({.cluster = options_.cluster, .workload = workload_});
+  cluster_->invariants().promise(promises_of(evidence_.effective));
+  client_ = &world().add_client(client_host(1));
+}
+
+// Frames of client tasks refer to the driver, and the driver to the world: frames first, the world last.
+Trial::~Trial() {
+  world().drop_clients();
+  workers_.reset();
+  auditor_.reset();
+  guests_.clear();
+  driver_.reset();
+  cluster_.reset();
+}
+
+Status Trial::prepare() {
+  cluster_->start_all();
+  if (!cluster_->wait_ready(options_.ready_bound))
+    return fail(Errc::timed_out, "the cluster did not come up: " + cluster_->why_not_whole());
+  const workload::MakeRecorder make = [](history::Header header) -> Result<std::unique_ptr<history::Recorder>> {
+    return history::Recorder::in_memory(std::move(header));
+  };
+  driver_ = std::make_unique<workload::EnvDriver>(*client_, workload_, "c1", make, progress_);
+  if (chosen_->name != "log") workers_ = std::make_unique<SimWorkers>(
+        world(), *chosen_, make, progress_,
+        [this](const TopicPartition& at) { return cluster_->invariants().high_watermark(at); });
+  ORDEAL_TRY(driver_->open(true, workers_ ? workers_->senders() : 0));
+  auto created = std::make_shared<std::optional<Status>>();
+  world().spawn(*client_, hold_status(driver_->create_topics(world().now() + options_.ready_bound), created), "topics");
+  if (!cluster_->wait_until([created] { return created->has_value(); }, options_.ready_bound + 1s))
+    return fail(Errc::timed_out, "the topics were not created in time");
+  if (!**created) return fail((*created)->error());
+  if (workers_) ORDEAL_TRY(prepare_workers());
+  if (!cluster_->wait_whole(options_.ready_bound))
+    return fail(Errc::timed_out, "the topics did not become whole: " + cluster_->why_not_whole());
+  return {};
+}
+
+Status Trial::prepare_workers() {
+  auto found = std::make_shared<std::optional<Status>>();
+  world().spawn(workers_->env(), hold_status(workers_->find_coordinators(world().now() + options_.ready_bound), found),
+                "coordinators");
+  if (!cluster_->wait_until([found] { return found->has_value(); }, options_.ready_bound + 5s))
+    return fail(Errc::timed_out, "no coordinator was found in time");
+  if (!**found) return fail((*found)->error().at("coordinators"));
+  return workers_->open(workload_.producers + 1);
+}
+
+void Trial::pause_clients(bool paused) {
+  driver_->pause_sending(paused);
+  if (workers_) workers_->pause(paused);
+}
+
+void Trial::start_clients() {
+  ORDEAL_CHECK(driver_ != nullptr, "prepare() comes first");
+  begin_phase("drive");
+  driven_ = world().now();
+  driver_->start();
+  if (workers_) workers_->start();
+  watching_ = true;
+  if (options_.check_files) watch_files();
+}
+
+void Trial::watch_files() {
+  world().at(world().now() + kFilesEvery, [this] {
+    if (!watching_) return;
+    cluster_->invariants().check_replicas();
+    watch_files();
+  });
+}
+
+// Plans may count completed operations; the clients count them in Progress.
+void Trial::count_operations() {
+  world().at(world().now() + 50ms, [this] {
+    if (!watching_) return;
+    for (const std::uint64_t done = progress_.ok + progress_.fail + progress_.info; counted_ < done; ++counted_)
+      runner_->operation_completed();
+    count_operations();
+  });
+}
+
+namespace {
+
+// What a plan sets during the trial weakens what the whole of it promises.
+workload::LogConfig with_settings_of(const plan::Plan& drawn, workload::LogConfig workload) {
+  const std::vector<workload::TopicSpec> topics = workload.topics;
+  for (const plan::Step& step : drawn.steps) {
+    const bool unclean = step.verb == plan::Verb::partition_elect && step.params.unclean;
+    if (step.verb != plan::Verb::topic_set && !unclean) continue;
+    for (workload::TopicSpec topic : topics) {
+      if (!step.params.topic.empty() && step.params.topic != topic.name) continue;
+      for (const auto& [key, value] : step.params.set) {
+        std::erase_if(topic.configs, [&](const auto& config) { return config.first == key; });
+        topic.configs.emplace_back(key, value);
+      }
+      if (unclean) topic.configs.emplace_back("unclean.leader.election.enable", "true");
+      workload.topics.push_back(std::move(topic));
+    }
+  }
+  return workload;
+}
+
+}  // namespace
+
+PlanHands Trial::hands() {
+  PlanHands hands;
+  hands.ask = [this](const meta::ControllerRequest& request, NodeId via) {
+    return cluster_->tell_controller(request, kRequestBound, via);
+  };
+  hands.pause_clients = [this](bool off) { pause_clients(off); };
+  hands.voters = [this] { return voters_of(*cluster_); };
+  hands.topic_settings = [this](const std::string& name) {
+    const meta::ImagePtr image = cluster_->newest_image();
+    std::map<std::string, std::string> set;
+    if (!image) return set;
+    for (const auto& [known, topic] : image->topics())
+      if (known == name) set.insert(topic->configs.begin(), topic->configs.end());
+    return set;
+  };
+  return hands;
+}
+
+void Trial::drive(plan::Plan drawn, Duration time) {
+  ORDEAL_CHECK(runner_ == nullptr, "one plan a trial");
+  evidence_.effective =
+      effective_settings({.cluster = options_.cluster, .workload = with_settings_of(drawn, workload_)});
+  cluster_->invariants().promise(promises_of(evidence_.effective));
+  std::vector<std::string> hosts{client_host(1)};
+  for (const std::string& host : workers_ ? workers_->hosts() : std::vector<std::string>{}) hosts.push_back(host);
+  runner_ = std::make_unique<PlanRunner>(
+      world(), std::move(drawn), std::move(hosts),
+      [this](NodeId node) { cluster_->stop(node); }, hands());
+  count_operations();
+  runner_->start();
+  world().run_for(time);
+}
+
+TrialResult Trial::give_up(std::string why) {
+  watching_ = false;
+  result_.trouble = std::move(why);
+  close_books();
+  keep_evidence();
+  return std::move(result_);
+}
+
+// The rest of the world would have to go on with a broker whose state nobody knows, so it is not played.
+TrialResult Trial::to_the_end(const std::function<TrialResult()>& course) {
+  try {
+    return course();
+  } catch (const NodeEnded& ended) {
+    watching_ = false;
+    result_.violations.push_back({ended.invariant, fmt::format("node {}: {}", ended.node, ended.why), world().now()});
+    if (driver_ && evidence_.history.files.empty())
+      for (history::Recorder* recorder : driver_->recorders()) evidence_.history.files.push_back(recorder->to_memory());
+    close_books();
+    keep_evidence();
+    return std::move(result_);
+  }
+}
+
+TrialResult Trial::run(TrialOptions options, plan::Plan drawn, Duration time) {
+  options.core_first = true;
+  Trial trial(std::move(options));
+  return trial.to_the_end([&] {
+    const Status ready = trial.prepare();
+    if (!ready) {  // without any fault: that is the brokers' failure, not the harness'
+      trial.result_.violations.push_back({"NotReady", ready.error().text, trial.world().now()});
+      return trial.give_up(ready.error().text);
+    }
+    trial.start_clients();
+    trial.drive(std::move(drawn), time);
+    return trial.finish();
+  });
+}
+
+}  // namespace ordeal::sim

@@ -1,0 +1,153 @@
+// What a cluster must do and be once its faults have healed, beside what its clients recorded.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "broker/coord/placement.h"
+#include "broker/server/coordinators.h"
+#include "simulator/trial/sim_setup.h"
+#include "simulator/trial/sim_trial.h"
+#include "simulator/trial/sim_trial_parts.h"
+
+namespace ordeal::sim {
+namespace {
+
+env::Task<> hold_differences(server::Coordinators* coordinators, std::shared_ptr<std::vector<std::string>> out) {
+  std::vector<std::string> found = co_await coordinators->differ_from_logs();
+  *out = std::move(found);
+}
+
+// Of the plan, if there is one, and of the script.
+template <class Runner, class Cluster, class Is>
+bool any_fault(const Runner& runner, const Cluster& cluster, Is is) {
+  return (runner && std::ranges::any_of(runner->events(), is)) || std::ranges::any_of(cluster->faults(), is);
+}
+
+}  // namespace
+
+// A voter that lost its disk votes again only when all the others have followed its leader since.
+bool Trial::any_wiped() const {
+  const auto wiped = [](const FaultEvent& event) { return event.kind == "node.amnesia" || event.kind == "disk.wipe"; };
+  return any_fault(runner_, cluster_, wiped);
+}
+
+bool Trial::any_disk_damaged() const {
+  const auto damaged = [](const FaultEvent& event) {
+    return event.kind.starts_with("disk.") || event.kind == "node.amnesia" || event.kind == "node.rollback";
+  };
+  return any_fault(runner_, cluster_, damaged);
+}
+
+// What a coordinator holds is what its log says, however it came to lead [37].
+void Trial::compare_coordinators() {
+  constexpr Duration kBound = 30s;
+  const meta::ImagePtr image = cluster_->newest_image();
+  if (!image || (!image->topic(coord::kOffsetsTopic) && !image->topic(coord::kTransactionTopic))) return;
+  for (const NodeId id : world().nodes()) {
+    server::Broker* const broker = cluster_->broker(id);
+    if (broker == nullptr) continue;
+    auto found = std::make_shared<std::vector<std::string>>();
+    if (!cluster_->finish(world().env(id), hold_differences(&broker->coordinators(), found), "compare", kBound))
+      found->push_back("its logs could not be replayed within 30 s");
+    for (const std::string& difference : *found)
+      result_.violations.push_back({"ReplayIsLive", fmt::format("node {}: {}", id, difference), world().now()});
+  }
+}
+
+// The auditor has waited for longer than transactions last, so readers of committed data come to every end by now [32].
+// What an unclean election took from a partition its leader makes up for (KIP-704); what a coordinator lost nobody does.
+void Trial::demand_stable_ends() {
+  const auto set_to = [&](const char* key, const char* value) {
+    const auto found = options_.cluster.config.find(key);
+    return found != options_.cluster.config.end() && found->second == value;
+  };
+  const bool flushed = !options_.cluster.config.contains("log.flush.interval.messages") ||
+                       set_to("log.flush.interval.messages", "1");
+  const bool coordinators_kept = flushed && !set_to("unclean.leader.election.enable", "true") && !any_disk_damaged();
+  const meta::ImagePtr image = cluster_->newest_image();
+  if (workload_.audit_stable_s == 0 || !coordinators_kept || !image) return;
+  for (const auto& [name, topic] : image->topics()) {
+    for (std::size_t i = 0; i < topic->partitions.size(); ++i) {
+      const TopicPartition at{name, static_cast<PartitionId>(i)};
+      const NodeId leader = topic->partitions[i].leader;
+      const auto seen = leader == kNoNode ? std::nullopt : cluster_->status(leader, at);
+      if (!seen || seen->last_stable >= seen->high_watermark) continue;
+      result_.violations.push_back({"NoHangingTxn",
+                                    fmt::format("{}: a transaction is open from {} on, and the log is committed up to {}",
+                                                at.to_string(), seen->last_stable, seen->high_watermark),
+                                    world().now()});
+    }
+  }
+}
+
+// Some worlds first heal a core only: a majority, linked and up, which must lead what it can before the others return.
+void Trial::demand_of_core() {
+  Random draw = Random(options_.cluster.seed).fork("core");
+  std::vector<NodeId> rest = world().nodes();
+  if (rest.size() < 3 || !draw.chance(1, 4) || any_wiped()) return;
+  begin_phase("core");
+  // A majority of those that vote on the metadata.
+  const std::vector<NodeId> voters = voters_of(*cluster_);
+  const auto votes = [&](NodeId id) { return std::ranges::find(voters, id) != voters.end(); };
+  for (std::size_t in_core = 0; in_core <= voters.size() / 2;) {
+    const auto drawn = rest.begin() + static_cast<std::ptrdiff_t>(draw.below(rest.size()));
+    in_core += votes(*drawn) ? 1 : 0;
+    rest.erase(drawn);
+  }
+  cluster_->heal_all();
+  for (const NodeId id : world().nodes()) {
+    const bool in_core = std::ranges::find(rest, id) == rest.end();
+    if (world().state(id) == NodeState::paused) cluster_->resume(id);
+    if (!in_core && world().state(id) != NodeState::down) cluster_->kill(id);
+  }
+  const auto missing = [&]() -> std::optional<Violation> {
+    for (const NodeId id : world().nodes())  // a clean stop begun by the plan may end only now
+      if (world().state(id) == NodeState::down && std::ranges::find(rest, id) == rest.end()) cluster_->start(id);
+    return missing_in_core(*cluster_);
+  };
+  if (auto found = await_none(*cluster_, options_.bounds.core, missing))
+    result_.violations.push_back(std::move(*found));
+}
+
+// Leaders while clients write; a full ISR at the latest once they rest; then writes are answered again.
+void Trial::demand_liveness() {
+  const LivenessBounds& bounds = options_.bounds;
+  const auto demand = [&](Duration bound, const std::function<std::optional<Violation>()>& missing,
+                          Patience patience = Patience::once) {
+    const auto still_missing = [&] {
+      constexpr std::size_t kFatalsMax = 20;  // the world has failed, and a broker that ends at each start would for ever
+      if (cluster_->fatals().size() >= kFatalsMax) return missing();
+      for (const NodeId id : world().nodes())  // a clean stop begun by the plan may end only now
+        if (world().state(id) == NodeState::down) cluster_->start(id);
+      return missing();
+    };
+    auto found = await_none(*cluster_, bound, still_missing, patience);
+    if (found) result_.violations.push_back(std::move(*found));
+    return !found.has_value();
+  };
+  if (!demand(bounds.leaders, [this] { return missing_leader(*cluster_); })) return;
+  ShutOut shut_out(*cluster_);
+  const auto missing_meanwhile = [&] {
+    shut_out.look();
+    return missing_member(*cluster_);
+  };
+  if (await_none(*cluster_, bounds.with_writers, missing_meanwhile)) {
+    if (auto found = shut_out.for_longer_than(bounds.kept_up)) result_.violations.push_back(std::move(*found));
+    pause_clients(true);
+    const auto missing = [this] { return missing_member(*cluster_); };
+    if (!demand(bounds.whole, missing, Patience::while_replicas_grow)) return;
+  }
+  pause_clients(false);
+  const bool all_led = cluster_->why_not_whole().empty();  // else some writes wait, and hold up those behind them
+  const bool anyone_sends = workload_.producers > 0 || (workers_ && workers_->senders() > 0);
+  if (!anyone_sends || !all_led) return;
+  const std::uint64_t before = progress_.ok;
+  // Who has just come to from one rest may take another.
+  const Duration rests = workers_ ? 2 * workers_->longest_rest() : Duration{0};
+  demand(bounds.progress + rests, [this, before]() -> std::optional<Violation> {
+    if (progress_.ok > before) return std::nullopt;
+    return Violation{"NoProgress", "no write was acknowledged since the cluster was whole", world().now()};
+  });
+}
+
+}  // namespace ordeal::sim

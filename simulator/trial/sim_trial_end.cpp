@@ -1,0 +1,238 @@
+// How a trial ends: faults heal, the cluster must become whole, everything is read back and judged.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "broker/base/check.h"
+#include "broker/base/json.h"
+#include "checker/settings.h"
+#include "simulator/trial/sim_setup.h"
+#include "simulator/trial/sim_trial.h"
+#include "simulator/trial/sim_trial_parts.h"
+#include "workloads/script/client.h"
+
+namespace ordeal::sim {
+namespace {
+
+constexpr Duration kLateStrikes = 1100ms;  // a crash that was armed when the plan ended strikes within a second
+constexpr std::uint16_t kAuditProcess = 65000;
+
+env::Task<> hold_report(workload::Auditor* auditor, std::shared_ptr<std::optional<workload::AuditReport>> out) {
+  workload::AuditReport report = co_await auditor->run();
+  out->emplace(report);
+}
+
+checker::TraceEvent to_checker(const TraceEvent& event) {
+  checker::TraceEvent out;
+  out.t_ns = static_cast<std::uint64_t>(event.at.time_since_epoch().count());
+  out.node = event.node;
+  out.kind = event.kind;
+  out.body = nlohmann::json::object();
+  for (const auto& [name, value] : event.fields) {
+    if (const auto* number = std::get_if<std::int64_t>(&value))
+      out.body[name] = *number;
+    else
+      out.body[name] = std::get<std::string>(value);
+  }
+  return out;
+}
+
+checker::FaultEvent to_checker(const FaultEvent& event) {
+  checker::FaultEvent out;
+  out.t_ns = static_cast<std::uint64_t>(event.at.time_since_epoch().count());
+  out.event = event.event;
+  out.id = event.step;
+  out.body = parse_json(event.to_json());
+  return out;
+}
+
+}  // namespace
+
+void Trial::end_faults() {
+  if (runner_) {
+    runner_->finish();
+    world().run_for(kLateStrikes);
+    if (options_.core_first) demand_of_core();
+    runner_->revive();
+  }
+  cluster_->heal_all();
+  for (const NodeId id : world().nodes())
+    if (world().state(id) == NodeState::paused) cluster_->resume(id);
+  cluster_->start_all();
+}
+
+bool Trial::end_guests() {
+  constexpr Duration kBound = 60s;
+  for (const auto& guest : guests_) {
+    auto left = std::make_shared<std::optional<Status>>();
+    world().spawn(guest->env(), hold_status(guest->leave(), left), "leave");
+    if (!cluster_->wait_until([left] { return left->has_value(); }, kBound)) {
+      result_.trouble = "a client of the script did not end";
+      result_.violations.push_back({"ClientsStuck", result_.trouble, world().now()});
+      return false;
+    }
+    if (!**left) {
+      const Error& error = (*left)->error();
+      if (error.code == Errc::timed_out)
+        result_.violations.push_back({"NoProgress", error.text, world().now()});
+      else
+        result_.trouble = error.to_string();
+    }
+    evidence_.history.files.push_back(guest->recorder().to_memory());
+  }
+  return true;
+}
+
+// What has been sent is processed first: the producers end, then the workers, then those who read.
+bool Trial::end_workers() {
+  auto quiet = std::make_shared<bool>(false);
+  world().spawn(*client_, hold_end(driver_->stop_sending(), quiet), "stop producers");
+  const Duration grace = std::chrono::milliseconds(static_cast<std::int64_t>(workload_.stop_grace_s * 1000)) + 30s;
+  if (!cluster_->wait_until([quiet] { return *quiet; }, grace)) return false;
+  workers_->finish();
+  if (!cluster_->wait_until([this] { return workers_->finished(); }, workers_->longest_finish())) return false;
+  const Status worked = workers_->failure();
+  if (!worked) result_.trouble = worked.error().to_string();
+  for (history::Recorder* recorder : workers_->recorders()) evidence_.history.files.push_back(recorder->to_memory());
+  return true;
+}
+
+void Trial::end_clients() {
+  if (!end_guests()) return;
+  if (workers_ && !end_workers()) {
+    result_.trouble = "the workers did not end";
+    result_.violations.push_back({"ClientsStuck", result_.trouble, world().now()});
+    return;
+  }
+  auto stopped = std::make_shared<std::optional<Status>>();
+  world().spawn(*client_, hold_status(driver_->stop(), stopped), "stop clients");
+  const Duration bound = std::chrono::milliseconds(static_cast<std::int64_t>(workload_.stop_grace_s * 1000)) + 30s;
+  if (!cluster_->wait_until([stopped] { return stopped->has_value(); }, bound)) {
+    result_.trouble = "the clients did not end";
+    result_.violations.push_back({"ClientsStuck", result_.trouble, world().now()});
+    return;
+  }
+  if (!**stopped) result_.trouble = (*stopped)->error().to_string();
+  for (history::Recorder* recorder : driver_->recorders()) evidence_.history.files.push_back(recorder->to_memory());
+}
+
+// What retention still takes it takes before the audit begins, not from under it.
+void Trial::let_retention_rest() {
+  if (evidence_.effective.at("log.retention.acts") != "true") return;
+  constexpr Duration kLongest = 10s;
+  ConfigMap config = cluster_config(1, options_.cluster.nodes);
+  for (const auto& [key, value] : options_.cluster.config) config.insert_or_assign(key, value);
+  world().run_for(std::min<Duration>(make_broker_config(std::move(config))->retention_check_interval * 2, kLongest) +
+                  1s);
+}
+
+void Trial::audit() {
+  audit_recorder_ = history::Recorder::in_memory(workload::native_header(workload_, "c1-auditor"));
+  auditor_ = std::make_unique<workload::Auditor>(*client_, workload_, kAuditProcess, *audit_recorder_);
+  auto report = std::make_shared<std::optional<workload::AuditReport>>();
+  world().spawn(*client_, hold_report(auditor_.get(), report), "audit");
+  const double budget_s = workload_.audit_budget_s + workload_.audit_stable_s;
+  const Duration bound = std::chrono::milliseconds(static_cast<std::int64_t>(budget_s * 1000)) + 30s;
+  if (!cluster_->wait_until([report] { return report->has_value(); }, bound)) {
+    result_.trouble = "the audit did not end";
+    result_.violations.push_back({"AuditStuck", result_.trouble, world().now()});
+    return;
+  }
+  if (workers_) audit_offsets();
+  evidence_.history.files.push_back(audit_recorder_->to_memory());
+}
+
+// Into the auditor's history, and in its name.
+void Trial::audit_offsets() {
+  auto asked = std::make_shared<bool>(false);
+  world().spawn(workers_->env(), hold_end(workers_->audit(kAuditProcess, audit_recorder_.get()), asked), "audit offsets");
+  constexpr Duration kSlack = 60s;
+  const auto stable = std::chrono::milliseconds(static_cast<std::int64_t>(workload_.audit_stable_s * 1000));
+  if (cluster_->wait_until([asked] { return *asked; }, stable + kSlack)) return;
+  result_.trouble = "the audit of committed offsets did not end";
+  result_.violations.push_back({"AuditStuck", result_.trouble, world().now()});
+}
+
+checker::Context Trial::context() const {
+  checker::Context context;
+  context.run_id = workload_.run_id;
+  const Result<checker::Settings> settings = checker::parse_settings(evidence_.effective);
+  ORDEAL_CHECK(settings.has_value(), "{}", settings.error().to_string());
+  context.settings = *settings;
+  for (const FaultEvent& event : result_.events) context.faults.push_back(to_checker(event));
+  for (const TraceEvent& event : cluster_->world().trace().events()) context.traces.push_back(to_checker(event));
+  if (runner_) context.min_faults = static_cast<std::uint64_t>(std::max<std::int64_t>(0, runner_->plan().min_faults));
+  context.nodes = cluster_->world().nodes();
+  return context;
+}
+
+void Trial::judge() {
+  checker::Options options;
+  options.threads = 1;
+  options.max_witnesses = 2;
+  Result<checker::Verdict> verdict = checker::check(evidence_.history, evidence_.context, options);
+  if (verdict)
+    result_.verdict = std::move(*verdict);
+  else
+    result_.trouble = "the checker refused the history: " + verdict.error().to_string();
+}
+
+// What is common to every end: what the world says of itself.
+void Trial::close_books() {
+  for (const std::string& why : cluster_->fatals()) result_.violations.push_back({"Fatal", why, world().now()});
+  result_.events = cluster_->faults();
+  if (runner_) result_.events.insert(result_.events.end(), runner_->events().begin(), runner_->events().end());
+  evidence_.context = context();
+  const std::vector<Violation>& broken = cluster_->invariants().violations();
+  result_.violations.insert(result_.violations.end(), broken.begin(), broken.end());
+  for (const FaultEvent& event : result_.events) {
+    if (event.event != "fault.begin" || !event.verified) continue;
+    ++result_.faults;
+    ++result_.fault_kinds[event.kind];
+  }
+  for (const mutation::BugInfo& bug : mutation::all_bugs())
+    if (std::ranges::find(options_.cluster.mutations, bug.bug) != options_.cluster.mutations.end())
+      result_.mutations_ran[std::string(bug.name)] = cluster_->ran(bug.bug);
+  result_.digest = world().digest();
+  result_.last_draw = world().last_draw();
+  result_.simulated = world().now().time_since_epoch();
+  result_.steps = world().loop().steps();
+}
+
+void Trial::begin_phase(std::string name) { evidence_.phases.emplace_back(std::move(name), world().now()); }
+
+// After the verdict: nothing here may change what the world did.
+void Trial::keep_evidence() {
+  world().network().on_message({});
+  if (!options_.keep_evidence && result_.outcome() == checker::Outcome::pass) return;
+  evidence_.traces = world().trace().events();
+  if (runner_) evidence_.plan = runner_->plan();
+  evidence_.workload = workload_;
+  if (options_.cluster.log_draws) evidence_.draws = world().draws();
+  result_.evidence = std::make_shared<const Evidence>(std::move(evidence_));
+}
+
+TrialResult Trial::finish() {
+  begin_phase("heal");
+  for (BranchRun run : cluster_->branch_runs()) {
+    run.at -= driven_.time_since_epoch();
+    if (run.at >= Instant{}) result_.branch_runs.push_back(run);
+  }
+  end_faults();
+  demand_liveness();
+  end_clients();
+  watching_ = false;
+  begin_phase("drain");
+  if (result_.trouble.empty()) compare_coordinators();
+  let_retention_rest();
+  if (result_.trouble.empty()) audit();
+  if (result_.trouble.empty()) demand_stable_ends();
+  if (options_.check_files) cluster_->invariants().check_leaders_complete();
+  close_books();
+  if (result_.trouble.empty()) judge();
+  keep_evidence();
+  return std::move(result_);
+}
+
+}  // namespace ordeal::sim
