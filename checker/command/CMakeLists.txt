@@ -1,2 +1,3 @@
 ordeal_library(ordeal_check_command ordeal_checker ordeal_live)
 add_subdirectory(operations)
+ordeal_program(ordeal-check main.cpp ordeal_check_command)

@@ -10,12 +10,12 @@
 #include <fstream>
 #include <iostream>
 
-#include "checker/bench.h"
-#include "checker/check.h"
 #include "checker/command/command.h"
-#include "checker/promises.h"
-#include "checker/run_folder.h"
-#include "checker/settings.h"
+#include "checker/evidence/run_folder.h"
+#include "checker/evidence/settings.h"
+#include "checker/properties/promises.h"
+#include "checker/verdict/bench.h"
+#include "checker/verdict/check.h"
 #include "workloads/history/export.h"
 #include "workloads/history/reader.h"
 

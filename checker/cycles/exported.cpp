@@ -6,8 +6,8 @@
 #include <tuple>
 #include <utility>
 
-#include "checker/journal.h"
-#include "checker/sort.h"
+#include "checker/evidence/journal.h"
+#include "checker/evidence/sort.h"
 
 namespace ordeal::cycles {
 namespace {

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "checker/cycles/verify.h"
-#include "checker/sort.h"
+#include "checker/evidence/sort.h"
 
 namespace ordeal::cycles {
 namespace {

@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "checker/cycles/explain.h"
-#include "checker/trial/checks.h"
+#include "checker/properties/checks/checks.h"
 
 namespace ordeal::cycles {
 namespace {

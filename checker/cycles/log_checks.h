@@ -1,4 +1,4 @@
-// The checks of trials (checker/trial), asked about a log that other clients tell of.
+// The checks of trials (checker/properties/checks), asked about a log that other clients tell of.
 //
 // Of each key a small history is made of the kind that trials record, and judged by the same code. What trials know
 // from an audit is known here from all readers together: who was given a record has passed everything before it

@@ -5,8 +5,8 @@
 #include <fstream>
 #include <unordered_map>
 
+#include "checker/evidence/sort.h"
 #include "checker/formats/events.h"
-#include "checker/sort.h"
 
 namespace ordeal::formats {
 namespace {

@@ -7,9 +7,9 @@
 #include <sstream>
 
 #include "broker/base/random.h"
+#include "checker/evidence/sort.h"
 #include "checker/linear/generate.h"
 #include "checker/linear/judge.h"
-#include "checker/sort.h"
 
 using namespace ordeal;
 using namespace ordeal::linear;

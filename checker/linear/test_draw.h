@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "broker/base/random.h"
+#include "checker/evidence/sort.h"
 #include "checker/linear/op.h"
 #include "checker/linear/second.h"
-#include "checker/sort.h"
 
 namespace ordeal::linear::testing {
 

@@ -6,8 +6,8 @@
 
 #include "broker/base/check.h"
 #include "broker/base/random.h"
+#include "checker/evidence/sort.h"
 #include "checker/live/live.h"
-#include "checker/sort.h"
 
 namespace ordeal::checker {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "broker/base/random.h"
-#include "checker/sort.h"
+#include "checker/evidence/sort.h"
 
 using namespace ordeal;
 using namespace ordeal::checker;

@@ -11,7 +11,7 @@ from ordeal import beside
 TABLE = """broker/log/ordeal_log_test broker/log/append_test.cpp
 broker/log/ordeal_log_test broker/log/recovery_test.cpp
 checker/ordeal_checker_test checker/check_test.cpp
-checker/ordeal_checker_test checker/trial/check_polls_test.cpp
+checker/ordeal_checker_test checker/properties/checks/check_polls_test.cpp
 faults/plan/ordeal_plan_test faults/plan/parse_test.cpp
 """
 LOG = {"broker/log/append_test.cpp", "broker/log/recovery_test.cpp"}
@@ -23,7 +23,7 @@ LOG = {"broker/log/append_test.cpp", "broker/log/recovery_test.cpp"}
         ("broker/log/segment.cpp", LOG),  # beside it
         ("broker/log", LOG),
         ("broker/log/recovery_test.cpp", {"broker/log/recovery_test.cpp"}),  # itself
-        ("checker/trial/check_polls.cpp", {"checker/trial/check_polls_test.cpp"}),
+        ("checker/properties/checks/check_polls.cpp", {"checker/properties/checks/check_polls_test.cpp"}),
         ("checker/deeper/trial.cpp", {"checker/check_test.cpp"}),  # above it
         ("faults/plan/plans/mixed.yaml", {"faults/plan/parse_test.cpp"}),  # data too
     ],

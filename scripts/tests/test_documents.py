@@ -38,7 +38,7 @@ def test_every_command_stands_in_the_readme():
 
 def test_the_readme_says_every_property_in_the_checkers_sentence():
     readme = (ROOT / "README.md").read_text()
-    properties = json.loads((ROOT / "checker" / "promises.json").read_text())["properties"]
+    properties = json.loads((ROOT / "checker" / "properties" / "promises.json").read_text())["properties"]
     assert not [p["name"] for p in properties if f"| {p['name']} | {p['says']} |" not in readme]
 
 

@@ -100,7 +100,7 @@ def test_the_allowed_arrows_have_no_cycle():
 
 
 @pytest.mark.parametrize(("check", "path", "text"), [
-    (wrong_arrows, "checker/check.cpp", '#include "broker/meta/raft.h"'),
+    (wrong_arrows, "checker/verdict/check.cpp", '#include "broker/meta/raft.h"'),
     (wrong_arrows, "broker/replica/partition.cpp", '#include "broker/server/dispatch.h"'),
     (wrong_arrows, "faults/plan/plan.cpp", '#include "broker/env/env.h"'),
     (wrong_arrows, "broker/server/main.cpp", '#include "broker/real/sockets.h"'),
@@ -115,7 +115,7 @@ def test_a_wrong_file_is_seen(check, path, text):
 
 
 @pytest.mark.parametrize(("path", "text"), [
-    ("checker/check.cpp", '#include "workloads/history/record.h"\n#include "checker/check.h"'),
+    ("checker/verdict/check.cpp", '#include "workloads/history/record.h"\n#include "checker/verdict/check.h"'),
     ("broker/real/main.cpp", '#include "broker/server/broker.h"'),
     ("broker/log/log.cpp", "// std::chrono::steady_clock is banned\nfail(\"std::thread\");"),
 ])

@@ -8,7 +8,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "checker/run_folder.h"
+#include "checker/evidence/run_folder.h"
 #include "simulator/command/arguments.h"
 #include "simulator/command/folder.h"
 #include "simulator/command/lines.h"

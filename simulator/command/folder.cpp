@@ -6,8 +6,8 @@
 #include <filesystem>
 #include <map>
 
-#include "checker/run_folder.h"
-#include "checker/sort.h"
+#include "checker/evidence/run_folder.h"
+#include "checker/evidence/sort.h"
 #include "simulator/command/lines.h"
 #include "simulator/trial/sim_setup.h"
 #include "workloads/history/writer.h"

@@ -5,7 +5,7 @@
 
 #include "broker/base/mark.h"
 #include "broker/base/random.h"
-#include "checker/run_folder.h"
+#include "checker/evidence/run_folder.h"
 #include "simulator/command/folder.h"
 #include "simulator/command/lines.h"
 #include "simulator/command/modes.h"

@@ -8,7 +8,7 @@
 #include <optional>
 
 #include "broker/base/json.h"
-#include "checker/run_folder.h"
+#include "checker/evidence/run_folder.h"
 #include "simulator/command/lines.h"
 #include "simulator/command/load.h"
 #include "simulator/command/modes.h"

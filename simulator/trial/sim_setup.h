@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "checker/check.h"
+#include "checker/verdict/check.h"
 #include "faults/scenario/scenario.h"
 #include "simulator/trial/sim_trial.h"
 #include "workloads/program/modest.h"

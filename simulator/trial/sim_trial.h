@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "checker/check.h"
+#include "checker/verdict/check.h"
 #include "simulator/trial/liveness.h"
 #include "simulator/trial/sim_cluster.h"
 #include "workloads/common/progress.h"

@@ -6,7 +6,7 @@
 
 #include "broker/base/check.h"
 #include "broker/base/json.h"
-#include "checker/settings.h"
+#include "checker/evidence/settings.h"
 #include "simulator/trial/sim_setup.h"
 #include "simulator/trial/sim_trial.h"
 #include "simulator/trial/sim_trial_parts.h"

@@ -10,7 +10,7 @@
 #include "checker/cycles/exported.h"
 #include "checker/cycles/import.h"
 #include "checker/cycles/recorded.h"
-#include "checker/run_folder.h"
+#include "checker/evidence/run_folder.h"
 #include "workloads/history/reader.h"
 
 namespace ordeal::command {

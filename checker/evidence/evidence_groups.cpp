@@ -1,0 +1,85 @@
+// What transactions and groups need to know about faults: they span partitions, and their coordinators are partitions
+// of internal topics, whose leaders the traces show like any other's.
+#include <algorithm>
+
+#include "checker/evidence/evidence.h"
+
+namespace ordeal::checker {
+namespace {
+
+constexpr const char* kOffsetsTopic = "__consumer_offsets";
+constexpr const char* kTransactionsTopic = "__transaction_state";
+constexpr std::uint64_t kLearns = 10'000'000'000;  // a deposed broker that nothing cuts off has heard of it by then
+
+// Kafka's choice: String.hashCode() without its sign, modulo the number of partitions.
+PartitionId partition_of(const std::string& group, std::int32_t partitions) {
+  std::uint32_t hash = 0;
+  for (const char c : group) hash = 31 * hash + static_cast<unsigned char>(c);
+  return static_cast<PartitionId>((hash & 0x7FFFFFFF) % static_cast<std::uint32_t>(partitions));
+}
+
+}  // namespace
+
+Facts Evidence::worst_facts(const std::vector<TopicPartition>& partitions) const {
+  Facts worst = settings_;
+  const auto add = [&](const TopicPartition& partition) {
+    for (const auto& [fact, value] : facts(partition)) {
+      std::string& have = worst[fact];
+      if (have.empty() || (have == "no" && value == "yes")) have = value;
+    }
+  };
+  for (const TopicPartition& partition : partitions) add(partition);
+  for (const char* topic : {kOffsetsTopic, kTransactionsTopic}) {
+    bool traced = false;
+    for (const auto& [name, story] : stories_)
+      if (name.topic == topic) add(name), traced = true;
+    if (!traced) add({topic, 0});
+  }
+  return worst;
+}
+
+std::vector<Evidence::Span> Evidence::coordinator_doubt(const std::string& group,
+                                                        std::int32_t offsets_partitions) const {
+  std::vector<Span> spans;
+  bool traced = false;
+  for (const auto& [name, story] : stories_) {
+    if (name.topic != kOffsetsTopic || story.reigns.empty()) continue;
+    traced = true;
+    if (offsets_partitions > 0 && name.partition != partition_of(group, offsets_partitions)) continue;
+    for (std::size_t i = 1; i < story.reigns.size(); ++i)
+      if (story.reigns[i].leader != story.reigns[i - 1].leader)
+        spans.push_back({story.reigns[i].not_before_ns, story.reigns[i].from_ns + kLearns});
+  }
+  if (!traced || dropped_ > 0)
+    for (const FaultSpan& fault : faults_)
+      if (fault.acted()) spans.push_back({fault.begin_ns, fault.begin_ns + kLearns});
+  if (anything_possible_) spans.push_back({0, UINT64_MAX});
+  // While a fault lasts a deposed coordinator need not hear of anything.
+  for (Span& span : spans)
+    for (bool grew = true; grew;) {
+      grew = false;
+      for (const FaultSpan& fault : faults_) {
+        if (!fault.overlaps(span.from_ns, span.to_ns)) continue;
+        const std::uint64_t until = fault.heal_ns == 0 ? UINT64_MAX : fault.heal_ns + kLearns;
+        if (until > span.to_ns) span.to_ns = until, grew = true;
+      }
+    }
+  return spans;
+}
+
+bool Evidence::troubled_between(std::uint64_t from_ns, std::uint64_t to_ns) const {
+  constexpr std::uint64_t kAftermath = 5'000'000'000;  // elections and reconnections go on for a while
+  const std::uint64_t from = from_ns > kAftermath ? from_ns - kAftermath : 0;
+  return anything_possible_ ||
+         std::ranges::any_of(faults_, [&](const FaultSpan& fault) { return fault.overlaps(from, to_ns); });
+}
+
+std::uint64_t Evidence::last_heal_ns() const {
+  std::uint64_t last = anything_possible_ ? UINT64_MAX : 0;
+  for (const FaultSpan& fault : faults_)
+    if (fault.acted())
+      last = std::max(last, fault.heal_ns == 0 ? UINT64_MAX : std::max(fault.heal_ns, fault.converged_ns));
+  return last;
+}
+
+}  // namespace ordeal::checker

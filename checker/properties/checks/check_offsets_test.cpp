@@ -1,0 +1,98 @@
+// Offsets that a transaction stages while others are committed beside it: the order of records decides (KAFKA-5247).
+#include <doctest/doctest.h>
+
+#include "checker/properties/test_txn.h"
+
+using namespace ordeal;
+using namespace ordeal::checker;
+using namespace ordeal::checker::testing;
+
+namespace {
+
+Membership nobody() { return {"g", "", "", -1}; }
+
+Standing judged(TxnScript& s, Offset in_the_end) {
+  s.later(60).audit({{0, 0}}, 1);
+  s.committed_in_the_end(in_the_end);
+  const Verdict verdict = s.judge(eos());
+  for (const std::string& reason : verdict.reasons) CHECK(reason.find("second opinion") == std::string::npos);
+  return status(verdict, "committed-offset-regression");
+}
+
+TxnScript begun() {
+  TxnScript s;
+  s.send(0, 0);
+  s.commit(2, nobody(), 3).init(1).begin(0);
+  return s;
+}
+
+}  // namespace
+
+TEST_CASE("a plain commit after one that was staged stays, and the staged one never counts") {
+  const auto ends_at = [](Offset offset) {
+    TxnScript s = begun();
+    s.commit(4, nobody(), 1, 0).commit(7, nobody(), 3).finish(0);
+    return judged(s, offset);
+  };
+  CHECK(ends_at(7) == Standing::held);
+  CHECK(ends_at(4) == Standing::violated);
+  CHECK(ends_at(2) == Standing::violated);
+}
+
+TEST_CASE("a plain commit before one that is staged is replaced by it") {
+  const auto ends_at = [](Offset offset) {
+    TxnScript s = begun();
+    s.commit(7, nobody(), 3).commit(4, nobody(), 1, 0).finish(0);
+    return judged(s, offset);
+  };
+  CHECK(ends_at(4) == Standing::held);
+  CHECK(ends_at(7) == Standing::violated);
+}
+
+TEST_CASE("a plain commit at the same time as the staging leaves both possible, but not both in turn") {
+  const auto ends_at = [](Offset seen, Offset offset) {
+    TxnScript s = begun();
+    s.commit(7, nobody(), 3, -1, Type::invoke).commit(4, nobody(), 1, 0);
+    s.recorder().offset_commit_done(s.now(), 3, 0, 7, Type::ok);
+    s.finish(0).fetch(seen);
+    return judged(s, offset);
+  };
+  CHECK(ends_at(4, 4) == Standing::held);
+  CHECK(ends_at(7, 7) == Standing::held);
+  CHECK(ends_at(4, 7) == Standing::violated);
+  CHECK(ends_at(7, 4) == Standing::violated);
+}
+
+TEST_CASE("of two transactions the one that staged last wins, whichever ends last") {
+  const auto ends_at = [](Offset offset) {
+    TxnScript s = begun();
+    s.init(4, "other").begin(1, 4);
+    s.commit(4, nobody(), 1, 0).commit(7, nobody(), 4, 1).finish(1, true, Type::ok, 4).finish(0);
+    return judged(s, offset);
+  };
+  CHECK(ends_at(7) == Standing::held);
+  CHECK(ends_at(4) == Standing::violated);
+}
+
+TEST_CASE("transaction version 1: an offset that an aborted transaction gave up may come with the next one") {
+  struct Case {
+    int version = 1;
+    bool faults = true;
+    Type staged = Type::info;
+  };
+  const auto judged = [](const Case& of) {
+    TxnScript s = begun();
+    s.later(1).commit(4, nobody(), 1, 0, of.staged).finish(0, false).begin(1).finish(1).later(60);
+    s.audit({{0, 0}}, 1).committed_in_the_end(4);
+    Context context = eos(of.version);
+    if (of.faults)
+      context.faults = {
+          fault(1'000'000, "fault.begin", "f1", {{"kind", "net.delay"}, {"targets", {"n1"}}, {"verified", true}}),
+          fault(30'000'000, "fault.heal", "f1")};
+    return status(s.judge(context), "committed-offset-regression");
+  };
+  CHECK(judged({}) == Standing::allowed);
+  CHECK(judged({.version = 2}) == Standing::violated);
+  CHECK(judged({.faults = false}) == Standing::violated);
+  CHECK(judged({.staged = Type::ok}) == Standing::violated);  // it came in time, and the abort took it away
+}

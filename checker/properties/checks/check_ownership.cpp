@@ -1,0 +1,131 @@
+// Who may speak for a group, proved by what its coordinator accepted; what a member believes proves nothing.
+//
+// double-ownership: commits for one partition, of one generation, accepted from two members. A static member keeps its
+// name when it comes back with another member id.
+// fenced-commit: a commit of a generation accepted although one of a later generation had been acknowledged before it
+// was asked for. Generations only rise, and one that accepted a commit is replicated. Or accepted from a static member
+// that another one with its name had replaced: ids are never given twice, so whoever was served before its successor
+// and again after it was the one that is gone.
+// A group with neither members nor offsets is forgotten, and the next one of its name begins at generation 1 again: what was
+// accepted before any offset was there to stay proves nothing about what came after.
+// Commits without a generation (nobody's, or of a client that does not tell) prove nothing.
+#include <algorithm>
+#include <map>
+#include <tuple>
+
+#include "checker/properties/checks/checks_groups.h"
+
+namespace ordeal::checker {
+namespace {
+
+const std::string& name_of(const history::Membership& who) { return who.instance.empty() ? who.member : who.instance; }
+
+void add(Scope& scope, Prop prop, const OffsetCommit& first, const OffsetCommit& second,
+         const OffsetCommit* before = nullptr) {
+  Finding finding{prop, Because::matrix, second.object, second.offset, first.offset};
+  finding.proof = {first.invoke, first.done, second.invoke, second.done};
+  if (before != nullptr) finding.proof.insert(finding.proof.end(), {before->invoke, before->done});
+  finding.from_ns = std::min(first.invoke_ns, second.invoke_ns);
+  finding.to_ns = std::max(first.end_ns, second.end_ns);
+  scope.findings.add(finding);
+}
+
+void owners(Scope& scope, const std::vector<const OffsetCommit*>& accepted) {
+  struct Owner {
+    const OffsetCommit* commit = nullptr;
+    bool told = false;
+  };
+  std::map<std::tuple<std::uint32_t, std::uint16_t, std::int32_t>, Owner> owners;
+  for (const OffsetCommit* commit : accepted) {
+    scope.findings.looked(Prop::double_ownership);
+    Owner& owner = owners[{commit->group, commit->object, commit->who->generation}];
+    if (owner.commit == nullptr) owner.commit = commit;
+    if (owner.told || name_of(*owner.commit->who) == name_of(*commit->who)) continue;
+    owner.told = true;
+    add(scope, Prop::double_ownership, *owner.commit, *commit);
+  }
+}
+
+// In the order of their requests, with the highest generation acknowledged before each.
+void fenced(Scope& scope, const std::vector<const OffsetCommit*>& accepted) {
+  std::map<std::uint32_t, std::vector<const OffsetCommit*>> of_group;
+  for (const OffsetCommit* commit : accepted) of_group[commit->group].push_back(commit);
+  for (auto& [group, commits] : of_group) {
+    std::vector<const OffsetCommit*> by_end = commits;
+    std::ranges::sort(by_end, {}, &OffsetCommit::end_ns);
+    std::ranges::sort(commits, {}, &OffsetCommit::invoke_ns);
+    const OffsetCommit* newest = nullptr;
+    auto done = by_end.begin();
+    for (const OffsetCommit* commit : commits) {
+      for (; done != by_end.end() && (*done)->end_ns < commit->invoke_ns; ++done)
+        if (newest == nullptr || (*done)->who->generation > newest->who->generation) newest = *done;
+      scope.findings.looked(Prop::fenced_commit);
+      if (newest != nullptr && commit->who->generation < newest->who->generation)
+        add(scope, Prop::fenced_commit, *newest, *commit);
+    }
+  }
+}
+
+// What was accepted under one member id of a static member: what was answered first, what was asked for last.
+struct MemberLife {
+  const OffsetCommit* first = nullptr;
+  const OffsetCommit* last = nullptr;
+};
+
+void replaced(Scope& scope, const std::vector<const OffsetCommit*>& accepted) {
+  std::map<std::pair<std::uint32_t, std::string>, std::vector<const OffsetCommit*>> of_name;
+  for (const OffsetCommit* commit : accepted)
+    if (!commit->who->instance.empty()) of_name[{commit->group, commit->who->instance}].push_back(commit);
+  for (auto& [name, commits] : of_name) {
+    std::vector<const OffsetCommit*> by_end = commits;
+    std::ranges::sort(by_end, {}, &OffsetCommit::end_ns);
+    std::map<std::string, MemberLife> lives;
+    auto done = by_end.begin();
+    for (const OffsetCommit* commit : commits) {  // in the order of their requests
+      for (; done != by_end.end() && (*done)->end_ns < commit->invoke_ns; ++done) {
+        MemberLife& life = lives[(*done)->who->member];
+        if (life.first == nullptr) life.first = *done;
+        if (life.last == nullptr || (*done)->invoke_ns > life.last->invoke_ns) life.last = *done;
+      }
+      const auto own = lives.find(commit->who->member);
+      if (own == lives.end()) continue;
+      const auto successor = std::ranges::find_if(lives, [&](const auto& other) {
+        return other.first != own->first && other.second.last->invoke_ns > own->second.first->end_ns;
+      });
+      if (successor == lives.end()) continue;
+      add(scope, Prop::fenced_commit, *successor->second.last, *commit, own->second.first);
+      break;
+    }
+  }
+}
+
+// By group, from when on it has offsets that stay.
+std::map<std::uint32_t, std::uint64_t> remembered(const Journal& journal) {
+  std::map<std::uint32_t, std::uint64_t> since;
+  for (const OffsetCommit& commit : journal.commits) {
+    const bool stays = commit.txn == kNone || journal.txns[commit.txn].ended == Ended::committed;
+    if (commit.state != Sent::ok || !stays) continue;
+    const auto [first, fresh] = since.emplace(commit.group, commit.end_ns);
+    if (!fresh) first->second = std::min(first->second, commit.end_ns);
+  }
+  return since;
+}
+
+}  // namespace
+
+void check_ownership(Scope& scope) {
+  const std::map<std::uint32_t, std::uint64_t> since = remembered(scope.journal);
+  std::vector<const OffsetCommit*> accepted;
+  for (const OffsetCommit& commit : scope.journal.commits) {
+    const bool as_member = commit.who != nullptr && commit.who->generation >= 0 && !name_of(*commit.who).empty();
+    if (commit.state != Sent::ok || commit.group == kNone || !as_member) continue;
+    const auto known = since.find(commit.group);
+    if (known != since.end() && known->second <= commit.end_ns) accepted.push_back(&commit);
+  }
+  std::ranges::sort(accepted, {}, [](const OffsetCommit* c) { return std::pair(c->invoke_ns, c->end_ns); });
+  owners(scope, accepted);
+  replaced(scope, accepted);
+  fenced(scope, accepted);
+}
+
+}  // namespace ordeal::checker

@@ -1,0 +1,84 @@
+// poll-skip and nonmonotonic-poll where a group gave the position: the first record that a member reads of a partition
+// it was just given.
+//
+// It begins at the committed offset, asked for after it was given the partition. So it begins at or above the lowest
+// offset that can have been committed then (nonmonotonic-poll), and leaves out nothing from the highest that can have
+// been committed before it read (poll-skip). Where nothing was certainly committed it may begin where
+// auto.offset.reset says: then only records that nobody can have committed beyond are missed, with `earliest`.
+// A deposed coordinator may have told an old offset: then it is stale, and allowed.
+#include <algorithm>
+
+#include "checker/properties/checks/register.h"
+
+namespace ordeal::checker {
+namespace {
+
+class Rebalances {
+ public:
+  explicit Rebalances(Scope& scope) : scope_(scope), registers_(registers_of(scope)) {
+    for (const auto& [key, reg] : registers_) bounds_.emplace(key, BoundsOf(reg));
+    for (const std::string& group : scope.journal.groups)
+      doubts_.push_back(scope.evidence.coordinator_doubt(group, scope.settings.offsets_partitions));
+  }
+
+  void gain(const Gain& gain) {
+    if (gain.first < 0) return;
+    const Partition& partition = scope_.index.partitions[gain.object];
+    Bounds bounds;
+    if (const auto known = bounds_.find({gain.group, gain.object}); known != bounds_.end())
+      bounds = known->second.at(gain.at_ns, gain.read_ns, scope_.journal.read_committed[gain.file]);
+    std::int64_t from = bounds.high;
+    if (bounds.latest == nullptr) {
+      if (scope_.settings.reset_latest || partition.log_start < 0) return;
+      from = std::max(from, partition.log_start);
+    } else if (bounds.high > partition.position) {
+      return;  // beyond what is there: auto.offset.reset decides
+    } else if (gain.first < bounds.low) {
+      return tell(Prop::nonmonotonic_poll, gain, bounds, gain.first, bounds.low);
+    }
+    from = std::max(from, partition.log_start);
+    for (std::size_t at = partition.map.lower_bound(from); at < partition.slot.size(); ++at) {
+      const std::int64_t offset = partition.map.offset_at(at);
+      if (offset >= gain.first) return;
+      if (partition.slot[at] == kEmptySlot || !scope_.journal.shown_to(gain.file, gain.object, at)) continue;
+      return tell(Prop::poll_skip, gain, bounds, offset, gain.first);
+    }
+  }
+
+ private:
+  void tell(Prop prop, const Gain& gain, const Bounds& bounds, std::int64_t offset, std::int64_t other) {
+    const bool doubted = std::ranges::any_of(doubts_[gain.group], [&](const Evidence::Span& doubt) {
+      return doubt.from_ns <= gain.read_ns && gain.at_ns <= doubt.to_ns;
+    });
+    Finding finding{prop, doubted ? Because::stale_answer : Because::matrix, gain.object, offset, other};
+    const std::uint64_t packed = scope_.index.partitions[gain.object].value_at(offset);
+    if (packed != kEmptySlot) finding.value = packed & history::kNoValue;
+    finding.proof = {gain.gain, gain.read};
+    if (bounds.latest != nullptr && bounds.latest->commit != nullptr) {
+      const OffsetCommit& commit = *bounds.latest->commit;
+      for (const RecordRef& ref : {commit.invoke, commit.done})
+        if (ref.valid()) finding.proof.push_back(ref);
+      if (commit.txn != kNone)
+        for (const RecordRef& ref : {scope_.journal.txns[commit.txn].commit, scope_.journal.txns[commit.txn].end})
+          if (ref.valid()) finding.proof.push_back(ref);
+    }
+    finding.from_ns = gain.at_ns;
+    finding.to_ns = gain.read_ns;
+    scope_.findings.add(finding);
+  }
+
+  Scope& scope_;
+  const Registers registers_;
+  std::map<std::pair<std::uint32_t, std::uint16_t>, BoundsOf> bounds_;
+  std::vector<std::vector<Evidence::Span>> doubts_;
+};
+
+}  // namespace
+
+void check_rebalances(Scope& scope) {
+  if (scope.journal.gains.empty()) return;
+  Rebalances rebalances(scope);
+  for (const Gain& gain : scope.journal.gains) rebalances.gain(gain);
+}
+
+}  // namespace ordeal::checker

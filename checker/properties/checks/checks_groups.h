@@ -1,0 +1,39 @@
+// The checks of transactions, groups and pipelines. The header of each .cpp says what it claims and why that is sound.
+#pragma once
+
+#include "checker/evidence/evidence.h"
+#include "checker/evidence/journal.h"
+
+namespace ordeal::checker {
+
+struct Scope {
+  const Index& index;
+  const Journal& journal;
+  const Settings& settings;
+  const Evidence& evidence;
+  Findings& findings;
+
+  // Under transaction version 1 a late request of an earlier transaction of the same epoch may meet this one: what then
+  // goes wrong is Kafka's own doing (KAFKA-17754).
+  bool late_request_possible(const Txn& txn) const;
+  // Likewise what a client gave up in this transaction may have come when the session's next one was open, and was taken
+  // along by it.
+  bool left_behind(const Txn& txn, Sent state, std::uint64_t invoke_ns) const;
+  // The drain of this partition ended so late that every open transaction had to be ended before it, and nobody found
+  // that they were ended behind what the auditor read.
+  bool settled(std::uint16_t object, const Txn* txn) const;
+  // Then the finding is allowed, and shows that earlier transaction.
+  void excuse(const Txn& txn, Finding& finding) const;
+};
+
+void check_txn_reads(Scope& scope);                   // aborted-transaction-read, intermediate-read
+void check_txn_parts(Scope& scope, Counts& counts);   // lost-commit, torn-transaction; what became of unknown commits
+void check_fused(Scope& scope);                       // fused-transactions
+void check_hanging(Scope& scope);                     // hanging-transaction
+void check_zombies(Scope& scope);                     // zombie-write
+void check_ownership(Scope& scope);                   // double-ownership, fenced-commit
+void check_offsets(Scope& scope);                     // committed-offset-regression
+void check_rebalances(Scope& scope);                  // poll-skip and nonmonotonic-poll where a group gave the position
+void check_pipeline(Scope& scope, Verdict& verdict);  // input-skipped and its like
+
+}  // namespace ordeal::checker

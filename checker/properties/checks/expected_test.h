@@ -1,0 +1,67 @@
+// What the tests of a trial's checks expect of a verdict.
+#pragma once
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "checker/properties/findings.h"
+#include "checker/properties/test_history.h"
+#include "checker/properties/witness.h"
+#include "checker/verdict/check.h"
+
+namespace ordeal::checker::testing {
+
+inline Prop prop_named(const std::string& name) {
+  for (std::size_t p = 0; p < kProps; ++p)
+    if (prop_name(static_cast<Prop>(p)) == name) return static_cast<Prop>(p);
+  FAIL("no property " << name);
+  return Prop::count_;
+}
+
+// The only violated properties are these; each has a story and a smallest witness.
+inline void expect_violated(const Verdict& verdict, std::vector<std::string> names) {
+  CHECK(verdict.outcome == Outcome::fail);
+  std::vector<std::string> found;
+  for (const Property& property : verdict.properties)
+    if (property.status == Standing::violated) found.push_back(property.name);
+  std::ranges::sort(found);
+  std::ranges::sort(names);
+  CHECK(found == names);
+  for (const Violation& violation : verdict.violations) {
+    CAPTURE(violation.property);
+    CHECK_FALSE(violation.title.empty());
+    CHECK(violation.story.size() >= 2);
+    if (violation.operations.empty()) continue;  // proved by batches
+    const Prop prop = prop_named(violation.property);
+    CHECK(breaks(prop, violation.operations));
+    for (std::size_t i = 0; i < violation.operations.size(); ++i) {
+      auto fewer = violation.operations;
+      fewer.erase(fewer.begin() + static_cast<std::ptrdiff_t>(i));
+      CHECK_FALSE(breaks(prop, fewer));
+    }
+  }
+}
+
+inline void expect_pass(const Verdict& verdict) {
+  CHECK_MESSAGE(verdict.outcome == Outcome::pass, verdict.sentence);
+  for (const Property& property : verdict.properties) {
+    CAPTURE(property.name);
+    CHECK(property.status == Standing::held);
+  }
+}
+
+// A partition whose leader moved from node 1 to 2 while node 1 was cut off, and producers that only ask the leader.
+inline Context acks_one_leader_moved() {
+  Context context;
+  context.settings.acks = Acks::leader;
+  context.faults = {
+      fault(3'000'000, "fault.begin", "f1", {{"kind", "net.partition"}, {"targets", {"n1"}}, {"verified", true}}),
+      fault(5'000'000, "fault.heal", "f1")};
+  context.traces = {leader(1, 1, 1), leader(3'500'000, 2, 2, "2,3")};
+  return context;
+}
+
+}  // namespace ordeal::checker::testing

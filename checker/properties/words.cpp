@@ -1,0 +1,78 @@
+#include "checker/properties/words.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace ordeal::checker {
+
+std::string grouped(std::uint64_t number) {
+  std::string digits = std::to_string(number);
+  for (std::ptrdiff_t at = static_cast<std::ptrdiff_t>(digits.size()) - 3; at > 0; at -= 3)
+    digits.insert(static_cast<std::size_t>(at), ",");
+  return digits;
+}
+
+std::string clock_text(std::uint64_t t_ns, std::uint64_t t0_ns) {
+  const std::uint64_t ms = t_ns > t0_ns ? (t_ns - t0_ns) / 1000000 : 0;
+  return fmt::format("{:02}:{:02}.{:03}", ms / 60000, ms / 1000 % 60, ms % 1000);
+}
+
+namespace {
+
+std::string_view family(std::string_view kind) {
+  if (kind == "proc.kill") return "kill";
+  if (kind == "proc.pause") return "pause";
+  if (kind == "proc.restart" || kind == "proc.term") return "restart";
+  if (kind == "net.message") return "message fault";
+  if (kind == "net.reset") return "connection reset";
+  if (kind.starts_with("net.")) return "partition";
+  if (kind == "node.power_cut" || kind == "node.crash") return "power cut";
+  if (kind.starts_with("disk.")) return "disk fault";
+  if (kind.starts_with("clock.")) return "clock fault";
+  return "other fault";
+}
+
+std::string_view did(std::string_view kind) {
+  const std::string_view of = family(kind);
+  if (of == "kill") return "killed";
+  if (of == "pause") return "paused";
+  if (of == "restart") return "restarted";
+  if (of == "message fault") return "had single messages touched";
+  if (of == "partition") return "cut off";
+  if (of == "power cut") return "lost power";
+  return kind;
+}
+
+}  // namespace
+
+std::string fault_text(const FaultSpan& fault, std::uint64_t t0_ns) {
+  std::string who;
+  for (const std::int32_t node : fault.nodes) who += fmt::format("{}n{}", who.empty() ? "" : ",", node);
+  if (who.empty())
+    for (const std::string& target : fault.targets) who += (who.empty() ? "" : ",") + target;
+  std::string text =
+      fmt::format("{} {} {}", who.empty() ? fault.id : who, did(fault.kind), clock_text(fault.begin_ns, t0_ns));
+  if (fault.heal_ns > fault.begin_ns) text += " to " + clock_text(fault.heal_ns, t0_ns);
+  return text;
+}
+
+std::string faults_in_words(const std::vector<FaultSpan>& faults) {
+  std::vector<std::pair<std::string, std::uint64_t>> kinds;
+  std::uint64_t total = 0;
+  for (const FaultSpan& fault : faults) {
+    if (!fault.acted()) continue;
+    ++total;
+    const std::string kind(family(fault.kind));
+    auto known = std::ranges::find(kinds, kind, &std::pair<std::string, std::uint64_t>::first);
+    if (known == kinds.end()) known = kinds.insert(kinds.end(), {kind, 0});
+    ++known->second;
+  }
+  if (total == 0) return "no fault";
+  std::string text;
+  for (const auto& [kind, count] : kinds)
+    text += fmt::format("{}{} {}{}", text.empty() ? "" : ", ", count, kind, count == 1 ? "" : "s");
+  return fmt::format("{} fault{} ({})", total, total == 1 ? "" : "s", text);
+}
+
+}  // namespace ordeal::checker

@@ -1,0 +1,158 @@
+// The order of the work: index, promises, checks, second opinion, verdict.
+#include "checker/verdict/check.h"
+
+#include <algorithm>
+#include <atomic>
+#include <thread>
+
+#include "broker/base/check.h"
+#include "checker/evidence/settings.h"
+#include "checker/properties/checks/checks.h"
+#include "checker/properties/checks/checks_groups.h"
+#include "checker/verdict/judge.h"
+
+namespace ordeal::checker {
+namespace {
+
+PromiseBook make_promises(const Index& index, const Evidence& evidence, const std::string& set) {
+  PromiseBook book;
+  const Promises& matrix = Promises::standard();
+  std::vector<TopicPartition> names;
+  for (const Partition& partition : index.partitions) names.push_back(partition.name);
+  // What spans partitions and coordinators suffers from what happened to any of them.
+  Facts worst = index.has_more_than_log ? evidence.worst_facts(names) : Facts{};
+  const auto of_group = [&index](Facts& facts) {
+    facts["group_offsets"] = index.has_gains ? "yes" : "no";
+    if (index.has_gains) facts["consumer"] = "subscribe";  // whatever the readers beside the group do
+  };
+  of_group(worst);
+  for (const Partition& partition : index.partitions) {
+    Facts facts = evidence.facts(partition.name);
+    of_group(facts);
+    for (std::size_t prop = 0; prop < kProps; ++prop) {
+      // So do positions that a group gives.
+      const bool given = index.has_gains && (prop == static_cast<std::size_t>(Prop::poll_skip) ||
+                                             prop == static_cast<std::size_t>(Prop::nonmonotonic_poll));
+      const bool spans = (prop >= static_cast<std::size_t>(kFirstTxnProp) || given) && index.has_more_than_log;
+      Judgement judgement = matrix.judge(matrix.properties()[prop].name, spans ? worst : facts, set);
+      book.promise[prop].push_back(judgement.promise);
+      book.because[prop].push_back(std::move(judgement.because));
+    }
+  }
+  return book;
+}
+
+// Partitions share nothing that these checks write, so they are dealt out to threads.
+void check_partitions(Index& index, Acks acks, unsigned threads, Findings& findings) {
+  std::vector<Findings> parts(index.partitions.size(), findings.like());
+  std::atomic<std::size_t> next = 0;
+  const auto work = [&] {
+    for (std::size_t p = next++; p < index.partitions.size(); p = next++) {
+      const auto object = static_cast<std::uint16_t>(p);
+      check_log(index, object, parts[p]);
+      check_real_time(index, object, parts[p]);
+      check_ends(index, object, acks, parts[p]);
+      check_batches(index, object, parts[p]);
+    }
+  };
+  const std::size_t extra = std::min<std::size_t>(std::max(threads, 1U), index.partitions.size());
+  std::vector<std::jthread> pool;
+  for (std::size_t i = 1; i < extra; ++i) pool.emplace_back(work);
+  work();
+  pool.clear();  // joins
+  for (Findings& part : parts)
+    findings.merge(std::move(part));  // in order of partitions: the same on any number of threads
+}
+
+void check_journal(const Index& index, const Journal& journal, const Settings& settings, const Evidence& evidence,
+                   Findings& findings, Verdict& verdict) {
+  Scope scope{index, journal, settings, evidence, findings};
+  if (journal.has_txns) {
+    check_txn_reads(scope);
+    check_txn_parts(scope, verdict.counts);
+    check_fused(scope);
+    check_hanging(scope);
+    check_zombies(scope);
+  }
+  if (journal.has_groups) {
+    check_ownership(scope);
+    check_offsets(scope);
+    check_rebalances(scope);
+  }
+  if (journal.has_pipeline) check_pipeline(scope, verdict);
+}
+
+// The settings to judge by: what the trial declared, weakened by what any client says of itself.
+Result<Settings> effective_settings(const history::History& history, const Context& context,
+                                    std::vector<std::string>& notes) {
+  Settings settings = context.settings;
+  for (const history::FileView& file : history.files) {
+    auto weaker = weakest(settings, file.header.config, notes, file.header.writer);
+    if (!weaker) return fail(weaker.error());
+    settings = *weaker;
+  }
+  return settings;
+}
+
+}  // namespace
+
+const Property* Verdict::find(std::string_view property) const {
+  const auto found = std::ranges::find(properties, property, &Property::name);
+  return found == properties.end() ? nullptr : &*found;
+}
+
+Result<Verdict> check(const history::History& history, const Context& given, const Options& options) {
+  Context context = given;
+  if (!Promises::standard().has_set(context.promise_set)) {
+    std::string known;
+    for (const std::string& name : Promises::standard().set_names()) known += (known.empty() ? "" : ", ") + name;
+    return fail(Errc::invalid_argument,
+                fmt::format("no promise set \"{}\"; there are: {}", context.promise_set, known));
+  }
+  for (const history::FileView& file : history.files)
+    if (!context.run_id.empty() && file.header.run_id != context.run_id)
+      return fail(Errc::corrupt, fmt::format("{} is of run \"{}\", the trial is \"{}\"", file.name, file.header.run_id,
+                                             context.run_id));
+  std::vector<std::string> notes;
+  auto settings = effective_settings(history, context, notes);
+  if (!settings) return fail(settings.error());
+  context.settings = *settings;
+  auto index = build_index(history);
+  if (!index) return fail(index.error());
+  const Evidence evidence(context, index->t0_ns);
+  const PromiseBook book = make_promises(*index, evidence, context.promise_set);
+  Findings findings(book.promise, options.max_witnesses, Promises::standard().charges_clients(context.promise_set));
+  scan_reads(*index, findings);
+  if (context.settings.compaction && context.settings.keys != Keys::unknown)
+    find_newest_of_keys(*index, context.settings.keys == Keys::unique);
+  place_acks(*index, context.settings.acks, findings);
+  for (Partition& partition : index->partitions) {
+    partition.leader_moved_ns = evidence.leader_moved_ns(partition.name);
+    partition.first_led = evidence.first_led(partition.name);
+  }
+  check_partitions(*index, context.settings.acks, options.threads, findings);
+  check_sends(*index, context.settings.acks, findings);
+  check_send_order(*index, findings);
+  Journal journal = index->has_more_than_log || context.settings.delivery != Delivery::none
+                        ? build_journal(*index, context.settings)
+                        : Journal{};
+  check_polls(*index, journal, findings);
+  mark_late(*index, evidence, journal);
+  Verdict begun;
+  if (journal.any()) check_journal(*index, journal, context.settings, evidence, findings, begun);
+  return judge({*index, journal, context, evidence, book, findings}, std::move(begun), std::move(notes));
+}
+
+int exit_code(Outcome outcome) {
+  switch (outcome) {
+    case Outcome::pass:
+      return 0;
+    case Outcome::fail:
+      return 1;
+    case Outcome::unknown:
+      return 2;
+  }
+  return 3;
+}
+
+}  // namespace ordeal::checker

@@ -1,0 +1,26 @@
+// From findings to the verdict: what each property comes to, what was missing, and the sentence.
+#pragma once
+
+#include "checker/properties/story.h"
+
+namespace ordeal::checker {
+
+// Per property and partition, decided before anything is looked for.
+struct PromiseBook {
+  Findings::PromiseTable promise;
+  std::array<std::vector<std::string>, kProps> because;
+};
+
+struct Judged {
+  Index& index;
+  const Journal& journal;
+  const Context& context;
+  const Evidence& evidence;
+  const PromiseBook& book;
+  Findings& findings;
+};
+
+// `begun` holds what the checks counted themselves; `notes` end up behind the reasons.
+Verdict judge(const Judged& of, Verdict begun, std::vector<std::string> notes);
+
+}  // namespace ordeal::checker
