@@ -24,7 +24,7 @@ from ordeal.tail import Tail
 from ordeal.terminal import Terminal, seconds
 
 BUILT_IN = ("librdkafka", "native")
-SOURCES = paths.ROOT / "adapters"
+SOURCES = paths.ROOT / "workloads" / "adapter"
 JAVA_PACKAGES = "apt-get install -y openjdk-17-jdk-headless maven"
 BUILD_S = 1200  # the first time Maven downloads its plugins too
 ARCHIVE, ARCHIVE_S = "classes.jsa", 20
@@ -41,7 +41,7 @@ JVM = ("-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:+ExitOnOu
 
 
 class Java:
-    """adapters/java over Apache Kafka's client, built into build/adapters/java-VERSION."""
+    """workloads/adapter/java over Apache Kafka's client, built into build/adapters/java-VERSION."""
 
     def make_ready(self, version: str, terminal: Terminal) -> None:
         java.find("the Java client", JAVA_PACKAGES)
@@ -111,11 +111,11 @@ class Java:
 
 
 class Python:
-    """adapters/python over confluent-kafka, in the environment this runs in."""
+    """workloads/adapter/python over confluent-kafka, in the environment this runs in."""
 
     def make_ready(self, version: str, terminal: Terminal) -> None:
         if version:
-            raise usage("--client-version is for --client java", "the Python client's version stands in adapters/python/requirements.txt")
+            raise usage("--client-version is for --client java", "the Python client's version stands in workloads/adapter/python/requirements.txt")
         listed = SOURCES / "python" / "requirements.txt"
         name, pinned = re.search(r"^([\w-]+)==(\S+)$", listed.read_text(), re.MULTILINE).groups()
         try:

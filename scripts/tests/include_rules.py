@@ -8,6 +8,7 @@ not, the design changed and ARCHITECTURE.md has to say so first.
 WIRE_TYPES = "broker/wire"
 DECIDER_BASE = {"broker/base", "broker/mutation", WIRE_TYPES}
 MOVER_BASE = DECIDER_BASE | {"broker/env"}
+COMMON = ("workloads/audit", "workloads/config", "workloads/host", "workloads/recording")  # what every workload stands on
 
 ALLOWED = {
     "broker/base": set(),
@@ -28,18 +29,21 @@ ALLOWED = {
     "faults/real": {"broker/base", "faults/plan", "faults/scenario", "broker/wire"},
     "simulator": {"broker/base", "broker/env", "broker/wire", "broker/channel", "broker/log", "broker/kv", "broker/meta", "broker/replica",
                    "broker/coord", "broker/server", "broker/mutation", "workloads/client", "workloads/history",
-                   "workloads/common", "workloads/log", "workloads/program", "workloads/script", "faults/plan", "faults/scenario", "broker/simulated", "checker"},
+                   *COMMON, "workloads/log", "workloads/program", "workloads/script", "faults/plan", "faults/scenario", "broker/simulated", "checker"},
     "workloads/history": {"broker/base"},
     "workloads/client": {"broker/base", "broker/env", "broker/wire", "broker/channel", "broker/mutation", "workloads/history"},  # known bugs of clients are switches too
     "workloads/adapter": {"broker/base", "workloads/client"},
-    "workloads/common": {"broker/base", "broker/env", "broker/wire", "broker/mutation", "workloads/client", "workloads/history"},
-    "workloads/log": {"broker/base", "broker/env", "broker/wire", "workloads/client", "workloads/common", "workloads/history"},
-    "workloads/script": {"broker/base", "broker/env", "broker/wire", "workloads/client", "workloads/common", "workloads/history"},
-    "workloads/eos": {"broker/base", "workloads/client", "workloads/common", "workloads/history"},
-    "workloads/group": {"broker/base", "workloads/client", "workloads/common", "workloads/history"},
-    "workloads/txn": {"broker/base", "workloads/client", "workloads/common", "workloads/history"},
-    "workloads/register": {"broker/base", "workloads/client", "workloads/common", "workloads/history"},
-    "workloads/program": {"broker/base", "broker/env", "broker/mutation", "broker/real", "workloads/adapter", "workloads/client", "workloads/common", "workloads/history",
+    "workloads/config": {"broker/base", "broker/mutation", "workloads/client", "workloads/history"},
+    "workloads/recording": MOVER_BASE | {"workloads/client", "workloads/config", "workloads/history"},
+    "workloads/audit": MOVER_BASE | {"workloads/client", "workloads/config", "workloads/history", "workloads/recording"},
+    "workloads/host": MOVER_BASE | {"workloads/audit", "workloads/client", "workloads/config", "workloads/history", "workloads/recording"},
+    "workloads/log": {"broker/base", "broker/env", "broker/wire", "workloads/client", *COMMON, "workloads/history"},
+    "workloads/script": {"broker/base", "broker/env", "broker/wire", "workloads/client", *COMMON, "workloads/history"},
+    "workloads/eos": {"broker/base", "workloads/client", *COMMON, "workloads/history"},
+    "workloads/group": {"broker/base", "workloads/client", *COMMON, "workloads/history"},
+    "workloads/txn": {"broker/base", "workloads/client", *COMMON, "workloads/history"},
+    "workloads/register": {"broker/base", "workloads/client", *COMMON, "workloads/history"},
+    "workloads/program": {"broker/base", "broker/env", "broker/mutation", "broker/real", "workloads/adapter", "workloads/client", *COMMON, "workloads/history",
                           "workloads/eos", "workloads/group", "workloads/log", "workloads/register", "workloads/script", "workloads/txn", "workloads/watch"},  # which client a workload gets is decided here, and nowhere below
     "workloads/watch": {"broker/base", "broker/env", "broker/wire", "broker/channel"},
     "workloads/load": {"broker/base", "broker/env", "broker/wire", "workloads/client", "workloads/history"},
@@ -57,7 +61,7 @@ TEST_EXTRA = {
     "broker/real": {"broker/kv", "broker/log", "broker/wire"},  # the real Env is tested with what stands on it
 } | {mover: {"broker/real", "broker/simulated", "simulator"}  # movers are tested in both worlds
      for mover in ("broker/channel", "broker/kv", "broker/log", "broker/meta", "broker/replica", "broker/coord", "broker/server",
-                   "workloads/client", "workloads/common", "workloads/log")}
+                   "workloads/client", *COMMON, "workloads/log")}
 
 # Deciders: files that must be pure. They may not even see Env, so their headers' includes are checked closely.
 DECIDER_FILES = (

@@ -39,7 +39,7 @@ def test_cases_stand_beside_or_above(name, cases):
     [
         ("scripts/ordeal/truth.py", "scripts/tests/test_truth.py"),
         ("scripts/tests/test_cli.py", "scripts/tests/test_cli.py"),
-        ("adapters/python/adapter.py", "scripts/trials/clients/test_adapters.py"),
+        ("workloads/adapter/python/adapter.py", "scripts/trials/clients/test_adapters.py"),
         ("checker/command/trial.cpp", "scripts/tests/test_check_operations.py"),
         ("faults/real/nemesis_test.py", beside.NEMESIS),
     ],
@@ -51,7 +51,7 @@ def test_python_is_tested_where_its_tests_are(name, file):
 def test_only_what_the_tests_need_is_built():
     assert beside.choose(["broker/log/append.cpp"], TABLE).targets() == ("broker/log/ordeal_log_test",)
     assert beside.choose(["scripts/ordeal/truth.py"], TABLE).targets() == ()
-    assert "ordeal-broker" in beside.choose(["adapters/python/adapter.py"], TABLE).targets()
+    assert "ordeal-broker" in beside.choose(["workloads/adapter/python/adapter.py"], TABLE).targets()
 
 
 def test_every_cpp_file_has_tests():

@@ -59,7 +59,7 @@ def test_a_build_is_made_once_and_again_for_another_version(nothing_installed):
 def test_only_a_client_behind_an_adapter_gets_one(monkeypatch):
     assert clients.workload("librdkafka", "") == {"client": "librdkafka"}
     argv = clients.workload("python", "")["adapter_argv"]
-    assert argv[0] == sys.executable and argv[-1].endswith("adapters/python/adapter.py")
+    assert argv[0] == sys.executable and argv[-1].endswith("workloads/adapter/python/adapter.py")
     with pytest.raises(OrdealError) as found:
         clients.make_ready("librdkafka", "2.0", Terminal())
     assert found.value.code == USAGE

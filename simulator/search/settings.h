@@ -9,7 +9,7 @@
 
 #include "broker/base/random.h"
 #include "faults/scenario/scenario.h"
-#include "workloads/common/config.h"
+#include "workloads/config/config.h"
 
 namespace ordeal::sim {
 

@@ -12,8 +12,8 @@
 #include "checker/verdict/check.h"
 #include "simulator/trial/liveness.h"
 #include "simulator/trial/sim_cluster.h"
-#include "workloads/common/progress.h"
 #include "workloads/program/modest.h"
+#include "workloads/recording/progress.h"
 
 namespace ordeal::history {
 class Recorder;

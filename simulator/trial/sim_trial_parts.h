@@ -8,7 +8,7 @@
 #include "broker/env/env.h"
 #include "simulator/trial/sim_cluster.h"
 #include "simulator/trial/sim_workers.h"
-#include "workloads/common/audit.h"
+#include "workloads/audit/audit.h"
 #include "workloads/log/env_clients.h"
 
 namespace ordeal::sim {

@@ -7,7 +7,7 @@
 #include "broker/wire/error_codes.h"
 #include "broker/wire/messages/metadata.h"
 #include "simulator/trial/sim_trial_parts.h"
-#include "workloads/common/native.h"
+#include "workloads/recording/native.h"
 
 namespace ordeal::sim {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "broker/simulated/sim_world.h"
-#include "workloads/common/env_workers.h"
+#include "workloads/host/env_workers.h"
 #include "workloads/program/kinds.h"
 
 namespace ordeal::sim {

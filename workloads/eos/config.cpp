@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "workloads/common/fields.h"
+#include "workloads/config/fields.h"
 
 namespace ordeal::workload {
 namespace {

@@ -1,9 +1,9 @@
 #include "workloads/eos/driver.h"
 
 #include "workloads/client/rdkafka_lag.h"
-#include "workloads/common/client_plan.h"
 #include "workloads/eos/sink.h"
 #include "workloads/eos/worker.h"
+#include "workloads/host/client_plan.h"
 
 namespace ordeal::workload {
 namespace {

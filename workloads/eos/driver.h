@@ -2,8 +2,8 @@
 // both.
 #pragma once
 
-#include "workloads/common/host_drive.h"
 #include "workloads/eos/config.h"
+#include "workloads/host/host_drive.h"
 
 namespace ordeal::workload {
 

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "workloads/client/client.h"
-#include "workloads/common/config.h"
-#include "workloads/common/progress.h"
+#include "workloads/config/config.h"
 #include "workloads/history/writer.h"
+#include "workloads/recording/progress.h"
 
 namespace ordeal::workload {
 

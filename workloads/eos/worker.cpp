@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "workloads/common/client_settings.h"
+#include "workloads/config/client_settings.h"
 
 namespace ordeal::workload {
 namespace {

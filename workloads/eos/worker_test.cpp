@@ -4,10 +4,10 @@
 
 #include <set>
 
-#include "workloads/common/fake_cluster.h"
-#include "workloads/common/header.h"
 #include "workloads/eos/sink.h"
 #include "workloads/history/payload.h"
+#include "workloads/host/fake_cluster.h"
+#include "workloads/recording/header.h"
 
 using namespace ordeal;
 using namespace std::chrono_literals;

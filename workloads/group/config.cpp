@@ -1,6 +1,6 @@
 #include "workloads/group/config.h"
 
-#include "workloads/common/fields.h"
+#include "workloads/config/fields.h"
 
 namespace ordeal::workload {
 namespace {

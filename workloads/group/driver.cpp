@@ -1,7 +1,7 @@
 #include "workloads/group/driver.h"
 
-#include "workloads/common/client_plan.h"
 #include "workloads/group/member_loop.h"
+#include "workloads/host/client_plan.h"
 
 namespace ordeal::workload {
 

@@ -1,8 +1,8 @@
 // The `group` workload of one client host: producers fill the topic, members of one group read it.
 #pragma once
 
-#include "workloads/common/host_drive.h"
 #include "workloads/group/config.h"
+#include "workloads/host/host_drive.h"
 
 namespace ordeal::workload {
 

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "workloads/common/group_member.h"
-#include "workloads/common/host_drive.h"
-#include "workloads/common/lives.h"
 #include "workloads/group/config.h"
+#include "workloads/host/host_drive.h"
+#include "workloads/host/lives.h"
+#include "workloads/recording/group_member.h"
 
 namespace ordeal::workload {
 

@@ -1,4 +1,4 @@
-#include "workloads/common/host_drive.h"
+#include "workloads/host/host_drive.h"
 
 #include <doctest/doctest.h>
 

@@ -13,14 +13,14 @@
 #include "workloads/client/native/cluster.h"
 #include "workloads/client/native/family.h"
 #include "workloads/client/native/producer.h"
-#include "workloads/common/config.h"
-#include "workloads/common/consumer_loop.h"
-#include "workloads/common/host_drive.h"
-#include "workloads/common/native.h"
-#include "workloads/common/producer_loop.h"
-#include "workloads/common/progress.h"
+#include "workloads/config/config.h"
 #include "workloads/history/payload.h"
 #include "workloads/history/writer.h"
+#include "workloads/host/host_drive.h"
+#include "workloads/recording/consumer_loop.h"
+#include "workloads/recording/native.h"
+#include "workloads/recording/producer_loop.h"
+#include "workloads/recording/progress.h"
 
 namespace ordeal::workload {
 

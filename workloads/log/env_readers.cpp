@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "workloads/common/header.h"
 #include "workloads/log/env_clients.h"
+#include "workloads/recording/header.h"
 
 namespace ordeal::workload {
 

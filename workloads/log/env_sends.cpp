@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "workloads/client/native/waiting_clients.h"
-#include "workloads/common/record_delivery.h"
 #include "workloads/log/env_clients.h"
+#include "workloads/recording/record_delivery.h"
 
 namespace ordeal::workload {
 

@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "workloads/common/parts.h"
+#include "workloads/config/parts.h"
 #include "workloads/eos/driver.h"
 #include "workloads/group/driver.h"
 #include "workloads/register/driver.h"

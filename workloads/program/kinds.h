@@ -5,14 +5,14 @@
 #include <string>
 #include <vector>
 
+#include "workloads/audit/audit_offsets.h"
 #include "workloads/client/client.h"
-#include "workloads/common/audit_offsets.h"
-#include "workloads/common/config.h"
-#include "workloads/common/drive.h"
-#include "workloads/common/host_drive.h"
-#include "workloads/common/progress.h"
+#include "workloads/config/config.h"
 #include "workloads/eos/config.h"
 #include "workloads/group/config.h"
+#include "workloads/host/drive.h"
+#include "workloads/host/host_drive.h"
+#include "workloads/recording/progress.h"
 #include "workloads/register/config.h"
 #include "workloads/txn/config.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "workloads/common/recorded_producer.h"
+#include "workloads/recording/recorded_producer.h"
 
 namespace ordeal::workload {
 

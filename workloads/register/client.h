@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "workloads/common/host_drive.h"
-#include "workloads/common/lives.h"
+#include "workloads/host/host_drive.h"
+#include "workloads/host/lives.h"
 #include "workloads/register/config.h"
 
 namespace ordeal::workload {

@@ -1,6 +1,6 @@
 #include "workloads/register/config.h"
 
-#include "workloads/common/fields.h"
+#include "workloads/config/fields.h"
 
 namespace ordeal::workload {
 namespace {

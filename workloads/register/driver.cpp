@@ -1,6 +1,6 @@
 #include "workloads/register/driver.h"
 
-#include "workloads/common/client_plan.h"
+#include "workloads/host/client_plan.h"
 #include "workloads/register/client.h"
 
 namespace ordeal::workload {

@@ -1,7 +1,7 @@
 // The `register` workload of one client host: clients that share the committed offsets of one group.
 #pragma once
 
-#include "workloads/common/host_drive.h"
+#include "workloads/host/host_drive.h"
 #include "workloads/register/config.h"
 
 namespace ordeal::workload {

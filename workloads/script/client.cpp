@@ -8,9 +8,9 @@
 #include <nlohmann/json.hpp>
 
 #include "broker/base/check.h"
-#include "workloads/common/header.h"
-#include "workloads/common/native.h"
 #include "workloads/history/writer.h"
+#include "workloads/recording/header.h"
+#include "workloads/recording/native.h"
 #include "workloads/script/member.h"
 #include "workloads/script/producer.h"
 

@@ -16,7 +16,7 @@
 #include "broker/env/sync.h"
 #include "workloads/client/native/cluster.h"
 #include "workloads/client/native/group.h"
-#include "workloads/common/host_drive.h"
+#include "workloads/host/host_drive.h"
 
 namespace ordeal::workload {
 

@@ -7,8 +7,8 @@
 #include <set>
 #include <string>
 
+#include "workloads/recording/env_member.h"
 #include "workloads/script/client.h"
-#include "workloads/common/env_member.h"
 
 namespace ordeal::workload {
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "workloads/recording/recorded_transactions.h"
 #include "workloads/script/client.h"
-#include "workloads/common/recorded_transactions.h"
 
 namespace ordeal::workload {
 

@@ -3,7 +3,7 @@
 #include <set>
 #include <utility>
 
-#include "workloads/common/client_settings.h"
+#include "workloads/config/client_settings.h"
 
 namespace ordeal::workload {
 namespace {

@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "workloads/common/group_member.h"
-#include "workloads/common/host_drive.h"
-#include "workloads/common/lives.h"
-#include "workloads/common/recorded_producer.h"
+#include "workloads/host/host_drive.h"
+#include "workloads/host/lives.h"
+#include "workloads/recording/group_member.h"
+#include "workloads/recording/recorded_producer.h"
 #include "workloads/txn/config.h"
 
 namespace ordeal::workload {

@@ -5,8 +5,8 @@
 #include <map>
 #include <set>
 
-#include "workloads/common/fake_cluster.h"
-#include "workloads/common/header.h"
+#include "workloads/host/fake_cluster.h"
+#include "workloads/recording/header.h"
 
 using namespace ordeal;
 using namespace std::chrono_literals;

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "broker/base/result.h"
-#include "workloads/common/config.h"
+#include "workloads/config/config.h"
 
 namespace ordeal::workload {
 

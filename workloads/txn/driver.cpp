@@ -1,6 +1,6 @@
 #include "workloads/txn/driver.h"
 
-#include "workloads/common/client_plan.h"
+#include "workloads/host/client_plan.h"
 #include "workloads/txn/client.h"
 
 namespace ordeal::workload {

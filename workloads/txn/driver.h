@@ -1,7 +1,7 @@
 // The `txn` workload of one client host: clients with transactions, and consumers that read everything beside them.
 #pragma once
 
-#include "workloads/common/host_drive.h"
+#include "workloads/host/host_drive.h"
 #include "workloads/txn/config.h"
 
 namespace ordeal::workload {

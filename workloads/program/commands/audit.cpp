@@ -2,13 +2,13 @@
 #include <atomic>
 #include <nlohmann/json.hpp>
 
+#include "workloads/audit/audit.h"
+#include "workloads/audit/settings.h"
 #include "workloads/client/rdkafka.h"
-#include "workloads/common/audit.h"
-#include "workloads/common/native.h"
-#include "workloads/common/settings.h"
 #include "workloads/program/commands/commands.h"
 #include "workloads/program/commands/env_thread.h"
 #include "workloads/program/kinds.h"
+#include "workloads/recording/native.h"
 
 namespace ordeal::program {
 

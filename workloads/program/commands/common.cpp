@@ -6,7 +6,7 @@
 #include <cstdio>
 #include <nlohmann/json.hpp>
 
-#include "workloads/common/spoken.h"
+#include "workloads/audit/spoken.h"
 #include "workloads/program/commands/commands.h"
 #include "workloads/program/commands/env_thread.h"
 

@@ -5,14 +5,14 @@
 
 #include "workloads/adapter/family.h"
 #include "workloads/client/rdkafka.h"
-#include "workloads/common/native.h"
-#include "workloads/common/side_by_side.h"
-#include "workloads/common/stopwatch.h"
+#include "workloads/host/side_by_side.h"
 #include "workloads/log/env_clients.h"
 #include "workloads/program/commands/commands.h"
 #include "workloads/program/commands/env_thread.h"
 #include "workloads/program/commands/native_drive.h"
 #include "workloads/program/commands/orders.h"
+#include "workloads/recording/native.h"
+#include "workloads/recording/stopwatch.h"
 
 namespace ordeal::program {
 

@@ -13,7 +13,7 @@
 
 #include "broker/real/real_env.h"
 #include "workloads/client/protocol.h"
-#include "workloads/common/config.h"
+#include "workloads/config/config.h"
 
 namespace ordeal::program {
 

@@ -1,7 +1,7 @@
 // Drives any workload with the native client on real processes, by the code that drives simulated worlds.
 #pragma once
 
-#include "workloads/common/env_workers.h"
+#include "workloads/host/env_workers.h"
 #include "workloads/log/env_clients.h"
 #include "workloads/program/commands/env_thread.h"
 #include "workloads/program/kinds.h"
