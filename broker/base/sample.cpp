@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace ordeal::plan {
+namespace ordeal {
 namespace {
 
 // -log2(u) for u uniform in (0, 1], as a 32.32 fixed-point number.
@@ -34,4 +34,4 @@ Duration sample_exponential(Duration mean, Random& random) {
   return Duration(static_cast<std::int64_t>(std::min(scaled, cap)));
 }
 
-}  // namespace ordeal::plan
+}  // namespace ordeal

@@ -1,5 +1,5 @@
 // Everything a broker may touch outside its own memory. Passed by reference through constructors; there are no
-// globals and no way to ask which world this is. Two implementations: broker/real and faults/sim.
+// globals and no way to ask which world this is. Two implementations: broker/real and broker/simulated.
 #pragma once
 
 #include "broker/base/random.h"

@@ -120,7 +120,7 @@ Instant SimNetwork::draw_arrival(Connection& connection, int side, Duration extr
   if (profile_.latency == Latency::uniform)
     latency = Duration(from.random.between(profile_.latency_min.count(), profile_.latency_max.count()));
   if (profile_.latency == Latency::exponential) {
-    const Duration more = plan::sample_exponential((profile_.latency_max - profile_.latency_min) / 4, from.random);
+    const Duration more = sample_exponential((profile_.latency_max - profile_.latency_min) / 4, from.random);
     latency = std::min(latency + more, profile_.latency_max);
   }
   if (profile_.slow_in != 0 && from.random.chance(1, profile_.slow_in))

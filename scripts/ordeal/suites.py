@@ -31,7 +31,7 @@ FUZZ_SECONDS = {QUICK: 5, USUAL: 30, LONG: 300}  # a target
 _DURATION = re.compile(r"^(\d+\.\d+) s: (.+)\n", re.MULTILINE)  # of one doctest case
 _COUNTED = re.compile(r"passing the current filters: (\d+)")
 _CASE = re.compile(r"^TEST CASE:\s*(.+)$", re.MULTILINE)
-_SOURCE = re.compile(r"^/\S*?/(?=(?:broker|checker|faults|workloads)/\S+:\d+:)", re.MULTILINE)  # maybe another clone's
+_SOURCE = re.compile(r"^/\S*?/(?=(?:broker|checker|faults|simulator|workloads)/\S+:\d+:)", re.MULTILINE)  # maybe another clone's
 _DOCTEST = re.compile(r"test cases:\s*(\d+)\s*\|\s*(\d+) passed\s*\|\s*(\d+) failed\s*\|\s*(\d+) skipped")
 _LIBFUZZER = re.compile(r"(?:#|stat::number_of_executed_units:\s*)(\d+)")
 
