@@ -4,7 +4,8 @@ from dataclasses import dataclass
 
 from reports.model import sentence_case
 
-AREAS = (
+# For stored verdicts whose rows name no area. It does not grow.
+STORED_AREAS = (
     ("Writes", "what was acknowledged is there, once and in order",
      ("lost-write", "unseen", "vanished-read", "inconsistent-offsets", "duplicate", "aborted-read", "phantom-value", "wrong-partition", "corrupt-value",
       "nonmonotonic-send", "int-nonmonotonic-send", "real-time-order", "log-epoch-order", "broken-sequence")),
@@ -42,8 +43,12 @@ class Area:
         return ", ".join(f"{count} {status}" for status, count in counts.items() if count)
 
 
+def _area_of(row: dict) -> tuple[str, str]:
+    if isinstance(area := row.get("area"), dict):
+        return str(area.get("title")), str(area.get("says"))
+    return next(((title, says) for title, says, names in STORED_AREAS if row.get("name") in names), OTHERS)
+
+
 def areas(rows: list) -> list[Area]:
-    named = {name for _, _, names in AREAS for name in names}
-    found = [Area(title, sentence_case(says), [row for row in rows if row.get("name") in names]) for title, says, names in AREAS]
-    found.append(Area(OTHERS[0], sentence_case(OTHERS[1]), [row for row in rows if row.get("name") not in named]))
-    return [area for area in found if area.rows]
+    named = sorted(dict.fromkeys(map(_area_of, rows)), key=lambda area: area == OTHERS)
+    return [Area(title, sentence_case(says), [row for row in rows if _area_of(row) == (title, says)]) for title, says in named]

@@ -308,8 +308,7 @@ class Exporter {
 Result<formats::History> exported(const history::History& history) {
   auto index = checker::build_index(history);
   if (!index) return fail(index.error());
-  checker::Findings::PromiseTable promises;
-  promises.fill(std::vector(index->partitions.size(), checker::Promise::promised));
+  const checker::Findings::PromiseTable promises;
   checker::Findings findings(promises, 0, false);
   checker::scan_reads(*index, findings);
   const checker::Journal journal = checker::build_journal(*index, {});

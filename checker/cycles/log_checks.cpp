@@ -27,10 +27,10 @@ using history::Type;
 constexpr std::size_t kSpelledOut = 32;          // of each property
 constexpr std::uint32_t kProcessesMax = 60'000;  // in one file of a history
 
-constexpr Prop kAll[] = {Prop::lost_write,    Prop::vanished_read,     Prop::inconsistent_offsets,  Prop::duplicate,
-                         Prop::aborted_read,  Prop::nonmonotonic_send, Prop::int_nonmonotonic_send, Prop::poll_skip,
-                         Prop::int_poll_skip, Prop::nonmonotonic_poll, Prop::int_nonmonotonic_poll};
-constexpr Prop kLost[] = {Prop::lost_write};
+constexpr Prop kAll[] = {&checker::kLostWrite,    &checker::kVanishedRead,     &checker::kInconsistentOffsets,  &checker::kDuplicate,
+                         &checker::kAbortedRead,  &checker::kNonmonotonicSend, &checker::kIntNonmonotonicSend, &checker::kPollSkip,
+                         &checker::kIntPollSkip, &checker::kNonmonotonicPoll, &checker::kIntNonmonotonicPoll};
+constexpr Prop kLost[] = {&checker::kLostWrite};
 
 struct KeyDeed {
   std::uint32_t operation = 0, deed = 0;
@@ -283,15 +283,14 @@ class KeyChecks {
     if (!index)
       return fail(Errc::internal, fmt::format("key {}: the checker is at fault, please report the file: {}", name(),
                                               index.error().text));
-    checker::Findings::PromiseTable promises;
-    promises.fill(std::vector{checker::Promise::promised});
+    const checker::Findings::PromiseTable promises;
     checker::Findings findings(promises, kSpelledOut, false);
     checker::scan_reads(*index, findings);
     check(*index, findings);
     for (const Prop prop : wanted) {
       const checker::Findings::Tally& tally = findings.of(prop);
       for (const Finding& finding : tally.kept_violated) tell(finding);
-      flaws_.add_more(checker::prop_name(prop), tally.violated - tally.kept_violated.size());
+      flaws_.add_more(prop->name, tally.violated - tally.kept_violated.size());
     }
     return {};
   }
@@ -378,7 +377,7 @@ class KeyChecks {
         return fmt::format("{} was told that {} is in {}, and nobody was given it, though {} asked later: late or lost",
                            txn_name(sender.txn), txns_.spell(value.element), name(), txn_name(asked));
       };
-      return flaws_.add(checker::prop_name(Prop::unseen), {sender.txn, asked}, words, true);
+      return flaws_.add(checker::kUnseen.name, {sender.txn, asked}, words, true);
     }
   }
 
@@ -398,60 +397,62 @@ class KeyChecks {
   void tell(const Finding& f) {
     const std::uint32_t before = txn_at(f.refs[0]), after = txn_at(f.refs[1]);
     const auto add = [&](const std::vector<std::uint32_t>& txns, const auto& words) {
-      flaws_.add(checker::prop_name(f.prop), txns, words);
+      flaws_.add(f.prop->name, txns, words);
     };
-    switch (f.prop) {
-      case Prop::vanished_read:
-        // A record that was never to be there: its reader is to blame, which is G1a.
-        if (const std::uint32_t by = txn_of(f.value); by != kNone && txns_.outcome[by] == Outcome::fail) return;
-        return add({txn_of(f.value), operation(audited_by_).txn}, [&] {
-          return fmt::format("somebody was given {} at offset {} of {}, and {}, which read all of it, was not",
-                             spell(f.value), f.offset, name(), txn_name(operation(audited_by_).txn));
-        });
-      case Prop::lost_write:
-        if (audited_by_ != kNone)
-          return add({txn_of(f.value), operation(audited_by_).txn}, [&] {
-            return fmt::format("{} sent {} to offset {} of {}, and {}, which read all of it, was not given it",
-                               txn_name(txn_of(f.value)), spell(f.value), f.offset, name(),
-                               txn_name(operation(audited_by_).txn));
-          });
-        return add({txn_of(f.value), operation(passed_by_).txn}, [&] {
-          return fmt::format("{} sent {} to offset {} of {}; readers have passed that, and nobody was given it",
-                             txn_name(txn_of(f.value)), spell(f.value), f.offset, name());
-        });
-      case Prop::inconsistent_offsets:
-        return add({txn_of(f.value), txn_of(f.other_value), after}, [&] {
-          return fmt::format("offset {} of {} holds {} and {}", f.offset, name(), spell(f.value), spell(f.other_value));
-        });
-      case Prop::duplicate:
-        return add({txn_of(f.value)}, [&] {
-          return fmt::format("{} stands at offsets {} and {} of {}", spell(f.value), f.offset, f.other_offset, name());
-        });
-      case Prop::aborted_read:
-        // values.cpp has looked at what was answered, and own_record() at what it sent itself.
-        if (before == kNone || txns_.outcome[before] == Outcome::ok || before == txn_of(f.value)) return;
-        return flaws_.add("G1a", {before, txn_of(f.value)}, [&] {
-          return fmt::format("{} was given {} of {}, which {} sent, and that failed", txn_name(before), spell(f.value),
-                             name(), txn_name(txn_of(f.value)));
-        });
-      case Prop::nonmonotonic_send:
-      case Prop::int_nonmonotonic_send:
-        return add({txn_of(f.other_value), txn_of(f.value)}, [&] {
-          return fmt::format("{} was sent to {} before {} by the same process, and stands behind it: at {} and {}",
-                             spell(f.other_value), name(), spell(f.value), f.other_offset, f.offset);
-        });
-      case Prop::poll_skip:
-      case Prop::int_poll_skip:
-        return add({before, after, txn_of(f.value)}, [&] {
-          return fmt::format("{} read on in {} at offset {}, and left out {} at offset {}", txn_name(after), name(),
-                             f.other_offset, spell(f.value), f.offset);
-        });
-      default:
-        return add({before, after}, [&] {
-          return fmt::format("{} was given offset {} of {} after its process had been given offset {}", txn_name(after),
-                             f.offset, name(), f.other_offset);
-        });
+    if (f.prop == &checker::kVanishedRead) {
+      // A record that was never to be there: its reader is to blame, which is G1a.
+      if (const std::uint32_t by = txn_of(f.value); by != kNone && txns_.outcome[by] == Outcome::fail) return;
+      return add({txn_of(f.value), operation(audited_by_).txn}, [&] {
+        return fmt::format("somebody was given {} at offset {} of {}, and {}, which read all of it, was not",
+                           spell(f.value), f.offset, name(), txn_name(operation(audited_by_).txn));
+      });
     }
+    if (f.prop == &checker::kLostWrite) {
+      if (audited_by_ != kNone)
+        return add({txn_of(f.value), operation(audited_by_).txn}, [&] {
+          return fmt::format("{} sent {} to offset {} of {}, and {}, which read all of it, was not given it",
+                             txn_name(txn_of(f.value)), spell(f.value), f.offset, name(),
+                             txn_name(operation(audited_by_).txn));
+        });
+      return add({txn_of(f.value), operation(passed_by_).txn}, [&] {
+        return fmt::format("{} sent {} to offset {} of {}; readers have passed that, and nobody was given it",
+                           txn_name(txn_of(f.value)), spell(f.value), f.offset, name());
+      });
+    }
+    if (f.prop == &checker::kInconsistentOffsets) {
+      return add({txn_of(f.value), txn_of(f.other_value), after}, [&] {
+        return fmt::format("offset {} of {} holds {} and {}", f.offset, name(), spell(f.value), spell(f.other_value));
+      });
+    }
+    if (f.prop == &checker::kDuplicate) {
+      return add({txn_of(f.value)}, [&] {
+        return fmt::format("{} stands at offsets {} and {} of {}", spell(f.value), f.offset, f.other_offset, name());
+      });
+    }
+    if (f.prop == &checker::kAbortedRead) {
+      // values.cpp has looked at what was answered, and own_record() at what it sent itself.
+      if (before == kNone || txns_.outcome[before] == Outcome::ok || before == txn_of(f.value)) return;
+      return flaws_.add("G1a", {before, txn_of(f.value)}, [&] {
+        return fmt::format("{} was given {} of {}, which {} sent, and that failed", txn_name(before), spell(f.value),
+                           name(), txn_name(txn_of(f.value)));
+      });
+    }
+    if (f.prop == &checker::kNonmonotonicSend || f.prop == &checker::kIntNonmonotonicSend) {
+      return add({txn_of(f.other_value), txn_of(f.value)}, [&] {
+        return fmt::format("{} was sent to {} before {} by the same process, and stands behind it: at {} and {}",
+                           spell(f.other_value), name(), spell(f.value), f.other_offset, f.offset);
+      });
+    }
+    if (f.prop == &checker::kPollSkip || f.prop == &checker::kIntPollSkip) {
+      return add({before, after, txn_of(f.value)}, [&] {
+        return fmt::format("{} read on in {} at offset {}, and left out {} at offset {}", txn_name(after), name(),
+                           f.other_offset, spell(f.value), f.offset);
+      });
+    }
+    add({before, after}, [&] {
+      return fmt::format("{} was given offset {} of {} after its process had been given offset {}", txn_name(after),
+                         f.offset, name(), f.other_offset);
+    });
   }
 
   const ToldLog& told_;

@@ -130,7 +130,7 @@ class Scanner {
       if ((seen & kSlotConflict) == 0) {
         seen |= kSlotConflict;
         Finding finding{
-            Prop::inconsistent_offsets, Because::matrix, object, r.offset, r.offset, slot & history::kNoValue, value};
+            &kInconsistentOffsets, Cause::matrix, object, r.offset, r.offset, slot & history::kNoValue, value};
         finding.refs[1] = ref;
         findings_.add(finding);
       }
@@ -147,18 +147,18 @@ class Scanner {
         ++index_.unrecorded;
         return;
       }
-      return tell(Prop::phantom_value, object, r, ref);
+      return tell(&kPhantomValue, object, r, ref);
     }
     Send& send = index_.sends[value];
-    if (send.object != object) return tell(Prop::wrong_partition, object, r, ref);
+    if (send.object != object) return tell(&kWrongPartition, object, r, ref);
     send.flags |= by == kSlotRead ? kRead : kAudited;
     if (r.time_ns < send.invoke_ns && (send.flags & kEarly) == 0) {
       send.flags |= kEarly;
-      tell(Prop::read_before_write, object, r, ref);
+      tell(&kReadBeforeWrite, object, r, ref);
     }
     if (send.state == Sent::fail && (send.flags & kTold) == 0) {
       send.flags |= kTold;
-      tell(Prop::aborted_read, object, r, ref);
+      tell(&kAbortedRead, object, r, ref);
     }
   }
 
@@ -166,13 +166,13 @@ class Scanner {
     const auto payload = file_->side.foreign.find(r.detail);
     const std::string& reason = payload == file_->side.foreign.end() ? empty_ : payload->second.reason;
     const bool damaged = reason == "bad_crc" || reason == "bad_size";
-    tell(damaged ? Prop::corrupt_value : Prop::phantom_value, object, r, ref);
+    tell(damaged ? &kCorruptValue : &kPhantomValue, object, r, ref);
   }
 
   // Once per (property, partition, offset): every further reader sees the same bytes.
   void tell(Prop prop, std::uint16_t object, const Record& r, RecordRef ref) {
     if (!told_.emplace(prop, object, r.offset, r.value()).second) return;
-    Finding finding{prop, Because::matrix, object, r.offset, -1, r.value(), history::kNoValue};
+    Finding finding{prop, Cause::matrix, object, r.offset, -1, r.value(), history::kNoValue};
     finding.refs[0] = ref;
     findings_.add(finding);
   }
@@ -185,8 +185,8 @@ class Scanner {
       const bool same_poll = position.delivered && position.poll == poll;
       const std::uint16_t object = (*map_)[r.object];
       if (r.offset <= position.last) {
-        Finding finding{same_poll ? Prop::int_nonmonotonic_poll : Prop::nonmonotonic_poll,
-                        Because::matrix,
+        Finding finding{same_poll ? &kIntNonmonotonicPoll : &kNonmonotonicPoll,
+                        Cause::matrix,
                         object,
                         r.offset,
                         position.last,

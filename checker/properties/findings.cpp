@@ -4,22 +4,22 @@ namespace ordeal::checker {
 
 Standing Findings::status_of(const Finding& finding) const {
   switch (finding.because) {
-    case Because::client_epoch:
-    case Because::client_sequence:
+    case Cause::client_epoch:
+    case Cause::client_sequence:
       if (charge_clients_) break;
       return Standing::allowed;
-    case Because::stale_answer:
-    case Because::stale_refusal:
-    case Because::protocol_v1:
+    case Cause::stale_answer:
+    case Cause::stale_refusal:
+    case Cause::protocol_v1:
       return Standing::allowed;
-    case Because::no_batch_evidence:
-    case Because::not_drained:
-    case Because::not_settled:
-    case Because::no_final_offset:
+    case Cause::no_batch_evidence:
+    case Cause::not_drained:
+    case Cause::not_settled:
+    case Cause::no_final_offset:
       return Standing::unknown;
-    case Because::matrix:
-    case Because::refused_held:
-    case Because::crc:
+    case Cause::matrix:
+    case Cause::refused_held:
+    case Cause::crc:
       break;
   }
   return promise_of(finding.prop, finding.object) == Promise::promised ? Standing::violated : Standing::allowed;
@@ -27,7 +27,7 @@ Standing Findings::status_of(const Finding& finding) const {
 
 void Findings::add(const Finding& finding) {
   Tally& tally = of(finding.prop);
-  tally.client += finding.because == Because::client_epoch || finding.because == Because::client_sequence ? 1 : 0;
+  tally.client += finding.because == Cause::client_epoch || finding.because == Cause::client_sequence ? 1 : 0;
   switch (status_of(finding)) {
     case Standing::violated:
       ++tally.violated;
@@ -35,8 +35,8 @@ void Findings::add(const Finding& finding) {
       return;
     case Standing::allowed:
       ++tally.allowed;
-      tally.stale += finding.because == Because::stale_answer || finding.because == Because::stale_refusal ? 1 : 0;
-      tally.version += finding.because == Because::protocol_v1 ? 1 : 0;
+      tally.stale += finding.because == Cause::stale_answer || finding.because == Cause::stale_refusal ? 1 : 0;
+      tally.version += finding.because == Cause::protocol_v1 ? 1 : 0;
       if (tally.kept_allowed.size() < keep_) tally.kept_allowed.push_back(finding);
       return;
     case Standing::unknown:
@@ -48,9 +48,8 @@ void Findings::add(const Finding& finding) {
 }
 
 void Findings::merge(Findings&& other) {
-  for (std::size_t i = 0; i < kProps; ++i) {
-    Tally& to = tallies_[i];
-    const Tally& from = other.tallies_[i];
+  for (const auto& [prop, from] : other.tallies_) {
+    Tally& to = of(prop);
     to.violated += from.violated;
     to.allowed += from.allowed;
     to.unknown += from.unknown;

@@ -11,55 +11,6 @@
 
 namespace ordeal::checker {
 
-// In the order of promises.json (a test compares them).
-enum class Prop : std::uint8_t {
-  lost_write,
-  unseen,
-  vanished_read,
-  inconsistent_offsets,
-  duplicate,
-  aborted_read,
-  phantom_value,
-  wrong_partition,
-  corrupt_value,
-  read_before_write,
-  nonmonotonic_send,
-  int_nonmonotonic_send,
-  real_time_order,
-  end_offset_regression,
-  poll_skip,
-  int_poll_skip,
-  nonmonotonic_poll,
-  int_nonmonotonic_poll,
-  log_epoch_order,
-  broken_sequence,
-  // Shown only for histories with transactions,
-  aborted_transaction_read,
-  intermediate_read,
-  lost_commit,
-  torn_transaction,
-  fused_transactions,
-  hanging_transaction,
-  zombie_write,
-  // with groups,
-  double_ownership,
-  fenced_commit,
-  committed_offset_regression,
-  // with a pipeline.
-  input_skipped,
-  input_processed_twice,
-  output_without_commit,
-  commit_without_output,
-  count_
-};
-inline constexpr Prop kFirstTxnProp = Prop::aborted_transaction_read;
-inline constexpr Prop kFirstGroupProp = Prop::double_ownership;
-inline constexpr Prop kFirstPipelineProp = Prop::input_skipped;
-inline constexpr std::size_t kProps = static_cast<std::size_t>(Prop::count_);
-inline const std::string& prop_name(Prop prop) {
-  return Promises::standard().properties()[static_cast<std::size_t>(prop)].name;
-}
-
 // One record of the history, so that a witness can show it.
 struct RecordRef {
   std::uint32_t file = 0xFFFFFFFF;
@@ -70,7 +21,7 @@ struct RecordRef {
 };
 
 // What the check itself knows beyond the promise matrix.
-enum class Because : std::uint8_t {
+enum class Cause : std::uint8_t {
   matrix,             // the matrix decides
   client_epoch,       // copies carry different producer ids or epochs: the client sent it again
   client_sequence,    // copies carry different sequences of one epoch: the client numbered it again
@@ -86,8 +37,8 @@ enum class Because : std::uint8_t {
 };
 
 struct Finding {
-  Prop prop = Prop::lost_write;
-  Because because = Because::matrix;
+  Prop prop = &kLostWrite;
+  Cause because = Cause::matrix;
   std::uint16_t object = 0;
   std::int64_t offset = -1;
   std::int64_t other_offset = -1;
@@ -102,8 +53,8 @@ struct Finding {
 // Counts everything and keeps the first few of each kind. One instance a thread; merge() joins them.
 class Findings {
  public:
-  // promise[prop][object]: decided before the checks run.
-  using PromiseTable = std::array<std::vector<Promise>, kProps>;
+  // promise[prop][object]: decided before the checks run. Empty: everything is promised.
+  using PromiseTable = std::map<Prop, std::vector<Promise>>;
   // `charge_clients`: what a client did wrong is judged like what a broker did, instead of allowed.
   Findings(const PromiseTable& promises, std::size_t keep, bool charge_clients)
       : promises_(&promises), keep_(keep), charge_clients_(charge_clients) {}
@@ -120,18 +71,17 @@ class Findings {
   void add(const Finding& finding);
   void merge(Findings&& other);
   void looked(Prop prop, std::uint64_t many = 1) { of(prop).looked += many; }
-  const Tally& of(Prop prop) const { return tallies_[static_cast<std::size_t>(prop)]; }
-  Tally& of(Prop prop) { return tallies_[static_cast<std::size_t>(prop)]; }
+  Tally& of(Prop prop) { return tallies_[prop]; }
   Standing status_of(const Finding& finding) const;
   Promise promise_of(Prop prop, std::uint16_t object) const {
-    return (*promises_)[static_cast<std::size_t>(prop)][object];
+    return promises_->empty() ? Promise::promised : promises_->at(prop)[object];
   }
 
  private:
   const PromiseTable* promises_;
   std::size_t keep_;
   bool charge_clients_;
-  std::array<Tally, kProps> tallies_;
+  std::map<Prop, Tally> tallies_;
 };
 
 }  // namespace ordeal::checker

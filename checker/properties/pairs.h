@@ -1,4 +1,5 @@
-// Trying every operation, and every pair of them: what the second opinion is made of.
+// Trying every operation, and every pair of them: what the second opinion is made of. It is deliberately naive, and
+// blind to everything the checks computed. A marker is an operation of the audit here.
 #pragma once
 
 #include <vector>
@@ -7,7 +8,8 @@
 
 namespace ordeal::checker {
 
-using Ops = std::vector<Operation>;
+using history::Function;
+using history::Type;
 
 template <class Test>
 bool any(const Ops& ops, Test test) {
@@ -26,5 +28,36 @@ bool any_pair(const Ops& ops, Test test) {
 inline bool same_client(const Operation& a, const Operation& b) {
   return a.writer == b.writer && a.process == b.process;
 }
+
+inline bool seen(const Operation& op) { return op.function == Function::read || op.function == Function::audit; }
+inline bool is_send(const Operation& op, Type type) { return op.function == Function::send && op.type == type; }
+inline bool same_place(const Operation& a, const Operation& b) { return a.where == b.where && a.offset == b.offset; }
+inline bool is(const Operation& op, Function function, Type type) { return op.function == function && op.type == type; }
+inline bool is_marker(const Operation& op) { return !op.marker.empty(); }
+inline bool found(const Operation& op) { return op.function == Function::audit && !is_marker(op); }
+
+// What the first marker behind an audited record of a transaction says; "" without one.
+inline std::string fate(const Ops& ops, const Operation& record) {
+  const Operation* first = nullptr;
+  for (const Operation& op : ops)
+    if (is_marker(op) && op.where == record.where && op.producer_id == record.producer_id &&
+        op.offset > record.offset && (first == nullptr || op.offset < first->offset))
+      first = &op;
+  return !record.transactional ? "plain" : first == nullptr ? "" : first->marker;
+}
+
+inline bool end_proven(const Ops& ops, const Operation& record) {
+  return any(ops, [&](const Operation& op) {
+    return is(op, Function::audit_end, Type::ok) && op.where == record.where && op.offset > record.offset;
+  });
+}
+
+// The send that began a value, inside a transaction.
+inline const Operation* send_of(const Ops& ops, std::uint64_t value) {
+  for (const Operation& op : ops)
+    if (is(op, Function::send, Type::invoke) && op.value == value && op.txn != history::kNoTxn) return &op;
+  return nullptr;
+}
+inline bool same_txn(const Operation& a, const Operation& b) { return same_client(a, b) && a.txn == b.txn; }
 
 }  // namespace ordeal::checker

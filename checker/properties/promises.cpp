@@ -51,13 +51,7 @@ Result<Promises> Promises::parse(std::string_view json) {
       if (list.empty() || !list.back().when.empty()) throw std::runtime_error("the last rule must hold for all");
       return list;
     };
-    for (const Json& property : in.at("properties")) {
-      const std::string name = property.at("name").get<std::string>();
-      out.properties_.push_back({name, property.at("title").get<std::string>(), property.value("says", "")});
-      const Json& rules = property.contains("group") ? in.at("groups").at(property.at("group").get<std::string>())
-                                                     : property.at("rules");
-      out.rules_[name] = read_rules(rules);
-    }
+    for (const auto& [name, rules] : in.at("rules").items()) out.rules_[name] = read_rules(rules);
     for (const auto& [name, set] : in.at("sets").items()) {
       Set next;
       for (const Json& need : set.at("requires"))
@@ -67,7 +61,7 @@ Result<Promises> Promises::parse(std::string_view json) {
       next.properties = set.at("properties").get<std::vector<std::string>>();
       next.charges_clients = set.value("charges_clients", false);
       for (const std::string& property : next.properties)
-        if (!out.rules_.contains(property)) throw std::runtime_error("set " + name + " names unknown " + property);
+        if (find_property(property) == nullptr) throw std::runtime_error("set " + name + " names unknown " + property);
       out.sets_[name] = std::move(next);
     }
   } catch (const std::exception& problem) {  // nlohmann reports by exception
@@ -96,15 +90,15 @@ bool Promises::charges_clients(std::string_view set) const {
   return named != sets_.end() && named->second.charges_clients;
 }
 
-Judgement Promises::judge(std::string_view property, const Facts& facts, std::string_view set) const {
+Judgement Promises::judge(Prop property, const Facts& facts, std::string_view set) const {
   Facts effective = facts;
   if (const auto named = sets_.find(std::string(set)); named != sets_.end()) {
     const auto& in_set = named->second.properties;
-    if (std::ranges::find(in_set, property) != in_set.end())
+    if (std::ranges::find(in_set, property->name) != in_set.end())
       for (const auto& [fact, value] : named->second.assume) effective[fact] = value;
   }
-  const auto rules = rules_.find(property);
-  ORDEAL_CHECK(rules != rules_.end(), "no rules for property {}", property);
+  const auto rules = rules_.find(property->rules);
+  ORDEAL_CHECK(rules != rules_.end(), "no rules for property {}", property->name);
   for (const Rule& rule : rules->second) {
     const bool holds = std::ranges::all_of(rule.when, [&](const auto& condition) {
       const auto fact = effective.find(condition.first);
@@ -112,7 +106,7 @@ Judgement Promises::judge(std::string_view property, const Facts& facts, std::st
     });
     if (holds) return {rule.then, rule.because};
   }
-  check_failed(__FILE__, __LINE__, "a last rule holds for all", std::string(property));
+  check_failed(__FILE__, __LINE__, "a last rule holds for all", property->name);
 }
 
 std::vector<Weakness> Promises::weaknesses(std::string_view set, const Facts& facts) const {

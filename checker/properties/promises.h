@@ -20,12 +20,6 @@ struct Judgement {
   std::string because;
 };
 
-struct PropertyInfo {
-  std::string name;
-  std::string title;
-  std::string says;  // what it means for those who use the cluster, in one sentence
-};
-
 struct Weakness {  // a setting that is weaker than a promise set needs
   std::string fact;
   std::string needs;
@@ -39,12 +33,11 @@ class Promises {
   static const Promises& standard();
   static Result<Promises> parse(std::string_view json);
 
-  const std::vector<PropertyInfo>& properties() const { return properties_; }
   std::vector<std::string> set_names() const;
 
   // First rule that matches. With a set that names `property`, the set's assumptions replace the facts first, so that
   // a weak setting excuses nothing.
-  Judgement judge(std::string_view property, const Facts& facts, std::string_view set = "declared") const;
+  Judgement judge(Prop property, const Facts& facts, std::string_view set = "declared") const;
   std::vector<Weakness> weaknesses(std::string_view set, const Facts& facts) const;
   bool has_set(std::string_view set) const { return sets_.contains(std::string(set)); }
   bool charges_clients(std::string_view set) const;  // whether what a client did wrong breaks a promise of this set
@@ -61,9 +54,8 @@ class Promises {
     std::vector<std::string> properties;
     bool charges_clients = false;
   };
-  std::vector<PropertyInfo> properties_;
   std::map<std::string, std::vector<std::string>> facts_;
-  std::map<std::string, std::vector<Rule>, std::less<>> rules_;  // by property
+  std::map<std::string, std::vector<Rule>, std::less<>> rules_;
   std::map<std::string, Set> sets_;
 };
 

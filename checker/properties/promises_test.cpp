@@ -26,7 +26,7 @@ Facts calm() {
 Promise judge(std::string_view property, const Facts& changes, std::string_view set = "declared") {
   Facts facts = calm();
   for (const auto& [fact, value] : changes) facts[fact] = value;
-  const Judgement judgement = Promises::standard().judge(property, facts, set);
+  const Judgement judgement = Promises::standard().judge(find_property(property), facts, set);
   CHECK_FALSE(judgement.because.empty());
   return judgement.promise;
 }
@@ -44,22 +44,8 @@ Facts with(Facts more) {
 
 }  // namespace
 
-TEST_CASE("the matrix parses, names every property in the checker's order, and ends every rule list") {
-  REQUIRE(Promises::standard().properties().size() == kProps);
-  CHECK(prop_name(Prop::lost_write) == "lost-write");
-  CHECK(prop_name(Prop::inconsistent_offsets) == "inconsistent-offsets");
-  CHECK(prop_name(Prop::duplicate) == "duplicate");
-  CHECK(prop_name(Prop::corrupt_value) == "corrupt-value");
-  CHECK(prop_name(Prop::real_time_order) == "real-time-order");
-  CHECK(prop_name(Prop::end_offset_regression) == "end-offset-regression");
-  CHECK(prop_name(Prop::int_nonmonotonic_poll) == "int-nonmonotonic-poll");
-  CHECK(prop_name(Prop::broken_sequence) == "broken-sequence");
-  CHECK(prop_name(kFirstTxnProp) == "aborted-transaction-read");
-  CHECK(prop_name(Prop::zombie_write) == "zombie-write");
-  CHECK(prop_name(kFirstGroupProp) == "double-ownership");
-  CHECK(prop_name(Prop::committed_offset_regression) == "committed-offset-regression");
-  CHECK(prop_name(kFirstPipelineProp) == "input-skipped");
-  CHECK(prop_name(Prop::commit_without_output) == "commit-without-output");
+TEST_CASE("the matrix parses, and has the rules that each property names") {
+  for (const Prop prop : kProperties) judge(prop->name, {});
   CHECK(Promises::standard().set_names() == std::vector<std::string>{"client", "declared", "durable", "exactly-once", "idempotent", "ordered"});
 }
 
@@ -217,7 +203,7 @@ TEST_CASE("transactions: all or nothing with both protocol versions") {
   const auto because = [](const char* version) {
     Facts facts = calm();
     facts["transaction_protocol"] = version;
-    return Promises::standard().judge("torn-transaction", facts).because;
+    return Promises::standard().judge(&kTornTransaction, facts).because;
   };
   CHECK(because("1").find("KAFKA-17754") != std::string::npos);
   CHECK(because("2").find("KAFKA-17754") == std::string::npos);
@@ -271,19 +257,20 @@ TEST_CASE("a named set takes the excuses of weak settings away, and names the se
 }
 
 TEST_CASE("every property is said in one sentence") {
-  for (const PropertyInfo& property : Promises::standard().properties()) {
-    CAPTURE(property.name);
-    CHECK(property.says.ends_with("."));
-    CHECK(property.says.find(". ") == std::string::npos);
+  for (const Prop prop : kProperties) {
+    const std::string says = prop->says;
+    CAPTURE(says);
+    CHECK(says.ends_with("."));
+    CHECK(says.find(". ") == std::string::npos);
   }
 }
 
 TEST_CASE("a damaged matrix is refused") {
   CHECK_FALSE(Promises::parse("{"));
-  CHECK_FALSE(Promises::parse(R"({"facts":{},"properties":[{"name":"x","title":"x","rules":[]}],"sets":{}})"));
+  CHECK_FALSE(Promises::parse(R"({"facts":{},"rules":{"x":[]},"sets":{}})"));
   CHECK_FALSE(Promises::parse(
-      R"({"facts":{"acks":["1"]},"properties":[{"name":"x","title":"x","rules":[
-          {"when":{"acks":"7"},"then":"allowed","because":"y"},{"then":"promised","because":"z"}]}],"sets":{}})"));
+      R"({"facts":{"acks":["1"]},"rules":{"x":[
+          {"when":{"acks":"7"},"then":"allowed","because":"y"},{"then":"promised","because":"z"}]},"sets":{}})"));
 }
 
 TEST_CASE("settings are read under Kafka's names, and impossible ones are refused") {

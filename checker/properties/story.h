@@ -19,9 +19,44 @@ struct StoryTeller {
   bool tell(const Finding& finding, Standing status, const std::string& promise, Violation& out) const;
 };
 
-// Title and lines of what is about transactions, groups and pipelines (story_groups.cpp).
-void tell_more(const StoryTeller& with, const Finding& finding, const std::vector<Operation>& everything,
-               Violation& out);
+// What a property writes the title and lines of one violation with.
+class Story {
+ public:
+  Story(const StoryTeller& with, const Finding& finding, const Ops& everything, Violation& out);
+
+  std::string& title() { return out_.title; }
+  void line(std::string text) { out_.story.push_back(std::move(text)); }
+  void send_line(std::uint64_t value);
+  void seen_lines(std::uint64_t value, std::size_t most);
+  void audit_line();
+  void ref_lines();  // of the records that the check named
+  void batches_at(std::int64_t offset);
+  void course();  // of transactions and groups: what was asked and answered in order, and what the markers say
+
+  const Index& index() const { return with_.index; }
+  const Ops& operations() const { return everything_; }
+  const std::vector<LogRecord>& records() const { return out_.records; }  // found at the offsets in question
+  const Send* send_of(std::uint64_t value) const;
+  std::string where() const { return name_.to_string(); }
+  std::string at(std::uint64_t t_ns) const { return clock_text(t_ns, with_.index.t0_ns); }
+  std::string txn_name(std::uint64_t value) const;
+
+ private:
+  bool beside_the_point(const Operation& op) const;
+  std::string sentence(const Operation& op) const;
+
+  const StoryTeller& with_;
+  const Finding& finding_;
+  const Ops& everything_;
+  Violation& out_;
+  const TopicPartition name_;
+};
+
+std::string epoch_text(LeaderEpoch epoch);
+std::string value_text(std::uint64_t value);
+std::string offset_text(std::int64_t offset);  // "offset 1,234"
+std::string number_text(std::int64_t offset);  // "1,234", or "nothing"
+std::string batch_text(const history::AuditBatch& batch);
 
 // When it happened, and what was going on then: late messages, faults, the cluster's own trace (story_surroundings.cpp).
 void tell_surroundings(const StoryTeller& with, const Finding& finding, const std::vector<Operation>& everything,

@@ -32,11 +32,11 @@ class Surroundings {
   std::string at(std::uint64_t t_ns) const { return clock_text(t_ns, with_.index.t0_ns); }
 
   void window() {
-    if (finding_.because == Because::protocol_v1)
+    if (finding_.because == Cause::protocol_v1)
       line(
           "transaction version 1: a late request of an earlier transaction of the same epoch can do this on any Kafka "
           "(KAFKA-17754); version 2 gives each transaction its own epoch");
-    if (finding_.because == Because::stale_answer && finding_.prop > kFirstTxnProp)
+    if (finding_.because == Cause::stale_answer && finding_.prop->needs != nullptr)
       line("a deposed coordinator may have answered from the past, which Kafka allows");
     out_.from_ns = finding_.from_ns;
     out_.to_ns = finding_.to_ns;
@@ -45,7 +45,7 @@ class Surroundings {
       out_.from_ns = out_.from_ns == 0 ? op.time_ns : std::min(out_.from_ns, op.time_ns);
       out_.to_ns = std::max(out_.to_ns, op.time_ns);
     }
-    if (finding_.prop == Prop::lost_write || finding_.prop == Prop::vanished_read) {
+    if (finding_.prop == &kLostWrite || finding_.prop == &kVanishedRead) {
       constexpr std::uint64_t kAfter = 10'000'000'000;  // what undid it came after the acknowledgement, and soon
       std::uint64_t other = with_.index.t1_ns;
       for (const Operation& op : everything_)
@@ -59,7 +59,7 @@ class Surroundings {
   // Which requests that a fault had kept back came in that time, after the client in question had given them up. Files
   // of a client begin with its host's name.
   void late_messages() {
-    if (finding_.because != Because::protocol_v1) return;
+    if (finding_.because != Cause::protocol_v1) return;
     const auto sender = std::ranges::find(out_.operations, Function::send, &Operation::function);
     const std::string writer = sender == out_.operations.end() ? "" : sender->writer;
     constexpr std::size_t kMost = 6;

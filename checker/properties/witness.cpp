@@ -125,7 +125,7 @@ std::vector<Operation> with_markers(const Index& index, const std::vector<Record
     }
     operations.push_back(std::move(op));
   }
-  if (finding.prop != Prop::zombie_write) return operations;
+  if (finding.prop != &kZombieWrite) return operations;
   for (const std::int64_t offset :
        {finding.offset, finding.other_offset})  // a marker may be the newer or the older one
     if (const history::AuditBatch* batch = offset < 0 ? nullptr : batch_at(index.partitions[finding.object], offset))

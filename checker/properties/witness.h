@@ -33,13 +33,5 @@ inline bool is_fencing(std::string_view error) {
   return error.starts_with("ILLEGAL_GENERATION") || error.starts_with("UNKNOWN_MEMBER_ID") ||
          error.starts_with("FENCED_INSTANCE_ID");
 }
-bool breaks_more(Prop prop, const std::vector<Operation>& operations);  // verify_groups.cpp: breaks() from there on
-
-// Whether these operations alone break the property; written from the property's definition, over a handful of
-// operations, without any index. `stale_too`: an end offset regression counts even without proof by epochs.
-bool breaks(Prop prop, const std::vector<Operation>& operations, bool stale_too = false);
-
-// Takes operations away while the rest still breaks the property. Empty if not even all of them do.
-std::vector<Operation> smallest(Prop prop, std::vector<Operation> operations, bool stale_too = false);
 
 }  // namespace ordeal::checker

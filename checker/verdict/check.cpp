@@ -14,8 +14,9 @@
 namespace ordeal::checker {
 namespace {
 
-PromiseBook make_promises(const Index& index, const Evidence& evidence, const std::string& set) {
+PromiseBook make_promises(const Index& index, const Evidence& evidence, const std::string& set, std::span<const Prop> properties) {
   PromiseBook book;
+  for (const Prop prop : properties) book.promise.try_emplace(prop);  // a history may have no partitions
   const Promises& matrix = Promises::standard();
   std::vector<TopicPartition> names;
   for (const Partition& partition : index.partitions) names.push_back(partition.name);
@@ -29,12 +30,11 @@ PromiseBook make_promises(const Index& index, const Evidence& evidence, const st
   for (const Partition& partition : index.partitions) {
     Facts facts = evidence.facts(partition.name);
     of_group(facts);
-    for (std::size_t prop = 0; prop < kProps; ++prop) {
+    for (const Prop prop : properties) {
       // So do positions that a group gives.
-      const bool given = index.has_gains && (prop == static_cast<std::size_t>(Prop::poll_skip) ||
-                                             prop == static_cast<std::size_t>(Prop::nonmonotonic_poll));
-      const bool spans = (prop >= static_cast<std::size_t>(kFirstTxnProp) || given) && index.has_more_than_log;
-      Judgement judgement = matrix.judge(matrix.properties()[prop].name, spans ? worst : facts, set);
+      const bool given = index.has_gains && (prop == &kPollSkip || prop == &kNonmonotonicPoll);
+      const bool spans = (prop->needs != nullptr || given) && index.has_more_than_log;
+      Judgement judgement = matrix.judge(prop, spans ? worst : facts, set);
       book.promise[prop].push_back(judgement.promise);
       book.because[prop].push_back(std::move(judgement.because));
     }
@@ -42,44 +42,37 @@ PromiseBook make_promises(const Index& index, const Evidence& evidence, const st
   return book;
 }
 
+// Of the properties that this history is judged by, each check once.
+template <class Check>
+std::vector<Check> checks_of(const Options& options, const Journal& journal, Check PropertyKind::* which) {
+  std::vector<Check> checks;
+  for (const Prop prop : options.properties) {
+    if (applies(prop, journal) && prop->*which != nullptr && std::ranges::count(checks, prop->*which) == 0)
+      checks.push_back(prop->*which);
+  }
+  return checks;
+}
+
 // Partitions share nothing that these checks write, so they are dealt out to threads.
-void check_partitions(Index& index, Acks acks, unsigned threads, Findings& findings) {
+void check_partitions(Scope& scope, const Options& options) {
+  Index& index = scope.index;
+  Findings& findings = scope.findings;
+  const auto checks = checks_of(options, scope.journal, &PropertyKind::check_partition);
   std::vector<Findings> parts(index.partitions.size(), findings.like());
   std::atomic<std::size_t> next = 0;
   const auto work = [&] {
     for (std::size_t p = next++; p < index.partitions.size(); p = next++) {
-      const auto object = static_cast<std::uint16_t>(p);
-      check_log(index, object, parts[p]);
-      check_real_time(index, object, parts[p]);
-      check_ends(index, object, acks, parts[p]);
-      check_batches(index, object, parts[p]);
+      Scope part{index, scope.journal, scope.settings, scope.evidence, parts[p], scope.verdict};
+      for (const auto check : checks) check(part, static_cast<std::uint16_t>(p));
     }
   };
-  const std::size_t extra = std::min<std::size_t>(std::max(threads, 1U), index.partitions.size());
+  const std::size_t extra = std::min<std::size_t>(std::max(options.threads, 1U), index.partitions.size());
   std::vector<std::jthread> pool;
   for (std::size_t i = 1; i < extra; ++i) pool.emplace_back(work);
   work();
   pool.clear();  // joins
   for (Findings& part : parts)
     findings.merge(std::move(part));  // in order of partitions: the same on any number of threads
-}
-
-void check_journal(const Index& index, const Journal& journal, const Settings& settings, const Evidence& evidence,
-                   Findings& findings, Verdict& verdict) {
-  Scope scope{index, journal, settings, evidence, findings};
-  if (journal.has_txns) {
-    check_txn_reads(scope);
-    check_txn_parts(scope, verdict.counts);
-    check_fused(scope);
-    check_hanging(scope);
-    check_zombies(scope);
-  }
-  if (journal.has_groups) {
-    check_ownership(scope);
-    check_offsets(scope);
-    check_rebalances(scope);
-  }
-  if (journal.has_pipeline) check_pipeline(scope, verdict);
 }
 
 // The settings to judge by: what the trial declared, weakened by what any client says of itself.
@@ -120,7 +113,7 @@ Result<Verdict> check(const history::History& history, const Context& given, con
   auto index = build_index(history);
   if (!index) return fail(index.error());
   const Evidence evidence(context, index->t0_ns);
-  const PromiseBook book = make_promises(*index, evidence, context.promise_set);
+  const PromiseBook book = make_promises(*index, evidence, context.promise_set, options.properties);
   Findings findings(book.promise, options.max_witnesses, Promises::standard().charges_clients(context.promise_set));
   scan_reads(*index, findings);
   if (context.settings.compaction && context.settings.keys != Keys::unknown)
@@ -130,17 +123,15 @@ Result<Verdict> check(const history::History& history, const Context& given, con
     partition.leader_moved_ns = evidence.leader_moved_ns(partition.name);
     partition.first_led = evidence.first_led(partition.name);
   }
-  check_partitions(*index, context.settings.acks, options.threads, findings);
-  check_sends(*index, context.settings.acks, findings);
-  check_send_order(*index, findings);
   Journal journal = index->has_more_than_log || context.settings.delivery != Delivery::none
                         ? build_journal(*index, context.settings)
                         : Journal{};
-  check_polls(*index, journal, findings);
   mark_late(*index, evidence, journal);
   Verdict begun;
-  if (journal.any()) check_journal(*index, journal, context.settings, evidence, findings, begun);
-  return judge({*index, journal, context, evidence, book, findings}, std::move(begun), std::move(notes));
+  Scope scope{*index, journal, context.settings, evidence, findings, begun};
+  check_partitions(scope, options);
+  for (const auto check : checks_of(options, journal, &PropertyKind::check)) check(scope);
+  return judge({*index, journal, context, evidence, book, findings, options.properties}, std::move(begun), std::move(notes));
 }
 
 int exit_code(Outcome outcome) {

@@ -8,10 +8,12 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "broker/base/result.h"
+#include "checker/properties/list.h"
 #include "workloads/history/history.h"
 
 namespace ordeal::checker {
@@ -132,6 +134,7 @@ struct Violation {
 };
 
 struct Property {
+  Prop kind = nullptr;  // null: the row about the settings
   std::string name;   // "lost-write"
   std::string title;  // "no acknowledged write is lost"
   Promise promised = Promise::promised;
@@ -184,6 +187,7 @@ struct Verdict {
 struct Options {
   std::size_t max_witnesses = 8;  // violations spelled out per property
   unsigned threads = 2;
+  std::span<const Prop> properties = kProperties;  // these, and maybe more
 };
 
 // Errors are the harness': value ids that are not dense, objects out of range. invalid_argument for an unknown set.
@@ -193,6 +197,7 @@ nlohmann::json to_json(const Verdict& verdict);  // verdict.json
 nlohmann::json aggregates(const history::History& history, const Context& context,
                           std::size_t buckets = 240);  // aggregates.json
 std::string summary(const Verdict& verdict);           // the PASS/FAIL block
+std::string property_table(std::span<const Prop> properties);  // Markdown, by area
 int exit_code(Outcome outcome);                        // 0, 1, 2
 
 }  // namespace ordeal::checker

@@ -117,12 +117,7 @@ Json violation(const Violation& in) {
           {"from_ns", in.from_ns},    {"to_ns", in.to_ns}};
 }
 
-// Of the row about the settings there is nothing to say: its title names the promise.
-std::string says_of(const std::string& property) {
-  const auto& all = Promises::standard().properties();
-  const auto found = std::ranges::find(all, property, &PropertyInfo::name);
-  return found == all.end() ? "" : found->says;
-}
+Json area_of(Prop kind) { return kind == nullptr ? Json() : Json{{"title", kind->area->title}, {"says", kind->area->says}}; }
 
 }  // namespace
 
@@ -132,7 +127,8 @@ Json to_json(const Verdict& verdict) {
     properties.push_back(
         {{"name", property.name},
          {"title", property.title},
-         {"says", says_of(property.name)},
+         {"says", property.kind == nullptr ? "" : property.kind->says},
+         {"area", area_of(property.kind)},
          {"promised", text(property.promised)},
          {"status", text(property.status)},
          {"count", property.count},

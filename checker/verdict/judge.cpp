@@ -16,6 +16,7 @@ class Judge {
         evidence_(of.evidence),
         book_(of.book),
         findings_(of.findings),
+        properties_(of.properties),
         verdict_(std::move(begun)),
         notes_(std::move(notes)) {}
 
@@ -58,27 +59,18 @@ class Judge {
 
   void properties() {
     std::vector<Finding> kept;
-    for (std::size_t p = 0; p < kProps; ++p) {
-      const Findings::Tally& tally = findings_.of(static_cast<Prop>(p));
+    for (const Prop prop : properties_) {
+      const Findings::Tally& tally = findings_.of(prop);
       kept.insert(kept.end(), tally.kept_violated.begin(), tally.kept_violated.end());
       kept.insert(kept.end(), tally.kept_allowed.begin(), tally.kept_allowed.end());
     }
     const Locator locator(index_, kept);
-    for (std::size_t p = 0; p < kProps; ++p)
-      if (applies(static_cast<Prop>(p))) one_property(static_cast<Prop>(p), locator);
-  }
-
-  // What a workload does not have is not in its table.
-  bool applies(Prop prop) const {
-    if (prop < kFirstTxnProp) return true;
-    if (prop < kFirstGroupProp) return journal_.has_txns;
-    if (prop == Prop::double_ownership || prop == Prop::fenced_commit) return journal_.has_members;
-    if (prop < kFirstPipelineProp) return journal_.has_groups;
-    return journal_.has_pipeline;
+    for (const Prop prop : properties_)
+      if (applies(prop, journal_)) one_property(prop, locator);
   }
 
   // A property that had nothing to look at is unknown, whatever it is promised.
-  bool nothing_seen(Prop prop) const { return prop >= kFirstTxnProp && findings_.of(prop).looked == 0; }
+  bool nothing_seen(Prop prop) const { return prop->needs != nullptr && findings_.of(prop).looked == 0; }
 
   void more_counts(const Counts& more) {
     Counts& counts = verdict_.counts;
@@ -101,11 +93,11 @@ class Judge {
   }
 
   void one_property(Prop prop, const Locator& locator) {
-    const auto p = static_cast<std::size_t>(prop);
     const Findings::Tally& tally = findings_.of(prop);
     Property property;
-    property.name = Promises::standard().properties()[p].name;
-    property.title = Promises::standard().properties()[p].title;
+    property.kind = prop;
+    property.name = prop->name;
+    property.title = prop->title;
     property.count = tally.total();
     property.violated = tally.violated;
     property.promised = strongest(prop);
@@ -132,7 +124,7 @@ class Judge {
     if (tally.client > 0) property.why += fmt::format("; {} charged to the client", grouped(tally.client));
     if (tally.version > 0)
       property.why += fmt::format("; {} by late requests of transaction version 1, allowed", grouped(tally.version));
-    if (tally.unknown > 0 && prop >= kFirstTxnProp)
+    if (tally.unknown > 0 && prop->needs != nullptr)
       property.why += fmt::format("; {} undecided by the drain or the final offsets", grouped(tally.unknown));
     if (tally.stale > 0) property.why += fmt::format("; {} stale answers, allowed", grouped(tally.stale));
     if (property.status == Standing::violated) failures_.push_back(headline(prop, tally));
@@ -141,11 +133,10 @@ class Judge {
 
   bool tell(const StoryTeller& teller, const Finding& finding, Standing status) {
     Violation violation;
-    const auto p = static_cast<std::size_t>(finding.prop);
-    const std::string& because = book_.because[p][finding.object];
+    const std::string& because = book_.because.at(finding.prop)[finding.object];
     std::string promise;
     if (status == Standing::violated) promise = "promised: " + because;
-    if (status == Standing::allowed && finding.because == Because::matrix) promise = "allowed: " + because;
+    if (status == Standing::allowed && finding.because == Cause::matrix) promise = "allowed: " + because;
     if (!teller.tell(finding, status, promise, violation)) return false;
     verdict_.violations.push_back(std::move(violation));
     return true;
@@ -155,11 +146,11 @@ class Judge {
     const Findings::Tally& tally = findings_.of(prop);
     if (strongest(prop) != Promise::promised) return false;
     if (tally.unknown > 0) return true;
-    return prop == Prop::lost_write && findings_.of(Prop::unseen).unknown > 0;
+    return prop == &kLostWrite && findings_.of(&kUnseen).unknown > 0;
   }
 
   Promise strongest(Prop prop) const {
-    const auto& promises = book_.promise[static_cast<std::size_t>(prop)];
+    const auto& promises = book_.promise.at(prop);
     Promise best = promises.empty() ? Promise::promised : promises.front();
     for (const Promise promise : promises) best = std::min(best, promise);
     return best;
@@ -167,19 +158,18 @@ class Judge {
 
   // The reason for the strongest promise, and where it is weaker.
   std::string why(Prop prop) const {
-    const auto p = static_cast<std::size_t>(prop);
     const Promise best = strongest(prop);
     std::string text;
     std::string weaker_text;
     std::size_t weaker = 0;
-    for (std::size_t object = 0; object < book_.promise[p].size(); ++object) {
-      if (book_.promise[p][object] == best && text.empty()) text = book_.because[p][object];
-      if (book_.promise[p][object] == best) continue;
-      if (weaker++ == 0) weaker_text = book_.because[p][object];
+    for (std::size_t object = 0; object < book_.promise.at(prop).size(); ++object) {
+      if (book_.promise.at(prop)[object] == best && text.empty()) text = book_.because.at(prop)[object];
+      if (book_.promise.at(prop)[object] == best) continue;
+      if (weaker++ == 0) weaker_text = book_.because.at(prop)[object];
     }
     if (weaker > 0)
-      text += fmt::format("; not promised in {} of {} partitions: {}", weaker, book_.promise[p].size(), weaker_text);
-    if (prop == Prop::duplicate && findings_.of(prop).unknown > 0)
+      text += fmt::format("; not promised in {} of {} partitions: {}", weaker, book_.promise.at(prop).size(), weaker_text);
+    if (prop == &kDuplicate && findings_.of(prop).unknown > 0)
       text += fmt::format("; {} copies without batch evidence, so nobody can be charged", findings_.of(prop).unknown);
     return text;
   }
@@ -187,48 +177,9 @@ class Judge {
   std::string headline(Prop prop, const Findings::Tally& tally) const {
     const Finding& first = tally.kept_violated.front();
     const std::string where = index_.partitions[first.object].name.to_string();
-    const std::string& because = book_.because[static_cast<std::size_t>(prop)][first.object];
-    return fmt::format("{}: {}, {} time{}, first in {} (promised: {})", prop_name(prop), broken_title(prop),
+    const std::string& because = book_.because.at(prop)[first.object];
+    return fmt::format("{}: {}, {} time{}, first in {} (promised: {})", prop->name, prop->broken,
                        grouped(tally.violated), tally.violated == 1 ? "" : "s", where, because);
-  }
-
-  static std::string_view broken_title(Prop prop) {
-    static constexpr std::array<std::string_view, kProps> kTitles{
-        "an acknowledged write is gone",
-        "an acknowledged write was never seen",
-        "a delivered record is gone",
-        "an offset held two values",
-        "a write appears twice",
-        "a refused write is there",
-        "a value that nobody sent",
-        "a value in another partition than it was sent to",
-        "a damaged value was served",
-        "a value was read before it was sent",
-        "a producer's writes changed order",
-        "a producer's pipelined writes changed order",
-        "an acknowledged write was overtaken by a later one",
-        "the end offset went back",
-        "a consumer skipped a record between polls",
-        "a consumer skipped a record within a poll",
-        "a consumer went back between polls",
-        "a consumer went back within a poll",
-        "leader epochs fall along the log",
-        "a producer's sequence numbers have a gap or a repeat",
-        "a read_committed reader saw an aborted transaction",
-        "a read_committed reader saw a transaction before it was committed",
-        "a commit that was answered is gone",
-        "only a part of a transaction was committed",
-        "two transactions were ended as one",
-        "a transaction never ended",
-        "a fenced producer's doing was accepted",
-        "two members committed for one partition in one generation",
-        "a commit of a fenced generation was accepted",
-        "a committed offset went back",
-        "an input was skipped",
-        "an input was processed twice",
-        "an output is there without the commit of its input",
-        "an input was committed without its output"};
-    return kTitles[static_cast<std::size_t>(prop)];
   }
 
   void missing_evidence() {
@@ -315,8 +266,8 @@ class Judge {
     } else {
       bool any_allowed = false;
       // Stale answers and a client's own copies are no weakness of the settings.
-      for (std::size_t p = 0; p < kProps; ++p) {
-        const Findings::Tally& tally = findings_.of(static_cast<Prop>(p));
+      for (const Prop prop : properties_) {
+        const Findings::Tally& tally = findings_.of(prop);
         any_allowed |= tally.allowed > tally.client + tally.stale;
       }
       const std::string kept = what_was_kept();
@@ -340,6 +291,7 @@ class Judge {
   const Evidence& evidence_;
   const PromiseBook& book_;
   Findings& findings_;
+  std::span<const Prop> properties_;
   Verdict verdict_;
   std::vector<std::string> failures_, unknowns_, notes_;
 };

@@ -8,7 +8,7 @@ namespace ordeal::checker {
 // Per property and partition, decided before anything is looked for.
 struct PromiseBook {
   Findings::PromiseTable promise;
-  std::array<std::vector<std::string>, kProps> because;
+  std::map<Prop, std::vector<std::string>> because;
 };
 
 struct Judged {
@@ -18,7 +18,11 @@ struct Judged {
   const Evidence& evidence;
   const PromiseBook& book;
   Findings& findings;
+  std::span<const Prop> properties;
 };
+
+// What a workload does not have is not in its table.
+inline bool applies(Prop prop, const Journal& journal) { return prop->needs == nullptr || journal.*prop->needs; }
 
 // `begun` holds what the checks counted themselves; `notes` end up behind the reasons.
 Verdict judge(const Judged& of, Verdict begun, std::vector<std::string> notes);

@@ -1,6 +1,7 @@
 // The block that ends a trial in the terminal: the word, the sentence, the numbers that matter.
 #include "checker/verdict/check.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include "checker/properties/story.h"
 
@@ -83,6 +84,18 @@ std::string summary(const Verdict& verdict) {
     if (verdict.sentence.find(reason) == std::string::npos) text += "      also: " + reason + "\n";
   }
   return text;
+}
+
+std::string property_table(std::span<const Prop> properties) {
+  std::string table = "| | property | in one sentence |\n|---|---|---|\n";
+  for (const Prop first : properties) {
+    if (*std::ranges::find(properties, first->area, &PropertyKind::area) != first) continue;
+    for (const Prop prop : properties) {
+      if (prop->area != first->area) continue;
+      table += fmt::format("| {} | {} | {} |\n", prop == first ? fmt::format("**{}**", prop->area->title) : "", prop->name, prop->says);
+    }
+  }
+  return table;
 }
 
 }  // namespace ordeal::checker

@@ -1,7 +1,6 @@
 """Documents tell the truth: links lead somewhere, commands exist, options are spelt as the program spells them."""
 
 import importlib
-import json
 import re
 
 import pytest
@@ -34,12 +33,6 @@ def test_commands_and_options_exist(page):
 def test_every_command_stands_in_the_readme():
     readme = (ROOT / "README.md").read_text()
     assert not [c for c in COMMANDS if c != "build" and f"./ordeal {c}" not in readme]
-
-
-def test_the_readme_says_every_property_in_the_checkers_sentence():
-    readme = (ROOT / "README.md").read_text()
-    properties = json.loads((ROOT / "checker" / "properties" / "promises.json").read_text())["properties"]
-    assert not [p["name"] for p in properties if f"| {p['name']} | {p['says']} |" not in readme]
 
 
 def test_the_readme_starts_with_the_two_commands():

@@ -46,8 +46,8 @@ void judge(const EndAnswer& answer, const KnownEnds& known, std::uint16_t object
   }
   const Fact* found = proof != nullptr ? proof : stale;
   if (found == nullptr) return;
-  Finding finding{Prop::end_offset_regression,
-                  proof != nullptr ? Because::matrix : Because::stale_answer,
+  Finding finding{&kEndOffsetRegression,
+                  proof != nullptr ? Cause::matrix : Cause::stale_answer,
                   object,
                   answer.end,
                   found->end,

@@ -44,7 +44,7 @@ class Fused {
     const std::uint64_t value = partition.slot[at] & history::kNoValue;
     const std::uint32_t number = scope_.journal.txn_of_value(value);
     if (number == kNone || scope_.index.sends[value].object != object) return;
-    scope_.findings.looked(Prop::fused_transactions);
+    scope_.findings.looked(&kFusedTransactions);
     const Txn& txn = scope_.journal.txns[number];
     if (scope_.journal.fate[object][at] == Fate::committed && !told_[number] && never_to_be(txn)) {
       told_[number] = true;
@@ -68,8 +68,8 @@ class Fused {
   void tell(const Txn& txn, std::uint16_t object, std::int64_t offset, std::uint64_t value, std::uint64_t other,
             const Txn* first) {
     const bool one_session = first == nullptr || first->session == txn.session;
-    Finding finding{Prop::fused_transactions,
-                    Because::matrix,
+    Finding finding{&kFusedTransactions,
+                    Cause::matrix,
                     object,
                     offset,
                     other == history::kNoValue ? -1 : scope_.journal.audited_at[other],
@@ -82,7 +82,7 @@ class Fused {
     }
     if (one_session) scope_.excuse(txn, finding);
     // A record of an aborted transaction that came late was taken along by the next one.
-    if (first == nullptr && left_behind(txn)) finding.because = Because::protocol_v1;
+    if (first == nullptr && left_behind(txn)) finding.because = Cause::protocol_v1;
     finding.from_ns = first == nullptr ? txn.begin_ns : first->begin_ns;
     finding.to_ns = std::max(txn.begin_ns, txn.end_ns);
     scope_.findings.add(finding);

@@ -13,7 +13,7 @@ void partition(Scope& scope, std::uint16_t object) {
   const auto tell = [&](std::int64_t offset, std::uint64_t value, const Txn* txn) {
     const bool settled = scope.settled(object, txn);
     Finding finding{
-        Prop::hanging_transaction, settled ? Because::matrix : Because::not_settled, object, offset, -1, value};
+        &kHangingTransaction, settled ? Cause::matrix : Cause::not_settled, object, offset, -1, value};
     finding.proof = {partition.audit_end, scope.journal.stable_ref[object]};
     if (txn != nullptr)
       for (const RecordRef& ref : {txn->begin, txn->commit, txn->end})
@@ -23,13 +23,13 @@ void partition(Scope& scope, std::uint16_t object) {
     scope.findings.add(finding);
   };
   const std::int64_t stable = scope.journal.stable_end[object];
-  if (stable >= 0) scope.findings.looked(Prop::hanging_transaction);
+  if (stable >= 0) scope.findings.looked(&kHangingTransaction);
   if (stable >= partition.position && stable >= 0) return;
   std::set<ProducerId> told;
   bool any = false;
   for (const history::AuditBatch& batch : partition.batches) {
     if (!is_transactional(batch)) continue;
-    scope.findings.looked(Prop::hanging_transaction);
+    scope.findings.looked(&kHangingTransaction);
     if (told.contains(batch.producer_id) || marker_behind(partition, batch.producer_id, batch.last_offset) != nullptr)
       continue;
     told.insert(batch.producer_id);

@@ -41,20 +41,20 @@ bool refused_although_held(const Index& index, std::uint16_t object, const histo
   });
 }
 
-Because who_copied(const Index& index, std::uint16_t object, std::uint64_t value, std::int64_t first,
+Cause who_copied(const Index& index, std::uint16_t object, std::uint64_t value, std::int64_t first,
                    std::int64_t second) {
   const Partition& partition = index.partitions[object];
-  if (partition.batches.empty()) return Because::matrix;  // no raw batches at all: nothing can excuse it
-  if (index.sent_once(value)) return Because::matrix;
+  if (partition.batches.empty()) return Cause::matrix;  // no raw batches at all: nothing can excuse it
+  if (index.sent_once(value)) return Cause::matrix;
   const history::AuditBatch* a = batch_of(partition, first);
   const history::AuditBatch* b = batch_of(partition, second);
-  if (a == nullptr || b == nullptr) return Because::no_batch_evidence;
-  if (a->producer_id < 0 && b->producer_id < 0) return Because::matrix;
+  if (a == nullptr || b == nullptr) return Cause::no_batch_evidence;
+  if (a->producer_id < 0 && b->producer_id < 0) return Cause::matrix;
   if (a->producer_id != b->producer_id || a->producer_epoch != b->producer_epoch)
-    return refused_although_held(index, object, *a) ? Because::refused_held : Because::client_epoch;
+    return refused_although_held(index, object, *a) ? Cause::refused_held : Cause::client_epoch;
   const std::int64_t first_sequence = a->base_sequence + (first - a->base_offset);
   const std::int64_t second_sequence = b->base_sequence + (second - b->base_offset);
-  return first_sequence == second_sequence ? Because::matrix : Because::client_sequence;
+  return first_sequence == second_sequence ? Cause::matrix : Cause::client_sequence;
 }
 
 }  // namespace
@@ -72,7 +72,7 @@ void check_log(Index& index, std::uint16_t object, Findings& findings) {
     const std::uint8_t seen = partition.seen[at];
     const bool gone = (seen & (kSlotAudited | kSlotConflict)) == 0 && partition.decides(offset);
     if (gone && !partition.superseded(value, offset)) {
-      Finding finding{Prop::vanished_read, Because::matrix, object, offset, -1, value, history::kNoValue};
+      Finding finding{&kVanishedRead, Cause::matrix, object, offset, -1, value, history::kNoValue};
       findings.add(finding);
     }
     if (value >= index.sends.size()) continue;
@@ -90,7 +90,7 @@ void check_log(Index& index, std::uint16_t object, Findings& findings) {
   }
   for (const auto& [value, offset] : again) {
     const std::int64_t first = first_copy.at(value);
-    Finding finding{Prop::duplicate, who_copied(index, object, value, first, offset), object, first, offset, value, value};
+    Finding finding{&kDuplicate, who_copied(index, object, value, first, offset), object, first, offset, value, value};
     findings.add(finding);
   }
 }

@@ -104,7 +104,7 @@ class Checker {
         if (!next->only_stable && later(plain)) plain = &*next;
         if (next->epoch != kNoEpoch && later(by_epoch[next->epoch])) by_epoch[next->epoch] = &*next;
       }
-      scope_.findings.looked(Prop::committed_offset_regression);
+      scope_.findings.looked(&kCommittedOffsetRegression);
       judge(*answer, answer->stable ? all : plain, by_epoch);
     }
   }
@@ -113,7 +113,7 @@ class Checker {
     const auto life = lives_.find(answer.committed);
     const bool none = answer.committed < 0;
     if (!none && (life == lives_.end() || life->second.first_invoke > answer.end_ns)) {
-      if (register_.complete) tell(answer, nullptr, Because::matrix);
+      if (register_.complete) tell(answer, nullptr, Cause::matrix);
       return;
     }
     const std::uint64_t until = none ? 0 : life->second.last_end;
@@ -123,22 +123,22 @@ class Checker {
       return none || known->since_ns > until || overtaken;
     };
     if (!contradicts(fact)) return;
-    Because because = trusted(answer) ? Because::matrix : Because::stale_answer;
+    Cause because = trusted(answer) ? Cause::matrix : Cause::stale_answer;
     for (const auto& [epoch, known] : by_epoch)
       if (answer.epoch != kNoEpoch && epoch <= answer.epoch && contradicts(known)) {
-        because = Because::matrix;
+        because = Cause::matrix;
         fact = known;
       }
     tell(answer, fact, because);
   }
 
-  void tell(const OffsetAnswer& answer, const Known* fact, Because because) {
+  void tell(const OffsetAnswer& answer, const Known* fact, Cause because) {
     told_ = true;
     const auto late = std::ranges::find_if(register_.left_behind, [&](const OffsetCommit* commit) {
       return commit->offset == answer.committed && commit->invoke_ns <= answer.end_ns;
     });
-    if (late != register_.left_behind.end()) because = Because::protocol_v1;
-    Finding finding{Prop::committed_offset_regression, because, object_, answer.committed,
+    if (late != register_.left_behind.end()) because = Cause::protocol_v1;
+    Finding finding{&kCommittedOffsetRegression, because, object_, answer.committed,
                     fact == nullptr ? -1 : fact->offset};
     finding.proof = {answer.invoke, answer.ok};
     if (late != register_.left_behind.end())
@@ -210,7 +210,7 @@ class Checker {
   }
 
   void clash(const std::pair<std::int64_t, const ValueLife*>& outer, const std::pair<std::int64_t, const ValueLife*>& inner) {
-    Finding finding{Prop::committed_offset_regression, Because::matrix, object_, outer.first, inner.first};
+    Finding finding{&kCommittedOffsetRegression, Cause::matrix, object_, outer.first, inner.first};
     std::size_t most = 24;
     for (const auto& each : {outer, inner}) {
       add_write(finding, each.second->write);

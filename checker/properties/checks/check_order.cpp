@@ -23,7 +23,7 @@ void check_real_time(const Index& index, std::uint16_t object, Findings& finding
     if (there != kEmptySlot && (there & history::kNoValue) != value) continue;
     const Send& send = index.sends[value];
     if (send.invoke_ns > earliest_end) {
-      Finding finding{Prop::real_time_order,        Because::matrix, object,  send.offset,
+      Finding finding{&kRealTimeOrder,        Cause::matrix, object,  send.offset,
                       index.sends[earliest].offset, value,           earliest};
       finding.from_ns = earliest_end;
       finding.to_ns = send.end_ns;
@@ -57,8 +57,8 @@ class Order {
     }
     const Send& before = index_.sends[highest.value];
     const bool together = before.end_ns >= send.invoke_ns;
-    Finding finding{together ? Prop::int_nonmonotonic_send : Prop::nonmonotonic_send,
-                    Because::matrix,
+    Finding finding{together ? &kIntNonmonotonicSend : &kNonmonotonicSend,
+                    Cause::matrix,
                     send.object,
                     send.offset,
                     highest.offset,

@@ -22,7 +22,7 @@ const std::string& name_of(const history::Membership& who) { return who.instance
 
 void add(Scope& scope, Prop prop, const OffsetCommit& first, const OffsetCommit& second,
          const OffsetCommit* before = nullptr) {
-  Finding finding{prop, Because::matrix, second.object, second.offset, first.offset};
+  Finding finding{prop, Cause::matrix, second.object, second.offset, first.offset};
   finding.proof = {first.invoke, first.done, second.invoke, second.done};
   if (before != nullptr) finding.proof.insert(finding.proof.end(), {before->invoke, before->done});
   finding.from_ns = std::min(first.invoke_ns, second.invoke_ns);
@@ -37,12 +37,12 @@ void owners(Scope& scope, const std::vector<const OffsetCommit*>& accepted) {
   };
   std::map<std::tuple<std::uint32_t, std::uint16_t, std::int32_t>, Owner> owners;
   for (const OffsetCommit* commit : accepted) {
-    scope.findings.looked(Prop::double_ownership);
+    scope.findings.looked(&kDoubleOwnership);
     Owner& owner = owners[{commit->group, commit->object, commit->who->generation}];
     if (owner.commit == nullptr) owner.commit = commit;
     if (owner.told || name_of(*owner.commit->who) == name_of(*commit->who)) continue;
     owner.told = true;
-    add(scope, Prop::double_ownership, *owner.commit, *commit);
+    add(scope, &kDoubleOwnership, *owner.commit, *commit);
   }
 }
 
@@ -59,9 +59,9 @@ void fenced(Scope& scope, const std::vector<const OffsetCommit*>& accepted) {
     for (const OffsetCommit* commit : commits) {
       for (; done != by_end.end() && (*done)->end_ns < commit->invoke_ns; ++done)
         if (newest == nullptr || (*done)->who->generation > newest->who->generation) newest = *done;
-      scope.findings.looked(Prop::fenced_commit);
+      scope.findings.looked(&kFencedCommit);
       if (newest != nullptr && commit->who->generation < newest->who->generation)
-        add(scope, Prop::fenced_commit, *newest, *commit);
+        add(scope, &kFencedCommit, *newest, *commit);
     }
   }
 }
@@ -93,7 +93,7 @@ void replaced(Scope& scope, const std::vector<const OffsetCommit*>& accepted) {
         return other.first != own->first && other.second.last->invoke_ns > own->second.first->end_ns;
       });
       if (successor == lives.end()) continue;
-      add(scope, Prop::fenced_commit, *successor->second.last, *commit, own->second.first);
+      add(scope, &kFencedCommit, *successor->second.last, *commit, own->second.first);
       break;
     }
   }

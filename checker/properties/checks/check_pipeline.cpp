@@ -121,12 +121,12 @@ class Pipeline {
     done.twice = true;
     const Made& first = journal_.made[done.first];
     const Made& second = journal_.made[number];
-    Finding finding = about(Prop::input_processed_twice, Because::matrix, first.from, second.output);
+    Finding finding = about(&kInputProcessedTwice, Cause::matrix, first.from, second.output);
     finding.other_value = first.output;
     finding.proof = {first.ref, second.ref};
     // Either transaction may be the one that a late request ended before its offsets were in it.
     excuse(second.output, finding);
-    if (finding.because == Because::matrix) excuse(first.output, finding);
+    if (finding.because == Cause::matrix) excuse(first.output, finding);
     add(finding);
   }
 
@@ -135,7 +135,7 @@ class Pipeline {
     if (txn != kNone) scope_.excuse(journal_.txns[txn], finding);
   }
 
-  Finding about(Prop prop, Because because, const Input& input, std::uint64_t output) const {
+  Finding about(Prop prop, Cause because, const Input& input, std::uint64_t output) const {
     return {prop, because, input.object, input.offset, -1, output, history::kNoValue};
   }
 
@@ -157,13 +157,13 @@ class Pipeline {
     std::map<Input, const Accepted*> kept;
     std::set<Input> told;
     for (const Accepted& accepted : journal_.accepted) {
-      scope_.findings.looked(Prop::input_processed_twice);
+      scope_.findings.looked(&kInputProcessedTwice);
       const auto origin = origins.find(accepted.value);
       if (origin == origins.end()) continue;
       for (const Made* made : origin->second) {
         const auto [first, fresh] = kept.emplace(made->from, &accepted);
         if (fresh || !told.insert(made->from).second) continue;
-        Finding finding = about(Prop::input_processed_twice, Because::matrix, made->from, accepted.value);
+        Finding finding = about(&kInputProcessedTwice, Cause::matrix, made->from, accepted.value);
         finding.other_value = first->second->value;
         finding.proof = {first->second->ref, accepted.ref, made->ref};
         for (const Made* other : origins[first->second->value]) finding.proof.push_back(other->ref);
@@ -181,9 +181,9 @@ class Pipeline {
       if (fate == Fate::aborted || fate == Fate::open) continue;
       const std::int64_t offset = partition.map.offset_at(at);
       ++verdict_.counts.inputs;
-      for (const Prop prop : {Prop::input_skipped, Prop::commit_without_output, Prop::output_without_commit})
+      for (const Prop prop : {&kInputSkipped, &kCommitWithoutOutput, &kOutputWithoutCommit})
         scope_.findings.looked(prop);
-      if (scope_.settings.delivery != Delivery::effectively_once) scope_.findings.looked(Prop::input_processed_twice);
+      if (scope_.settings.delivery != Delivery::effectively_once) scope_.findings.looked(&kInputProcessedTwice);
       const Done& done = done_[object][at];
       if (done.first == kNone)
         missing({object, offset}, done);
@@ -195,20 +195,20 @@ class Pipeline {
   void missing(const Input& input, const Done& done) {
     const std::int64_t committed = committed_[input.object];
     const bool tail_lost = index().unrecorded > 0;
-    Finding finding = about(Prop::input_skipped, Because::matrix, input, history::kNoValue);
+    Finding finding = about(&kInputSkipped, Cause::matrix, input, history::kNoValue);
     if (done.attempt != kNone) finding.other_value = journal_.made[done.attempt].output;
     if (committed == -2)
-      finding.because = Because::no_final_offset;
+      finding.because = Cause::no_final_offset;
     else if (committed <= input.offset || done.undecided || tail_lost)
-      finding.because = Because::not_drained;
+      finding.because = Cause::not_drained;
     finding.other_offset = committed < 0 ? -1 : committed;
     finding.proof = {final_[input.object], index().partitions[input.object].audit_end};
     if (done.attempt != kNone) {
       finding.proof.push_back(journal_.made[done.attempt].ref);
       const std::uint64_t output = journal_.made[done.attempt].output;
-      if (finding.because == Because::matrix) torn(input, output, finding);
+      if (finding.because == Cause::matrix) torn(input, output, finding);
       const bool reused = output < index().sends.size() && (index().sends[output].flags & kNumberReused) != 0;
-      if (finding.because == Because::matrix && reused) finding.because = Because::client_sequence;
+      if (finding.because == Cause::matrix && reused) finding.because = Cause::client_sequence;
     }
     add(finding);
   }
@@ -224,7 +224,7 @@ class Pipeline {
     for (const std::uint32_t at : txn.stagings) {
       const OffsetCommit& commit = journal_.commits[at];
       if (commit.object != input.object || commit.offset <= input.offset || commit.state == Sent::fail) continue;
-      if (committed) finding.prop = Prop::commit_without_output;
+      if (committed) finding.prop = &kCommitWithoutOutput;
       for (const RecordRef& ref : {commit.invoke, commit.done, txn.commit, txn.end})
         if (ref.valid()) finding.proof.push_back(ref);
       scope_.excuse(txn, finding);
@@ -238,11 +238,11 @@ class Pipeline {
     const Made& made = journal_.made[done.first];
     const std::int64_t committed = committed_[input.object];
     if (committed > input.offset) return;
-    Finding finding = about(Prop::output_without_commit, Because::matrix, input, made.output);
+    Finding finding = about(&kOutputWithoutCommit, Cause::matrix, input, made.output);
     finding.other_offset = committed < 0 ? -1 : committed;
     finding.proof = {made.ref, final_[input.object]};
     excuse(made.output, finding);
-    if (committed == -2) finding.because = Because::no_final_offset;
+    if (committed == -2) finding.because = Cause::no_final_offset;
     if (const std::uint32_t number = journal_.txn_of_value(made.output); number != kNone)
       for (const RecordRef& ref : {journal_.txns[number].commit, journal_.txns[number].end})
         if (ref.valid()) finding.proof.push_back(ref);
@@ -295,6 +295,6 @@ class Pipeline {
 
 }  // namespace
 
-void check_pipeline(Scope& scope, Verdict& verdict) { Pipeline(scope, verdict).run(); }
+void check_pipeline(Scope& scope) { Pipeline(scope, scope.verdict).run(); }
 
 }  // namespace ordeal::checker

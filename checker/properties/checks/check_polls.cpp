@@ -67,14 +67,14 @@ void check_polls(const Index& index, const Journal& journal, Findings& findings)
   for (const Jump& jump : index.jumps) {
     const Partition& partition = index.partitions[jump.object];
     const auto passed_over = [&](Prop prop, std::int64_t offset) {
-      Finding finding{prop, Because::matrix, jump.object, offset, jump.to, partition.value_at(offset) & history::kNoValue,
+      Finding finding{prop, Cause::matrix, jump.object, offset, jump.to, partition.value_at(offset) & history::kNoValue,
                       history::kNoValue};
       finding.refs = {jump.before, jump.after, {}};
       finding.to_ns = jump.time_ns;
       findings.add(finding);
     };
     if (behind_cut(index, journal, partition, jump)) {
-      passed_over(Prop::poll_skip, jump.from);
+      passed_over(&kPollSkip, jump.from);
       continue;
     }
     if (!same_log(index, partition, jump)) continue;
@@ -86,7 +86,7 @@ void check_polls(const Index& index, const Journal& journal, Findings& findings)
       if (!between(index, partition, at, jump)) continue;
       // What the audit does not find there any more was lost meanwhile: vanished-read judges that.
       if (partition.decides(offset) && (partition.seen[at] & kSlotAudited) == 0) continue;
-      passed_over(jump.same_poll ? Prop::int_poll_skip : Prop::poll_skip, offset);
+      passed_over(jump.same_poll ? &kIntPollSkip : &kPollSkip, offset);
       break;
     }
   }

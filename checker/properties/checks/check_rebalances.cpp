@@ -34,14 +34,14 @@ class Rebalances {
     } else if (bounds.high > partition.position) {
       return;  // beyond what is there: auto.offset.reset decides
     } else if (gain.first < bounds.low) {
-      return tell(Prop::nonmonotonic_poll, gain, bounds, gain.first, bounds.low);
+      return tell(&kNonmonotonicPoll, gain, bounds, gain.first, bounds.low);
     }
     from = std::max(from, partition.log_start);
     for (std::size_t at = partition.map.lower_bound(from); at < partition.slot.size(); ++at) {
       const std::int64_t offset = partition.map.offset_at(at);
       if (offset >= gain.first) return;
       if (partition.slot[at] == kEmptySlot || !scope_.journal.shown_to(gain.file, gain.object, at)) continue;
-      return tell(Prop::poll_skip, gain, bounds, offset, gain.first);
+      return tell(&kPollSkip, gain, bounds, offset, gain.first);
     }
   }
 
@@ -50,7 +50,7 @@ class Rebalances {
     const bool doubted = std::ranges::any_of(doubts_[gain.group], [&](const Evidence::Span& doubt) {
       return doubt.from_ns <= gain.read_ns && gain.at_ns <= doubt.to_ns;
     });
-    Finding finding{prop, doubted ? Because::stale_answer : Because::matrix, gain.object, offset, other};
+    Finding finding{prop, doubted ? Cause::stale_answer : Cause::matrix, gain.object, offset, other};
     const std::uint64_t packed = scope_.index.partitions[gain.object].value_at(offset);
     if (packed != kEmptySlot) finding.value = packed & history::kNoValue;
     finding.proof = {gain.gain, gain.read};

@@ -31,7 +31,7 @@ void place_acks(Index& index, Acks acks, Findings& findings) {
       continue;
     }
     if (acks == Acks::all) {
-      Finding finding{Prop::inconsistent_offsets, Because::matrix, send.object, send.offset, send.offset, ack, value};
+      Finding finding{&kInconsistentOffsets, Cause::matrix, send.object, send.offset, send.offset, ack, value};
       findings.add(finding);
     }
     // Of several claims the one that stands takes part in the order checks.
@@ -53,20 +53,20 @@ bool number_reused(Index& index, const Partition& partition, const Send& send) {
 }
 
 void check_missing(Index& index, const Partition& partition, std::uint64_t value, Send& send, Findings& findings) {
-  Finding finding{Prop::lost_write, Because::matrix, send.object, send.offset, -1, value, history::kNoValue};
+  Finding finding{&kLostWrite, Cause::matrix, send.object, send.offset, -1, value, history::kNoValue};
   finding.from_ns = send.invoke_ns;
   finding.to_ns = send.end_ns;
   if (partition.removed(send.offset) || partition.superseded(value, send.offset)) return;
   if (number_reused(index, partition, send)) {
     send.flags |= kNumberReused;
-    finding.because = Because::client_sequence;
+    finding.because = Cause::client_sequence;
   }
   const bool before_drain = partition.drained && send.end_ns < partition.audit_began_ns;
   const bool decided =
       send.offset >= 0 ? partition.decides(send.offset) || before_drain : before_drain && partition.log_start == 0;
   if (decided) return findings.add(finding);
-  finding.prop = Prop::unseen;
-  finding.because = Because::not_drained;
+  finding.prop = &kUnseen;
+  finding.because = Cause::not_drained;
   findings.add(finding);
 }
 
@@ -76,7 +76,7 @@ void check_moved(const Partition& partition, std::uint64_t value, const Send& se
   const std::uint64_t packed = partition.value_at(send.offset);
   const std::uint64_t there = packed == kEmptySlot ? history::kNoValue : packed & history::kNoValue;
   if (there == value) return;
-  Finding finding{Prop::inconsistent_offsets, Because::matrix, send.object, send.offset, -1, value, there};
+  Finding finding{&kInconsistentOffsets, Cause::matrix, send.object, send.offset, -1, value, there};
   findings.add(finding);
 }
 
@@ -120,10 +120,10 @@ void check_sends(Index& index, Acks acks, Findings& findings) {
     if (audited && (send.flags & kOutOfOrder) != 0 && send.state != Sent::ok) {
       const bool deposed = send.end_ns >= partition.leader_moved_ns;
       const bool other = (send.flags & kOtherBatch) != 0;
-      const Because because = other     ? Because::client_sequence
-                              : deposed ? Because::stale_refusal
-                                        : Because::refused_held;
-      Finding finding{Prop::duplicate, because, send.object, -1, -1, value, history::kNoValue};
+      const Cause because = other     ? Cause::client_sequence
+                              : deposed ? Cause::stale_refusal
+                                        : Cause::refused_held;
+      Finding finding{&kDuplicate, because, send.object, -1, -1, value, history::kNoValue};
       findings.add(finding);
     }
     switch (send.state) {

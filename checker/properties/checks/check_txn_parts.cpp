@@ -23,7 +23,7 @@ bool Scope::left_behind(const Txn& txn, Sent state, std::uint64_t invoke_ns) con
 
 void Scope::excuse(const Txn& txn, Finding& finding) const {
   if (!late_request_possible(txn)) return;
-  finding.because = Because::protocol_v1;
+  finding.because = Cause::protocol_v1;
   const Txn& earlier = journal.txns[txn.late_from];
   for (const RecordRef& ref : {earlier.commit, earlier.end})
     if (ref.valid()) finding.proof.push_back(ref);
@@ -127,13 +127,14 @@ void count(const Txn& txn, const Parts& parts, Counts& counts) {
 
 }  // namespace
 
-void check_txn_parts(Scope& scope, Counts& counts) {
+void check_txn_parts(Scope& scope) {
+  Counts& counts = scope.verdict.counts;
   for (const Txn& txn : scope.journal.txns) {
     const Parts parts = parts_of(scope, txn);
     count(txn, parts, counts);
     if (parts.committed + parts.not_committed > 0) {
-      scope.findings.looked(Prop::torn_transaction);
-      if (txn.ended == Ended::committed) scope.findings.looked(Prop::lost_commit);
+      scope.findings.looked(&kTornTransaction);
+      if (txn.ended == Ended::committed) scope.findings.looked(&kLostCommit);
     }
     if (txn.ended == Ended::aborted) continue;
     const bool torn = parts.committed > 0 && parts.not_committed + parts.missing > 0;
@@ -141,8 +142,8 @@ void check_txn_parts(Scope& scope, Counts& counts) {
     if (!torn && !lost) continue;
     const Send& bad = scope.index.sends[parts.bad];
     const std::int64_t at = scope.journal.audited_at[parts.bad];
-    Finding finding{torn ? Prop::torn_transaction : Prop::lost_commit,
-                    Because::matrix,
+    Finding finding{torn ? &kTornTransaction : &kLostCommit,
+                    Cause::matrix,
                     bad.object,
                     at < 0 ? bad.offset : at,
                     -1,

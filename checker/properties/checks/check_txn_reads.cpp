@@ -38,20 +38,20 @@ class Reads {
     if ((partition.slot[at] & history::kNoValue) != r.value()) return;  // inconsistent-offsets has it
     const Fate fate = scope_.journal.fate[object][at];
     if (fate == Fate::plain) return;
-    scope_.findings.looked(Prop::aborted_transaction_read);
-    scope_.findings.looked(Prop::intermediate_read);
-    if (fate == Fate::aborted) return tell(Prop::aborted_transaction_read, r, object, ref, nullptr);
+    scope_.findings.looked(&kAbortedTransactionRead);
+    scope_.findings.looked(&kIntermediateRead);
+    if (fate == Fate::aborted) return tell(&kAbortedTransactionRead, r, object, ref, nullptr);
     const std::uint32_t number = scope_.journal.txn_of_value(r.value());
     if (number == kNone) return;
     const Txn& txn = scope_.journal.txns[number];
     const bool open = fate == Fate::open && partition.drained && r.time_ns < partition.audit_began_ns;
     if (open || (txn.commit_ns != 0 && r.time_ns < txn.commit_ns))
-      tell(Prop::intermediate_read, r, object, ref, &txn, !open);
+      tell(&kIntermediateRead, r, object, ref, &txn, !open);
   }
 
   void tell(Prop prop, const Record& r, std::uint16_t object, RecordRef ref, const Txn* txn, bool excusable = false) {
     if (!told_.emplace(prop, object, r.offset).second) return;
-    Finding finding{prop, Because::matrix, object, r.offset, -1, r.value(), history::kNoValue};
+    Finding finding{prop, Cause::matrix, object, r.offset, -1, r.value(), history::kNoValue};
     finding.proof = {ref};
     finding.to_ns = r.time_ns;
     if (txn != nullptr && txn->commit.valid()) finding.proof.push_back(txn->commit);

@@ -18,7 +18,7 @@ void in_log(Scope& scope, std::uint16_t object) {
   std::map<ProducerId, const history::AuditBatch*> newest;
   for (const history::AuditBatch& batch : partition.batches) {
     if (batch.producer_id < 0 || batch.producer_epoch < 0 || batch.control == history::ControlType::other) continue;
-    scope.findings.looked(Prop::zombie_write);
+    scope.findings.looked(&kZombieWrite);
     const history::AuditBatch*& known = newest[batch.producer_id];
     if (known == nullptr || batch.producer_epoch >= known->producer_epoch) {
       known = &batch;
@@ -26,7 +26,7 @@ void in_log(Scope& scope, std::uint16_t object) {
     }
     const std::uint64_t packed = partition.value_at(batch.base_offset);
     Finding finding{
-        Prop::zombie_write, Because::matrix,    object,
+        &kZombieWrite, Cause::matrix,    object,
         batch.base_offset,  known->base_offset, packed == kEmptySlot ? history::kNoValue : packed & history::kNoValue};
     scope.findings.add(finding);
   }
@@ -70,7 +70,7 @@ void tell(Scope& scope, const Session& newer, const Txn& txn, RecordRef asked, R
   } else if (!txn.stagings.empty()) {
     object = scope.journal.commits[txn.stagings.front()].object;
   }
-  Finding finding{Prop::zombie_write, Because::matrix, object, -1, -1, value};
+  Finding finding{&kZombieWrite, Cause::matrix, object, -1, -1, value};
   finding.proof = {scope.journal.sessions[txn.session].init_invoke,
                    scope.journal.sessions[txn.session].init_ok,
                    newer.init_invoke,
@@ -95,7 +95,7 @@ void by_clients(Scope& scope) {
     const Session& own = scope.journal.sessions[txn.session];
     const auto takeovers = all.find(own.transactional_id);
     if (takeovers == all.end() || own.init_ok_ns == 0) continue;
-    scope.findings.looked(Prop::zombie_write);
+    scope.findings.looked(&kZombieWrite);
     if (txn.ended == Ended::committed && txn.commit_ns != 0 && reached_the_brokers(scope, txn))
       if (const Session* newer = successor(takeovers->second, own, txn.commit_ns)) {
         tell(scope, *newer, txn, txn.commit, txn.end);

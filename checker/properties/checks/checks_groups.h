@@ -7,11 +7,12 @@
 namespace ordeal::checker {
 
 struct Scope {
-  const Index& index;
+  Index& index;
   const Journal& journal;
   const Settings& settings;
   const Evidence& evidence;
   Findings& findings;
+  Verdict& verdict;  // for what checks count
 
   // Under transaction version 1 a late request of an earlier transaction of the same epoch may meet this one: what then
   // goes wrong is Kafka's own doing (KAFKA-17754).
@@ -27,13 +28,13 @@ struct Scope {
 };
 
 void check_txn_reads(Scope& scope);                   // aborted-transaction-read, intermediate-read
-void check_txn_parts(Scope& scope, Counts& counts);   // lost-commit, torn-transaction; what became of unknown commits
+void check_txn_parts(Scope& scope);                   // lost-commit, torn-transaction; what became of unknown commits
 void check_fused(Scope& scope);                       // fused-transactions
 void check_hanging(Scope& scope);                     // hanging-transaction
 void check_zombies(Scope& scope);                     // zombie-write
 void check_ownership(Scope& scope);                   // double-ownership, fenced-commit
 void check_offsets(Scope& scope);                     // committed-offset-regression
 void check_rebalances(Scope& scope);                  // poll-skip and nonmonotonic-poll where a group gave the position
-void check_pipeline(Scope& scope, Verdict& verdict);  // input-skipped and its like
+void check_pipeline(Scope& scope);                    // input-skipped and its like
 
 }  // namespace ordeal::checker

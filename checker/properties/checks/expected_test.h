@@ -14,13 +14,6 @@
 
 namespace ordeal::checker::testing {
 
-inline Prop prop_named(const std::string& name) {
-  for (std::size_t p = 0; p < kProps; ++p)
-    if (prop_name(static_cast<Prop>(p)) == name) return static_cast<Prop>(p);
-  FAIL("no property " << name);
-  return Prop::count_;
-}
-
 // The only violated properties are these; each has a story and a smallest witness.
 inline void expect_violated(const Verdict& verdict, std::vector<std::string> names) {
   CHECK(verdict.outcome == Outcome::fail);
@@ -35,12 +28,12 @@ inline void expect_violated(const Verdict& verdict, std::vector<std::string> nam
     CHECK_FALSE(violation.title.empty());
     CHECK(violation.story.size() >= 2);
     if (violation.operations.empty()) continue;  // proved by batches
-    const Prop prop = prop_named(violation.property);
-    CHECK(breaks(prop, violation.operations));
+    const Prop prop = find_property(violation.property);
+    CHECK(prop->breaks(violation.operations));
     for (std::size_t i = 0; i < violation.operations.size(); ++i) {
       auto fewer = violation.operations;
       fewer.erase(fewer.begin() + static_cast<std::ptrdiff_t>(i));
-      CHECK_FALSE(breaks(prop, fewer));
+      CHECK_FALSE(prop->breaks(fewer));
     }
   }
 }

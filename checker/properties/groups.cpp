@@ -1,0 +1,188 @@
+// The properties of groups: their second opinions, stories and records.
+#include <fmt/format.h>
+
+#include "checker/properties/checks/checks_groups.h"
+#include "checker/properties/pairs.h"
+#include "checker/properties/story.h"
+
+namespace ordeal::checker {
+namespace {
+
+constexpr Area kGroupsArea{"Groups", "one owner a partition, and positions that stay"};
+
+// The request of an accepted commit.
+bool accepted(const Operation& invoke, const Operation& ok) {
+  return is(invoke, Function::offset_commit, Type::invoke) && is(ok, Function::offset_commit, Type::ok) &&
+         same_client(invoke, ok) && invoke.where == ok.where && invoke.offset == ok.offset &&
+         invoke.time_ns <= ok.time_ns;
+}
+
+bool was_accepted(const Ops& ops, const Operation& invoke) {
+  return any(ops, [&](const Operation& ok) { return accepted(invoke, ok); });
+}
+
+bool two_owners(const Ops& ops) {
+  return any_pair(ops, [&](const Operation& a, const Operation& b) {
+    return was_accepted(ops, a) && was_accepted(ops, b) && a.group == b.group && a.where == b.where &&
+           a.generation >= 0 && a.generation == b.generation && a.member != b.member;
+  });
+}
+
+void tell_double_ownership(Story& story, const Finding& /*finding*/) {
+        story.title() = fmt::format("two members committed offsets of {} in one generation", story.where());
+story.course();
+}
+
+bool fenced(const Ops& ops) {
+  return any_pair(ops, [&](const Operation& newer, const Operation& older) {
+    return older.function == Function::offset_commit && was_accepted(ops, older) && newer.group == older.group &&
+           older.generation >= 0 && newer.generation > older.generation &&
+           any(ops, [&](const Operation& ok) { return accepted(newer, ok) && ok.time_ns < older.time_ns; });
+  });
+}
+
+// Of one static member: one process is served, then its successor, then the first one again. Each life is a process.
+bool revived(const Ops& ops) {
+  const auto follows = [&](const Operation& before, const Operation& after) {
+    return before.group == after.group && before.member == after.member && was_accepted(ops, after) &&
+           any(ops, [&](const Operation& ok) { return accepted(before, ok) && ok.time_ns < after.time_ns; });
+  };
+  return any_pair(ops, [&](const Operation& first, const Operation& second) {
+    return !same_client(first, second) && follows(first, second) &&
+           any(ops, [&](const Operation& third) { return same_client(first, third) && follows(second, third); });
+  });
+}
+
+bool shows_fenced_commit(const Ops& ops) {
+return fenced(ops) || revived(ops);
+}
+
+void tell_fenced_commit(Story& story, const Finding& finding) {
+        story.title() = fmt::format("offset {} of {} was committed by a member that had been replaced", number_text(finding.offset), story.where());
+story.course();
+}
+
+// When somebody else had the transactional id.
+std::uint64_t taken_of(const Ops& ops, const Operation& commit) {
+  std::uint64_t taken = UINT64_MAX;
+  any_pair(ops, [&](const Operation& own, const Operation& other) {
+    if (!is(own, Function::txn_init, Type::invoke) || !is(other, Function::txn_init, Type::invoke) ||
+        !same_client(own, commit) || same_client(own, other) || own.transactional_id != other.transactional_id)
+      return false;
+    const auto had = [&](const Operation& init) {
+      for (const Operation& op : ops)
+        if (is(op, Function::txn_init, Type::ok) && same_client(op, init)) return op.time_ns;
+      return std::uint64_t{UINT64_MAX};
+    };
+    if (had(own) < other.time_ns) taken = std::min(taken, had(other));
+    return false;
+  });
+  return taken;
+}
+
+std::uint64_t until_of(const Ops& ops, const Operation& commit) {
+  std::uint64_t until = UINT64_MAX;
+  for (const Operation& op : ops) {
+    const bool plain = commit.txn == history::kNoTxn && op.function == Function::offset_commit &&
+                       op.type != Type::invoke && (op.type != Type::info || is_fencing(op.error)) &&
+                       same_client(op, commit) && op.where == commit.where && op.offset == commit.offset &&
+                       op.time_ns >= commit.time_ns;
+    const bool whole = commit.txn != history::kNoTxn && is(op, Function::txn_commit, Type::ok) &&
+                       same_client(op, commit) && op.txn == commit.txn;
+    if (plain || whole) until = std::min(until, op.time_ns);
+  }
+  return commit.txn == history::kNoTxn ? until : std::min(until, taken_of(ops, commit));
+}
+
+// When a commit may have taken effect at the earliest: its own request, or that of its transaction.
+std::uint64_t from_of(const Ops& ops, const Operation& commit) {
+  if (commit.txn == history::kNoTxn) return commit.time_ns;
+  for (const Operation& op : ops)
+    if (is(op, Function::txn_commit, Type::invoke) && same_client(op, commit) && op.txn == commit.txn)
+      return op.time_ns;
+  return commit.time_ns;
+}
+
+bool asked_for(const Operation& op) {
+  return op.function == Function::offset_fetch || op.function == Function::audit_offset;
+}
+
+// A value that transactions had staged, and nothing else wrote, is answered to somebody who asked when another commit,
+// begun after that, had taken effect.
+bool overtaken_again(const Ops& ops, const Operation& answer, std::uint64_t asked_ns) {
+  const auto of_value = [&](const Operation& op) {
+    return is(op, Function::offset_commit, Type::invoke) && op.where == answer.where && op.offset == answer.offset;
+  };
+  return any(ops, of_value) && any(ops, [&](const Operation& later) {
+           if (!is(later, Function::offset_commit, Type::invoke) || later.where != answer.where || of_value(later))
+             return false;
+           const bool still_possible = any(ops, [&](const Operation& op) {
+             return of_value(op) && (op.txn == history::kNoTxn || !any(ops, [&](const Operation& ok) {
+                                       return accepted(op, ok) && ok.time_ns < later.time_ns;
+                                     }));
+           });
+           return was_accepted(ops, later) && until_of(ops, later) < asked_ns && !still_possible;
+         });
+}
+
+bool regressed(const Ops& ops) {
+  const auto is_commit = [](const Operation& op) { return is(op, Function::offset_commit, Type::invoke); };
+  // The beginning of an answer's question.
+  const auto began = [&](const Operation& answer) {
+    std::uint64_t at = answer.time_ns;
+    if (answer.function == Function::offset_fetch)
+      for (const Operation& op : ops)
+        if (is(op, Function::offset_fetch, Type::invoke) && same_client(op, answer) && op.where == answer.where &&
+            op.time_ns <= answer.time_ns)
+          at = op.time_ns;
+    return at;
+  };
+  // Of one value: its earliest end and latest beginning; two values whose spans cross are not of one register.
+  const auto zone = [&](const Operation& of) {
+    std::pair<std::uint64_t, std::uint64_t> span{UINT64_MAX, 0};
+    if (of.offset < 0) span.first = 0;
+    for (const Operation& op : ops) {
+      if (op.where != of.where || op.offset != of.offset) continue;
+      if (is_commit(op)) {
+        span.first = std::min(span.first, until_of(ops, op));
+        span.second = std::max(span.second, from_of(ops, op));
+      } else if (asked_for(op) && op.type == Type::ok) {
+        span.first = std::min(span.first, op.time_ns);
+        span.second = std::max(span.second, began(op));
+      }
+    }
+    return span;
+  };
+  return any(ops, [&](const Operation& answer) {
+    if (!asked_for(answer) || answer.type != Type::ok) return false;
+    if (overtaken_again(ops, answer, began(answer))) return true;
+    return any(ops, [&](const Operation& other) {
+      const bool tells = is_commit(other) || (asked_for(other) && other.type == Type::ok);
+      if (!tells || other.where != answer.where || other.offset == answer.offset || other.offset < 0) return false;
+      const auto [own_from, own_to] = zone(answer);
+      const auto [other_from, other_to] = zone(other);
+      return own_from < other_to && other_from < own_to;
+    });
+  });
+}
+
+bool committed_by_nobody(const Finding& finding, const Journal& /*journal*/) { return finding.other_offset < 0; }
+
+void tell_committed_offset_regression(Story& story, const Finding& finding) {
+        if (finding.other_offset < 0)
+          story.title() = fmt::format("offset {} of {} is committed, and nobody committed it", number_text(finding.offset), story.where());
+        else
+story.title() = fmt::format("the committed offset of {} was {} after it had been {}", story.where(), number_text(finding.offset),
+                           number_text(finding.other_offset));
+story.course();
+}
+
+}  // namespace
+
+constexpr PropertyKind kDoubleOwnership{.name = "double-ownership", .title = "no two members commit for one partition in one generation", .says = "Two members of a group never work on the same partition at the same time.", .broken = "two members committed for one partition in one generation", .area = &kGroupsArea, .needs = &Journal::has_members, .rules = "coordinated", .check = check_ownership, .breaks = two_owners, .tell = tell_double_ownership};
+
+constexpr PropertyKind kFencedCommit{.name = "fenced-commit", .title = "no commit is accepted from a member that others have taken over from", .says = "A member that its group has left behind cannot move the group's position.", .broken = "a commit of a fenced generation was accepted", .area = &kGroupsArea, .needs = &Journal::has_members, .rules = "coordinated", .check = check_ownership, .breaks = shows_fenced_commit, .tell = tell_fenced_commit};
+
+constexpr PropertyKind kCommittedOffsetRegression{.name = "committed-offset-regression", .title = "a committed offset is neither forgotten nor overtaken by an older one", .says = "A group finds the position that it committed last, whichever broker it asks.", .broken = "a committed offset went back", .area = &kGroupsArea, .needs = &Journal::has_groups, .rules = "coordinated", .check = check_offsets, .breaks = regressed, .without_witness = committed_by_nobody, .tell = tell_committed_offset_regression};
+
+}  // namespace ordeal::checker

@@ -1,0 +1,95 @@
+// The properties of a pipeline: their second opinions, stories and records.
+#include <fmt/format.h>
+
+#include "checker/properties/checks/checks_groups.h"
+#include "checker/properties/pairs.h"
+#include "checker/properties/story.h"
+
+namespace ordeal::checker {
+namespace {
+
+constexpr Area kPipelineArea{"Pipeline", "each input has its output, as often as was declared"};
+
+bool covered(const Operation& input, const Operation& end) {
+  return end.function == Function::audit_offset && end.where == input.where && end.offset > input.offset;
+}
+
+bool there_for_good(const Ops& ops, std::uint64_t value) {
+  return any(ops, [&](const Operation& op) {
+    return found(op) && op.value == value && (fate(ops, op) == "plain" || fate(ops, op) == "commit");
+  });
+}
+
+bool input_skipped_once(const Ops& ops) {
+  return any_pair(ops, [&](const Operation& input, const Operation& end) {
+    return found(input) && covered(input, end) && !any(ops, [&](const Operation& made) {
+             return made.function == Function::made_of && made.where == input.where && made.offset == input.offset &&
+                    there_for_good(ops, made.value);
+           });
+  });
+}
+
+void tell_input_skipped(Story& story, const Finding& finding) {
+        story.title() = fmt::format("the input at offset {} of {} has no output, and the group committed up to {}", number_text(finding.offset),
+                           story.where(), number_text(finding.other_offset));
+story.course();
+}
+
+bool twice(const Ops& ops) {
+  const auto kept = [&](std::uint64_t value) {
+    return any(ops, [&](const Operation& op) { return op.function == Function::accept && op.value == value; });
+  };
+  const bool other = any_pair(ops, [&](const Operation& a, const Operation& b) {
+    return a.function == Function::made_of && b.function == Function::made_of && a.where == b.where &&
+           a.offset == b.offset && a.value != b.value &&
+           ((there_for_good(ops, a.value) && there_for_good(ops, b.value)) || (kept(a.value) && kept(b.value)));
+  });
+  return other || any_pair(ops, [](const Operation& a, const Operation& b) {
+           return a.function == Function::accept && b.function == Function::accept && a.value == b.value;
+         });
+}
+
+void tell_input_processed_twice(Story& story, const Finding& finding) {
+        story.title() = fmt::format("the input at offset {} of {} was processed twice: values {} and {}", number_text(finding.offset), story.where(),
+                           finding.other_value, finding.value);
+story.course();
+}
+
+bool uncommitted_output(const Ops& ops) {
+  return any_pair(ops, [&](const Operation& made, const Operation& end) {
+    return made.function == Function::made_of && end.function == Function::audit_offset && made.where == end.where &&
+           end.offset <= made.offset && there_for_good(ops, made.value);
+  });
+}
+
+void tell_output_without_commit(Story& story, const Finding& finding) {
+        story.title() = fmt::format("the input at offset {} of {} has output {}, and the group committed only {}", number_text(finding.offset),
+                           story.where(), finding.value, number_text(finding.other_offset));
+story.course();
+}
+
+bool commit_alone(const Ops& ops) {
+  return input_skipped_once(ops) && any_pair(ops, [&](const Operation& made, const Operation& commit) {
+           const Operation* send = made.function == Function::made_of ? send_of(ops, made.value) : nullptr;
+           return send != nullptr && is(commit, Function::offset_commit, Type::invoke) && same_txn(commit, *send) &&
+                  commit.where == made.where && commit.offset > made.offset;
+         });
+}
+
+void tell_commit_without_output(Story& story, const Finding& finding) {
+        story.title() = fmt::format("the input at offset {} of {} was committed in a transaction whose output is not there",
+                           number_text(finding.offset), story.where());
+story.course();
+}
+
+}  // namespace
+
+constexpr PropertyKind kInputSkipped{.name = "input-skipped", .title = "every input that the group committed beyond has an output", .says = "The pipeline left out no record that it counts as done.", .broken = "an input was skipped", .area = &kPipelineArea, .needs = &Journal::has_pipeline, .rules = "input-skipped", .check = check_pipeline, .breaks = input_skipped_once, .tell = tell_input_skipped};
+
+constexpr PropertyKind kInputProcessedTwice{.name = "input-processed-twice", .title = "no input has two outputs", .says = "The pipeline made one output of each record and not two.", .broken = "an input was processed twice", .area = &kPipelineArea, .needs = &Journal::has_pipeline, .rules = "input-processed-twice", .check = check_pipeline, .breaks = twice, .tell = tell_input_processed_twice};
+
+constexpr PropertyKind kOutputWithoutCommit{.name = "output-without-commit", .title = "no output is there whose input was not committed with it", .says = "No output is there whose input still counts as open.", .broken = "an output is there without the commit of its input", .area = &kPipelineArea, .needs = &Journal::has_pipeline, .rules = "exactly-once", .check = check_pipeline, .breaks = uncommitted_output, .tell = tell_output_without_commit};
+
+constexpr PropertyKind kCommitWithoutOutput{.name = "commit-without-output", .title = "no input is committed without the output of the same transaction", .says = "No input counts as done whose output is not there.", .broken = "an input was committed without its output", .area = &kPipelineArea, .needs = &Journal::has_pipeline, .rules = "exactly-once", .check = check_pipeline, .breaks = commit_alone, .tell = tell_commit_without_output};
+
+}  // namespace ordeal::checker

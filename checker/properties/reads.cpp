@@ -1,0 +1,153 @@
+// The properties of reads: their second opinions, stories and records.
+#include <fmt/format.h>
+
+#include "checker/properties/checks/checks.h"
+#include "checker/properties/checks/checks_groups.h"
+#include "checker/properties/pairs.h"
+#include "checker/properties/story.h"
+
+namespace ordeal::checker {
+namespace {
+
+constexpr Area kReadsArea{"Reads", "consumers get everything in turn"};
+
+bool shows_read_before_write(const Ops& ops) {
+return any_pair(ops, [](const Operation& send, const Operation& read) {
+        return is_send(send, Type::invoke) && seen(read) && read.value == send.value && read.time_ns < send.time_ns;
+      });
+}
+
+void tell_read_before_write(Story& story, const Finding& finding) {
+      story.title() = fmt::format("value {} of {} was read before it was sent", finding.value, story.where());
+      story.seen_lines(finding.value, 1);
+      story.send_line(finding.value);
+}
+
+void check_one_ends(Scope& scope, std::uint16_t object) { check_ends(scope.index, object, scope.settings.acks, scope.findings); }
+
+bool end_regressed(const Ops& ops, bool stale_too) {
+  return any_pair(ops, [&](const Operation& invoke, const Operation& answer) {
+    if (invoke.function != Function::list_end || invoke.type != Type::invoke || answer.function != Function::list_end ||
+        answer.type != Type::ok || !same_client(invoke, answer) || invoke.where != answer.where ||
+        answer.time_ns < invoke.time_ns)
+      return false;
+    const auto proven = [&](LeaderEpoch epoch) { return epoch >= 0 && epoch <= answer.leader_epoch; };
+    return any(ops, [&](const Operation& fact) {
+      if (fact.where != answer.where || fact.type != Type::ok || fact.time_ns >= invoke.time_ns) return false;
+      if (fact.function == Function::list_end)
+        return fact.offset > answer.offset && (stale_too || proven(fact.leader_epoch));
+      if (fact.function != Function::send || fact.offset < answer.offset) return false;
+      return stale_too || any(ops, [&](const Operation& audit) {
+               // Strictly higher: a later leader than the appending one may have acknowledged the record.
+               return audit.function == Function::audit && same_place(audit, fact) && audit.value == fact.value &&
+                      audit.leader_epoch >= 0 && audit.leader_epoch < answer.leader_epoch;
+             });
+    });
+  });
+}
+
+void tell_end_offset_regression(Story& story, const Finding& finding) {
+  story.title() = fmt::format("the end of {} went back from {} to {}", story.where(),
+                           grouped(static_cast<std::uint64_t>(finding.other_offset)),
+                           grouped(static_cast<std::uint64_t>(finding.offset)));
+  if (finding.value != history::kNoValue) {
+    story.send_line(finding.value);
+    story.seen_lines(finding.value, 1);
+  }
+  story.ref_lines();
+  if (finding.because == Cause::stale_answer)
+    story.line("the answer came from an older or unknown leader epoch: a stale read, which Kafka allows");
+}
+
+void check_all_polls(Scope& scope) {
+check_polls(scope.index, scope.journal, scope.findings);
+if (scope.journal.has_groups) check_rebalances(scope);
+}
+
+// After it was given the partition a member may begin at what had been committed, or what may be committed later.
+// Nothing here can prove which commits there were besides, so only that one of them was passed or undercut is.
+bool began_elsewhere(const Ops& ops, bool below) {
+  return any_pair(ops, [&](const Operation& gain, const Operation& read) {
+    if (gain.function != Function::gain || read.function != Function::read || !same_client(gain, read) ||
+        gain.where != read.where || read.time_ns < gain.time_ns)
+      return false;
+    const bool committed_before = any(ops, [&](const Operation& op) {
+      const bool done = op.function == Function::offset_commit && op.type == Type::ok && op.where == read.where;
+      return done && op.time_ns < gain.time_ns && (below ? read.offset < op.offset : true);
+    });
+    if (below) return committed_before;
+    return any(ops, [&](const Operation& op) {
+      return seen(op) && op.where == read.where && op.marker.empty() && op.offset < read.offset &&
+             !(op.function == Function::read && same_client(op, read) && op.time_ns >= gain.time_ns);
+    });
+  });
+}
+
+// What was read before is another record now, and was so already when the next one was read.
+bool read_behind_cut(const Ops& ops) {
+  const auto stands = [&](const Operation& read, bool same) {
+    return any(ops, [&](const Operation& op) {
+      return op.function == Function::audit && op.where == read.where && op.offset == read.offset &&
+             (op.value == read.value) == same && (!same || op.leader_epoch == read.leader_epoch);
+    });
+  };
+  return any_pair(ops, [&](const Operation& before, const Operation& after) {
+    return before.function == Function::read && after.function == Function::read && same_client(before, after) &&
+           before.where == after.where && before.offset < after.offset && before.time_ns <= after.time_ns &&
+           after.leader_epoch != kNoEpoch && stands(after, true) && stands(before, false) && !stands(before, true);
+  });
+}
+
+bool skipped(const Ops& ops) {
+  return began_elsewhere(ops, false) || read_behind_cut(ops) || any_pair(ops, [&](const Operation& before, const Operation& after) {
+           const bool follows = after.function == Function::read && same_client(before, after) &&
+                                before.where == after.where && before.time_ns <= after.time_ns;
+           if (!follows || (before.function != Function::read && before.function != Function::assign)) return false;
+           const Offset next = before.function == Function::read ? before.offset + 1 : before.offset;
+           return any(ops, [&](const Operation& op) {
+             return seen(op) && op.where == after.where && op.offset >= next && op.offset < after.offset &&
+                    !(op.function == Function::read && same_client(op, after) && op.time_ns >= before.time_ns &&
+                      op.time_ns <= after.time_ns);
+           });
+         });
+}
+
+void tell_poll_skip(Story& story, const Finding& finding) {
+  story.title() = fmt::format("a consumer of {} went past {} without delivering it", story.where(), offset_text(finding.offset));
+  story.ref_lines();
+  if (!finding.proof.empty()) story.course();
+  story.seen_lines(finding.value, 1);
+}
+
+bool went_back(const Ops& ops) {
+  return began_elsewhere(ops, true) || any_pair(ops, [](const Operation& before, const Operation& after) {
+           if (after.function != Function::read || !same_client(before, after) || before.where != after.where)
+             return false;
+           if (before.time_ns > after.time_ns) return false;
+           return (before.function == Function::read && after.offset <= before.offset) ||
+                  (before.function == Function::assign && after.offset < before.offset);
+         });
+}
+
+void tell_nonmonotonic_poll(Story& story, const Finding& finding) {
+      story.title() = fmt::format("a consumer of {} went back from {} to {}", story.where(), offset_text(finding.other_offset),
+                               offset_text(finding.offset));
+      if (!finding.proof.empty()) story.course();
+      story.ref_lines();
+}
+
+}  // namespace
+
+constexpr PropertyKind kReadBeforeWrite{.name = "read-before-write", .title = "no value is read before it was sent", .says = "Nobody is given a record before its producer has sent it.", .broken = "a value was read before it was sent", .area = &kReadsArea, .breaks = shows_read_before_write, .tell = tell_read_before_write};
+
+constexpr PropertyKind kEndOffsetRegression{.name = "end-offset-regression", .title = "the end offset does not go back", .says = "Whoever asks for the end of a partition is never told less than was known before.", .broken = "the end offset went back", .area = &kReadsArea, .rules = "end-offset-regression", .check_partition = check_one_ends, .breaks = [](const Ops& ops) { return end_regressed(ops, false); }, .breaks_if_stale = [](const Ops& ops) { return end_regressed(ops, true); }, .tell = tell_end_offset_regression};
+
+constexpr PropertyKind kPollSkip{.name = "poll-skip", .title = "a consumer skips nothing between two polls", .says = "What a consumer is given next follows what it was given before, with nothing left out.", .broken = "a consumer skipped a record between polls", .area = &kReadsArea, .rules = "poll-skip", .check = check_all_polls, .breaks = skipped, .tell = tell_poll_skip};
+
+constexpr PropertyKind kIntPollSkip{.name = "int-poll-skip", .title = "a consumer skips nothing within a poll", .says = "The same for the records that one poll delivers.", .broken = "a consumer skipped a record within a poll", .area = &kReadsArea, .rules = "int-poll-skip", .check = check_all_polls, .breaks = skipped, .tell = tell_poll_skip};
+
+constexpr PropertyKind kNonmonotonicPoll{.name = "nonmonotonic-poll", .title = "a consumer's position does not go back between polls", .says = "A consumer is not given again what it has already passed.", .broken = "a consumer went back between polls", .area = &kReadsArea, .rules = "nonmonotonic-poll", .check = check_all_polls, .breaks = went_back, .tell = tell_nonmonotonic_poll};
+
+constexpr PropertyKind kIntNonmonotonicPoll{.name = "int-nonmonotonic-poll", .title = "a consumer's position does not go back within a poll", .says = "The same for the records that one poll delivers.", .broken = "a consumer went back within a poll", .area = &kReadsArea, .rules = "int-nonmonotonic-poll", .breaks = went_back, .tell = tell_nonmonotonic_poll};
+
+}  // namespace ordeal::checker

@@ -1,0 +1,197 @@
+// The properties of transactions: their second opinions, stories and records.
+#include <fmt/format.h>
+
+#include "checker/properties/checks/checks_groups.h"
+#include "checker/properties/pairs.h"
+#include "checker/properties/story.h"
+
+namespace ordeal::checker {
+namespace {
+
+constexpr Area kTransactionsArea{"Transactions", "all or nothing, and nothing before its time"};
+
+bool aborted_read(const Ops& ops) {
+  return any_pair(ops, [&](const Operation& read, const Operation& there) {
+    return read.function == Function::read && found(there) && read.where == there.where &&
+           read.offset == there.offset && read.value == there.value && fate(ops, there) == "abort";
+  });
+}
+
+void tell_aborted_transaction_read(Story& story, const Finding& finding) {
+        story.title() = fmt::format("value {} of an aborted transaction was read at offset {} of {}", finding.value, number_text(finding.offset),
+                           story.where());
+story.course();
+}
+
+bool intermediate_read(const Ops& ops) {
+  return any_pair(ops, [&](const Operation& read, const Operation& there) {
+    if (read.function != Function::read || !found(there) || read.where != there.where || read.value != there.value)
+      return false;
+    if (fate(ops, there).empty() && end_proven(ops, there)) return true;
+    const Operation* send = send_of(ops, read.value);
+    return send != nullptr && any(ops, [&](const Operation& op) {
+             return is(op, Function::txn_commit, Type::invoke) && same_client(op, *send) && op.txn == send->txn &&
+                    read.time_ns < op.time_ns;
+           });
+  });
+}
+
+void tell_intermediate_read(Story& story, const Finding& finding) {
+        story.title() = fmt::format("value {} at offset {} of {} was read before {} was committed", finding.value, number_text(finding.offset),
+                           story.where(), story.txn_name(finding.value));
+story.course();
+}
+
+bool txn_send(const Operation& op) { return is(op, Function::send, Type::invoke) && op.txn != history::kNoTxn; }
+
+// A record of the transaction that is not committed for good, or is gone.
+bool not_committed(const Ops& ops, const Operation& send) {
+  if (any(ops, [&](const Operation& op) {
+        return found(op) && op.value == send.value && op.where == send.where &&
+               (fate(ops, op) == "abort" || (fate(ops, op).empty() && end_proven(ops, op)));
+      }))
+    return true;
+  const bool there = any(ops, [&](const Operation& op) { return found(op) && op.value == send.value; });
+  return !there && any_pair(ops, [&](const Operation& ok, const Operation& end) {
+    return is(ok, Function::send, Type::ok) && ok.value == send.value && end.function == Function::audit_end &&
+           end.where == ok.where && (ok.offset < end.offset || (end.type == Type::ok && ok.time_ns < end.time_ns));
+  });
+}
+
+bool lost_commit(const Ops& ops) {
+  return any_pair(ops, [&](const Operation& send, const Operation& done) {
+    return txn_send(send) && is(done, Function::txn_commit, Type::ok) && same_txn(send, done) &&
+           not_committed(ops, send);
+  });
+}
+
+void tell_lost_commit(Story& story, const Finding& finding) {
+        story.title() = fmt::format("{} was committed, and value {} of it is not", story.txn_name(finding.value), finding.value);
+story.course();
+}
+
+bool committed(const Ops& ops, const Operation& send) {
+  return any(ops, [&](const Operation& op) {
+    return found(op) && op.value == send.value && op.where == send.where && fate(ops, op) == "commit";
+  });
+}
+
+bool torn(const Ops& ops) {
+  return any_pair(ops, [&](const Operation& a, const Operation& b) {
+    return txn_send(a) && txn_send(b) && same_txn(a, b) && a.value != b.value && committed(ops, a) &&
+           not_committed(ops, b);
+  });
+}
+
+void tell_torn_transaction(Story& story, const Finding& finding) {
+        story.title() = fmt::format("{} is torn: value {} is committed, value {} is not", story.txn_name(finding.value),
+                           finding.other_value, finding.value);
+story.course();
+}
+
+bool fused(const Ops& ops) {
+  const bool two_in_one = any_pair(ops, [&](const Operation& a, const Operation& b) {
+    if (!found(a) || !found(b) || a.where != b.where || a.producer_id != b.producer_id || a.offset >= b.offset)
+      return false;
+    if (!a.transactional || !b.transactional) return false;
+    const Operation* first = send_of(ops, a.value);
+    const Operation* second = send_of(ops, b.value);
+    return first != nullptr && second != nullptr && !same_txn(*first, *second) &&
+           !any(ops, [&](const Operation& marker) {
+             return is_marker(marker) && marker.where == a.where && marker.producer_id == a.producer_id &&
+                    marker.offset > a.offset && marker.offset < b.offset;
+           });
+  });
+  return two_in_one || any(ops, [&](const Operation& send) {
+           if (!txn_send(send) || !committed(ops, send)) return false;
+           const bool aborted = any(
+               ops, [&](const Operation& op) { return is(op, Function::txn_abort, Type::ok) && same_txn(op, send); });
+           return aborted;
+         });
+}
+
+bool never_asked_for(const Finding& finding, const Journal& journal) {
+if (finding.other_value != history::kNoValue) return false;
+const std::uint32_t txn = journal.txn_of_value(finding.value);
+return txn != kNone && journal.txns[txn].ended != Ended::aborted;
+}
+
+void tell_fused_transactions(Story& story, const Finding& finding) {
+        if (finding.other_value == history::kNoValue)
+          story.title() = fmt::format("value {} of {} is committed, although its client never asked for that or aborted it",
+                             finding.value, story.txn_name(finding.value));
+        else
+story.title() = fmt::format("{} and {} were ended as one in {}", story.txn_name(finding.other_value),
+                           story.txn_name(finding.value), story.where());
+story.course();
+if (finding.other_value != history::kNoValue)
+story.line(fmt::format("no marker stands between value {} and value {}", finding.other_value, finding.value));
+}
+
+bool hanging(const Ops& ops) {
+  const bool open = any(ops, [&](const Operation& op) {
+    return found(op) && op.transactional && fate(ops, op).empty() && end_proven(ops, op);
+  });
+  return open || any_pair(ops, [](const Operation& stable, const Operation& end) {
+           return stable.function == Function::audit_stable && is(end, Function::audit_end, Type::ok) &&
+                  stable.where == end.where && stable.offset < end.offset;
+         });
+}
+
+void tell_hanging_transaction(Story& story, const Finding& finding) {
+        story.title() = fmt::format("a transaction in {} never ended: it is open from offset {} on", story.where(), number_text(finding.offset));
+story.course();
+story.line("the drain ended later than the last heal, the transaction's timeout and the coordinator's scan together");
+}
+
+bool zombie(const Ops& ops) {
+  const bool in_log = any_pair(ops, [](const Operation& newer, const Operation& older) {
+    return newer.function == Function::audit && older.function == Function::audit && newer.where == older.where &&
+           newer.producer_id >= 0 && newer.producer_id == older.producer_id && newer.offset < older.offset &&
+           older.producer_epoch >= 0 && newer.producer_epoch > older.producer_epoch;
+  });
+  return in_log || any_pair(ops, [&](const Operation& old_init, const Operation& new_init) {
+           if (!is(old_init, Function::txn_init, Type::invoke) || !is(new_init, Function::txn_init, Type::invoke) ||
+               old_init.transactional_id != new_init.transactional_id || same_client(old_init, new_init))
+             return false;
+           const auto answered = [&](const Operation& init, auto test) {
+             return any(ops, [&](const Operation& op) {
+               return is(op, Function::txn_init, Type::ok) && same_client(op, init) && test(op);
+             });
+           };
+           if (!answered(old_init, [&](const Operation& op) { return op.time_ns < new_init.time_ns; })) return false;
+           return any_pair(ops, [&](const Operation& asked, const Operation& done) {
+             const bool about_it = asked.function == Function::txn_commit || asked.function == Function::offset_commit;
+             return about_it && asked.type == Type::invoke && done.type == Type::ok &&
+                    done.function == asked.function && same_client(asked, old_init) && same_client(done, asked) &&
+                    done.time_ns >= asked.time_ns &&
+                    answered(new_init, [&](const Operation& op) { return op.time_ns < asked.time_ns; });
+           });
+         });
+}
+
+void tell_zombie_write(Story& story, const Finding& finding) {
+        story.title() = finding.offset >= 0
+                   ? fmt::format("{} holds a batch of an older producer epoch at offset {}, after a newer one", story.where(),
+                                 number_text(finding.offset))
+                   : fmt::format("a fenced producer was still served ({})", story.where());
+story.course();
+}
+
+}  // namespace
+
+constexpr PropertyKind kAbortedTransactionRead{.name = "aborted-transaction-read", .title = "no read_committed reader sees an aborted transaction", .says = "Who asks for committed data is never given records of a transaction that was aborted.", .broken = "a read_committed reader saw an aborted transaction", .area = &kTransactionsArea, .needs = &Journal::has_txns, .rules = "transactions", .check = check_txn_reads, .breaks = aborted_read, .tell = tell_aborted_transaction_read};
+
+constexpr PropertyKind kIntermediateRead{.name = "intermediate-read", .title = "no read_committed reader sees a transaction before it is committed", .says = "Who asks for committed data is given nothing of a transaction that still goes on.", .broken = "a read_committed reader saw a transaction before it was committed", .area = &kTransactionsArea, .needs = &Journal::has_txns, .rules = "transactions", .check = check_txn_reads, .breaks = intermediate_read, .tell = tell_intermediate_read};
+
+constexpr PropertyKind kLostCommit{.name = "lost-commit", .title = "a commit that was answered is kept", .says = "The records of a transaction that was reported as committed are there.", .broken = "a commit that was answered is gone", .area = &kTransactionsArea, .needs = &Journal::has_txns, .rules = "transactions", .check = check_txn_parts, .breaks = lost_commit, .tell = tell_lost_commit};
+
+constexpr PropertyKind kTornTransaction{.name = "torn-transaction", .title = "a transaction is committed as a whole or not at all", .says = "All partitions agree on whether a transaction was committed.", .broken = "only a part of a transaction was committed", .area = &kTransactionsArea, .needs = &Journal::has_txns, .rules = "transactions", .check = check_txn_parts, .breaks = torn, .tell = tell_torn_transaction};
+
+constexpr PropertyKind kFusedTransactions{.name = "fused-transactions", .title = "every transaction ends for itself, as its client asked", .says = "The end of a transaction decides about its own records and about no others.", .broken = "two transactions were ended as one", .area = &kTransactionsArea, .needs = &Journal::has_txns, .rules = "transactions", .check = check_fused, .breaks = fused, .without_witness = never_asked_for, .tell = tell_fused_transactions};
+
+constexpr PropertyKind kHangingTransaction{.name = "hanging-transaction", .title = "every transaction ends after heal", .says = "No transaction stays open for ever and holds up those who read committed data.", .broken = "a transaction never ended", .area = &kTransactionsArea, .needs = &Journal::has_txns, .rules = "hanging-transaction", .check = check_hanging, .breaks = hanging, .tell = tell_hanging_transaction};
+
+constexpr PropertyKind kZombieWrite{.name = "zombie-write", .title = "a fenced producer changes nothing", .says = "A producer whose place somebody else has taken can neither write nor commit any more.", .broken = "a fenced producer's doing was accepted", .area = &kTransactionsArea, .needs = &Journal::has_txns, .rules = "coordinated", .check = check_zombies, .breaks = zombie, .tell = tell_zombie_write};
+
+}  // namespace ordeal::checker

@@ -1,0 +1,19 @@
+"""The README and the report take what they say of properties from the checker."""
+
+import subprocess
+
+from tree import ROOT
+
+from ordeal import paths
+from reports.guarantees import areas
+
+
+def test_the_readme_says_every_property_in_the_checkers_sentence():
+    readme = (ROOT / "README.md").read_text()
+    table = subprocess.check_output([paths.binary("ordeal-check"), "--properties"], text=True)
+    assert "lost-write" in table and table in readme
+
+
+def test_a_row_stands_in_the_area_that_it_names():
+    rows = [{"name": "settings", "area": None}, {"name": "poll-skip"}, {"name": "unlucky-offset", "area": {"title": "Luck", "says": "none is bad"}}]
+    assert [(area.title, area.rows) for area in areas(rows)] == [("Reads", [rows[1]]), ("Luck", [rows[2]]), ("Further", [rows[0]])]
