@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <initializer_list>
 #include <string_view>
 
 namespace ordeal {
@@ -26,5 +27,11 @@ class Random {
   std::uint64_t state_[4];
   std::uint64_t draws_ = 0;
 };
+
+// One of the values, all alike.
+template <class T>
+T one_of(Random& random, std::initializer_list<T> values) {
+  return values.begin()[random.below(values.size())];
+}
 
 }  // namespace ordeal

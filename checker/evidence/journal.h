@@ -121,7 +121,6 @@ struct Journal {
   std::vector<bool> read_committed;  // by file: its readers ask for read_committed
   std::vector<bool> closed;          // by file
 
-  bool any() const { return has_txns || has_groups || has_pipeline; }
   Fate fate_at(const Index& index, std::uint16_t object, std::int64_t offset) const {
     if (object >= fate.size() || fate[object].empty()) return Fate::plain;
     const std::size_t at = index.partitions[object].map.find(offset);

@@ -15,7 +15,7 @@ from ordeal.spec import PAGE_CACHE as PAGE_CACHE, Spec as Spec  # users' targets
 
 MAX_NODES = 7
 PROMISES = ("declared", "durable", "ordered", "idempotent", "exactly-once", "client")
-PIPELINES = ("full", "eos")  # workloads that have one
+PIPELINES = ("full", *(name for name, work in workloads.SINGLE.items() if "order" in work.fields))  # workloads that have one
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 DEFAULTS = {"nodes": 3, "time": "60s", "plan": "mixed", "acks": "all", "idempotence": True, "min_isr": 2, "rf": 3,
             "partitions": 6, "producers": 4, "consumers": 4, "rate": 6000, "value_size": 100, "compression": "none",
@@ -198,7 +198,7 @@ def _check(spec: Spec) -> None:
              (1 <= spec.rf <= spec.nodes, f"--rf {spec.rf}: there are {spec.nodes} brokers"),
              (1 <= spec.min_isr <= spec.rf, f"--min-isr {spec.min_isr}: there are {spec.rf} replicas"),
              (1 <= spec.partitions <= 1000, "--partitions must be 1 to 1000"),
-             (spec.workload == "txn" or (0 if spec.script else 1) <= spec.producers <= 100, "--producers must be 1 to 100"),
+             ((0 if spec.script or workloads.find(spec.workload).defaults.get("producers") == 0 else 1) <= spec.producers <= 100, "--producers must be 1 to 100"),
              (0 <= spec.consumers <= 100, "--consumers must be 0 to 100"),
              (1 <= spec.clients <= 20, "--clients must be 1 to 20"),
              (spec.client in clients.CHOICES, f"there is no client '{spec.client}': one of {', '.join(clients.CHOICES)}"),

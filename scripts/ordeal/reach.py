@@ -9,7 +9,7 @@ import shlex
 import subprocess
 from collections.abc import Collection, Iterable
 
-from ordeal import paths
+from ordeal import paths, workloads
 from ordeal.errors import HARNESS, UNKNOWN, OrdealError
 from ordeal.spec import Spec
 
@@ -17,7 +17,7 @@ RECORDS = ("CreateTopics", "Produce", "Fetch", "ListOffsets")
 OFFSETS = ("FindCoordinator", "OffsetCommit", "OffsetFetch")
 GROUPS = (*OFFSETS, "JoinGroup", "SyncGroup", "Heartbeat", "LeaveGroup")
 TRANSACTIONS = (*GROUPS, "InitProducerId", "AddPartitionsToTxn", "AddOffsetsToTxn", "TxnOffsetCommit", "EndTxn")
-NEEDS = {"log": (), "register": OFFSETS, "group": GROUPS}  # beside RECORDS, by workload
+NEEDS = {"records": (), "offsets": OFFSETS, "groups": GROUPS, "transactions": TRANSACTIONS}  # beside RECORDS
 
 
 def librdkafka_trouble(bootstrap: str) -> str:
@@ -43,7 +43,7 @@ def fit(spec: Spec, served: Collection[str], client_trouble: str) -> list[str]:
 
     if why := lacking(RECORDS):
         raise OrdealError(f"no trial can be held: {why}", "./ordeal conform with the same --target shows what it serves", HARNESS)
-    why = lacking(NEEDS.get(spec.workload, TRANSACTIONS if spec.order in ("", "exactly-once") else GROUPS))
+    why = lacking(NEEDS[workloads.find(spec.workload).needs] if spec.order in ("", "exactly-once") else GROUPS)
     if client_trouble:
         give_up("the client librdkafka", client_trouble, {"client"}, "--client native, java or python")
         spec.client = "native"

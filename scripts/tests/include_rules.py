@@ -4,6 +4,8 @@ A folder may include itself and what it lists here, nothing else. Reading a row 
 not, the design changed and ARCHITECTURE.md has to say so first.
 """
 
+from tree import ROOT
+
 # Folders that hold code, longest path first where one lies inside another.
 WIRE_TYPES = "broker/wire"
 DECIDER_BASE = {"broker/base", "broker/mutation", WIRE_TYPES}
@@ -37,14 +39,11 @@ ALLOWED = {
     "workloads/recording": MOVER_BASE | {"workloads/client", "workloads/config", "workloads/history"},
     "workloads/audit": MOVER_BASE | {"workloads/client", "workloads/config", "workloads/history", "workloads/recording"},
     "workloads/host": MOVER_BASE | {"workloads/audit", "workloads/client", "workloads/config", "workloads/history", "workloads/recording"},
+    **{f"workloads/{file.parent.name}": {"broker/base", "workloads/client", *COMMON, "workloads/history"} for file in ROOT.glob("workloads/*/trial.yaml")},
     "workloads/log": {"broker/base", "broker/env", "broker/wire", "workloads/client", *COMMON, "workloads/history"},
     "workloads/script": {"broker/base", "broker/env", "broker/wire", "workloads/client", *COMMON, "workloads/history"},
-    "workloads/eos": {"broker/base", "workloads/client", *COMMON, "workloads/history"},
-    "workloads/group": {"broker/base", "workloads/client", *COMMON, "workloads/history"},
-    "workloads/txn": {"broker/base", "workloads/client", *COMMON, "workloads/history"},
-    "workloads/register": {"broker/base", "workloads/client", *COMMON, "workloads/history"},
     "workloads/program": {"broker/base", "broker/env", "broker/mutation", "broker/real", "workloads/adapter", "workloads/client", *COMMON, "workloads/history",
-                          "workloads/eos", "workloads/group", "workloads/log", "workloads/register", "workloads/script", "workloads/txn", "workloads/watch"},  # which client a workload gets is decided here, and nowhere below
+                          "workloads/log", "workloads/script", "workloads/watch"},  # which client a workload gets is decided here, and nowhere below
     "workloads/watch": {"broker/base", "broker/env", "broker/wire", "broker/channel"},
     "workloads/load": {"broker/base", "broker/env", "broker/wire", "workloads/client", "workloads/history"},
     "checker": {"broker/base", "workloads/history"},
@@ -61,12 +60,13 @@ TEST_EXTRA = {
     "broker/real": {"broker/kv", "broker/log", "broker/wire"},  # the real Env is tested with what stands on it
 } | {mover: {"broker/real", "broker/simulated", "simulator"}  # movers are tested in both worlds
      for mover in ("broker/channel", "broker/kv", "broker/log", "broker/meta", "broker/replica", "broker/coord", "broker/server",
-                   "workloads/client", *COMMON, "workloads/log")}
+                   "workloads/client", *COMMON, "workloads/log", "workloads/script")}
 
 # Deciders: files that must be pure. They may not even see Env, so their headers' includes are checked closely.
 DECIDER_FILES = (
-    "broker/meta/raft.*", "broker/meta/raft_election.*", "broker/meta/raft_replication.*", "broker/meta/controller.*",
-    "broker/replica/partition.*", "broker/log/producer_state.*", "broker/coord/txn/transaction.*", "broker/coord/txn/txn_shard*.*",
+    "broker/meta/raft.*", "broker/meta/raft_election.*", "broker/meta/raft_replication.*", "broker/meta/raft_voters.*", "broker/meta/raft_types.*",
+    "broker/meta/controller*.*", "broker/meta/suspicion.*", "broker/replica/partition*.*", "broker/log/producer_state.*", "broker/wire/frame.*",
+    "broker/coord/shard.*", "broker/coord/group/group.*", "broker/coord/group/*shard*.*", "broker/coord/txn/transaction.*", "broker/coord/txn/txn_shard*.*",
 )
 DECIDER_BANNED_INCLUDES = ("broker/env/", "broker/kv/", "boost/asio")
 

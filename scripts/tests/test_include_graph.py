@@ -89,6 +89,13 @@ def test_every_folder_of_code_has_a_row():
     assert not unknown, f"folders without a row in include_rules.ALLOWED: {unknown}"
 
 
+def test_every_file_of_a_decider_is_held_to_their_rule():
+    member = re.compile(r"^\S.* (Raft|Controller|Suspicion|Partition|ProducerState|GroupShard|TxnShard)::\w+\(", re.MULTILINE)
+    files = [p for p in sources() if p.startswith("broker/") and member.search(without_comments((ROOT / p).read_text()))]
+    assert len(files) > 15
+    assert not [p for p in files if not impure_decider(p, '#include "broker/env/env.h"')]
+
+
 def test_the_allowed_arrows_have_no_cycle():
     def visit(folder: str, path: tuple) -> None:
         assert folder not in path, " -> ".join((*path, folder))

@@ -13,12 +13,6 @@
 
 namespace ordeal::sim {
 
-// One of the values, all alike.
-template <class T>
-T one_of(Random& random, std::initializer_list<T> values) {
-  return values.begin()[random.below(values.size())];
-}
-
 // The plan language's own choices, grouped so that a world without, say, any power loss is a common world.
 struct FaultClass {
   std::string_view name;
@@ -43,7 +37,7 @@ void draw_guarantees(Random random, ConfigMap& set, workload::LogConfig& workloa
 void draw_timeouts(Random random, ConfigMap& set, std::string_view focus);
 void draw_limits(Random random, ConfigMap& set);  // tiny segments, indexes, fetches, snapshots
 void draw_clients(Random random, workload::LogConfig& workload, bool small, std::string_view focus);
-std::string draw_workload(Random random, std::string_view focus);  // log, eos, group, txn or register
+std::string draw_workload(Random random, std::string_view focus);
 // Makes of a drawn log workload another one: its section, its topics, and the settings of its coordinators.
 void draw_workers(Random random, const std::string& name, workload::LogConfig& workload, ConfigMap& set,
                   std::string_view focus);

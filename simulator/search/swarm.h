@@ -23,7 +23,7 @@ struct Overrides {
   std::optional<bool> buggify;
   ConfigMap set;
   nlohmann::json workload = nlohmann::json::object();
-  std::optional<std::string> workload_name;  // log, eos, group, txn or register
+  std::optional<std::string> workload_name;
   std::string bug;
   std::vector<std::string> with;  // further bugs, without which that one harms nobody
   std::string focus;   // a group of known bugs, "A" to "G": odds that suit it; empty: none

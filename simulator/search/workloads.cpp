@@ -3,6 +3,7 @@
 
 #include "broker/base/json.h"
 #include "simulator/search/settings.h"
+#include "workloads/program/kinds.h"
 #include "workloads/program/modest.h"
 
 namespace ordeal::sim {
@@ -21,47 +22,16 @@ void draw_accidents(Random random, nlohmann::json& section) {
   section["slow_s"] = one_of(random, {1, 4, 8, 14});
 }
 
-void draw_pipeline(Random random, nlohmann::json& section) {
-  section["order"] = one_of<std::string>(random, {"exactly-once", "exactly-once", "exactly-once", "exactly-once",
-                                                  "at-least-once", "at-least-once", "at-most-once", "effectively-once"});
-  section["batch_max"] = one_of(random, {10, 50, 200});  // one by one, a slow network would never be done
-  section["static_members"] = random.chance(1, 4);
-}
-
-void draw_transactions(Random random, workload::LogConfig& workload, nlohmann::json& section) {
-  workload.producers = random.chance(1, 4) ? 1 : 0;  // plain records between those of transactions
-  workload.rate = one_of(random, {10, 20, 40, 60});
-  section["length_max"] = one_of(random, {1, 3, 4, 8});
-  section["poll_share"] = one_of(random, {0.3, 0.4, 0.6});  // who polls too seldom is thrown out of its group
-  section["abort_share"] = one_of(random, {0.0, 0.06, 0.3});
-  section["subscribe_share"] = one_of(random, {0.0, 0.5, 1.0});
-}
-
-void draw_members(Random random, nlohmann::json& section) {
-  section["leave_every_s"] = one_of(random, {0, 8, 20, 40});
-  section["static_share"] = one_of(random, {0.0, 0.3, 1.0});
-  section["commit_share"] = one_of(random, {0.2, 0.5, 1.0});
-  section["poll_max"] = one_of(random, {1, 20, 50, 200});
-}
-
-void draw_registers(Random random, nlohmann::json& section) {
-  section["registers"] = random.between(1, 3);
-  section["commit_share"] = one_of(random, {0.2, 0.4, 0.7});
-  section["pause_ms"] = one_of(random, {5, 20, 100});
-  section["crash_every_s"] = one_of(random, {0, 5, 20});
-}
-
 // What all have that are members of a group.
-void draw_membership(Random random, std::int64_t transaction_timeout, const std::string& name,
-                     nlohmann::json& section) {
+void draw_membership(Random random, std::int64_t transaction_timeout, nlohmann::json& section) {
   section["session_timeout_ms"] = random.between(1500, 6000);
   section["assignor"] = one_of<std::string>(random, {"range", "range", "roundrobin", "cooperative-sticky"});
-  if (name != "group") section["transaction_timeout_ms"] = transaction_timeout;
+  if (section.contains("transaction_timeout_ms")) section["transaction_timeout_ms"] = transaction_timeout;
   draw_accidents(random.fork("accidents"), section);
 }
 
 // What the bugs of one group need beside that, each in some of its worlds.
-void suit_group(Random random, char group, const std::string& name, nlohmann::json& section,
+void suit_group(Random random, char group, nlohmann::json& section,
                 workload::LogConfig& workload, ConfigMap& set) {
   if (group == 'C' && random.chance(1, 3))  // the last epoch is near
     set["ordeal.transaction.first.epoch"] = text(random.between(32'760, 32'766));
@@ -72,19 +42,19 @@ void suit_group(Random random, char group, const std::string& name, nlohmann::js
     workload.request_timeout_ms = static_cast<std::int32_t>(random.between(500, 800));
     section["session_timeout_ms"] = random.between(2500, 4000);
   }
-  if (name != "register" && random.chance(1, 2)) section["crash_every_s"] = one_of(random, {4, 8});
-  if (name == "group" && random.chance(1, 2)) section["leave_every_s"] = one_of(random, {4, 8});
+  if (section.contains("session_timeout_ms") && random.chance(1, 2)) section["crash_every_s"] = one_of(random, {4, 8});
+  if (section.contains("leave_every_s") && random.chance(1, 2)) section["leave_every_s"] = one_of(random, {4, 8});
 }
 
 // Time limits that a search is to come past within half a minute, in some of its worlds: of members, of transactions, and
 // of what brokers remember. Whoever is forgotten by them has been silent for longer than any request may take.
-void hurry_workers(Random random, const std::string& name, nlohmann::json& section, ConfigMap& set) {
+void hurry_workers(Random random, nlohmann::json& section, ConfigMap& set) {
   if (section.contains("session_timeout_ms") && random.chance(1, 2))
     section["session_timeout_ms"] = random.between(1200, 2500);
   if (section.contains("transaction_timeout_ms") && random.chance(1, 2))
     section["transaction_timeout_ms"] = random.between(1000, 3000);
   if (section.contains("assignor") && random.chance(1, 3)) section["assignor"] = "cooperative-sticky";
-  if (name == "txn" || name == "eos") section["workers"] = random.between(2, 4);
+  if (section.contains("transaction_timeout_ms")) section["workers"] = random.between(2, 4);
   set["offsets.retention.check.interval.ms"] = text(random.between(300, 2000));
   if (random.chance(1, 4)) set["transactional.id.expiration.ms"] = text(random.between(1500, 4000));
   if (random.chance(1, 4)) {
@@ -115,7 +85,9 @@ std::string focused_workload(Random& random, char group) {
 std::string draw_workload(Random random, std::string_view focus) {
   if (!focus.empty()) return focused_workload(random, focus.front());
   if (!random.chance(2, 5)) return "log";
-  return one_of<std::string>(random, {"eos", "eos", "eos", "eos", "txn", "txn", "txn", "group", "group", "register"});
+  std::vector<const char*> lots;
+  for (const workload::WorkloadKind* kind : workload::workload_kinds()) lots.insert(lots.end(), kind->odds, kind->name);
+  return lots[random.below(lots.size())];
 }
 
 void draw_workers(Random random, const std::string& name, workload::LogConfig& workload, ConfigMap& set,
@@ -133,20 +105,17 @@ void draw_workers(Random random, const std::string& name, workload::LogConfig& w
   const std::int64_t scan = random.between(300, 2000);
   nlohmann::json section = parse_json(workload::modest_workload(3, name).sections.at(name));
   section["workers"] = random.between(1, 4);
-  if (name != "register") draw_membership(random.fork("membership"), timeout, name, section);
-  if (name == "eos") draw_pipeline(random.fork("pipeline"), section);
-  if (name == "txn") draw_transactions(random.fork("transactions"), workload, section);
-  if (name == "group") draw_members(random.fork("members"), section);
-  if (name == "register") draw_registers(random.fork("registers"), section);
+  if (section.contains("session_timeout_ms")) draw_membership(random.fork("membership"), timeout, section);
+  workload::find_workload(name)->draw(random, workload, section);
   if (!focus.empty()) {
-    hurry_workers(random.fork("haste"), name, section, set);
-    suit_group(random.fork("group"), focus.front(), name, section, workload, set);
+    hurry_workers(random.fork("haste"), section, set);
+    suit_group(random.fork("group"), focus.front(), section, workload, set);
   }
   workload.sections[name] = section.dump();
-  if (name == "eos") {
+  if (section.contains("sink")) {
     workload.topics.resize(1);
     workload.topics.push_back(workload.topics.front());
-    workload.topics.back().name = "t-out";
+    workload.topics.back().name = section["sink"];
     workload.topics.back().partitions = static_cast<std::int32_t>(random.between(1, 3));
   }
   workload.audit_stable_s = static_cast<double>(timeout + scan) / 1000 + 20;

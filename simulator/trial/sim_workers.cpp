@@ -16,12 +16,6 @@ namespace {
 constexpr int kFirstHost = 2;  // producers and readers are on the first
 constexpr Duration kPause = 100ms;
 
-std::int32_t workers_of(const workload::Chosen& chosen) {
-  if (chosen.name == "eos") return chosen.eos.workers;
-  if (chosen.name == "txn") return chosen.txn.workers;
-  return chosen.name == "group" ? chosen.group.workers : chosen.reg.workers;
-}
-
 }  // namespace
 
 SimWorkers::SimWorkers(World& world, const workload::Chosen& chosen, workload::MakeRecorder make_recorder,
@@ -30,7 +24,7 @@ SimWorkers::SimWorkers(World& world, const workload::Chosen& chosen, workload::M
   client::NativeFamilyOptions options;
   options.switches = chosen.config.switches;
   options.transaction_version = static_cast<std::int16_t>(chosen.config.transaction_version);
-  for (std::int32_t i = 0; i < std::max(1, workers_of(chosen)); ++i) {
+  for (std::int32_t i = 0; i < std::max(1, chosen.workers.count); ++i) {
     Host host;
     host.name = client_host(kFirstHost + i);
     host.env = &world.add_client(host.name);
@@ -64,12 +58,13 @@ env::Task<Status> SimWorkers::find_coordinators(Instant deadline) {
 }
 
 Status SimWorkers::open(std::int32_t senders_before) {
-  const std::int32_t all = workers_of(chosen_);
+  const std::int32_t all = chosen_.workers.count;
   for (std::int32_t i = 0; i < static_cast<std::int32_t>(hosts_.size()); ++i) {
     workload::EnvWorkers& workers = *hosts_[static_cast<std::size_t>(i)].workers;
     workload::HostPlan plan =
         workload::plan_of(chosen_, workers.family(), fmt::format("c{}", kFirstHost + i), progress_);
-    if (plan.left) plan.left = [this] { return left_; };
+    drains_ = plan.left != nullptr;
+    if (drains_) plan.left = [this] { return left_; };
     ORDEAL_TRY(workers.open(std::move(plan), i, std::min(1, all - i), senders_before));
   }
   return {};
@@ -91,11 +86,11 @@ void SimWorkers::look_at_rest() {
   settings.client_id = "lag";
   settings.request_timeout_ms = chosen_.config.request_timeout_ms;
   settings.isolation = "read_committed";
-  settings.group = chosen_.eos.group;
+  settings.group = chosen_.workers.group.group;
   const std::vector<TopicPartition> objects = chosen_.config.objects();
   std::vector<std::size_t> source;
   for (std::size_t i = 0; i < objects.size(); ++i)
-    if (objects[i].topic == chosen_.eos.source) source.push_back(i);
+    if (std::ranges::count(chosen_.workers.group.topics, objects[i].topic) > 0) source.push_back(i);
   const auto group = asking.family().member(settings, objects, nullptr);
   while (group && !finished()) {
     const auto held = (*group)->committed(source, settings.request_timeout_ms);
@@ -110,7 +105,7 @@ void SimWorkers::look_at_rest() {
 }
 
 void SimWorkers::finish() {
-  if (chosen_.name == "eos")
+  if (drains_)
     world_.spawn(env(), hosts_.front().workers->fibers().run([this] { look_at_rest(); }), "lag");
   for (Host& host : hosts_) world_.spawn(*host.env, hold_status(host.workers->finish(), host.ended), "stop workers");
 }
@@ -143,12 +138,10 @@ std::vector<std::string> SimWorkers::hosts() const {
   return names;
 }
 
-std::int32_t SimWorkers::senders() const { return chosen_.name == "eos" || chosen_.name == "txn" ? workers_of(chosen_) : 0; }
+std::int32_t SimWorkers::senders() const { return chosen_.workers.send ? chosen_.workers.count : 0; }
 
 Duration SimWorkers::longest_rest() const {
-  const auto of = [](const auto& config) { return config.slow_every_s > 0 ? config.slow_s : 0; };
-  const double seconds = chosen_.name == "eos" ? of(chosen_.eos) : chosen_.name == "txn" ? of(chosen_.txn) : 0;
-  return std::chrono::milliseconds(static_cast<std::int64_t>(seconds * 1000));
+  return std::chrono::milliseconds(static_cast<std::int64_t>(chosen_.workers.longest_rest_s * 1000));
 }
 
 std::vector<history::Recorder*> SimWorkers::recorders() const {

@@ -53,6 +53,7 @@ class SimWorkers {
   const workload::Chosen& chosen_;
   workload::Progress& progress_;
   EndOf end_of_;
+  bool drains_ = false;  // the workers end when their group has committed everything
   Result<std::int64_t> left_ = fail(Errc::timed_out, "nobody has asked yet");
   std::vector<Host> hosts_;
 };

@@ -116,9 +116,9 @@ std::string key_of(KeyMode mode, std::uint64_t value) {
   return fmt::format("k{}", mode == KeyMode::unique ? value : history::hot_key(value));
 }
 
-const fields::Table<LogConfig>& config_fields() {
+fields::Table<LogConfig> config_fields(const std::vector<std::string>& sections) {
   using C = LogConfig;
-  static const fields::Table<C> table{
+  fields::Table<C> table{
       {"run_id", text(&C::run_id)},
       {"bootstrap", set_bootstrap},
       {"client", text(&C::client)},
@@ -153,14 +153,11 @@ const fields::Table<LogConfig>& config_fields() {
       {"value_offset", number(&C::value_offset, 0, 999)},
       {"process_base", number(&C::process_base, 0, 60000)},
       {"transaction_version", number(&C::transaction_version, 1, 2)},
-      {"eos", section("eos")},
-      {"group", section("group")},
-      {"txn", section("txn")},
       {"mutations", set_mutations},
-      {"register", section("register")},
       {"parts", section("parts")},
       {"librdkafka", [](C& config, const json& value) { config.librdkafka = string_map(value); }},
   };
+  for (const std::string& name : sections) table[name] = section(name);
   return table;
 }
 
@@ -207,19 +204,20 @@ std::vector<std::uint16_t> LogConfig::targets() const {
   return chosen;
 }
 
-Result<LogConfig> parse_config(const std::string& content, const std::string& where) {
+Result<LogConfig> parse_config(const std::string& content, const std::string& where,
+                               const std::vector<std::string>& sections) {
   LogConfig config;
-  ORDEAL_TRY(fields::read(config, content, config_fields(), where));
+  ORDEAL_TRY(fields::read(config, content, config_fields(sections), where));
   ORDEAL_TRY(check_config(config, where));
   return config;
 }
 
-Result<LogConfig> load_config(const std::string& path) {
+Result<LogConfig> load_config(const std::string& path, const std::vector<std::string>& sections) {
   std::ifstream file(path);
   if (!file) return fail(Errc::not_found, path + ": cannot be read");
   std::ostringstream content;
   content << file.rdbuf();
-  return parse_config(content.str(), path);
+  return parse_config(content.str(), path, sections);
 }
 
 }  // namespace ordeal::workload

@@ -90,8 +90,9 @@ struct LogConfig {
   std::vector<std::uint16_t> targets() const;  // the objects that plain producers write to
 };
 
-// Errors name the file and the field; unknown fields are refused.
-Result<LogConfig> load_config(const std::string& path);
-Result<LogConfig> parse_config(const std::string& text, const std::string& where);
+// Errors name the file and the field; unknown fields are refused. `sections`: the workloads that may have one.
+Result<LogConfig> load_config(const std::string& path, const std::vector<std::string>& sections);
+Result<LogConfig> parse_config(const std::string& text, const std::string& where,
+                               const std::vector<std::string>& sections = {});
 
 }  // namespace ordeal::workload

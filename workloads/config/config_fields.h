@@ -6,7 +6,7 @@
 
 namespace ordeal::workload {
 
-const fields::Table<LogConfig>& config_fields();
+fields::Table<LogConfig> config_fields(const std::vector<std::string>& sections);
 Status check_config(const LogConfig& config, const std::string& where);  // what must hold between fields
 
 }  // namespace ordeal::workload

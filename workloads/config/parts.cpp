@@ -7,7 +7,8 @@
 
 namespace ordeal::workload {
 
-Result<std::vector<Part>> read_parts(const LogConfig& config, const std::string& where) {
+Result<std::vector<Part>> read_parts(const LogConfig& config, const std::string& where,
+                                     const std::vector<std::string>& sections) {
   const auto section = config.sections.find("parts");
   const nlohmann::json list =
       section == config.sections.end() ? nlohmann::json() : parse_json(section->second);
@@ -22,7 +23,7 @@ Result<std::vector<Part>> read_parts(const LogConfig& config, const std::string&
     Part part{own["workload"].get<std::string>(), config};
     own.erase("workload");
     part.config.sections.clear();
-    ORDEAL_TRY(fields::read(part.config, own.dump(), config_fields(), at));
+    ORDEAL_TRY(fields::read(part.config, own.dump(), config_fields(sections), at));
     ORDEAL_TRY(check_config(part.config, at));
     for (const TopicSpec& topic : part.config.topics) {
       if (std::ranges::find(config.topics, topic.name, &TopicSpec::name) == config.topics.end())

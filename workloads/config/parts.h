@@ -16,6 +16,7 @@ struct Part {
 
 // From the file's `parts`: a list of objects with a `workload` and the fields that differ. Whatever it found out about
 // brokers and clients so far goes along. A part's topics are among those of the whole, which are created and audited.
-Result<std::vector<Part>> read_parts(const LogConfig& config, const std::string& where);
+Result<std::vector<Part>> read_parts(const LogConfig& config, const std::string& where,
+                                     const std::vector<std::string>& sections);
 
 }  // namespace ordeal::workload

@@ -11,7 +11,7 @@ Result<std::vector<workload::Part>> parts(const std::string& list) {
                                       "parts":)" + list + "}",
                                    "w.json");
   REQUIRE(config.has_value());
-  return read_parts(*config, "w.json");
+  return read_parts(*config, "w.json", {"eos"});
 }
 }  // namespace
 

@@ -8,7 +8,7 @@ namespace {
 Result<workload::EosConfig> read(const std::string& section) {
   const auto config = workload::parse_config(
       R"({"run_id":"r","bootstrap":"10.0.0.1:9092","topics":[{"name":"a"},{"name":"b"}],"eos":)" + section + "}",
-      "w.json");
+      "w.json", {"eos"});
   if (!config) return fail(config.error());
   return workload::read_eos_config(*config, "w.json");
 }

@@ -1,5 +1,5 @@
-#include "workloads/eos/driver.h"
-
+// The `eos` workload of one client host: producers fill the source, workers carry it over to the sink, consumers read
+// both.
 #include "workloads/client/rdkafka_lag.h"
 #include "workloads/eos/sink.h"
 #include "workloads/eos/worker.h"
@@ -27,7 +27,6 @@ std::function<Result<std::int64_t>()> left_to_do(const LogConfig& config, const 
     return lag->ask(kAskMs);
   };
 }
-}  // namespace
 
 HostPlan eos_plan(const LogConfig& config, const EosConfig& eos, client::ClientFamily& family, const std::string& host,
                   Progress& progress) {
@@ -50,5 +49,37 @@ HostPlan eos_plan(const LogConfig& config, const EosConfig& eos, client::ClientF
   };
   return plan;
 }
+
+Result<Workers> read_eos(LogConfig& config, const std::string& where) {
+  const auto own = read_eos_config(config, where);
+  if (!own) return fail(own.error());
+  Workers workers = workers_of(config, *own, eos_plan);
+  workers.send = true;
+  workers.longest_rest_s = own->slow_every_s > 0 ? own->slow_s : 0;
+  workers.group.topics = {own->source};
+  config.produce_to = own->source;
+  return workers;
+}
+
+void modest_eos(LogConfig& config, nlohmann::json& section) {
+  section = modest_members();
+  section.update({{"source", "t"}, {"sink", "t-out"}, {"batch_max", 50}, {"transaction_timeout_ms", 4000}});
+  config.topics.push_back(config.topics.front());
+  config.topics.back().name = "t-out";
+}
+
+void draw_eos(const Random& world, LogConfig&, nlohmann::json& section) {
+  Random random = world.fork("pipeline");
+  section["order"] = one_of<std::string>(random, {"exactly-once", "exactly-once", "exactly-once", "exactly-once",
+                                                  "at-least-once", "at-least-once", "at-most-once", "effectively-once"});
+  section["batch_max"] = one_of(random, {10, 50, 200});  // one by one, a slow network would never be done
+  section["static_members"] = random.chance(1, 4);
+}
+
+}  // namespace
+
+extern const WorkloadKind kEosWorkload{
+    .name = "eos", .about = "workers carry what is produced from a source topic to a sink topic",
+    .read = read_eos, .modest = modest_eos, .odds = 4, .draw = draw_eos};
 
 }  // namespace ordeal::workload

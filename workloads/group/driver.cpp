@@ -1,9 +1,9 @@
-#include "workloads/group/driver.h"
-
+// The `group` workload of one client host: producers fill the topic, members of one group read it.
 #include "workloads/group/member_loop.h"
 #include "workloads/host/client_plan.h"
 
 namespace ordeal::workload {
+namespace {
 
 HostPlan group_plan(const LogConfig& config, const GroupConfig& group, client::ClientFamily& family,
                     const std::string& host, Progress& progress) {
@@ -13,5 +13,30 @@ HostPlan group_plan(const LogConfig& config, const GroupConfig& group, client::C
   plan.workers_send = false;
   return plan;
 }
+
+Result<Workers> read_group(LogConfig& config, const std::string& where) {
+  const auto own = read_group_config(config, where);
+  if (!own) return fail(own.error());
+  return workers_of(config, *own, group_plan);
+}
+
+void modest_group(LogConfig&, nlohmann::json& section) {
+  section = modest_members();
+  section.update({{"leave_every_s", 20}, {"poll_max", 50}, {"fetch_share", 0.1}});
+}
+
+void draw_group(const Random& world, LogConfig&, nlohmann::json& section) {
+  Random random = world.fork("members");
+  section["leave_every_s"] = one_of(random, {0, 8, 20, 40});
+  section["static_share"] = one_of(random, {0.0, 0.3, 1.0});
+  section["commit_share"] = one_of(random, {0.2, 0.5, 1.0});
+  section["poll_max"] = one_of(random, {1, 20, 50, 200});
+}
+
+}  // namespace
+
+extern const WorkloadKind kGroupWorkload{
+    .name = "group", .about = "what is produced is read by members of one group that come and go",
+    .read = read_group, .modest = modest_group, .odds = 2, .draw = draw_group};
 
 }  // namespace ordeal::workload

@@ -2,11 +2,12 @@
 #pragma once
 
 #include <memory>
+#include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
 
-#include "workloads/host/host_drive.h"
 #include "workloads/host/lives.h"
+#include "workloads/host/workload.h"
 
 namespace ordeal::workload {
 
@@ -24,6 +25,20 @@ HostPlan client_plan(const LogConfig& config, const Workload& workload, client::
     return [client](const Stage& stage) { return client->run(stage); };
   };
   return plan;
+}
+
+// `own` is what a workload has read of its section; `plan` is given it.
+template <class Workload, class Plan>
+Workers workers_of(const LogConfig& config, const Workload& own, Plan plan) {
+  Workers workers{.count = own.workers, .group = {own.group, {}}};
+  for (const TopicSpec& topic : config.topics) workers.group.topics.push_back(topic.name);
+  workers.plan = [own, plan](const LogConfig& whole, auto&... more) { return plan(whole, own, more...); };
+  return workers;
+}
+
+inline nlohmann::json modest_members() {
+  return {{"workers", 3},      {"session_timeout_ms", 3000}, {"crash_every_s", 20},
+          {"back_after_s", 2}, {"slow_every_s", 25},         {"slow_s", 6}};
 }
 
 }  // namespace ordeal::workload

@@ -5,20 +5,14 @@
 #include <string>
 #include <vector>
 
-#include "workloads/audit/audit_offsets.h"
-#include "workloads/client/client.h"
-#include "workloads/config/config.h"
-#include "workloads/eos/config.h"
-#include "workloads/group/config.h"
-#include "workloads/host/drive.h"
-#include "workloads/host/host_drive.h"
-#include "workloads/recording/progress.h"
-#include "workloads/register/config.h"
-#include "workloads/txn/config.h"
+#include "workloads/host/workload.h"
 
 namespace ordeal::workload {
 
-bool is_workload(const std::string& name);  // "log", "eos", ..., and "full": several of them beside one another
+std::vector<const WorkloadKind*>& workload_kinds();
+const WorkloadKind* find_workload(const std::string& name);  // null: there is none
+std::vector<std::string> section_names();                    // of those that have workers
+bool is_workload(const std::string& name);                   // also "full": several of them beside one another
 // By the section it has: "log" if it has none.
 std::string workload_name(const LogConfig& config);
 
@@ -26,10 +20,7 @@ std::string workload_name(const LogConfig& config);
 struct Chosen {
   std::string name;
   LogConfig config;
-  EosConfig eos;
-  TxnConfig txn;
-  GroupConfig group;
-  RegisterConfig reg;
+  Workers workers;
   std::vector<std::unique_ptr<Chosen>> parts;  // of `full`
 };
 Result<std::unique_ptr<Chosen>> choose_workload(const std::string& name, LogConfig config, const std::string& where);

@@ -86,7 +86,7 @@ int main(int argc, char** argv) {
     return kExitUsage;
   }
   if (arguments->command == "watch") return run_watch(*arguments, block_signals());
-  const auto config = workload::load_config(arguments->config);
+  const auto config = workload::load_config(arguments->config, workload::section_names());
   if (!config) {
     fmt::print(stderr, "ordeal-workload: {}\n", config.error().text);
     return kExitUsage;

@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 
+#include "workloads/program/kinds.h"
 
 namespace ordeal::workload {
 namespace {
@@ -17,17 +19,6 @@ nlohmann::ordered_json topics_json(const std::vector<TopicSpec>& topics) {
     list.push_back(std::move(one));
   }
   return list;
-}
-
-// Small and quick: several accidents within a simulated minute, and nothing waits for long.
-nlohmann::json modest_section(const std::string& name) {
-  if (name == "register") return {{"workers", 3}, {"crash_every_s", 10}};
-  nlohmann::json section{{"workers", 3},          {"session_timeout_ms", 3000}, {"crash_every_s", 20},
-                         {"back_after_s", 2},     {"slow_every_s", 25},         {"slow_s", 6}};
-  if (name == "eos") section.update({{"source", "t"}, {"sink", "t-out"}, {"batch_max", 50}, {"transaction_timeout_ms", 4000}});
-  if (name == "txn") section.update({{"transaction_timeout_ms", 4000}});
-  if (name == "group") section.update({{"leave_every_s", 20}, {"poll_max", 50}, {"fetch_share", 0.1}});
-  return section;
 }
 
 }  // namespace
@@ -53,18 +44,12 @@ workload::LogConfig modest_workload(int nodes, const std::string& name) {
   config.stop_grace_s = 20;
   config.audit_budget_s = 300;  // small fetches over a slow network take their time
   if (name == "log") return config;
-  config.sections[name] = modest_section(name).dump();
   config.transaction_version = 2;
   config.audit_stable_s = 30;  // longer than a transaction may last, and the look for those that did
   config.poll_interval_ms = 100;
-  if (name == "eos") {
-    config.topics.push_back(topic);
-    config.topics.back().name = "t-out";
-  }
-  if (name == "txn") {
-    config.producers = 0;
-    config.rate = 30;  // transactions
-  }
+  nlohmann::json section;
+  find_workload(name)->modest(config, section);
+  config.sections[name] = section.dump();
   return config;
 }
 
@@ -99,7 +84,7 @@ nlohmann::ordered_json workload_json(const LogConfig& config) {
 
 Result<LogConfig> workload_of(const nlohmann::json& given, int nodes) {
   std::string name = "log";
-  for (const char* other : {"eos", "group", "txn", "register"}) {
+  for (const std::string& other : section_names()) {
     if (!given.contains(other)) continue;
     if (name != "log") return fail(Errc::invalid_argument, fmt::format("workload: both {} and {}", name, other));
     name = other;
@@ -114,7 +99,7 @@ Result<LogConfig> workload_of(const nlohmann::json& given, int nodes) {
   whole["run_id"] = "sim";
   whole["client"] = "native";
   if (!whole.contains("bootstrap")) whole["bootstrap"] = "127.0.0.1:9092";
-  return parse_config(whole.dump(), "workload");
+  return parse_config(whole.dump(), "workload", section_names());
 }
 
 ConfigMap modest_brokers(int nodes) {

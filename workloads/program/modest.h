@@ -9,7 +9,7 @@
 
 namespace ordeal::workload {
 
-// Modest rates: a simulated minute is to cost seconds. `name`: log, eos, group, txn or register.
+// Modest rates: a simulated minute is to cost seconds.
 workload::LogConfig modest_workload(int nodes, const std::string& name = "log");
 
 // The workload under the names of workload.md; run id, addresses and seed, which the trial fills in, are left out.
@@ -21,8 +21,7 @@ ConfigMap modest_brokers(int nodes);
 // faults strike coordinators often, and nobody is waited for long.
 ConfigMap quick_coordinators();
 
-// The modest defaults with `given` over them; a section `eos`, `group`, `txn` or `register` chooses the workload. invalid_argument
-// names the field.
+// The modest defaults with `given` over them; its section chooses the workload. invalid_argument names the field.
 Result<LogConfig> workload_of(const nlohmann::json& given, int nodes);
 
 }  // namespace ordeal::workload

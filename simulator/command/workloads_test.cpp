@@ -1,0 +1,49 @@
+// Adds a made-up workload to the list: the command line takes it, worlds draw it, and its workers run.
+#include <doctest/doctest.h>
+
+#include "simulator/command/arguments.h"
+#include "simulator/command/play.h"
+#include "simulator/search/settings.h"
+#include "workloads/program/kinds.h"
+
+namespace ordeal::sim {
+namespace {
+
+int idlers_woken = 0;
+
+Result<workload::Workers> read_idlers(workload::LogConfig& config, const std::string& /*where*/) {
+  workload::HostPlan plan{.workers = nlohmann::json::parse(config.sections.at("idle")).at("idlers"), .workers_send = false};
+  plan.make_worker = [](std::int32_t, workload::RecorderPtr into) {
+    return [recorder = std::shared_ptr(std::move(into))](const workload::Stage&) {
+      ++idlers_woken;
+      return recorder->close();
+    };
+  };
+  return workload::Workers{.count = plan.workers, .plan = [plan](auto&...) { return plan; }};
+}
+
+constexpr workload::WorkloadKind kIdleWorkload{
+    .name = "idle", .about = "workers that do nothing", .read = read_idlers,
+    .modest = [](workload::LogConfig&, nlohmann::json& section) { section["idlers"] = 1; }, .odds = 10,
+    .draw = [](const Random&, workload::LogConfig&, nlohmann::json& section) { section["idlers"] = 3; }};
+
+struct WithIdlers {
+  WithIdlers() { workload::workload_kinds().push_back(&kIdleWorkload); }
+  ~WithIdlers() { workload::workload_kinds().pop_back(); }
+};
+
+TEST_CASE_FIXTURE(WithIdlers, "a made-up workload is named, drawn and played") {
+  std::array words{"ordeal-sim", "--workload", "idle", "--time", "3s", "--small"};
+  Arguments arguments;
+  REQUIRE(parse_arguments(words.size(), words.data(), arguments) == "");
+  const auto played = play(draw_world(1, arguments.world), {});
+  REQUIRE(played.has_value());
+  CHECK_MESSAGE(played->trial.trouble.empty(), played->trial.trouble);
+  CHECK(idlers_woken == 3);
+  std::set<std::string> drawn;
+  for (std::uint64_t seed = 0; seed < 100; ++seed) drawn.insert(draw_workload(Random(seed), ""));
+  CHECK(drawn.contains("idle"));
+}
+
+}  // namespace
+}  // namespace ordeal::sim
