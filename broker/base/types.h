@@ -57,6 +57,13 @@ struct Uuid {
   static bool parse(std::string_view text, Uuid& out);  // false if `text` is not 22 characters of base64url
 };
 
+// A leader epoch and where it ends (exclusive); epoch none when the log knows no epoch that old.
+struct EpochEnd {
+  LeaderEpoch epoch = kNoEpoch;
+  Offset end = kNoOffset;
+  auto operator<=>(const EpochEnd&) const = default;
+};
+
 struct TopicPartition {
   std::string topic;
   PartitionId partition = 0;

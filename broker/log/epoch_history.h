@@ -19,13 +19,6 @@ struct EpochEntry {
   bool operator==(const EpochEntry&) const = default;
 };
 
-// The answer of OffsetsForLeaderEpoch: kNoEpoch, kNoOffset when it cannot be known.
-struct EpochEnd {
-  LeaderEpoch epoch = kNoEpoch;
-  Offset end = kNoOffset;  // exclusive
-  bool operator==(const EpochEnd&) const = default;
-};
-
 class EpochHistory {
  public:
   // Returns true if the history changed. An epoch not above the latest one changes nothing.

@@ -77,12 +77,23 @@ struct QuorumStatus {
   std::vector<NodeId> voters;
 };
 
-class Node {
+// The metadata plane as a handler sees it; the calls mean what they mean in Node.
+class Metadata {
+ public:
+  virtual ~Metadata() = default;
+  virtual ImagePtr image() const = 0;
+  virtual env::Signal& image_changed() = 0;
+  virtual NodeId controller_id() const = 0;
+  virtual BrokerEpoch broker_epoch() const = 0;
+  virtual env::Task<Result<ControllerResponse>> call_controller(ControllerRequest request, Instant deadline) = 0;
+};
+
+class Node final : public Metadata {
  public:
   // Everything passed by reference must outlive the node's tasks, that is, until stop() returned or the node's
   // scheduler dropped them (a simulated kill).
   Node(env::Env& env, NodeConfig config, kv::KvStore& store, const mutation::Switches& switches);
-  ~Node();
+  ~Node() override;
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
 
@@ -93,8 +104,8 @@ class Node {
   env::Task<> stop();
 
   // The last applied image; never null after start(). Hold the pointer for as long as you need one view.
-  ImagePtr image() const;
-  env::Signal& image_changed();  // notified after each new image
+  ImagePtr image() const override;
+  env::Signal& image_changed() override;  // notified after each new image
 
   // The broker serves its listeners from now on: the controller may unfence it once its metadata caught up.
   void set_ready();
@@ -106,10 +117,10 @@ class Node {
 
   // This broker's epoch of its current registration; -1 before the first. Goes with every AlterPartition,
   // AllocateProducerIds and follower fetch.
-  BrokerEpoch broker_epoch() const;
+  BrokerEpoch broker_epoch() const override;
   // As the applied image has it (true before registration).
   bool fenced() const;
-  NodeId controller_id() const;  // the Raft leader as far as known here; kNoNode
+  NodeId controller_id() const override;  // the Raft leader as far as known here; kNoNode
   bool is_active_controller() const;
   QuorumStatus quorum() const;
 
@@ -117,7 +128,7 @@ class Node {
   // A request may have taken effect although an error is returned. However often it was sent, it takes effect once, and
   // the answer is that of the first time (control_answers.h).
   // Errors: timed_out, closed (stopping). Kafka error codes are in the response's body.
-  env::Task<Result<ControllerResponse>> call_controller(ControllerRequest request, Instant deadline);
+  env::Task<Result<ControllerResponse>> call_controller(ControllerRequest request, Instant deadline) override;
 
  private:
   class Impl;

@@ -70,7 +70,7 @@ void admit_follower(Slot& slot, const FetchPartition& asked, const FetchParams& 
   describe(slot, params);
   if (verdict.diverging) {
     slot.settled = true;
-    slot.result.diverging = DivergingEpoch{verdict.diverging->epoch, verdict.diverging->end};
+    slot.result.diverging = verdict.diverging;
   }
 }
 
@@ -79,12 +79,12 @@ void admit_consumer(Slot& slot, const FetchPartition& asked, const FetchParams& 
   const ErrorCode error = replica.partition().check_leader(asked.current_leader_epoch, params.in_session);
   if (error != ErrorCode::none) return refuse(slot, error, leader);
   if (asked.last_fetched_epoch != kNoEpoch) {
-    const log::EpochEnd end = replica.log().end_offset_for_epoch(asked.last_fetched_epoch);
+    const EpochEnd end = replica.log().end_offset_for_epoch(asked.last_fetched_epoch);
     if (end.epoch == kNoEpoch) return out_of_range(slot);
     if (end.epoch < asked.last_fetched_epoch || end.end < asked.fetch_offset) {
       describe(slot, params);
       slot.settled = true;
-      slot.result.diverging = DivergingEpoch{end.epoch, end.end};
+      slot.result.diverging = end;
       return;
     }
   }

@@ -244,7 +244,7 @@ env::Task<std::vector<EpochAnswer>> ReplicaManager::offset_for_leader_epoch(std:
       result.error = found.replica->partition().check_leader(query.current_leader_epoch);
     }
     if (result.error == ErrorCode::none) {
-      const log::EpochEnd end = found.replica->log().end_offset_for_epoch(query.leader_epoch);
+      const EpochEnd end = found.replica->log().end_offset_for_epoch(query.leader_epoch);
       result.leader_epoch = end.epoch;
       result.end_offset = end.end;
     }

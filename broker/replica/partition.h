@@ -51,13 +51,6 @@ struct LogEnds {
   Offset written = end;  // the rest is still in the memory of the process
 };
 
-// A leader epoch and where it ends (exclusive); epoch none when the log knows no epoch that old.
-struct EpochEnd {
-  LeaderEpoch epoch = kNoEpoch;
-  Offset end = kNoOffset;
-  auto operator<=>(const EpochEnd&) const = default;
-};
-
 struct RoleChange {
   bool new_epoch = false;    // a new leader epoch began (or the first role was taken)
   bool isr_changed = false;  // the committed ISR or its partition epoch moved

@@ -267,7 +267,7 @@ void Replica::on_high_watermark() {
 }
 
 FetchVerdict Replica::on_follower_fetch(const FollowerFetch& fetch) {
-  const EpochEnd asked = to_decider(log_->end_offset_for_epoch(fetch.last_fetched_epoch));
+  const EpochEnd asked = log_->end_offset_for_epoch(fetch.last_fetched_epoch);
   const FetchVerdict verdict = partition_.on_follower_fetch(fetch, asked, ends_, context_.env.scheduler.now());
   if (verdict.hw_advanced) on_high_watermark();
   if (verdict.isr_proposed) context_.isr_proposed(shared_from_this());

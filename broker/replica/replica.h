@@ -22,7 +22,6 @@
 
 namespace ordeal::replica {
 
-inline EpochEnd to_decider(const log::EpochEnd& end) { return {end.epoch, end.end}; }
 inline LogEnds ends_of(const log::PartitionLog& log) { 
   return {log.log_start(), log.flushed_end(), log.log_end(), log.written_end()};
 }

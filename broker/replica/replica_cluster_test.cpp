@@ -134,7 +134,7 @@ env::Task<Bytes> TestNode::answer(Slice frame) {
     data.high_watermark = results[i].high_watermark;
     data.last_stable_offset = results[i].last_stable_offset;
     data.log_start_offset = results[i].log_start_offset;
-    if (results[i].diverging) data.diverging_epoch = {results[i].diverging->epoch, results[i].diverging->end_offset};
+    if (results[i].diverging) data.diverging_epoch = {results[i].diverging->epoch, results[i].diverging->end};
     data.current_leader = {results[i].current_leader.leader, results[i].current_leader.epoch};
     data.records = results[i].records;
     response.responses.push_back({params.partitions[i].at.topic, params.partitions[i].at.topic_id, {}});

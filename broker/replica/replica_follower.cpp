@@ -68,7 +68,7 @@ env::Task<Status> Replica::truncate_diverging(EpochEnd leader, LeaderEpoch epoch
   Status done;
   if (!retired_ && partition_.may_cut(epoch, offset, log_->log_end())) {
     ORDEAL_MARK("replica.cut_by_epoch");
-    const Offset to = divergence_point(leader, to_decider(log_->end_offset_for_epoch(leader.epoch)), ends_);
+    const Offset to = divergence_point(leader, log_->end_offset_for_epoch(leader.epoch), ends_);
     done = co_await cut(to);
     if (!done) fail(done.error());
   }

@@ -107,17 +107,12 @@ struct AbortedTransaction {
   Offset first_offset = 0;
 };
 
-struct DivergingEpoch {
-  LeaderEpoch epoch = kNoEpoch;
-  Offset end_offset = kNoOffset;
-};
-
 struct FetchResult {
   wire::ErrorCode error = wire::ErrorCode::none;
   Offset high_watermark = kNoOffset;
   Offset last_stable_offset = kNoOffset;
   Offset log_start_offset = kNoOffset;                     // set with OFFSET_OUT_OF_RANGE too
-  std::optional<DivergingEpoch> diverging;                 // then there are no records
+  std::optional<EpochEnd> diverging;                 // then there are no records
   CurrentLeader current_leader;                            // set with NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH
   std::optional<std::vector<AbortedTransaction>> aborted;  // read_committed only; null otherwise
   Slice records;                                           // whole batches; the first may begin before fetch_offset
@@ -246,11 +241,26 @@ struct ControllerLink {
 };
 ControllerLink controller_link(meta::Node& node);  // the node must outlive the link
 
-class ReplicaManager {
+// The replicated logs; the calls mean what they mean in ReplicaManager. Appends take effect in the order of
+// the calls: append() reaches the log before it first suspends.
+class Partitions {
+ public:
+  virtual ~Partitions() = default;
+  virtual env::Task<std::vector<AppendResult>> append(AppendParams params) = 0;
+  virtual env::Task<std::vector<FetchResult>> fetch(FetchParams params) = 0;
+  virtual env::Task<std::vector<ListOffsetsResult>> list_offsets(std::vector<ListOffsetsQuery> queries) = 0;
+  virtual env::Task<std::vector<EpochAnswer>> offset_for_leader_epoch(std::vector<EpochQuery> queries) = 0;
+  virtual env::Task<std::vector<DeleteRecordsResult>> delete_records(std::vector<DeleteRecordsQuery> queries, Instant deadline) = 0;
+  virtual VerificationStart begin_verification(const VerificationQuery& query) = 0;
+  virtual std::vector<ProducersAnswer> describe_producers(const std::vector<PartitionRef>& partitions) const = 0;
+  virtual std::vector<PartitionStatus> status() const = 0;  // by topic and partition
+};
+
+class ReplicaManager final : public Partitions {
  public:
   // All references must outlive the manager. Typically: ReplicaManager(env, switches, controller_link(node), options).
   ReplicaManager(env::Env& env, const mutation::Switches& switches, ControllerLink controller, Options options);
-  ~ReplicaManager();
+  ~ReplicaManager() override;
   ReplicaManager(const ReplicaManager&) = delete;
   ReplicaManager& operator=(const ReplicaManager&) = delete;
 
@@ -267,21 +277,21 @@ class ReplicaManager {
   env::Task<> stop();
 
   // Results in the order of the requests. acks=0 resolves at once after the append.
-  env::Task<std::vector<AppendResult>> append(AppendParams params);
-  env::Task<std::vector<FetchResult>> fetch(FetchParams params);
-  env::Task<std::vector<ListOffsetsResult>> list_offsets(std::vector<ListOffsetsQuery> queries);
-  env::Task<std::vector<EpochAnswer>> offset_for_leader_epoch(std::vector<EpochQuery> queries);
+  env::Task<std::vector<AppendResult>> append(AppendParams params) override;
+  env::Task<std::vector<FetchResult>> fetch(FetchParams params) override;
+  env::Task<std::vector<ListOffsetsResult>> list_offsets(std::vector<ListOffsetsQuery> queries) override;
+  env::Task<std::vector<EpochAnswer>> offset_for_leader_epoch(std::vector<EpochQuery> queries) override;
 
   // For what this node writes itself, as the leader (local_log.h). Good as long as the manager.
   LocalLog& local_log();
 
   // Returns when every live replica has deleted what was asked for, or at the deadline.
-  env::Task<std::vector<DeleteRecordsResult>> delete_records(std::vector<DeleteRecordsQuery> queries, Instant deadline);
+  env::Task<std::vector<DeleteRecordsResult>> delete_records(std::vector<DeleteRecordsQuery> queries, Instant deadline) override;
 
-  VerificationStart begin_verification(const VerificationQuery& query);
-  std::vector<ProducersAnswer> describe_producers(const std::vector<PartitionRef>& partitions) const;
+  VerificationStart begin_verification(const VerificationQuery& query) override;
+  std::vector<ProducersAnswer> describe_producers(const std::vector<PartitionRef>& partitions) const override;
 
-  std::vector<PartitionStatus> status() const;  // by topic and partition
+  std::vector<PartitionStatus> status() const override;  // by topic and partition
   std::optional<PartitionStatus> status(const TopicPartition& at) const;
   std::size_t leading() const;  // how many partitions this node leads: controlled shutdown waits for zero
 

@@ -11,56 +11,6 @@
 
 namespace ordeal::server {
 
-class Broker::NodeMetadata final : public Metadata {
- public:
-  explicit NodeMetadata(meta::Node& node) : node_(node) {}
-  meta::ImagePtr image() const override { return node_.image(); }
-  env::Signal& image_changed() override { return node_.image_changed(); }
-  NodeId controller_id() const override { return node_.controller_id(); }
-  BrokerEpoch broker_epoch() const override { return node_.broker_epoch(); }
-  env::Task<Result<meta::ControllerResponse>> call_controller(meta::ControllerRequest request,
-                                                              Instant deadline) override {
-    return node_.call_controller(std::move(request), deadline);
-  }
-
- private:
-  meta::Node& node_;
-};
-
-class Broker::ReplicaPartitions final : public Partitions {
- public:
-  explicit ReplicaPartitions(replica::ReplicaManager& manager) : manager_(manager) {}
-  env::Task<std::vector<replica::AppendResult>> append(replica::AppendParams params) override {
-    return manager_.append(std::move(params));
-  }
-  env::Task<std::vector<replica::FetchResult>> fetch(replica::FetchParams params) override {
-    return manager_.fetch(std::move(params));
-  }
-  env::Task<std::vector<replica::ListOffsetsResult>> list_offsets(
-      std::vector<replica::ListOffsetsQuery> queries) override {
-    return manager_.list_offsets(std::move(queries));
-  }
-  env::Task<std::vector<replica::EpochAnswer>> offset_for_leader_epoch(
-      std::vector<replica::EpochQuery> queries) override {
-    return manager_.offset_for_leader_epoch(std::move(queries));
-  }
-  env::Task<std::vector<replica::DeleteRecordsResult>> delete_records(std::vector<replica::DeleteRecordsQuery> queries,
-                                                                      Instant deadline) override {
-    return manager_.delete_records(std::move(queries), deadline);
-  }
-  replica::VerificationStart begin_verification(const replica::VerificationQuery& query) override {
-    return manager_.begin_verification(query);
-  }
-  std::vector<replica::ProducersAnswer> describe_producers(
-      const std::vector<replica::PartitionRef>& partitions) const override {
-    return manager_.describe_producers(partitions);
-  }
-  std::vector<replica::PartitionStatus> status() const override { return manager_.status(); }
-
- private:
-  replica::ReplicaManager& manager_;
-};
-
 namespace {
 
 constexpr const char* kViewFolder = "/__coordinator_view";  // in the log directory
@@ -232,10 +182,8 @@ env::Task<Status> Broker::bring_up() {
   node_ = std::make_unique<meta::Node>(env_, std::move(node), *store_, switches_);
   replicas_ =
       std::make_unique<replica::ReplicaManager>(env_, switches_, replica::controller_link(*node_), replica_options());
-  metadata_ = std::make_unique<NodeMetadata>(*node_);
-  partitions_ = std::make_unique<ReplicaPartitions>(*replicas_);
-  producer_ids_ = std::make_unique<ProducerIds>(env_.scheduler, *metadata_, config_.node_id);
-  services_ = std::make_unique<Services>(Services{env_, config_, *metadata_, *partitions_, *producer_ids_});
+  producer_ids_ = std::make_unique<ProducerIds>(env_.scheduler, *node_, config_.node_id);
+  services_ = std::make_unique<Services>(Services{env_, config_, *node_, *replicas_, *producer_ids_});
   services_->switches = &switches_;
   coordinators_ = std::make_unique<Coordinators>(*services_, replicas_->local_log(), switches_,
                                                  coord::View::Storage{view_store_.get(), fatal_});

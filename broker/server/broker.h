@@ -53,8 +53,6 @@ class Broker {
   Endpoint local(const std::string& listener) const;  // the address really listened on
 
  private:
-  class NodeMetadata;
-  class ReplicaPartitions;
 
   env::Task<Status> bring_up();
   env::Task<Status> open_stores(meta::NodeConfig& node);
@@ -77,8 +75,6 @@ class Broker {
   std::unique_ptr<kv::KvStore> view_store_;
   std::unique_ptr<meta::Node> node_;
   std::unique_ptr<replica::ReplicaManager> replicas_;
-  std::unique_ptr<Metadata> metadata_;
-  std::unique_ptr<Partitions> partitions_;
   std::unique_ptr<ProducerIds> producer_ids_;
   std::unique_ptr<Services> services_;
   std::unique_ptr<Coordinators> coordinators_;

@@ -217,7 +217,7 @@ TEST_CASE("Fetch: what partitions answer, replicas only on their listener, read_
   CHECK(data.records->view.size() == 3);
   CHECK(data.aborted_transactions->at(0).producer_id == 5);
   world.partitions->fetch_result = {};
-  world.partitions->fetch_result.diverging = replica::DivergingEpoch{2, 8};
+  world.partitions->fetch_result.diverging = EpochEnd{2, 8};
   const auto diverged = ask(world, 12, request).responses.at(0).partitions.at(0);
   CHECK_FALSE(diverged.aborted_transactions.has_value());
   CHECK(diverged.records.has_value());  // empty, not null

@@ -29,36 +29,8 @@ class Verifier;
 
 namespace ordeal::server {
 
-// The metadata plane as a handler sees it; the calls mean what they mean in meta::Node.
-class Metadata {
- public:
-  virtual ~Metadata() = default;
-  virtual meta::ImagePtr image() const = 0;
-  virtual env::Signal& image_changed() = 0;
-  virtual NodeId controller_id() const = 0;
-  virtual BrokerEpoch broker_epoch() const = 0;
-  virtual env::Task<Result<meta::ControllerResponse>> call_controller(meta::ControllerRequest request,
-                                                                      Instant deadline) = 0;
-};
-
-// The replicated logs; the calls mean what they mean in replica::ReplicaManager. Appends take effect in the order of
-// the calls: append() reaches the log before it first suspends.
-class Partitions {
- public:
-  virtual ~Partitions() = default;
-  virtual env::Task<std::vector<replica::AppendResult>> append(replica::AppendParams params) = 0;
-  virtual env::Task<std::vector<replica::FetchResult>> fetch(replica::FetchParams params) = 0;
-  virtual env::Task<std::vector<replica::ListOffsetsResult>> list_offsets(
-      std::vector<replica::ListOffsetsQuery> queries) = 0;
-  virtual env::Task<std::vector<replica::EpochAnswer>> offset_for_leader_epoch(
-      std::vector<replica::EpochQuery> queries) = 0;
-  virtual env::Task<std::vector<replica::DeleteRecordsResult>> delete_records(
-      std::vector<replica::DeleteRecordsQuery> queries, Instant deadline) = 0;
-  virtual replica::VerificationStart begin_verification(const replica::VerificationQuery& query) = 0;
-  virtual std::vector<replica::ProducersAnswer> describe_producers(
-      const std::vector<replica::PartitionRef>& partitions) const = 0;
-  virtual std::vector<replica::PartitionStatus> status() const = 0;  // by topic and partition
-};
+using meta::Metadata;
+using replica::Partitions;
 
 class ProducerIds;
 

@@ -44,7 +44,7 @@ struct MessageSeen {
   std::int64_t correlation = 0;
   std::uint64_t bytes = 0;  // with the length in front
   std::uint64_t connection = 0;
-  Told told;         // partitions and words, from its body
+  MessageText told;         // partitions and words, from its body
   std::string lost;  // why it never arrived
   std::string note;  // what a fault did to it on its way
 };

@@ -1,47 +1,6 @@
 #include "broker/simulated/sim_trace.h"
 
-#include <nlohmann/json.hpp>
-
 namespace ordeal::sim {
-
-namespace {
-const char* severity_name(Severity severity) {
-  switch (severity) {
-    case Severity::debug:
-      return "debug";
-    case Severity::info:
-      return "info";
-    case Severity::warn:
-      return "warn";
-    case Severity::error:
-      return "error";
-  }
-  return "error";
-}
-}  // namespace
-
-std::optional<std::int64_t> TraceEvent::number(std::string_view key) const {
-  for (const auto& [name, value] : fields)
-    if (name == key && std::holds_alternative<std::int64_t>(value)) return std::get<std::int64_t>(value);
-  return std::nullopt;
-}
-
-std::optional<std::string> TraceEvent::text(std::string_view key) const {
-  for (const auto& [name, value] : fields)
-    if (name == key && std::holds_alternative<std::string>(value)) return std::get<std::string>(value);
-  return std::nullopt;
-}
-
-std::string TraceEvent::to_json() const {
-  nlohmann::ordered_json line;
-  line["t"] = at.time_since_epoch().count();
-  line["w"] = wall_ms;
-  line["n"] = node;
-  line["s"] = severity_name(severity);
-  line["k"] = kind;
-  for (const auto& [name, value] : fields) std::visit([&, key = name](const auto& v) { line[key] = v; }, value);
-  return line.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
-}
 
 void TraceLog::add(TraceEvent event) {
   const SimLoop::Aside own(loop_);

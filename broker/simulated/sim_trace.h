@@ -11,24 +11,11 @@
 #include <variant>
 #include <vector>
 
-#include "broker/base/trace.h"
+#include "broker/base/trace_event.h"
 #include "broker/base/types.h"
 #include "broker/simulated/sim_executor.h"
 
 namespace ordeal::sim {
-
-struct TraceEvent {
-  Instant at{};
-  WallMs wall_ms = 0;
-  NodeId node = kNoNode;
-  Severity severity = Severity::info;
-  std::string kind;
-  std::vector<std::pair<std::string, std::variant<std::int64_t, std::string>>> fields;
-
-  std::optional<std::int64_t> number(std::string_view key) const;
-  std::optional<std::string> text(std::string_view key) const;  // text fields only
-  std::string to_json() const;                                  // one line, the format of a broker's trace file
-};
 
 class TraceLog {
  public:

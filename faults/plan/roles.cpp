@@ -11,14 +11,7 @@ namespace ordeal::plan {
 namespace {
 
 std::int64_t number(const TraceEvent& event, std::string_view field, std::int64_t otherwise) {
-  const auto found = event.fields.find(field);
-  if (found == event.fields.end()) return otherwise;
-  return parse_int<std::int64_t>(found->second).value_or(otherwise);
-}
-
-std::string word(const TraceEvent& event, std::string_view field) {
-  const auto found = event.fields.find(field);
-  return found == event.fields.end() ? std::string() : found->second;
+  return parse_int<std::int64_t>(event.word(field)).value_or(otherwise);
 }
 
 std::set<std::string> node_set(std::string_view list) {
@@ -32,10 +25,10 @@ std::set<std::string> node_set(std::string_view list) {
 }
 
 std::string field_value(const TraceEvent& event, std::string_view field) {
-  if (field == "isr_size") return std::to_string(node_set(word(event, "isr")).size());
+  if (field == "isr_size") return std::to_string(node_set(event.word("isr")).size());
   if (field == "node") return node_name(event.node);
   if (field == "n") return std::to_string(event.node);
-  return word(event, field);
+  return event.word(field);
 }
 
 bool holds(const FieldTest& test, const std::string& actual) {
@@ -75,7 +68,7 @@ std::optional<RoleChange> observe_controller(const TraceEvent& event, WorldView&
 }
 
 std::optional<RoleChange> observe_partition(const TraceEvent& event, WorldView& view) {
-  const std::string topic = word(event, "topic");
+  const std::string topic = event.word("topic");
   const auto index = static_cast<PartitionId>(number(event, "partition", -1));
   if (topic.empty() || index < 0) return std::nullopt;
   PartitionRole& role = view.partitions[{topic, index}];
@@ -94,7 +87,7 @@ std::optional<RoleChange> observe_partition(const TraceEvent& event, WorldView& 
     role.leader = node;
     role.leader_epoch = epoch;
     role.partition_epoch = partition_epoch;
-    role.isr = node_set(word(event, "isr"));
+    role.isr = node_set(event.word("isr"));
     role.replicas.insert(role.isr.begin(), role.isr.end());
   }
   if (role.leader == before) return std::nullopt;
@@ -105,7 +98,7 @@ void observe_voters(const TraceEvent& event, WorldView& view) {
   const std::int64_t index = number(event, "index", -1);
   if (index < view.voters_index) return;
   view.voters_index = index;
-  view.voters = node_set(word(event, "voters"));
+  view.voters = node_set(event.word("voters"));
 }
 
 }  // namespace
@@ -120,13 +113,15 @@ Result<TraceEvent> parse_trace_line(std::string_view line) {
     if (key == "k") {
       event.kind = value.get<std::string>();
     } else if (key == "t" && value.is_number_integer()) {
-      event.time_ns = value.get<std::int64_t>();
+      event.at = Instant(Duration(value.get<std::int64_t>()));
     } else if (key == "n" && value.is_number_integer()) {
       event.node = value.get<NodeId>();
+    } else if (value.is_number_integer()) {
+      event.fields.emplace_back(key, value.get<std::int64_t>());
     } else if (value.is_string()) {
-      event.fields[key] = value.get<std::string>();
+      event.fields.emplace_back(key, value.get<std::string>());
     } else {
-      event.fields[key] = value.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+      event.fields.emplace_back(key, value.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
     }
   }
   return event;

@@ -11,18 +11,11 @@
 #include <string>
 #include <vector>
 
+#include "broker/base/trace_event.h"
 #include "broker/base/types.h"
 #include "faults/plan/plan.h"
 
 namespace ordeal::plan {
-
-// One trace event, with every field as text ("leader_epoch" -> "5").
-struct TraceEvent {
-  std::int64_t time_ns = 0;
-  NodeId node = kNoNode;
-  std::string kind;
-  std::map<std::string, std::string, std::less<>> fields;
-};
 
 // One line of a trace.jsonl. Errc::corrupt when it is not a trace event.
 Result<TraceEvent> parse_trace_line(std::string_view line);

@@ -280,18 +280,18 @@ void Nemesis::poll_traces() {
   }
 }
 
-void Nemesis::observe(const plan::TraceEvent& event) {
+void Nemesis::observe(const TraceEvent& event) {
   if (event.kind == "trace.dropped") {
     ++lost_trace_events_;
     journal_.event("trace.dropped", {{"node", event.node}});
   }
   if (const auto change = plan::RoleTracker::observe(event, world_.view)) {
-    injector_.role_changed(change->role, event.time_ns);
+    injector_.role_changed(change->role, event.at.time_since_epoch().count());
     journal_.event("role.change", {{"role", change->role},
                                    {"from", change->from},
                                    {"to", change->to},
                                    {"epoch", change->epoch},
-                                   {"at", event.time_ns}});
+                                   {"at", event.at.time_since_epoch().count()}});
   }
   if (plan_) plan_->observe(event);
   if (script_) script_->observe(event);

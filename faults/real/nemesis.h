@@ -57,7 +57,7 @@ class Nemesis {
 
   void follow(const json& traces);
   void poll_traces();
-  void observe(const plan::TraceEvent& event);
+  void observe(const TraceEvent& event);
   void when_healed(std::vector<std::string> ids, std::function<void()> done);
   void poll_converge(const json& re, Instant start, Instant deadline);
   void reply_on_exit(const std::string& id, const json& re, Duration timeout, bool kill_late);

@@ -25,9 +25,9 @@ void PlanRun::advance() {
 
 void PlanRun::operations(std::int64_t completed) { perform(conductor_.operations(elapsed(), completed)); }
 
-void PlanRun::observe(const plan::TraceEvent& event) {
+void PlanRun::observe(const TraceEvent& event) {
   // Traces are read from their beginning; what happened before the plan started triggers nothing.
-  if (Instant(Duration(event.time_ns)) >= start_) perform(conductor_.observe(elapsed(), event));
+  if (event.at >= start_) perform(conductor_.observe(elapsed(), event));
 }
 
 std::optional<Instant> PlanRun::next_deadline() const {

@@ -18,7 +18,7 @@ class PlanRun {
 
   void advance();
   void operations(std::int64_t completed);
-  void observe(const plan::TraceEvent& event);
+  void observe(const TraceEvent& event);
   std::optional<Instant> next_deadline() const;
   // Heals all, begins nothing more; `done` once everything is healed.
   void stop(std::function<void()> done);

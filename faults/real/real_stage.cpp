@@ -40,8 +40,8 @@ Status RealStage::make_whole() {
   return order({{"verb", "clients"}, {"paused", false}});
 }
 
-void RealStage::observe(const plan::TraceEvent& event) {
-  if (Instant(Duration(event.time_ns)) >= began_) sight_.observe(event);
+void RealStage::observe(const TraceEvent& event) {
+  if (event.at >= began_) sight_.observe(event);
 }
 
 Status RealStage::pass(Duration time) {

@@ -22,7 +22,7 @@ class RealStage final : private scenario::Stage {
   Status play(const scenario::Scenario& scenario);
   void interrupt() { interrupted_ = true; }  // play() ends at its next wait
   Status make_whole();                       // afterwards: heals every fault, and lets producers go on
-  void observe(const plan::TraceEvent& event);
+  void observe(const TraceEvent& event);
 
  private:
   Status pass(Duration time) override;

@@ -11,7 +11,7 @@ class StateSight {
   explicit StateSight(const plan::WorldView& view) : view_(view) {}
 
   void take(std::string_view line);  // of a state file
-  void observe(const plan::TraceEvent& event) { events_[event.kind].push_back(event); }
+  void observe(const TraceEvent& event) { events_[event.kind].push_back(event); }
   void started(const std::string& host, Instant at) { hosts_[host].started = at; }  // what it told before is void
 
   [[nodiscard]] Result<plan::Value> ask(std::string_view function, std::span<const plan::Value> arguments) const;
@@ -30,7 +30,7 @@ class StateSight {
 
   const plan::WorldView& view_;
   std::map<std::string, HostState> hosts_;
-  std::map<std::string, std::vector<plan::TraceEvent>> events_;
+  std::map<std::string, std::vector<TraceEvent>> events_;
 };
 
 }  // namespace ordeal::nemesis

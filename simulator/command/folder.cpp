@@ -149,12 +149,12 @@ Json message_json(const MessageSeen& seen, int nodes) {
             {"id", seen.correlation},
             {"c", seen.connection},
             {"bytes", seen.bytes}};
-  const Told& told = seen.told;
+  const MessageText& told = seen.told;
   const std::string say = told.parts.size() > 1 ? told.say : sentence(told);
-  for (const Told::Part& part : told.parts) line["p"].push_back(part.partition);
+  for (const MessageText::Part& part : told.parts) line["p"].push_back(part.partition);
   if (!say.empty()) line["say"] = say;
   if (told.parts.size() > 1 && std::ranges::any_of(told.parts, [](const auto& part) { return !part.words.empty(); }))
-    for (const Told::Part& part : told.parts) line["each"].push_back(part.words);
+    for (const MessageText::Part& part : told.parts) line["each"].push_back(part.words);
   if (!seen.lost.empty()) line["lost"] = seen.lost;
   if (!seen.note.empty()) line["note"] = seen.note;
   return line;

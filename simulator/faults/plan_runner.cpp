@@ -13,15 +13,6 @@ namespace {
 
 constexpr Duration kPoll{5'000'000};
 
-plan::TraceEvent to_plan(const TraceEvent& event) {
-  plan::TraceEvent out{event.at.time_since_epoch().count(), event.node, event.kind, {}};
-  for (const auto& [name, value] : event.fields) {
-    const auto* number = std::get_if<std::int64_t>(&value);
-    out.fields[name] = number != nullptr ? std::to_string(*number) : std::get<std::string>(value);
-  }
-  return out;
-}
-
 }  // namespace
 
 std::string FaultEvent::to_json() const {
@@ -89,10 +80,9 @@ void PlanRunner::revive() {
 // Called inside the emitting node's step: what follows from the event happens between steps.
 void PlanRunner::observe(const TraceEvent& event) {
   if (event.kind == "broker.ready") ready_[event.node] = world_.incarnation(event.node);
-  const plan::TraceEvent translated = to_plan(event);
-  plan::RoleTracker::observe(translated, view_);
+  plan::RoleTracker::observe(event, view_);
   if (!started_) return;
-  std::vector<plan::Action> actions = conductor_.observe(elapsed(), translated);
+  std::vector<plan::Action> actions = conductor_.observe(elapsed(), event);
   if (actions.empty()) {
     arm();
     return;

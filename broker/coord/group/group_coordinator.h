@@ -66,7 +66,8 @@ class GroupCoordinator {
   env::Task<wire::LeaveGroupResponse> leave(wire::LeaveGroupRequest request, std::int16_t version);
 
   env::Task<wire::OffsetCommitResponse> commit(wire::OffsetCommitRequest request, std::int16_t version);
-  env::Task<wire::TxnOffsetCommitResponse> commit(wire::TxnOffsetCommitRequest request, std::int16_t version);
+  env::Task<wire::TxnOffsetCommitResponse> commit_in_transaction(
+      wire::TxnOffsetCommitRequest request, std::int16_t version);
   env::Task<wire::OffsetFetchResponse> fetch(wire::OffsetFetchRequest request, std::int16_t version);
   env::Task<wire::OffsetDeleteResponse> delete_offsets(wire::OffsetDeleteRequest request);
 

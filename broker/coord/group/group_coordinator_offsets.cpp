@@ -110,8 +110,8 @@ env::Task<wire::OffsetCommitResponse> GroupCoordinator::commit(wire::OffsetCommi
   co_return response;
 }
 
-env::Task<wire::TxnOffsetCommitResponse> GroupCoordinator::commit(wire::TxnOffsetCommitRequest request,
-                                                                  std::int16_t version) {
+env::Task<wire::TxnOffsetCommitResponse> GroupCoordinator::commit_in_transaction(
+      wire::TxnOffsetCommitRequest request, std::int16_t version) {
   using Response = wire::TxnOffsetCommitResponse;
   const auto all = request.topics;
   const PartitionId shard = partition_of(request.group_id);

@@ -49,7 +49,7 @@ FetchedPartition to_answer(std::int32_t index, replica::FetchResult result) {
   answer.high_watermark = result.high_watermark;
   answer.last_stable_offset = result.last_stable_offset;
   answer.log_start_offset = result.log_start_offset;
-  if (result.diverging) answer.diverging_epoch = {result.diverging->epoch, result.diverging->end_offset};
+  if (result.diverging) answer.diverging_epoch = {result.diverging->epoch, result.diverging->end};
   if (result.current_leader.epoch != kNoEpoch) {
     answer.current_leader = {result.current_leader.leader, result.current_leader.epoch};
   }

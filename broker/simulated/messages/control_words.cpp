@@ -65,7 +65,7 @@ std::string topics_outcome(const Topics& topics, std::string_view good) {
 
 }  // namespace
 
-Told ControlWords::tell(std::uint64_t connection, ByteView frame) {
+MessageText ControlWords::tell(std::uint64_t connection, ByteView frame) {
   Envelope envelope;
   const ByteView body = frame.size() < kControlLength ? ByteView{} : frame.subspan(kControlLength);
   if (!envelope.ParseFromArray(body.data(), static_cast<int>(body.size()))) return {"(damaged)", {}};
@@ -74,14 +74,14 @@ Told ControlWords::tell(std::uint64_t connection, ByteView frame) {
     case Envelope::kRaft:
       return raft(envelope);
     case Envelope::kRequest: {
-      Told told = request(envelope.request());
+      MessageText told = request(envelope.request());
       if (asked_.size() >= kControlAskedMax) asked_.erase(asked_.begin());
       asked_[key] = told;
       return told;
     }
     case Envelope::kResponse: {
       const auto found = asked_.find(key);
-      const Told asked = found == asked_.end() ? Told{} : std::move(found->second);
+      const MessageText asked = found == asked_.end() ? MessageText{} : std::move(found->second);
       if (found != asked_.end()) asked_.erase(found);
       return response(envelope.response(), asked);
     }
@@ -91,7 +91,7 @@ Told ControlWords::tell(std::uint64_t connection, ByteView frame) {
   return {};
 }
 
-Told ControlWords::raft(const Envelope& envelope) {
+MessageText ControlWords::raft(const Envelope& envelope) {
   const RaftMessage& message = envelope.raft();
   switch (message.body_case()) {
     case RaftMessage::kVoteRequest: {
@@ -125,14 +125,14 @@ Told ControlWords::raft(const Envelope& envelope) {
   return {};
 }
 
-Told ControlWords::append(const RaftMessage& message) {
+MessageText ControlWords::append(const RaftMessage& message) {
   const RaftAppendRequest& request = message.append_request();
   if (request.entries_size() == 0)
     return {
         fmt::format("leads term {}, log ends at {}, commit {}", message.term(), request.prev_index(), request.commit()),
         {}};
   const int count = request.entries_size();
-  Told told{fmt::format("append {} entr{} after {} in term {}", count, count == 1 ? "y" : "ies", request.prev_index(),
+  MessageText told{fmt::format("append {} entr{} after {} in term {}", count, count == 1 ? "y" : "ies", request.prev_index(),
                         message.term()),
             {}};
   std::vector<std::string> others;
@@ -147,7 +147,7 @@ Told ControlWords::append(const RaftMessage& message) {
   return told;
 }
 
-void ControlWords::entry(const RaftEntry& entry, Told& told, std::vector<std::string>& others) {
+void ControlWords::entry(const RaftEntry& entry, MessageText& told, std::vector<std::string>& others) {
   if (entry.kind() == static_cast<std::int32_t>(raft::EntryKind::leader_change))
     others.push_back(fmt::format("term {} begins", entry.term()));
   if (entry.kind() == static_cast<std::int32_t>(raft::EntryKind::voters))
@@ -161,7 +161,7 @@ void ControlWords::entry(const RaftEntry& entry, Told& told, std::vector<std::st
   for (const MetadataRecord& one : batch.records()) record(one, told, others);
 }
 
-void ControlWords::record(const MetadataRecord& record, Told& told, std::vector<std::string>& others) {
+void ControlWords::record(const MetadataRecord& record, MessageText& told, std::vector<std::string>& others) {
   if (told.parts.size() >= kPartsMax) return;
   switch (record.record_case()) {
     case MetadataRecord::kTopic:
@@ -205,7 +205,7 @@ void ControlWords::record(const MetadataRecord& record, Told& told, std::vector<
   }
 }
 
-Told ControlWords::request(const ControllerRequest& request) {
+MessageText ControlWords::request(const ControllerRequest& request) {
   switch (request.body_case()) {
     case ControllerRequest::kBrokerRegistration: {
       const BrokerRegistrationRequest& body = request.broker_registration();
@@ -223,7 +223,7 @@ Told ControlWords::request(const ControllerRequest& request) {
               {}};
     }
     case ControllerRequest::kAlterPartition: {
-      Told told{"alter partition", {}};
+      MessageText told{"alter partition", {}};
       for (const auto& part : request.alter_partition().partitions()) {
         if (told.parts.size() >= kPartsMax) break;
         std::vector<std::int32_t> isr;
@@ -253,7 +253,7 @@ Told ControlWords::request(const ControllerRequest& request) {
     case ControllerRequest::kAllocateProducerIds:
       return {"ask for producer ids", {}};
     case ControllerRequest::kElectLeaders: {
-      Told told{request.elect_leaders().unclean() ? "elect any leader" : "elect the preferred leader", {}};
+      MessageText told{request.elect_leaders().unclean() ? "elect any leader" : "elect the preferred leader", {}};
       for (const auto& part : request.elect_leaders().partitions())
         if (told.parts.size() < kPartsMax) told.parts.push_back({partition_name(part.topic(), part.partition()), ""});
       return told;
@@ -277,12 +277,12 @@ Told ControlWords::request(const ControllerRequest& request) {
   return {};
 }
 
-Told ControlWords::altered(const AlterPartitionResponse& body, const Told& asked) const {
-  Told answer{"alter partition", {}};
+MessageText ControlWords::altered(const AlterPartitionResponse& body, const MessageText& asked) const {
+  MessageText answer{"alter partition", {}};
   for (const auto& part : body.partitions()) {
     if (answer.parts.size() >= kPartsMax) break;
     const std::string name = partition_name(names_.of(part.topic_id()), part.partition());
-    const auto wish = std::ranges::find(asked.parts, name, &Told::Part::partition);
+    const auto wish = std::ranges::find(asked.parts, name, &MessageText::Part::partition);
     std::string words =
         fmt::format("ISR {}: done, {} epoch {}", set_of(part.isr()), leader_words(part.leader()), part.leader_epoch());
     if (part.error_code() != 0)
@@ -293,8 +293,8 @@ Told ControlWords::altered(const AlterPartitionResponse& body, const Told& asked
   return answer;
 }
 
-Told ControlWords::response(const ControllerResponse& response, const Told& asked) {
-  Told told{asked.say, asked.parts};
+MessageText ControlWords::response(const ControllerResponse& response, const MessageText& asked) {
+  MessageText told{asked.say, asked.parts};
   if (response.error_code() != 0) {
     told.say = "refused " + error_words(response.error_code()) + (told.say.empty() ? "" : ": " + told.say);
     return told;
@@ -335,7 +335,7 @@ Told ControlWords::response(const ControllerResponse& response, const Told& aske
           {}};
     }
     case ControllerResponse::kElectLeaders: {
-      Told answer{"elections:", {}};
+      MessageText answer{"elections:", {}};
       for (const auto& part : response.elect_leaders().partitions())
         if (answer.parts.size() < kPartsMax)
           answer.parts.push_back({partition_name(part.topic(), part.partition()), outcome(part.error_code(), "done")});

@@ -14,19 +14,19 @@ namespace ordeal::sim {
 class ControlWords {
  public:
   explicit ControlWords(TopicNames& names) : names_(names) {}
-  Told tell(std::uint64_t connection, ByteView frame);  // the whole message, its length in front
+  MessageText tell(std::uint64_t connection, ByteView frame);  // the whole message, its length in front
 
  private:
-  Told raft(const meta::Envelope& envelope);
-  Told append(const meta::RaftMessage& message);
-  void entry(const meta::RaftEntry& entry, Told& told, std::vector<std::string>& others);
-  void record(const meta::MetadataRecord& record, Told& told, std::vector<std::string>& others);
-  Told request(const meta::ControllerRequest& request);
-  Told response(const meta::ControllerResponse& response, const Told& asked);
-  Told altered(const meta::AlterPartitionResponse& body, const Told& asked) const;
+  MessageText raft(const meta::Envelope& envelope);
+  MessageText append(const meta::RaftMessage& message);
+  void entry(const meta::RaftEntry& entry, MessageText& told, std::vector<std::string>& others);
+  void record(const meta::MetadataRecord& record, MessageText& told, std::vector<std::string>& others);
+  MessageText request(const meta::ControllerRequest& request);
+  MessageText response(const meta::ControllerResponse& response, const MessageText& asked);
+  MessageText altered(const meta::AlterPartitionResponse& body, const MessageText& asked) const;
 
   TopicNames& names_;
-  std::map<std::pair<std::uint64_t, std::uint64_t>, Told> asked_;  // connection and correlation
+  std::map<std::pair<std::uint64_t, std::uint64_t>, MessageText> asked_;  // connection and correlation
 };
 
 }  // namespace ordeal::sim

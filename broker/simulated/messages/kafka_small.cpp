@@ -27,16 +27,16 @@ std::string which_offset(std::int64_t timestamp) {
   }
 }
 
-Told words(const ListOffsetsRequest& body) {
-  Told told{"ask offsets of", {}};
+MessageText words(const ListOffsetsRequest& body) {
+  MessageText told{"ask offsets of", {}};
   for (const auto& topic : body.topics)
     for (const auto& part : topic.partitions)
       told.parts.push_back({partition_name(topic.name, part.partition_index), which_offset(part.timestamp)});
   return told;
 }
 
-Told words(const ListOffsetsResponse& body, TopicNames&) {
-  Told told{"offsets:", {}};
+MessageText words(const ListOffsetsResponse& body, TopicNames&) {
+  MessageText told{"offsets:", {}};
   for (const auto& topic : body.topics) {
     for (const auto& part : topic.partitions) {
       std::string text = fmt::format("{} in epoch {}", part.offset, part.leader_epoch);
@@ -47,16 +47,16 @@ Told words(const ListOffsetsResponse& body, TopicNames&) {
   return told;
 }
 
-Told words(const OffsetForLeaderEpochRequest& body) {
-  Told told{"where does it end:", {}};
+MessageText words(const OffsetForLeaderEpochRequest& body) {
+  MessageText told{"where does it end:", {}};
   for (const auto& topic : body.topics)
     for (const auto& part : topic.partitions)
       told.parts.push_back({partition_name(topic.topic, part.partition), fmt::format("epoch {}", part.leader_epoch)});
   return told;
 }
 
-Told words(const OffsetForLeaderEpochResponse& body, TopicNames&) {
-  Told told{"ends:", {}};
+MessageText words(const OffsetForLeaderEpochResponse& body, TopicNames&) {
+  MessageText told{"ends:", {}};
   for (const auto& topic : body.topics) {
     for (const auto& part : topic.partitions) {
       std::string text = fmt::format("epoch {} at {}", part.leader_epoch, part.end_offset);
@@ -67,26 +67,26 @@ Told words(const OffsetForLeaderEpochResponse& body, TopicNames&) {
   return told;
 }
 
-Told words(const FindCoordinatorRequest& body) {
+MessageText words(const FindCoordinatorRequest& body) {
   return {"find the coordinator of " + printable(body.coordinator_keys.empty() ? body.key : body.coordinator_keys[0]),
           {}};
 }
 
-Told words(const FindCoordinatorResponse& body, TopicNames&) {
+MessageText words(const FindCoordinatorResponse& body, TopicNames&) {
   const bool listed = !body.coordinators.empty();
   const ErrorCode code = listed ? body.coordinators[0].error_code : body.error_code;
   if (code != ErrorCode::none) return {"refused: " + words_of(code), {}};
   return {fmt::format("coordinator is n{}", listed ? body.coordinators[0].node_id : body.node_id), {}};
 }
 
-Told words(const ApiVersionsRequest&) { return {"ask which versions it speaks", {}}; }
+MessageText words(const ApiVersionsRequest&) { return {"ask which versions it speaks", {}}; }
 
-Told words(const ApiVersionsResponse& body, TopicNames&) {
+MessageText words(const ApiVersionsResponse& body, TopicNames&) {
   if (body.error_code != ErrorCode::none) return {"refused: " + words_of(body.error_code), {}};
   return {fmt::format("speaks {} APIs", body.api_keys.size()), {}};
 }
 
-Told words(const CreateTopicsRequest& body) {
+MessageText words(const CreateTopicsRequest& body) {
   std::string said = "create";
   for (const auto& topic : body.topics)
     said += fmt::format(" {} ({} partitions, {} replicas)", printable(topic.name), topic.num_partitions,
@@ -94,7 +94,7 @@ Told words(const CreateTopicsRequest& body) {
   return {said, {}};
 }
 
-Told words(const CreateTopicsResponse& body, TopicNames& names) {
+MessageText words(const CreateTopicsResponse& body, TopicNames& names) {
   std::string said;
   for (const auto& topic : body.topics) {
     names.learn(topic.topic_id, topic.name);
@@ -105,7 +105,7 @@ Told words(const CreateTopicsResponse& body, TopicNames& names) {
   return {said, {}};
 }
 
-Told words(const DeleteTopicsRequest& body) {
+MessageText words(const DeleteTopicsRequest& body) {
   std::vector<std::string> gone;
   for (const std::string& name : body.topic_names) gone.push_back(printable(name));
   for (const auto& topic : body.topics)
@@ -113,7 +113,7 @@ Told words(const DeleteTopicsRequest& body) {
   return {fmt::format("delete {}", fmt::join(gone, ", ")), {}};
 }
 
-Told words(const DeleteTopicsResponse& body, TopicNames& names) {
+MessageText words(const DeleteTopicsResponse& body, TopicNames& names) {
   std::string said;
   for (const auto& topic : body.responses) {
     const std::string name = topic.name ? printable(*topic.name) : names.of(topic.topic_id);
@@ -124,33 +124,33 @@ Told words(const DeleteTopicsResponse& body, TopicNames& names) {
   return {said, {}};
 }
 
-Told words(const InitProducerIdRequest& body) {
+MessageText words(const InitProducerIdRequest& body) {
   if (body.producer_id >= 0)
     return {fmt::format("next epoch of producer {} after {}", body.producer_id, body.producer_epoch), {}};
   return {"ask for a producer id", {}};
 }
 
-Told words(const InitProducerIdResponse& body, TopicNames&) {
+MessageText words(const InitProducerIdResponse& body, TopicNames&) {
   if (body.error_code != ErrorCode::none) return {"refused: " + words_of(body.error_code), {}};
   return {fmt::format("you are producer {} epoch {}", body.producer_id, body.producer_epoch), {}};
 }
 
-Told words(const DescribeConfigsRequest& body) {
+MessageText words(const DescribeConfigsRequest& body) {
   return {
       fmt::format("ask the settings of {} resource{}", body.resources.size(), body.resources.size() == 1 ? "" : "s"),
       {}};
 }
 
-Told words(const DescribeConfigsResponse& body, TopicNames&) {
+MessageText words(const DescribeConfigsResponse& body, TopicNames&) {
   for (const auto& result : body.results)
     if (result.error_code != ErrorCode::none)
       return {fmt::format("{}: {}", printable(result.resource_name), words_of(result.error_code)), {}};
   return {"its settings", {}};
 }
 
-Told words(const DescribeClusterRequest&) { return {"describe the cluster", {}}; }
+MessageText words(const DescribeClusterRequest&) { return {"describe the cluster", {}}; }
 
-Told words(const DescribeClusterResponse& body, TopicNames&) {
+MessageText words(const DescribeClusterResponse& body, TopicNames&) {
   if (body.error_code != ErrorCode::none) return {"refused: " + words_of(body.error_code), {}};
   return {fmt::format("{} brokers, controller n{}", body.brokers.size(), body.controller_id), {}};
 }
@@ -162,8 +162,8 @@ constexpr bool kSmall =
 
 }  // namespace
 
-std::optional<Told> small_request(const DecodedHeader& head) {
-  std::optional<Told> told;
+std::optional<MessageText> small_request(const DecodedHeader& head) {
+  std::optional<MessageText> told;
   for_each_request([&]<class Request>() {
     if constexpr (kSmall<Request>) {
       if (head.api->key != Request::kKey) return;
@@ -172,14 +172,14 @@ std::optional<Told> small_request(const DecodedHeader& head) {
       if constexpr (requires { words(*body); })
         told = words(*body);
       else
-        told = Told{};  // its name says enough
+        told = MessageText{};  // its name says enough
     }
   });
   return told;
 }
 
-std::optional<Told> small_reply(ApiKey key, std::int16_t version, const Slice& frame, TopicNames& names) {
-  std::optional<Told> told;
+std::optional<MessageText> small_reply(ApiKey key, std::int16_t version, const Slice& frame, TopicNames& names) {
+  std::optional<MessageText> told;
   for_each_request([&]<class Request>() {
     if constexpr (kSmall<Request>) {
       if (key != Request::kKey) return;
@@ -190,7 +190,7 @@ std::optional<Told> small_reply(ApiKey key, std::int16_t version, const Slice& f
       if constexpr (requires { words(got->body, names); })
         told = words(got->body, names);
       else
-        told = Told{};
+        told = MessageText{};
     }
   });
   return told;

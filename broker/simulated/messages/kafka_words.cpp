@@ -71,11 +71,11 @@ std::string fetched_words(const FetchResponse::PartitionData& part) {
 
 }  // namespace
 
-Told KafkaWords::request(std::uint64_t connection, ByteView frame) {
+MessageText KafkaWords::request(std::uint64_t connection, ByteView frame) {
   const Result<DecodedHeader> head = decode_request_header(content(frame));
   if (!head) return {kDamaged, {}};
   Asked asked{head->header.api_key, head->header.api_version, {}, {}};
-  Told told;
+  MessageText told;
   if (head->api != nullptr && head->supported) told = ask(connection, *head, asked);
   asked.parts = told.parts;
   if (asked_.size() >= kAskedMax) asked_.erase(asked_.begin());
@@ -83,7 +83,7 @@ Told KafkaWords::request(std::uint64_t connection, ByteView frame) {
   return told;
 }
 
-Told KafkaWords::reply(std::uint64_t connection, ByteView frame) {
+MessageText KafkaWords::reply(std::uint64_t connection, ByteView frame) {
   const Slice body = content(frame);
   const Result<std::int32_t> correlation = peek_correlation_id(body.view);
   if (!correlation) return {kDamaged, {}};
@@ -96,7 +96,7 @@ Told KafkaWords::reply(std::uint64_t connection, ByteView frame) {
   return answer(asked, body);
 }
 
-Told KafkaWords::ask(std::uint64_t connection, const DecodedHeader& head, Asked& asked) {
+MessageText KafkaWords::ask(std::uint64_t connection, const DecodedHeader& head, Asked& asked) {
   switch (head.api->key) {
     case ApiKey::produce:
       return produce(head, asked);
@@ -105,12 +105,12 @@ Told KafkaWords::ask(std::uint64_t connection, const DecodedHeader& head, Asked&
     case ApiKey::metadata:
       return metadata(head);
     default:
-      return small_request(head).value_or(Told{kDamaged, {}});
+      return small_request(head).value_or(MessageText{kDamaged, {}});
   }
 }
 
-Told KafkaWords::answer(const Asked& asked, const Slice& frame) {
-  Told told;
+MessageText KafkaWords::answer(const Asked& asked, const Slice& frame) {
+  MessageText told;
   switch (static_cast<ApiKey>(asked.key)) {
     case ApiKey::produce:
       told = produced(asked, frame);
@@ -122,18 +122,18 @@ Told KafkaWords::answer(const Asked& asked, const Slice& frame) {
       told = described(asked, frame);
       break;
     default:
-      told = small_reply(static_cast<ApiKey>(asked.key), asked.version, frame, names_).value_or(Told{kDamaged, {}});
+      told = small_reply(static_cast<ApiKey>(asked.key), asked.version, frame, names_).value_or(MessageText{kDamaged, {}});
   }
   // An answer that names no partition concerns those of its request.
   if (told.parts.empty())
-    for (const Told::Part& part : asked.parts) told.parts.push_back({part.partition, ""});
+    for (const MessageText::Part& part : asked.parts) told.parts.push_back({part.partition, ""});
   return told;
 }
 
-Told KafkaWords::produce(const DecodedHeader& head, Asked& asked) {
+MessageText KafkaWords::produce(const DecodedHeader& head, Asked& asked) {
   const auto body = decode<ProduceRequest>(head.body, head.header.api_version);
   if (!body) return {kDamaged, {}};
-  Told told{body->acks == -1 ? "produce" : fmt::format("produce with acks={}", body->acks), {}};
+  MessageText told{body->acks == -1 ? "produce" : fmt::format("produce with acks={}", body->acks), {}};
   for (const auto& topic_data : body->topic_data) {
     for (const auto& part : topic_data.partition_data) {
       const std::string name = partition_name(topic(topic_data.name, topic_data.topic_id), part.index);
@@ -144,10 +144,10 @@ Told KafkaWords::produce(const DecodedHeader& head, Asked& asked) {
   return told;
 }
 
-Told KafkaWords::produced(const Asked& asked, const Slice& frame) {
+MessageText KafkaWords::produced(const Asked& asked, const Slice& frame) {
   const auto got = decode_response<ProduceResponse>(frame, asked.version);
   if (!got) return {kDamaged, {}};
-  Told told{"refused", {}};
+  MessageText told{"refused", {}};
   for (const auto& response : got->body.responses) {
     for (const auto& part : response.partition_responses) {
       const std::string name = partition_name(topic(response.name, response.topic_id), part.index);
@@ -164,7 +164,7 @@ Told KafkaWords::produced(const Asked& asked, const Slice& frame) {
   return told;
 }
 
-Told KafkaWords::fetch(std::uint64_t connection, const DecodedHeader& head) {
+MessageText KafkaWords::fetch(std::uint64_t connection, const DecodedHeader& head) {
   const auto body = decode<FetchRequest>(head.body, head.header.api_version);
   if (!body) return {kDamaged, {}};
   Parts& session = sessions_[connection];
@@ -181,17 +181,17 @@ Told KafkaWords::fetch(std::uint64_t connection, const DecodedHeader& head) {
       session[partition_name(topic(topic_data.topic, topic_data.topic_id), part.partition)] = std::move(words);
     }
   }
-  Told told{"fetch", {}};
+  MessageText told{"fetch", {}};
   for (const auto& [partition, words] : session) told.parts.push_back({partition, words});
   return told;
 }
 
-Told KafkaWords::fetched(const Asked& asked, const Slice& frame) {
+MessageText KafkaWords::fetched(const Asked& asked, const Slice& frame) {
   const auto got = decode_response<FetchResponse>(frame, asked.version);
   if (!got) return {kDamaged, {}};
   if (got->body.error_code != ErrorCode::none)
     return {"refused: " + error_words(static_cast<std::int16_t>(got->body.error_code)), {}};
-  Told told{"fetched", {}};
+  MessageText told{"fetched", {}};
   Parts listed;
   for (const auto& response : got->body.responses) {
     for (const auto& part : response.partitions) {
@@ -200,12 +200,12 @@ Told KafkaWords::fetched(const Asked& asked, const Slice& frame) {
       told.parts.push_back({name, fetched_words(part)});
     }
   }
-  for (const Told::Part& part : asked.parts)  // a session's answer leaves out what has nothing new
+  for (const MessageText::Part& part : asked.parts)  // a session's answer leaves out what has nothing new
     if (!listed.contains(part.partition)) told.parts.push_back({part.partition, "nothing new"});
   return told;
 }
 
-Told KafkaWords::metadata(const DecodedHeader& head) {
+MessageText KafkaWords::metadata(const DecodedHeader& head) {
   const auto body = decode<MetadataRequest>(head.body, head.header.api_version);
   if (!body) return {kDamaged, {}};
   const bool all = !body->topics || (body->topics->empty() && head.header.api_version == 0);
@@ -217,10 +217,10 @@ Told KafkaWords::metadata(const DecodedHeader& head) {
   return {fmt::format("ask about {}", fmt::join(asked, ", ")), {}};
 }
 
-Told KafkaWords::described(const Asked& asked, const Slice& frame) {
+MessageText KafkaWords::described(const Asked& asked, const Slice& frame) {
   const auto got = decode_response<MetadataResponse>(frame, asked.version);
   if (!got) return {kDamaged, {}};
-  Told told{fmt::format("{} brokers, controller n{}", got->body.brokers.size(), got->body.controller_id), {}};
+  MessageText told{fmt::format("{} brokers, controller n{}", got->body.brokers.size(), got->body.controller_id), {}};
   for (const auto& found : got->body.topics) {
     const std::string name = found.name.value_or(names_.of(found.topic_id));
     if (found.name) names_.learn(found.topic_id, *found.name);

@@ -16,13 +16,13 @@ class KafkaWords {
  public:
   explicit KafkaWords(TopicNames& names) : names_(names) {}
   // `frame`: the whole message, its length in front.
-  Told request(std::uint64_t connection, ByteView frame);
-  Told reply(std::uint64_t connection, ByteView frame);
+  MessageText request(std::uint64_t connection, ByteView frame);
+  MessageText reply(std::uint64_t connection, ByteView frame);
 
   struct Asked {
     std::int16_t key = 0;
     std::int16_t version = 0;
-    std::vector<Told::Part> parts;
+    std::vector<MessageText::Part> parts;
     std::map<std::string, std::int64_t> counts;  // of produce: records a partition
   };
 
@@ -30,14 +30,14 @@ class KafkaWords {
   using Parts = std::map<std::string, std::string>;
 
   std::string topic(const std::string& name, const Uuid& id) const { return name.empty() ? names_.of(id) : name; }
-  Told ask(std::uint64_t connection, const wire::DecodedHeader& head, Asked& asked);
-  Told answer(const Asked& asked, const Slice& frame);
-  Told produce(const wire::DecodedHeader& head, Asked& asked);
-  Told fetch(std::uint64_t connection, const wire::DecodedHeader& head);
-  Told metadata(const wire::DecodedHeader& head);
-  Told produced(const Asked& asked, const Slice& frame);
-  Told fetched(const Asked& asked, const Slice& frame);
-  Told described(const Asked& asked, const Slice& frame);  // the answer to metadata
+  MessageText ask(std::uint64_t connection, const wire::DecodedHeader& head, Asked& asked);
+  MessageText answer(const Asked& asked, const Slice& frame);
+  MessageText produce(const wire::DecodedHeader& head, Asked& asked);
+  MessageText fetch(std::uint64_t connection, const wire::DecodedHeader& head);
+  MessageText metadata(const wire::DecodedHeader& head);
+  MessageText produced(const Asked& asked, const Slice& frame);
+  MessageText fetched(const Asked& asked, const Slice& frame);
+  MessageText described(const Asked& asked, const Slice& frame);  // the answer to metadata
 
   TopicNames& names_;
   std::map<std::pair<std::uint64_t, std::int32_t>, Asked> asked_;  // connection and correlation id

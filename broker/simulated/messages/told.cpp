@@ -14,7 +14,7 @@ constexpr std::size_t kPartsSpoken = 4;
 constexpr std::size_t kNamesMax = 10'000;
 }  // namespace
 
-std::string sentence(const Told& told) {
+std::string sentence(const MessageText& told) {
   std::string text = told.say;
   for (std::size_t i = 0; i < std::min(told.parts.size(), kPartsSpoken); ++i) {
     if (!text.empty()) text += i == 0 ? " " : ", ";

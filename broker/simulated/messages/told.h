@@ -13,7 +13,7 @@
 
 namespace ordeal::sim {
 
-struct Told {
+struct MessageText {
   struct Part {
     std::string partition;  // "t/0"
     std::string words;      // "from 57 in epoch 3"; may be empty
@@ -22,7 +22,7 @@ struct Told {
   std::vector<Part> parts;
 };
 
-std::string sentence(const Told& told);  // "fetch t/0 from 57 in epoch 3, t/1 from 9 in epoch 2"; the first few parts
+std::string sentence(const MessageText& told);  // "fetch t/0 from 57 in epoch 3, t/1 from 9 in epoch 2"; the first few parts
 
 std::string printable(std::string_view text);  // at most 60 characters; others than printable ASCII become '?'
 std::string error_words(std::int64_t code);    // Kafka's name of it, or "error 999"

@@ -234,7 +234,7 @@ TEST_CASE("damaged bytes are called so, or told wrongly, but never more") {
     for (std::uint64_t i = random.below(4); i > 0 && !frame.empty(); --i)
       frame[random.below(frame.size())] = static_cast<std::uint8_t>(random.below(256));
     if (random.chance(1, 3)) frame.resize(random.below(frame.size() + 1));
-    for (const Told& told :
+    for (const MessageText& told :
          {talk.words.kafka.request(1, frame), talk.words.kafka.reply(1, frame), talk.words.control.tell(1, frame)}) {
       const std::string text = sentence(told);
       damaged += text.find("(damaged") != std::string::npos ? 1 : 0;
