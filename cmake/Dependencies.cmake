@@ -1,6 +1,7 @@
 # Debian packages only; scripts/ordeal/packages.txt lists them for the launcher.
 find_package(Threads REQUIRED)
-find_package(Boost 1.81 REQUIRED)
+set(Boost_USE_STATIC_LIBS ON)
+find_package(Boost 1.81 REQUIRED COMPONENTS context)
 find_package(fmt REQUIRED)
 find_package(doctest REQUIRED)
 find_package(Protobuf REQUIRED)

@@ -1,10 +1,9 @@
 #include "workloads/client/fibers.h"
 
 #include <sys/mman.h>
-#include <ucontext.h>
 
 #include <algorithm>
-#include <cstdint>
+#include <boost/context/detail/fcontext.hpp>
 
 #include "broker/base/check.h"
 
@@ -20,6 +19,9 @@
 #endif
 
 namespace ordeal::client {
+
+// Below boost::context::fiber, which tells sanitizers of a switch only if that costs a system call.
+namespace context = boost::context::detail;
 
 namespace {
 
@@ -37,7 +39,7 @@ class Stack {
   ~Stack() { ::munmap(memory_, kStackBytes + kGuardBytes); }
   Stack(const Stack&) = delete;
   Stack& operator=(const Stack&) = delete;
-  void* bottom() const { return static_cast<char*>(memory_) + kGuardBytes; }
+  char* bottom() const { return static_cast<char*>(memory_) + kGuardBytes; }
 
  private:
   void* memory_ = nullptr;
@@ -55,14 +57,16 @@ struct Fibers::Fiber {
 
   std::function<void()> body;
   Stack stack;
-  ucontext_t own{};
-  ucontext_t caller{};
+  context::fcontext_t own = nullptr;
+  context::fcontext_t caller = nullptr;
   std::optional<env::Task<>> wanted;  // what it waits for, until its task awaits that
   bool started = false;
   bool done = false;
   bool ending = false;
   const void* caller_bottom = nullptr;  // of the stack it was entered from, for the address sanitizer
   std::size_t caller_size = 0;
+
+  static void enter(context::transfer_t from);
 
   // From the caller into the body, until that waits or has ended.
   void in() {
@@ -74,7 +78,7 @@ struct Fibers::Fiber {
     tsan_caller = __tsan_get_current_fiber();
     __tsan_switch_to_fiber(tsan_own, 0);
 #endif
-    ORDEAL_CHECK(::swapcontext(&caller, &own) == 0, "a fiber cannot be entered");
+    own = context::jump_fcontext(own, this).fctx;
 #ifdef ORDEAL_ASAN_FIBERS
     __sanitizer_finish_switch_fiber(fake, nullptr, nullptr);
 #endif
@@ -89,16 +93,16 @@ struct Fibers::Fiber {
 #ifdef ORDEAL_TSAN_FIBERS
     __tsan_switch_to_fiber(tsan_caller, 0);
 #endif
-    ORDEAL_CHECK(::swapcontext(&own, &caller) == 0, "a fiber cannot be left");
+    caller = context::jump_fcontext(caller, nullptr).fctx;
 #ifdef ORDEAL_ASAN_FIBERS
     __sanitizer_finish_switch_fiber(fake, &caller_bottom, &caller_size);
 #endif
   }
 };
 
-// makecontext() hands over integers only.
-void Fibers::enter(unsigned high, unsigned low) {
-  auto* fiber = reinterpret_cast<Fiber*>((std::uintptr_t{high} << 32U) | low);
+void Fibers::Fiber::enter(context::transfer_t from) {
+  auto* fiber = static_cast<Fiber*>(from.data);
+  fiber->caller = from.fctx;
 #ifdef ORDEAL_ASAN_FIBERS
   __sanitizer_finish_switch_fiber(nullptr, &fiber->caller_bottom, &fiber->caller_size);
 #endif
@@ -116,12 +120,7 @@ Fibers::~Fibers() { end_all(); }
 void Fibers::go_on(Fiber& fiber) {
   if (!fiber.started) {
     fiber.started = true;
-    ORDEAL_CHECK(::getcontext(&fiber.own) == 0, "a fiber cannot be made");
-    fiber.own.uc_stack.ss_sp = fiber.stack.bottom();
-    fiber.own.uc_stack.ss_size = kStackBytes;
-    const auto address = reinterpret_cast<std::uintptr_t>(&fiber);
-    ::makecontext(&fiber.own, reinterpret_cast<void (*)()>(&Fibers::enter), 2, static_cast<unsigned>(address >> 32U),
-                  static_cast<unsigned>(address));
+    fiber.own = context::make_fcontext(fiber.stack.bottom() + kStackBytes, kStackBytes, Fiber::enter);
   }
   Fiber* const before = std::exchange(current_, &fiber);
   fiber.in();

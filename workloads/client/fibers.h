@@ -56,7 +56,6 @@ class Fibers final : public Time {
     T value = co_await std::move(task);
     result->emplace(std::move(value));
   }
-  static void enter(unsigned high, unsigned low);
   void go_on(Fiber& fiber);
 
   env::Env& env_;
