@@ -15,6 +15,7 @@
 #include <optional>
 #include <sstream>
 
+#include "broker/base/command_line.h"
 #include "broker/base/config.h"
 #include "broker/mutation/mutation.h"
 #include "broker/real/broker_state.h"
@@ -51,21 +52,13 @@ void print_usage(std::FILE* to) {
 
 std::optional<Arguments> parse_arguments(int argc, char** argv) {
   Arguments arguments;
-  for (int i = 1; i < argc; ++i) {
-    const std::string flag = argv[i];
-    if (flag == "--check-config") {
-      arguments.check_only = true;
-    } else if (flag == "--config" && i + 1 < argc) {
-      arguments.config = argv[++i];
-    } else if (flag == "--state" && i + 1 < argc) {
-      arguments.state = argv[++i];
-    } else if (flag == "--set" && i + 1 < argc) {
-      arguments.sets.emplace_back(argv[++i]);
-    } else {
-      fmt::print(stderr, "ordeal-broker: unknown option or missing value: {}\n", flag);
-      return std::nullopt;
-    }
-  }
+  const auto words = cli::parse(argc, argv, {
+      cli::text("--config", arguments.config),
+      cli::text("--state", arguments.state),
+      cli::flag("--check-config", arguments.check_only),
+      {"--set", [&](const std::string& value) { return arguments.sets.push_back(value), ""; }},
+  });
+  if (!words) return fmt::print(stderr, "ordeal-broker: {}\n", words.error().text), std::nullopt;
   if (arguments.config.empty()) return std::nullopt;
   return arguments;
 }

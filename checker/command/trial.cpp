@@ -3,13 +3,13 @@
 #include <sys/resource.h>
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
 
+#include "broker/base/command_line.h"
 #include "checker/command/command.h"
 #include "checker/evidence/run_folder.h"
 #include "checker/evidence/settings.h"
@@ -33,6 +33,7 @@ constexpr const char* kHelp = R"(ordeal-check: was what the brokers promised kep
   ordeal-check FILE.ohist ...           judge history files alone
   ordeal-check --format jsonl FILE      judge an imported history (JSON lines)
   ordeal-check --model M FILE           judge any history of operations: see ordeal-check --model help
+  ordeal-check --properties             what trials are judged by, as a table in Markdown
   ordeal-check --bench N                figures of the checker on a generated history of N operations
 
   --promise SET     what must hold: declared (what the settings promise; default), durable, idempotent, ordered,
@@ -70,51 +71,30 @@ int harness(const Error& error) {
   return kHarness;
 }
 
-bool number(std::string_view text, std::uint64_t& out) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  return error == std::errc() && end == text.data() + text.size();
-}
-
 // -1: go on; otherwise exit with it.
 int parse_trial(int argc, char** argv, TrialArguments& out) {
-  for (int i = 1; i < argc; ++i) {
-    const std::string argument = argv[i];
-    const auto value = [&]() -> const char* { return i + 1 < argc ? argv[++i] : nullptr; };
-    if (argument == "--help" || argument == "-h") return fmt::print("{}", kHelp), 0;
-    if (argument == "--version") return fmt::print("ordeal-check {}\n", ORDEAL_VERSION), 0;
-    if (argument == "--json") {
-      out.json = true;
-      continue;
-    }
-    if (!argument.starts_with("--")) {
-      out.inputs.push_back(argument);
-      continue;
-    }
-    const char* given = value();
-    if (given == nullptr) return usage(argument + " needs a value, or is unknown");
-    const std::map<std::string, std::string*> texts{{"--promise", &out.promise},
-                                                    {"--out", &out.out},
-                                                    {"--export", &out.export_path},
-                                                    {"--format", &out.format},
-                                                    {"--temp", &out.temp}};
-    const std::map<std::string, std::uint64_t*> numbers{{"--bench", &out.bench},
-                                                        {"--witnesses", &out.witnesses},
-                                                        {"--threads", &out.threads},
-                                                        {"--repeat", &out.repeat}};
-    if (const auto text = texts.find(argument); text != texts.end()) {
-      *text->second = given;
-    } else if (const auto count = numbers.find(argument); count != numbers.end()) {
-      if (!number(given, *count->second) || *count->second == 0)
-        return usage(fmt::format("{} needs a number above 0, got \"{}\"", argument, given));
-    } else if (argument == "--set") {
-      const std::string setting = given;
-      const std::size_t equals = setting.find('=');
-      if (equals == std::string::npos) return usage("--set needs KEY=VALUE, got \"" + setting + "\"");
-      out.settings.emplace_back(setting.substr(0, equals), setting.substr(equals + 1));
-    } else {
-      return usage("unknown option " + argument);
-    }
-  }
+  bool help = false, version = false, properties = false;
+  const auto words = cli::parse(argc, argv, {
+      cli::flag("-h,--help", help),
+      cli::flag("--version", version),
+      cli::flag("--properties", properties),
+      cli::flag("--json", out.json),
+      cli::text("--promise", out.promise),
+      cli::text("--out", out.out),
+      cli::text("--export", out.export_path),
+      cli::text("--format", out.format),
+      cli::text("--temp", out.temp),
+      cli::number("--bench", out.bench, 1),
+      cli::number("--witnesses", out.witnesses, 1),
+      cli::number("--threads", out.threads, 1),
+      cli::number("--repeat", out.repeat, 1),
+      cli::pairs("--set", out.settings),
+  }, argc);
+  if (help) return fmt::print("{}", kHelp), 0;
+  if (version) return fmt::print("ordeal-check {}\n", ORDEAL_VERSION), 0;
+  if (properties) return fmt::print("{}", checker::property_table(checker::kProperties)), 0;
+  if (!words) return usage(words.error().text);
+  out.inputs = *words;
   if (out.format != "ordeal" && out.format != "jsonl")
     return usage("no format \"" + out.format + "\"; there are: ordeal, jsonl (and edn with --model)");
   if (!out.promise.empty() && !checker::Promises::standard().has_set(out.promise)) {

@@ -3,11 +3,11 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cstdio>
 #include <nlohmann/json.hpp>
-#include <string_view>
+#include <sstream>
 
+#include "broker/base/command_line.h"
 #include "checker/command/command.h"
 #include "checker/live/follow.h"
 
@@ -26,24 +26,18 @@ bool input_ended(int wait_ms) {
 }  // namespace
 
 int watch(int argc, char** argv) {
-  std::string folder;
   checker::LiveOptions options;
-  for (int i = 1; i < argc; ++i) {
-    const std::string_view word = argv[i];
-    if (word.starts_with("--promised=")) {
-      options.promised.clear();
-      std::string_view rest = word.substr(11);
-      while (!rest.empty()) {
-        const std::size_t comma = std::min(rest.find(','), rest.size());
-        options.promised.emplace(rest.substr(0, comma));
-        rest.remove_prefix(std::min(comma + 1, rest.size()));
-      }
-    } else if (word != "--watch") {
-      folder = word;
-    }
-  }
-  if (folder.empty()) return fmt::print(stderr, "ordeal-check: --watch needs a folder of history files\n"), kBadUsage;
-  checker::Follower follower(folder, std::move(options));
+  const auto promised = [&](const std::string& names) {
+    options.promised.clear();
+    std::istringstream list(names);
+    for (std::string name; std::getline(list, name, ',');) options.promised.emplace(name);
+    return "";
+  };
+  bool watching = false;
+  const auto words = cli::parse(argc, argv, {cli::flag("--watch", watching), {"--promised", promised}}, 1);
+  if (!words) return fmt::print(stderr, "ordeal-check: {}\n", words.error().text), kBadUsage;
+  if (words->empty()) return fmt::print(stderr, "ordeal-check: --watch needs a folder of history files\n"), kBadUsage;
+  checker::Follower follower(words->front(), std::move(options));
   for (bool last = false; !last;) {
     last = input_ended(kTurnMs);
     const auto found = follower.turn();

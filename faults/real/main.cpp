@@ -8,6 +8,7 @@
 #include <sstream>
 #include <iterator>
 
+#include "broker/base/command_line.h"
 #include "faults/plan/draw.h"
 #include "faults/plan/plan.h"
 #include "faults/real/doctor.h"
@@ -89,24 +90,15 @@ int list_faults() {
   return 0;
 }
 
-int draw_plan(const std::string& name, const std::vector<std::string>& options) {
+int draw_plan(const std::string& name, std::optional<std::uint64_t> seed, const std::string& length) {
   const auto plan = load(name);
   if (!plan) {
     fmt::print(stderr, "{}\n", plan.error().text);
     return kUsage;
   }
-  std::uint64_t seed = plan->seed.value_or(1);
-  Duration time = plan->time.value_or(60s);
-  for (std::size_t i = 0; i + 1 < options.size(); i += 2) {
-    if (options[i] == "--seed") {
-      seed = std::strtoull(options[i + 1].c_str(), nullptr, 10);
-    } else if (const auto given = plan::parse_duration(options[i + 1]); options[i] == "--time" && given) {
-      time = *given;
-    } else {
-      return usage("--draw takes --seed N and --time 60s");
-    }
-  }
-  fmt::print("{}\n", plan::to_json(plan::draw(*plan, seed, time)).dump(2));
+  const auto time = length.empty() ? plan->time.value_or(60s) : plan::parse_duration(length);
+  if (!time) return usage("--draw takes --seed N and --time 60s");
+  fmt::print("{}\n", plan::to_json(plan::draw(*plan, seed.value_or(plan->seed.value_or(1)), *time)).dump(2));
   return 0;
 }
 
@@ -141,34 +133,40 @@ int control() {
 }  // namespace
 
 int main(int argc, char** argv) {
-  const std::vector<std::string> options(argv + 1, argv + argc);
-  if (options.empty()) return control();
-  const std::string& first = options[0];
-  if (first == "--help" || first == "-h") {
-    fmt::print("{}", kHelp);
-    return 0;
-  }
-  if (first == "--doctor") return doctor(options.size() > 1 && options[1] == "--json");
-  if (first == "--verbs") {
+  if (argc == 1) return control();
+  bool help = false, examine = false, json = false, verbs = false, faults = false, plans = false;
+  std::string show, check, scenario, draw, time;
+  std::optional<std::uint64_t> seed;
+  const auto words = cli::parse(argc, argv, {
+      cli::flag("-h,--help", help),
+      cli::flag("--doctor", examine),
+      cli::flag("--json", json),
+      cli::flag("--verbs", verbs),
+      cli::flag("--faults", faults),
+      cli::flag("--list-plans", plans),
+      cli::text("--show-plan", show),
+      cli::text("--check-plan", check),
+      cli::text("--read-scenario", scenario),
+      cli::text("--draw", draw),
+      cli::text("--time", time),
+      {"--seed", [&](const std::string& value) { return cli::number("--seed", seed.emplace()).take(value); }},
+  });
+  if (help) return fmt::print("{}", kHelp), 0;
+  if (!words) return usage(words.error().text);
+  if (examine) return doctor(json);
+  if (faults) return list_faults();
+  if (!check.empty()) return check_plan(check);
+  if (!scenario.empty()) return read_scenario(scenario);
+  if (!draw.empty()) return draw_plan(draw, seed, time);
+  if (verbs) {
     for (const plan::Verb verb : plan::real_verbs()) fmt::print("{}\n", plan::verb_name(verb));
-    return 0;
-  }
-  if (first == "--faults") return list_faults();
-  if (first == "--list-plans") {
-    for (const std::string& name : plan::builtin_plan_names()) {
+  } else if (plans) {
+    for (const std::string& name : plan::builtin_plan_names())
       fmt::print("{:16} {}\n", name, load(name).value_or(plan::Plan{}).description);
-    }
-    return 0;
-  }
-  if (options.size() < 2) return usage("'" + first + "' is unknown or lacks its argument");
-  if (first == "--show-plan") {
-    const auto text = plan::builtin_plan_text(options[1]);
-    if (!text) return usage("no built-in plan '" + options[1] + "'");
+  } else {
+    const auto text = plan::builtin_plan_text(show);
+    if (!text) return usage(show.empty() ? "nothing is asked for" : "no built-in plan '" + show + "'");
     fmt::print("{}", *text);
-    return 0;
   }
-  if (first == "--check-plan") return check_plan(options[1]);
-  if (first == "--read-scenario") return read_scenario(options[1]);
-  if (first == "--draw") return draw_plan(options[1], {options.begin() + 2, options.end()});
-  return usage("unknown option '" + first + "'");
+  return 0;
 }

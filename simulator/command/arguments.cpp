@@ -3,25 +3,18 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <charconv>
 #include <cstdio>
 #include <fstream>
 #include <functional>
-#include <map>
 #include <sstream>
 
+#include "broker/base/command_line.h"
 #include "simulator/trial/sim_cluster.h"
 #include "simulator/trial/sim_trial.h"
 #include "workloads/program/kinds.h"
 
 namespace ordeal::sim {
 namespace {
-
-template <class T>
-bool parse_number(const std::string& text, T& out) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  return error == std::errc() && end == text.data() + text.size();
-}
 
 std::string complain(const std::string& flag, const std::string& value) {
   return fmt::format("{} cannot be \"{}\"", flag, value);
@@ -45,6 +38,7 @@ std::string take_plan(Arguments& into, const std::string& value) {
 }
 
 std::string take_mutation(Arguments& into, const std::string& value) {
+  if (value.empty()) return into.mutate_scenario = true, "";
   const auto bug = mutation::find_bug(value);
   if (!bug) return fmt::format("--mutate: {} is no known bug; --list bugs has them all", value);
   mutation::Switches probe;
@@ -71,90 +65,72 @@ std::string take_set(Arguments& into, const std::string& value) {
   return config ? "" : "--set: " + config.error().text;
 }
 
-using Take = std::function<std::string(Arguments&, const std::string& value)>;
-
-Take text_into(std::string Arguments::* member, std::optional<Mode> mode = {}) {
-  return [member, mode](Arguments& into, const std::string& value) {
-    into.*member = value;
-    if (mode) into.mode = *mode;
-    return std::string();
-  };
+std::string take_nodes(Arguments& into, const std::string& value) {
+  int& nodes = into.world.nodes.emplace();
+  return cli::number("--nodes", nodes, 1).take(value).empty() && nodes <= 7 ? "" : "--nodes is 1 to 7";
 }
 
-std::string take_first(Arguments& into, const std::string& flag, const std::string& value) {
-  into.first_given = true;
-  return parse_number(value, into.first) ? "" : complain(flag, value);
+std::string take_focus(Arguments& into, const std::string& value) {
+  into.world.focus = value;
+  return value.size() == 1 && value.find_first_of("ABCDEFG") == 0 ? "" : complain("--focus", value) + ": A to G";
 }
 
-const std::map<std::string, Take>& valued_options() {
-  static const std::map<std::string, Take> table{
-      {"--seed", [](Arguments& into, const std::string& value) { return take_first(into, "--seed", value); }},
-      {"--first", [](Arguments& into, const std::string& value) { return take_first(into, "--first", value); }},
-      {"--seeds",
-       [](Arguments& into, const std::string& value) {
-         into.count_given = true;
-         return parse_number(value, into.count) && into.count > 0 ? "" : complain("--seeds", value);
-       }},
-      {"--variant",
-       [](Arguments& into, const std::string& value) {
-         return parse_number(value, into.variant) && into.variant > 0 ? "" : complain("--variant", value);
-       }},
-      {"--nodes",
-       [](Arguments& into, const std::string& value) {
-         int nodes = 0;
-         if (!parse_number(value, nodes) || nodes < 1 || nodes > 7) return std::string("--nodes is 1 to 7");
-         into.world.nodes = nodes;
-         return std::string();
-       }},
-      {"--time", [](Arguments& into,
-                    const std::string& value) { return take_duration("--time", value, into.world.time.emplace()); }},
-      {"--budget",
-       [](Arguments& into, const std::string& value) { return take_duration("--budget", value, into.budget); }},
-      {"--focus",
-       [](Arguments& into, const std::string& value) {
-         into.world.focus = value;
-         return value.size() == 1 && value.find_first_of("ABCDEFG") == 0 ? ""
-                                                                         : complain("--focus", value) + ": A to G";
-       }},
-      {"--plan", take_plan},
-      {"--workload",
-       [](Arguments& into, const std::string& value) {
-         into.world.workload_name = value;
-         const bool one = workload::is_workload(value) && value != "full";
-        return one ? "" : complain("--workload", value) + ": it is log, eos, group, txn or register";
-       }},
-      {"--mutate", take_mutation},
-      {"--set", take_set},
-      {"--scenario", text_into(&Arguments::scenario, Mode::scenario)},
-      {"--shrink", text_into(&Arguments::shrink, Mode::shrink)},
-      {"--search", text_into(&Arguments::search, Mode::search)},
-      {"--list", text_into(&Arguments::list, Mode::list)},
-      {"--out", text_into(&Arguments::out)},
-      {"--marks", text_into(&Arguments::marks)},
-  };
-  return table;
+std::string workload_names() { return fmt::format("log, {}", fmt::join(workload::section_names(), ", ")); }
+
+std::string take_workload(Arguments& into, const std::string& value) {
+  into.world.workload_name = value;
+  return workload::find_workload(value) ? "" : complain("--workload", value) + ": it is one of " + workload_names();
 }
 
-const std::map<std::string, std::function<void(Arguments&)>>& flags() {
-  static const std::map<std::string, std::function<void(Arguments&)>> table{
-      {"--json", [](Arguments& into) { into.json = true; }},
-      {"--twice", [](Arguments& into) { into.twice = true; }},
-      {"--trace", [](Arguments& into) { into.trace = true; }},
-      {"--keep", [](Arguments& into) { into.keep = true; }},
-      {"--plain", [](Arguments& into) { into.plain = true; }},
-      {"--swarm", [](Arguments& into) { into.plain = false; }},
-      {"--small", [](Arguments& into) { into.world.small = true; }},
-      {"--bench", [](Arguments& into) { into.mode = Mode::bench; }},
-      {"--show-world", [](Arguments& into) { into.mode = Mode::show_world; }},
-  };
-  return table;
+// `option`, which also sets `target`.
+template <class T>
+cli::Option setting(T& target, T to, cli::Option option) {
+  option.take = [&target, to, take = option.take](const std::string& value) { return target = to, take ? take(value) : ""; };
+  return option;
 }
 
-// What shapes a world, and so belongs into the command that shows it again.
-bool shapes_a_world(const std::string& flag) {
-  static const std::set<std::string> kShaping{"--plan",   "--time",  "--nodes", "--set",
-                                              "--mutate", "--plain", "--small", "--focus", "--workload"};
-  return kShaping.contains(flag);
+std::vector<cli::Option> options_into(Arguments& into) {
+  using enum cli::Value;
+  const auto by = [&into](auto take) { return std::bind_front(take, std::ref(into)); };
+  // These shape a world, and so belong into the command that shows it again.
+  std::vector<cli::Option> options{
+      {"--plan", by(take_plan)},
+      {"--time", [&into](const std::string& value) { return take_duration("--time", value, into.world.time.emplace()); }},
+      {"--nodes", by(take_nodes)},
+      {"--set", by(take_set)},
+      {"--mutate", by(take_mutation), optional},
+      {"--focus", by(take_focus)},
+      {"--workload", by(take_workload)},
+      cli::flag("--plain", into.plain),
+      cli::flag("--small", into.world.small)};
+  for (cli::Option& option : options) {
+    option.take = [&into, option](const std::string& value) {
+      into.words.push_back(option.names);
+      if (option.value != none && !value.empty()) into.words.push_back(value);
+      return option.take(value);
+    };
+  }
+  options.insert(options.end(), {
+      setting(into.first_given, true, cli::number("--seed", into.first)),
+      setting(into.first_given, true, cli::number("--first", into.first)),
+      setting(into.count_given, true, cli::number("--seeds", into.count, 1)),
+      setting(into.mode, Mode::scenario, cli::text("--scenario", into.scenario)),
+      setting(into.mode, Mode::shrink, cli::text("--shrink", into.shrink)),
+      setting(into.mode, Mode::search, cli::text("--search", into.search)),
+      setting(into.mode, Mode::list, cli::text("--list", into.list)),
+      setting(into.mode, Mode::bench, {"--bench", {}, none}),
+      setting(into.mode, Mode::show_world, {"--show-world", {}, none}),
+      setting(into.plain, false, {"--swarm", {}, none}),
+      {"--budget", [&into](const std::string& value) { return take_duration("--budget", value, into.budget); }},
+      cli::number("--variant", into.variant, 1),
+      cli::text("--out", into.out),
+      cli::text("--marks", into.marks),
+      cli::flag("--json", into.json),
+      cli::flag("--twice", into.twice),
+      cli::flag("--trace", into.trace),
+      cli::flag("--keep", into.keep),
+  });
+  return options;
 }
 
 std::string check(const Arguments& given) {
@@ -183,7 +159,7 @@ void print_usage(std::FILE* to) {
       "       ordeal-sim --list bugs|scenarios|plans\n"
       "  --time D        simulated length of the driven phase, as 60s or 2m (default: drawn)\n"
       "  --plan P        a fault plan: a file, or one of: sim {} (default: drawn)\n"
-      "  --workload W    what clients do: log, eos, group, txn or register (default: drawn)\n"
+      "  --workload W    what clients do: {} (default: drawn)\n"
       "  --nodes N       brokers (default: drawn)\n"
       "  --set key=value a broker setting under Kafka's name; may be repeated\n"
       "  --mutate NAME   switches a known bug on in every broker; may be repeated\n"
@@ -197,30 +173,12 @@ void print_usage(std::FILE* to) {
       "  --out DIR       stores each world that did not pass as DIR/seed-N; --keep: every world\n"
       "  --marks FILE    writes which rare branches were reached, and how often\n"
       "example: ordeal-sim --seeds 20 --time 30s\n",
-      fmt::join(plan::builtin_plan_names(), " "));
+      fmt::join(plan::builtin_plan_names(), " "), workload_names());
 }
 
-std::string parse_arguments(int argc, char** argv, Arguments& into) {
-  for (int i = 1; i < argc; ++i) {
-    const std::string flag = argv[i];
-    const bool last = i + 1 == argc || std::string_view(argv[i + 1]).starts_with("--");
-    if (shapes_a_world(flag)) into.words.push_back(flag);
-    if (const auto found = flags().find(flag); found != flags().end()) {
-      found->second(into);
-      continue;
-    }
-    if (flag == "--mutate" && last) {
-      into.mutate_scenario = true;
-      continue;
-    }
-    const auto option = valued_options().find(flag);
-    if (option == valued_options().end()) return "unknown option " + flag;
-    if (last) return flag + " needs a value";
-    const std::string value = argv[++i];
-    if (shapes_a_world(flag)) into.words.push_back(value);
-    if (std::string wrong = option->second(into, value); !wrong.empty()) return wrong;
-  }
-  return check(into);
+std::string parse_arguments(int argc, const char* const* argv, Arguments& into) {
+  const auto words = cli::parse(argc, argv, options_into(into));
+  return words ? check(into) : words.error().text;
 }
 
 }  // namespace ordeal::sim

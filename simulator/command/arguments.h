@@ -42,6 +42,6 @@ struct Arguments {
 void print_usage(std::FILE* to);
 
 // The text of what is wrong, or empty.
-std::string parse_arguments(int argc, char** argv, Arguments& into);
+std::string parse_arguments(int argc, const char* const* argv, Arguments& into);
 
 }  // namespace ordeal::sim

@@ -31,6 +31,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "broker/base/command_line.h"
 #include "workloads/load/load.h"
 #include "workloads/load/machine.h"
 
@@ -53,73 +54,33 @@ struct Arguments {
   bool asks_brokers() const { return command != "limits" && command != "pauses"; }
 };
 
-std::pair<std::string, std::string> key_value(const std::string& text) {
-  const auto equals = text.find('=');
-  if (equals == std::string::npos) throw std::invalid_argument("needs key=value");
-  return {text.substr(0, equals), text.substr(equals + 1)};
-}
-
-// Throws std::invalid_argument or std::out_of_range for what does not parse.
-bool set_option(Arguments& arguments, const std::string& flag, const std::string& value) {
-  load::Options& options = arguments.options;
-  if (flag == "--bootstrap")
-    options.bootstrap = value;
-  else if (flag == "--topic")
-    options.topic = value;
-  else if (flag == "--partitions")
-    options.partitions = std::stoi(value);
-  else if (flag == "--replication")
-    options.replication = static_cast<std::int16_t>(std::stoi(value));
-  else if (flag == "--topic-config")
-    options.topic_configs.push_back(key_value(value));
-  else if (flag == "--acks")
-    options.acks = value;
-  else if (flag == "--compression")
-    options.compression = value;
-  else if (flag == "--size")
-    options.size = std::stoi(value);
-  else if (flag == "--seconds")
-    options.seconds = std::stod(value);
-  else if (flag == "--rate")
-    options.rate = std::stoll(value);
-  else if (flag == "--linger-ms")
-    options.linger_ms = std::stoi(value);
-  else if (flag == "--batch-bytes")
-    options.batch_bytes = std::stoi(value);
-  else if (flag == "--mb-max")
-    options.mb_max = std::stoll(value);
-  else if (flag == "--queue-kb")
-    options.queue_kb = std::stoi(value);
-  else if (flag == "--property")
-    options.properties.push_back(key_value(value));
-  else if (flag == "--partition")
-    arguments.partition = std::stoi(value);
-  else if (flag == "--groups")
-    arguments.groups = std::stoi(value);
-  else if (flag == "--interval-us")
-    arguments.interval_us = std::stoi(value);
-  else if (flag == "--path")
-    arguments.path = value;
-  else
-    return false;
-  return true;
-}
-
 std::optional<Arguments> parse_arguments(int argc, char** argv) {
   Arguments arguments;
-  if (argc < 2 || argc % 2 != 0) return std::nullopt;
-  arguments.command = argv[1];
-  for (int i = 2; i + 1 < argc; i += 2) {
-    try {
-      if (!set_option(arguments, argv[i], argv[i + 1])) {
-        fmt::print(stderr, "ordeal-load: unknown option {}\n", argv[i]);
-        return std::nullopt;
-      }
-    } catch (const std::exception& error) {
-      fmt::print(stderr, "ordeal-load: {} {}: {}\n", argv[i], argv[i + 1], error.what());
-      return std::nullopt;
-    }
-  }
+  load::Options& options = arguments.options;
+  const auto words = cli::parse(argc, argv, {
+      cli::text("--bootstrap", options.bootstrap),
+      cli::text("--topic", options.topic),
+      cli::text("--acks", options.acks),
+      cli::text("--compression", options.compression),
+      cli::number("--partitions", options.partitions),
+      cli::number("--replication", options.replication),
+      cli::number("--size", options.size),
+      cli::number("--seconds", options.seconds),
+      cli::number("--rate", options.rate),
+      cli::number("--linger-ms", options.linger_ms),
+      cli::number("--batch-bytes", options.batch_bytes),
+      cli::number("--mb-max", options.mb_max),
+      cli::number("--queue-kb", options.queue_kb),
+      cli::pairs("--topic-config", options.topic_configs),
+      cli::pairs("--property", options.properties),
+      cli::number("--partition", arguments.partition),
+      cli::number("--groups", arguments.groups),
+      cli::number("--interval-us", arguments.interval_us),
+      cli::text("--path", arguments.path),
+  }, 1);
+  if (!words) return fmt::print(stderr, "ordeal-load: {}\n", words.error().text), std::nullopt;
+  if (words->empty()) return std::nullopt;
+  arguments.command = words->front();
   if (arguments.command == "limits" && arguments.path.empty()) return std::nullopt;
   if (arguments.asks_brokers() && arguments.options.bootstrap.empty()) return std::nullopt;
   if (arguments.options.partitions < 1 || arguments.options.size < 1) return std::nullopt;

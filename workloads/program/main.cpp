@@ -1,12 +1,5 @@
 // ordeal-workload: the clients of a trial, in one process per client host.
 //
-//   ordeal-workload log   --config FILE --out DIR [--host NAME]   drive the cluster and record a history
-//   ordeal-workload eos|group|txn|register|full ...               the same with another workload, or with several
-//   ordeal-workload settings --config FILE --out DIR              print what brokers and topics are really set to
-//   ordeal-workload audit --config FILE --out DIR [--host NAME]   read everything back to its proven end
-//   ordeal-workload watch --config FILE --out FILE                write who leads what, for brokers that write no trace
-//   ordeal-workload probe HOST:PORT,...                           whether librdkafka can talk to a cluster
-//
 // Status lines (JSON) go to standard output; SIGTERM and SIGINT stop the sending, outcomes are then awaited.
 // Exit: 0 done, 2 the audit could not prove every end, 3 something of ours failed, 64 bad usage.
 #include <fmt/format.h>
@@ -14,6 +7,7 @@
 #include <optional>
 #include <set>
 
+#include "broker/base/command_line.h"
 #include "workloads/program/commands/commands.h"
 #include "workloads/program/kinds.h"
 
@@ -23,51 +17,40 @@ using namespace ordeal::program;
 namespace {
 
 void print_usage() {
+  std::string workloads;
+  for (const auto* kind : workload::workload_kinds()) workloads += fmt::format("  {:5}  {}\n", kind->name, kind->about);
   fmt::print(stderr,
-             "usage: ordeal-workload log|eos|group|txn|register|full|settings|audit --config FILE --out DIR [--host NAME]\n"
+             "usage: ordeal-workload WORKLOAD|full|settings|audit --config FILE --out DIR [--host NAME]\n"
              "       ordeal-workload watch --config FILE --out FILE\n"
              "       ordeal-workload probe HOST:PORT,...\n"
              "       ordeal-workload script --config FILE --out DIR --host NAME --orders FILE --state FILE\n"
              "       ordeal-workload scenario JSON\n"
              "  script  one client that does what a script orders; workloads take --orders and --state too\n"
              "  scenario  print the workload and broker settings of a scenario, with their defaults\n"
-             "  log    create the topics, produce and consume until the configured time is over\n"
-             "  eos    the same, with workers that carry what is produced from a source topic to a sink topic\n"
-             "  group  the same, read by members of one group that come and go\n"
-             "  txn    transactions of sends and polls\n"
-             "  register  clients that commit and ask for the offsets of one group\n"
+             "{}"
              "  full   several of these beside one another, each with topics of its own\n"
              "  settings  print the effective settings of brokers and topics\n"
              "  watch  write who leads what into a trace file, for brokers that write none, until SIGTERM\n"
              "  probe  exit 0 if librdkafka can talk to these brokers; else 2, and why not\n"
              "  audit  read every partition to its proven end with the native client\n"
-             "example: ordeal-workload log --config workload.json --out runs/latest/history --host c1\n");
+             "example: ordeal-workload log --config workload.json --out runs/latest/history --host c1\n",
+             workloads);
 }
 
 std::optional<Arguments> parse_arguments(int argc, char** argv) {
-  if (argc < 2) return std::nullopt;
   Arguments arguments;
-  arguments.command = argv[1];
-  for (int i = 2; i + 1 < argc; i += 2) {
-    const std::string flag = argv[i];
-    if (flag == "--config") {
-      arguments.config = argv[i + 1];
-    } else if (flag == "--out") {
-      arguments.out = argv[i + 1];
-    } else if (flag == "--orders") {
-      arguments.orders = argv[i + 1];
-    } else if (flag == "--state") {
-      arguments.state = argv[i + 1];
-    } else if (flag == "--host") {
-      arguments.host = argv[i + 1];
-    } else {
-      fmt::print(stderr, "ordeal-workload: unknown option {}\n", flag);
-      return std::nullopt;
-    }
-  }
+  const auto words = cli::parse(argc, argv, {
+      cli::text("--config", arguments.config),
+      cli::text("--out", arguments.out),
+      cli::text("--orders", arguments.orders),
+      cli::text("--state", arguments.state),
+      cli::text("--host", arguments.host),
+  }, 1);
+  if (!words) return fmt::print(stderr, "ordeal-workload: {}\n", words.error().text), std::nullopt;
+  if (!words->empty()) arguments.command = words->front();
   static const std::set<std::string> others{"audit", "script", "settings", "watch"};
   const bool known = workload::is_workload(arguments.command) || others.contains(arguments.command);
-  if (!known || argc % 2 != 0 || arguments.config.empty() || arguments.out.empty()) return std::nullopt;
+  if (!known || arguments.config.empty() || arguments.out.empty()) return std::nullopt;
   return arguments;
 }
 

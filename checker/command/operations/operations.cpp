@@ -1,13 +1,12 @@
 // Judges any history of operations: a Jepsen test's, or a home-made one.
 #include <fmt/format.h>
 
-#include <charconv>
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
-#include <map>
 
+#include "broker/base/command_line.h"
 #include "checker/command/command.h"
 #include "checker/command/operations/judges.h"
 #include "checker/formats/events.h"
@@ -59,38 +58,25 @@ int refuse(const Error& error) {
 
 // -1: go on; otherwise exit with it.
 int parse(int argc, char** argv, Arguments& out) {
-  const std::map<std::string_view, std::string*> texts{{"--model", &out.asked.model},     {"--format", &out.format},   {"--semantics", &out.semantics},
-                                                       {"--initial", &out.initial}, {"--profile", &out.asked.profile}, {"--export", &out.export_path}};
-  const std::map<std::string_view, std::uint64_t*> numbers{{"--seconds", &out.asked.seconds},
-                                                           {"--megabytes", &out.asked.megabytes},
-                                                           {"--witnesses", &out.asked.witnesses},
-                                                           {"--threads", &out.asked.threads}};
-  for (int i = 1; i < argc; ++i) {
-    const std::string_view whole = argv[i];
-    if (whole == "--json") {
-      out.json = true;
-    } else if (whole == "--help" || whole == "-h") {
-      out.asked.model = "help";
-    } else if (!whole.starts_with("--")) {
-      if (!out.input.empty()) return usage("one history at a time");
-      out.input = whole;
-    } else {
-      const std::size_t equals = whole.find('=');
-      const std::string_view name = whole.substr(0, equals);
-      const bool joined = equals != std::string_view::npos;
-      if (!texts.contains(name) && !numbers.contains(name)) return usage(fmt::format("'{}' is no option here", name));
-      if (!joined && i + 1 >= argc) return usage(fmt::format("{} needs a value", name));
-      const std::string_view value = joined ? whole.substr(equals + 1) : std::string_view(argv[++i]);
-      if (const auto text = texts.find(name); text != texts.end()) {
-        *text->second = value;
-        continue;
-      }
-      const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), *numbers.at(name));
-      if (error != std::errc() || end != value.data() + value.size()) return usage(fmt::format("{} takes a number, not '{}'", name, value));
-    }
-  }
-  if (out.asked.model == "help") return fmt::print(fmt::runtime(kHelp), models_help(), formats::kSemanticsHelp), 0;
-  if (out.input.empty()) return usage("which history?");
+  bool help = false;
+  const auto words = cli::parse(argc, argv, {
+      cli::flag("-h,--help", help),
+      cli::flag("--json", out.json),
+      cli::text("--model", out.asked.model),
+      cli::text("--profile", out.asked.profile),
+      cli::text("--format", out.format),
+      cli::text("--semantics", out.semantics),
+      cli::text("--initial", out.initial),
+      cli::text("--export", out.export_path),
+      cli::number("--seconds", out.asked.seconds),
+      cli::number("--megabytes", out.asked.megabytes),
+      cli::number("--witnesses", out.asked.witnesses),
+      cli::number("--threads", out.asked.threads),
+  }, argc);
+  if (!words) return usage(words.error().text);
+  if (help || out.asked.model == "help") return fmt::print(fmt::runtime(kHelp), models_help(), formats::kSemanticsHelp), 0;
+  if (words->size() != 1) return usage(words->empty() ? "which history?" : "one history at a time");
+  out.input = words->front();
   return -1;
 }
 

@@ -1,0 +1,55 @@
+// Hands a table of options to CLI11.
+#include "broker/base/command_line.h"
+
+#include <CLI/CLI.hpp>
+
+namespace ordeal::cli {
+
+Option flag(std::string names, bool& into) {
+  return {std::move(names), [&into](const std::string&) { return into = true, ""; }, Value::none};
+}
+
+Option text(std::string name, std::string& into) {
+  return {std::move(name), [&into](const std::string& value) { return into = value, ""; }};
+}
+
+Option pairs(const std::string& name, std::vector<std::pair<std::string, std::string>>& into) {
+  return {name, [name, &into](const std::string& value) -> std::string {
+    const std::size_t equals = value.find('=');
+    if (equals == std::string::npos) return name + " needs KEY=VALUE, got \"" + value + "\"";
+    into.emplace_back(value.substr(0, equals), value.substr(equals + 1));
+    return "";
+  }};
+}
+
+Result<std::vector<std::string>> parse(int argc, const char* const* argv, const std::vector<Option>& options, int most) try {
+  CLI::App app;
+  app.allow_extras()->set_help_flag();
+  for (const Option& option : options) {
+    CLI::Option* const added = app.add_option(option.names, [&option](const CLI::results_t& values) {
+      const std::string value = values.empty() ? "" : values.back();
+      if (value.starts_with("--")) throw CLI::ValidationError(option.names + " needs a value");
+      if (const std::string wrong = option.take(value); !wrong.empty()) throw CLI::ValidationError(wrong);
+      return true;
+    });
+    added->trigger_on_parse()->take_all()->expected(option.value == Value::needed ? 1 : 0, option.value == Value::none ? 0 : 1);
+    if (option.value == Value::none) added->disable_flag_override();
+  }
+  std::vector<std::string> last_first;
+  for (int i = argc - 1; i > 0; --i) {
+    const std::string word = argv[i];
+    if (word.starts_with("--") && word.find('=') == word.size() - 1) last_first.emplace_back();  // not the next word
+    last_first.push_back(word);
+  }
+  app.parse(last_first);
+  std::vector<std::string> words = app.remaining();
+  for (const std::string& word : words)
+    if (word.starts_with("--") || most-- == 0) return fail(Errc::invalid_argument, (word.starts_with('-') ? "unknown option " : "one word too many: ") + word);
+  return words;
+} catch (const CLI::ParseError& error) {
+  const std::string said = error.what();
+  const bool lacking = error.get_name() == "ArgumentMismatch" && said.ends_with("missing");
+  return fail(Errc::invalid_argument, lacking ? said.substr(0, said.find(':')) + " needs a value" : said);
+}
+
+}  // namespace ordeal::cli

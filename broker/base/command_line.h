@@ -1,0 +1,40 @@
+// Reads the command line of a program by a table of its options. CLI11 does the work, and is compiled once.
+#pragma once
+
+#include <charconv>
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <string>
+#include <vector>
+
+#include "broker/base/result.h"
+
+namespace ordeal::cli {
+
+using Take = std::function<std::string(const std::string& value)>;  // returns what is wrong with it, or nothing
+enum class Value : std::uint8_t { needed, none, optional };         // one that is not there is taken as ""
+
+struct Option {
+  std::string names;  // "--out", "-h,--help"
+  Take take;          // called each time it is given, in the order of the command line
+  Value value = Value::needed;
+};
+
+Option flag(std::string names, bool& into);
+Option text(std::string name, std::string& into);
+Option pairs(const std::string& name, std::vector<std::pair<std::string, std::string>>& into);  // KEY=VALUE
+
+template <class T>
+Option number(const std::string& name, T& into, std::type_identity_t<T> least = std::numeric_limits<T>::lowest()) {
+  return {name, [name, &into, least](const std::string& value) -> std::string {
+    const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), into);
+    if (error != std::errc() || end != value.data() + value.size()) return name + " takes a number, not '" + value + "'";
+    return into >= least ? "" : name + " is at least " + std::to_string(least) + ", not " + value;
+  }};
+}
+
+// The words that belong to no option, `most` at most. Errc::invalid_argument names the word that is wrong.
+Result<std::vector<std::string>> parse(int argc, const char* const* argv, const std::vector<Option>& options, int most = 0);
+
+}  // namespace ordeal::cli
