@@ -11,6 +11,7 @@ set(ORDEAL_SANITIZE "" CACHE STRING "Sanitizers, as for -fsanitize= (address,und
 include(cmake/Options.cmake)
 include(cmake/Dependencies.cmake)
 include(cmake/Batches.cmake)
+include(cmake/Precompiled.cmake)
 include(cmake/Targets.cmake)
 
 enable_testing()

@@ -7,7 +7,7 @@
 # Whoever edits one file shall not wait for its neighbours: `./ordeal` names the files that somebody works on in
 # apart.cmake of the build folder. They are compiled alone. The rest of their batch is compiled once more, a large one in
 # two halves for two cores, and everybody else stays as he was. For the tests of single files all these are drafts: not
-# optimised, and with precompiled headers, which halves their time. Any other command compiles them properly.
+# optimised, which halves their time. Any other command compiles them properly.
 set(ORDEAL_BATCH 12 CACHE STRING "Sources compiled as one; 1: each alone, as compile_commands.json has to name them for tools")
 # What the first trial waits for is in large batches. Tests, the simulator and the checker, whose files take long each, are in
 # small ones: whoever edits one has less to wait for.
@@ -24,13 +24,26 @@ endif()
 include(${apart})
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${apart})
 
-# ordeal_draft(SOURCE...): in a draft build these are compiled as quickly as can be. Targets.cmake makes the headers.
+# ordeal_draft(SOURCE...): in a draft build these are compiled as quickly as can be.
 function(ordeal_draft)
-  set(headers ${CMAKE_BINARY_DIR}/CMakeFiles/ordeal_draft_headers.dir/cmake/draft_headers.h.o)
   if(ORDEAL_DRAFT AND ARGN)
-    set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O0 -include-pch ${headers})
-    set_property(SOURCE ${ARGN} APPEND PROPERTY OBJECT_DEPENDS ${headers})
+    set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O0)
+    set_property(SOURCE ${ARGN} PROPERTY ORDEAL_KIND _draft)
   endif()
+endfunction()
+
+# Gives each source the headers of Precompiled.cmake that fit it. Asio's only where Env is linked: they have static objects.
+function(ordeal_precompiled)
+  file(RELATIVE_PATH folder ${CMAKE_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+  set(kind asio)
+  if(folder MATCHES "^(checker|faults|broker/(base|env|mutation|wire)|workloads/history)")
+    set(kind plain)
+  endif()
+  foreach(source IN LISTS ARGN)
+    get_property(draft SOURCE ${source} PROPERTY ORDEAL_KIND)
+    set_property(SOURCE ${source} APPEND PROPERTY COMPILE_OPTIONS -include-pch ${ORDEAL_PRECOMPILED}/${kind}${draft}.pch)
+    set_property(SOURCE ${source} APPEND PROPERTY OBJECT_DEPENDS ${ORDEAL_PRECOMPILED}/${kind}${draft}.pch)
+  endforeach()
 endfunction()
 
 # Writes the batch NAME of these sources, unless there are none, and adds it to the list OUT.
@@ -94,5 +107,8 @@ function(ordeal_batches out target)
     set(begin ${end})
     math(EXPR batch "${batch} + 1")
   endwhile()
+  if(ORDEAL_PRECOMPILED)
+    ordeal_precompiled(${compiled})
+  endif()
   set(${out} ${compiled} PARENT_SCOPE)
 endfunction()

@@ -13,11 +13,6 @@ include(CTest)
 if(BUILD_TESTING)
   add_library(ordeal_doctest_main OBJECT ${CMAKE_SOURCE_DIR}/broker/base/doctest_main.cpp)
   target_link_libraries(ordeal_doctest_main PUBLIC ordeal_flags doctest::doctest)
-  # Its object file is the precompiled header of drafts.
-  add_library(ordeal_draft_headers OBJECT cmake/draft_headers.h)
-  set_source_files_properties(cmake/draft_headers.h PROPERTIES LANGUAGE CXX
-    COMPILE_OPTIONS "-O0;-fpch-instantiate-templates;-x;c++-header")
-  target_link_libraries(ordeal_draft_headers PRIVATE ordeal_flags fmt::fmt)
 endif()
 
 function(ordeal_test name)

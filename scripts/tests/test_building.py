@@ -13,6 +13,7 @@ from tree import ROOT
 from ordeal import apart, paths
 
 SOURCES = ("CMakeLists.txt", "CMakePresets.json", "cmake", "broker", "checker", "faults", "simulator", "workloads")
+ALWAYS_APART = "command_line.cpp"
 
 
 def copied(folder):
@@ -35,8 +36,8 @@ def built(folder, target, cache, **environment):
 def test_a_second_folder_is_built_from_the_cache(tmp_path):
     for name in ("first", "second"):
         (tmp_path / name).mkdir()
-    first = built(copied(tmp_path / "first"), "ordeal_base", tmp_path / "cache")
-    second = built(copied(tmp_path / "second"), "ordeal_base", tmp_path / "cache")
+    first = built(copied(tmp_path / "first"), "ordeal_mutation", tmp_path / "cache")
+    second = built(copied(tmp_path / "second"), "ordeal_mutation", tmp_path / "cache")
     assert int(first["cache_miss"]) > 0
     assert second["cache_miss"] == "0"
     assert int(second["direct_cache_hit"]) == int(first["cache_miss"])
@@ -46,7 +47,7 @@ def compiled(folder):
     """The files that the build compiles for ordeal_base, and what each batch includes."""
     done = subprocess.run(["ninja", "-C", "build/dev", "-t", "compdb"], cwd=folder, capture_output=True, text=True, check=True)
     files = {command["file"] for command in json.loads(done.stdout) if "/ordeal_base.dir/" in command["output"]}
-    return {file.removeprefix(f"{folder}/"): open(file).read() for file in files if file.endswith(".cpp")}
+    return {file.removeprefix(f"{folder}/"): open(file).read() for file in files if file.endswith(".cpp") and not file.endswith(ALWAYS_APART)}
 
 
 def test_an_edited_file_leaves_its_batch_and_nobody_else_moves(tmp_path, monkeypatch):

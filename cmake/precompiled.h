@@ -1,7 +1,8 @@
-// What most sources include of other libraries, precompiled for drafts (Batches.cmake).
-// Not Asio: its static objects would have every program link with it.
-#pragma once
-
+// What most sources include of other libraries (Precompiled.cmake).
+#ifdef ORDEAL_WITH_ASIO
+#include <boost/asio/any_io_executor.hpp>
+#include <boost/asio/awaitable.hpp>
+#endif
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -28,7 +29,7 @@
 #include <variant>
 #include <vector>
 
-namespace ordeal::draft {
+namespace ordeal::precompiled {
 
 // Never called: what is instantiated here need not be in each source.
 template <class Json>
@@ -41,4 +42,4 @@ inline std::string use_all(const std::string& text) {
   return fmt::format("{} {} {}", 1, use_json<nlohmann::json>(text), use_json<nlohmann::ordered_json>(text));
 }
 
-}  // namespace ordeal::draft
+}  // namespace ordeal::precompiled
