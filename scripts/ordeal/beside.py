@@ -29,7 +29,6 @@ ELSEWHERE = {
     "workloads/program/commands": ("scripts/trials/real/test_workload_program.py",),
     "workloads/program/main.cpp": ("scripts/trials/real/test_workload_program.py",),
     "workloads/program": ("workloads/log", "workloads/register"),
-    "workloads/script": ("simulator/scripts",),
     "cmake": ("scripts/tests/test_building.py",),
 }
 PAGES = "scripts/tests/test_documents.py"

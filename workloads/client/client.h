@@ -131,6 +131,7 @@ using OnRebalance = std::function<void(const Rebalance&)>;
 struct CallResult {
   std::string error;
   std::string text;
+  bool refused = false;  // of a commit of offsets: the coordinator has said no to each
   bool ok() const { return error.empty(); }
 };
 
@@ -160,6 +161,8 @@ struct TxnResult : CallResult {
   Next next = Next::go_on;
   // The client vouches that what failed can never take effect: no broker was asked, or each that was has refused.
   bool never_asked = false;
+  ProducerId producer_id = kNoProducerId;  // of init(), where the client tells
+  ProducerEpoch producer_epoch = -1;
 };
 
 // A producer with a transactional id. produce() stands between begin() and commit() or abort().
@@ -211,6 +214,7 @@ struct GroupSettings : ConsumerSettings {
 struct TxnSettings : ProducerSettings {
   std::string transactional_id;
   std::int32_t transaction_timeout_ms = 10000;
+  bool exact_timeouts = false;  // else the native client fits those of records and offsets to the others
 };
 
 // Makes clients of one kind. Outlives them. producer() and consumer() may be called by any thread.

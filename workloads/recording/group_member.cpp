@@ -144,19 +144,27 @@ std::vector<Taken> GroupMember::poll(int timeout_ms, std::size_t max, std::int64
 bool GroupMember::commit(const std::vector<client::Position>& next) {
   who_ = consumer_->membership();
   if (!joined()) return false;  // it was thrown out since: what it would commit now is in nobody's name
+  return commit_as(who_, next, [&] {
+    client::CallResult result = consumer_->commit(next);
+    const client::Membership after = consumer_->membership();
+    if (result.ok() && (after.generation != who_.generation || after.member != who_.member))
+      result = {"_MEMBERSHIP_CHANGED", "acknowledged, but in whose name is not known"};
+    return result;
+  });
+}
+
+bool GroupMember::commit_as(const client::Membership& who, const std::vector<client::Position>& next,
+                            const std::function<client::CallResult()>& send) {
   const Instant asked = time_->now();
   for (const client::Position& position : next)
     recorder_.offset_commit_invoke(asked, process_, static_cast<std::uint16_t>(position.object), position.offset,
-                                   recorded(who_));
-  client::CallResult result = consumer_->commit(next);
-  const client::Membership after = consumer_->membership();
-  if (result.ok() && (after.generation != who_.generation || after.member != who_.member))
-    result = {"_MEMBERSHIP_CHANGED", "acknowledged, but in whose name is not known"};
+                                   recorded(who));
+  const client::CallResult result = send();
   const history::ErrorDetail why = error_of(result);
   const Instant now = time_->now();
   for (const client::Position& position : next)
     recorder_.offset_commit_done(now, process_, static_cast<std::uint16_t>(position.object), position.offset,
-                                 result.ok() ? Type::ok : Type::info, result.ok() ? nullptr : &why);
+                                 result.ok() ? Type::ok : result.refused ? Type::fail : Type::info, result.ok() ? nullptr : &why);
   if (result.ok()) progress_.member_commits.fetch_add(1, std::memory_order_relaxed);
   return result.ok();
 }
@@ -193,6 +201,11 @@ bool GroupMember::rewind(const std::vector<client::Position>& to) {
     recorder_.assign(time_->now(), process_, static_cast<std::uint16_t>(position.object), position.offset);
   }
   return true;
+}
+
+void GroupMember::regain() {
+  for (const std::size_t object : owned_)
+    recorder_.gain(time_->now(), process_, static_cast<std::uint16_t>(object), recorded(consumer_->membership()));
 }
 
 void GroupMember::leave() {

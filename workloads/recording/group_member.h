@@ -49,10 +49,15 @@ class GroupMember {
   }  // so far: what was read before one is of an older generation
 
   bool commit(const std::vector<client::Position>& next);
+  // Records a commit in that name, which `send` makes.
+  bool commit_as(const client::Membership& who, const std::vector<client::Position>& next,
+                 const std::function<client::CallResult()>& send);
   // The committed offsets as the coordinator tells them; false: it did not.
   bool fetch_committed(const std::vector<std::size_t>& objects, int timeout_ms);
   bool rewind(const std::vector<client::Position>& to);  // false: this process has to be replaced
+  void regain();  // its client begins each partition at the committed offset again, as one that was just given
   void leave();
+  client::GroupClient& client() { return *consumer_; }
 
   bool finished() const { return gave_up_ || consumer_->fatal_error().has_value(); }
   std::optional<Error> broken() const { return consumer_ ? consumer_->broken() : std::nullopt; }

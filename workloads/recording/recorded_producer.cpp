@@ -56,9 +56,9 @@ Status RecordedProducer::open_transactional(client::ClientFamily& family, const 
   client_ = std::move(*made);
   timeout_ms_ = settings.transaction_timeout_ms;
   recorder_.txn_init_invoke(time_->now(), process_, settings.transactional_id);
-  const Call result = persist([this] { return txn_->init(kCallMs); }, deadline);
+  const Call result = persist([this](int ms) { return txn_->init(ms); }, deadline);
   if (result.ok()) {
-    recorder_.txn_init_ok(time_->now(), process_);
+    recorder_.txn_init_ok(time_->now(), process_, result.producer_id, result.producer_epoch);
     return {};
   }
   recorder_.txn_init_failed(time_->now(), process_, Type::info, error_of(result));
@@ -69,8 +69,9 @@ Status RecordedProducer::open_transactional(client::ClientFamily& family, const 
 template <class Attempt>
 RecordedProducer::Call RecordedProducer::persist(Attempt attempt, Instant deadline) {
   while (true) {
-    Call result = attempt();
-    if (result.next != Next::again || time_->now() >= deadline) return result;
+    Call result = attempt(once_ms_.value_or(kCallMs));
+    if (!result.ok()) error_ = result.error;
+    if (once_ms_ || result.next != Next::again || time_->now() >= deadline) return result;
     client_->poll(20);
   }
 }
@@ -115,6 +116,7 @@ Status RecordedProducer::begin() {
   if (!result.ok()) {
     recorder_.note(fmt::format("process {} could not begin: {}: {}", process_, result.error, result.text));
     finished_ = true;
+    error_ = result.error;
     return fail(Errc::closed, result.text);
   }
   failed_ = 0;
@@ -131,7 +133,7 @@ bool RecordedProducer::send_offsets(const std::vector<client::Position>& next, c
   for (const client::Position& position : next)
     recorder_.offset_commit_invoke(asked, process_, static_cast<std::uint16_t>(position.object), position.offset, as,
                                    number_);
-  const Call result = persist([&] { return txn_->send_offsets(next, table, who, kCallMs); }, patience());
+  const Call result = persist([&](int ms) { return txn_->send_offsets(next, table, who, ms); }, patience());
   const history::ErrorDetail why = error_of(result);
   const Instant now = time_->now();
   for (const client::Position& position : next)
@@ -150,12 +152,13 @@ void RecordedProducer::end_done(bool commit, Type type, const Call& why) {
 
 RecordedProducer::Fate RecordedProducer::commit() {
   recorder_.txn_end_invoke(time_->now(), process_, number_, true);
-  const Call result = persist([this] { return txn_->commit(kCallMs); }, patience());
+  const Call result = persist([this](int ms) { return txn_->commit(ms); }, patience());
   if (result.ok()) {
     end_done(true, Type::ok, result);
     return Fate::committed;
   }
-  if (result.next == Next::abort && result.never_asked) {
+  if (result.never_asked && (result.next != Next::again || once_ms_)) {
+    finished_ = finished_ || result.next == Next::end;
     end_done(true, Type::fail, result);
     return abort();
   }
@@ -169,7 +172,7 @@ RecordedProducer::Fate RecordedProducer::abort() {
     return Fate::unknown;
   }
   recorder_.txn_end_invoke(time_->now(), process_, number_, false);
-  const Call result = persist([this] { return txn_->abort(kCallMs); }, patience());
+  const Call result = persist([this](int ms) { return txn_->abort(ms); }, patience());
   end_done(false, result.ok() ? Type::ok : Type::info, result);
   return result.ok() ? Fate::aborted : Fate::unknown;
 }

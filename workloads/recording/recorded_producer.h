@@ -39,6 +39,8 @@ class RecordedProducer {
   bool settled(Instant deadline);  // outside of transactions: every outcome is known, and all are acknowledged
   void forget_failures() { failed_ = 0; }
 
+  // From now on each call about transactions is made once, and has so long.
+  void ask_once(Duration within) { once_ms_ = static_cast<int>(within / 1ms); }
   Status begin();
   bool send_offsets(const std::vector<client::Position>& next, const std::vector<TopicPartition>& table,
                     const client::Membership& who, const std::string& group, const std::string& instance);
@@ -46,6 +48,8 @@ class RecordedProducer {
   Fate abort();
 
   std::int64_t txn() const { return open_ ? number_ : history::kNoTxn; }
+  const std::string& error() const { return error_; }  // of the last such call that failed, Kafka's name
+  client::ProducerClient& client() { return *client_; }
   bool finished() const { return finished_; }  // another process is to go on
   bool failed() const { return failed_ > 0; }  // a record since begin() or forget_failures() was not acknowledged
   std::optional<Error> broken() const { return client_ ? client_->broken() : std::nullopt; }
@@ -66,6 +70,8 @@ class RecordedProducer {
   std::size_t value_size_;
   std::uint64_t run_hash_;
   std::int32_t timeout_ms_ = 10000;
+  std::optional<int> once_ms_;
+  std::string error_;
   std::int64_t number_ = -1;
   std::uint64_t failed_ = 0;
   bool open_ = false;

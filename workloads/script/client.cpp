@@ -69,11 +69,12 @@ Result<std::map<std::uint16_t, std::int64_t>> ScriptedClient::objects(const nloh
   return out;
 }
 
-ScriptedClient::ScriptedClient(Place place)
+ScriptedClient::ScriptedClient(Place place, std::int16_t transaction_version)
     : place_(std::move(place)),
       env_(place_.env),
       recorder_(std::move(place_.recorder)),
-      cluster_(env_, tested_cluster_options(place_.workload, recorder_->header().writer)),
+      fibers_(env_),
+      family_(env_, fibers_, {place_.workload.switches, transaction_version}),
       changed_(env_.scheduler),
       gate_(env_.scheduler) {
   gate_.spawn(run(), "script");
@@ -99,8 +100,7 @@ env::Task<> ScriptedClient::run() {
     busy_ = true;
     const Work work = std::move(waiting_.front());
     waiting_.pop_front();
-    std::string said = co_await work();
-    said_ = std::move(said);
+    co_await fibers_.run([this, work] { said_ = work(); });
     busy_ = false;
   }
 }
@@ -109,8 +109,8 @@ env::Task<Status> ScriptedClient::leave() {
   gate_.begin_close();
   changed_.notify_all();
   co_await gate_.close();
-  const Status served = co_await close();
-  cluster_.close();
+  Status served;
+  co_await fibers_.run([&] { served = close(); });
   const Status recorded = recorder_->close();
   co_return served ? recorded : served;
 }

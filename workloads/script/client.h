@@ -14,8 +14,8 @@
 #include <string_view>
 
 #include "broker/env/sync.h"
-#include "workloads/client/native/cluster.h"
-#include "workloads/client/native/group.h"
+#include "workloads/client/native/family.h"
+#include "workloads/client/native/waiting_clients.h"
 #include "workloads/host/host_drive.h"
 
 namespace ordeal::workload {
@@ -42,7 +42,7 @@ class ScriptedClient {
     Progress& progress;
     RecorderPtr recorder;
   };
-  explicit ScriptedClient(Place place);
+  explicit ScriptedClient(Place place, std::int16_t transaction_version = 0);
   virtual ~ScriptedClient() = default;
 
   // The client that its first order speaks of; it has not taken that order yet.
@@ -57,20 +57,27 @@ class ScriptedClient {
   history::Recorder& recorder() { return *recorder_; }
 
  protected:
-  using Work = std::function<env::Task<std::string>()>;  // says what became of it
+  using Work = std::function<std::string()>;  // runs on a fiber, and says what became of it
   void then(Work work);
   // Nothing is under way then, and all faults are healed. Errc::timed_out: the cluster still does not serve it.
-  virtual env::Task<Status> close() = 0;
+  virtual Status close() = 0;
   Instant in(Duration duration) const { return env_.scheduler.now() + duration; }
   // Of an order's list of partitions with numbers: by the partition's place in the history.
   Result<std::map<std::uint16_t, std::int64_t>> objects(const nlohmann::json& given) const;
+  template <class Settings>
+  Settings settings() const {
+    Settings made;
+    static_cast<client::ClientSettings&>(made) = {place_.workload.bootstrap, recorder_->header().writer, place_.workload.request_timeout_ms};
+    return made;
+  }
   std::uint16_t next_process();  // each of its lives is a process of its own
 
   Place place_;
   env::Env& env_;
   std::unique_ptr<history::Recorder> recorder_;
   std::uint64_t next_value_ = 0;  // of those that it sends
-  client::NativeCluster cluster_;
+  client::Fibers fibers_;
+  client::NativeFamily family_;
 
  private:
   env::Task<> run();

@@ -4,80 +4,102 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <numeric>
 #include <set>
 
+#include "broker/base/check.h"
 
 namespace ordeal::workload {
-
-using env::Task;
 
 namespace {
 
 constexpr Duration kPoll = 100ms;
 constexpr Duration kOrderWithin = 10s;  // of one order
+constexpr Duration kOwnCommit = 3s;     // in a rebalance the others wait for it
+
+std::vector<std::size_t> all_objects(const LogConfig& config) {
+  std::vector<std::size_t> all(config.objects().size());
+  std::iota(all.begin(), all.end(), 0);
+  return all;
+}
 
 }  // namespace
 
 ScriptedMember::ScriptedMember(Place place, Habits habits)
     : ScriptedClient(std::move(place)),
       habits_(std::move(habits)),
-      member_(std::make_unique<EnvMember>(cluster_, place_.workload, next_process(), *recorder_,
-                                                    place_.progress, habits_.client)),
+      member_(*recorder_, place_.progress, next_process(), place_.workload.objects()),
       living_(env_.scheduler) {
-  member_->commit_when_revoked(habits_.commits);
-  living_.spawn(live(), "member");
+  auto own = settings<client::GroupSettings>();
+  own.group = habits_.client.group.group_id;
+  own.instance = habits_.client.group.instance_id.value_or("");
+  own.assignor = client::assignor_name(habits_.client.group.assignors.front());
+  ORDEAL_CHECK(member_.open(family_, own).has_value());
+  native_ = &dynamic_cast<client::WaitingMember&>(member_.client());
+  native_->subscribe(habits_.client, [this](client::GroupEvent event) { return before_rebalance(std::move(event)); });
+  ORDEAL_CHECK(member_.subscribe(habits_.client.group.topics).has_value());
+  living_.spawn(fibers_.run([this] { live(); }), "member");
 }
 
-Task<> ScriptedMember::live() {
+void ScriptedMember::live() {
   while (!living_.closing()) {
-    if (!polls_ || member_->subscriber().group().failure()) {
-      (void)co_await living_.sleep_for(kPoll);
+    if (!polls_ || native_->fatal_error()) {
+      (void)fibers_.wait(living_.sleep_for(kPoll));
       continue;
     }
-    const std::vector<Taken> taken = co_await member_->poll(in(kPoll));
-    if (taken.empty() || !habits_.commits) continue;
-    (void)co_await member_->commit_positions(in(3s));  // recorded, however it ends
+    const std::size_t taken = member_.poll(kPoll / 1ms, SIZE_MAX).size();
+    received_ += taken;
+    if (taken > 0 && habits_.commits) commit(native_->subscriber().positions(), kOwnCommit);
   }
 }
 
-Task<std::string> ScriptedMember::run_commit(client::Offsets next, std::optional<std::int32_t> generation) {
-  if (next.empty()) next = member_->subscriber().positions();
-  bool done = false;
-  if (generation) {
-    client::GroupIdentity who = member_->last_name();
-    who.generation = *generation;
-    done = co_await member_->commit_as(std::move(who), std::move(next), in(kOrderWithin));
-  } else {
-    done = co_await member_->commit(std::move(next), in(kOrderWithin));
-  }
-  co_return done ? "ok" : "refused";
+// Commits the positions of what is taken from it while it still may, as Kafka's consumers do with auto commit.
+env::Task<> ScriptedMember::before_rebalance(client::GroupEvent event) {
+  if (event.kind == client::GroupEvent::Kind::assigned) last_name_ = event.who;
+  if (!habits_.commits || event.kind != client::GroupEvent::Kind::revoked) co_return;
+  client::Offsets last = native_->subscriber().positions();
+  std::erase_if(last, [&](const auto& at) { return std::ranges::count(event.partitions, at.first) == 0; });
+  co_await fibers_.run([this, last] { commit(last, kOwnCommit); });
 }
 
-Task<std::string> ScriptedMember::run_ask() {
-  const bool told = co_await member_->fetch_committed(place_.workload.objects(), in(kOrderWithin));
-  co_return told ? "ok" : "refused";
+// With a generation in a name that may be old: what a zombie does.
+bool ScriptedMember::commit(client::Offsets next, Duration within, std::optional<std::int32_t> generation) {
+  client::GroupIdentity who = generation ? last_name_ : native_->subscriber().group().identity();
+  if (!generation && !who.is_member()) return false;
+  who.generation = generation.value_or(who.generation);
+  const std::vector<TopicPartition> all = place_.workload.objects();
+  std::vector<client::Position> positions;
+  for (std::size_t i = 0; i < all.size(); ++i)
+    if (next.contains(all[i])) positions.push_back({i, next[all[i]].offset});
+  return next.empty() || member_.commit_as({who.member_id, who.generation}, positions, [&] { return native_->commit_as(who, next, within); });
 }
 
-Task<std::string> ScriptedMember::run_rewind() {
-  member_->rewind();
-  co_return "ok";
+std::string ScriptedMember::run_ask() {
+  return member_.fetch_committed(all_objects(place_.workload), kOrderWithin / 1ms) ? "ok" : "refused";
 }
 
-Task<std::string> ScriptedMember::run_end(bool leave) {
-  if (std::exchange(ended_, true)) co_return "ok";
-  if (!leave) cluster_.close();  // nothing more reaches anybody
-  co_await living_.close();
-  co_await member_->close(in(5s), leave);
-  co_return "ok";
+std::string ScriptedMember::run_rewind() {
+  native_->subscriber().rewind();
+  member_.regain();
+  return "ok";
+}
+
+std::string ScriptedMember::run_end(bool leave) {
+  if (std::exchange(ended_, true)) return "ok";
+  if (!leave) native_->disconnect();  // nothing more reaches anybody
+  fibers_.wait(living_.close());
+  fibers_.wait(native_->subscriber().close(in(5s), leave));
+  native_->disconnect();
+  return "ok";
 }
 
 nlohmann::json ScriptedMember::state() const {
-  const client::NativeGroup& group = member_->subscriber().group();
-  const client::GroupIdentity who = member_->last_name();
+  const client::NativeGroup& group = native_->subscriber().group();
+  const client::GroupIdentity who = last_name_;
   nlohmann::json state = ScriptedClient::state();
   state["owned"] = group.owned().size();
   state["generation"] = group.identity().generation;
-  state["received"] = member_->records_read();
+  state["received"] = received_;
   state["owns"] = nlohmann::json::object();
   for (const TopicPartition& at : group.owned()) state["owns"][at.to_string()] = true;
   state["member"] = {{"group", who.group_id}, {"generation", who.generation}, {"id", who.member_id}};
@@ -87,10 +109,10 @@ nlohmann::json ScriptedMember::state() const {
 
 // Whatever other members do: who polls gets a part of a generation, within the time that a round may take and sessions
 // last.
-Task<Status> ScriptedMember::close() {
+Status ScriptedMember::close() {
   Status served;
   const client::GroupOptions& options = habits_.client.group;
-  const client::NativeGroup& group = member_->subscriber().group();
+  const client::NativeGroup& group = native_->subscriber().group();
   const Duration bound = options.max_poll_interval + options.session_timeout + 10s;
   const Instant until = in(bound);
   const bool takes_part = polls_ && options.syncs && !ended_;
@@ -100,33 +122,27 @@ Task<Status> ScriptedMember::close() {
                                                  bound / 1s, place_.name, options.group_id));
       break;
     }
-    co_await env_.scheduler.sleep_for(kPoll);
+    fibers_.sleep_for(kPoll);
   }
-  const std::string ended = co_await run_end(true);
-  (void)ended;
-  co_return served;
+  run_end(true);
+  return served;
 }
 
 GroupAuditor::GroupAuditor(Place place, std::set<std::string> groups)
     : ScriptedClient(std::move(place)), groups_(std::move(groups)) {}
 
-Task<Status> GroupAuditor::close() {
+Status GroupAuditor::close() {
   const std::uint16_t process = next_process();
-  const std::vector<TopicPartition> objects = place_.workload.objects();
+  auto own = settings<client::GroupSettings>();
   for (const std::string& id : groups_) {
-    client::GroupOptions options;
-    options.group_id = id;
-    client::NativeGroup group(cluster_, options);
-    const auto held = co_await group.committed(objects, in(20s));
-    co_await group.close();
-    if (!held) co_return fail(Errc::timed_out, "nobody tells what is committed: " + held.error().text);
-    for (std::size_t i = 0; i < objects.size(); ++i) {
-      const auto found = held->find(objects[i]);
-      recorder_->audit_offset(env_.scheduler.now(), process, static_cast<std::uint16_t>(i), id,
-                              found == held->end() ? kNoOffset : found->second.offset);
-    }
+    own.group = id;
+    const auto asking = family_.member(own, place_.workload.objects(), nullptr);
+    const auto held = asking ? (*asking)->committed(all_objects(place_.workload), 20'000) : fail(asking.error());
+    if (!held) return fail(Errc::timed_out, "nobody tells what is committed: " + held.error().text);
+    for (const client::Position& at : *held)
+      recorder_->audit_offset(fibers_.now(), process, static_cast<std::uint16_t>(at.object), id, at.offset);
   }
-  co_return Status{};
+  return Status{};
 }
 
 // ---- the verb
@@ -172,7 +188,9 @@ Status ScriptedMember::obey(const nlohmann::json& order) {
     for (const auto& [object, offset] : *counts) next[place_.workload.objects()[object]] = {offset, kNoEpoch};
     std::optional<std::int32_t> generation;
     if (order.contains("generation")) generation = order["generation"].get<std::int32_t>();
-    then([this, next, generation] { return run_commit(next, generation); });
+    then([this, next, generation] {
+      return commit(next.empty() ? native_->subscriber().positions() : next, kOrderWithin, generation) ? "ok" : "refused";
+    });
   }
   if (order.value("ask", false)) then([this] { return run_ask(); });
   if (order.value("rewind", false)) then([this] { return run_rewind(); });

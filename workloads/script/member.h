@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-#include "workloads/recording/env_member.h"
+#include "workloads/recording/group_member.h"
 #include "workloads/script/client.h"
 
 namespace ordeal::workload {
@@ -25,18 +25,22 @@ class ScriptedMember final : public ScriptedClient {
   nlohmann::json state() const override;
 
  private:
-  env::Task<> live();
-  env::Task<std::string> run_commit(client::Offsets next, std::optional<std::int32_t> generation);
-  env::Task<std::string> run_ask();
-  env::Task<std::string> run_rewind();
-  env::Task<std::string> run_end(bool leave);
-  env::Task<Status> close() override;
+  void live();
+  env::Task<> before_rebalance(client::GroupEvent event);
+  bool commit(client::Offsets next, Duration within, std::optional<std::int32_t> generation = {});
+  std::string run_ask();
+  std::string run_rewind();
+  std::string run_end(bool leave);
+  Status close() override;
 
   const Habits habits_;
   bool obeyed_ = false;
   bool polls_ = true;  // off: the application stands still, heartbeats go on
   bool ended_ = false;
-  const std::unique_ptr<EnvMember> member_;
+  std::uint64_t received_ = 0;
+  client::GroupIdentity last_name_;  // in the last generation that gave it something; also after it was thrown out
+  GroupMember member_;
+  client::WaitingMember* native_ = nullptr;  // its client
   env::Gate living_;
 };
 
@@ -47,7 +51,7 @@ class GroupAuditor final : public ScriptedClient {
   Status obey(const nlohmann::json&) override { return {}; }
 
  private:
-  env::Task<Status> close() override;
+  Status close() override;
   const std::set<std::string> groups_;
 };
 

@@ -9,93 +9,77 @@
 
 namespace ordeal::workload {
 
-using env::Task;
+ScriptedProducer::ScriptedProducer(Place place, Habits habits) : ScriptedClient(std::move(place), habits.version), habits_(habits) {}
 
-ScriptedProducer::ScriptedProducer(Place place, Habits habits) : ScriptedClient(std::move(place)), habits_(habits) {}
+std::string ScriptedProducer::outcome(bool good) const { return good ? "ok" : life_->error().empty() ? "_STATE" : life_->error(); }
 
-std::string ScriptedProducer::outcome(bool good) const {
-  const std::string& error = lives_.back()->error();
-  return good ? "ok" : error.empty() ? "_STATE" : error;
-}
-
-Task<bool> ScriptedProducer::begin_life(std::string id, Duration within) {
-  if (!lives_.empty()) co_await lives_.back()->close(in(Duration::zero()));
-  client::TransactionOptions options;
-  options.transactional_id = id;
+bool ScriptedProducer::begin_life(std::string id, Duration within) {
+  auto own = settings<client::TxnSettings>();
+  own.transactional_id = id;
+  own.transaction_timeout_ms = static_cast<std::int32_t>(habits_.timeout / 1ms);
+  own.exact_timeouts = true;
+  own.linger_ms = place_.workload.linger_ms;
+  own.delivery_timeout_ms = place_.workload.delivery_timeout_ms;
   ids_.insert(std::move(id));
-  options.transaction_timeout = habits_.timeout;
-  options.version_min = options.version_max = habits_.version;  // whatever the cluster has agreed on
-  options.producer.linger = std::chrono::milliseconds(place_.workload.linger_ms);
-  options.producer.delivery_timeout = std::chrono::milliseconds(place_.workload.delivery_timeout_ms);
-  const RecordedTransactions::Place place{next_process(), static_cast<std::size_t>(place_.workload.value_size),
-                                          place_.workload.objects(), place_.workload.keys};
-  lives_.push_back(std::make_unique<RecordedTransactions>(cluster_, std::move(options), *recorder_, place_.progress,
-                                                          next_value_, place));
-  const bool ready = co_await lives_.back()->init(in(within));
-  co_return ready;
+  life_ = std::make_unique<RecordedProducer>(*recorder_, place_.progress, next_process(), next_value_, place_.workload.value_size);
+  life_->ask_once(within);
+  return life_->open_transactional(family_, own, in(within)).has_value();
 }
 
-Task<std::string> ScriptedProducer::run_take(std::string id, Duration within) {
-  const bool ready = co_await begin_life(std::move(id), within);
-  co_return outcome(ready);
-}
+bool ScriptedProducer::in_transaction() { return life_->txn() != history::kNoTxn || (!life_->finished() && life_->begin()); }
 
-bool ScriptedProducer::in_transaction() {
-  RecordedTransactions& producer = *lives_.back();
-  return producer.open() || (!producer.finished() && producer.begin());
-}
-
-Task<std::string> ScriptedProducer::run_send(std::map<std::uint16_t, std::int64_t> counts, Duration within) {
-  if (!in_transaction()) co_return outcome(false);
-  for (const auto& [object, count] : counts) written_[object] = 1;
-  for (const auto& [object, count] : counts)
-    for (std::int64_t i = 0; i < count; ++i) lives_.back()->send(object);
-  const bool settled = co_await lives_.back()->settle(in(within));
-  co_return outcome(settled && lives_.back()->error().empty());
-}
-
-Task<std::string> ScriptedProducer::run_offsets(std::map<std::uint16_t, Offset> next, client::GroupIdentity who,
-                                                Duration within) {
-  if (!in_transaction()) co_return outcome(false);
-  const bool sent = co_await lives_.back()->send_offsets(std::move(next), std::move(who), in(within));
-  co_return outcome(sent);
-}
-
-Task<std::string> ScriptedProducer::run_end(bool commit, Duration within) {
-  RecordedTransactions& producer = *lives_.back();
-  if (!producer.open()) co_return outcome(false);
-  RecordedTransactions::Fate fate = RecordedTransactions::Fate::unknown;
-  if (commit) {
-    fate = co_await producer.commit(in(within));
-  } else {
-    fate = co_await producer.abort(in(within));
+std::string ScriptedProducer::run_send(std::map<std::uint16_t, std::int64_t> counts, Duration within) {
+  if (!in_transaction()) return outcome(false);
+  const std::vector<TopicPartition> all = place_.workload.objects();
+  for (const auto& [object, count] : counts) {
+    written_[object] = 1;
+    for (std::int64_t i = 0; i < count; ++i)
+      life_->send(all[object], object, as_bytes(key_of(place_.workload.keys, recorder_->value_id(next_value_))), {});
   }
-  if (fate == RecordedTransactions::Fate::unknown) co_return outcome(false);
-  co_return fate == RecordedTransactions::Fate::committed ? "committed" : "aborted";
+  const auto& native = dynamic_cast<client::WaitingTransactions&>(life_->client());
+  for (const Instant until = in(within); native.queued() > 0 && fibers_.now() < until;) fibers_.sleep_for(1ms);
+  return native.queued() > 0 ? "_TIMED_OUT" : native.error().empty() ? "ok" : native.error();
+}
+
+std::string ScriptedProducer::run_offsets(std::map<std::uint16_t, Offset> next, client::GroupIdentity who, Duration within) {
+  if (!in_transaction()) return outcome(false);
+  std::vector<client::Position> positions;
+  for (const auto& [object, offset] : next) positions.push_back({object, offset});
+  const client::Membership as{who.member_id, who.generation, true, std::make_shared<client::GroupIdentity>(who)};
+  life_->ask_once(within);
+  return outcome(life_->send_offsets(positions, place_.workload.objects(), as, who.group_id, who.instance_id.value_or("")));
+}
+
+std::string ScriptedProducer::run_end(bool commit, Duration within) {
+  using Fate = RecordedProducer::Fate;
+  if (life_->txn() == history::kNoTxn) return outcome(false);
+  life_->ask_once(within);
+  const Fate fate = commit ? life_->commit() : life_->abort();
+  return fate == Fate::unknown ? outcome(false) : fate == Fate::committed ? "committed" : "aborted";
 }
 
 // Whoever comes next must be able to take the id: a transaction whose end is decided has ended by then, any other is
 // aborted.
-Task<Status> ScriptedProducer::close() {
+Status ScriptedProducer::close() {
   constexpr Duration kBound = 30s;
   Status served;
-  if (alone_ && lives_.back()->finished())
+  if (alone_ && life_->finished())
     served = fail(Errc::timed_out, fmt::format("nobody took the id of {}, and it is finished: {}", place_.name, outcome(false)));
   const std::set<std::string> ids = ids_;
   for (const std::string& id : ids) {
-    const bool ready = co_await begin_life(id, kBound);
+    const bool ready = begin_life(id, kBound);
     if (!ready) {
       served = fail(Errc::timed_out, fmt::format("{} s after the heal nobody can take the transactional id {}: {}",
                                                  kBound / 1s, id, outcome(false)));
     } else if (owed_) {
-      const std::string sent = co_await run_send(written_, kBound);
-      const std::string ended = co_await run_end(true, kBound);
+      const std::string sent = run_send(written_, kBound);
+      const std::string ended = run_end(true, kBound);
       if (ended != "committed")
         served = fail(Errc::timed_out, fmt::format("all is healed, and {} cannot write: {}", id, sent));
     }
   }
-  if (!lives_.empty()) co_await lives_.back()->close(in(Duration::zero()));
-  co_return served;
+  life_.reset();
+  return served;
 }
 
 Status ScriptedProducer::obey(const nlohmann::json& order) {
@@ -105,7 +89,7 @@ Status ScriptedProducer::obey(const nlohmann::json& order) {
   named_ = named_ || order.contains("id");
   if (!named_) return fail(Errc::invalid_argument, "a producer needs a transactional id first");
   const Duration within = duration_in(order, "within", 10s);
-  if (order.contains("id")) then([this, id = order["id"].get<std::string>(), within] { return run_take(id, within); });
+  if (order.contains("id")) then([this, id = order["id"].get<std::string>(), within] { return outcome(begin_life(id, within)); });
   if (order.contains("send")) {
     const auto counts = objects(order["send"]);
     if (!counts) return fail(counts.error());

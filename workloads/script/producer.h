@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "workloads/recording/recorded_transactions.h"
+#include "workloads/recording/recorded_producer.h"
 #include "workloads/script/client.h"
 
 namespace ordeal::workload {
@@ -23,12 +23,11 @@ class ScriptedProducer final : public ScriptedClient {
   Status obey(const nlohmann::json& order) override;
 
  private:
-  env::Task<std::string> run_take(std::string id, Duration within);
-  env::Task<std::string> run_send(std::map<std::uint16_t, std::int64_t> counts, Duration within);
-  env::Task<std::string> run_offsets(std::map<std::uint16_t, Offset> next, client::GroupIdentity who, Duration within);
-  env::Task<std::string> run_end(bool commit, Duration within);
-  env::Task<Status> close() override;
-  env::Task<bool> begin_life(std::string id, Duration within);
+  std::string run_send(std::map<std::uint16_t, std::int64_t> counts, Duration within);
+  std::string run_offsets(std::map<std::uint16_t, Offset> next, client::GroupIdentity who, Duration within);
+  std::string run_end(bool commit, Duration within);
+  Status close() override;
+  bool begin_life(std::string id, Duration within);
   bool in_transaction();  // begins one if there is none; false: this producer is finished
   std::string outcome(bool good) const;
 
@@ -38,7 +37,7 @@ class ScriptedProducer final : public ScriptedClient {
   bool alone_ = false;  // nobody else takes its id: in the end it must not have been told that it is finished
   std::set<std::string> ids_;
   std::map<std::uint16_t, std::int64_t> written_;  // one for each partition it has written to
-  std::vector<std::unique_ptr<RecordedTransactions>> lives_;  // the last one acts
+  std::unique_ptr<RecordedProducer> life_;
 };
 
 }  // namespace ordeal::workload

@@ -56,6 +56,7 @@ class WaitingTransactions final : public TransactionalClient {
                          const Membership& who, int timeout_ms) override;
   TxnResult commit(int timeout_ms) override;
   TxnResult abort(int timeout_ms) override;
+  const std::string& error() const { return txn_.error(); }  // why it can only abort, or is finished
 
  private:
   Instant in(int timeout_ms) const { return fibers_.now() + std::chrono::milliseconds(timeout_ms); }
@@ -87,6 +88,12 @@ class WaitingMember final : public GroupClient {
   CallResult leave() override;
   std::optional<Error> fatal_error() const override;
 
+  // For scripts, which make a member do what no client would. `first` hears of a rebalance before it is in force.
+  void subscribe(SubscriberOptions options, RebalanceHook first);
+  CallResult commit_as(const GroupIdentity& who, Offsets next, Duration within);
+  NativeSubscriber& subscriber() { return *subscriber_; }
+  void disconnect() { cluster_.close(); }
+
  private:
   struct Held {  // read, not yet handed out
     std::size_t object = 0;
@@ -96,6 +103,7 @@ class WaitingMember final : public GroupClient {
     Bytes value;
   };
 
+  env::Task<> hear(GroupEvent event, RebalanceHook first);
   void told(const GroupEvent& event);
   void fetch(Instant deadline, ConsumedBatch& batch);
   void take(const Fetched& chunk, ConsumedBatch& batch);

@@ -73,14 +73,20 @@ Status WaitingMember::assign(const std::vector<Position>& positions) {
 }
 
 Status WaitingMember::subscribe(const std::vector<std::string>& topics) {
-  ORDEAL_CHECK(consumer_ == nullptr && subscriber_ == nullptr, "subscribed or assigned already");
-  auto hook = [this](GroupEvent event) -> env::Task<> {
-    told(event);
-    co_return;
-  };
-  subscriber_ = std::make_unique<NativeSubscriber>(cluster_, subscriber_options(settings_, topics), std::move(hook));
-  joins_ = !topics.empty();
+  if (!joins_) subscribe(subscriber_options(settings_, topics), nullptr);
   return {};
+}
+
+void WaitingMember::subscribe(SubscriberOptions options, RebalanceHook first) {
+  ORDEAL_CHECK(consumer_ == nullptr && subscriber_ == nullptr, "subscribed or assigned already");
+  joins_ = !options.group.topics.empty();
+  subscriber_ = std::make_unique<NativeSubscriber>(cluster_, std::move(options),
+                                                   [this, first](GroupEvent event) { return hear(std::move(event), first); });
+}
+
+env::Task<> WaitingMember::hear(GroupEvent event, RebalanceHook first) {
+  if (first) co_await first(event);
+  told(event);
 }
 
 void WaitingMember::told(const GroupEvent& event) {
@@ -230,6 +236,17 @@ CallResult WaitingMember::commit(const std::vector<Position>& next) {
                                                   : group.commit_as(group.identity(), offsets_of(next), deadline));
   if (report.outcome == CommitReport::Outcome::ok) return {};
   return {report.error.empty() ? "_TIMED_OUT" : report.error, report.text};
+}
+
+CallResult WaitingMember::commit_as(const GroupIdentity& who, Offsets next, Duration within) {
+  NativeGroup& group = subscriber_->group();
+  const Instant deadline = fibers_.now() + within;
+  const CommitReport report = fibers_.wait(who == group.identity() ? group.commit(std::move(next), deadline)
+                                                                   : group.commit_as(who, std::move(next), deadline));
+  if (report.outcome == CommitReport::Outcome::ok) return {};
+  const auto refused = [](const auto& one) { return one.second == CommitReport::Outcome::fail; };
+  return {report.error.empty() ? "_TIMED_OUT" : report.error, report.text,
+          report.outcome == CommitReport::Outcome::fail && std::ranges::all_of(report.partitions, refused)};
 }
 
 Result<std::vector<Position>> WaitingMember::committed(const std::vector<std::size_t>& objects, int timeout_ms) {

@@ -25,13 +25,15 @@ TransactionOptions options_of(const TxnSettings& settings, std::int16_t version)
   options.transaction_timeout = std::chrono::milliseconds(settings.transaction_timeout_ms);
   if (version != 0) options.version_min = options.version_max = version;
   options.producer = native_producer_options(settings);
-  // A record may not outlive its transaction.
-  options.producer.delivery_timeout = std::min(options.producer.delivery_timeout, options.transaction_timeout);
+  if (!settings.exact_timeouts)
+    options.producer.delivery_timeout = std::min(options.producer.delivery_timeout, options.transaction_timeout);
   return options;
 }
 
 TxnResult result_of(const TxnReport& report) {
   TxnResult result;
+  result.producer_id = report.producer_id;
+  result.producer_epoch = report.producer_epoch;
   if (report.ok()) return result;
   result.error = report.error.empty() ? "_TIMED_OUT" : report.error;
   result.text = report.text;
@@ -120,7 +122,7 @@ int WaitingProducer::poll(int timeout_ms) { return serve(fibers_, served_, timeo
 WaitingTransactions::WaitingTransactions(env::Env& env, Fibers& fibers, ClusterOptions cluster,
                                          const TxnSettings& settings, std::int16_t version, OnDelivery on_delivery)
     : fibers_(fibers),
-      request_timeout_(cluster.request_timeout),
+      request_timeout_(settings.exact_timeouts ? Duration() : cluster.request_timeout),
       cluster_(env, std::move(cluster)),
       txn_(
           cluster_, options_of(settings, version),
