@@ -81,7 +81,8 @@ Status ConsumerLoop::run(const std::atomic<bool>& consuming) {
     const auto count = static_cast<std::int64_t>(batch.records.size());
     recorder_->poll_done(family_.time().now(), process_, history::Type::ok, count);
     progress_.polls.fetch_add(1, std::memory_order_relaxed);
-    for (const client::ConsumeError& error : batch.errors) recover(error, !batch.moved.empty());
+    for (const client::ConsumeError& error : batch.errors)
+      recover(error, std::ranges::any_of(batch.moved, [&](const client::Position& to) { return to.object == error.object; }));
     // A changed position orders nothing before it: it comes after the poll that noticed.
     for (const client::Position& to : batch.moved)
       recorder_->assign(family_.time().now(), process_, static_cast<std::uint16_t>(to.object), to.offset);
