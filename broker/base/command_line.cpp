@@ -15,14 +15,15 @@ Option text(std::string name, std::string& into) {
 
 Option pairs(const std::string& name, std::vector<std::pair<std::string, std::string>>& into) {
   return {name, [name, &into](const std::string& value) -> std::string {
-    const std::size_t equals = value.find('=');
-    if (equals == std::string::npos) return name + " needs KEY=VALUE, got \"" + value + "\"";
-    into.emplace_back(value.substr(0, equals), value.substr(equals + 1));
-    return "";
-  }};
+            const std::size_t equals = value.find('=');
+            if (equals == std::string::npos) return name + " needs KEY=VALUE, got \"" + value + "\"";
+            into.emplace_back(value.substr(0, equals), value.substr(equals + 1));
+            return "";
+          }};
 }
 
-Result<std::vector<std::string>> parse(int argc, const char* const* argv, const std::vector<Option>& options, int most) try {
+Result<std::vector<std::string>> parse(int argc, const char* const* argv, const std::vector<Option>& options,
+                                       int most) try {
   CLI::App app;
   app.allow_extras()->set_help_flag();
   for (const Option& option : options) {
@@ -32,7 +33,8 @@ Result<std::vector<std::string>> parse(int argc, const char* const* argv, const 
       if (const std::string wrong = option.take(value); !wrong.empty()) throw CLI::ValidationError(wrong);
       return true;
     });
-    added->trigger_on_parse()->take_all()->expected(option.value == Value::needed ? 1 : 0, option.value == Value::none ? 0 : 1);
+    added->trigger_on_parse()->take_all()->expected(option.value == Value::needed ? 1 : 0,
+                                                    option.value == Value::none ? 0 : 1);
     if (option.value == Value::none) added->disable_flag_override();
   }
   std::vector<std::string> last_first;
@@ -44,7 +46,8 @@ Result<std::vector<std::string>> parse(int argc, const char* const* argv, const 
   app.parse(last_first);
   std::vector<std::string> words = app.remaining();
   for (const std::string& word : words)
-    if (word.starts_with("--") || most-- == 0) return fail(Errc::invalid_argument, (word.starts_with('-') ? "unknown option " : "one word too many: ") + word);
+    if (word.starts_with("--") || most-- == 0)
+      return fail(Errc::invalid_argument, (word.starts_with('-') ? "unknown option " : "one word too many: ") + word);
   return words;
 } catch (const CLI::ParseError& error) {
   const std::string said = error.what();

@@ -28,13 +28,15 @@ Option pairs(const std::string& name, std::vector<std::pair<std::string, std::st
 template <class T>
 Option number(const std::string& name, T& into, std::type_identity_t<T> least = std::numeric_limits<T>::lowest()) {
   return {name, [name, &into, least](const std::string& value) -> std::string {
-    const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), into);
-    if (error != std::errc() || end != value.data() + value.size()) return name + " takes a number, not '" + value + "'";
-    return into >= least ? "" : name + " is at least " + std::to_string(least) + ", not " + value;
-  }};
+            const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), into);
+            if (error != std::errc() || end != value.data() + value.size())
+              return name + " takes a number, not '" + value + "'";
+            return into >= least ? "" : name + " is at least " + std::to_string(least) + ", not " + value;
+          }};
 }
 
 // The words that belong to no option, `most` at most. Errc::invalid_argument names the word that is wrong.
-Result<std::vector<std::string>> parse(int argc, const char* const* argv, const std::vector<Option>& options, int most = 0);
+Result<std::vector<std::string>> parse(int argc, const char* const* argv, const std::vector<Option>& options,
+                                       int most = 0);
 
 }  // namespace ordeal::cli

@@ -12,15 +12,18 @@ std::string taken_of(std::vector<const char*> words) {
   bool json = false;
   std::uint8_t count = 1;
   words.insert(words.begin(), "program");
-  const auto rest = parse(static_cast<int>(words.size()), words.data(),
+  const auto rest = parse(
+      static_cast<int>(words.size()), words.data(),
       {{"--set", note}, {"--mutate", note, Value::optional}, flag("--json", json), number("--count", count, 1)}, 1);
   if (!rest) return rest.error().text;
-  return taken + (json ? "json" : "") + (count > 1 ? std::to_string(count) : "") + (rest->empty() ? "" : " " + rest->front());
+  return taken + (json ? "json" : "") + (count > 1 ? std::to_string(count) : "") +
+         (rest->empty() ? "" : " " + rest->front());
 }
 
 TEST_CASE("values come as they were written, in their order") {
   CHECK(taken_of({"--set", "a=1,2", "--mutate", "x", "--set=b=", "file"}) == "<a=1,2><x><b=> file");
-  CHECK(taken_of({"--set", "[1,2]", "--set", "{}", "--set", "-1", "--set", "", "--set", "-"}) == "<[1,2]><{}><-1><><->");
+  CHECK(taken_of({"--set", "[1,2]", "--set", "{}", "--set", "-1", "--set", "", "--set", "-"}) ==
+        "<[1,2]><{}><-1><><->");
   CHECK(taken_of({"--set=", "file"}) == "<> file");
   CHECK(taken_of({"--mutate", "--json", "--json", "file", "--mutate"}) == "<><>json file");
   CHECK(taken_of({"--count", "3", "--count", "010"}) == "10");

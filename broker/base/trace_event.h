@@ -21,8 +21,8 @@ struct TraceEvent {
 
   [[nodiscard]] std::optional<std::int64_t> number(std::string_view key) const;
   [[nodiscard]] std::optional<std::string> text(std::string_view key) const;  // text fields only
-  [[nodiscard]] std::string word(std::string_view key) const;  // any field as text; empty: there is none
-  [[nodiscard]] std::string to_json() const;                                  // one line, the format of a broker's trace file
+  [[nodiscard]] std::string word(std::string_view key) const;                 // any field as text; empty: there is none
+  [[nodiscard]] std::string to_json() const;  // one line, the format of a broker's trace file
 };
 
 }  // namespace ordeal

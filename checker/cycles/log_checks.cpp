@@ -27,9 +27,10 @@ using history::Type;
 constexpr std::size_t kSpelledOut = 32;          // of each property
 constexpr std::uint32_t kProcessesMax = 60'000;  // in one file of a history
 
-constexpr Prop kAll[] = {&checker::kLostWrite,    &checker::kVanishedRead,     &checker::kInconsistentOffsets,  &checker::kDuplicate,
-                         &checker::kAbortedRead,  &checker::kNonmonotonicSend, &checker::kIntNonmonotonicSend, &checker::kPollSkip,
-                         &checker::kIntPollSkip, &checker::kNonmonotonicPoll, &checker::kIntNonmonotonicPoll};
+constexpr Prop kAll[] = {&checker::kLostWrite,           &checker::kVanishedRead,       &checker::kInconsistentOffsets,
+                         &checker::kDuplicate,           &checker::kAbortedRead,        &checker::kNonmonotonicSend,
+                         &checker::kIntNonmonotonicSend, &checker::kPollSkip,           &checker::kIntPollSkip,
+                         &checker::kNonmonotonicPoll,    &checker::kIntNonmonotonicPoll};
 constexpr Prop kLost[] = {&checker::kLostWrite};
 
 struct KeyDeed {

@@ -29,8 +29,8 @@ bool two_owners(const Ops& ops) {
 }
 
 void tell_double_ownership(Story& story, const Finding& /*finding*/) {
-        story.title() = fmt::format("two members committed offsets of {} in one generation", story.where());
-story.course();
+  story.title() = fmt::format("two members committed offsets of {} in one generation", story.where());
+  story.course();
 }
 
 bool fenced(const Ops& ops) {
@@ -53,13 +53,12 @@ bool revived(const Ops& ops) {
   });
 }
 
-bool shows_fenced_commit(const Ops& ops) {
-return fenced(ops) || revived(ops);
-}
+bool shows_fenced_commit(const Ops& ops) { return fenced(ops) || revived(ops); }
 
 void tell_fenced_commit(Story& story, const Finding& finding) {
-        story.title() = fmt::format("offset {} of {} was committed by a member that had been replaced", number_text(finding.offset), story.where());
-story.course();
+  story.title() = fmt::format("offset {} of {} was committed by a member that had been replaced",
+                              number_text(finding.offset), story.where());
+  story.course();
 }
 
 // When somebody else had the transactional id.
@@ -169,20 +168,52 @@ bool regressed(const Ops& ops) {
 bool committed_by_nobody(const Finding& finding, const Journal& /*journal*/) { return finding.other_offset < 0; }
 
 void tell_committed_offset_regression(Story& story, const Finding& finding) {
-        if (finding.other_offset < 0)
-          story.title() = fmt::format("offset {} of {} is committed, and nobody committed it", number_text(finding.offset), story.where());
-        else
-story.title() = fmt::format("the committed offset of {} was {} after it had been {}", story.where(), number_text(finding.offset),
-                           number_text(finding.other_offset));
-story.course();
+  if (finding.other_offset < 0)
+    story.title() = fmt::format("offset {} of {} is committed, and nobody committed it", number_text(finding.offset),
+                                story.where());
+  else
+    story.title() = fmt::format("the committed offset of {} was {} after it had been {}", story.where(),
+                                number_text(finding.offset), number_text(finding.other_offset));
+  story.course();
 }
 
 }  // namespace
 
-constexpr PropertyKind kDoubleOwnership{.name = "double-ownership", .title = "no two members commit for one partition in one generation", .says = "Two members of a group never work on the same partition at the same time.", .broken = "two members committed for one partition in one generation", .area = &kGroupsArea, .needs = &Journal::has_members, .rules = "coordinated", .check = check_ownership, .breaks = two_owners, .tell = tell_double_ownership};
+constexpr PropertyKind kDoubleOwnership{
+    .name = "double-ownership",
+    .title = "no two members commit for one partition in one generation",
+    .says = "Two members of a group never work on the same partition at the same time.",
+    .broken = "two members committed for one partition in one generation",
+    .area = &kGroupsArea,
+    .needs = &Journal::has_members,
+    .rules = "coordinated",
+    .check = check_ownership,
+    .breaks = two_owners,
+    .tell = tell_double_ownership};
 
-constexpr PropertyKind kFencedCommit{.name = "fenced-commit", .title = "no commit is accepted from a member that others have taken over from", .says = "A member that its group has left behind cannot move the group's position.", .broken = "a commit of a fenced generation was accepted", .area = &kGroupsArea, .needs = &Journal::has_members, .rules = "coordinated", .check = check_ownership, .breaks = shows_fenced_commit, .tell = tell_fenced_commit};
+constexpr PropertyKind kFencedCommit{
+    .name = "fenced-commit",
+    .title = "no commit is accepted from a member that others have taken over from",
+    .says = "A member that its group has left behind cannot move the group's position.",
+    .broken = "a commit of a fenced generation was accepted",
+    .area = &kGroupsArea,
+    .needs = &Journal::has_members,
+    .rules = "coordinated",
+    .check = check_ownership,
+    .breaks = shows_fenced_commit,
+    .tell = tell_fenced_commit};
 
-constexpr PropertyKind kCommittedOffsetRegression{.name = "committed-offset-regression", .title = "a committed offset is neither forgotten nor overtaken by an older one", .says = "A group finds the position that it committed last, whichever broker it asks.", .broken = "a committed offset went back", .area = &kGroupsArea, .needs = &Journal::has_groups, .rules = "coordinated", .check = check_offsets, .breaks = regressed, .without_witness = committed_by_nobody, .tell = tell_committed_offset_regression};
+constexpr PropertyKind kCommittedOffsetRegression{
+    .name = "committed-offset-regression",
+    .title = "a committed offset is neither forgotten nor overtaken by an older one",
+    .says = "A group finds the position that it committed last, whichever broker it asks.",
+    .broken = "a committed offset went back",
+    .area = &kGroupsArea,
+    .needs = &Journal::has_groups,
+    .rules = "coordinated",
+    .check = check_offsets,
+    .breaks = regressed,
+    .without_witness = committed_by_nobody,
+    .tell = tell_committed_offset_regression};
 
 }  // namespace ordeal::checker

@@ -38,16 +38,54 @@ struct PropertyKind {
 
   // The second opinion: whether these few operations alone break it, by its definition.
   bool (*breaks)(const Ops&) = nullptr;
-  bool (*breaks_if_stale)(const Ops&) = nullptr;  // in its place for Cause::stale_answer
+  bool (*breaks_if_stale)(const Ops&) = nullptr;                      // in its place for Cause::stale_answer
   bool (*without_witness)(const Finding&, const Journal&) = nullptr;  // proved by batches, or by what nobody did
   void (*tell)(Story&, const Finding&) = nullptr;
 };
 using Prop = const PropertyKind*;
 
-extern const PropertyKind kLostWrite, kUnseen, kVanishedRead, kInconsistentOffsets, kDuplicate, kAbortedRead, kPhantomValue, kWrongPartition, kCorruptValue, kReadBeforeWrite, kNonmonotonicSend, kIntNonmonotonicSend, kRealTimeOrder, kEndOffsetRegression, kPollSkip, kIntPollSkip, kNonmonotonicPoll, kIntNonmonotonicPoll, kLogEpochOrder, kBrokenSequence, kAbortedTransactionRead, kIntermediateRead, kLostCommit, kTornTransaction, kFusedTransactions, kHangingTransaction, kZombieWrite, kDoubleOwnership, kFencedCommit, kCommittedOffsetRegression, kInputSkipped, kInputProcessedTwice, kOutputWithoutCommit, kCommitWithoutOutput;
+extern const PropertyKind kLostWrite, kUnseen, kVanishedRead, kInconsistentOffsets, kDuplicate, kAbortedRead,
+    kPhantomValue, kWrongPartition, kCorruptValue, kReadBeforeWrite, kNonmonotonicSend, kIntNonmonotonicSend,
+    kRealTimeOrder, kEndOffsetRegression, kPollSkip, kIntPollSkip, kNonmonotonicPoll, kIntNonmonotonicPoll,
+    kLogEpochOrder, kBrokenSequence, kAbortedTransactionRead, kIntermediateRead, kLostCommit, kTornTransaction,
+    kFusedTransactions, kHangingTransaction, kZombieWrite, kDoubleOwnership, kFencedCommit, kCommittedOffsetRegression,
+    kInputSkipped, kInputProcessedTwice, kOutputWithoutCommit, kCommitWithoutOutput;
 
 // In the order of verdict.json.
-inline constexpr std::array kProperties{&kLostWrite, &kUnseen, &kVanishedRead, &kInconsistentOffsets, &kDuplicate, &kAbortedRead, &kPhantomValue, &kWrongPartition, &kCorruptValue, &kReadBeforeWrite, &kNonmonotonicSend, &kIntNonmonotonicSend, &kRealTimeOrder, &kEndOffsetRegression, &kPollSkip, &kIntPollSkip, &kNonmonotonicPoll, &kIntNonmonotonicPoll, &kLogEpochOrder, &kBrokenSequence, &kAbortedTransactionRead, &kIntermediateRead, &kLostCommit, &kTornTransaction, &kFusedTransactions, &kHangingTransaction, &kZombieWrite, &kDoubleOwnership, &kFencedCommit, &kCommittedOffsetRegression, &kInputSkipped, &kInputProcessedTwice, &kOutputWithoutCommit, &kCommitWithoutOutput};
+inline constexpr std::array kProperties{&kLostWrite,
+                                        &kUnseen,
+                                        &kVanishedRead,
+                                        &kInconsistentOffsets,
+                                        &kDuplicate,
+                                        &kAbortedRead,
+                                        &kPhantomValue,
+                                        &kWrongPartition,
+                                        &kCorruptValue,
+                                        &kReadBeforeWrite,
+                                        &kNonmonotonicSend,
+                                        &kIntNonmonotonicSend,
+                                        &kRealTimeOrder,
+                                        &kEndOffsetRegression,
+                                        &kPollSkip,
+                                        &kIntPollSkip,
+                                        &kNonmonotonicPoll,
+                                        &kIntNonmonotonicPoll,
+                                        &kLogEpochOrder,
+                                        &kBrokenSequence,
+                                        &kAbortedTransactionRead,
+                                        &kIntermediateRead,
+                                        &kLostCommit,
+                                        &kTornTransaction,
+                                        &kFusedTransactions,
+                                        &kHangingTransaction,
+                                        &kZombieWrite,
+                                        &kDoubleOwnership,
+                                        &kFencedCommit,
+                                        &kCommittedOffsetRegression,
+                                        &kInputSkipped,
+                                        &kInputProcessedTwice,
+                                        &kOutputWithoutCommit,
+                                        &kCommitWithoutOutput};
 
 inline Prop find_property(std::string_view name) {
   for (const Prop prop : kProperties)

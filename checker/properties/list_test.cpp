@@ -12,10 +12,21 @@ namespace {
 void check_luck(Scope& scope);
 constexpr Area kLuck{"Luck", "no number is unlucky"};
 constexpr PropertyKind kUnluckyOffset{
-    .name = "unlucky-offset", .title = "offset 13 stays empty", .says = "No write is acknowledged at offset 13.", .broken = "offset 13 was used",
-    .area = &kLuck, .check = check_luck,
-    .breaks = [](const Ops& ops) { return any(ops, [](const Operation& op) { return is_send(op, Type::ok) && op.offset == 13; }); },
-    .tell = [](Story& story, const Finding& finding) { story.title() = "bad luck in " + story.where(); story.send_line(finding.value); }};
+    .name = "unlucky-offset",
+    .title = "offset 13 stays empty",
+    .says = "No write is acknowledged at offset 13.",
+    .broken = "offset 13 was used",
+    .area = &kLuck,
+    .check = check_luck,
+    .breaks =
+        [](const Ops& ops) {
+          return any(ops, [](const Operation& op) { return is_send(op, Type::ok) && op.offset == 13; });
+        },
+    .tell =
+        [](Story& story, const Finding& finding) {
+          story.title() = "bad luck in " + story.where();
+          story.send_line(finding.value);
+        }};
 
 void check_luck(Scope& scope) {
   for (std::uint64_t value = 0; value < scope.index.sends.size(); ++value) {
@@ -33,13 +44,15 @@ TEST_CASE("a made-up property is checked, doubted, told and listed") {
     return to_json(check(script.history(), {}, {.properties = properties}).value());
   };
   CHECK(acknowledged_at(12)["properties"].back()["status"] == "held");
-  CHECK(acknowledged_at(14)["properties"].back()["status"] == "unknown");  // its check errs, its second opinion does not
+  CHECK(acknowledged_at(14)["properties"].back()["status"] ==
+        "unknown");  // its check errs, its second opinion does not
   const nlohmann::json verdict = acknowledged_at(13);
   CHECK(verdict["sentence"].get<std::string>().starts_with("unlucky-offset: offset 13 was used"));
   CHECK(verdict["properties"].back()["area"]["title"] == "Luck");
   CHECK(verdict["violations"][0]["title"] == "bad luck in t-0");
   CHECK(verdict["violations"][0]["operations"].size() == 1);
-  CHECK(property_table(properties).ends_with("| **Luck** | unlucky-offset | No write is acknowledged at offset 13. |\n"));
+  CHECK(
+      property_table(properties).ends_with("| **Luck** | unlucky-offset | No write is acknowledged at offset 13. |\n"));
 }
 
 }  // namespace

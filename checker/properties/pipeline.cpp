@@ -30,9 +30,9 @@ bool input_skipped_once(const Ops& ops) {
 }
 
 void tell_input_skipped(Story& story, const Finding& finding) {
-        story.title() = fmt::format("the input at offset {} of {} has no output, and the group committed up to {}", number_text(finding.offset),
-                           story.where(), number_text(finding.other_offset));
-story.course();
+  story.title() = fmt::format("the input at offset {} of {} has no output, and the group committed up to {}",
+                              number_text(finding.offset), story.where(), number_text(finding.other_offset));
+  story.course();
 }
 
 bool twice(const Ops& ops) {
@@ -50,9 +50,9 @@ bool twice(const Ops& ops) {
 }
 
 void tell_input_processed_twice(Story& story, const Finding& finding) {
-        story.title() = fmt::format("the input at offset {} of {} was processed twice: values {} and {}", number_text(finding.offset), story.where(),
-                           finding.other_value, finding.value);
-story.course();
+  story.title() = fmt::format("the input at offset {} of {} was processed twice: values {} and {}",
+                              number_text(finding.offset), story.where(), finding.other_value, finding.value);
+  story.course();
 }
 
 bool uncommitted_output(const Ops& ops) {
@@ -63,9 +63,10 @@ bool uncommitted_output(const Ops& ops) {
 }
 
 void tell_output_without_commit(Story& story, const Finding& finding) {
-        story.title() = fmt::format("the input at offset {} of {} has output {}, and the group committed only {}", number_text(finding.offset),
-                           story.where(), finding.value, number_text(finding.other_offset));
-story.course();
+  story.title() =
+      fmt::format("the input at offset {} of {} has output {}, and the group committed only {}",
+                  number_text(finding.offset), story.where(), finding.value, number_text(finding.other_offset));
+  story.course();
 }
 
 bool commit_alone(const Ops& ops) {
@@ -77,19 +78,55 @@ bool commit_alone(const Ops& ops) {
 }
 
 void tell_commit_without_output(Story& story, const Finding& finding) {
-        story.title() = fmt::format("the input at offset {} of {} was committed in a transaction whose output is not there",
-                           number_text(finding.offset), story.where());
-story.course();
+  story.title() = fmt::format("the input at offset {} of {} was committed in a transaction whose output is not there",
+                              number_text(finding.offset), story.where());
+  story.course();
 }
 
 }  // namespace
 
-constexpr PropertyKind kInputSkipped{.name = "input-skipped", .title = "every input that the group committed beyond has an output", .says = "The pipeline left out no record that it counts as done.", .broken = "an input was skipped", .area = &kPipelineArea, .needs = &Journal::has_pipeline, .rules = "input-skipped", .check = check_pipeline, .breaks = input_skipped_once, .tell = tell_input_skipped};
+constexpr PropertyKind kInputSkipped{.name = "input-skipped",
+                                     .title = "every input that the group committed beyond has an output",
+                                     .says = "The pipeline left out no record that it counts as done.",
+                                     .broken = "an input was skipped",
+                                     .area = &kPipelineArea,
+                                     .needs = &Journal::has_pipeline,
+                                     .rules = "input-skipped",
+                                     .check = check_pipeline,
+                                     .breaks = input_skipped_once,
+                                     .tell = tell_input_skipped};
 
-constexpr PropertyKind kInputProcessedTwice{.name = "input-processed-twice", .title = "no input has two outputs", .says = "The pipeline made one output of each record and not two.", .broken = "an input was processed twice", .area = &kPipelineArea, .needs = &Journal::has_pipeline, .rules = "input-processed-twice", .check = check_pipeline, .breaks = twice, .tell = tell_input_processed_twice};
+constexpr PropertyKind kInputProcessedTwice{.name = "input-processed-twice",
+                                            .title = "no input has two outputs",
+                                            .says = "The pipeline made one output of each record and not two.",
+                                            .broken = "an input was processed twice",
+                                            .area = &kPipelineArea,
+                                            .needs = &Journal::has_pipeline,
+                                            .rules = "input-processed-twice",
+                                            .check = check_pipeline,
+                                            .breaks = twice,
+                                            .tell = tell_input_processed_twice};
 
-constexpr PropertyKind kOutputWithoutCommit{.name = "output-without-commit", .title = "no output is there whose input was not committed with it", .says = "No output is there whose input still counts as open.", .broken = "an output is there without the commit of its input", .area = &kPipelineArea, .needs = &Journal::has_pipeline, .rules = "exactly-once", .check = check_pipeline, .breaks = uncommitted_output, .tell = tell_output_without_commit};
+constexpr PropertyKind kOutputWithoutCommit{.name = "output-without-commit",
+                                            .title = "no output is there whose input was not committed with it",
+                                            .says = "No output is there whose input still counts as open.",
+                                            .broken = "an output is there without the commit of its input",
+                                            .area = &kPipelineArea,
+                                            .needs = &Journal::has_pipeline,
+                                            .rules = "exactly-once",
+                                            .check = check_pipeline,
+                                            .breaks = uncommitted_output,
+                                            .tell = tell_output_without_commit};
 
-constexpr PropertyKind kCommitWithoutOutput{.name = "commit-without-output", .title = "no input is committed without the output of the same transaction", .says = "No input counts as done whose output is not there.", .broken = "an input was committed without its output", .area = &kPipelineArea, .needs = &Journal::has_pipeline, .rules = "exactly-once", .check = check_pipeline, .breaks = commit_alone, .tell = tell_commit_without_output};
+constexpr PropertyKind kCommitWithoutOutput{.name = "commit-without-output",
+                                            .title = "no input is committed without the output of the same transaction",
+                                            .says = "No input counts as done whose output is not there.",
+                                            .broken = "an input was committed without its output",
+                                            .area = &kPipelineArea,
+                                            .needs = &Journal::has_pipeline,
+                                            .rules = "exactly-once",
+                                            .check = check_pipeline,
+                                            .breaks = commit_alone,
+                                            .tell = tell_commit_without_output};
 
 }  // namespace ordeal::checker

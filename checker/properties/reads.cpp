@@ -12,18 +12,20 @@ namespace {
 constexpr Area kReadsArea{"Reads", "consumers get everything in turn"};
 
 bool shows_read_before_write(const Ops& ops) {
-return any_pair(ops, [](const Operation& send, const Operation& read) {
-        return is_send(send, Type::invoke) && seen(read) && read.value == send.value && read.time_ns < send.time_ns;
-      });
+  return any_pair(ops, [](const Operation& send, const Operation& read) {
+    return is_send(send, Type::invoke) && seen(read) && read.value == send.value && read.time_ns < send.time_ns;
+  });
 }
 
 void tell_read_before_write(Story& story, const Finding& finding) {
-      story.title() = fmt::format("value {} of {} was read before it was sent", finding.value, story.where());
-      story.seen_lines(finding.value, 1);
-      story.send_line(finding.value);
+  story.title() = fmt::format("value {} of {} was read before it was sent", finding.value, story.where());
+  story.seen_lines(finding.value, 1);
+  story.send_line(finding.value);
 }
 
-void check_one_ends(Scope& scope, std::uint16_t object) { check_ends(scope.index, object, scope.settings.acks, scope.findings); }
+void check_one_ends(Scope& scope, std::uint16_t object) {
+  check_ends(scope.index, object, scope.settings.acks, scope.findings);
+}
 
 bool end_regressed(const Ops& ops, bool stale_too) {
   return any_pair(ops, [&](const Operation& invoke, const Operation& answer) {
@@ -48,8 +50,8 @@ bool end_regressed(const Ops& ops, bool stale_too) {
 
 void tell_end_offset_regression(Story& story, const Finding& finding) {
   story.title() = fmt::format("the end of {} went back from {} to {}", story.where(),
-                           grouped(static_cast<std::uint64_t>(finding.other_offset)),
-                           grouped(static_cast<std::uint64_t>(finding.offset)));
+                              grouped(static_cast<std::uint64_t>(finding.other_offset)),
+                              grouped(static_cast<std::uint64_t>(finding.offset)));
   if (finding.value != history::kNoValue) {
     story.send_line(finding.value);
     story.seen_lines(finding.value, 1);
@@ -60,8 +62,8 @@ void tell_end_offset_regression(Story& story, const Finding& finding) {
 }
 
 void check_all_polls(Scope& scope) {
-check_polls(scope.index, scope.journal, scope.findings);
-if (scope.journal.has_groups) check_rebalances(scope);
+  check_polls(scope.index, scope.journal, scope.findings);
+  if (scope.journal.has_groups) check_rebalances(scope);
 }
 
 // After it was given the partition a member may begin at what had been committed, or what may be committed later.
@@ -99,7 +101,8 @@ bool read_behind_cut(const Ops& ops) {
 }
 
 bool skipped(const Ops& ops) {
-  return began_elsewhere(ops, false) || read_behind_cut(ops) || any_pair(ops, [&](const Operation& before, const Operation& after) {
+  return began_elsewhere(ops, false) || read_behind_cut(ops) ||
+         any_pair(ops, [&](const Operation& before, const Operation& after) {
            const bool follows = after.function == Function::read && same_client(before, after) &&
                                 before.where == after.where && before.time_ns <= after.time_ns;
            if (!follows || (before.function != Function::read && before.function != Function::assign)) return false;
@@ -113,7 +116,8 @@ bool skipped(const Ops& ops) {
 }
 
 void tell_poll_skip(Story& story, const Finding& finding) {
-  story.title() = fmt::format("a consumer of {} went past {} without delivering it", story.where(), offset_text(finding.offset));
+  story.title() =
+      fmt::format("a consumer of {} went past {} without delivering it", story.where(), offset_text(finding.offset));
   story.ref_lines();
   if (!finding.proof.empty()) story.course();
   story.seen_lines(finding.value, 1);
@@ -130,24 +134,72 @@ bool went_back(const Ops& ops) {
 }
 
 void tell_nonmonotonic_poll(Story& story, const Finding& finding) {
-      story.title() = fmt::format("a consumer of {} went back from {} to {}", story.where(), offset_text(finding.other_offset),
-                               offset_text(finding.offset));
-      if (!finding.proof.empty()) story.course();
-      story.ref_lines();
+  story.title() = fmt::format("a consumer of {} went back from {} to {}", story.where(),
+                              offset_text(finding.other_offset), offset_text(finding.offset));
+  if (!finding.proof.empty()) story.course();
+  story.ref_lines();
 }
 
 }  // namespace
 
-constexpr PropertyKind kReadBeforeWrite{.name = "read-before-write", .title = "no value is read before it was sent", .says = "Nobody is given a record before its producer has sent it.", .broken = "a value was read before it was sent", .area = &kReadsArea, .breaks = shows_read_before_write, .tell = tell_read_before_write};
+constexpr PropertyKind kReadBeforeWrite{.name = "read-before-write",
+                                        .title = "no value is read before it was sent",
+                                        .says = "Nobody is given a record before its producer has sent it.",
+                                        .broken = "a value was read before it was sent",
+                                        .area = &kReadsArea,
+                                        .breaks = shows_read_before_write,
+                                        .tell = tell_read_before_write};
 
-constexpr PropertyKind kEndOffsetRegression{.name = "end-offset-regression", .title = "the end offset does not go back", .says = "Whoever asks for the end of a partition is never told less than was known before.", .broken = "the end offset went back", .area = &kReadsArea, .rules = "end-offset-regression", .check_partition = check_one_ends, .breaks = [](const Ops& ops) { return end_regressed(ops, false); }, .breaks_if_stale = [](const Ops& ops) { return end_regressed(ops, true); }, .tell = tell_end_offset_regression};
+constexpr PropertyKind kEndOffsetRegression{
+    .name = "end-offset-regression",
+    .title = "the end offset does not go back",
+    .says = "Whoever asks for the end of a partition is never told less than was known before.",
+    .broken = "the end offset went back",
+    .area = &kReadsArea,
+    .rules = "end-offset-regression",
+    .check_partition = check_one_ends,
+    .breaks = [](const Ops& ops) { return end_regressed(ops, false); },
+    .breaks_if_stale = [](const Ops& ops) { return end_regressed(ops, true); },
+    .tell = tell_end_offset_regression};
 
-constexpr PropertyKind kPollSkip{.name = "poll-skip", .title = "a consumer skips nothing between two polls", .says = "What a consumer is given next follows what it was given before, with nothing left out.", .broken = "a consumer skipped a record between polls", .area = &kReadsArea, .rules = "poll-skip", .check = check_all_polls, .breaks = skipped, .tell = tell_poll_skip};
+constexpr PropertyKind kPollSkip{
+    .name = "poll-skip",
+    .title = "a consumer skips nothing between two polls",
+    .says = "What a consumer is given next follows what it was given before, with nothing left out.",
+    .broken = "a consumer skipped a record between polls",
+    .area = &kReadsArea,
+    .rules = "poll-skip",
+    .check = check_all_polls,
+    .breaks = skipped,
+    .tell = tell_poll_skip};
 
-constexpr PropertyKind kIntPollSkip{.name = "int-poll-skip", .title = "a consumer skips nothing within a poll", .says = "The same for the records that one poll delivers.", .broken = "a consumer skipped a record within a poll", .area = &kReadsArea, .rules = "int-poll-skip", .check = check_all_polls, .breaks = skipped, .tell = tell_poll_skip};
+constexpr PropertyKind kIntPollSkip{.name = "int-poll-skip",
+                                    .title = "a consumer skips nothing within a poll",
+                                    .says = "The same for the records that one poll delivers.",
+                                    .broken = "a consumer skipped a record within a poll",
+                                    .area = &kReadsArea,
+                                    .rules = "int-poll-skip",
+                                    .check = check_all_polls,
+                                    .breaks = skipped,
+                                    .tell = tell_poll_skip};
 
-constexpr PropertyKind kNonmonotonicPoll{.name = "nonmonotonic-poll", .title = "a consumer's position does not go back between polls", .says = "A consumer is not given again what it has already passed.", .broken = "a consumer went back between polls", .area = &kReadsArea, .rules = "nonmonotonic-poll", .check = check_all_polls, .breaks = went_back, .tell = tell_nonmonotonic_poll};
+constexpr PropertyKind kNonmonotonicPoll{.name = "nonmonotonic-poll",
+                                         .title = "a consumer's position does not go back between polls",
+                                         .says = "A consumer is not given again what it has already passed.",
+                                         .broken = "a consumer went back between polls",
+                                         .area = &kReadsArea,
+                                         .rules = "nonmonotonic-poll",
+                                         .check = check_all_polls,
+                                         .breaks = went_back,
+                                         .tell = tell_nonmonotonic_poll};
 
-constexpr PropertyKind kIntNonmonotonicPoll{.name = "int-nonmonotonic-poll", .title = "a consumer's position does not go back within a poll", .says = "The same for the records that one poll delivers.", .broken = "a consumer went back within a poll", .area = &kReadsArea, .rules = "int-nonmonotonic-poll", .breaks = went_back, .tell = tell_nonmonotonic_poll};
+constexpr PropertyKind kIntNonmonotonicPoll{.name = "int-nonmonotonic-poll",
+                                            .title = "a consumer's position does not go back within a poll",
+                                            .says = "The same for the records that one poll delivers.",
+                                            .broken = "a consumer went back within a poll",
+                                            .area = &kReadsArea,
+                                            .rules = "int-nonmonotonic-poll",
+                                            .breaks = went_back,
+                                            .tell = tell_nonmonotonic_poll};
 
 }  // namespace ordeal::checker

@@ -18,9 +18,9 @@ bool aborted_read(const Ops& ops) {
 }
 
 void tell_aborted_transaction_read(Story& story, const Finding& finding) {
-        story.title() = fmt::format("value {} of an aborted transaction was read at offset {} of {}", finding.value, number_text(finding.offset),
-                           story.where());
-story.course();
+  story.title() = fmt::format("value {} of an aborted transaction was read at offset {} of {}", finding.value,
+                              number_text(finding.offset), story.where());
+  story.course();
 }
 
 bool intermediate_read(const Ops& ops) {
@@ -37,9 +37,9 @@ bool intermediate_read(const Ops& ops) {
 }
 
 void tell_intermediate_read(Story& story, const Finding& finding) {
-        story.title() = fmt::format("value {} at offset {} of {} was read before {} was committed", finding.value, number_text(finding.offset),
-                           story.where(), story.txn_name(finding.value));
-story.course();
+  story.title() = fmt::format("value {} at offset {} of {} was read before {} was committed", finding.value,
+                              number_text(finding.offset), story.where(), story.txn_name(finding.value));
+  story.course();
 }
 
 bool txn_send(const Operation& op) { return is(op, Function::send, Type::invoke) && op.txn != history::kNoTxn; }
@@ -66,8 +66,9 @@ bool lost_commit(const Ops& ops) {
 }
 
 void tell_lost_commit(Story& story, const Finding& finding) {
-        story.title() = fmt::format("{} was committed, and value {} of it is not", story.txn_name(finding.value), finding.value);
-story.course();
+  story.title() =
+      fmt::format("{} was committed, and value {} of it is not", story.txn_name(finding.value), finding.value);
+  story.course();
 }
 
 bool committed(const Ops& ops, const Operation& send) {
@@ -84,9 +85,9 @@ bool torn(const Ops& ops) {
 }
 
 void tell_torn_transaction(Story& story, const Finding& finding) {
-        story.title() = fmt::format("{} is torn: value {} is committed, value {} is not", story.txn_name(finding.value),
-                           finding.other_value, finding.value);
-story.course();
+  story.title() = fmt::format("{} is torn: value {} is committed, value {} is not", story.txn_name(finding.value),
+                              finding.other_value, finding.value);
+  story.course();
 }
 
 bool fused(const Ops& ops) {
@@ -111,21 +112,21 @@ bool fused(const Ops& ops) {
 }
 
 bool never_asked_for(const Finding& finding, const Journal& journal) {
-if (finding.other_value != history::kNoValue) return false;
-const std::uint32_t txn = journal.txn_of_value(finding.value);
-return txn != kNone && journal.txns[txn].ended != Ended::aborted;
+  if (finding.other_value != history::kNoValue) return false;
+  const std::uint32_t txn = journal.txn_of_value(finding.value);
+  return txn != kNone && journal.txns[txn].ended != Ended::aborted;
 }
 
 void tell_fused_transactions(Story& story, const Finding& finding) {
-        if (finding.other_value == history::kNoValue)
-          story.title() = fmt::format("value {} of {} is committed, although its client never asked for that or aborted it",
-                             finding.value, story.txn_name(finding.value));
-        else
-story.title() = fmt::format("{} and {} were ended as one in {}", story.txn_name(finding.other_value),
-                           story.txn_name(finding.value), story.where());
-story.course();
-if (finding.other_value != history::kNoValue)
-story.line(fmt::format("no marker stands between value {} and value {}", finding.other_value, finding.value));
+  if (finding.other_value == history::kNoValue)
+    story.title() = fmt::format("value {} of {} is committed, although its client never asked for that or aborted it",
+                                finding.value, story.txn_name(finding.value));
+  else
+    story.title() = fmt::format("{} and {} were ended as one in {}", story.txn_name(finding.other_value),
+                                story.txn_name(finding.value), story.where());
+  story.course();
+  if (finding.other_value != history::kNoValue)
+    story.line(fmt::format("no marker stands between value {} and value {}", finding.other_value, finding.value));
 }
 
 bool hanging(const Ops& ops) {
@@ -139,9 +140,10 @@ bool hanging(const Ops& ops) {
 }
 
 void tell_hanging_transaction(Story& story, const Finding& finding) {
-        story.title() = fmt::format("a transaction in {} never ended: it is open from offset {} on", story.where(), number_text(finding.offset));
-story.course();
-story.line("the drain ended later than the last heal, the transaction's timeout and the coordinator's scan together");
+  story.title() = fmt::format("a transaction in {} never ended: it is open from offset {} on", story.where(),
+                              number_text(finding.offset));
+  story.course();
+  story.line("the drain ended later than the last heal, the transaction's timeout and the coordinator's scan together");
 }
 
 bool zombie(const Ops& ops) {
@@ -171,27 +173,96 @@ bool zombie(const Ops& ops) {
 }
 
 void tell_zombie_write(Story& story, const Finding& finding) {
-        story.title() = finding.offset >= 0
-                   ? fmt::format("{} holds a batch of an older producer epoch at offset {}, after a newer one", story.where(),
-                                 number_text(finding.offset))
-                   : fmt::format("a fenced producer was still served ({})", story.where());
-story.course();
+  story.title() = finding.offset >= 0
+                      ? fmt::format("{} holds a batch of an older producer epoch at offset {}, after a newer one",
+                                    story.where(), number_text(finding.offset))
+                      : fmt::format("a fenced producer was still served ({})", story.where());
+  story.course();
 }
 
 }  // namespace
 
-constexpr PropertyKind kAbortedTransactionRead{.name = "aborted-transaction-read", .title = "no read_committed reader sees an aborted transaction", .says = "Who asks for committed data is never given records of a transaction that was aborted.", .broken = "a read_committed reader saw an aborted transaction", .area = &kTransactionsArea, .needs = &Journal::has_txns, .rules = "transactions", .check = check_txn_reads, .breaks = aborted_read, .tell = tell_aborted_transaction_read};
+constexpr PropertyKind kAbortedTransactionRead{
+    .name = "aborted-transaction-read",
+    .title = "no read_committed reader sees an aborted transaction",
+    .says = "Who asks for committed data is never given records of a transaction that was aborted.",
+    .broken = "a read_committed reader saw an aborted transaction",
+    .area = &kTransactionsArea,
+    .needs = &Journal::has_txns,
+    .rules = "transactions",
+    .check = check_txn_reads,
+    .breaks = aborted_read,
+    .tell = tell_aborted_transaction_read};
 
-constexpr PropertyKind kIntermediateRead{.name = "intermediate-read", .title = "no read_committed reader sees a transaction before it is committed", .says = "Who asks for committed data is given nothing of a transaction that still goes on.", .broken = "a read_committed reader saw a transaction before it was committed", .area = &kTransactionsArea, .needs = &Journal::has_txns, .rules = "transactions", .check = check_txn_reads, .breaks = intermediate_read, .tell = tell_intermediate_read};
+constexpr PropertyKind kIntermediateRead{
+    .name = "intermediate-read",
+    .title = "no read_committed reader sees a transaction before it is committed",
+    .says = "Who asks for committed data is given nothing of a transaction that still goes on.",
+    .broken = "a read_committed reader saw a transaction before it was committed",
+    .area = &kTransactionsArea,
+    .needs = &Journal::has_txns,
+    .rules = "transactions",
+    .check = check_txn_reads,
+    .breaks = intermediate_read,
+    .tell = tell_intermediate_read};
 
-constexpr PropertyKind kLostCommit{.name = "lost-commit", .title = "a commit that was answered is kept", .says = "The records of a transaction that was reported as committed are there.", .broken = "a commit that was answered is gone", .area = &kTransactionsArea, .needs = &Journal::has_txns, .rules = "transactions", .check = check_txn_parts, .breaks = lost_commit, .tell = tell_lost_commit};
+constexpr PropertyKind kLostCommit{.name = "lost-commit",
+                                   .title = "a commit that was answered is kept",
+                                   .says = "The records of a transaction that was reported as committed are there.",
+                                   .broken = "a commit that was answered is gone",
+                                   .area = &kTransactionsArea,
+                                   .needs = &Journal::has_txns,
+                                   .rules = "transactions",
+                                   .check = check_txn_parts,
+                                   .breaks = lost_commit,
+                                   .tell = tell_lost_commit};
 
-constexpr PropertyKind kTornTransaction{.name = "torn-transaction", .title = "a transaction is committed as a whole or not at all", .says = "All partitions agree on whether a transaction was committed.", .broken = "only a part of a transaction was committed", .area = &kTransactionsArea, .needs = &Journal::has_txns, .rules = "transactions", .check = check_txn_parts, .breaks = torn, .tell = tell_torn_transaction};
+constexpr PropertyKind kTornTransaction{.name = "torn-transaction",
+                                        .title = "a transaction is committed as a whole or not at all",
+                                        .says = "All partitions agree on whether a transaction was committed.",
+                                        .broken = "only a part of a transaction was committed",
+                                        .area = &kTransactionsArea,
+                                        .needs = &Journal::has_txns,
+                                        .rules = "transactions",
+                                        .check = check_txn_parts,
+                                        .breaks = torn,
+                                        .tell = tell_torn_transaction};
 
-constexpr PropertyKind kFusedTransactions{.name = "fused-transactions", .title = "every transaction ends for itself, as its client asked", .says = "The end of a transaction decides about its own records and about no others.", .broken = "two transactions were ended as one", .area = &kTransactionsArea, .needs = &Journal::has_txns, .rules = "transactions", .check = check_fused, .breaks = fused, .without_witness = never_asked_for, .tell = tell_fused_transactions};
+constexpr PropertyKind kFusedTransactions{
+    .name = "fused-transactions",
+    .title = "every transaction ends for itself, as its client asked",
+    .says = "The end of a transaction decides about its own records and about no others.",
+    .broken = "two transactions were ended as one",
+    .area = &kTransactionsArea,
+    .needs = &Journal::has_txns,
+    .rules = "transactions",
+    .check = check_fused,
+    .breaks = fused,
+    .without_witness = never_asked_for,
+    .tell = tell_fused_transactions};
 
-constexpr PropertyKind kHangingTransaction{.name = "hanging-transaction", .title = "every transaction ends after heal", .says = "No transaction stays open for ever and holds up those who read committed data.", .broken = "a transaction never ended", .area = &kTransactionsArea, .needs = &Journal::has_txns, .rules = "hanging-transaction", .check = check_hanging, .breaks = hanging, .tell = tell_hanging_transaction};
+constexpr PropertyKind kHangingTransaction{
+    .name = "hanging-transaction",
+    .title = "every transaction ends after heal",
+    .says = "No transaction stays open for ever and holds up those who read committed data.",
+    .broken = "a transaction never ended",
+    .area = &kTransactionsArea,
+    .needs = &Journal::has_txns,
+    .rules = "hanging-transaction",
+    .check = check_hanging,
+    .breaks = hanging,
+    .tell = tell_hanging_transaction};
 
-constexpr PropertyKind kZombieWrite{.name = "zombie-write", .title = "a fenced producer changes nothing", .says = "A producer whose place somebody else has taken can neither write nor commit any more.", .broken = "a fenced producer's doing was accepted", .area = &kTransactionsArea, .needs = &Journal::has_txns, .rules = "coordinated", .check = check_zombies, .breaks = zombie, .tell = tell_zombie_write};
+constexpr PropertyKind kZombieWrite{
+    .name = "zombie-write",
+    .title = "a fenced producer changes nothing",
+    .says = "A producer whose place somebody else has taken can neither write nor commit any more.",
+    .broken = "a fenced producer's doing was accepted",
+    .area = &kTransactionsArea,
+    .needs = &Journal::has_txns,
+    .rules = "coordinated",
+    .check = check_zombies,
+    .breaks = zombie,
+    .tell = tell_zombie_write};
 
 }  // namespace ordeal::checker

@@ -30,21 +30,23 @@ bool lost(const Ops& ops) {
 }
 
 void tell_lost_write(Story& story, const Finding& finding) {
-      story.title() =
-          fmt::format("value {}, acknowledged at {} of {}, is gone", finding.value, offset_text(finding.offset), story.where());
-      if (finding.offset < 0)
-        story.title() = fmt::format("value {}, acknowledged by {}, is gone", finding.value, story.where());
-      story.send_line(finding.value);
-      story.seen_lines(finding.value, 2);
-      story.audit_line();
-      if (finding.because == Cause::client_sequence)
-        story.line("the client had given up what stands there, and gave its sequence number to this one: the broker took it "
-             "for a repetition");
-      for (const LogRecord& other : story.records()) {
-if (other.offset != finding.offset || other.value == finding.value) continue;
-story.line(fmt::format("{} holds {}{} ({})", offset_text(finding.offset), value_text(other.value), epoch_text(other.leader_epoch), other.where));
-break;
-}
+  story.title() = fmt::format("value {}, acknowledged at {} of {}, is gone", finding.value, offset_text(finding.offset),
+                              story.where());
+  if (finding.offset < 0)
+    story.title() = fmt::format("value {}, acknowledged by {}, is gone", finding.value, story.where());
+  story.send_line(finding.value);
+  story.seen_lines(finding.value, 2);
+  story.audit_line();
+  if (finding.because == Cause::client_sequence)
+    story.line(
+        "the client had given up what stands there, and gave its sequence number to this one: the broker took it "
+        "for a repetition");
+  for (const LogRecord& other : story.records()) {
+    if (other.offset != finding.offset || other.value == finding.value) continue;
+    story.line(fmt::format("{} holds {}{} ({})", offset_text(finding.offset), value_text(other.value),
+                           epoch_text(other.leader_epoch), other.where));
+    break;
+  }
 }
 
 void check_one_log(Scope& scope, std::uint16_t object) { check_log(scope.index, object, scope.findings); }
@@ -58,10 +60,10 @@ bool vanished(const Ops& ops) {
 }
 
 void tell_vanished_read(Story& story, const Finding& finding) {
-      story.title() = fmt::format("{} was delivered at {} of {} and is gone", value_text(finding.value),
-                               offset_text(finding.offset), story.where());
-      story.seen_lines(finding.value, 3);
-      story.audit_line();
+  story.title() = fmt::format("{} was delivered at {} of {} and is gone", value_text(finding.value),
+                              offset_text(finding.offset), story.where());
+  story.seen_lines(finding.value, 3);
+  story.audit_line();
 }
 
 bool inconsistent(const Ops& ops) {
@@ -85,13 +87,13 @@ bool inconsistent(const Ops& ops) {
 void tell_inconsistent_offsets(Story& story, const Finding& finding) {
   if (finding.other_offset < 0) {
     story.title() = fmt::format("value {} was acknowledged at {} of {} and stands elsewhere", finding.value,
-                             offset_text(finding.offset), story.where());
+                                offset_text(finding.offset), story.where());
     story.send_line(finding.value);
     story.seen_lines(finding.value, 2);
-return;
+    return;
   }
-  story.title() = fmt::format("{} of {} held {} and {}", offset_text(finding.offset), story.where(), value_text(finding.value),
-                           value_text(finding.other_value));
+  story.title() = fmt::format("{} of {} held {} and {}", offset_text(finding.offset), story.where(),
+                              value_text(finding.value), value_text(finding.other_value));
   for (const std::uint64_t value : {finding.value, finding.other_value}) {
     story.send_line(value);
     story.seen_lines(value, 1);
@@ -112,7 +114,8 @@ void tell_duplicate(Story& story, const Finding& finding) {
   story.send_line(finding.value);
   story.seen_lines(finding.value, 4);
   if (finding.other_offset < 0) {
-    story.title() = fmt::format("value {} was refused as out of order although {} holds it", finding.value, story.where());
+    story.title() =
+        fmt::format("value {} was refused as out of order although {} holds it", finding.value, story.where());
     if (finding.because == Cause::stale_refusal)
       story.line("leadership had moved: a deposed leader may have refused what its own log lacked, which Kafka allows");
     if (finding.because == Cause::client_sequence)
@@ -122,7 +125,7 @@ void tell_duplicate(Story& story, const Finding& finding) {
     return;
   }
   story.title() = fmt::format("value {} stands at {} and at {} of {}", finding.value, offset_text(finding.offset),
-                           offset_text(finding.other_offset), story.where());
+                              offset_text(finding.other_offset), story.where());
   for (const history::AuditBatch& batch : story.index().partitions[finding.object].batches) {
     const bool holds = (batch.base_offset <= finding.offset && finding.offset <= batch.last_offset) ||
                        (batch.base_offset <= finding.other_offset && finding.other_offset <= batch.last_offset);
@@ -137,16 +140,16 @@ void tell_duplicate(Story& story, const Finding& finding) {
 }
 
 bool shows_aborted_read(const Ops& ops) {
-return any_pair(ops, [](const Operation& send, const Operation& read) {
-        return is_send(send, Type::fail) && seen(read) && read.value == send.value;
-      });
+  return any_pair(ops, [](const Operation& send, const Operation& read) {
+    return is_send(send, Type::fail) && seen(read) && read.value == send.value;
+  });
 }
 
 void tell_aborted_read(Story& story, const Finding& finding) {
-      story.title() = fmt::format("value {} was refused, yet it stands at {} of {}", finding.value,
-                               offset_text(finding.offset), story.where());
-      story.send_line(finding.value);
-      story.seen_lines(finding.value, 2);
+  story.title() = fmt::format("value {} was refused, yet it stands at {} of {}", finding.value,
+                              offset_text(finding.offset), story.where());
+  story.send_line(finding.value);
+  story.seen_lines(finding.value, 2);
 }
 
 bool foreign(const Operation& op) { return op.value == history::kForeignValue; }
@@ -154,39 +157,39 @@ bool foreign(const Operation& op) { return op.value == history::kForeignValue; }
 bool damaged(const Operation& op) { return op.error.starts_with("bad_crc") || op.error.starts_with("bad_size"); }
 
 bool shows_phantom_value(const Ops& ops) {
-return any(ops, [&](const Operation& read) {
-        if (!seen(read)) return false;
-        return foreign(read) ? !damaged(read) : !any(ops, [&](const Operation& op) {
-          return is_send(op, Type::invoke) && op.value == read.value;
-        });
-      });
+  return any(ops, [&](const Operation& read) {
+    if (!seen(read)) return false;
+    return foreign(read)
+               ? !damaged(read)
+               : !any(ops, [&](const Operation& op) { return is_send(op, Type::invoke) && op.value == read.value; });
+  });
 }
 
 void tell_phantom_value(Story& story, const Finding& finding) {
-      story.title() =
-          fmt::format("{} at {} of {}: nobody sent it", value_text(finding.value), offset_text(finding.offset), story.where());
-      story.seen_lines(finding.value, 3);
+  story.title() = fmt::format("{} at {} of {}: nobody sent it", value_text(finding.value), offset_text(finding.offset),
+                              story.where());
+  story.seen_lines(finding.value, 3);
 }
 
 bool shows_wrong_partition(const Ops& ops) {
-return any_pair(ops, [](const Operation& send, const Operation& read) {
-        return is_send(send, Type::invoke) && seen(read) && read.value == send.value && read.where != send.where;
-      });
+  return any_pair(ops, [](const Operation& send, const Operation& read) {
+    return is_send(send, Type::invoke) && seen(read) && read.value == send.value && read.where != send.where;
+  });
 }
 
 void tell_wrong_partition(Story& story, const Finding& finding) {
-      story.title() = fmt::format("value {} stands at {} of {}, but was sent elsewhere", finding.value,
-                               offset_text(finding.offset), story.where());
-      if (const Send* send = story.send_of(finding.value))
-        story.line(fmt::format("it was sent to {}", story.index().partitions[send->object].name.to_string()));
-      story.send_line(finding.value);
-      story.seen_lines(finding.value, 2);
+  story.title() = fmt::format("value {} stands at {} of {}, but was sent elsewhere", finding.value,
+                              offset_text(finding.offset), story.where());
+  if (const Send* send = story.send_of(finding.value))
+    story.line(fmt::format("it was sent to {}", story.index().partitions[send->object].name.to_string()));
+  story.send_line(finding.value);
+  story.seen_lines(finding.value, 2);
 }
 
 void check_one_batches(Scope& scope, std::uint16_t object) { check_batches(scope.index, object, scope.findings); }
 
 bool shows_corrupt_value(const Ops& ops) {
-return any(ops, [](const Operation& read) { return seen(read) && foreign(read) && damaged(read); });
+  return any(ops, [](const Operation& read) { return seen(read) && foreign(read) && damaged(read); });
 }
 
 bool by_checksum(const Finding& finding, const Journal& /*journal*/) { return finding.because == Cause::crc; }
@@ -195,15 +198,15 @@ void tell_corrupt_value(Story& story, const Finding& finding) {
   if (finding.because == Cause::crc) {
     story.title() = fmt::format("a batch at {} of {} has a wrong checksum", offset_text(finding.offset), story.where());
     story.batches_at(finding.offset);
-return;
+    return;
   }
   story.title() = fmt::format("damaged bytes were served at {} of {}", offset_text(finding.offset), story.where());
   for (const Operation& op : story.operations())
     if (op.offset == finding.offset && op.value == history::kForeignValue) {
       story.line(fmt::format("{} read {} at {} of {} at {}: {}", op.writer, "a damaged value", offset_text(op.offset),
-                              story.where(), story.at(op.time_ns), op.error));
-return;
-}
+                             story.where(), story.at(op.time_ns), op.error));
+      return;
+    }
 }
 
 void check_all_order(Scope& scope) { check_send_order(scope.index, scope.findings); }
@@ -222,10 +225,10 @@ bool sends_reordered(const Ops& ops) {
 }
 
 void tell_nonmonotonic_send(Story& story, const Finding& finding) {
-      story.title() = fmt::format("value {} was sent after value {} by one producer and stands before it in {}",
-                               finding.value, finding.other_value, story.where());
-      story.send_line(finding.other_value);
-      story.send_line(finding.value);
+  story.title() = fmt::format("value {} was sent after value {} by one producer and stands before it in {}",
+                              finding.value, finding.other_value, story.where());
+  story.send_line(finding.other_value);
+  story.send_line(finding.value);
 }
 
 void check_one_real_time(Scope& scope, std::uint16_t object) { check_real_time(scope.index, object, scope.findings); }
@@ -240,54 +243,168 @@ bool real_time_broken(const Ops& ops) {
 }
 
 void tell_real_time_order(Story& story, const Finding& finding) {
-      story.title() = fmt::format("value {} was acknowledged before value {} was sent, and stands after it in {}",
-                               finding.other_value, finding.value, story.where());
-      story.send_line(finding.other_value);
-      story.send_line(finding.value);
+  story.title() = fmt::format("value {} was acknowledged before value {} was sent, and stands after it in {}",
+                              finding.other_value, finding.value, story.where());
+  story.send_line(finding.other_value);
+  story.send_line(finding.value);
 }
 
 bool by_batches(const Finding& /*finding*/, const Journal& /*journal*/) { return true; }
 
 void tell_log_epoch_order(Story& story, const Finding& finding) {
-story.title() = fmt::format("leader epochs fall along {} at {}", story.where(), offset_text(finding.offset));
-story.batches_at(finding.other_offset);
-story.batches_at(finding.offset);
+  story.title() = fmt::format("leader epochs fall along {} at {}", story.where(), offset_text(finding.offset));
+  story.batches_at(finding.other_offset);
+  story.batches_at(finding.offset);
 }
 
 void tell_broken_sequence(Story& story, const Finding& finding) {
-story.title() = fmt::format("a producer's sequence breaks in {} at {}", story.where(), offset_text(finding.offset));
-story.batches_at(finding.other_offset);
-story.batches_at(finding.offset);
+  story.title() = fmt::format("a producer's sequence breaks in {} at {}", story.where(), offset_text(finding.offset));
+  story.batches_at(finding.other_offset);
+  story.batches_at(finding.offset);
 }
 
 }  // namespace
 
-constexpr PropertyKind kLostWrite{.name = "lost-write", .title = "no acknowledged write is lost", .says = "What a producer was told is written is in the log when everything is read back at the end.", .broken = "an acknowledged write is gone", .area = &kWritesArea, .rules = "lost-write", .check = check_all_sends, .breaks = lost, .tell = tell_lost_write};
+constexpr PropertyKind kLostWrite{
+    .name = "lost-write",
+    .title = "no acknowledged write is lost",
+    .says = "What a producer was told is written is in the log when everything is read back at the end.",
+    .broken = "an acknowledged write is gone",
+    .area = &kWritesArea,
+    .rules = "lost-write",
+    .check = check_all_sends,
+    .breaks = lost,
+    .tell = tell_lost_write};
 
-constexpr PropertyKind kUnseen{.name = "unseen", .title = "every acknowledged write is there after heal and drain", .says = "Each acknowledged write turns up once the cluster is whole again, however late.", .broken = "an acknowledged write was never seen", .area = &kWritesArea, .rules = "unseen", .check = check_all_sends};
+constexpr PropertyKind kUnseen{
+    .name = "unseen",
+    .title = "every acknowledged write is there after heal and drain",
+    .says = "Each acknowledged write turns up once the cluster is whole again, however late.",
+    .broken = "an acknowledged write was never seen",
+    .area = &kWritesArea,
+    .rules = "unseen",
+    .check = check_all_sends};
 
-constexpr PropertyKind kVanishedRead{.name = "vanished-read", .title = "what was delivered once stays", .says = "A record that a consumer was given once is still in the log at the end.", .broken = "a delivered record is gone", .area = &kWritesArea, .rules = "committed", .check_partition = check_one_log, .breaks = vanished, .tell = tell_vanished_read};
+constexpr PropertyKind kVanishedRead{.name = "vanished-read",
+                                     .title = "what was delivered once stays",
+                                     .says = "A record that a consumer was given once is still in the log at the end.",
+                                     .broken = "a delivered record is gone",
+                                     .area = &kWritesArea,
+                                     .rules = "committed",
+                                     .check_partition = check_one_log,
+                                     .breaks = vanished,
+                                     .tell = tell_vanished_read};
 
-constexpr PropertyKind kInconsistentOffsets{.name = "inconsistent-offsets", .title = "an offset holds one value for ever", .says = "Everybody who reads an offset finds the same record there, whoever leads.", .broken = "an offset held two values", .area = &kWritesArea, .rules = "committed", .check = check_all_sends, .breaks = inconsistent, .tell = tell_inconsistent_offsets};
+constexpr PropertyKind kInconsistentOffsets{
+    .name = "inconsistent-offsets",
+    .title = "an offset holds one value for ever",
+    .says = "Everybody who reads an offset finds the same record there, whoever leads.",
+    .broken = "an offset held two values",
+    .area = &kWritesArea,
+    .rules = "committed",
+    .check = check_all_sends,
+    .breaks = inconsistent,
+    .tell = tell_inconsistent_offsets};
 
-constexpr PropertyKind kDuplicate{.name = "duplicate", .title = "no write appears twice", .says = "What was sent once is in the log once, however often the client had to repeat its request.", .broken = "a write appears twice", .area = &kWritesArea, .rules = "duplicate", .check_partition = check_one_log, .check = check_all_sends, .breaks = duplicated, .tell = tell_duplicate};
+constexpr PropertyKind kDuplicate{
+    .name = "duplicate",
+    .title = "no write appears twice",
+    .says = "What was sent once is in the log once, however often the client had to repeat its request.",
+    .broken = "a write appears twice",
+    .area = &kWritesArea,
+    .rules = "duplicate",
+    .check_partition = check_one_log,
+    .check = check_all_sends,
+    .breaks = duplicated,
+    .tell = tell_duplicate};
 
-constexpr PropertyKind kAbortedRead{.name = "aborted-read", .title = "no refused write is seen", .says = "A write that was refused for certain never shows up.", .broken = "a refused write is there", .area = &kWritesArea, .rules = "aborted-read", .breaks = shows_aborted_read, .tell = tell_aborted_read};
+constexpr PropertyKind kAbortedRead{.name = "aborted-read",
+                                    .title = "no refused write is seen",
+                                    .says = "A write that was refused for certain never shows up.",
+                                    .broken = "a refused write is there",
+                                    .area = &kWritesArea,
+                                    .rules = "aborted-read",
+                                    .breaks = shows_aborted_read,
+                                    .tell = tell_aborted_read};
 
-constexpr PropertyKind kPhantomValue{.name = "phantom-value", .title = "no value that nobody sent", .says = "Every record in the log was sent by one of the trial's clients.", .broken = "a value that nobody sent", .area = &kWritesArea, .breaks = shows_phantom_value, .tell = tell_phantom_value};
+constexpr PropertyKind kPhantomValue{.name = "phantom-value",
+                                     .title = "no value that nobody sent",
+                                     .says = "Every record in the log was sent by one of the trial's clients.",
+                                     .broken = "a value that nobody sent",
+                                     .area = &kWritesArea,
+                                     .breaks = shows_phantom_value,
+                                     .tell = tell_phantom_value};
 
-constexpr PropertyKind kWrongPartition{.name = "wrong-partition", .title = "no value in another partition", .says = "A record stands in the partition it was sent to and in no other.", .broken = "a value in another partition than it was sent to", .area = &kWritesArea, .breaks = shows_wrong_partition, .tell = tell_wrong_partition};
+constexpr PropertyKind kWrongPartition{.name = "wrong-partition",
+                                       .title = "no value in another partition",
+                                       .says = "A record stands in the partition it was sent to and in no other.",
+                                       .broken = "a value in another partition than it was sent to",
+                                       .area = &kWritesArea,
+                                       .breaks = shows_wrong_partition,
+                                       .tell = tell_wrong_partition};
 
-constexpr PropertyKind kCorruptValue{.name = "corrupt-value", .title = "no damaged value is served", .says = "Bytes come back as they were sent.", .broken = "a damaged value was served", .area = &kWritesArea, .rules = "corrupt-value", .check_partition = check_one_batches, .breaks = shows_corrupt_value, .without_witness = by_checksum, .tell = tell_corrupt_value};
+constexpr PropertyKind kCorruptValue{.name = "corrupt-value",
+                                     .title = "no damaged value is served",
+                                     .says = "Bytes come back as they were sent.",
+                                     .broken = "a damaged value was served",
+                                     .area = &kWritesArea,
+                                     .rules = "corrupt-value",
+                                     .check_partition = check_one_batches,
+                                     .breaks = shows_corrupt_value,
+                                     .without_witness = by_checksum,
+                                     .tell = tell_corrupt_value};
 
-constexpr PropertyKind kNonmonotonicSend{.name = "nonmonotonic-send", .title = "one producer's writes keep their order", .says = "Of two records that one producer sent one after the other, the first comes first.", .broken = "a producer's writes changed order", .area = &kWritesArea, .rules = "send-order", .check = check_all_order, .breaks = sends_reordered, .tell = tell_nonmonotonic_send};
+constexpr PropertyKind kNonmonotonicSend{
+    .name = "nonmonotonic-send",
+    .title = "one producer's writes keep their order",
+    .says = "Of two records that one producer sent one after the other, the first comes first.",
+    .broken = "a producer's writes changed order",
+    .area = &kWritesArea,
+    .rules = "send-order",
+    .check = check_all_order,
+    .breaks = sends_reordered,
+    .tell = tell_nonmonotonic_send};
 
-constexpr PropertyKind kIntNonmonotonicSend{.name = "int-nonmonotonic-send", .title = "one producer's pipelined writes keep their order", .says = "The same for two records that were on their way at the same time.", .broken = "a producer's pipelined writes changed order", .area = &kWritesArea, .rules = "send-order", .check = check_all_order, .breaks = sends_reordered, .tell = tell_nonmonotonic_send};
+constexpr PropertyKind kIntNonmonotonicSend{.name = "int-nonmonotonic-send",
+                                            .title = "one producer's pipelined writes keep their order",
+                                            .says = "The same for two records that were on their way at the same time.",
+                                            .broken = "a producer's pipelined writes changed order",
+                                            .area = &kWritesArea,
+                                            .rules = "send-order",
+                                            .check = check_all_order,
+                                            .breaks = sends_reordered,
+                                            .tell = tell_nonmonotonic_send};
 
-constexpr PropertyKind kRealTimeOrder{.name = "real-time-order", .title = "a write acknowledged before another began has the lower offset", .says = "Whoever writes after somebody else was acknowledged comes behind him.", .broken = "an acknowledged write was overtaken by a later one", .area = &kWritesArea, .rules = "real-time-order", .check_partition = check_one_real_time, .breaks = real_time_broken, .tell = tell_real_time_order};
+constexpr PropertyKind kRealTimeOrder{.name = "real-time-order",
+                                      .title = "a write acknowledged before another began has the lower offset",
+                                      .says = "Whoever writes after somebody else was acknowledged comes behind him.",
+                                      .broken = "an acknowledged write was overtaken by a later one",
+                                      .area = &kWritesArea,
+                                      .rules = "real-time-order",
+                                      .check_partition = check_one_real_time,
+                                      .breaks = real_time_broken,
+                                      .tell = tell_real_time_order};
 
-constexpr PropertyKind kLogEpochOrder{.name = "log-epoch-order", .title = "leader epochs never fall along the log", .says = "What a deposed leader wrote never stands behind what its successor wrote.", .broken = "leader epochs fall along the log", .area = &kWritesArea, .rules = "log-epoch-order", .check_partition = check_one_batches, .without_witness = by_batches, .tell = tell_log_epoch_order};
+constexpr PropertyKind kLogEpochOrder{
+    .name = "log-epoch-order",
+    .title = "leader epochs never fall along the log",
+    .says = "What a deposed leader wrote never stands behind what its successor wrote.",
+    .broken = "leader epochs fall along the log",
+    .area = &kWritesArea,
+    .rules = "log-epoch-order",
+    .check_partition = check_one_batches,
+    .without_witness = by_batches,
+    .tell = tell_log_epoch_order};
 
-constexpr PropertyKind kBrokenSequence{.name = "broken-sequence", .title = "a producer's sequence numbers run on without gap or repeat", .says = "The numbers by which brokers recognise a repeated request run on without a gap.", .broken = "a producer's sequence numbers have a gap or a repeat", .area = &kWritesArea, .rules = "broken-sequence", .check_partition = check_one_batches, .without_witness = by_batches, .tell = tell_broken_sequence};
+constexpr PropertyKind kBrokenSequence{
+    .name = "broken-sequence",
+    .title = "a producer's sequence numbers run on without gap or repeat",
+    .says = "The numbers by which brokers recognise a repeated request run on without a gap.",
+    .broken = "a producer's sequence numbers have a gap or a repeat",
+    .area = &kWritesArea,
+    .rules = "broken-sequence",
+    .check_partition = check_one_batches,
+    .without_witness = by_batches,
+    .tell = tell_broken_sequence};
 
 }  // namespace ordeal::checker

@@ -2,8 +2,8 @@
 //
 // Worlds repeat exactly. So when the process dies, hangs or eats its memory in a step of a broker, the work is done
 // once more, and its world ends before that step, with the breach and all that was seen up to then. Whose fault it was
-// is decided by whose task ran (broker/simulated/last_step.h) and where a failed check stands. Everything else, and whatever
-// does not happen again, is a failure of the harness and accuses nobody.
+// is decided by whose task ran (broker/simulated/last_step.h) and where a failed check stands. Everything else, and
+// whatever does not happen again, is a failure of the harness and accuses nobody.
 //
 // The caller must be a process that has not played any world itself: a child has none of its threads.
 #pragma once

@@ -12,7 +12,8 @@ namespace {
 int idlers_woken = 0;
 
 Result<workload::Workers> read_idlers(workload::LogConfig& config, const std::string& /*where*/) {
-  workload::HostPlan plan{.workers = nlohmann::json::parse(config.sections.at("idle")).at("idlers"), .workers_send = false};
+  workload::HostPlan plan{.workers = nlohmann::json::parse(config.sections.at("idle")).at("idlers"),
+                          .workers_send = false};
   plan.make_worker = [](std::int32_t, workload::RecorderPtr into) {
     return [recorder = std::shared_ptr(std::move(into))](const workload::Stage&) {
       ++idlers_woken;
@@ -23,8 +24,11 @@ Result<workload::Workers> read_idlers(workload::LogConfig& config, const std::st
 }
 
 constexpr workload::WorkloadKind kIdleWorkload{
-    .name = "idle", .about = "workers that do nothing", .read = read_idlers,
-    .modest = [](workload::LogConfig&, nlohmann::json& section) { section["idlers"] = 1; }, .odds = 10,
+    .name = "idle",
+    .about = "workers that do nothing",
+    .read = read_idlers,
+    .modest = [](workload::LogConfig&, nlohmann::json& section) { section["idlers"] = 1; },
+    .odds = 10,
     .draw = [](const Random&, workload::LogConfig&, nlohmann::json& section) { section["idlers"] = 3; }};
 
 struct WithIdlers {

@@ -54,7 +54,8 @@ TEST_CASE("members of groups join, share, stand still, die and leave; their hist
   - heal: {from: b, to: nodes()}
   - member: {client: b, end: leave}
   - {expect: "owned(b) == 0"}
-)yaml", R"yaml(
+)yaml",
+         R"yaml(
 cluster: {nodes: 3, set: {offsets.topic.num.partitions: 1, group.initial.rebalance.delay.ms: 0}}
 workload: {rate: 50, linger_ms: 0, topics: [{name: t, partitions: 1, replication: 3}]}
 script:
