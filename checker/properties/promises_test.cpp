@@ -117,6 +117,11 @@ TEST_CASE("produce: duplicates and order") {
   for (const char* property : {"duplicate", "int-nonmonotonic-send", "nonmonotonic-send", "broken-sequence"})
     CHECK(judge(property, forgotten) == A);
   CHECK(judge("nonmonotonic-send", {{"producers", "forgotten"}, {"in_flight", "one"}}) == P);
+  for (const char* cut : {"unclean_election", "safe_set_lost_power", "safe_set_damaged"}) {
+    CHECK(judge("int-nonmonotonic-send", {{cut, "yes"}}) == A);
+    CHECK(judge("int-nonmonotonic-send", {{cut, "yes"}, {"in_flight", "one"}}) == P);
+  }
+  CHECK(judge("int-nonmonotonic-send", {{"safe_set_lost_power", "yes"}, {"durability", "fsync"}}) == P);
   CHECK(judge("broken-sequence", {{"unclean_election", "yes"}}) == A);
   for (const char* compaction : {"keyed", "yes"}) CHECK(judge("broken-sequence", {{"compaction", compaction}}) == N);
   CHECK(judge("broken-sequence", {{"safe_set_damaged", "yes"}}) == A);

@@ -78,7 +78,7 @@ void GroupMember::on_rebalance(const Rebalance& rebalance) {
 
 // Before a poll: by then what was read last is committed, or was taken back.
 void GroupMember::find_positions() {
-  constexpr int kAskMs = 1000;
+  constexpr int kPositionsMs = 1000;
   constexpr Duration kPatience = 10s;
   if (lost_.empty()) {
     lost_at_ = time_->now();
@@ -88,7 +88,7 @@ void GroupMember::find_positions() {
   const std::vector<std::size_t> asked(lost_.begin(), lost_.end());
   std::vector<client::Position> found;
   if (subscribed_) {
-    auto held = consumer_->committed(asked, kAskMs);
+    auto held = consumer_->committed(asked, kPositionsMs);
     if (!held) return;  // asked again before the next poll
     found = std::move(*held);
   } else {

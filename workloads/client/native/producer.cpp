@@ -114,6 +114,13 @@ Task<bool> NativeProducer::transmit(Partition* partition, LeaderInfo leader,
   Instant unused = kForever;
   BatchPtr batch = next_to_send(*partition, &unused);
   if (!batch) co_return false;
+  // A leader that knows nothing of this producer may take any sequence (KAFKA-14359): none overtakes the first.
+  const auto first_elsewhere = [&](const BatchPtr& open) { return open->sequence == 0 && open->sent_to != leader.node; };
+  if (std::ranges::any_of(partition->in_flight, first_elsewhere)) {
+    partition->retry_at = now() + options_.retry_backoff;
+    co_return false;
+  }
+  batch->sent_to = leader.node;
   // Version 12 addresses by name: it needs no topic id, and every supported broker has it. In a transaction it also
   // says that the partition joins by this request; up to 11 it must have joined before.
   const std::int16_t ceiling = transactional() && !implicitly_ ? 11 : 12;

@@ -28,6 +28,7 @@ struct NativeProducer::Batch {
   std::int32_t sequence = wire::kNoSequence;  // assigned when first sent, kept over retries
   std::uint64_t number = 0;                   // counts the partition's batches in the order of their sequences
   std::int32_t attempts = 0;
+  NodeId sent_to = kNoNode;      // by the last of them
   bool maybe_persisted = false;  // some attempt's outcome is unknown
   bool vouched_absent = false;   // the broker said it holds no copy: may go out again under a new epoch
 
