@@ -94,42 +94,17 @@ struct Route {
 };
 template <class Message, auto kHandler>
 constexpr Route route() {
-  return {Message::kKey, answer<Message, kHandler>};
+  if constexpr (Message::kKey == wire::ApiKey::produce)
+    return {Message::kKey, answer_produce};
+  else if constexpr (Message::kKey == wire::ApiKey::api_versions)
+    return {Message::kKey, answer_api_versions};
+  else
+    return {Message::kKey, answer<Message, kHandler>};
 }
 
-constexpr Route kRoutes[] = {
-    {wire::ApiKey::produce, answer_produce},
-    route<wire::FetchRequest, fetch>(),
-    route<wire::ListOffsetsRequest, list_offsets>(),
-    route<wire::MetadataRequest, metadata>(),
-    route<wire::CreateTopicsRequest, create_topics>(),
-    route<wire::DeleteTopicsRequest, delete_topics>(),
-    route<wire::InitProducerIdRequest, init_producer_id>(),
-    route<wire::CreatePartitionsRequest, create_partitions>(),
-    route<wire::DeleteRecordsRequest, delete_records>(),
-    route<wire::OffsetForLeaderEpochRequest, offset_for_leader_epoch>(),
-    route<wire::FindCoordinatorRequest, find_coordinator>(),
-    route<wire::DescribeConfigsRequest, describe_configs>(),
-    route<wire::DescribeClusterRequest, describe_cluster>(),
-    route<wire::IncrementalAlterConfigsRequest, incremental_alter_configs>(),
-    route<wire::AlterConfigsRequest, alter_configs>(),
-    route<wire::ListConfigResourcesRequest, list_config_resources>(),
-    route<wire::DescribeTopicPartitionsRequest, describe_topic_partitions>(),
-    route<wire::UpdateFeaturesRequest, update_features>(),
-    route<wire::UnregisterBrokerRequest, unregister_broker>(),
-    route<wire::ElectLeadersRequest, elect_leaders>(),
-    route<wire::DescribeQuorumRequest, describe_quorum>(),
-    route<wire::AddRaftVoterRequest, add_raft_voter>(),
-    route<wire::RemoveRaftVoterRequest, remove_raft_voter>(),
-    route<wire::DescribeLogDirsRequest, describe_log_dirs>(),
-    route<wire::AddPartitionsToTxnRequest, add_partitions_to_txn>(),
-    route<wire::AddOffsetsToTxnRequest, add_offsets_to_txn>(),
-    route<wire::EndTxnRequest, end_txn>(),
-    route<wire::WriteTxnMarkersRequest, write_txn_markers>(),
-    route<wire::DescribeProducersRequest, describe_producers>(),
-    route<wire::DescribeTransactionsRequest, describe_transactions>(),
-    route<wire::ListTransactionsRequest, list_transactions>(),
-};
+#define ORDEAL_ROUTE(Name, name, ...) route<wire::Name##Request, name>(),
+constexpr Route kRoutes[] = {ORDEAL_DATA_APIS(ORDEAL_ROUTE) ORDEAL_ADMIN_APIS(ORDEAL_ROUTE) ORDEAL_TXN_APIS(ORDEAL_ROUTE)};
+#undef ORDEAL_ROUTE
 // Only where a coordinator of groups runs.
 constexpr Route kGroupRoutes[] = {
     route<wire::JoinGroupRequest, join_group>(),
@@ -150,8 +125,7 @@ constexpr Route kGroupRoutes[] = {
 env::Task<Reply> dispatch(Services& services, Request request) {
   using wire::ApiKey;
   ORDEAL_CHECK(request.api != nullptr);
-  if (request.api->key == ApiKey::api_versions) return answer_api_versions(services, std::move(request));
-  if (!request.api->supported.has(request.header.api_version)) {
+  if (request.api->key != ApiKey::api_versions && !request.api->supported.has(request.header.api_version)) {
     return refuse({Errc::unsupported, fmt::format("{} version {}", request.api->name, request.header.api_version)});
   }
   for (const Route& to : kRoutes)

@@ -16,54 +16,14 @@ namespace {
 
 constexpr std::int16_t kNeverFlexible = std::numeric_limits<std::int16_t>::max();
 
-// Produce is advertised from 0 though 0 to 2 are refused: librdkafka before 2.15 looks for 0 to decide whether it may
-// compress (KAFKA-18659). InitProducerId 6 and ApiVersions 5 are readable but not yet stable in Kafka 4.3, hence not
-// advertised.
-constexpr std::array kApis = {
-    ApiVersionRange{ApiKey::produce, "Produce", {0, 13}, {3, 13}, 9},
-    ApiVersionRange{ApiKey::fetch, "Fetch", {4, 18}, {4, 18}, 12},
-    ApiVersionRange{ApiKey::list_offsets, "ListOffsets", {1, 11}, {1, 11}, 6},
-    ApiVersionRange{ApiKey::metadata, "Metadata", {0, 13}, {0, 13}, 9},
-    ApiVersionRange{ApiKey::offset_commit, "OffsetCommit", {2, 10}, {2, 10}, 8},
-    ApiVersionRange{ApiKey::offset_fetch, "OffsetFetch", {1, 10}, {1, 10}, 6},
-    ApiVersionRange{ApiKey::find_coordinator, "FindCoordinator", {0, 6}, {0, 6}, 3},
-    ApiVersionRange{ApiKey::join_group, "JoinGroup", {0, 9}, {0, 9}, 6},
-    ApiVersionRange{ApiKey::heartbeat, "Heartbeat", {0, 4}, {0, 4}, 4},
-    ApiVersionRange{ApiKey::leave_group, "LeaveGroup", {0, 5}, {0, 5}, 4},
-    ApiVersionRange{ApiKey::sync_group, "SyncGroup", {0, 5}, {0, 5}, 4},
-    ApiVersionRange{ApiKey::describe_groups, "DescribeGroups", {0, 6}, {0, 6}, 5},
-    ApiVersionRange{ApiKey::list_groups, "ListGroups", {0, 5}, {0, 5}, 3},
-    ApiVersionRange{ApiKey::api_versions, "ApiVersions", {0, 4}, {0, 5}, 3},
-    ApiVersionRange{ApiKey::create_topics, "CreateTopics", {2, 7}, {2, 7}, 5},
-    ApiVersionRange{ApiKey::delete_topics, "DeleteTopics", {1, 6}, {1, 6}, 4},
-    ApiVersionRange{ApiKey::delete_records, "DeleteRecords", {0, 2}, {0, 2}, 2},
-    ApiVersionRange{ApiKey::init_producer_id, "InitProducerId", {0, 5}, {0, 6}, 2},
-    ApiVersionRange{ApiKey::offset_for_leader_epoch, "OffsetForLeaderEpoch", {2, 4}, {2, 4}, 4},
-    ApiVersionRange{ApiKey::add_partitions_to_txn, "AddPartitionsToTxn", {0, 5}, {0, 5}, 3},
-    ApiVersionRange{ApiKey::add_offsets_to_txn, "AddOffsetsToTxn", {0, 4}, {0, 4}, 3},
-    ApiVersionRange{ApiKey::end_txn, "EndTxn", {0, 5}, {0, 5}, 3},
-    ApiVersionRange{ApiKey::write_txn_markers, "WriteTxnMarkers", {1, 2}, {1, 2}, 1},
-    ApiVersionRange{ApiKey::txn_offset_commit, "TxnOffsetCommit", {0, 5}, {0, 5}, 3},
-    ApiVersionRange{ApiKey::describe_configs, "DescribeConfigs", {1, 4}, {1, 4}, 4},
-    ApiVersionRange{ApiKey::alter_configs, "AlterConfigs", {0, 2}, {0, 2}, 2},
-    ApiVersionRange{ApiKey::describe_log_dirs, "DescribeLogDirs", {1, 5}, {1, 5}, 2},
-    ApiVersionRange{ApiKey::create_partitions, "CreatePartitions", {0, 3}, {0, 3}, 2},
-    ApiVersionRange{ApiKey::delete_groups, "DeleteGroups", {0, 2}, {0, 2}, 2},
-    ApiVersionRange{ApiKey::elect_leaders, "ElectLeaders", {0, 2}, {0, 2}, 2},
-    ApiVersionRange{ApiKey::incremental_alter_configs, "IncrementalAlterConfigs", {0, 1}, {0, 1}, 1},
-    ApiVersionRange{ApiKey::offset_delete, "OffsetDelete", {0, 0}, {0, 0}, kNeverFlexible},
-    ApiVersionRange{ApiKey::describe_quorum, "DescribeQuorum", {0, 2}, {0, 2}, 0},
-    ApiVersionRange{ApiKey::update_features, "UpdateFeatures", {0, 2}, {0, 2}, 0},
-    ApiVersionRange{ApiKey::describe_cluster, "DescribeCluster", {0, 2}, {0, 2}, 0},
-    ApiVersionRange{ApiKey::describe_producers, "DescribeProducers", {0, 0}, {0, 0}, 0},
-    ApiVersionRange{ApiKey::unregister_broker, "UnregisterBroker", {0, 0}, {0, 0}, 0},
-    ApiVersionRange{ApiKey::describe_transactions, "DescribeTransactions", {0, 0}, {0, 0}, 0},
-    ApiVersionRange{ApiKey::list_transactions, "ListTransactions", {0, 2}, {0, 2}, 0},
-    ApiVersionRange{ApiKey::list_config_resources, "ListConfigResources", {0, 1}, {0, 1}, 0},
-    ApiVersionRange{ApiKey::describe_topic_partitions, "DescribeTopicPartitions", {0, 0}, {0, 0}, 0},
-    ApiVersionRange{ApiKey::add_raft_voter, "AddRaftVoter", {0, 1}, {0, 1}, 0},
-    ApiVersionRange{ApiKey::remove_raft_voter, "RemoveRaftVoter", {0, 0}, {0, 0}, 0},
-};
+constexpr auto kApis = [] {
+#define ORDEAL_RANGE(Name, name, key, from, to, first, last, flexible) \
+  ApiVersionRange{ApiKey::name, #Name, {from, to}, {first, last}, flexible},
+  std::array apis{ORDEAL_APIS(ORDEAL_RANGE)};
+#undef ORDEAL_RANGE
+  std::ranges::sort(apis, {}, &ApiVersionRange::key);
+  return apis;
+}();
 
 constexpr std::size_t kFrameSizeField = 4;
 

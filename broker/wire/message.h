@@ -17,6 +17,8 @@
 #include <string>
 #include <vector>
 
+#include "broker/wire/api_list.h"
+
 namespace ordeal::wire {
 
 struct Versions {
@@ -29,49 +31,9 @@ constexpr Versions versions(std::int16_t from, std::int16_t to) { return {from, 
 inline constexpr Versions kAllVersions{};
 
 enum class ApiKey : std::int16_t {
-  produce = 0,
-  fetch = 1,
-  list_offsets = 2,
-  metadata = 3,
-  offset_commit = 8,
-  offset_fetch = 9,
-  find_coordinator = 10,
-  join_group = 11,
-  heartbeat = 12,
-  leave_group = 13,
-  sync_group = 14,
-  describe_groups = 15,
-  list_groups = 16,
-  api_versions = 18,
-  create_topics = 19,
-  delete_topics = 20,
-  delete_records = 21,
-  init_producer_id = 22,
-  offset_for_leader_epoch = 23,
-  add_partitions_to_txn = 24,
-  add_offsets_to_txn = 25,
-  end_txn = 26,
-  write_txn_markers = 27,
-  txn_offset_commit = 28,
-  describe_configs = 32,
-  alter_configs = 33,
-  describe_log_dirs = 35,
-  create_partitions = 37,
-  delete_groups = 42,
-  elect_leaders = 43,
-  incremental_alter_configs = 44,
-  offset_delete = 47,
-  describe_quorum = 55,
-  update_features = 57,
-  describe_cluster = 60,
-  describe_producers = 61,
-  unregister_broker = 64,
-  describe_transactions = 65,
-  list_transactions = 66,
-  list_config_resources = 74,
-  describe_topic_partitions = 75,
-  add_raft_voter = 80,
-  remove_raft_voter = 81,
+#define ORDEAL_KEY(Name, name, key, ...) name = (key),
+  ORDEAL_APIS(ORDEAL_KEY)
+#undef ORDEAL_KEY
 };
 
 }  // namespace ordeal::wire

@@ -389,7 +389,8 @@ Result<DecodedResponse<Response>> decode_response(const Slice& frame, std::int16
   return DecodedResponse<Response>{head->correlation_id, std::move(*body)};
 }
 
-// One line a request/response pair in a messages_*.cpp.
+// The codecs of one row of api_list.h, in a messages_*.cpp.
+#define ORDEAL_WIRE_API(Name, ...) ORDEAL_WIRE_MESSAGE(Name##Request);
 #define ORDEAL_WIRE_MESSAGE(Request)                                                                       \
   template Result<Request> decode<Request>(const Slice&, std::int16_t);                                    \
   template void encode<Request>(const Request&, std::int16_t, Bytes&);                                     \

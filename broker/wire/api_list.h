@@ -1,0 +1,62 @@
+// Lists the APIs of Kafka's protocol that are served. Keys, versions, codecs, dispatch and fuzzer are made from it.
+//
+// A row: Kafka's name; ours, which is also the handler's; the key; the first and last version advertised; the first and
+// last version read; the first flexible one. The ranges are those of Kafka 4.3.
+//
+// Produce is advertised from 0 though 0 to 2 are refused: librdkafka before 2.15 looks for 0 to decide whether it may
+// compress (KAFKA-18659). InitProducerId 6 and ApiVersions 5 are readable but not yet stable in Kafka 4.3, hence not
+// advertised.
+#pragma once
+
+#define ORDEAL_DATA_APIS(X)                              \
+  X(Produce, produce, 0, 0, 13, 3, 13, 9)                \
+  X(Fetch, fetch, 1, 4, 18, 4, 18, 12)                   \
+  X(ListOffsets, list_offsets, 2, 1, 11, 1, 11, 6)       \
+  X(InitProducerId, init_producer_id, 22, 0, 5, 0, 6, 2) \
+  X(OffsetForLeaderEpoch, offset_for_leader_epoch, 23, 2, 4, 2, 4, 4)
+
+#define ORDEAL_ADMIN_APIS(X)                                               \
+  X(Metadata, metadata, 3, 0, 13, 0, 13, 9)                                \
+  X(FindCoordinator, find_coordinator, 10, 0, 6, 0, 6, 3)                  \
+  X(ApiVersions, api_versions, 18, 0, 4, 0, 5, 3)                          \
+  X(CreateTopics, create_topics, 19, 2, 7, 2, 7, 5)                        \
+  X(DeleteTopics, delete_topics, 20, 1, 6, 1, 6, 4)                        \
+  X(DeleteRecords, delete_records, 21, 0, 2, 0, 2, 2)                      \
+  X(DescribeConfigs, describe_configs, 32, 1, 4, 1, 4, 4)                  \
+  X(AlterConfigs, alter_configs, 33, 0, 2, 0, 2, 2)                        \
+  X(DescribeLogDirs, describe_log_dirs, 35, 1, 5, 1, 5, 2)                 \
+  X(CreatePartitions, create_partitions, 37, 0, 3, 0, 3, 2)                \
+  X(ElectLeaders, elect_leaders, 43, 0, 2, 0, 2, 2)                        \
+  X(IncrementalAlterConfigs, incremental_alter_configs, 44, 0, 1, 0, 1, 1) \
+  X(DescribeQuorum, describe_quorum, 55, 0, 2, 0, 2, 0)                    \
+  X(UpdateFeatures, update_features, 57, 0, 2, 0, 2, 0)                    \
+  X(DescribeCluster, describe_cluster, 60, 0, 2, 0, 2, 0)                  \
+  X(UnregisterBroker, unregister_broker, 64, 0, 0, 0, 0, 0)                \
+  X(ListConfigResources, list_config_resources, 74, 0, 1, 0, 1, 0)         \
+  X(DescribeTopicPartitions, describe_topic_partitions, 75, 0, 0, 0, 0, 0) \
+  X(AddRaftVoter, add_raft_voter, 80, 0, 1, 0, 1, 0)                       \
+  X(RemoveRaftVoter, remove_raft_voter, 81, 0, 0, 0, 0, 0)
+
+#define ORDEAL_GROUP_APIS(X)                               \
+  X(OffsetCommit, offset_commit, 8, 2, 10, 2, 10, 8)       \
+  X(OffsetFetch, offset_fetch, 9, 1, 10, 1, 10, 6)         \
+  X(JoinGroup, join_group, 11, 0, 9, 0, 9, 6)              \
+  X(Heartbeat, heartbeat, 12, 0, 4, 0, 4, 4)               \
+  X(LeaveGroup, leave_group, 13, 0, 5, 0, 5, 4)            \
+  X(SyncGroup, sync_group, 14, 0, 5, 0, 5, 4)              \
+  X(DescribeGroups, describe_groups, 15, 0, 6, 0, 6, 5)    \
+  X(ListGroups, list_groups, 16, 0, 5, 0, 5, 3)            \
+  X(TxnOffsetCommit, txn_offset_commit, 28, 0, 5, 0, 5, 3) \
+  X(DeleteGroups, delete_groups, 42, 0, 2, 0, 2, 2)        \
+  X(OffsetDelete, offset_delete, 47, 0, 0, 0, 0, kNeverFlexible)
+
+#define ORDEAL_TXN_APIS(X)                                          \
+  X(AddPartitionsToTxn, add_partitions_to_txn, 24, 0, 5, 0, 5, 3)   \
+  X(AddOffsetsToTxn, add_offsets_to_txn, 25, 0, 4, 0, 4, 3)         \
+  X(EndTxn, end_txn, 26, 0, 5, 0, 5, 3)                             \
+  X(WriteTxnMarkers, write_txn_markers, 27, 1, 2, 1, 2, 1)          \
+  X(DescribeProducers, describe_producers, 61, 0, 0, 0, 0, 0)       \
+  X(DescribeTransactions, describe_transactions, 65, 0, 0, 0, 0, 0) \
+  X(ListTransactions, list_transactions, 66, 0, 2, 0, 2, 0)
+
+#define ORDEAL_APIS(X) ORDEAL_DATA_APIS(X) ORDEAL_ADMIN_APIS(X) ORDEAL_GROUP_APIS(X) ORDEAL_TXN_APIS(X)
