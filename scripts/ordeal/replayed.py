@@ -6,6 +6,7 @@ second run of the same world where there is none. Unequal digests are a failure 
 
 import json
 import subprocess
+import zlib
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -30,8 +31,8 @@ def stored(folder: Path, arguments, terminal: Terminal) -> int:
     words = ["--scenario", str(folder / "scenario.yaml")]
     words += [word for bug in trial.get("mutations") or [] for word in ("--mutate", bug)]
     known = trial.get("digest")
-    stored_one = Stored(known, paths.shown(folder), bool(known))
-    return _play([*words, *([] if known else ["--twice"])], f"replay-{trial.get('seed', folder.name)}", stored_one, arguments, terminal)
+    stored_one = Stored(known, paths.shown(folder), bool(known) and trial.get("build") == zlib.crc32(Path(simulator.program()).read_bytes()))
+    return _play([*words, *([] if stored_one.binding else ["--twice"])], f"replay-{trial.get('seed', folder.name)}", stored_one, arguments, terminal)
 
 
 def _recorded(number: int, words: list[str]) -> tuple[str | None, str, bool]:
@@ -75,7 +76,7 @@ def _play(words: list[str], name: str, stored_one: Stored, arguments, terminal: 
     if not same and row.get("said"):
         terminal.line(f"  {row['said']}")
     if not same and stored_one.binding:
-        terminal.line("  next: another build explains it (trial.json and sim.json name theirs); with the same one it is a bug of the simulator")
+        terminal.line("  next: unless the scenario was edited, it is a bug of the simulator")
     if page:
         terminal.line(f"  report  {paths.shown(page)}")
     return code

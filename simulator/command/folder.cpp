@@ -1,6 +1,9 @@
 #include "simulator/command/folder.h"
 
 #include <fmt/format.h>
+#include <fstream>
+#include <sstream>
+#include <zlib.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -14,6 +17,13 @@
 
 namespace ordeal::sim {
 namespace {
+
+// Of this program's file: only the same program must give a stored digest again.
+unsigned long own_checksum() {
+  std::ostringstream bytes;
+  bytes << std::ifstream("/proc/self/exe", std::ios::binary).rdbuf();
+  return crc32_z(0, as_bytes(bytes.view()).data(), bytes.view().size());
+}
 
 namespace fs = std::filesystem;
 using Json = nlohmann::ordered_json;
@@ -42,6 +52,8 @@ Json trial_json(const scenario::Scenario& scenario, const Played& played, const 
   for (NodeId id = 1; id <= scenario.cluster.nodes; ++id)
     trial["nodes"].push_back({{"id", id}, {"address", node_host(id)}});
   trial["seed"] = result.seed;
+  static const unsigned long build = own_checksum();
+  trial["build"] = build;
   trial["digest"] = fmt::format("{:016x}", result.digest);
   trial["last_draw"] = fmt::format("{:016x}", result.last_draw);
   trial["time_s"] = static_cast<double>(scenario.time / 1ms) / 1000;

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from harness import ordeal, told
 
-RELEASED = Path(__file__).parent / "released-7ce1db7"
+RELEASED = Path(__file__).parents[1] / "released-7ce1db7"
 NAMED = {"repl.truncate_to_hw": "lost-write", "grp.accept_old_generation_commit": "fenced-commit", "disk.skip_crc": "corrupt-value"}
 
 
@@ -31,4 +31,4 @@ def test_a_stored_world_is_drawn_and_shows_its_violation_again(tmp_path):
     done = ordeal(tmp_path, "report", str(world))
     assert done.returncode == 0 and 'data-verdict="fail"' in (world / "report.html").read_text(), told(done)
     again = json.loads(ordeal(tmp_path, "replay", str(world), "--json").stdout)  # under another digest, as in any other build
-    assert again["outcome"] == "fail" and again["violations"][0]["property"] == "aborted-transaction-read"
+    assert again["exit"] == 1 and again["violations"][0]["property"] == "aborted-transaction-read"
