@@ -14,7 +14,7 @@ Status MemoryStore::scan(std::string_view from, std::string_view to,
   return {};
 }
 
-Status MemoryStore::write(const WriteBatch& batch, Sync sync) {
+Status MemoryStore::write(const WriteBatch& batch, Sync) {
   for (const WriteBatch::Op& op : batch.ops()) {
     switch (op.kind) {
       case WriteBatch::Op::Kind::put:
@@ -28,7 +28,6 @@ Status MemoryStore::write(const WriteBatch& batch, Sync sync) {
         break;
     }
   }
-  if (sync == Sync::yes) ++synced_writes_;
   return {};
 }
 

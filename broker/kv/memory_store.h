@@ -17,11 +17,8 @@ class MemoryStore final : public KvStore {
   std::unique_ptr<KvReader> snapshot() const override;  // a copy
   Status verify() const override { return {}; }
 
-  std::uint64_t synced_writes() const { return synced_writes_; }
-
  private:
   std::map<std::string, std::string, std::less<>> entries_;
-  std::uint64_t synced_writes_ = 0;
 };
 
 }  // namespace ordeal::kv

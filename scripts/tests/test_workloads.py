@@ -2,11 +2,12 @@
 
 import argparse
 import json
+import subprocess
 
 import pytest
 from test_cli import trial
 
-from ordeal import layout, options, workloads
+from ordeal import layout, options, paths, workloads
 from ordeal.errors import OrdealError
 
 PLAN = """
@@ -100,3 +101,17 @@ def test_a_known_bug_of_clients_goes_to_the_clients_that_have_it(tmp_path):
     assert layout.node_properties(found, 1, tmp_path)["ordeal.mutations"] == "repl.truncate_to_hw"
     with pytest.raises(OrdealError, match="the native client has this bug, and librdkafka drives this trial"):
         spec("--plan", "none", "--mutate", "cli.skip_corrupt")
+
+
+def test_the_program_has_every_workload_that_a_folder_describes():
+    said = subprocess.run([paths.binary("ordeal-workload"), "--help"], capture_output=True, text=True).stderr
+    assert not [name for name in workloads.SINGLE if f"\n  {name} " not in said]
+
+
+def test_a_made_up_workload_needs_its_folder_alone(tmp_path, monkeypatch):
+    (tmp_path / "idle").mkdir()
+    (tmp_path / "idle" / "trial.yaml").write_text("{needs: groups, defaults: {producers: 0, workers: 4}, fields: [workers, nap_s]}")
+    monkeypatch.setattr(workloads, "ALL", workloads.described_in(tmp_path))
+    (tmp_path / "plan.yaml").write_text("{name: naps, workload: {name: idle, nap_s: 3}}")
+    found = spec("--plan", str(tmp_path / "plan.yaml"))
+    assert hosts(found)[0]["idle"] == {"nap_s": 3, "workers": 2} and found.settings == workloads.GROUPS
