@@ -95,7 +95,7 @@ checker::Verdict whole_verdict(const TrialResult& result) {
     out.from_ns = out.to_ns = static_cast<std::uint64_t>(ns(violation.at));
     auto known = std::ranges::find(properties, violation.invariant, &checker::Property::name);
     if (known == properties.end()) {
-      properties.push_back({violation.invariant, "invariant of the simulated cluster", checker::Promise::promised,
+      properties.push_back({nullptr, violation.invariant, "invariant of the simulated cluster", checker::Promise::promised,
                             checker::Standing::violated, 0, 0, violation.text, broken.size()});
       known = std::prev(properties.end());
     }

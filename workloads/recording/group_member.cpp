@@ -78,17 +78,17 @@ void GroupMember::on_rebalance(const Rebalance& rebalance) {
 
 // Before a poll: by then what was read last is committed, or was taken back.
 void GroupMember::find_positions() {
-  constexpr int kPositionsMs = 1000;
-  constexpr Duration kPatience = 10s;
+  constexpr int kAskMs = 1000;
+  constexpr Duration kLongestLost = 10s;
   if (lost_.empty()) {
     lost_at_ = time_->now();
     return;
   }
-  gave_up_ = time_->now() - lost_at_ > kPatience;
+  gave_up_ = time_->now() - lost_at_ > kLongestLost;
   const std::vector<std::size_t> asked(lost_.begin(), lost_.end());
   std::vector<client::Position> found;
   if (subscribed_) {
-    auto held = consumer_->committed(asked, kPositionsMs);
+    auto held = consumer_->committed(asked, kAskMs);
     if (!held) return;  // asked again before the next poll
     found = std::move(*held);
   } else {
