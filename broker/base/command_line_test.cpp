@@ -35,7 +35,7 @@ TEST_CASE("a wrong command line is told by its word") {
   CHECK(taken_of({"--set"}) == "--set needs a value");
   CHECK(taken_of({"--set", "--json"}) == "--set needs a value");
   CHECK(taken_of({"--count", "256"}) == "--count takes a number, not '256'");
-  CHECK(taken_of({"--count", "0"}) == "--count is at least 1, not 0");
+  CHECK(taken_of({"--count", "0"}) == "--count cannot be \"0\": it is at least 1");
 }
 
 }  // namespace

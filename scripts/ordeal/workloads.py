@@ -1,13 +1,12 @@
-"""What the clients of a trial do: workloads/NAME/trial.yaml says what it needs of topics, brokers and time.
+"""What the clients of a trial do: workloads/NAME/trial.toml says what it needs of topics, brokers and time.
 
 The fields of a workload's own section of workload.json (docs/formats/workload.md) may stand in a plan's `workload:` beside its name.
 `full`, the default, is several of them beside one another, each with clients of its own, in one history.
 """
 
+import tomllib
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-
-import yaml
 
 from ordeal import paths
 from ordeal.errors import usage
@@ -73,7 +72,7 @@ TRANSACTIONS = GROUPS | {"transaction.abort.timed.out.transaction.cleanup.interv
 
 
 def described_in(folder: Path) -> dict[str, Workload]:
-    return {file.parent.name: Workload(file.parent.name, **yaml.safe_load(file.read_text())) for file in sorted(folder.glob("*/trial.yaml"))}
+    return {file.parent.name: Workload(file.parent.name, **tomllib.loads(file.read_text())) for file in sorted(folder.glob("*/trial.toml"))}
 
 
 SINGLE = described_in(paths.ROOT / "workloads")

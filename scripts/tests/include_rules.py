@@ -39,7 +39,7 @@ ALLOWED = {
     "workloads/recording": MOVER_BASE | {"workloads/client", "workloads/config", "workloads/history"},
     "workloads/audit": MOVER_BASE | {"workloads/client", "workloads/config", "workloads/history", "workloads/recording"},
     "workloads/host": MOVER_BASE | {"workloads/audit", "workloads/client", "workloads/config", "workloads/history", "workloads/recording"},
-    **{f"workloads/{file.parent.name}": {"broker/base", "workloads/client", *COMMON, "workloads/history"} for file in ROOT.glob("workloads/*/trial.yaml")},
+    **{f"workloads/{file.parent.name}": {"broker/base", "workloads/client", *COMMON, "workloads/history"} for file in ROOT.glob("workloads/*/trial.toml")},
     "workloads/log": {"broker/base", "broker/env", "broker/wire", "workloads/client", *COMMON, "workloads/history"},
     "workloads/script": {"broker/base", "broker/env", "broker/wire", "workloads/client", *COMMON, "workloads/history"},
     "workloads/program": {"broker/base", "broker/env", "broker/mutation", "broker/real", "workloads/adapter", "workloads/client", *COMMON, "workloads/history",

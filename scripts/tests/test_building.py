@@ -36,8 +36,8 @@ def built(folder, target, cache, **environment):
 def test_a_second_folder_is_built_from_the_cache(tmp_path):
     for name in ("first", "second"):
         (tmp_path / name).mkdir()
-    first = built(copied(tmp_path / "first"), "ordeal_mutation", tmp_path / "cache")
-    second = built(copied(tmp_path / "second"), "ordeal_mutation", tmp_path / "cache")
+    first = built(copied(tmp_path / "first"), "ordeal_base", tmp_path / "cache")
+    second = built(copied(tmp_path / "second"), "ordeal_base", tmp_path / "cache")
     assert int(first["cache_miss"]) > 0
     assert second["cache_miss"] == "0"
     assert int(second["direct_cache_hit"]) == int(first["cache_miss"])

@@ -54,7 +54,7 @@ def test_every_folder_of_code_stands_on_the_map():
     """The map nests folders by indentation; a name under its parent counts."""
     text = (ROOT / "ARCHITECTURE.md").read_text()
     for top in ("broker", "faults", "simulator", "workloads"):
-        for folder in sorted(p for p in (ROOT / top).iterdir() if list(p.glob("*.h")) and not (p / "trial.yaml").exists()):
+        for folder in sorted(p for p in (ROOT / top).iterdir() if list(p.glob("*.h")) and not (p / "trial.toml").exists()):
             assert f"{folder.name}/" in text or f"{top}/{folder.name}" in text, f"{top}/{folder.name} is not on the map"
 
 

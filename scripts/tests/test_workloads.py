@@ -110,7 +110,7 @@ def test_the_program_has_every_workload_that_a_folder_describes():
 
 def test_a_made_up_workload_needs_its_folder_alone(tmp_path, monkeypatch):
     (tmp_path / "idle").mkdir()
-    (tmp_path / "idle" / "trial.yaml").write_text("{needs: groups, defaults: {producers: 0, workers: 4}, fields: [workers, nap_s]}")
+    (tmp_path / "idle" / "trial.toml").write_text('needs = "groups"\ndefaults = {producers = 0, workers = 4}\nfields = ["workers", "nap_s"]')
     monkeypatch.setattr(workloads, "ALL", workloads.described_in(tmp_path))
     (tmp_path / "plan.yaml").write_text("{name: naps, workload: {name: idle, nap_s: 3}}")
     found = spec("--plan", str(tmp_path / "plan.yaml"))

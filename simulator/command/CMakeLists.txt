@@ -1,1 +1,2 @@
 ordeal_library(ordeal_sim_driver ordeal_sim_swarm ordeal_sim_shrink ordeal_sim_scenarios ordeal_scenario)
+ordeal_program(ordeal-sim main.cpp ordeal_sim_driver)

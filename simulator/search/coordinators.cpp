@@ -65,11 +65,14 @@ constexpr std::string_view kLonely = R"yaml(
     - {do: net.reset, on: {from: client, to: all}, weight: 1}
 )yaml";
 
-// `suits`: the workloads that send such requests, by their first letter.
+// `suits`: what a workload's record must name among its `requests`.
 constexpr FaultClass kCoordinators[] = {
-    {"transaction coordinators", 2, "et", kTxnNodes}, {"group coordinators", 2, "etgr", kGroupNodes},
-    {"transaction messages", 2, "et", kTxnMessages},  {"offsets in transactions", 3, "et", kOffsetMessages},
-    {"group messages", 2, "egr", kGroupMessages},     {"lonely clients", 3, "etgr", kLonely},
+    {"transaction coordinators", 2, "transactions", kTxnNodes},
+    {"group coordinators", 2, "", kGroupNodes},
+    {"transaction messages", 2, "transactions", kTxnMessages},
+    {"offsets in transactions", 3, "transactions", kOffsetMessages},
+    {"group messages", 2, "groups", kGroupMessages},
+    {"lonely clients", 3, "", kLonely},
 };
 
 }  // namespace

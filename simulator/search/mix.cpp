@@ -5,6 +5,7 @@
 
 #include "broker/base/check.h"
 #include "simulator/search/settings.h"
+#include "workloads/program/kinds.h"
 
 namespace ordeal::sim {
 namespace {
@@ -169,7 +170,7 @@ void draw_coordinator_faults(Random random, std::string_view workload, Drawn& in
   if (workload == "log") return;
   std::vector<const FaultClass*> suited;
   for (const FaultClass& known : coordinator_faults())
-    if (known.suits.find(workload.front()) != std::string_view::npos) suited.push_back(&known);
+    if (workload::find_workload(std::string(workload))->requests.contains(known.suits)) suited.push_back(&known);
   const std::size_t at_least = random.below(suited.size());
   for (std::size_t i = 0; i < suited.size(); ++i)
     if (i == at_least || random.fork(suited[i]->name).chance(1, suited[i]->one_in)) into.take(*suited[i]);

@@ -80,6 +80,6 @@ void draw_eos(const Random& world, LogConfig&, nlohmann::json& section) {
 
 extern const WorkloadKind kEosWorkload{
     .name = "eos", .about = "workers carry what is produced from a source topic to a sink topic",
-    .read = read_eos, .modest = modest_eos, .odds = 4, .draw = draw_eos};
+    .read = read_eos, .modest = modest_eos, .odds = 4, .draw = draw_eos, .requests = "groups transactions"};
 
 }  // namespace ordeal::workload

@@ -37,6 +37,6 @@ void draw_group(const Random& world, LogConfig&, nlohmann::json& section) {
 
 extern const WorkloadKind kGroupWorkload{
     .name = "group", .about = "what is produced is read by members of one group that come and go",
-    .read = read_group, .modest = modest_group, .odds = 2, .draw = draw_group};
+    .read = read_group, .modest = modest_group, .odds = 2, .draw = draw_group, .requests = "groups"};
 
 }  // namespace ordeal::workload

@@ -27,6 +27,7 @@ struct WorkloadKind {
   void (*modest)(LogConfig& config, nlohmann::json& section) = nullptr;
   std::uint64_t odds = 0;  // of being drawn for a simulated world, against the others that have workers
   void (*draw)(const Random& world, LogConfig& config, nlohmann::json& section) = nullptr;
+  std::string_view requests;  // that drawn faults aim at: "groups", "transactions", or both
 };
 
 }  // namespace ordeal::workload

@@ -35,6 +35,6 @@ void draw_register(const Random& world, LogConfig&, nlohmann::json& section) {
 
 extern const WorkloadKind kRegisterWorkload{
     .name = "register", .about = "clients commit and ask for the offsets of one group",
-    .read = read_register, .modest = modest_register, .odds = 1, .draw = draw_register};
+    .read = read_register, .modest = modest_register, .odds = 1, .draw = draw_register, .requests = "groups"};
 
 }  // namespace ordeal::workload

@@ -23,7 +23,8 @@ TEST_CASE("a first batch that is on its way to the old leader is not overtaken a
   world.topic("u", 1);
   REQUIRE(world.cluster.wait_whole());
   const NodeId old = world.cluster.leader(fresh);
-  world.cluster.world().network().add_message_fault({.api = "Produce", .action = sim::MessageFault::Action::hold});
+  world.cluster.world().network().add_message_fault(
+      {.api = "Produce", .action = sim::MessageFault::Action::hold, .name = "first"});
   send(fresh, 1);
   REQUIRE_FALSE(offsets.contains(1));
   for (NodeId other = 1; other <= 3; ++other)
