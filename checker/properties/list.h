@@ -44,12 +44,14 @@ struct PropertyKind {
 };
 using Prop = const PropertyKind*;
 
+// NOLINTBEGIN(readability-identifier-naming): constexpr where they are defined
 extern const PropertyKind kLostWrite, kUnseen, kVanishedRead, kInconsistentOffsets, kDuplicate, kAbortedRead,
     kPhantomValue, kWrongPartition, kCorruptValue, kReadBeforeWrite, kNonmonotonicSend, kIntNonmonotonicSend,
     kRealTimeOrder, kEndOffsetRegression, kPollSkip, kIntPollSkip, kNonmonotonicPoll, kIntNonmonotonicPoll,
     kLogEpochOrder, kBrokenSequence, kAbortedTransactionRead, kIntermediateRead, kLostCommit, kTornTransaction,
     kFusedTransactions, kHangingTransaction, kZombieWrite, kDoubleOwnership, kFencedCommit, kCommittedOffsetRegression,
     kInputSkipped, kInputProcessedTwice, kOutputWithoutCommit, kCommitWithoutOutput;
+// NOLINTEND(readability-identifier-naming)
 
 // In the order of verdict.json.
 inline constexpr std::array kProperties{&kLostWrite,

@@ -47,7 +47,9 @@ def compiled(folder):
     """The files that the build compiles for ordeal_base, and what each batch includes."""
     done = subprocess.run(["ninja", "-C", "build/dev", "-t", "compdb"], cwd=folder, capture_output=True, text=True, check=True)
     files = {command["file"] for command in json.loads(done.stdout) if "/ordeal_base.dir/" in command["output"]}
-    return {file.removeprefix(f"{folder}/"): open(file).read() for file in files if file.endswith(".cpp") and not file.endswith(ALWAYS_APART)}
+    return {
+        file.removeprefix(f"{folder}/"): open(file).read() for file in files if file.endswith(".cpp") and not file.endswith(ALWAYS_APART)
+    }
 
 
 def test_an_edited_file_leaves_its_batch_and_nobody_else_moves(tmp_path, monkeypatch):

@@ -15,5 +15,9 @@ def test_the_readme_says_every_property_in_the_checkers_sentence():
 
 
 def test_a_row_stands_in_the_area_that_it_names():
-    rows = [{"name": "settings", "area": None}, {"name": "poll-skip"}, {"name": "unlucky-offset", "area": {"title": "Luck", "says": "none is bad"}}]
+    rows = [
+        {"name": "settings", "area": None},
+        {"name": "poll-skip"},
+        {"name": "unlucky-offset", "area": {"title": "Luck", "says": "none is bad"}},
+    ]
     assert [(area.title, area.rows) for area in areas(rows)] == [("Reads", [rows[1]]), ("Luck", [rows[2]]), ("Further", [rows[0]])]
