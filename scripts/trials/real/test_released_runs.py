@@ -22,7 +22,7 @@ def test_a_run_folder_is_drawn_and_judged_as_then(released, tmp_path):
     then = json.loads((run / "verdict.json").read_text())
     done = ordeal(tmp_path, "report", str(run))
     assert done.returncode == 0 and 'data-verdict="pass"' in (run / "report.html").read_text(), told(done)
-    now = json.loads(ordeal(tmp_path, "check", str(run), "--json").stdout)
+    now = json.loads(ordeal(tmp_path, "check", str(run), "--json").stdout)["verdict"]
     assert (now["verdict"], now["counts"]) == ("pass", then["counts"])
     assert [(row["name"], row["status"]) for row in now["properties"]] == [(row["name"], row["status"]) for row in then["properties"]]
 
