@@ -147,6 +147,7 @@ def test_without_root_the_same_trial_runs_in_a_user_namespace(tmp_path):
     shutil.copytree(ROOT / "scripts" / "ordeal", home / "scripts" / "ordeal", ignore=shutil.ignore_patterns("__pycache__"))
     shutil.copytree(ROOT / "reports", home / "reports", ignore=shutil.ignore_patterns("__pycache__"))
     shutil.copytree(ROOT / "faults" / "plan" / "plans", home / "faults" / "plan" / "plans")
+    shutil.copytree(ROOT / "workloads", home / "workloads", ignore=shutil.ignore_patterns("*.cpp", "*.h"))
     (home / "runs").mkdir()
     for folder in (tmp_path, home, home / "runs"):
         os.chown(folder, NOBODY.pw_uid, NOBODY.pw_gid)
