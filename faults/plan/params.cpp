@@ -104,7 +104,7 @@ void read_settings(const GivenParam& given, Params& into) {
     return;
   }
   for (const auto& entry : given.node) {
-    into.set.emplace_back(given.reader.text(entry.first, given.path), given.reader.text(entry.second, given.path));
+    into.set.emplace_back(given.reader.key(entry.first, given.path), given.reader.text(entry.second, given.path));
   }
 }
 

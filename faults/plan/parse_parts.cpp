@@ -77,7 +77,7 @@ std::vector<FieldTest> Parser::field_tests(const Node& node, const std::string& 
       {"<", FieldTest::Op::lt},  {">", FieldTest::Op::gt},  {"=", FieldTest::Op::eq}};
   for (const auto& entry : node) {
     FieldTest test;
-    test.field = reader_.text(entry.first, path);
+    test.field = reader_.key(entry.first, path);
     test.value = reader_.text(entry.second, path + "." + test.field.substr(0, 64));
     for (const auto& [text, op] : kOps) {
       if (test.value.starts_with(text)) {

@@ -14,6 +14,16 @@ std::string error_of(std::string_view text) {
   return plan.error().text;
 }
 
+TEST_CASE("a key is refused if the stored plan could not be read again with it") {
+  const std::string longest = std::string(170, '\x1a') + "ab";
+  for (const std::string before : {"cluster:\n  ", "steps:\n- do: proc.kill\n  on: n1\n  when:\n    event: partition.isr\n    where:\n      "}) {
+    const auto plan = parse_plan(before + longest + ": 1", "p.yaml");
+    REQUIRE_MESSAGE(plan.has_value(), plan.error().text);
+    CHECK(parse_plan(to_json(*plan).dump(), "stored").has_value());
+    CHECK(error_of(before + longest + "c: 1").ends_with("is too long"));
+  }
+}
+
 TEST_CASE("a full plan is read field by field") {
   const auto plan = parse_plan(R"(
 name: chain

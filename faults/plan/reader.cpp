@@ -14,6 +14,8 @@ namespace ordeal::plan {
 namespace {
 constexpr int kDepthMax = 24;
 constexpr int kNodesMax = 20'000;
+// A plan is stored as JSON, which may take six characters for a byte, and read again as YAML, whose keys end at 1024.
+constexpr std::size_t kKeyMax = 1024;
 
 std::string show(const YAML::Node& node) {
   switch (node.Type()) {
@@ -40,6 +42,13 @@ std::string Reader::text(const YAML::Node& node, const std::string& field) {
   if (node.IsScalar()) return node.Scalar();
   complain(node, field, "a text is expected, not " + show(node));
   return {};
+}
+
+std::string Reader::key(const YAML::Node& node, const std::string& field) {
+  std::string name = text(node, field);
+  if (nlohmann::json(name).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace).size() > kKeyMax)
+    complain(node, field, "the key " + show(node) + " is too long");
+  return name;
 }
 
 std::int64_t Reader::integer(const YAML::Node& node, const std::string& field, std::int64_t low, std::int64_t high) {
@@ -96,8 +105,8 @@ nlohmann::json Reader::convert(const YAML::Node& node, const std::string& field,
         complain(entry.first, field, "a key must be a text, not " + show(entry.first));
         break;
       }
-      const std::string& key = entry.first.Scalar();
-      object[key] = convert(entry.second, field + "." + key, depth + 1);
+      const std::string name = key(entry.first, field);
+      object[name] = convert(entry.second, field + "." + name, depth + 1);
     }
     return object;
   }

@@ -31,6 +31,7 @@ class Reader {
 
   // Each takes a defined node and returns a default after complaining.
   std::string text(const YAML::Node& node, const std::string& field);
+  std::string key(const YAML::Node& node, const std::string& field);  // of a mapping that takes any
   std::int64_t integer(const YAML::Node& node, const std::string& field, std::int64_t low, std::int64_t high);
   std::uint64_t unsigned64(const YAML::Node& node, const std::string& field);
   bool boolean(const YAML::Node& node, const std::string& field);
