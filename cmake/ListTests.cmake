@@ -1,6 +1,6 @@
 # Writes what ctest includes to know the cases of a doctest program one by one. Called after each link with PROGRAM,
-# PREFIX, FOLDER and OUT. (doctest's own module breaks names at semicolons.)
-execute_process(COMMAND ${PROGRAM} --list-test-cases --no-colors=true WORKING_DIRECTORY ${FOLDER}
+# PREFIX, FOLDER, OUT and EMULATOR. (doctest's own module breaks names at semicolons.)
+execute_process(COMMAND ${EMULATOR} ${PROGRAM} --list-test-cases --no-colors=true WORKING_DIRECTORY ${FOLDER}
                 OUTPUT_VARIABLE left ERROR_VARIABLE problem RESULT_VARIABLE code)
 if(NOT code EQUAL 0)
   message(FATAL_ERROR "${PROGRAM} does not list its cases (${code}): ${left}${problem}")

@@ -3,7 +3,14 @@
 add_library(ordeal_flags INTERFACE)
 target_include_directories(ordeal_flags INTERFACE ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/generated)
 target_compile_options(ordeal_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor
-  -Wno-missing-field-initializers -Wno-missing-designated-field-initializers -Wno-deprecated-declarations -fno-omit-frame-pointer -msse4.2)
+  -Wno-missing-field-initializers -Wno-missing-designated-field-initializers -Wno-deprecated-declarations -fno-omit-frame-pointer)
+# Checksums by the processor's own instructions. On Arm, characters and fractions are computed as on x86: a seed is to
+# mean the same world on both.
+if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
+  target_compile_options(ordeal_flags INTERFACE -msse4.2)
+elseif(CMAKE_SYSTEM_PROCESSOR MATCHES "^(aarch64|arm64)$")
+  target_compile_options(ordeal_flags INTERFACE -march=armv8-a+crc -fsigned-char -ffp-contract=off)
+endif()
 target_compile_definitions(ordeal_flags INTERFACE
   BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED
   ORDEAL_MUTATIONS=$<BOOL:${ORDEAL_MUTATIONS}> ORDEAL_VERSION="${PROJECT_VERSION}")

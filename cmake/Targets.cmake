@@ -25,7 +25,7 @@ function(ordeal_test name)
   set(cases ${CMAKE_CURRENT_BINARY_DIR}/${name}_cases.cmake)
   add_custom_command(TARGET ${name} POST_BUILD BYPRODUCTS ${cases} VERBATIM
     COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:${name}> -DPREFIX=${prefix} -DFOLDER=${CMAKE_SOURCE_DIR} -DOUT=${cases}
-            -P ${CMAKE_SOURCE_DIR}/cmake/ListTests.cmake)
+            "-DEMULATOR=${CMAKE_CROSSCOMPILING_EMULATOR}" -P ${CMAKE_SOURCE_DIR}/cmake/ListTests.cmake)
   file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/${name}_include.cmake "include(${cases} OPTIONAL)\n")
   set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_BINARY_DIR}/${name}_include.cmake)
   file(RELATIVE_PATH program ${CMAKE_BINARY_DIR} ${CMAKE_CURRENT_BINARY_DIR}/${name})

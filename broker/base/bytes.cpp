@@ -5,12 +5,14 @@
 
 #if defined(__SSE4_2__)
 #include <nmmintrin.h>
+#elif defined(__ARM_FEATURE_CRC32)
+#include <arm_acle.h>
 #endif
 
 namespace ordeal {
 namespace {
 
-// Table fallback for machines without SSE4.2; also what the tests compare the fast path with.
+// Table fallback for machines without an instruction for it; also what the tests compare the fast path with.
 constexpr std::array<std::uint32_t, 256> make_table() {
   std::array<std::uint32_t, 256> table{};
   for (std::uint32_t i = 0; i < 256; ++i) {
@@ -28,6 +30,14 @@ constexpr auto kTable = make_table();
 }
 
 #if defined(__SSE4_2__)
+std::uint64_t crc_of_word(std::uint64_t crc, std::uint64_t word) { return _mm_crc32_u64(crc, word); }
+std::uint32_t crc_of_byte(std::uint32_t crc, std::uint8_t byte) { return _mm_crc32_u8(crc, byte); }
+#elif defined(__ARM_FEATURE_CRC32)
+std::uint64_t crc_of_word(std::uint64_t crc, std::uint64_t word) { return __crc32cd(static_cast<std::uint32_t>(crc), word); }
+std::uint32_t crc_of_byte(std::uint32_t crc, std::uint8_t byte) { return __crc32cb(crc, byte); }
+#endif
+
+#if defined(__SSE4_2__) || defined(__ARM_FEATURE_CRC32)
 // The instruction takes eight bytes a cycle, but its result only comes three cycles later: three lanes side by side
 // keep it busy. Each lane begins anew, so what came before it has to be carried over its length. Shorter lanes lose
 // more to the processor's prefetching, which has to find each one, than they win.
@@ -75,7 +85,7 @@ Buffer::~Buffer() {
 
 std::uint32_t crc32c(ByteView bytes, std::uint32_t seed) {
   std::uint32_t crc = ~seed;
-#if defined(__SSE4_2__)
+#if defined(__SSE4_2__) || defined(__ARM_FEATURE_CRC32)
   const std::uint8_t* at = bytes.data();
   std::size_t left = bytes.size();
   std::uint64_t wide = crc;
@@ -83,17 +93,17 @@ std::uint32_t crc32c(ByteView bytes, std::uint32_t seed) {
     std::uint64_t second = 0;
     std::uint64_t third = 0;
     for (std::size_t i = 0; i < kLane; i += 8) {
-      wide = _mm_crc32_u64(wide, word_at(at + i));
-      second = _mm_crc32_u64(second, word_at(at + kLane + i));
-      third = _mm_crc32_u64(third, word_at(at + 2 * kLane + i));
+      wide = crc_of_word(wide, word_at(at + i));
+      second = crc_of_word(second, word_at(at + kLane + i));
+      third = crc_of_word(third, word_at(at + 2 * kLane + i));
     }
     wide = carry_over(carry_over(wide) ^ second) ^ third;
   }
   for (; left >= 8; left -= 8, at += 8) {
-    wide = _mm_crc32_u64(wide, word_at(at));
+    wide = crc_of_word(wide, word_at(at));
   }
   crc = static_cast<std::uint32_t>(wide);
-  for (; left > 0; --left, ++at) crc = _mm_crc32_u8(crc, *at);
+  for (; left > 0; --left, ++at) crc = crc_of_byte(crc, *at);
 #else
   crc = crc_by_table(bytes, crc);
 #endif

@@ -5,7 +5,7 @@ import json
 from ordeal import build, paths
 from ordeal.cli import Parser
 
-PRESETS = ("dev", "release", "asan", "tsan", "fuzz")
+PRESETS = ("dev", "release", "asan", "tsan", "fuzz", "arm64")
 
 
 def parser() -> Parser:
