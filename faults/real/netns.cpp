@@ -81,6 +81,16 @@ std::string read_sysctl(const std::string& name) {
   return value;
 }
 
+static std::string advice_on_rights(bool root) {
+  std::string allow;
+  if (read_sysctl("user.max_user_namespaces") == "0") allow += " user.max_user_namespaces=10000";
+  if (read_sysctl("kernel.unprivileged_userns_clone") == "0") allow += " kernel.unprivileged_userns_clone=1";
+  if (read_sysctl("kernel.apparmor_restrict_unprivileged_userns") == "1")
+    allow += " kernel.apparmor_restrict_unprivileged_userns=0";
+  const std::string first = root ? "start the container with --privileged" : "run as root (a container: --privileged)";
+  return allow.empty() ? first : first + ", or allow it: sudo sysctl -w" + allow;
+}
+
 Result<bool> become_root() {
   const uid_t uid = ::geteuid();
   const gid_t gid = ::getegid();
@@ -91,23 +101,18 @@ Result<bool> become_root() {
     int status = 1;
     if (probe > 0 && ::waitpid(probe, &status, 0) == probe && status == 0) return false;
   }
-  if (::unshare(CLONE_NEWUSER) != 0) {
-    const std::string why = std::strerror(errno);
-    const std::string limit = read_sysctl("user.max_user_namespaces");
-    std::string text =
-        fmt::format("cannot create a user namespace ({}), and without root the private network needs one.", why);
-    text += " Run as root, or let the administrator allow it:";
-    if (limit == "0") text += " sysctl -w user.max_user_namespaces=10000";
-    if (read_sysctl("kernel.unprivileged_userns_clone") == "0") text += " sysctl -w kernel.unprivileged_userns_clone=1";
-    if (read_sysctl("kernel.apparmor_restrict_unprivileged_userns") == "1") {
-      text += " sysctl -w kernel.apparmor_restrict_unprivileged_userns=0";
-    }
-    if (text.ends_with(':')) text += " unprivileged user namespaces (in a container: its seccomp profile)";
-    return fail(Errc::unsupported, text);
-  }
-  ORDEAL_TRY(write_text("/proc/self/setgroups", "deny"));
-  ORDEAL_TRY(write_text("/proc/self/uid_map", fmt::format("0 {} 1", uid)));
-  ORDEAL_TRY(write_text("/proc/self/gid_map", fmt::format("0 {} 1", gid)));
+  const auto entered = [&]() -> Status {
+    if (::unshare(CLONE_NEWUSER) != 0) return fail_errno("unshare");
+    // AppArmor lets the namespace be made and takes away the rights in it, which shows only here.
+    ORDEAL_TRY(write_text("/proc/self/setgroups", "deny"));
+    ORDEAL_TRY(write_text("/proc/self/uid_map", fmt::format("0 {} 1", uid)));
+    ORDEAL_TRY(write_text("/proc/self/gid_map", fmt::format("0 {} 1", gid)));
+    if (::unshare(CLONE_NEWUTS) != 0) return fail_errno("using the rights in it");
+    return {};
+  };
+  const std::string advice = advice_on_rights(uid == 0);  // inside, the limits are the namespace's own
+  if (const Status inside = entered(); !inside)
+    return fail(Errc::unsupported, fmt::format("no user namespace can be had ({}): {}", inside.error().text, advice));
   return true;
 }
 
