@@ -9,7 +9,7 @@ from pathlib import Path
 
 from markupsafe import Markup, escape
 
-from reports.simulation import facts_of, write
+from .simulation import facts_of, write
 
 WIDTH, HEIGHT, LEFT, RIGHT, TOP, BOTTOM = 920, 340, 70, 250, 14, 44
 LABEL = 17  # between the names of two lines

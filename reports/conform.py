@@ -5,7 +5,7 @@ from collections import Counter
 from pathlib import Path
 from typing import Any
 
-from reports.simulation import facts_of, write
+from .simulation import facts_of, write
 
 KINDS = {0: "pass", 1: "fail"}  # by exit code
 STATES = {

@@ -7,8 +7,9 @@ from xml.etree import ElementTree
 
 import yaml
 
-from reports import model, steps
-from reports.simulation import facts_of, write
+from . import model, steps
+from .escaping import xml_document
+from .simulation import facts_of, write
 
 GROUPS = {"A": "Replication and leader epochs", "B": "Idempotent producer", "C": "Transactions", "D": "Consumer groups and offsets",
           "E": "Storage and durability", "F": "Metadata, Raft and controller", "G": "Clients"}
@@ -103,8 +104,7 @@ def junit(document: dict) -> str:
             ElementTree.SubElement(case, "skipped", message=f"{row['code']}: {row.get('why', '')}")
     root = ElementTree.Element("testsuites")
     root.append(suite)
-    ElementTree.indent(root)
-    return ElementTree.tostring(root, encoding="unicode", xml_declaration=True) + "\n"
+    return xml_document(root)
 
 
 def merge(old: dict, fresh: dict) -> dict:

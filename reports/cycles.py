@@ -8,8 +8,8 @@ from pathlib import Path
 
 from markupsafe import Markup, escape
 
-from reports.model import number, plural
-from reports.simulation import write
+from .model import number, plural
+from .simulation import write
 
 WORDS = {"pass": "PASS", "fail": "FAIL"}
 CHIPS = {"violated": "violated", "allowed": "allowed", "unknown": "unknown"}

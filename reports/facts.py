@@ -1,6 +1,6 @@
 """The last section of the page: what was run, on what, and what was not covered. Label and value, in groups."""
 
-from reports.model import Run, number, words_of
+from .model import Run, number, words_of
 
 
 def facts(run: Run) -> list[tuple[str, list[tuple[str, str]]]]:

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from reports.model import sentence_case
+from .model import sentence_case
 
 # For stored verdicts whose rows name no area. It does not grow.
 STORED_AREAS = (

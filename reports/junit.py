@@ -1,35 +1,39 @@
 """junit.xml: one test case a property, the story as the failure's text. Unknown is an error, never a pass."""
 
+import re
 from xml.etree import ElementTree
 
-from reports.model import VERDICT_WORDS, Run
+from .escaping import xml_document
+from .model import VERDICT_WORDS, Run
 
 
 def junit(run: Run) -> str:
-    suite = ElementTree.Element("testsuite", name=f"ordeal.{run.name}", time=str(run.trial.get("time_s") or 0))
+    name = "ordeal." + re.sub(r"-\d+$", "", run.name)  # without the seed: CI systems follow a test by its name
+    suite = ElementTree.Element("testsuite", name=name, time=str(run.trial.get("time_s") or 0))
+    if "seed" in run.trial:
+        ElementTree.SubElement(ElementTree.SubElement(suite, "properties"), "property", name="seed", value=str(run.trial["seed"]))
     tally = {"failure": 0, "error": 0, "skipped": 0}
     for row in run.properties:
-        case = ElementTree.SubElement(suite, "testcase", classname=f"ordeal.{run.name}", name=row.get("name", "?"), time="0")
+        case = ElementTree.SubElement(suite, "testcase", classname=name, name=row.get("name", "?"), time="0")
         outcome = _outcome(run, row)
         if outcome:
             tag, message, text = outcome
-            ElementTree.SubElement(case, tag, message=_clean(message)).text = _clean(text)
+            ElementTree.SubElement(case, tag, message=message).text = text
             tally[tag] += 1
     cases = len(run.properties)
     # The verdict itself is a case, so that an unknown without an unknown property cannot look green.
-    case = ElementTree.SubElement(suite, "testcase", classname=f"ordeal.{run.name}", name="verdict", time="0")
+    case = ElementTree.SubElement(suite, "testcase", classname=name, name="verdict", time="0")
     if run.kind != "pass":
         tag = "failure" if run.kind == "fail" else "error"
         reasons = "\n".join(run.verdict.get("reasons", []))
-        ElementTree.SubElement(case, tag, message=_clean(sentence(run))).text = _clean(reasons)
+        ElementTree.SubElement(case, tag, message=sentence(run)).text = reasons
         tally[tag] += 1
     suite.set("tests", str(cases + 1))
     for tag, name in (("failure", "failures"), ("error", "errors"), ("skipped", "skipped")):
         suite.set(name, str(tally[tag]))
     root = ElementTree.Element("testsuites")
     root.append(suite)
-    ElementTree.indent(root)
-    return ElementTree.tostring(root, encoding="unicode", xml_declaration=True) + "\n"
+    return xml_document(root)
 
 
 def sentence(run: Run) -> str:
@@ -45,10 +49,6 @@ def _outcome(run: Run, row: dict) -> tuple[str, str, str] | None:
     if status == "unknown":
         return "error", f"{row.get('title')}: unknown", row.get("why", "")
     if status == "allowed":
-        return "skipped", f"not promised by this configuration; {row.get('count')} seen", row.get("why", "")
+        words = {"promised": "promised, with exceptions that cover what happened", "not-judged": "not judged"}.get(row.get("promised"), "not promised by this configuration")
+        return "skipped", f"{words}; {row.get('count')} seen", row.get("why", "")
     return None
-
-
-def _clean(text: str) -> str:
-    """XML 1.0 has no way to write most control characters."""
-    return "".join(c for c in text if c in "\n\t" or ord(c) >= 32)

@@ -8,7 +8,7 @@ import json
 import re
 from collections import Counter, deque
 
-from reports.model import Run, plural
+from .model import Run, plural
 
 MOST = 20_000  # messages and marks embedded; those nearest to the violation stay
 IDLE_SPREAD = 4  # bytes that terms and offsets add to an empty append as they grow

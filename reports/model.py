@@ -6,12 +6,14 @@ said as such instead of being drawn as zero.
 
 import json
 import re
+import shlex
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from reports import invariants
+from . import invariants
 
 ROOT = Path(__file__).resolve().parent.parent
+COMMAND = "./ordeal" if (ROOT / "ordeal").is_file() else "ordeal"
 SECOND = 1_000_000_000
 
 STATUS_WORDS = {"held": "held", "violated": "violated", "allowed": "allowed", "unknown": "unknown"}
@@ -34,6 +36,11 @@ class Run:
     aggregates: dict = field(default_factory=dict)
     trial: dict = field(default_factory=dict)
     events: list = field(default_factory=list)
+
+    @property
+    def further_reasons(self) -> list[str]:
+        """Those that the headline does not say already."""
+        return [reason for reason in self.verdict.get("reasons", []) if reason not in self.verdict.get("sentence", "")]
 
     @property
     def kind(self) -> str:
@@ -76,7 +83,7 @@ def load(folder: Path) -> Run:
     folder = Path(folder)
     trial = _object(folder / "trial.json", {})
     if trial.get("world") == "sim":
-        trial["command"] = f"./ordeal replay {_shown(folder)}"  # the program that wrote it does not know where it will be read
+        trial["command"] = f"{COMMAND} replay {shlex.quote(_shown(folder))}"  # the program that wrote it does not know where it will be read
     verdict, aggregates = _worst_first(_object(folder / "verdict.json")), _object(folder / "aggregates.json", {})
     if lanes := aggregates.get("lanes"):  # what the clients wrote to stands above the brokers' own topics
         lanes["partitions"] = sorted(lanes.get("partitions", []), key=lambda lane: str(lane.get("topic", "")).startswith("__"))

@@ -8,8 +8,8 @@ from pathlib import Path
 
 from markupsafe import Markup
 
-from reports.model import number, plural
-from reports.simulation import write
+from .model import number, plural
+from .simulation import write
 
 HEAD, ROW, WHEN, PAD, BAR = 46, 26, 112, 14, 14
 CHARACTER = 6.7  # of a label, in pixels

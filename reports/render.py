@@ -10,11 +10,12 @@ from pathlib import Path
 import jinja2
 from markupsafe import Markup
 
-from reports import facts, messages, model
-from reports.guarantees import areas
-from reports.junit import junit
-from reports.spacetime import diagram
-from reports.summary import summary
+from . import facts, messages, model
+from .escaping import printable
+from .guarantees import areas
+from .junit import junit
+from .spacetime import diagram
+from .summary import summary
 
 HERE = Path(__file__).resolve().parent
 SCRIPTS = ("chart.js", "lanes.js", "timeline.js", "messages.js", "page.js")
@@ -24,7 +25,7 @@ def render(folder: Path) -> Path:
     """Writes the three files into `folder` and returns the page's path. verdict.json must be there."""
     run = model.load(Path(folder))
     page = run.folder / "report.html"
-    page.write_text(html(run), encoding="utf-8")
+    page.write_text(printable(html(run)), encoding="utf-8")
     (run.folder / "junit.xml").write_text(junit(run), encoding="utf-8")
     (run.folder / "summary.md").write_text(summary(run), encoding="utf-8")
     return page

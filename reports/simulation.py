@@ -6,8 +6,8 @@ from pathlib import Path
 import jinja2
 from markupsafe import Markup
 
-from reports import model
-from reports.model import number, plural
+from . import model
+from .model import number, plural
 
 HERE = Path(__file__).resolve().parent
 PASS, VIOLATION, UNKNOWN, HARNESS = 0, 1, 2, 3

@@ -7,7 +7,7 @@ came first. Rows that lie far apart are separated by a break that says how much 
 from dataclasses import dataclass
 from html import escape
 
-from reports.model import SECOND, Run, kind_words, nodes_of, number, process_words
+from .model import SECOND, Run, kind_words, nodes_of, number, process_words
 
 ROW = 40
 HEAD = 46

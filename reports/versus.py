@@ -9,7 +9,7 @@ from pathlib import Path
 
 from markupsafe import Markup, escape
 
-from reports.simulation import facts_of, write
+from .simulation import facts_of, write
 
 WIDTH, LABEL, PAD, LINE, HEAD = 1120, 560, 130, 24, 34
 TICKS = (0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1000)

@@ -231,3 +231,28 @@ def test_appends_of_nothing_are_set_apart_from_those_that_carry_records(tmp_path
     (folder / "messages.jsonl").write_text("".join(json.dumps(r) + "\n" for r in rows))
     found = messages.diagram(model.load(folder))
     assert [found["apis"][m[4]] for m in found["messages"]] == ["raft_append (idle)"] * 2 + ["raft_append"] * 2 + ["raft_append (idle)"] * 2
+
+
+def test_foreign_text_does_nothing_in_junit_and_summary(tmp_path):
+    folder = make.write("fail", tmp_path / "run")
+    verdict, foreign = json.loads((folder / "verdict.json").read_text()), "<!-- @team \ufffe\ud800\x01\n# [a](b)"
+    verdict["sentence"] = verdict["properties"][0]["name"] = verdict["violations"][0]["story"][0] = foreign
+    (folder / "verdict.json").write_text(json.dumps(verdict))
+    render.render(folder)
+    assert ElementTree.parse(folder / "junit.xml").find(".//testcase").get("name").startswith("<!-- @team \ufffd\ufffd\ufffd")
+    text = (folder / "summary.md").read_text()
+    assert text.count("&lt;!--") == 2 and not re.search(r"<|@team|\n# | \[a", text)
+
+
+def test_junit_names_outlive_the_seed_and_say_what_the_table_says(tmp_path):
+    rows = [{"name": promised, "promised": promised, "status": "allowed", "count": 1} for promised in ("promised", "allowed")]
+    root = ElementTree.fromstring(render.junit(model.Run(tmp_path, {"verdict": "pass", "properties": rows}, trial={"name": "kafka-log-4711"})))
+    assert {case.get("classname") for case in root.iter("testcase")} == {"ordeal.kafka-log"}
+    assert ["not promised" in one.get("message") for one in root.iter("skipped")] == [False, True]
+
+
+def test_the_headline_is_not_its_own_first_reason(tmp_path):
+    run = model.load(make.write("unknown", tmp_path / "run"))
+    run.verdict |= {"sentence": "cannot tell: first reason", "reasons": ["first reason", "second reason"]}
+    for text in (render.html(run), render.summary(run)):
+        assert (text.count("first reason"), text.count("second reason")) == (1, 1)
