@@ -1,7 +1,20 @@
-"""The command line of Ordeal: builds, starts, waits and renders.
+"""The command line of Ordeal, and the same for Python (docs/python.md): builds, starts, waits and renders.
 
 It holds no broker logic, injects no fault itself and computes no statistic over operations: the nemesis acts, the
 checker judges and aggregates, and this package puts them together and shows what they said.
 """
 
 __version__ = "0.1.0"
+__all__ = ["Broker", "OrdealError", "Property", "Verdict", "World", "check", "command", "read", "run", "sim"]
+
+TYPE_CHECKING = False  # the command line needs neither these nor `typing`
+if TYPE_CHECKING:
+    from ordeal.api import Broker, OrdealError, Property, Verdict, World, check, command, read, run, sim
+else:
+
+    def __getattr__(name):
+        if name not in __all__:
+            raise AttributeError(f"module 'ordeal' has no attribute '{name}'")
+        from ordeal import api
+
+        return getattr(api, name)

@@ -3,7 +3,6 @@ everything is caught, and ends as what it is, a failure of the harness."""
 
 import os
 import sys
-import traceback
 
 HARNESS, INTERRUPTED = 3, 130  # as in errors.py, which may be what cannot be imported
 
@@ -22,6 +21,8 @@ def ended(argv):
         return asked.code if isinstance(asked.code, int) else HARNESS if asked.code else 0
     except BaseException as error:
         if not isinstance(error, BrokenPipeError):  # nobody reads any more: `./ordeal ... | head`
+            import traceback
+
             traceback.print_exc()
             print(f"ordeal: the harness failed, which says nothing about any cluster: {type(error).__name__}: {error}", file=sys.stderr)
         _forget_output()
@@ -34,6 +35,12 @@ def _forget_output():
         sys.stdout.flush()
     except (OSError, ValueError, AttributeError):
         os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
+
+
+def console():
+    """The installed command. --yes is the launcher's; a script that gives it goes on working."""
+    sys.argv = [word for word in sys.argv if word != "--yes"]
+    return ended(sys.argv[1:])
 
 
 if __name__ == "__main__":

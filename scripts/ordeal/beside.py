@@ -17,6 +17,9 @@ NEMESIS = "faults/real/nemesis_test.py"  # a program of its own: it needs no pyt
 # Folders whose tests stand elsewhere.
 ELSEWHERE = {
     "scripts/ordeal": ("scripts/tests",),
+    "scripts/ordeal/throwaway": ("scripts/trials/package/test_throwaway.py",),
+    "scripts/ordeal/package": ("scripts/trials/package/test_wheel.py",),
+    "scripts/ordeal/api.py": ("scripts/trials/package/test_api.py",),
     "reports": ("scripts/tests/test_reports.py", "scripts/tests/browser"),
     "workloads/adapter/java": ("scripts/trials/clients/test_adapters.py",),
     "workloads/adapter/python": ("scripts/trials/clients/test_adapters.py",),

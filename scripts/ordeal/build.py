@@ -70,6 +70,11 @@ def _configure_when_stale(terminal: Terminal, preset: str, directory: Path) -> N
                           detail=done.stdout + done.stderr)
 
 
+def step_name(description: str) -> str:
+    """Ninja's words without CMake's folders: `compiling broker/log/ordeal_log_0.cpp`."""
+    return re.sub(r"^Building CXX object (.*?)CMakeFiles/.*/([^/]+)\.o$", r"compiling \1\2", description.strip())
+
+
 def _ninja(terminal: Terminal, directory: Path, targets) -> int:
     """Runs ninja; returns the number of steps it took. Output is kept and shown in full when it fails."""
     command = ["ninja", "-C", str(directory), f"-j{jobs()}", *targets]
@@ -84,7 +89,7 @@ def _ninja(terminal: Terminal, directory: Path, targets) -> int:
                 total = int(status[2])
                 share = 100 * int(status[1]) // max(1, total)
                 terminal.live("build", f"{share:3d}%  {status[1]}/{total}  {seconds(time.monotonic() - started)}",
-                              status[3].strip()[-90:])
+                              step_name(status[3]))
             else:
                 output.append(line)
                 if " warning: " in line:

@@ -4,20 +4,19 @@ Only the module of the wanted command is imported, so that `--help` and the laun
 """
 
 import argparse
-import difflib
 import importlib
 import json
 import os
 import signal
 import sys
-import traceback
 
-from ordeal import __version__, runs
+from ordeal import __version__, paths, runs
 from ordeal.errors import HARNESS, INTERRUPTED, USAGE, OrdealError
 from ordeal.terminal import Terminal
 
 COMMANDS = {
     "run": "a trial on real processes: start, drive, break, heal, drain, check, report",
+    "broker": "a throwaway broker on loopback, for your own tests",
     "sim": "simulated worlds by seed",
     "replay": "a simulated world again, exactly; a real trial again with the same plan",
     "shrink": "a failing simulated world, cut down to a small scenario",
@@ -32,7 +31,10 @@ COMMANDS = {
     "doctor": "what this machine can do, and what each missing thing costs",
     "build": "build only",
     "lint": "formatters, linters and types, for files that are new",
+    "package": "a wheel with the programs, their libraries and the Python side",
 }
+OF_A_CHECKOUT = ("test", "build", "lint", "package")
+WRITING_TO_IT = ("record", "ledger", "document", "describe")  # options
 
 TOP_HELP = """ordeal {version}: puts a Kafka-protocol cluster through faults and judges what its guarantees were worth
 
@@ -43,9 +45,9 @@ commands:
 
 start here:
   ./ordeal run                 one trial: three brokers, kills and partitions, a verdict, a report
-  ./ordeal test --quick        the tests that take minutes, not tens of minutes
+  ./ordeal broker              a broker for your own tests, gone with Ctrl-C
 
-anywhere: --yes installs what is missing without asking; --json prints for a machine where a command has it
+anywhere: {yes}--json prints for a machine where a command has it
 exit codes: 0 pass · 1 violation · 2 unknown · 3 the harness itself failed · 64 bad usage
 """
 
@@ -57,20 +59,29 @@ class Parser(argparse.ArgumentParser):
         super().__init__(prog=f"ordeal {command}", description=description, epilog=f"example:\n{example}",
                          formatter_class=argparse.RawDescriptionHelpFormatter, allow_abbrev=False)
 
+    def format_help(self) -> str:
+        return paths.spelt(super().format_help())
+
     def error(self, message: str):
         hint = ""
         if message.startswith("unrecognized arguments:"):
             word = message.split(":", 1)[1].split()[0].split("=")[0]
             known = [o for a in self._actions for o in a.option_strings]
-            near = difflib.get_close_matches(word, known, n=1)
-            hint = f"; did you mean {near[0]}?" if near else ""
-        sys.stderr.write(f"{self.prog}: {message}{hint}\n  next: {self.prog.replace('ordeal', './ordeal', 1)} --help\n")
+            hint = _meant(word, known)
+        sys.stderr.write(f"{self.prog}: {message}{hint}\n  next: {self.prog.replace('ordeal', paths.COMMAND, 1)} --help\n")
         raise SystemExit(USAGE)
 
 
+def _meant(word: str, known) -> str:
+    import difflib
+
+    near = difflib.get_close_matches(word, known, n=1)
+    return f"; did you mean {near[0]}?" if near else ""
+
+
 def top_help() -> str:
-    rows = "\n".join(f"  {name:<9} {text}" for name, text in COMMANDS.items())
-    return TOP_HELP.format(version=__version__, commands=rows)
+    rows = "\n".join(f"  {name:<9} {text}" for name, text in COMMANDS.items() if not (paths.INSTALLED and name in OF_A_CHECKOUT))
+    return paths.spelt(TOP_HELP.format(version=__version__, commands=rows, yes="" if paths.INSTALLED else "--yes installs what is missing without asking; "))
 
 
 def main(argv: list[str]) -> int:
@@ -81,9 +92,7 @@ def main(argv: list[str]) -> int:
         print(f"ordeal {__version__}")
         return 0
     if argv[0] not in COMMANDS:
-        near = difflib.get_close_matches(argv[0], COMMANDS, n=1)
-        hint = f"; did you mean {near[0]}?" if near else ""
-        sys.stderr.write(f"ordeal: there is no command '{argv[0]}'{hint}\n  next: ./ordeal --help\n")
+        sys.stderr.write(f"ordeal: there is no command '{argv[0]}'{_meant(argv[0], COMMANDS)}\n  next: {paths.COMMAND} --help\n")
         return USAGE
     # A program built with sanitizers would end with 1 over a mistake of its own.
     for sanitizer in ("ASAN_OPTIONS", "UBSAN_OPTIONS"):
@@ -95,6 +104,11 @@ def main(argv: list[str]) -> int:
     json_mode = getattr(arguments, "json", False)
     terminal = Terminal(json_mode=json_mode)
     try:
+        if argv[0] in OF_A_CHECKOUT:
+            paths.need_checkout(argv[0])
+        for option in WRITING_TO_IT:
+            if getattr(arguments, option, None):
+                paths.need_checkout(f"--{option}")
         return command.main(arguments, terminal)
     except OrdealError as error:
         return _report(error, terminal, json_mode)
@@ -107,6 +121,8 @@ def main(argv: list[str]) -> int:
     except OSError as error:
         return _report(runs.harness_error(error), terminal, json_mode)
     except Exception as error:  # a mistake of the harness, which must not end with Python's 1: that is a verdict
+        import traceback
+
         return _report(OrdealError(f"the harness failed, which says nothing about any cluster: {type(error).__name__}: {error}",
                                    "please report what stands above", detail=traceback.format_exc()), terminal, json_mode)
 
@@ -117,7 +133,7 @@ def _report(error: OrdealError, terminal: Terminal, json_mode: bool) -> int:
         sys.stderr.write(error.detail.rstrip("\n") + "\n")
     sys.stderr.write(f"ordeal: {error.message}\n")
     if error.hint:
-        sys.stderr.write(f"  next: {error.hint}\n")
+        sys.stderr.write(f"  next: {paths.spelt(error.hint)}\n")
     if json_mode:
-        print(json.dumps({"exit": error.code, "error": error.message, "next": error.hint}))
+        print(json.dumps({"exit": error.code, "error": error.message, "next": paths.spelt(error.hint)}))
     return error.code

@@ -7,6 +7,7 @@ client in another language is one more row of ADAPTERS: what makes it ready, and
 import contextlib
 import hashlib
 import importlib.metadata
+import importlib.util
 import json
 import re
 import shutil
@@ -123,6 +124,10 @@ class Python:
                 return
         except importlib.metadata.PackageNotFoundError:
             pass
+        if paths.INSTALLED:  # the environment is the user's, and so is the choice of the version
+            if importlib.util.find_spec("confluent_kafka"):
+                return
+            raise OrdealError(f"--client python needs {name} beside Ordeal", f"pip install {name}, or: pipx inject ordeal {name}")
         if sys.prefix == sys.base_prefix:  # never into the system's own Python
             raise OrdealError(f"{name} {pinned} is not installed, and this is not the project's Python environment", "start it as ./ordeal, which makes one")
         terminal.live("build", f"pip install {name}=={pinned}")
@@ -143,7 +148,7 @@ def make_ready(client: str, version: str, terminal: Terminal) -> None:
     if client in ADAPTERS:
         ADAPTERS[client].make_ready(version, terminal)
     elif version:
-        raise usage("--client-version is for --client java", "librdkafka is the one of this machine's packages")
+        raise usage("--client-version is for --client java", "--librdkafka FILE names another librdkafka")
 
 
 def start_s(client: str) -> int:
@@ -165,6 +170,8 @@ def versions(logs: list[Path]) -> dict:
                 facts = row.get("facts") or {}
                 words = [facts.get("client.library"), row.get("version"), f"on {runtime}" if (runtime := facts.get("client.runtime")) else None]
                 found.setdefault(f"client {row.get('kind')}", set()).add(" ".join(w for w in words if w))
+                if file := facts.get("client.file"):
+                    found.setdefault(f"{row.get('kind')} file", set()).add(file)
     return {name: ", ".join(sorted(values)) for name, values in found.items()}
 
 

@@ -96,7 +96,7 @@ def _why(row: dict, off: dict, on: dict) -> str:
 
 
 def again(row: dict) -> str:
-    return f"./ordeal sim --scenario {row['name']} --mutate {row['name']}"
+    return f"{paths.COMMAND} sim --scenario {row['name']} --mutate {row['name']}"
 
 
 class Search:

@@ -10,7 +10,7 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-from ordeal import build, options, runs, scenarios
+from ordeal import build, options, paths, runs, scenarios
 from ordeal.errors import HARNESS, VIOLATION
 from ordeal.tail import Tail
 from ordeal.trial import Trial
@@ -87,7 +87,7 @@ def play(bug: dict, folder: Path, terminal) -> dict:
     row, began = {"tried": True, "option": option, "plan": plan, "caught": False, "seeds": 0, "expected": expected}, time.monotonic()
     for seed in SEEDS if real else SCRIPT_SEEDS:
         row["seeds"] += 1
-        row["again"] = " ".join(["./ordeal run", option, plan, "--seed", str(seed), *words, "--mutate", name])
+        row["again"] = " ".join([paths.COMMAND, "run", option, plan, "--seed", str(seed), *words, "--mutate", name])
         code, where = _trial(row["again"], folder / f"real-{bug['id']}-{seed}", terminal)
         named = _broken(where)
         row |= {"seed": seed, "folder": str(where), "ran": ran(where, name), "named": named, "exit": code}

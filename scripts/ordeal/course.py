@@ -13,6 +13,7 @@ from xml.etree import ElementTree
 
 from ordeal import build, paths, suites
 from ordeal.errors import OrdealError
+from ordeal.reports.escaping import xml_document
 from ordeal.suites import Result, Suite
 from ordeal.terminal import Terminal, seconds
 
@@ -31,6 +32,7 @@ TYPICAL_S = {
     "tools": 160,
     "trials": 430,
     "kafka": 275,
+    "package": 55,
     "compose": 5,
 }
 
@@ -135,9 +137,8 @@ def write_junit(path: str, outcomes: list[Outcome]) -> None:
             )
             case = ElementTree.SubElement(element, "testcase", classname=outcome.suite.name, name=r.name, time=took)
             if r.failed:
-                text = "".join(c for c in r.output[-8000:] if c in "\n\t" or ord(c) >= 32)
-                ElementTree.SubElement(case, "failure", message="; ".join(r.failures)).text = text
-    ElementTree.ElementTree(root).write(paths.ROOT / path, encoding="unicode", xml_declaration=True)
+                ElementTree.SubElement(case, "failure", message="; ".join(r.failures)).text = r.output[-8000:]
+    (paths.ROOT / path).write_text(xml_document(root), encoding="utf-8")
 
 
 def _known_times() -> dict[str, dict[str, float]]:

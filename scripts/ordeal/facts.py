@@ -16,7 +16,7 @@ def machine(folder: Path) -> dict:
 
 
 def versions() -> dict:
-    found = {"ordeal": __version__, "commit": _git("rev-parse", "--short=12", "HEAD"), "python": platform.python_version()}
+    found = {"ordeal": __version__, "commit": commit(), "python": platform.python_version()}
     if _git("status", "--porcelain", "--untracked-files=no"):
         found["commit"] += " with local changes"
     return {k: v for k, v in found.items() if v}
@@ -30,6 +30,8 @@ def code_changes() -> list[str]:
 
 
 def commit() -> str:
+    if paths.INSTALLED:
+        return (paths.ROOT / "commit").read_text().strip()
     return _git("rev-parse", "--short=12", "HEAD")
 
 
@@ -53,6 +55,8 @@ def _filesystem(folder: Path) -> str:
 
 
 def _git(*arguments: str) -> str:
+    if paths.INSTALLED:  # a repository around it is somebody else's
+        return ""
     try:
         done = subprocess.run(["git", "-C", str(paths.ROOT), *arguments], capture_output=True, text=True, timeout=5)
     except (OSError, subprocess.TimeoutExpired):

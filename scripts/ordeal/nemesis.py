@@ -102,6 +102,9 @@ class Nemesis:
             code = self._child.wait(2)
         except subprocess.TimeoutExpired:
             code = None
+        self._reader.join(2)
+        if refusal := next((row.get("error") for row in tuple(self._events) if row.get("event") == "error" and "t" not in row), None):
+            return OrdealError(f"a trial needs network namespaces, and {refusal}")
         lines = self._log.read_text(errors="replace").splitlines()[-STDERR_SHOWN:] if self._log.exists() else []
         return OrdealError(f"the fault injector ended by itself (code {code})", "./ordeal doctor", detail="\n".join(lines))
 

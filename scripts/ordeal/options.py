@@ -47,6 +47,7 @@ def add_trial_options(p) -> None:
     p.add_argument("--compression", choices=CODECS, help="codec of the producers (default none)")
     p.add_argument("--client", choices=clients.CHOICES, help="which Kafka client drives (default librdkafka)")
     p.add_argument("--client-version", metavar="V", help="with --client java: which release of kafka-clients (default the newest known here)")
+    p.add_argument("--librdkafka", metavar="FILE", help="drive with this build of librdkafka (a shared library) instead of the usual one")
     p.add_argument("--workload", choices=workloads.CHOICES, help="what the clients do: full is log, eos and register beside one another (default, unless the plan or weak producers are about plain records); log writes and reads, eos carries records from topic to topic, "
                    "group commits in a group, txn mixes sends and polls in transactions, register commits and fetches offsets")
     p.add_argument("--order", choices=workloads.ORDERS, help="of a pipeline (full, eos): how fetch, process and commit follow one another (default exactly-once)")
@@ -134,6 +135,8 @@ def resolve(arguments) -> Spec:
         target=target, target_options=targets.options_of(target, arguments), mutations=list(arguments.mutate), settings=settings,
         workload_extra={k: v for k, v in workload.items() if k not in PLAN_WORKLOAD},
         keep=arguments.keep, fail_fast=arguments.fail_fast, out=arguments.out, workload=work.name, order=str(chosen["order"]), workers=int(chosen["workers"]))
+    if arguments.librdkafka:
+        spec.librdkafka = str(Path(arguments.librdkafka).resolve())
     if scenario:
         spec.script, spec.topic, spec.order = scenario.script(), workload["topics"][0]["name"], workload.get("eos", {}).get("order", "")
         if scenario.bugs[:1] == spec.mutations:
@@ -202,6 +205,7 @@ def _check(spec: Spec) -> None:
              (0 <= spec.consumers <= 100, "--consumers must be 0 to 100"),
              (1 <= spec.clients <= 20, "--clients must be 1 to 20"),
              (spec.client in clients.CHOICES, f"there is no client '{spec.client}': one of {', '.join(clients.CHOICES)}"),
+             (not spec.librdkafka or spec.client == "librdkafka", f"--librdkafka: {spec.client} drives this trial: --client librdkafka"),
              (spec.rate >= 0, "--rate must not be negative"),
              (not spec.order or spec.workload in PIPELINES, f"--order is for --workload {' and '.join(PIPELINES)}, not {spec.workload}"),
              (spec.order in ("", *workloads.ORDERS), f"there is no order '{spec.order}': one of {', '.join(workloads.ORDERS)}"),
@@ -226,4 +230,4 @@ def command_line(argv: list[str], seed: int) -> str:
             words.append(word)
     if not any(w == "--seed" or w.startswith("--seed=") for w in words):
         words += ["--seed", str(seed)]
-    return "./ordeal " + " ".join(shlex.quote(w) for w in words)
+    return f"{paths.COMMAND} " + " ".join(shlex.quote(w) for w in words)

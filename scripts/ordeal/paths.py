@@ -1,17 +1,40 @@
-"""Where things are. Everything hangs off the folder the launcher stands in."""
+"""Where things are: in a checkout below the launcher's folder, in an installed package below its `_home`, which has the same shape."""
 
 import os
+import re
 from pathlib import Path
 
-from ordeal.errors import OrdealError
+from ordeal.errors import OrdealError, usage
 
-ROOT = Path(__file__).resolve().parent.parent.parent
-BUILD = ROOT / "build"
+
+def cache_dir() -> Path:
+    base = os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache")
+    return Path(os.environ.get("ORDEAL_CACHE") or Path(base) / "ordeal")
+
+
+PACKAGE = Path(__file__).resolve().parent
+INSTALLED = (PACKAGE / "_home").is_dir()
+ROOT = PACKAGE / "_home" if INSTALLED else PACKAGE.parent.parent
+BUILD = cache_dir() / "build" if INSTALLED else ROOT / "build"
 PLANS = ROOT / "faults" / "plan" / "plans"
+COMMAND = "ordeal" if INSTALLED else "./ordeal"
+
+
+def spelt(text: str) -> str:
+    """Help and advice, which are written for a checkout, as they are true here."""
+    if not INSTALLED:
+        return text
+    text = re.sub(r"(?<![\w./])\./ordeal(?= )", COMMAND, text)
+    return re.sub(r"(?<![\w./])docs/[\w/-]+\.\w+", lambda page: str(ROOT / page[0]) if (ROOT / page[0]).is_file() else page[0], text)
+
+
+def need_checkout(what: str) -> None:
+    if INSTALLED:
+        raise usage(f"{what} works on Ordeal's source, and this is an installed package", "run it in a clone of the repository")
 
 
 def runs_dir() -> Path:
-    return Path(os.environ.get("ORDEAL_RUNS", ROOT / "runs"))
+    return Path(os.environ.get("ORDEAL_RUNS") or (Path.cwd() if INSTALLED else ROOT) / "runs").absolute()
 
 
 def build_dir(preset: str = "dev") -> Path:
@@ -21,13 +44,13 @@ def build_dir(preset: str = "dev") -> Path:
 def prebuilt() -> Path | None:
     """ORDEAL_BIN names a folder of binaries built elsewhere (an image, another build directory): nothing is built."""
     value = os.environ.get("ORDEAL_BIN")
-    return Path(value).resolve() if value else None
+    return Path(value).resolve() if value else ROOT / "bin" if INSTALLED else None
 
 
 def binary(name: str, preset: str = "dev") -> Path:
     path = (prebuilt() or build_dir(preset) / "bin") / name
     if not path.is_file():
-        raise OrdealError(f"{name} is not built ({path} does not exist)", "./ordeal build")
+        raise OrdealError(f"{name} is not built ({path} does not exist)", "install the package again" if INSTALLED else "./ordeal build")
     return path
 
 

@@ -72,7 +72,7 @@ def _spawn_client(trial, host: str, name: str, words: list[str]) -> None:
         (folder / ORDERS).touch()
         argv += ["--orders", str(folder / ORDERS), "--state", str(folder / STATE)]
     suffix = "" if name == host else f"-{name}"
-    trial.nemesis.call("spawn", id=name, kind="client", host=host, argv=argv, cwd=str(folder),
+    trial.nemesis.call("spawn", id=name, kind="client", host=host, argv=argv, cwd=str(folder), env=trial.client_environment if name == host else {},
                       stdout=str(folder / f"out{suffix}.log"), stderr=str(folder / f"err{suffix}.log"))
 
 

@@ -5,11 +5,12 @@ about transactions, or about a client, that never ran.
 """
 
 import json
+import os
 import shlex
 import subprocess
 from collections.abc import Collection, Iterable
 
-from ordeal import paths, workloads
+from ordeal import librdkafka, paths, workloads
 from ordeal.errors import HARNESS, UNKNOWN, OrdealError
 from ordeal.spec import Spec
 
@@ -20,9 +21,14 @@ TRANSACTIONS = (*GROUPS, "InitProducerId", "AddPartitionsToTxn", "AddOffsetsToTx
 NEEDS = {"records": (), "offsets": OFFSETS, "groups": GROUPS, "transactions": TRANSACTIONS}  # beside RECORDS
 
 
-def librdkafka_trouble(bootstrap: str) -> str:
+def librdkafka_trouble(bootstrap: str, file: str = "") -> str:
     """Why it cannot talk to these brokers, with its version; empty if it can."""
-    done = subprocess.run([str(paths.binary("ordeal-workload")), "probe", bootstrap], capture_output=True, text=True)
+    done = subprocess.run(
+        [str(paths.binary("ordeal-workload")), "probe", bootstrap],
+        env=os.environ | librdkafka.environment(file),
+        capture_output=True,
+        text=True,
+    )
     if done.returncode not in (0, UNKNOWN):
         raise OrdealError(f"ordeal-workload probe ended with {done.returncode}", "./ordeal doctor", HARNESS, done.stderr)
     return str(json.loads(done.stdout)["text"]) if done.returncode else ""
@@ -45,7 +51,7 @@ def fit(spec: Spec, served: Collection[str], client_trouble: str) -> list[str]:
         raise OrdealError(f"no trial can be held: {why}", "./ordeal conform with the same --target shows what it serves", HARNESS)
     why = lacking(NEEDS[workloads.find(spec.workload).needs] if spec.order in ("", "exactly-once") else GROUPS)
     if client_trouble:
-        give_up("the client librdkafka", client_trouble, {"client"}, "--client native, java or python")
+        give_up("the client librdkafka", client_trouble, {"client", "librdkafka"}, "--client native, java or python")
         spec.client = "native"
         why = (
             why

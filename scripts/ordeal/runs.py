@@ -22,7 +22,12 @@ def create(name: str, out: str | None) -> Path:
         folder, copy = base, 2
         while folder.exists():
             folder, copy = base.with_name(f"{base.name}.{copy}"), copy + 1
-    folder.mkdir(parents=True, exist_ok=True)
+    try:
+        folder.mkdir(parents=True, exist_ok=True)
+    except OSError as error:
+        if error.errno == errno.ENOSPC:
+            raise
+        raise OrdealError(f"no run can be stored in {folder.parent}: {error.strerror}", "name a folder that you may write to, with --out or ORDEAL_RUNS") from error
     return folder
 
 

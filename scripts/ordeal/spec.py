@@ -39,6 +39,7 @@ class Spec:
     order: str = ""  # of a pipeline's fetch, process and commit
     workers: int = 0  # of a pipeline or a group; 0: the workload's default
     client_version: str = ""
+    librdkafka: str = ""  # the file of another build than the usual one
     target_options: dict[str, Any] = field(default_factory=dict)  # the target's own, by their names in OPTIONS
     mutations: list[str] = field(default_factory=list)
     settings: dict[str, Any] = field(default_factory=dict)  # --set, Kafka's names

@@ -254,6 +254,7 @@ SUITES = (
           pytest_suite("scripts/trials/tools", abreast=True)),
     Suite("trials", "whole trials on real processes, and what must make them fail", True, pytest_suite("scripts/trials/real", abreast=True)),
     Suite("kafka", "trials of a real Apache Kafka cluster, where Java and Kafka can be had", True, pytest_suite("scripts/trials/kafka")),
+    Suite("package", "the throwaway broker, `import ordeal`, and the wheel on minimal systems", True, pytest_suite("scripts/trials/package", abreast=True)),
     Suite("compose", "the container files, where a Docker engine answers", True, pytest_suite("scripts/trials/compose")),
 )
 

@@ -9,6 +9,8 @@ import shutil
 import sys
 import time
 
+from ordeal.paths import spelt
+
 LABEL_WIDTH = 9
 PLAIN_EVERY_S = 10.0
 
@@ -30,7 +32,7 @@ class Terminal:
 
     def line(self, text: str = "") -> None:
         self._erase_live()
-        self.stream.write(text + "\n")
+        self.stream.write(spelt(text) + "\n")
         self.stream.flush()
 
     def phase(self, label: str, text: str) -> None:

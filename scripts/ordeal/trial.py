@@ -7,11 +7,12 @@ Whatever goes wrong around the judged cluster ends as HARNESS or UNKNOWN with a 
 
 import json
 import os
+import shlex
 import subprocess
 import time
 from pathlib import Path
 
-from ordeal import clients, document, layout, paths, phases, runs, targets, verdict
+from ordeal import clients, document, layout, librdkafka, paths, phases, runs, targets, verdict
 from ordeal.errors import HARNESS, PASS, OrdealError, usage
 from ordeal.live import Live
 from ordeal.nemesis import Nemesis, Refused
@@ -24,6 +25,7 @@ from ordeal.terminal import Terminal, count, seconds
 class Trial:
     def __init__(self, spec: Spec, terminal: Terminal):
         self.spec, self.terminal = spec, terminal
+        self.client_environment = librdkafka.environment(spec.librdkafka)  # of those that drive: the audit stays with the usual one
         self.target = targets.find(spec.target)(spec)
         self.target.make_ready(terminal)
         clients.make_ready(spec.client, spec.client_version, terminal)
@@ -104,7 +106,7 @@ class Trial:
         found = verdict.load(self.folder)
         self.terminal.phase("check", verdict.checked_line(found))
         again = self.folder.name if self.folder.parent == paths.runs_dir().resolve() else paths.shown(self.folder)
-        verdict.show(self.terminal, self.folder, found, f"./ordeal replay {again}   (same plan, real time: may differ)")
+        verdict.show(self.terminal, self.folder, found, f"./ordeal replay {shlex.quote(again)}   (same plan, real time: may differ)")
         if code == PASS and not self.spec.keep:
             self.target.tidy(self.folder)
         return code

@@ -119,7 +119,7 @@ def new_row(config: Config, target: str, seed: int, time_s: float) -> dict:
 
 
 def again(config: Config, target: str, seed: int, time_s: float) -> str:
-    return f"./ordeal run --target {target} --plan {config.plan} --time {time_s:g}s --seed {seed} {' '.join(config.words)}"
+    return f"{paths.COMMAND} run --target {target} --plan {config.plan} --time {time_s:g}s --seed {seed} {' '.join(config.words)}"
 
 
 def failed(row: dict, why: str) -> dict:

@@ -51,7 +51,7 @@ def doubt(folder: Path, reasons: list[str]) -> int:
 
 
 def render(folder: Path) -> Path:
-    from reports.render import render as write
+    from ordeal.reports.render import render as write
 
     return write(folder)
 

@@ -109,3 +109,21 @@ def test_a_python_that_does_not_start_is_no_verdict(checkout: Checkout) -> None:
     for words in (["--version"], ["run"]):
         done = checkout.run(*words)
         assert done.returncode == 3 and done.stdout == "", done.stderr
+
+
+def test_an_old_python_is_named(checkout: Checkout) -> None:
+    shutil.rmtree(checkout.venv)
+    (checkout.bin / "python3").write_text('#!/bin/sh\n[ "$1" = --version ] && echo Python 3.9.2\n')
+    for word in ("run", "--help"):
+        done = checkout.run(word)
+        assert done.returncode == 3 and "3.11 or later is needed, and python3 is Python 3.9.2" in done.stderr, done.stderr
+
+
+def test_without_dpkg_the_advice_can_be_followed(checkout: Checkout) -> None:
+    shutil.rmtree(checkout.folder / ".cache")
+    for tool in ("bash", "dirname", "readlink", "mkdir", "awk", "grep"):
+        (checkout.bin / tool).symlink_to(shutil.which(tool))
+    done = checkout.run("run", PATH=str(checkout.bin))
+    assert done.returncode == 3 and "clang-19" in done.stderr, done.stderr
+    Path(done.stderr.partition("touch ")[2].partition(": ")[0]).touch()
+    assert checkout.run("run", PATH=str(checkout.bin)).stdout == "ran run\n"

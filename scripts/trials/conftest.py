@@ -3,6 +3,8 @@
 import sys
 from pathlib import Path
 
+import pytest
+
 HERE = Path(__file__).resolve().parent
 for folder in (HERE.parent.parent, HERE.parent, HERE):
     if str(folder) not in sys.path:
@@ -12,3 +14,10 @@ for folder in (HERE.parent.parent, HERE.parent, HERE):
 def pytest_configure(config):
     config.addinivalue_line("markers", "slow: takes minutes; left out of `./ordeal test --quick`")
     config.addinivalue_line("markers", "long: its like is tested otherwise; only in `./ordeal test --long`")
+
+
+@pytest.fixture(scope="session")
+def wheel(tmp_path_factory):
+    from ordeal import api
+
+    return Path(api.command("package", out=tmp_path_factory.mktemp("dist"))[0]["wheel"])

@@ -2,9 +2,11 @@
 
 #include "workloads/client/rdkafka_internal.h"
 
+#include <dlfcn.h>
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 
 namespace ordeal::client {
 namespace {
@@ -36,6 +38,15 @@ Result<rd_kafka_conf_t*> make_rd_conf(const Properties& properties) {
 }
 
 std::string rdkafka_version() { return rd_kafka_version_str(); }
+
+// Which file was loaded, whoever chose it.
+std::map<std::string, std::string> RdFamily::facts() const {
+  Dl_info loaded{};
+  if (::dladdr(::dlsym(RTLD_DEFAULT, "rd_kafka_version"), &loaded) == 0) return {};
+  std::error_code gone;
+  const std::filesystem::path file = std::filesystem::canonical(loaded.dli_fname, gone);
+  return {{"client.file", gone ? loaded.dli_fname : file.string()}};
+}
 
 // ---- producer
 

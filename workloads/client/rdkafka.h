@@ -74,6 +74,7 @@ class RdFamily final : public ClientFamily {
   explicit RdFamily(Properties extra) : extra_(std::move(extra)) {}
   std::string kind() const override { return "librdkafka"; }
   std::string version() const override { return rdkafka_version(); }
+  std::map<std::string, std::string> facts() const override;
   Result<std::unique_ptr<ProducerClient>> producer(const ProducerSettings& settings, OnDelivery on_delivery) override;
   Result<std::unique_ptr<ConsumerClient>> consumer(const ConsumerSettings& settings,
                                                    std::vector<TopicPartition> table) override;

@@ -16,7 +16,7 @@ from ordeal.errors import OrdealError, usage
 from ordeal.terminal import seconds
 
 TARGETS = {"broker": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "versus": ("ordeal-broker", "ordeal-nemesis", "ordeal-load", "ordeal-workload"), "check": ("ordeal-check", "ordeal-judge"), "sim": ("ordeal-sim",),
-           "coordinator": ("ordeal-broker", "ordeal-nemesis", "ordeal-load")}
+           "coordinator": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "throwaway": ("ordeal-broker",)}
 FULL_LOAD = "full-load"  # the section of `bench broker` that can be had alone
 VERSUS_ONLY = ("target", "full", "kafka_version", "kafka_home")
 CHECK_SIZES = (1_000_000, 10_000_000)
@@ -43,22 +43,22 @@ def parser() -> Parser:
 
 
 def main(arguments, terminal) -> int:
-    arguments.preset = arguments.preset or ("dev" if arguments.what == "sim" else "release")
+    arguments.preset = arguments.preset or ("dev" if arguments.what in ("sim", "throwaway") else "release")
     _refuse(arguments)
     build.ensure(terminal, TARGETS[arguments.what], preset=arguments.preset)
     folder = paths.runs_dir() / f"bench-{time.strftime('%Y%m%dT%H%M%S')}"
     folder.mkdir(parents=True)
     began, preset = time.monotonic(), "prebuilt" if paths.prebuilt() else arguments.preset
-    figures = {"broker": _broker, "check": _check, "coordinator": _coordinator, "sim": _sim, "versus": _versus}[arguments.what](arguments, folder, terminal)
+    figures = {"broker": _broker, "check": _check, "coordinator": _coordinator, "sim": _sim, "throwaway": _throwaway, "versus": _versus}[arguments.what](arguments, folder, terminal)
     terminal.clear()
     document = {"schema": 1, "bench": arguments.what, "quick": arguments.quick, "preset": preset,
-                "machine": facts.machine(folder), "versions": facts.versions() | figures.pop("versions", {}), "command": "./ordeal " + shlex.join(sys.argv[1:]), "took_s": round(time.monotonic() - began, 1),
+                "machine": facts.machine(folder), "versions": facts.versions() | figures.pop("versions", {}), "command": f"{paths.COMMAND} " + shlex.join(sys.argv[1:]), "took_s": round(time.monotonic() - began, 1),
                 "figures": figures}
     (folder / "figures.json").write_text(json.dumps(document, indent=2) + "\n")
     if arguments.out:
         shutil.copy(folder / "figures.json", arguments.out)
     if arguments.what in ("versus", "check"):
-        from reports import checker, versus
+        from ordeal.reports import checker, versus
 
         terminal.line(f"report: {paths.shown({'versus': versus, 'check': checker}[arguments.what].render(folder, document))}")
     if arguments.json:
@@ -71,6 +71,10 @@ def main(arguments, terminal) -> int:
 
 
 def _refuse(arguments) -> None:
+    if arguments.what == "throwaway":
+        paths.need_checkout("bench throwaway")
+        if arguments.preset != "dev":
+            raise usage("--preset: `bench throwaway` measures the wheel, which holds the dev build")
     if arguments.versus and arguments.what != "check":
         raise usage("--versus is an option of `bench check`; two brokers are compared by `bench versus`")
     if arguments.log is not None and (arguments.what != "check" or arguments.versus):
@@ -115,6 +119,14 @@ def _broker(arguments, folder, terminal) -> dict:
 
     figures = broker.measure(folder, arguments.preset, arguments.quick, terminal, arguments.only == FULL_LOAD, arguments.rounds or 1)
     broker.show(terminal, figures)
+    return figures
+
+
+def _throwaway(arguments, folder, terminal) -> dict:
+    from ordeal.bench import throwaway
+
+    figures = throwaway.measure(folder, arguments.quick, terminal)
+    throwaway.show(terminal, figures)
     return figures
 
 

@@ -84,13 +84,13 @@ def _operations_options(arguments) -> list[str]:
 
 def _page(arguments) -> int:
     """The verdict in words, and a page made of the same verdict as JSON."""
-    from reports import cycles, operations
+    from ordeal.reports import cycles, operations
 
     words = ["--model", arguments.model, *_operations_options(arguments)]
     done = subprocess.run([str(paths.binary("ordeal-check")), arguments.history, *words, "--json"], capture_output=True, text=True)
     if done.returncode in (0, 1, 2):
         document = json.loads(done.stdout)
-        command = f"./ordeal check {shlex.join([arguments.history, *words])}"
+        command = f"{paths.COMMAND} check {shlex.join([arguments.history, *words])}"
         kind = operations if "engines" in document else cycles  # single objects, or transactions
         page = kind.render(Path(arguments.report), document, Path(arguments.history).name, command)
         if arguments.json:

@@ -193,5 +193,5 @@ def finished(arguments: argparse.Namespace, terminal: Terminal, cases: list[repo
     document = report.as_json(cases, {"exit": code, "kafka": version, "other": other.title, "unneeded": unneeded})
     if arguments.json:
         print(json.dumps(document, ensure_ascii=False))
-    terminal.line(f"      report  {paths.shown(report.write_page(cases, document, shlex.join(['./ordeal', *sys.argv[1:]])))}")
+    terminal.line(f"      report  {paths.shown(report.write_page(cases, document, shlex.join([paths.COMMAND, *sys.argv[1:]])))}")
     return code

@@ -146,9 +146,9 @@ def real(rows: list[dict], folder: Path, terminal) -> None:
 
 
 def write(rows: list[dict], folder: Path, began: float, cap_s: float) -> Path:
-    from reports import corpus as pages
+    from ordeal.reports import corpus as pages
 
-    document = {"schema": 1, "command": "./ordeal corpus", "versions": facts.versions(), "machine": facts.machine(folder),
+    document = {"schema": 1, "command": f"{paths.COMMAND} corpus", "versions": facts.versions(), "machine": facts.machine(folder),
                 "took_s": round(time.monotonic() - began, 1), "cap_s": cap_s, "bugs": [row | {"again": corpus.again(row)} for row in rows]}
     (folder / "corpus.json").write_text(json.dumps(document, indent=1) + "\n")
     (folder / "junit.xml").write_text(pages.junit(document), encoding="utf-8")
@@ -157,7 +157,7 @@ def write(rows: list[dict], folder: Path, began: float, cap_s: float) -> Path:
 
 def record(folder: Path, terminal) -> None:
     """Rows of this run replace those of the same bugs; what was not run this time stays as it was, with its own commit."""
-    from reports import corpus as pages
+    from ordeal.reports import corpus as pages
 
     fresh = json.loads((folder / "corpus.json").read_text())
     merged = pages.merge(json.loads(RECORD.read_text()) if RECORD.is_file() else {}, fresh)

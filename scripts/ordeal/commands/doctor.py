@@ -43,7 +43,7 @@ def main(arguments, terminal) -> int:
         terminal.line(f"  --   fault injector             {problem}")
     missing = [f.name for f in findings if not f.there and f.weight == NEEDED]
     if missing:
-        terminal.line(f"not ready: {', '.join(missing)}; next: ./ordeal build --yes installs what Debian has")
+        terminal.line(f"not ready: {', '.join(missing)}; next: what stands beside each above" + ("" if paths.INSTALLED else "; ./ordeal build --yes installs what Debian has"))
     else:
         terminal.line("ready: trials with kills, pauses and partitions can run here; next: ./ordeal run")
     return 3 if missing else 0
@@ -64,6 +64,12 @@ def _tool(name: str, weight: str, cost: str, *command: str) -> Finding:
 
 
 def _tools() -> list[Finding]:
+    if paths.INSTALLED:
+        return [
+            _tool("broker", NEEDED, "it does not start here: the package was built for a newer system", str(paths.binary("ordeal-broker")), "--version"),
+            _tool("java", EXTRA, "no --target kafka and no --client java", "java", "-version"),
+            _tool("maven", EXTRA, "--target kafka needs --kafka-home; no --client java", "mvn", "--version"),
+        ]
     return [
         _tool("clang 19", NEEDED, "the compiler of record; g++ 12 miscompiles coroutines", "clang++-19", "--version"),
         _tool("cmake, ninja", NEEDED, "nothing can be built", "ninja", "--version"),
@@ -89,6 +95,11 @@ def _kernel() -> list[Finding]:
     there, how = _namespaces()
     limit = Path("/proc/sys/kernel/unprivileged_userns_clone")
     advice = "no partitions. Run as root" + (", or: sysctl kernel.unprivileged_userns_clone=1" if limit.exists() else "")
+    apparmor = Path("/proc/sys/kernel/apparmor_restrict_unprivileged_userns")
+    if os.geteuid() == 0:
+        advice = "no partitions. Start the container with --privileged"
+    elif apparmor.exists():
+        advice = "no partitions. Run as root, or: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0"
     uname = os.uname()
     return [
         Finding("network namespaces", there, NEEDED, how, advice),
@@ -99,11 +110,12 @@ def _kernel() -> list[Finding]:
 
 def _machine() -> list[Finding]:
     memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / 2**30
-    free = shutil.disk_usage(paths.ROOT).free / 2**30
+    free = shutil.disk_usage(next(p for p in (paths.runs_dir(), *paths.runs_dir().parents) if p.exists())).free / 2**30
+    least, needs = (1, "a trial needs") if paths.INSTALLED else (5, "a build and a trial need")
     return [
         Finding("processors", (os.cpu_count() or 1) >= 2, WANTED, str(os.cpu_count()), "one: trials are slow, pauses look like faults"),
         Finding("memory", memory >= 3.5, WANTED, f"{memory:.0f} GiB", f"{memory:.1f} GiB: the build may run out; 4 GiB are comfortable"),
-        Finding("disk", free >= 5, NEEDED, f"{free:.0f} GiB free", f"{free:.1f} GiB free: a build and a trial need 5"),
+        Finding("disk", free >= least, NEEDED, f"{free:.0f} GiB free", f"{free:.1f} GiB free: {needs} {least}"),
     ]
 
 

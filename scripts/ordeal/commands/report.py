@@ -34,8 +34,8 @@ def main(arguments, terminal) -> int:
 
 def _of_many(folder):
     """The page of a sweep or of the corpus, if that is what the folder holds."""
-    from reports import corpus as bugs
-    from reports import simulation
+    from ordeal.reports import corpus as bugs
+    from ordeal.reports import simulation
 
     if (folder / "sim.json").is_file():
         return simulation.render_sweep(folder, json.loads((folder / "sim.json").read_text()))

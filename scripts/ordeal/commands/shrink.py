@@ -91,7 +91,7 @@ def _shrink(source: Path, target: Path, mutations: list[str], budget: float, ter
 
 
 def _tell(found: dict, target: Path, mutations: list[str], arguments, terminal) -> None:
-    again = ["./ordeal", "sim", "--scenario", paths.shown(target), *[w for bug in mutations for w in ("--mutate", bug)]]
+    again = [paths.COMMAND, "sim", "--scenario", paths.shown(target), *[w for bug in mutations for w in ("--mutate", bug)]]
     if arguments.json:
         print(json.dumps(found | {"scenario": str(target), "again": shlex.join(again)}))
     before, after = found.get("before") or {}, found.get("after") or {}

@@ -135,14 +135,14 @@ def _one(arguments, words: list[str], folder: Path, limit_s: float, terminal) ->
 
 
 def finish(arguments, terminal, rows: list[dict], counts: dict, folder: Path) -> int:
-    from reports import simulation
+    from ordeal.reports import simulation
 
     codes = [row["exit"] for row in rows]
     words = words_of(arguments)
     for row in rows:
         row["again"] = replay_of(row, words)
         _render(row, terminal)
-    document = {"schema": 1, "command": "./ordeal sim " + shlex.join(_typed(arguments, words)), "words": words, "versions": facts.versions(),
+    document = {"schema": 1, "command": f"{paths.COMMAND} sim " + shlex.join(_typed(arguments, words)), "words": words, "versions": facts.versions(),
                 "machine": facts.machine(folder), "worlds": [_small(row) for row in rows], "marks": counts}
     (folder / "sim.json").write_text(json.dumps(document, indent=1) + "\n")
     page = simulation.render_sweep(folder, document)
@@ -166,10 +166,10 @@ def _typed(arguments, words: list[str]) -> list[str]:
 def replay_of(row: dict, words: list[str]) -> str:
     """The one command that shows this world again: the stored one where there is a folder, else its seed and options."""
     if row.get("folder"):
-        return f"./ordeal replay {paths.shown(Path(row['folder']))}"
+        return f"{paths.COMMAND} replay {shlex.quote(paths.shown(Path(row['folder'])))}"
     if "--scenario" in words:
-        return "./ordeal sim " + shlex.join(([str(row["seed"])] if row.get("seed") else []) + words)
-    return "./ordeal replay " + shlex.join([str(row["seed"]), *words])
+        return f"{paths.COMMAND} sim " + shlex.join(([str(row["seed"])] if row.get("seed") else []) + words)
+    return f"{paths.COMMAND} replay " + shlex.join([str(row["seed"]), *words])
 
 
 def _render(row: dict, terminal) -> None:

@@ -51,7 +51,7 @@ def main(arguments, terminal) -> int:
             if arguments.json:
                 print(json.dumps(rows[-1]), flush=True)
     if arguments.record:
-        from reports import truth as pages
+        from ordeal.reports import truth as pages
 
         pages.record(RECORD, rows)
         terminal.line(f"recorded: {paths.shown(RECORD)}, {paths.shown(RECORD.with_suffix('.md'))}")

@@ -15,6 +15,7 @@ from ordeal import facts, paths
 from ordeal.conform.compare import Difference
 from ordeal.conform.conversation import Conversation
 from ordeal.conform.known import ranges
+from ordeal.reports.escaping import xml_document
 from ordeal.terminal import Terminal
 
 EQUAL, DIFFERING, EXCUSED, LACKING, UNHELD = "equal", "differing", "excused", "lacking", "not held"
@@ -33,7 +34,7 @@ class Case:
 
     @property
     def again(self) -> str:
-        return shlex.join(["./ordeal", "conform", *self.options, self.conversation.name])
+        return shlex.join([paths.COMMAND, "conform", *self.options, self.conversation.name])
 
 
 def by_api(cases: Iterable[Case]) -> dict[str, Counter[str]]:
@@ -112,7 +113,7 @@ def _plain_text(case: Case, versions: str = "") -> str:
 
 def write_page(cases: list[Case], document: dict[str, Any], command: str) -> Path:
     """Into a new folder among the runs."""
-    from reports import conform
+    from ordeal.reports.conform import render
 
     paths.runs_dir().mkdir(parents=True, exist_ok=True)
     folder = Path(tempfile.mkdtemp(prefix=f"conform-{time.strftime('%Y%m%dT%H%M%S')}-", dir=paths.runs_dir()))
@@ -121,7 +122,7 @@ def write_page(cases: list[Case], document: dict[str, Any], command: str) -> Pat
         {"api": c.conversation.api, "name": c.conversation.name, "fields": len(c.differences), "text": _plain_text(c, versions)}
         for c, versions in alike([c for c in cases if c.state == DIFFERING])
     ]
-    return conform.render(folder, document | {"command": command, "stories": stories, "versions": facts.versions()})
+    return render(folder, document | {"command": command, "stories": stories, "versions": facts.versions()})
 
 
 def write_junit(path: Path, cases: list[Case], unneeded: list[str], took_s: float) -> None:
@@ -132,7 +133,7 @@ def write_junit(path: Path, cases: list[Case], unneeded: list[str], took_s: floa
     def add(api: str, name: str, tag: str, message: str, text: str = "") -> None:
         case = ElementTree.SubElement(suite, "testcase", classname=f"ordeal.conform.{api}", name=name, time="0")
         if tag:
-            ElementTree.SubElement(case, tag, message=_clean(message)).text = _clean(text)
+            ElementTree.SubElement(case, tag, message=message).text = text
             tally[tag] += 1
 
     tags = {DIFFERING: "failure", UNHELD: "error", LACKING: "skipped", EXCUSED: "skipped", EQUAL: ""}
@@ -145,10 +146,4 @@ def write_junit(path: Path, cases: list[Case], unneeded: list[str], took_s: floa
         suite.set(name, str(tally[tag]))
     root = ElementTree.Element("testsuites")
     root.append(suite)
-    ElementTree.indent(root)
-    path.write_text(ElementTree.tostring(root, encoding="unicode", xml_declaration=True) + "\n")
-
-
-def _clean(text: str) -> str:
-    """XML 1.0 has no way to write most control characters."""
-    return "".join(c for c in text if c in "\n\t" or ord(c) >= 32)
+    path.write_text(xml_document(root), encoding="utf-8")

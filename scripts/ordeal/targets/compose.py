@@ -183,7 +183,7 @@ def image(docker: Docker, terminal: Terminal) -> str:
     began = time.monotonic()
     terminal.live("build", "the broker's container image")
     with tempfile.TemporaryDirectory(prefix="ordeal-image-") as folder:
-        done = subprocess.run([str(FILES / "make-base.sh"), folder], capture_output=True, text=True, env={**os.environ, "ORDEAL_BIN": str(broker.parent)})
+        done = subprocess.run([str(FILES / "make-base.sh"), "--broker-only", folder], capture_output=True, text=True, env={**os.environ, "ORDEAL_BIN": str(broker.parent)})
         if done.returncode != 0:
             raise OrdealError("the container's root file system could not be made", "mend what is said above", HARNESS, done.stdout + done.stderr)
         docker.run("build", "--network", "none", "--label", "ordeal.image=1", "-t", tag, folder, timeout=BUILD_S)

@@ -77,7 +77,7 @@ class ExternalCluster(Target):
         self.spec.topic = f"ordeal-{self.spec.seed}-{time.strftime('%Y%m%dT%H%M%S')}"  # what is there already is not ours to write to
 
     def _fit(self, terminal: Terminal) -> None:
-        trouble = reach.librdkafka_trouble(self.bootstrap()) if self.spec.client == "librdkafka" else ""
+        trouble = reach.librdkafka_trouble(self.bootstrap(), self.spec.librdkafka) if self.spec.client == "librdkafka" else ""
         self._beyond_reach = reach.fit(self.spec, served(self._brokers[min(self._brokers)]), trouble)
         for words in self._beyond_reach:
             terminal.line(f"  not tried here: {words}")

@@ -5,7 +5,6 @@ an interrupted or a second run never meets half of it. With the marker there, ne
 """
 
 import hashlib
-import os
 import re
 import shutil
 import socket
@@ -59,8 +58,7 @@ class Kafka:
 
 
 def cache_root() -> Path:
-    base = os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache"
-    return Path(os.environ.get("ORDEAL_CACHE") or Path(base) / "ordeal") / "kafka"
+    return paths.cache_dir() / "kafka"
 
 
 def find_java() -> tuple[str, str]:

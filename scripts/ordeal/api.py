@@ -1,0 +1,145 @@
+"""Offers the commands to Python programs (docs/python.md). Each runs in a process of its own, as if typed."""
+
+import json
+import os
+import subprocess
+import sys
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any, Literal
+
+from ordeal import paths, runs
+from ordeal.errors import HARNESS, USAGE, VERDICT_CODES
+from ordeal.errors import OrdealError as OrdealError
+from ordeal.throwaway.cluster import Broker as Broker
+
+Outcome = Literal["pass", "fail", "unknown"]
+Place = str | os.PathLike[str]
+Option = Place | int | float | bool | Sequence[str] | Mapping[str, object] | None
+_OUTCOMES: tuple[Outcome, ...] = ("pass", "fail", "unknown")  # by exit code
+
+
+@dataclass(frozen=True)
+class Property:
+    """A row of a trial's table of guarantees."""
+
+    name: str
+    status: Literal["held", "violated", "allowed", "unknown"]
+    count: int
+    why: str
+
+
+@dataclass(frozen=True)
+class Verdict:
+    """True only for a pass, so that `assert ordeal.run()` means what it says."""
+
+    outcome: Outcome
+    sentence: str
+    folder: Path | None  # of the run; a single file has none
+    document: dict[str, Any] = field(repr=False)
+
+    def __bool__(self) -> bool:
+        return self.outcome == "pass"
+
+    @property
+    def properties(self) -> dict[str, Property]:
+        rows = self.document.get("properties", [])
+        return {row["name"]: Property(row["name"], row["status"], row.get("count", 0), row.get("why", "")) for row in rows}
+
+    @property
+    def report(self) -> Path | None:
+        return self.folder and self.folder / "report.html"
+
+
+@dataclass(frozen=True)
+class World:
+    """A simulated world; true only for a pass."""
+
+    seed: int
+    outcome: Outcome
+    folder: Path | None  # where it is stored, if it is
+    document: dict[str, Any] = field(repr=False)
+
+    def __bool__(self) -> bool:
+        return self.outcome == "pass"
+
+
+def run(**options: Option) -> Verdict:
+    """A trial on real processes: `run(time="10s", plan="kills", min_isr=2, set={"log.segment.bytes": 65536})`."""
+    return read(command("run", **options)[-1]["run"])
+
+
+def read(run: Place = "latest") -> Verdict:
+    """The verdict that a run has, by its folder or name."""
+    folder = runs.find(os.fspath(run))
+    try:
+        return _verdict(json.loads((folder / "verdict.json").read_bytes()), folder)
+    except (OSError, ValueError, KeyError, TypeError) as error:
+        raise OrdealError(f"{folder} has no verdict that can be read: {error!r}", "ordeal.check() judges it") from error
+
+
+def check(history: Place, **options: Option) -> Verdict:
+    """Judges a run again, or with `model=` any history."""
+    said = command("check", history, **options)[-1]
+    return read(history) if isinstance(said["verdict"], dict) else _verdict(said, None)
+
+
+def sim(*given: int, **options: Option) -> list[World]:
+    """Simulated worlds, by seed: `assert all(sim(seeds=20))`."""
+    rows = sorted(command("sim", *map(str, given), **options), key=lambda row: row["seed"])
+    for row in rows:
+        if row["exit"] == HARNESS:  # beside a violation, which decided the exit code
+            raise OrdealError(f"the harness failed in the world of seed {row['seed']}", detail=json.dumps(rows))
+    return [World(row["seed"], _OUTCOMES[row["exit"]], Path(row["folder"]) if row.get("folder") else None, row) for row in rows]
+
+
+def command(name: str, /, *words: Place, **options: Option) -> list[dict[str, Any]]:
+    """The JSON documents that any command prints. Raises OrdealError where it ends without a verdict."""
+    argv = [sys.executable, "-P", "-m", "ordeal", name, *words, *(word for pair in options.items() for word in _words(*pair)), "--json"]
+    path = os.pathsep.join(filter(None, [os.environ.get("PYTHONPATH"), str(paths.PACKAGE.parent)]))
+    pipe = subprocess.PIPE
+    with subprocess.Popen(
+        argv, stdin=subprocess.DEVNULL, stdout=pipe, stderr=pipe, text=True, env=os.environ | {"PYTHONPATH": path}
+    ) as child:
+        try:
+            out, progress = child.communicate()
+        except BaseException:
+            child.terminate()  # it stops what it started
+            child.communicate()
+            raise
+    documents = _documents(out)
+    if child.returncode in VERDICT_CODES.values() and documents and "next" not in documents[-1]:
+        return documents
+    said = documents[-1] if documents else {}
+    message = said.get("error") or progress.strip() or f"ordeal {name} ended with {child.returncode}"
+    raise OrdealError(message, said.get("next", ""), USAGE if child.returncode == USAGE else HARNESS, progress)
+
+
+def _words(name: str, value: Option) -> list[str]:
+    option = "--" + name.replace("_", "-")
+    if value is None or value is False:
+        return ["--no-idempotence"] if (name, value) == ("idempotence", False) else []
+    if value is True:
+        return [option]
+    if isinstance(value, Mapping):
+        return [f"{option}={key}={one}" for key, one in value.items()]
+    if isinstance(value, str | os.PathLike):
+        return [f"{option}={os.fspath(value)}"]
+    return [f"{option}={one}" for one in (value if isinstance(value, Sequence) else [str(value)])]
+
+
+def _documents(text: str) -> list[dict[str, Any]]:
+    found = []
+    while text := text.lstrip():
+        try:
+            document, end = json.JSONDecoder().raw_decode(text)
+        except ValueError as error:
+            raise OrdealError(f"the command printed no JSON: {text[:200]}") from error
+        found.append(document)
+        text = text[end:]
+    return found
+
+
+def _verdict(document: dict[str, Any], folder: Path | None) -> Verdict:
+    return Verdict(_OUTCOMES[VERDICT_CODES[document["verdict"]]], document["sentence"], folder, document)

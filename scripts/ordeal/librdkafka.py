@@ -1,0 +1,43 @@
+"""Has the clients of a trial load another build of librdkafka: `--librdkafka FILE`.
+
+The file takes the place of the usual one. Preloaded, it would leave the functions that it lacks to the usual one.
+"""
+
+import atexit
+import os
+import shutil
+import subprocess
+import tempfile
+from functools import cache
+from pathlib import Path
+
+from ordeal import paths
+from ordeal.errors import usage
+
+SONAME = "librdkafka.so.1"
+ADVICE = "name a shared librdkafka for this machine, 1.6 or later"
+
+
+@cache
+def environment(file: str) -> dict[str, str]:
+    """What makes ordeal-workload load it; nothing for no file. Refuses one that cannot drive a trial."""
+    if not file:
+        return {}
+    if not Path(file).is_file():
+        raise usage(f"--librdkafka {file}: there is no such file", ADVICE)
+    folder = Path(tempfile.mkdtemp(prefix="ordeal-librdkafka-"))
+    atexit.register(shutil.rmtree, folder)
+    (folder / SONAME).symlink_to(file)
+    # What it brought along lies beside it.
+    found = {"LD_LIBRARY_PATH": ":".join(filter(None, [str(folder), str(Path(file).parent), os.environ.get("LD_LIBRARY_PATH")]))}
+
+    def load(**how: str) -> subprocess.CompletedProcess[str]:
+        command = [str(paths.binary("ordeal-workload")), "--help"]
+        return subprocess.run(command, env=os.environ | found | how, capture_output=True, text=True, errors="replace")
+
+    if (done := load(LD_BIND_NOW="1")).returncode != 0:
+        why = done.stderr.strip().rpartition(f"{SONAME}: ")[2].rpartition("ordeal-workload: ")[2]
+        raise usage(f"--librdkafka {file}: {why or f'loading it ends with {done.returncode}'}", ADVICE)
+    if str(folder) not in load(LD_TRACE_LOADED_OBJECTS="1").stdout:  # the loader passes over such a file without a word
+        raise usage(f"--librdkafka {file}: it cannot be read, or is built for another processor", ADVICE)
+    return found

@@ -1,0 +1,37 @@
+"""Has Hatchling build the programs and put them into the wheel."""
+
+import platform
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+from typing import Any
+
+from hatchling.builders.hooks.plugin.interface import BuildHookInterface
+
+
+class Programs(BuildHookInterface):
+    def initialize(self, version: str, build_data: dict[str, Any]) -> None:
+        if subprocess.run([Path(self.root) / "ordeal", "--check-packages"]).returncode != 0:
+            sys.exit(1)  # it has said what is missing
+        if version == "editable":  # stays a checkout, which builds when it runs
+            return
+        sys.path.insert(0, str(Path(self.root) / "scripts"))
+        from ordeal import build
+        from ordeal.errors import OrdealError
+        from ordeal.package import home
+        from ordeal.terminal import Terminal
+
+        self._scratch = tempfile.TemporaryDirectory(prefix="ordeal-wheel-")
+        try:
+            build.ensure(Terminal(sys.stderr), home.PROGRAMS)
+            home.fill(Path(self._scratch.name))
+        except OrdealError as error:
+            sys.exit(f"{error.detail}ordeal: {error.message}\n  next: {error.hint}")
+        build_data["force_include"][self._scratch.name] = "ordeal/_home"
+        build_data["pure_python"] = False
+        build_data["tag"] = f"py3-none-manylinux_{platform.libc_ver()[1].replace('.', '_')}_{platform.machine()}"
+
+    def finalize(self, version: str, build_data: dict[str, Any], artifact_path: str) -> None:
+        if version != "editable":
+            self._scratch.cleanup()

@@ -1,0 +1,255 @@
+"""Starts and stops throwaway brokers. Imports little: it stands between a user and the broker's start."""
+
+import contextlib
+import errno
+import fcntl
+import ipaddress
+import os
+import re
+import select
+import shutil
+import socket
+import subprocess
+import time
+from collections.abc import Mapping
+from pathlib import Path
+
+from ordeal import paths
+from ordeal.errors import USAGE, OrdealError, usage
+
+NODES_MAX, VOTERS_MAX = 7, 5
+START_S = STOP_S = 60
+# Settings that an option decides.
+DECIDED = {"node.id": "--nodes", "broker.id": "--nodes", "controller.quorum.voters": "--nodes", "listeners": "--host and --port",
+           "advertised.listeners": "--advertise", "log.dirs": "--data", "log.dir": "--data"}  # fmt: skip
+# Reads the brokers' process ids until we are gone, however we went, and then clears up in our place.
+KEEPER = 'while read -r pid; do set -- "$@" "$pid"; done; kill -KILL "$@"; [ -z "$0" ] || { sleep 1; rm -rf -- "$0"; }'
+
+
+def address(host: str, port: int) -> str:
+    return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+
+
+def _advertised(text: str) -> tuple[str, int]:
+    """NAME, NAME:PORT, an IPv6 address, or one in brackets with a port; port 0 where none is given."""
+    found = re.fullmatch(r"([\w.-]+|\[[\da-fA-F:.]+\])(?::(\d+))?", f"[{text}]" if text.count(":") > 1 and "[" not in text else text)
+    if not found or not 0 < int(found[2] or 1) < 65536:
+        raise usage(f"--advertise {text}: write NAME, NAME:PORT or [IPv6]:PORT")
+    return found[1].strip("[]"), int(found[2] or 0)
+
+
+def _escaped(text: str) -> str:
+    return text.replace("\\", "\\\\").replace("\n", "\\n").replace("\r", "\\r")
+
+
+class Broker:
+    """`with Broker(topics={"orders": 3}) as broker: ... broker.bootstrap ...`
+
+    `port`: of the first node, the others follow; 0 takes free ones. `data`: a folder that is kept, and served again the next time.
+    """
+
+    def __init__(
+        self,
+        nodes: int = 1,
+        *,
+        port: int = 0,
+        host: str = "",
+        advertise: str = "",
+        data: str | os.PathLike[str] | None = None,
+        topics: Mapping[str, int] | None = None,
+        settings: Mapping[str, object] | None = None,
+    ) -> None:
+        if not 1 <= nodes <= NODES_MAX:
+            raise usage(f"--nodes must be 1 to {NODES_MAX}")
+        if not 0 <= port <= 65536 - nodes:
+            raise usage(f"--port must be 0 to {65536 - nodes}")
+        self._settings, self._topics = dict(settings or {}), dict(topics or {})
+        for key in sorted(DECIDED.keys() & self._settings):
+            raise usage(f"--set {key}: use {DECIDED[key]}")
+        self._name, self._named_port = _advertised(advertise) if advertise else ("", 0)
+        self._host = host.strip("[]") or ("::1" if self._name == "::1" else "127.0.0.1")
+        self._port, self._data = port, None if data is None else Path(data).resolve()
+        self._children: list[subprocess.Popen[bytes]] = []
+        self._local: list[tuple[str, int]] = []  # where we reach them, whatever clients are told
+        self._held = contextlib.ExitStack()
+        self.nodes = nodes
+        self.bootstrap = ""
+        self.folder = Path()
+
+    def __enter__(self) -> "Broker":
+        return self.start()
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
+    @property
+    def pids(self) -> list[int]:
+        return [child.pid for child in self._children]
+
+    def start(self) -> "Broker":
+        """Returns when every node serves and every topic has its leaders."""
+        if self._children:
+            raise usage("this broker runs already", "stop() it first")
+        if not paths.prebuilt():
+            from ordeal import build
+            from ordeal.terminal import Terminal
+
+            build.ensure(Terminal(json_mode=True), ("ordeal-broker",))
+        try:
+            with contextlib.ExitStack() as ports:
+                places = self._places(ports)
+                self._take_folder()
+                self._spawn(places)
+                self._await_ready()
+            if self._topics or self.nodes > 1:
+                self.create_topics(self._topics)
+        except BaseException:
+            self.stop()
+            raise
+        return self
+
+    def stop(self) -> None:
+        self._held.close()
+
+    def create_topics(self, topics: Mapping[str, int]) -> None:
+        """By name the number of partitions; -1 for the broker's default. One that is there with as many is left as it is."""
+        from ordeal.throwaway import admin
+
+        if not self._children:
+            raise usage("this broker does not run", "start() it first")
+        admin.await_served(self._local, ())
+        admin.create_topics(self._local[0], topics)
+        admin.await_served(self._local, topics)
+
+    def wait(self) -> None:
+        """Until an interrupt; raises when a node ends."""
+        outputs = {child.stdout.fileno(): node for node, child in enumerate(self._children, 1) if child.stdout}
+        while True:
+            for output in select.select(list(outputs), [], [])[0]:
+                if not os.read(output, 4096):
+                    raise self._ended(outputs[output])
+
+    def _places(self, ports: contextlib.ExitStack) -> list[dict[str, object]]:
+        """The settings that say who and where each node is."""
+        clients = [_reserve(ports, self._host, self._port and self._port + n) for n in range(self.nodes)]
+        inner = [[address(*_reserve(ports, "127.0.0.1", 0)) for _ in range(2)] for _ in clients]
+        everywhere = ipaddress.ip_address(clients[0][0]).is_unspecified
+        self._local = [(("::1" if ":" in host else "127.0.0.1") if everywhere else host, port) for host, port in clients]
+        name = self._name or ("localhost" if everywhere else self._host)
+        told = [address(name, self._named_port + n if self._named_port else port) for n, (_, port) in enumerate(clients)]
+        self.bootstrap = ",".join(told)
+        voters = ",".join(f"{n}@{controller}" for n, (_, controller) in enumerate(inner[:VOTERS_MAX], 1))
+        return [
+            {
+                "node.id": n + 1,
+                "listeners": f"CLIENT://{address(*clients[n])},REPLICATION://{inner[n][0]},CONTROLLER://{inner[n][1]}",
+                "advertised.listeners": f"CLIENT://{told[n]}",
+                "controller.quorum.voters": voters,
+            }
+            for n in range(self.nodes)
+        ]
+
+    def _for_tests(self) -> dict[str, object]:
+        return {
+            "cluster.id": "ordeal-throwaway",
+            "default.replication.factor": min(3, self.nodes),
+            "min.insync.replicas": min(2, self.nodes),
+            "offsets.topic.num.partitions": self.nodes,
+            "transaction.state.log.num.partitions": self.nodes,
+            "group.initial.rebalance.delay.ms": 0,
+            "group.min.session.timeout.ms": 100,
+            "controlled.shutdown.enable": "false",  # all nodes leave at once
+            "log.flush.interval.messages": 1 if self._data else 2**63 - 1,
+        }
+
+    def _take_folder(self) -> None:
+        self.folder = self._data or Path(os.environ.get("TMPDIR") or "/tmp").absolute() / f"ordeal-broker-{os.urandom(6).hex()}"
+        try:
+            if not self._data:
+                self.folder.mkdir(mode=0o700)
+                self._held.callback(shutil.rmtree, self.folder)
+                return
+            self.folder.mkdir(parents=True, exist_ok=True)
+            fcntl.flock(self._held.enter_context((self.folder / "lock").open("a")), fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError as error:
+            raise OrdealError(f"another broker uses {self.folder}", "stop it, or name another folder with --data") from error
+        except OSError as error:
+            raise OrdealError(
+                f"no data can be kept in {self.folder}: {error.strerror}", "name a folder that you may write to with --data"
+            ) from error
+        if (before := len(list(self.folder.glob("node-[1-9]")))) not in (0, self.nodes):
+            raise usage(f"{self.folder} holds a cluster of {before}, not of {self.nodes}", f"--nodes {before}, or another folder")
+
+    def _spawn(self, places: list[dict[str, object]]) -> None:
+        command = ["/bin/sh", "-c", KEEPER, "" if self._data else str(self.folder)]
+        quiet = subprocess.DEVNULL
+        keeper = subprocess.Popen(command, bufsize=0, stdin=subprocess.PIPE, stdout=quiet, stderr=quiet, start_new_session=True)
+        self._held.enter_context(keeper)
+        self._held.callback(keeper.kill)
+        self._held.callback(self._end_nodes)
+        assert keeper.stdin
+        sets = [f"--set={key}={value}" for key, value in self._settings.items()]
+        for node, place in enumerate(places, 1):
+            data = self.folder / f"node-{node}"
+            settings = self._for_tests() | place | {"log.dirs": data}
+            file = data.with_suffix(".properties")
+            file.write_text("".join(f"{key}={_escaped(str(value))}\n" for key, value in settings.items()), encoding="utf-8")
+            with open(data.with_suffix(".log"), "wb") as log:
+                command = [str(paths.binary("ordeal-broker")), "--config", str(file), *sets]
+                self._children.append(subprocess.Popen(command, stdin=quiet, stdout=subprocess.PIPE, stderr=log, start_new_session=True))
+            keeper.stdin.write(b"%d\n" % self._children[-1].pid)
+
+    def _await_ready(self) -> None:
+        """A broker's only line on standard output says that it serves."""
+        waiting = {child.stdout.fileno(): node for node, child in enumerate(self._children, 1) if child.stdout}
+        poll, until = select.poll(), time.monotonic() + START_S
+        for output in waiting:
+            poll.register(output, select.POLLIN)
+        while waiting:
+            if not (events := poll.poll(max(0, until - time.monotonic()) * 1000)):
+                late = min(waiting.values())
+                raise OrdealError(f"broker {late} did not serve within {START_S} s", detail="\n".join(self._log(late)))
+            for output, _ in events:
+                node = waiting.pop(output)
+                poll.unregister(output)
+                if not os.read(output, 4096):
+                    raise self._ended(node)
+
+    def _log(self, node: int) -> list[str]:
+        return (self.folder / f"node-{node}.log").read_text(errors="replace").splitlines()[-20:]
+
+    def _ended(self, node: int) -> OrdealError:
+        code, said = self._children[node - 1].wait(), "\n".join(self._log(node))
+        if code == USAGE:
+            return usage(said.removeprefix("ordeal-broker: "), "docs/settings.md says what a broker takes")
+        return OrdealError(f"broker {node} ended with {f'signal {-code}' if code < 0 else f'code {code}'}", detail=said)
+
+    def _end_nodes(self) -> None:
+        children, self._children = self._children, []
+        try:
+            if self._data:  # else nobody will read what they would write down
+                for child in children:
+                    child.terminate()
+                with contextlib.suppress(subprocess.TimeoutExpired):  # what was acknowledged is on disk
+                    for child in children:
+                        child.wait(STOP_S)
+        finally:
+            for child in children:
+                with child:
+                    child.kill()
+
+
+def _reserve(held: contextlib.ExitStack, host: str, port: int) -> tuple[str, int]:
+    """Bound without listening: the broker can take the port, and the kernel gives it to nobody else meanwhile."""
+    try:
+        family, _, _, _, where = min(socket.getaddrinfo(host.encode(), port, type=socket.SOCK_STREAM))  # IPv4 first
+        sock = held.enter_context(socket.socket(family))
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        sock.bind(where)
+    except OSError as error:
+        if error.errno in (errno.EADDRINUSE, errno.EACCES):
+            why = "is in use" if error.errno == errno.EADDRINUSE else "is for root only"
+            raise OrdealError(f"port {port} of {host} {why}", "name another with --port, or --port 0 for a free one") from error
+        raise usage(f"--host {host}: {error.strerror}", "an address of this machine; --advertise is what clients are told") from error
+    bound, port = sock.getsockname()[:2]
+    return bound, port

@@ -1,0 +1,63 @@
+"""Minimal Debian systems, made of Debian's packages once, and commands in a throwaway copy of one, without network."""
+
+import hashlib
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from ordeal import paths
+from ordeal.locks import locked
+
+PYTHONS = {"bookworm": "3.11", "trixie": "3.13"}
+# pivot_root, since nobody gets a user namespace in a chroot.
+ENTER = """set -e; root=$1; shift
+mount --bind "$root" "$root"; mount -t proc proc "$root/proc"; mount --rbind /dev "$root/dev"; ip link set lo up
+cd "$root"; pivot_root . mnt; umount -l /mnt; exec "$@"
+"""
+
+
+def made(suite: str, *options: str) -> Path:
+    if os.geteuid() != 0:
+        pytest.skip("only root can unpack a system")
+    folder = paths.cache_dir() / "systems" / f"{suite}-{hashlib.sha256(repr(options).encode()).hexdigest()[:8]}"
+    with locked(folder):
+        if not (folder / "root").is_dir():
+            shutil.rmtree(folder / "new", ignore_errors=True)
+            subprocess.run(["unshare", "-m", "mmdebstrap", *options, suite, folder / "new"], check=True, stdin=subprocess.DEVNULL)
+            (folder / "new").rename(folder / "root")
+    return folder / "root"
+
+
+class System:
+    """Has one package more than the least Debian, and in /wheels the wheel with what it depends on."""
+
+    def __init__(self, folder: Path, wheel: Path, suite: str = "bookworm", package: str = "python3-venv"):
+        self.root, self.wheel = folder / "root", f"/wheels/{wheel.name}"
+        subprocess.run(["cp", "-a", made(suite, "--variant=minbase", f"--include={package}"), self.root], check=True)
+        download = [
+            "download",
+            "-q",
+            "--only-binary=:all:",
+            f"--python-version={PYTHONS[suite]}",
+            "-d",
+            self.root / "wheels",
+            wheel,
+            "pip",
+            "pytest",
+        ]
+        subprocess.run([sys.executable, "-m", "pip", *download], check=True)
+
+    def run(self, script: str, code: int = 0, user: int = 0, **variables: str) -> str:
+        """What it printed."""
+        environment = {"PATH": "/usr/local/bin:/usr/bin:/usr/sbin", "HOME": "/tmp", "PIP_NO_INDEX": "1", "PIP_FIND_LINKS": "/wheels"}
+        become = ["setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups"]
+        command = ["unshare", "-mnp", "--kill-child", "sh", "-c", ENTER, "sh", self.root, *become, "bash", "-ec", f"{script}\nexit"]
+        done = subprocess.run(
+            command, env=environment | variables, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=400
+        )
+        assert done.returncode == code, f"{script}\nexit {done.returncode}\n{done.stdout}"
+        return done.stdout

@@ -1,0 +1,65 @@
+"""`import ordeal`, and trials with another librdkafka."""
+
+import json
+import shutil
+from pathlib import Path
+
+import confluent_kafka
+import pytest
+from harness import ROOT
+
+import ordeal
+
+(CURRENT,) = Path(confluent_kafka.__file__).parent.parent.glob("confluent_kafka.libs/librdkafka*")
+
+
+@pytest.fixture(autouse=True)
+def elsewhere(monkeypatch, tmp_path):
+    monkeypatch.setenv("ORDEAL_RUNS", str(tmp_path / "runs"))
+    monkeypatch.chdir(tmp_path)
+
+
+def test_a_trial_with_another_librdkafka_is_held_read_and_judged_again(tmp_path):
+    library = shutil.copy(CURRENT, tmp_path / "my build.so")
+    held = ordeal.run(time="1s", plan="none", acks=1, idempotence=False, librdkafka=library.name, set={"log.segment.bytes": 65536})
+    assert held and held == ordeal.read() and held.properties["lost-write"].count == 0 and str(library) in held.report.read_text()
+    trial = json.loads((held.folder / "trial.json").read_text())
+    assert trial["versions"]["client librdkafka"] == confluent_kafka.libversion()[0] and trial["config"]["log.segment.bytes"] == "65536"
+    again = ordeal.check(held.folder, promise="durable")
+    assert not again and again.outcome == "fail"
+
+
+@pytest.mark.parametrize(
+    ("content", "says"),
+    [(None, "no such file"), ("text", "ELF|too short"), ("zlib", "undefined symbol: rd_kafka"), ("foreign", "another processor")],
+)
+def test_what_is_no_librdkafka_is_refused_before_anything_starts(tmp_path, content, says):
+    zlib = next(Path("/usr/lib").glob("*-linux-gnu/libz.so.1")).read_bytes()
+    if content:
+        (tmp_path / "it.so").write_bytes({"text": b"hello", "zlib": zlib, "foreign": zlib[:18] + b"\x15\0" + zlib[20:]}[content])
+    with pytest.raises(ordeal.OrdealError, match=says) as refused:
+        ordeal.run(librdkafka="it.so")
+    assert refused.value.code == 64 and not (tmp_path / "runs").exists()
+
+
+@pytest.mark.parametrize(("name", "model"), [("register-stale.jsonl", "register"), ("transactions.edn", "list-append")])
+def test_any_history_is_judged(name, model):
+    verdict = ordeal.check(ROOT / "docs" / "examples" / name, model=model)
+    assert verdict.outcome == "fail" and verdict.sentence and verdict.report is None
+
+
+def test_worlds():
+    assert [(world.seed, bool(world)) for world in ordeal.sim(8, 7, small=True)] == [(7, True), (8, True)]
+    (world,) = ordeal.sim(scenario="repl.truncate_to_hw", mutate=["repl.truncate_to_hw"])
+    assert not world and ordeal.read(world.folder).outcome == "fail"
+
+
+def test_what_is_no_verdict_is_raised(tmp_path):
+    with pytest.raises(ordeal.OrdealError, match="did you mean --seed"):
+        ordeal.run(sede=1)
+    (tmp_path / "cut.edn").write_text("{:type :invoke")
+    with pytest.raises(ordeal.OrdealError, match=r"cut\.edn:1") as failed:
+        ordeal.check("cut.edn", model="register")
+    assert failed.value.code == 3
+    with pytest.raises(ordeal.OrdealError, match="no verdict"):
+        ordeal.read(tmp_path)

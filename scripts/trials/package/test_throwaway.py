@@ -1,0 +1,114 @@
+"""`ordeal broker` as scripts and clients use it."""
+
+import contextlib
+import json
+import os
+import signal
+import socket
+import subprocess
+from pathlib import Path
+
+import pytest
+from confluent_kafka import Consumer, Producer, TopicPartition
+from harness import command, environment, ordeal, processes_of, told, until
+
+from ordeal import Broker, OrdealError, paths
+from ordeal.bench import abilities
+from ordeal.throwaway.container import broker_of
+
+
+@pytest.fixture(autouse=True)
+def built(monkeypatch, tmp_path):
+    monkeypatch.setenv("ORDEAL_BIN", str(paths.binary("ordeal-broker").parent))
+    monkeypatch.setenv("TMPDIR", str(tmp_path))
+
+
+@contextlib.contextmanager
+def started(*words):
+    words = command("broker", "--port", "0", "--json", *words)
+    with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=environment(Path())) as child:
+        try:
+            yield child, json.loads(child.stdout.readline())
+        finally:
+            child.terminate()
+
+
+@pytest.mark.parametrize(("number", "code"), [(signal.SIGINT, 0), (signal.SIGTERM, 0), (signal.SIGKILL, -9)])
+def test_nothing_is_left_however_it_ends(tmp_path, number, code):
+    with started("--nodes", "3", "--topic", "a:5") as (child, ready):
+        topic = Producer({"bootstrap.servers": ready["bootstrap"]}).list_topics(timeout=10).topics["a"]
+        assert [len(partition.replicas) for partition in topic.partitions.values()] == [3] * 5
+        assert len(processes_of(tmp_path)) == 3 and list(tmp_path.iterdir())
+        child.send_signal(number)
+        assert child.wait(30) == code
+    until(lambda: not processes_of(tmp_path) and not list(tmp_path.iterdir()), 10 if code else 0, "nothing left")
+
+
+def test_a_broker_that_dies_is_a_failure_and_not_healthy(tmp_path):
+    with started() as (child, ready):
+        health = ("broker", "--health", "--port", ready["bootstrap"].rpartition(":")[2])
+        assert [ordeal(tmp_path, *health, *more).returncode for more in ([], ["--nodes=2"], ["--topic=none"])] == [0, 3, 3]
+        os.kill(ready["pids"][0], signal.SIGKILL)
+        assert child.wait(30) == 3 and "broker 1 ended with signal 9" in child.stderr.read()
+    assert ordeal(tmp_path, *health).returncode == 3 and not list(tmp_path.iterdir())
+
+
+@pytest.mark.parametrize(
+    ("how", "name"),
+    [({"advertise": "localhost"}, "localhost"), ({"host": "localhost"}, "localhost"), ({"advertise": "::1", "nodes": 3}, "::1")],
+)
+def test_groups_and_transactions_under_an_advertised_name(how, name):
+    if name == "::1" and not Path("/proc/net/if_inet6").exists():
+        pytest.skip("this machine has no IPv6")
+    with Broker(**how, topics={"t": 1}) as broker:
+        at = {"bootstrap.servers": broker.bootstrap}
+        assert {one.host for one in Producer(at).list_topics(timeout=10).brokers.values()} == {name}
+        abilities.aborted_is_hidden(at, "t")
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_data_are_served_again_and_by_one_at_a_time(tmp_path, nodes):
+    data = tmp_path / "Daten \\ ä"
+    for records in (2, 4):
+        with Broker(nodes, data=data, topics={"t": 1}) as broker:
+            abilities.idempotence({"bootstrap.servers": broker.bootstrap}, "t")
+            with contextlib.closing(Consumer({"bootstrap.servers": broker.bootstrap, "group.id": "g"})) as consumer:
+                assert consumer.get_watermark_offsets(TopicPartition("t", 0), 10) == (0, records)
+            with pytest.raises(OrdealError, match="another broker uses"):
+                Broker(nodes, data=data).start()
+            with pytest.raises(OrdealError, match="is there with 1 partitions"):
+                broker.create_topics({"t": 2})
+    with pytest.raises(OrdealError, match=f"holds a cluster of {nodes}"):
+        Broker(2, data=data).start()
+
+
+def test_a_port_in_use(tmp_path):
+    with socket.create_server(("127.0.0.1", 0)) as taken:
+        done = ordeal(tmp_path, "broker", "--port", str(taken.getsockname()[1]))
+    assert done.returncode == 3 and "is in use" in done.stderr and "--port 0" in done.stderr, told(done)
+
+
+@pytest.mark.parametrize(
+    ("word", "says"),
+    [
+        ("--set=num.partition=3", "num.partitions"),
+        ("--set=log.dirs=/x", "--data"),
+        ("--set=x", "KEY=VALUE"),
+        ("--topic=a:0", "NAME:PARTITIONS"),
+        ("--topic=..", "topic .."),
+        ("--topic=a:99999999999", "cannot have"),
+        ("--nodes=0", "1 to 7"),
+        ("--port=70000", "--port"),
+        ("--advertise=a:b", "NAME:PORT"),
+    ],
+)
+def test_bad_usage_leaves_nothing(tmp_path, word, says):
+    done = ordeal(tmp_path, "broker", "--port=0", word)
+    assert done.returncode == 64 and says in done.stderr and not done.stdout, told(done)
+    assert not processes_of(tmp_path) and not list(tmp_path.iterdir())
+
+
+@pytest.mark.parametrize(("listeners", "says"), [("SSL://:9092", "no TLS"), ("PLAINTEXT://:9092,TC-0://kafka:19092", "2 listeners")])
+def test_the_image_refuses_listeners_that_it_cannot_have(listeners, says):
+    with pytest.raises(OrdealError, match=says):
+        broker_of({"KAFKA_LISTENERS": listeners})

@@ -1,0 +1,146 @@
+"""The wheel on systems that never saw the source, a compiler, or a library that the programs need."""
+
+import json
+import shutil
+import subprocess
+import sys
+import tomllib
+import zipfile
+from pathlib import Path
+
+import confluent_kafka
+import pytest
+from harness import ROOT
+from systems import System
+
+pytestmark = pytest.mark.slow
+VENV, WORK, NOBODY = "/opt/Prüf stand", "/tmp/meine Läufe", 65534
+USERS_TESTS = """
+import ordeal, pytest, reports
+
+@pytest.mark.ordeal_broker(nodes=3, topics={"orders": 2})
+def test_broker(ordeal_broker):
+    ordeal.command("broker", health=True, nodes=3, topic="orders", port=ordeal_broker.bootstrap.rpartition(":")[2])
+
+def test_passes(ordeal_trial):
+    assert ordeal_trial(time="1s", plan="none", workload="log").report.is_file() and reports.MINE
+
+def test_fails(ordeal_trial):
+    ordeal_trial(time="1s", plan="none", acks=1, promise="durable")
+"""
+
+
+@pytest.fixture(scope="module", params=["bookworm", pytest.param("trixie", marks=pytest.mark.long)])
+def system(request, wheel, tmp_path_factory):
+    system = System(tmp_path_factory.mktemp("system"), wheel, request.param)
+    system.run("command -v cc c++ git nft ip", 1)
+    system.run(
+        f"python3 -m venv '{VENV}'; '{VENV}/bin/pip' install {system.wheel}")
+    system.run(f"ln -s '{VENV}/bin/ordeal' /usr/local/bin; mkdir -m 777 '{WORK}'"
+    )
+    yield system
+    shutil.rmtree(system.root)
+
+
+def as_user(system, script, code=0):
+    return system.run(f"cd '{WORK}'; {script}", code, NOBODY)
+
+
+def test_a_trial_runs_with_a_current_client_and_is_judged_again(system):
+    (system.root / "plan.yaml").write_text("steps: [{when: 1s, do: net.partition, on: leader(t/0), hold: 1s, required: true}]")
+    said = as_user(system, "ordeal doctor; ordeal run --yes --time 3s --plan /plan.yaml; ordeal check latest")
+    assert "again  ordeal replay" in said and "./ordeal" not in said
+    run = system.root / WORK[1:] / "runs" / "latest"
+    trial = json.loads((run / "trial.json").read_text())
+    assert trial["versions"]["client librdkafka"] == confluent_kafka.libversion()[0]
+    assert trial["command"].startswith("ordeal run --time")
+    assert (
+        trial["versions"]["librdkafka file"].startswith(VENV) and trial["versions"]["librdkafka file"] in (run / "report.html").read_text()
+    )
+
+
+def test_worlds_known_bugs_and_foreign_histories(system):
+    assert "1 passed" in as_user(system, "ORDEAL_RUNS='wo anders' ordeal sim 7 --small; ls 'wo anders'/*/sim.html")
+    assert "caught" in as_user(system, "ordeal corpus --bug A1")
+    assert "FAIL" in as_user(system, f"ordeal check '{VENV}'/lib/*/*/ordeal/_home/docs/examples/register-stale.jsonl --model register", 1)
+
+
+def test_the_broker_serves(system):
+    script = "coproc { exec ordeal broker --topic a:2 --data 'Daten ä'; }; read -u ${COPROC[0]}; "
+"ordeal broker --health --topic a; kill $!; wait $!"
+    assert as_user(system, script) == "healthy\n"
+
+
+@pytest.mark.parametrize(
+    ("script", "code", "says"),
+    [
+        ("cd /usr; ordeal run", 3, "ORDEAL_RUNS"),
+        ("ordeal broker --data /usr/data", 3, "a folder that you may write to"),
+        ("ordeal broker --port 80", 3, "for root only"),
+        ("ordeal test", 64, "in a clone"),
+        ("ordeal corpus --record", 64, "in a clone"),
+        ("ordeal run --client python", 3, "pipx inject"),
+        ("unshare -U ordeal run", 3, "run as root"),  # whoever has no id in his namespace may make no other
+    ],
+)
+def test_what_cannot_work_says_what_to_do(system, script, code, says):
+    said = as_user(system, script, code)
+    assert says in said and len(said.splitlines()) <= 2, said
+
+
+@pytest.mark.long
+def test_the_fixtures_serve_a_teams_own_tests(system):
+    (system.root / WORK[1:] / "test_mine.py").write_text(USERS_TESTS)
+    (system.root / WORK[1:] / "reports.py").write_text("MINE = True")
+    system.run(f"'{VENV}/bin/pip' install pytest")
+    said = as_user(system, f"'{VENV}/bin/pytest' --strict-markers test_mine.py", 1)
+    assert "1 failed, 2 passed" in said and "test_fails" in said and "report.html" in said, said
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("package", "install"), [("pipx", "pipx install"), ("python3", "/uv tool install --offline --no-index -f /wheels")]
+)
+def test_pipx_and_uv_install_it(wheel, tmp_path, package, install):
+    system = System(tmp_path, wheel, package=package)
+    shutil.copy(Path(sys.executable).with_name("uv"), system.root)
+    assert "PASS" in system.run(f"cd; {install} {system.wheel}; .local/bin/ordeal run --time 1s --plan none --workload log", user=NOBODY)
+
+
+@pytest.mark.long
+def test_a_build_from_source_names_the_missing_packages(wheel, tmp_path):
+    system = System(tmp_path, wheel)
+    subprocess.run(
+        [
+            sys.executable,
+            "-m",
+            "pip",
+            "download",
+            "-q",
+            "--only-binary=:all:",
+            "--python-version=3.11",
+            "-d",
+            system.root / "wheels",
+            *build_needs(),
+        ],
+        check=True,
+    )
+    shutil.copytree(ROOT, system.root / "clone", ignore=shutil.ignore_patterns(".*", "build", "runs", "dist"))
+    said = system.run("python3 -m venv /venv; /venv/bin/pip install /clone", 1, CI="true")
+    assert "apt-get install -y --no-install-recommends clang-19" in said
+
+
+def build_needs():
+    return tomllib.loads((ROOT / "pyproject.toml").read_text())["build-system"]["requires"]
+
+
+def test_pip_and_the_launcher_build_with_the_same_tools():
+    assert build_needs() == (ROOT / "scripts" / "ordeal" / "requirements-package.txt").read_text().splitlines()[1:]
+
+
+def test_it_takes_one_name_and_has_the_licences_of_its_libraries(wheel):
+    names = zipfile.ZipFile(wheel).namelist()
+    assert {name.partition("/")[0] for name in names if "dist-info" not in name} == {"ordeal"}
+    assert {"rocksdb", "nftables", "protobuf", "confluent-kafka"} <= {
+        Path(n).name.partition("_")[0] for n in names if "_home/licenses/" in n
+    }
