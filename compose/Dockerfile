@@ -1,7 +1,7 @@
-# The built broker with the libraries it was linked against and a shell, nothing else. compose/make-base.sh collects them
-# and puts this file beside them, so the folder it made is the whole build context and no registry is asked:
+# Ordeal's wheel, a Python and a shell, nothing else. compose/make-base.sh collects them and puts this file beside them,
+# so the folder it made is the whole build context and no registry is asked:
 #
-#   ./ordeal build && compose/make-base.sh && docker build -t ordeal-broker build/compose
+#   compose/make-base.sh && docker build -t ordeal build/compose
 FROM scratch
 ADD root.tar /
 # Fails the build, rather than the first start, when a library did not come along.
@@ -10,6 +10,7 @@ RUN ["/usr/bin/ordeal-broker", "--help"]
 RUN chown 1000:1000 /var/lib/ordeal
 USER 1000:1000
 VOLUME /var/lib/ordeal
+WORKDIR /var/lib/ordeal
 EXPOSE 9092 9093 9094
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["/bin/sh", "/usr/bin/start-broker"]

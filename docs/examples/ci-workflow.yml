@@ -1,5 +1,5 @@
 # A trial in GitHub Actions: the verdict is the job's result, the report its artifact, the summary a comment in the pull
-# request. Copy to .github/workflows/ordeal.yml. docs/ci.md explains the choices.
+# request. Copy to .github/workflows/ordeal.yml, and set the repository variable ORDEAL_WHEEL to the wheel's address.
 name: ordeal
 
 on:
@@ -11,6 +11,8 @@ on:
       seed:
         description: Seed of the trial
         default: "1"
+      wheel:
+        description: URL or path of Ordeal's wheel, if not the usual one
 
 permissions:
   contents: read
@@ -26,26 +28,24 @@ jobs:
     container:
       image: debian:bookworm
       options: --privileged
-    timeout-minutes: 40
+    timeout-minutes: 15
     env:
-      CI: "true"
-      CCACHE_DIR: ${{ github.workspace }}/.cache/ccache
+      ORDEAL_WHEEL: ${{ github.event.inputs.wheel || vars.ORDEAL_WHEEL }}
+      TIME: 90s
       # Fixed in pull requests, so that red means the change; the night takes a new one.
       SEED: ${{ github.event.inputs.seed || (github.event_name == 'schedule' && github.run_number) || '1' }}
     steps:
       - uses: actions/checkout@v4
 
-      - uses: actions/cache@v4
-        with:
-          path: .cache/ccache
-          key: ccache-${{ github.sha }}
-          restore-keys: ccache-
-
-      - name: Build
-        run: ./ordeal build
+      - name: Install
+        run: |
+          python3 -c 'import ensurepip' 2>/dev/null || { apt-get update -q && apt-get install -qy --no-install-recommends python3-venv ca-certificates; }
+          python3 -m venv "$RUNNER_TEMP/ordeal"
+          "$RUNNER_TEMP/ordeal/bin/pip" install -q "${ORDEAL_WHEEL:?set it to the address of the wheel}"
+          echo "$RUNNER_TEMP/ordeal/bin" >> "$GITHUB_PATH"
 
       - name: Trial
-        run: ./ordeal run --seed "$SEED" --time 90s
+        run: ordeal run --seed "$SEED" --time "$TIME"
 
       - name: Summary on the job's page
         if: always()
@@ -73,7 +73,9 @@ jobs:
           if-no-files-found: ignore
 
       - name: Comment in the pull request
-        if: always() && github.event_name == 'pull_request'
+        # The token of a fork's pull request may only read, and a comment that fails is no verdict.
+        if: always() && github.event.pull_request.head.repo.full_name == github.repository
+        continue-on-error: true
         uses: actions/github-script@v7
         with:
           script: |
@@ -83,7 +85,7 @@ jobs:
             const link = `${context.serverUrl}/${context.repo.owner}/${context.repo.repo}/actions/runs/${context.runId}`;
             const body = `${mark}\n${fs.readFileSync("runs/latest/summary.md", "utf8")}\n[Report](${link}#artifacts)`;
             const where = { ...context.repo, issue_number: context.issue.number };
-            const { data } = await github.rest.issues.listComments(where);
-            const old = data.find((comment) => comment.body.startsWith(mark));
+            const comments = await github.paginate(github.rest.issues.listComments, where);
+            const old = comments.find((comment) => comment.user?.type === "Bot" && comment.body.startsWith(mark));
             if (old) await github.rest.issues.updateComment({ ...context.repo, comment_id: old.id, body });
             else await github.rest.issues.createComment({ ...where, body });

@@ -1,0 +1,54 @@
+# A trial as one step of a GitHub workflow. Copy this folder to .github/actions/ordeal.
+name: Ordeal
+description: Installs Ordeal and holds a trial, whose verdict is the step's result. Needs Python 3.11 or later, and root or sudo.
+
+inputs:
+  wheel:
+    description: URL or path of Ordeal's wheel
+    required: true
+  options:
+    description: Options of `ordeal run`; quotes keep words together
+    default: --seed 1
+  folder:
+    description: A new folder for the run, and the name of its artifact
+    default: ordeal-run
+
+outputs:
+  exit-code:
+    description: 0 pass, 1 violation, 2 unknown, 3 the harness failed, 64 bad usage
+    value: ${{ steps.trial.outputs.exit-code }}
+
+runs:
+  using: composite
+  steps:
+    - name: Install
+      shell: bash
+      env:
+        ORDEAL_WHEEL: ${{ inputs.wheel }}
+      run: |
+        python3 -m venv "$RUNNER_TEMP/ordeal"
+        "$RUNNER_TEMP/ordeal/bin/pip" install -q "${ORDEAL_WHEEL:?give the input wheel}"
+
+    - name: Trial
+      id: trial
+      shell: bash
+      env:
+        OPTIONS: ${{ inputs.options }}
+        FOLDER: ${{ inputs.folder }}
+      run: |
+        xargs -r printf '%s\0' <<< "$OPTIONS" > "$RUNNER_TEMP/ordeal-options"
+        mapfile -d '' options < "$RUNNER_TEMP/ordeal-options"
+        root=(); ((EUID == 0)) || root=(sudo)  # Ubuntu's runners refuse user namespaces
+        code=0; "${root[@]}" "$RUNNER_TEMP/ordeal/bin/ordeal" run "${options[@]}" --out "$FOLDER" || code=$?
+        if [ -d "$FOLDER" ]; then "${root[@]}" chown -R "$EUID" "$FOLDER"; fi
+        if [ -f "$FOLDER/summary.md" ]; then cat "$FOLDER/summary.md" >> "$GITHUB_STEP_SUMMARY"; fi
+        echo "exit-code=$code" >> "$GITHUB_OUTPUT"
+        exit "$code"
+
+    - name: Report
+      if: always()
+      uses: actions/upload-artifact@v4
+      with:
+        name: ${{ inputs.folder }}
+        path: ${{ inputs.folder }}
+        if-no-files-found: ignore

@@ -1,0 +1,19 @@
+# A trial in GitLab CI. Set the variable ORDEAL_WHEEL to the wheel's address; the runner needs `privileged = true`.
+ordeal:
+  image: debian:bookworm
+  variables:
+    TIME: 90s
+  script:
+    - |
+      python3 -c 'import ensurepip' 2>/dev/null || { apt-get update -q && apt-get install -qy --no-install-recommends python3-venv ca-certificates; }
+    - python3 -m venv /tmp/ordeal
+    - /tmp/ordeal/bin/pip install -q "${ORDEAL_WHEEL:?set it to the address of the wheel}"
+    # Fixed in merge requests, so that red means the change; the night takes a new one.
+    - if [ "$CI_PIPELINE_SOURCE" = schedule ]; then SEED=$CI_PIPELINE_IID; fi
+    - /tmp/ordeal/bin/ordeal run --seed "${SEED:-1}" --time "$TIME" --out ordeal-run
+  artifacts:
+    when: always
+    expire_in: 14 days
+    paths: [ordeal-run/]
+    reports:
+      junit: ordeal-run/junit.xml

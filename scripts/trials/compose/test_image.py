@@ -1,0 +1,70 @@
+"""The image with the wheel in it: a trial, the throwaway broker, and Testcontainers."""
+
+import os
+import subprocess
+from pathlib import Path
+
+import pytest
+from cluster import free_ports
+from harness import ROOT, told, until
+
+from ordeal.bench import abilities
+from ordeal.targets.kafka_files import PLUGIN
+
+pytestmark = pytest.mark.long
+NAME = f"ordeal-test-{os.getpid()}"  # of image, network and container
+
+
+@pytest.fixture(scope="module")
+def run(docker, wheel, tmp_path_factory):
+    def run(*words, code=0, **more):
+        done = subprocess.run(words, capture_output=True, text=True, env=os.environ | docker | more, timeout=600)
+        assert done.returncode == code, told(done)
+        return done
+
+    context = tmp_path_factory.mktemp("image")
+    run(ROOT / "compose" / "make-base.sh", context, ORDEAL_WHEEL=str(wheel))
+    run("docker", "build", "--network=none", "-t", NAME, context)
+    run("docker", "network", "create", "-o", "com.docker.network.bridge.host_binding_ipv4=127.0.0.1", NAME)
+    yield run
+    run("docker", "network", "rm", NAME)
+    run("docker", "image", "rm", NAME)
+
+
+def test_a_trial(run):
+    assert "PASS" in run("docker", "run", "--rm", "--network=none", "--privileged", NAME, "ordeal", "run", "--time=20s", "--seed=1").stdout
+
+
+def test_a_trial_without_privileges_says_so(run):
+    assert "--privileged" in run("docker", "run", "--rm", "--network=none", NAME, "run", code=3).stderr
+
+
+def test_one_variable_of_a_cluster_asks_for_the_others(run):
+    assert "ORDEAL_ADDRESS" in run("docker", "run", "--rm", "--network=none", "-e", "ORDEAL_NODE_ID=1", NAME, code=2).stderr
+
+
+@pytest.mark.parametrize("published", [False, True])
+def test_the_default_command_is_a_broker(run, published):
+    (port,) = free_ports(1)
+    words = [f"-p{port}:9092", NAME, f"--advertise=localhost:{port}"] if published else [NAME]
+    run("docker", "run", "-d", "--name", NAME, "--network", NAME, *words)
+    try:
+        until(
+            lambda: f"ready bootstrap=localhost:{port if published else 9092}" in run("docker", "logs", NAME).stdout, 30, "the ready line"
+        )
+        run("docker", "exec", NAME, "ordeal", "broker", "--health")
+        if published:
+            abilities.groups({"bootstrap.servers": f"localhost:{port}"}, "t")
+        run("docker", "stop", NAME)
+        assert run("docker", "wait", NAME).stdout == "0\n"
+    finally:
+        run("docker", "rm", "-fv", NAME)
+
+
+def test_testcontainers_starts_it_in_the_place_of_kafkas(run, tmp_path):
+    source = Path(__file__).with_name("testcontainers")
+    run("mvn", "-q", "-B", "-f", source / "pom.xml", f"{PLUGIN}:copy-dependencies", f"-DoutputDirectory={tmp_path}")
+    # Its reaper and its checks are images that it would pull.
+    how = {"TESTCONTAINERS_RYUK_DISABLED": "true", "TESTCONTAINERS_CHECKS_DISABLE": "true", "TESTCONTAINERS_HOST_OVERRIDE": "localhost"}
+    done = run("java", f"-Duser.home={tmp_path}", "-cp", f"{tmp_path}/*", source / "WriteAndRead.java", f"{NAME}:latest", NAME, **how)
+    assert done.stdout == "hello from one of 4\n", told(done)

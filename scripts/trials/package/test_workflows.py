@@ -1,0 +1,72 @@
+"""The steps of the example pipelines, against a wheel built here. What their services do (checkout, artifacts) is left out."""
+
+import json
+import re
+import subprocess
+
+import pytest
+import yaml
+from harness import ROOT
+from systems import System
+
+RUNNER = {"RUNNER_TEMP": "/tmp", "GITHUB_PATH": "/path", "GITHUB_STEP_SUMMARY": "/summary", "GITHUB_OUTPUT": "/output"}
+# GitHub's side of the comment step: pages of thirty comments.
+GITHUB = """
+const all = JSON.parse(process.argv[1]), say = (what) => async (asked) => console.log(what, asked.comment_id ?? asked.issue_number);
+const context = { serverUrl: "", repo: { owner: "o", repo: "r" }, runId: 1, issue: { number: 7 } };
+const issues = { listComments: async () => ({ data: all.slice(0, 30) }), updateComment: say("update"), createComment: say("create") };
+const github = { rest: { issues }, paginate: async () => all };
+"""
+
+
+def example(name):
+    return yaml.safe_load((ROOT / "docs" / "examples" / name).read_text())
+
+
+@pytest.fixture
+def system(wheel, tmp_path):
+    return System(tmp_path, wheel)
+
+
+@pytest.mark.long
+def test_the_github_workflow(system):
+    job, added = example("ci-workflow.yml")["jobs"]["trial"], system.root / "path"
+    variables = {"ORDEAL_WHEEL": f"file://{system.wheel}", "SEED": "1", "TIME": "20s"}
+    assert variables.keys() == job["env"].keys()
+    added.touch()
+    for step in job["steps"]:
+        path = ":".join([*added.read_text().split(), "/usr/bin:/usr/sbin"])
+        system.run('sh -ec "$STEP"', STEP=step.get("run", ""), PATH=path, **RUNNER, **variables)
+        assert all((system.root / name).exists() for name in step.get("with", {}).get("path", "").split())
+    assert "Ordeal: PASS" in (system.root / "summary").read_text()
+
+
+@pytest.mark.long
+def test_the_gitlab_job(system):
+    job = example("gitlab-ci.yml")["ordeal"]
+    system.run("\n".join(job["script"]), ORDEAL_WHEEL=system.wheel, TIME="20s", CI_PIPELINE_SOURCE="schedule", CI_PIPELINE_IID="2")
+    junit = (system.root / job["artifacts"]["reports"]["junit"]).read_text()
+    assert 'classname="ordeal.full"' in junit and 'name="seed" value="2"' in junit
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("acks", "code", "word"), [("all", 0, "PASS"), ("1", 1, "FAIL")])
+def test_the_action_ends_with_the_verdict(system, acks, code, word):
+    action = example("action/action.yml")
+    inputs = {name: one.get("default") for name, one in action["inputs"].items()}
+    inputs |= {"wheel": system.wheel, "options": f"--time '1 s' --plan none --workload log\n--acks {acks} --promise durable"}
+    for step in action["runs"]["steps"]:
+        variables = {name: inputs[re.fullmatch(r"\$\{\{ inputs\.(\w+) }}", value)[1]] for name, value in step.get("env", {}).items()}
+        system.run(step.get("run", ""), code if step.get("id") == "trial" else 0, **RUNNER, **variables)
+    assert (system.root / "output").read_text() == f"exit-code={code}\n" and f"Ordeal: {word}" in (system.root / "summary").read_text()
+
+
+@pytest.mark.parametrize(("author", "does"), [("Bot", "update 99"), ("User", "create 7")])
+def test_the_comment_is_found_beyond_the_first_page(tmp_path, author, does):
+    step = example("ci-workflow.yml")["jobs"]["trial"]["steps"][-1]
+    assert step["continue-on-error"] and "head.repo.full_name == github.repository" in step["if"]
+    (tmp_path / "runs" / "latest").mkdir(parents=True)
+    (tmp_path / "runs" / "latest" / "summary.md").write_text("PASS")
+    comments = [{"id": n, "body": "<!-- ordeal -->" if n == 99 else "hello", "user": {"type": author}} for n in range(120)]
+    program = f"{GITHUB}(async () => {{ {step['with']['script']} }})()"
+    assert subprocess.check_output(["node", "-e", program, json.dumps(comments)], cwd=tmp_path, text=True).strip() == does
