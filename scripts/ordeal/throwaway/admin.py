@@ -27,7 +27,7 @@ def _ask(at: Endpoint, name: str, version: int, request: codec.Values, patience_
 
 
 def _metadata(at: Endpoint, patience_s: float = PATIENCE_S) -> codec.Values:
-    return _ask(at, "Metadata", 9, {"Topics": None}, patience_s)
+    return _ask(at, "Metadata", 7, {"Topics": None}, patience_s)
 
 
 def create_topics(at: Endpoint, topics: Mapping[str, int]) -> None:

@@ -34,10 +34,8 @@ def test_fails(ordeal_trial):
 def system(request, wheel, tmp_path_factory):
     system = System(tmp_path_factory.mktemp("system"), wheel, request.param)
     system.run("command -v cc c++ git nft ip", 1)
-    system.run(
-        f"python3 -m venv '{VENV}'; '{VENV}/bin/pip' install {system.wheel}")
-    system.run(f"ln -s '{VENV}/bin/ordeal' /usr/local/bin; mkdir -m 777 '{WORK}'"
-    )
+    system.run(f"python3 -m venv '{VENV}'; '{VENV}/bin/pip' install {system.wheel}")
+    system.run(f"ln -s '{VENV}/bin/ordeal' /usr/local/bin; mkdir -m 777 '{WORK}'")
     yield system
     shutil.rmtree(system.root)
 
@@ -67,7 +65,7 @@ def test_worlds_known_bugs_and_foreign_histories(system):
 
 def test_the_broker_serves(system):
     script = "coproc { exec ordeal broker --topic a:2 --data 'Daten ä'; }; read -u ${COPROC[0]}; "
-"ordeal broker --health --topic a; kill $!; wait $!"
+    script += "ordeal broker --health --topic a; kill $!; wait $!"
     assert as_user(system, script) == "healthy\n"
 
 
