@@ -52,6 +52,8 @@ std::map<std::string, std::string> RdFamily::facts() const {
 
 void RdProducer::Impl::delivered(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
   auto* self = static_cast<Impl*>(opaque);
+  const std::lock_guard lock(self->telling);
+  if (!self->on_delivery) return;
   Delivery report;
   report.tag = reinterpret_cast<std::uintptr_t>(message->_private);
   if (message->err != RD_KAFKA_RESP_ERR_NO_ERROR) {
@@ -64,12 +66,12 @@ void RdProducer::Impl::delivered(rd_kafka_t*, const rd_kafka_message_t* message,
   self->on_delivery(report);
 }
 
-RdProducer::RdProducer(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+RdProducer::RdProducer(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Result<std::unique_ptr<RdProducer>> RdProducer::create(const Properties& properties, OnDelivery on_delivery) {
   auto conf = make_rd_conf(properties);
   if (!conf) return fail(conf.error());
-  auto impl = std::make_unique<Impl>();
+  auto impl = std::make_shared<Impl>();
   impl->on_delivery = std::move(on_delivery);
   rd_kafka_conf_set_dr_msg_cb(*conf, &Impl::delivered);
   rd_kafka_conf_set_opaque(*conf, impl.get());
@@ -83,6 +85,7 @@ Result<std::unique_ptr<RdProducer>> RdProducer::create(const Properties& propert
 }
 
 RdProducer::~RdProducer() {
+  if (impl_->stuck) return;
   purge_all();
   rd_kafka_destroy(impl_->handle);
 }

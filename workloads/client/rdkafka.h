@@ -37,8 +37,10 @@ class RdProducer final : public TransactionalClient {
 
  private:
   struct Impl;
-  explicit RdProducer(std::unique_ptr<Impl> impl);
-  std::unique_ptr<Impl> impl_;
+  explicit RdProducer(std::shared_ptr<Impl> impl);
+  template <class Call>
+  TxnResult bounded(int timeout_ms, Call call);
+  std::shared_ptr<Impl> impl_;
 };
 
 // With `group.id` it may subscribe; librdkafka wants that property of every consumer.

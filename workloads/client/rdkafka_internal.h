@@ -4,6 +4,7 @@
 #include <librdkafka/rdkafka.h>
 
 #include <map>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
@@ -19,6 +20,8 @@ struct RdProducer::Impl {
   rd_kafka_t* handle = nullptr;
   OnDelivery on_delivery;
   std::uint64_t failed = 0;  // deliveries, since the transaction began
+  bool stuck = false;        // a call has not come back, and may still use all of this
+  std::mutex telling;        // held while `on_delivery` runs
 
   static void delivered(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque);
 };

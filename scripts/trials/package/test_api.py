@@ -2,6 +2,7 @@
 
 import json
 import shutil
+import subprocess
 from pathlib import Path
 
 import confluent_kafka
@@ -11,6 +12,17 @@ from harness import ROOT
 import ordeal
 
 (CURRENT,) = Path(confluent_kafka.__file__).parent.parent.glob("confluent_kafka.libs/librdkafka*")
+# A patch: the third call of one function never returns.
+HANGING = """
+#include <dlfcn.h>
+#include <unistd.h>
+typedef long Call(long, long, long, long);
+long NAME(long a, long b, long c, long d) {
+  static _Atomic int calls;
+  if (++calls == 3) for (;;) pause();
+  return ((Call*)dlsym(RTLD_NEXT, __func__))(a, b, c, d);
+}
+"""
 
 
 @pytest.fixture(autouse=True)
@@ -63,3 +75,23 @@ def test_what_is_no_verdict_is_raised(tmp_path):
     assert failed.value.code == 3
     with pytest.raises(ordeal.OrdealError, match="no verdict"):
         ordeal.read(tmp_path)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("call", ["send_offsets_to_transaction", "commit_transaction"])
+def test_a_call_that_never_returns_costs_a_worker_and_not_the_verdict(call):
+    command = [
+        "clang-19",
+        "-shared",
+        "-fPIC",
+        f"-DNAME=rd_kafka_{call}",
+        "-o",
+        "patched.so",
+        CURRENT,
+        f"-Wl,-rpath,{CURRENT.parent}",
+        "-xc",
+        "-",
+    ]
+    subprocess.run(command, input=HANGING, text=True, check=True)
+    held = ordeal.run(time="10s", plan="none", workload="eos", librdkafka="patched.so")
+    assert held and any(b"_STUCK" in file.read_bytes() for file in held.folder.glob("history/*"))
