@@ -95,7 +95,7 @@ def _page(folder: Path) -> str:
 
 
 def _details(kind: str, verdict: dict) -> list[str]:
-    lines = [f"- {reason}" for reason in verdict.get("reasons", [])]
+    lines = [f"- {reason}" for reason in verdict.get("reasons", []) if reason not in verdict.get("sentence", "")]
     broken = [v for v in verdict.get("violations", []) if v.get("status") == "violated"]
     for violation in broken[:1]:
         lines += [f"first: {violation['story'][0]}"] if violation.get("story") else []
