@@ -63,6 +63,7 @@ def add(rows: list[dict], new: dict) -> list[dict]:
 
 
 def write(rows: list[dict], path: Path = FILE, page: Path = PAGE) -> None:
+    rows = [row for row in rows if row["commit"] == rows[0]["commit"]]  # git has those of earlier commits
     path.write_text(json.dumps({"schema": 1, "rows": rows}, indent=1) + "\n")
     if page.is_file():
         page.write_text(inserted(page.read_text(), rows))

@@ -23,28 +23,29 @@ def test_links_lead_somewhere(page):
 
 @pytest.mark.parametrize("page", [*PAGES, WORKFLOW], ids=lambda p: p.name)
 def test_commands_and_options_exist(page):
-    for command, rest in re.findall(r"\./ordeal (\w+)([^\n`|\"]*)", page.read_text()):
+    for command, rest in re.findall(r"(?:\./|`|\n)ordeal (?!trial )(\w+)([^\n`|\"]*)", page.read_text()):
         assert command in COMMANDS, f"{page.name}: ./ordeal {command}"
         known = {o for a in importlib.import_module(f"ordeal.commands.{command}").parser()._actions for o in a.option_strings}
         for option in re.findall(r"(?<!\S)(--[a-z-]+)", rest.split("#")[0]):
             assert option in known | {"--yes"}, f"{page.name}: ./ordeal {command} {option}"
 
 
-def test_every_command_stands_in_the_readme():
+def test_every_command_stands_in_the_manual():
+    page = (ROOT / "docs" / "commands.md").read_text()
+    assert not [c for c in COMMANDS if f"./ordeal {c}" not in page]
+
+
+def test_the_readme_starts_with_the_ways_in_and_leads_to_every_page():
     readme = (ROOT / "README.md").read_text()
-    assert not [c for c in COMMANDS if c != "build" and f"./ordeal {c}" not in readme]
-
-
-def test_the_readme_starts_with_the_two_commands():
-    code = re.search(r"```\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL)[1]
-    assert [line.split("#")[0].strip() for line in code.splitlines()] == ["./ordeal run", "./ordeal test"]
+    assert {"ordeal run", "./ordeal run", "./ordeal test"} <= {line.split("#")[0].strip() for line in readme.splitlines()[:24]}
+    assert not [page.name for page in ROOT.glob("docs/*.md") if f"(docs/{page.name})" not in readme]
 
 
 def test_the_workflow_is_valid_and_uploads_what_a_run_writes():
     import yaml
 
     steps = yaml.safe_load(WORKFLOW.read_text())["jobs"]["trial"]["steps"]
-    assert any("./ordeal run" in step.get("run", "") for step in steps)
+    assert any("ordeal run" in step.get("run", "") for step in steps)
     uploaded = "\n".join(str(step.get("with", {}).get("path", "")) for step in steps)
     for name in ("report.html", "junit.xml", "summary.md", "verdict.json"):
         assert f"runs/latest/{name}" in uploaded

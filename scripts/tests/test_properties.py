@@ -1,4 +1,4 @@
-"""The README and the report take what they say of properties from the checker."""
+"""The manual and the report take what they say of properties from the checker."""
 
 import subprocess
 
@@ -8,10 +8,10 @@ from ordeal import paths
 from reports.guarantees import areas
 
 
-def test_the_readme_says_every_property_in_the_checkers_sentence():
-    readme = (ROOT / "README.md").read_text()
+def test_the_manual_says_every_property_in_the_checkers_sentence():
+    page = (ROOT / "docs" / "properties.md").read_text()
     table = subprocess.check_output([paths.binary("ordeal-check"), "--properties"], text=True)
-    assert "lost-write" in table and table in readme
+    assert "lost-write" in table and table in page
 
 
 def test_a_row_stands_in_the_area_that_it_names():
