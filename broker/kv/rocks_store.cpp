@@ -13,6 +13,7 @@
 #include "broker/base/check.h"
 #include "broker/kv/manifest_check.h"
 #include "broker/kv/pinned_env.h"
+#include "broker/kv/recycled_records.h"
 #include "broker/kv/rocks_fs.h"
 #include "broker/kv/synced_mark.h"
 
@@ -287,8 +288,11 @@ Result<std::unique_ptr<KvStore>> open_rocks(const RocksConfig& config) {
   std::unique_ptr<PinnedEnv> env;
   if (config.pinned) {
     pin(options);
-    env = std::make_unique<PinnedEnv>(fs);
+    env = std::make_unique<PinnedEnv>(without_recycled_records(fs));
     options.env = env.get();
+  } else {
+    static rocksdb::Env* const real = rocksdb::NewCompositeEnv(without_recycled_records(fs)).release();  // outlives all stores
+    options.env = real;
   }
   const rocksdb::IOStatus created = create_durably(*fs, config.path);
   if (!created.ok()) return fail(to_error(created).at(config.path));
