@@ -28,7 +28,7 @@ Result<std::vector<std::string>> parse(int argc, const char* const* argv, const 
   app.allow_extras()->set_help_flag();
   for (const Option& option : options) {
     CLI::Option* const added = app.add_option(option.names, [&option](const CLI::results_t& values) {
-      const std::string value = values.empty() ? "" : values.back();
+      const std::string value = values.empty() ? "" : values.front();  // CLI11 2.4 puts a mark behind "{}"
       if (value.starts_with("--")) throw CLI::ValidationError(option.names + " needs a value");
       if (const std::string wrong = option.take(value); !wrong.empty()) throw CLI::ValidationError(wrong);
       return true;

@@ -109,7 +109,7 @@ ordeal_batches(compiled it {" ".join(f"${{CMAKE_SOURCE_DIR}}/{name}" for name in
 file(WRITE ${{CMAKE_BINARY_DIR}}/compiled.txt "${{compiled}}")
 """
     )
-    done = subprocess.run(["cmake", "-S", tmp_path, "-B", build], capture_output=True, text=True)
+    done = subprocess.run(["cmake", "-GNinja", "-S", tmp_path, "-B", build], capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
     sources = []
     for file in map(Path, (build / "compiled.txt").read_text().split(";")):

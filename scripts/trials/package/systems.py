@@ -2,6 +2,7 @@
 
 import hashlib
 import os
+import platform
 import shutil
 import subprocess
 import sys
@@ -13,6 +14,7 @@ from ordeal import paths
 from ordeal.locks import locked
 
 PYTHONS = {"bookworm": "3.11", "trixie": "3.13"}
+OLDEST = "bookworm" if platform.libc_ver()[1] <= "2.36" else "trixie"  # that a wheel made here serves
 # pivot_root, since nobody gets a user namespace in a chroot.
 ENTER = """set -e; root=$1; shift
 mount --bind "$root" "$root"; mount -t proc proc "$root/proc"; mount --rbind /dev "$root/dev"; ip link set lo up
@@ -35,7 +37,7 @@ def made(suite: str, *options: str) -> Path:
 class System:
     """Has one package more than the least Debian, and in /wheels the wheel with what it depends on."""
 
-    def __init__(self, folder: Path, wheel: Path, suite: str = "bookworm", package: str = "python3-venv"):
+    def __init__(self, folder: Path, wheel: Path, suite: str = OLDEST, package: str = "python3-venv"):
         self.root, self.wheel = folder / "root", f"/wheels/{wheel.name}"
         subprocess.run(["cp", "-a", made(suite, "--variant=minbase", f"--include={package}"), self.root], check=True)
         download = [

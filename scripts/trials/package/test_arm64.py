@@ -21,6 +21,9 @@ def sysroot():
         if link.is_symlink() and (to := link.readlink()).is_absolute():
             link.unlink()
             link.symlink_to(os.path.relpath(root / to.relative_to("/"), link.parent))
+    for file in root.glob("usr/lib/*/cmake/*/*.cmake"):  # some name their files by whole paths
+        if '"/usr' in (text := file.read_text()):
+            file.write_text(text.replace('"/usr', '"${CMAKE_SYSROOT}/usr'))
     if not (root / "lib").exists():
         (root / "lib").symlink_to("usr/lib")
     return root

@@ -11,7 +11,7 @@ from pathlib import Path
 import confluent_kafka
 import pytest
 from harness import ROOT
-from systems import System
+from systems import OLDEST, PYTHONS, System
 
 pytestmark = pytest.mark.slow
 VENV, WORK, NOBODY = "/opt/Prüf stand", "/tmp/meine Läufe", 65534
@@ -30,7 +30,7 @@ def test_fails(ordeal_trial):
 """
 
 
-@pytest.fixture(scope="module", params=["bookworm", pytest.param("trixie", marks=pytest.mark.long)])
+@pytest.fixture(scope="module", params=[OLDEST, *([] if OLDEST == "trixie" else [pytest.param("trixie", marks=pytest.mark.long)])])
 def system(request, wheel, tmp_path_factory):
     system = System(tmp_path_factory.mktemp("system"), wheel, request.param)
     system.run("command -v cc c++ git nft ip", 1)
@@ -116,7 +116,7 @@ def test_a_build_from_source_names_the_missing_packages(wheel, tmp_path):
             "download",
             "-q",
             "--only-binary=:all:",
-            "--python-version=3.11",
+            f"--python-version={PYTHONS[OLDEST]}",
             "-d",
             system.root / "wheels",
             *build_needs(),
