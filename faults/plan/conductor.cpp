@@ -101,6 +101,29 @@ std::vector<Action> Conductor::observe(Duration now, const TraceEvent& event) {
   return collect(now);
 }
 
+std::vector<Action> Conductor::look(Duration now, const std::function<bool(const std::string&)>& holds) {
+  for (std::size_t i = 0; i < progress_.size(); ++i) {
+    const Step& step = plan_.steps[i];
+    if (progress_[i].state == State::waiting && step.when.kind == Trigger::Kind::condition && since_begun(step.when) &&
+        holds(step.when.condition)) {
+      arm(now, i);
+    } else if (progress_[i].state == State::held && step.until && !step.until->condition.empty() &&
+               holds(step.until->condition)) {
+      progress_[i].due = now;
+    }
+  }
+  return collect(now);
+}
+
+bool Conductor::has_conditions() const {
+  for (std::size_t i = 0; i < progress_.size() && !finished_; ++i) {
+    const Step& step = plan_.steps[i];
+    const bool has = step.when.kind == Trigger::Kind::condition || (step.until && !step.until->condition.empty());
+    if (has && progress_[i].state != State::over) return true;
+  }
+  return false;
+}
+
 std::vector<Action> Conductor::began(Duration now, std::size_t step) {
   Progress& progress = progress_[step];
   if (progress.state != State::beginning) return {};  // finish() has overtaken it

@@ -1,11 +1,12 @@
-// Decides when each step of a drawn plan begins and heals. Pure: time, operation counts, trace events and the fate of
-// faults go in; actions come out. The nemesis and the simulator both run plans through it, so a plan means one thing.
+// Decides when each step of a drawn plan begins and heals. Pure: time, operation counts, trace events, conditions and
+// the fate of faults go in; actions come out. The player (faults/scenario) asks it, in both worlds.
 //
 // Contract with the world: for each begin action call began() or gave_up() once the effect was verified, failed or
 // missed; for each heal action call healed(). Times are since the start of the plan and never go back.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -30,11 +31,13 @@ class Conductor {
   std::vector<Action> advance(Duration now);
   std::vector<Action> operations(Duration now, std::int64_t completed);
   std::vector<Action> observe(Duration now, const TraceEvent& event);
+  std::vector<Action> look(Duration now, const std::function<bool(const std::string& condition)>& holds);
   std::vector<Action> began(Duration now, std::size_t step);
   std::vector<Action> gave_up(Duration now, std::size_t step);  // missed or failed: dependants on its heal still run
   std::vector<Action> healed(Duration now, std::size_t step);
 
   std::optional<Duration> next_deadline() const;
+  bool has_conditions() const;   // that a step waits for, or may still
   bool done() const;             // no step can act any more
   std::vector<Action> finish();  // the plan ends now: heals every step that is still held, begins no other
   const Plan& plan() const { return plan_; }

@@ -56,7 +56,7 @@ class Evaluator::RoleSight final : public Sight {
     return function == "leader" || function == "controller" ? Value::number(numbers.front()) : Value::nodes(numbers);
   }
   Result<Value> count(const std::string&, const std::vector<std::pair<std::string, Value>>&) const override {
-    return fail(Errc::unsupported, "count() is seen by scripts only");
+    return fail(Errc::unsupported, "count() is seen by scripts and conditions only");
   }
 
  private:

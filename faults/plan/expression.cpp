@@ -265,4 +265,11 @@ Result<Value> evaluate(const Expression& expression, const Bindings& bindings, c
   return TreeWalker(bindings, sight).run(expression);
 }
 
+Result<bool> holds(const Expression& condition, std::string_view called, const Bindings& bindings, const Sight& sight) {
+  const Result<Value> found = evaluate(condition, bindings, sight);
+  if (!found) return fail(found.error());
+  if (const bool* is = std::get_if<bool>(&found->is)) return *is;
+  return fail(Errc::invalid_argument, fmt::format("{} is neither true nor false but {}", called, found->kind()));
+}
+
 }  // namespace ordeal::plan

@@ -5,6 +5,7 @@
 // set has no such member), which a `wait` takes as no; anything else is a mistake in the script.
 #pragma once
 
+#include <limits>
 #include <map>
 #include <set>
 #include <span>
@@ -21,6 +22,8 @@ namespace ordeal::plan {
 
 inline constexpr std::int64_t kNobody = 0;     // the leader of a partition that has none
 inline constexpr std::int64_t kClients = 100;  // the host of the clients, where a link may end
+
+inline constexpr int kAnyNode = std::numeric_limits<int>::max();  // as Scope::nodes: a plan fits any cluster
 
 using Nodes = std::vector<std::int64_t>;  // a set in a certain order (preference, or rising); no member twice
 
@@ -71,6 +74,7 @@ struct Function {
   Depth depth = Depth::protocol;
 };
 const std::vector<Function>& functions();  // but count, all, any, only and size, which are the language's own
+bool is_about_a_client(std::string_view function);  // one of a script's own
 
 // What an expression may name where it stands.
 struct Scope {
@@ -86,5 +90,6 @@ bool may_be_named(std::string_view word);
 
 using Bindings = std::map<std::string, Value>;
 Result<Value> evaluate(const Expression& expression, const Bindings& bindings, const Sight& sight);
+Result<bool> holds(const Expression& condition, std::string_view called, const Bindings& bindings, const Sight& sight);
 
 }  // namespace ordeal::plan

@@ -350,11 +350,11 @@ const std::vector<Function>& functions() {
       {"replicas", {partition}, nobody},
       {"followers", {partition}, nobody},
       {"controller", {}},
-      {"nodes", {}},
+      {"nodes", {}, nobody},
       {"serving", {node}, no},
-      {"down", {node}},
-      {"fenced", {node}},
-      {"whole", {}},
+      {"down", {node}, no},
+      {"fenced", {node}, no},
+      {"whole", {}, no},
       {"hw", {node, partition}, unknown},
       {"end", {node, partition}, unknown},
       {"flushed", {node, partition}, unknown},
@@ -381,6 +381,11 @@ const std::vector<Function>& functions() {
       {"said", {node}, Value::text("")},
   };
   return table;
+}
+
+bool is_about_a_client(std::string_view function) {
+  static const std::set<std::string_view> names{"idle", "said", "owns", "owned", "generation", "received"};
+  return names.contains(function);
 }
 
 bool may_be_named(std::string_view word) {

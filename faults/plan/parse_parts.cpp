@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "faults/plan/conditions.h"
 #include "faults/plan/params.h"
 #include "faults/plan/parser.h"
 #include "faults/plan/targets.h"
@@ -52,6 +53,14 @@ std::string Parser::expression(const Node& node, const std::string& path) {
   return text;
 }
 
+std::string Parser::condition(const Node& node, const std::string& path) {
+  std::string text = reader_.text(node, path);
+  if (!reader_.error()) {
+    if (const auto parsed = parse_condition(text); !parsed) reader_.complain(node, path, parsed.error().text);
+  }
+  return text;
+}
+
 Targets Parser::targets(const Node& node, const std::string& path) {
   Targets on;
   if (node.IsScalar()) {
@@ -94,6 +103,15 @@ std::vector<FieldTest> Parser::field_tests(const Node& node, const std::string& 
   return tests;
 }
 
+EventPattern Parser::event_pattern(const Node& kind, Fields& beside) {
+  EventPattern result{.kind = reader_.text(kind, beside.path("event"))};
+  if (!is_plan_name(result.kind))
+    reader_.complain(kind, beside.path("event"), "an event kind such as partition.isr is expected");
+  if (const auto where = beside.get("where")) result.where = field_tests(*where, beside.path("where"));
+  if (const auto nth = beside.get("nth")) result.nth = static_cast<int>(reader_.integer(*nth, beside.path("nth"), 1, 1'000'000));
+  return result;
+}
+
 // With `delay` the delay may be drawn.
 Trigger Parser::trigger(const Node& node, const std::string& path, Distribution* delay) {
   Trigger result;
@@ -115,13 +133,14 @@ Trigger Parser::trigger(const Node& node, const std::string& path, Distribution*
   if (const auto value = fields.get("event")) {
     ++kinds;
     result.kind = Trigger::Kind::event;
-    result.event.kind = reader_.text(*value, fields.path("event"));
-    if (!is_plan_name(result.event.kind))
-      reader_.complain(*value, fields.path("event"), "an event kind such as partition.isr is expected");
-    if (const auto where = fields.get("where")) result.event.where = field_tests(*where, fields.path("where"));
-    if (const auto nth = fields.get("nth")) {
-      result.event.nth = static_cast<int>(reader_.integer(*nth, fields.path("nth"), 1, 1'000'000));
-    }
+    result.event = event_pattern(*value, fields);
+  }
+  if (const auto value = fields.get("condition")) {
+    ++kinds;
+    result.kind = Trigger::Kind::condition;
+    result.condition = condition(*value, fields.path("condition"));
+  }
+  if (result.kind == Trigger::Kind::event || result.kind == Trigger::Kind::condition) {
     if (const auto since = fields.get("since")) result.since = reader_.text(*since, fields.path("since"));
   }
   if (const auto value = fields.get("after")) {
@@ -139,7 +158,7 @@ Trigger Parser::trigger(const Node& node, const std::string& path, Distribution*
       result.delay = reader_.duration(*value, fields.path("delay"));
   }
   fields.finish();
-  if (kinds != 1) reader_.complain(node, path, "give exactly one of time, operations, event and after");
+  if (kinds != 1) reader_.complain(node, path, "give exactly one of time, operations, event, condition and after");
   if (result.kind == Trigger::Kind::time && result.delay != Duration::zero()) {
     reader_.complain(node, path, "a delay after a time is a time: add them up");
   }
@@ -149,16 +168,16 @@ Trigger Parser::trigger(const Node& node, const std::string& path, Distribution*
 Until Parser::until(const Node& node, const std::string& path) {
   Until result;
   Fields fields(reader_, node, path);
-  if (const auto value = fields.get("event")) {
-    result.event.kind = reader_.text(*value, fields.path("event"));
-    if (!is_plan_name(result.event.kind))
-      reader_.complain(*value, fields.path("event"), "an event kind such as partition.isr is expected");
+  const auto event = fields.get("event");
+  const auto given = fields.get("condition");
+  if (event && given) {
+    reader_.complain(node, path, "give an event or a condition, not both");
+  } else if (event) {
+    result.event = event_pattern(*event, fields);
+  } else if (given) {
+    result.condition = condition(*given, fields.path("condition"));
   } else {
-    reader_.complain(node, path, "the event is missing");
-  }
-  if (const auto where = fields.get("where")) result.event.where = field_tests(*where, fields.path("where"));
-  if (const auto nth = fields.get("nth")) {
-    result.event.nth = static_cast<int>(reader_.integer(*nth, fields.path("nth"), 1, 1'000'000));
+    reader_.complain(node, path, "the event is missing, or a condition");
   }
   if (const auto value = fields.get("timeout")) result.timeout = reader_.duration(*value, fields.path("timeout"));
   fields.finish();

@@ -92,7 +92,7 @@ Move Parser::move(const Node& node, const std::string& path) {
     step.when = trigger(*value, at("when"), &result.delay);
     if (step.when.kind != Trigger::Kind::after && step.when.since.empty())
       reader_.complain(*value, at("when"),
-                       "a step of a manoeuvre waits for another: {after: ID}, or {event: KIND, since: ID}");
+                       "a step of a manoeuvre waits for another: {after: ID}, or {event: KIND, since: ID}, or {condition: COND, since: ID}");
   }
   if (const auto value = fields.get("on")) step.on = targets(*value, at("on"));
   if (const auto value = fields.get("hold")) result.hold = distribution(*value, at("hold"));

@@ -39,9 +39,11 @@ class Parser {
   Final final_section(const Node& node, const std::string& path);
   Trigger trigger(const Node& node, const std::string& path, Distribution* delay = nullptr);
   Until until(const Node& node, const std::string& path);
+  EventPattern event_pattern(const Node& kind, Fields& beside);
   std::vector<FieldTest> field_tests(const Node& node, const std::string& path);
   Targets targets(const Node& node, const std::string& path);
   std::string expression(const Node& node, const std::string& path);
+  std::string condition(const Node& node, const std::string& path);
   Verb verb(const Node& node, const std::string& path);
   Distribution distribution(const Node& node, const std::string& path);
   Resolution resolution(const Node& node, const std::string& path);

@@ -2,7 +2,7 @@
 //
 // A plan is written by a person (YAML) or drawn from a seed (draw.h). A drawn plan is again a plan: its random section
 // is gone, each of its steps carries its own seed, and after a run also the targets that its roles resolved to. So one
-// parser, one printer and one executor (conductor.h) serve writing, saving and replaying, in both worlds.
+// parser, one printer and one player (faults/scenario/player.h) serve writing, saving and replaying, in both worlds.
 // Names: nodes are n1, n2, ... (node.id 1, 2, ...), client hosts c1, c2, ..., the harness's host is `harness`.
 #pragma once
 
@@ -106,12 +106,13 @@ struct EventPattern {
 enum class Phase { begin, heal };
 
 struct Trigger {
-  enum class Kind { time, operations, event, after };
+  enum class Kind { time, operations, event, after, condition };
   Kind kind = Kind::time;
   Duration time{};              // since the plan started
   std::int64_t operations = 0;  // completed client operations
   EventPattern event;
-  std::string since;  // event: only what happens after that step began counts
+  std::string condition;  // an expression (conditions.h)
+  std::string since;  // event, condition: only what happens after that step began counts
   std::string step;   // after: another step's id
   Phase phase = Phase::heal;
   Duration delay{};  // waits this long once the trigger has matched (not for time)
@@ -120,6 +121,7 @@ struct Trigger {
 struct Until {
   EventPattern event;
   Duration timeout = 30s;
+  std::string condition;  // instead of the event
 };
 
 // One directed link: packets from `from` to `to` are dropped.

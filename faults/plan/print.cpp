@@ -45,13 +45,16 @@ json print(const Trigger& when) {
       break;
     case Trigger::Kind::event:
       print_event(out, when.event);
-      if (!when.since.empty()) out["since"] = when.since;
+      break;
+    case Trigger::Kind::condition:
+      out["condition"] = when.condition;
       break;
     case Trigger::Kind::after:
       out["after"] = when.step;
       out["phase"] = when.phase == Phase::begin ? "begin" : "heal";
       break;
   }
+  if (!when.since.empty()) out["since"] = when.since;
   if (when.delay != Duration::zero()) out["delay"] = format_duration(when.delay);
   return out;
 }
@@ -66,7 +69,10 @@ json print(const Targets& on) {
 }
 
 void print_until(json& into, const Until& until) {
-  print_event(into, until.event);
+  if (until.condition.empty())
+    print_event(into, until.event);
+  else
+    into["condition"] = until.condition;
   into["timeout"] = format_duration(until.timeout);
 }
 

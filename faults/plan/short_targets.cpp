@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 #include <algorithm>
-#include <limits>
 #include <array>
 
 #include "faults/plan/text.h"
@@ -192,7 +191,7 @@ class ShortTargetParser {
 Status check_seen(const Expression& expression) {
   static const std::set<std::string> seen{"leader", "isr", "followers", "controller", "voters", "nodes", "only", "size"};
   if (expression.kind == Expression::Kind::call && !seen.contains(expression.word)) {
-    return fail(Errc::invalid_argument, expression.word + "() is seen by scripts only");
+    return fail(Errc::invalid_argument, expression.word + "() is seen by scripts and conditions only");
   }
   for (const Expression& part : expression.parts) ORDEAL_TRY(check_seen(part));
   return {};
@@ -207,7 +206,7 @@ bool is_partition_role(std::string_view word) {
 Result<Expression> parse_targets(std::string_view text) {
   Result<Expression> converted = ShortTargetParser(text).parse();
   if (converted || (text.find_first_of("{['") == std::string_view::npos && !text.contains("()") && !text.starts_with("only("))) return converted;
-  Result<Expression> whole = parse_expression(text, {.nodes = std::numeric_limits<int>::max()});
+  Result<Expression> whole = parse_expression(text, {.nodes = kAnyNode});
   if (!whole) return text.contains("()") ? converted : whole;
   ORDEAL_TRY(check_seen(*whole));
   return whole;

@@ -65,7 +65,7 @@ TEST_CASE("a target may be written as in a script") {
   CHECK(hosts("harness | c2 | n3", view) == Names{"c2", "harness", "n3"});
   CHECK(hosts("isr(t/0)[2]", view).front().contains("there is no [2]"));
   CHECK(hosts("nodes() == {}", view).front().contains("hosts are expected"));
-  CHECK(check_expression("{raft_leader(n1)}").error().text == "raft_leader() is seen by scripts only");
+  CHECK(check_expression("{raft_leader(n1)}").error().text == "raft_leader() is seen by scripts and conditions only");
 }
 
 // The ids and where Kafka's clients look for them were worked out with Java's String.hashCode().

@@ -5,9 +5,11 @@
 
 #include <algorithm>
 
+#include "faults/plan/conditions.h"
 #include "faults/plan/draw.h"
 #include "faults/real/clock.h"
 #include "faults/real/nemesis.h"
+#include "faults/real/plan_summary.h"
 #include "faults/scenario/refusals.h"
 
 namespace ordeal::nemesis {
@@ -181,12 +183,17 @@ void Nemesis::exec(const json& command, const json& re) {
 // ---- plans and faults ----
 
 void Nemesis::plan_start(const json& command, const json& re) {
-  if (script_ || (plan_ && !plan_->over())) return journal_.refuse(re, "a plan runs already");
+  if (script_ || !plan_over_) return journal_.refuse(re, "a plan runs already");
   auto plan = plan_of(command.at("plan"));
   if (!plan) return journal_.refuse(re, plan.error().text);
   if (const Status able = world_.can_do(*plan); !able) {
     return journal_.refuse(re, able.error().text);
   }
+  if (const auto refused = scenario::refusals(*plan, plan::Depth::state); !refused.empty()) {
+    return journal_.refuse(re, refused[0].what + ": " + refused[0].why);
+  }
+  RealStage::Wiring wiring{.states = command.value("states", std::vector<std::string>())};
+  if (wiring.states.empty() && !plan::conditions_of(*plan).empty()) return journal_.refuse(re, "conditions need `states`");
   Duration time = plan->time.value_or(60s);
   if (command.contains("time")) {
     const auto given = plan::parse_duration(command["time"].get<std::string>());
@@ -200,20 +207,41 @@ void Nemesis::plan_start(const json& command, const json& re) {
   }
   injector_.forget_finished();
   if (command.contains("traces")) follow(command["traces"]);
+  journal_.event("plan.start", {{"name", drawn.name}, {"seed", drawn.seed.value_or(0)}, {"steps", drawn.steps.size()}});
   json steps = json::array();
-  for (const plan::Step& step : drawn.steps) steps.push_back(plan::to_json(step));
-  plan_ = std::make_unique<PlanRun>(journal_, injector_, drawn, plan->steps.size());
+  for (const plan::Step& step : drawn.steps) {
+    steps.push_back(plan::to_json(step));
+    journal_.event("fault.plan", {{"id", step.id}, {"kind", plan::verb_name(step.verb)}, {"spec", steps.back()}});
+  }
   journal_.reply(re, {{"steps", steps}, {"seed", seed}, {"plan", plan::to_json(drawn)}});
+  plan_ = std::make_unique<RealStage>(loop_, world_, injector_, std::move(wiring));
+  plan_over_ = false;
+  plan_->start_plan(drawn, plan->steps.size());
 }
 
 void Nemesis::plan_stop(const json& re) {
   if (!plan_) return journal_.refuse(re, "no plan was started");
-  plan_->stop(
-      [this, re] { journal_.reply(re, {{"summary", plan_->summary()}, {"plan", plan::to_json(plan_->plan())}}); });
+  plan_stops_.push_back(re);
+  plan_->player().finish();
+  end_plan_if_done();
+}
+
+void Nemesis::end_plan_if_done() {
+  if (!plan_->player().done()) return;
+  const plan::Plan& played = *plan_->player().plan();
+  if (!std::exchange(plan_over_, true)) journal_.event("plan.done", {{"name", played.name}, {"summary", plan_summary()}});
+  for (const json& re : std::exchange(plan_stops_, {}))
+    journal_.reply(re, {{"summary", plan_summary()}, {"plan", plan::to_json(played)}});
+}
+
+json Nemesis::plan_summary() {
+  json summary = summary_of(*plan_->player().plan(), injector_);
+  if (const Status& sound = plan_->player().mistake(); !sound) summary["mistake"] = sound.error().text;
+  return summary;
 }
 
 void Nemesis::script_play(const json& command, const json& re) {
-  if (script_ || (plan_ && !plan_->over()) || !injector_.active().empty()) return journal_.refuse(re, "faults are scheduled already");
+  if (script_ || !plan_over_ || !injector_.active().empty()) return journal_.refuse(re, "faults are scheduled already");
   const auto read = scenario::parse_scenario(command.at("scenario").get<std::string>(), command.value("origin", "scenario"));
   if (!read) return journal_.refuse(re, read.error().text);
   if (read->cluster.nodes != std::ssize(world_.view.nodes)) return journal_.refuse(re, "the scenario has another number of nodes");

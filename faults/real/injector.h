@@ -15,15 +15,11 @@
 #include "faults/plan/plan.h"
 #include "faults/plan/targets.h"
 #include "faults/real/world.h"
+#include "faults/scenario/stage.h"
 
 namespace ordeal::nemesis {
 
-struct FaultEvents {
-  std::function<void(const plan::Resolution&)> resolved;
-  std::function<void()> begun;
-  std::function<void()> gave_up;  // missed, or failed to begin; nothing is left to heal
-  std::function<void()> healed;   // proven or not
-};
+using scenario::FaultEvents;
 
 struct Fault {
   enum class State { beginning, held, healing, over };

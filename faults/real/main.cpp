@@ -30,6 +30,7 @@ ordeal-nemesis --faults             every kind of fault, as a table in Markdown
 ordeal-nemesis --list-plans         the built-in plans
 ordeal-nemesis --show-plan NAME     one of them
 ordeal-nemesis --check-plan PLAN    is it a plan that this world can carry out? (a file or a built-in name)
+               --watched            with brokers that are seen from outside only
 ordeal-nemesis --read-scenario FILE  a scenario as JSON, with what real processes cannot play of it
 ordeal-nemesis --draw PLAN --seed 7 --time 60s    the concrete steps, as JSON
 )";
@@ -51,13 +52,16 @@ Result<plan::Plan> load(const std::string& name) {
   return plan::parse_plan(text, name);
 }
 
-int check_plan(const std::string& name) {
+int check_plan(const std::string& name, plan::Depth seen) {
   const auto plan = load(name);
   const Status able = plan ? plan::check_real(*plan) : Status(fail(plan.error()));
   if (!able) {
     fmt::print(stderr, "{}\n", able.error().text);
     return kUsage;
   }
+  const auto refused = scenario::refusals(*plan, seen);
+  for (const auto& [what, why, where] : refused) fmt::print(stderr, "{}: {}: {}\n", where, what, why);
+  if (!refused.empty()) return kUsage;
   fmt::print("{}: {} steps{}, at least {} faults\n", plan->name, plan->steps.size(),
              plan->random ? " and a random section" : "", plan->min_faults);
   return 0;
@@ -134,7 +138,7 @@ int control() {
 
 int main(int argc, char** argv) {
   if (argc == 1) return control();
-  bool help = false, examine = false, json = false, verbs = false, faults = false, plans = false;
+  bool help = false, examine = false, json = false, verbs = false, faults = false, plans = false, watched = false;
   std::string show, check, scenario, draw, time;
   std::optional<std::uint64_t> seed;
   const auto words = cli::parse(argc, argv, {
@@ -146,6 +150,7 @@ int main(int argc, char** argv) {
       cli::flag("--list-plans", plans),
       cli::text("--show-plan", show),
       cli::text("--check-plan", check),
+      cli::flag("--watched", watched),
       cli::text("--read-scenario", scenario),
       cli::text("--draw", draw),
       cli::text("--time", time),
@@ -155,7 +160,7 @@ int main(int argc, char** argv) {
   if (!words) return usage(words.error().text);
   if (examine) return doctor(json);
   if (faults) return list_faults();
-  if (!check.empty()) return check_plan(check);
+  if (!check.empty()) return check_plan(check, watched ? plan::Depth::protocol : plan::Depth::state);
   if (!scenario.empty()) return read_scenario(scenario);
   if (!draw.empty()) return draw_plan(draw, seed, time);
   if (verbs) {

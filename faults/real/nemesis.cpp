@@ -105,7 +105,7 @@ void Nemesis::execute(const std::string& name, const json& command, const json& 
     return journal_.reply(re, json::object());
   }
   if (name == "ops") {
-    if (plan_) plan_->operations(command.at("count").get<std::int64_t>());
+    if (plan_) plan_->player().operations(command.at("count").get<std::int64_t>());
     return journal_.reply(re, json::object());
   }
   journal_.refuse(re, "unknown command '" + name + "'");
@@ -257,7 +257,7 @@ void Nemesis::status(const json& re) {
                    {"converged", world_.why_not_whole().empty()},
                    {"why", world_.why_not_whole()}}},
                  {"lost_trace_events", lost_trace_events_}};
-  if (plan_) fields["plan"] = {{"over", plan_->over()}, {"summary", plan_->summary()}};
+  if (plan_) fields["plan"] = {{"over", plan_over_}, {"summary", plan_summary()}};
   journal_.reply(re, std::move(fields));
 }
 
@@ -293,7 +293,7 @@ void Nemesis::observe(const TraceEvent& event) {
                                    {"epoch", change->epoch},
                                    {"at", event.at.time_since_epoch().count()}});
   }
-  if (plan_) plan_->observe(event);
+  if (!plan_over_) plan_->observe(event);
   if (script_) script_->observe(event);
 }
 
@@ -302,12 +302,12 @@ Instant Nemesis::idle() {
   poll_traces();
   Instant wake = kForever;
   if (!tails_.empty()) {
-    injector_.check_convergence(plan_ ? plan_->plan().final.converge : Duration(30s));
+    injector_.check_convergence(plan_ ? plan_->player().plan()->final.converge : Duration(30s));
     wake = now() + kTracePoll;
   }
-  if (plan_ && !plan_->over()) {
-    plan_->advance();
-    if (const auto next = plan_->next_deadline()) wake = std::min(wake, *next);
+  if (!plan_over_) {
+    wake = std::min(wake, plan_->tick());
+    end_plan_if_done();
   }
   return wake;
 }

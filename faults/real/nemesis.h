@@ -13,7 +13,6 @@
 #include "faults/real/injector.h"
 #include "faults/real/journal.h"
 #include "faults/real/loop.h"
-#include "faults/real/plan_run.h"
 #include "faults/real/real_stage.h"
 #include "faults/real/tail.h"
 #include "faults/real/world.h"
@@ -46,6 +45,8 @@ class Nemesis {
   void exec(const json& command, const json& re);
   void plan_start(const json& command, const json& re);
   void plan_stop(const json& re);
+  void end_plan_if_done();
+  json plan_summary();
   void script_play(const json& command, const json& re);
   void script_stop(const json& re);
   void fault_begin(const json& command, const json& re);
@@ -71,7 +72,9 @@ class Nemesis {
   Journal journal_;
   World world_{loop_, journal_};
   Injector injector_{loop_, journal_, world_};
-  std::unique_ptr<PlanRun> plan_;
+  std::unique_ptr<RealStage> plan_;  // of the last plan; it stays for `status`
+  bool plan_over_ = true;
+  std::vector<json> plan_stops_;  // whom to answer when it is over
   std::unique_ptr<RealStage> script_;
   std::optional<json> script_stop_;  // whom to answer when all is healed
   std::map<std::string, Tail> tails_;

@@ -1,4 +1,4 @@
-// What each step of a script does to real processes, and how it waits for them.
+// What each step does to real processes, and how it waits for them.
 #include "faults/real/real_stage.h"
 
 #include <fmt/format.h>
@@ -15,6 +15,24 @@ RealStage::RealStage(Loop& loop, World& world, Injector& injector, Wiring wiring
   for (const std::string& path : wiring_.states) states_.emplace_back(path);
 }
 
+Instant RealStage::now() const { return nemesis::now(); }
+
+void RealStage::start_plan(plan::Plan drawn, std::size_t written) {
+  began_ = now();
+  read_states();
+  player_.start(std::move(drawn), written);
+}
+
+Instant RealStage::tick() {
+  if (!due_.empty()) read_states();
+  while (!due_.empty() && due_.begin()->first <= now()) due_.extract(due_.begin()).mapped()();
+  return due_.empty() ? kForever : due_.begin()->first;
+}
+
+void RealStage::read_states() {
+  for (Tail& tail : states_) tail.poll([this](std::string_view line) { sight_.take(line); });
+}
+
 Status RealStage::play(const scenario::Scenario& scenario) {
   const auto listens = [&](const auto& host) { return !sight_.told(host.first, "orders").empty(); };
   const auto ready = [&] {
@@ -25,7 +43,7 @@ Status RealStage::play(const scenario::Scenario& scenario) {
   if (!says_when) ORDEAL_TRY(order({{"verb", "clients"}, {"paused", false}}));
   began_ = now();
   injector_.cuts_add_up = true;
-  Status played = scenario::play(scenario.script, scenario.cluster.nodes, *this);
+  Status played = player_.play(scenario);
   injector_.cuts_add_up = false;
   if (!played && played.error().code == Errc::not_found)
     played.error().code = Errc::timed_out;  // it depends on real time
@@ -40,20 +58,24 @@ Status RealStage::make_whole() {
   return order({{"verb", "clients"}, {"paused", false}});
 }
 
+// Traces are read from their beginning; what happened before the first step counts for nothing.
 void RealStage::observe(const TraceEvent& event) {
-  if (event.at >= began_) sight_.observe(event);
+  if (event.at < began_) return;
+  if (!states_.empty()) sight_.observe(event);
+  if (on_event) on_event(event);
+  tick();
 }
 
 Status RealStage::pass(Duration time) {
   const Instant until = now() + time;
-  if (wait([until] { return now() >= until; }, time + 1s, time < 100ms)) return {};
+  if (wait([this, until] { return now() >= until; }, time + 1s, time < 100ms)) return {};
   return fail(Errc::timed_out, "the script was stopped");
 }
 
 bool RealStage::wait(const std::function<bool()>& done, Duration within, bool closely) {
   const Instant limit = now() + within * wiring_.patience;
   do {
-    for (Tail& tail : states_) tail.poll([this](std::string_view line) { sight_.take(line); });
+    read_states();
     if (done()) return true;
   } while (!interrupted_ && now() < limit && loop_.round(now() + (closely ? 200us : 5ms)));
   return false;

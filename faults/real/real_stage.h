@@ -1,4 +1,4 @@
-// Plays a scenario's script on real processes: faults go to the injector, orders into the files of client hosts.
+// The stage of plans and scripts on real processes: faults go to the injector, orders into the files of client hosts.
 //
 // Whatever waits here lets the loop go on meanwhile.
 #pragma once
@@ -6,18 +6,22 @@
 #include "faults/real/injector.h"
 #include "faults/real/state_sight.h"
 #include "faults/real/tail.h"
-#include "faults/scenario/scenario.h"
+#include "faults/scenario/player.h"
 
 namespace ordeal::nemesis {
 
 class RealStage final : private scenario::Stage {
  public:
   struct Wiring {
-    std::vector<std::string> states;            // files
+    std::vector<std::string> states;            // files; none: no condition is seen
     std::map<std::string, std::string> orders;  // a file for each client host
     int patience = 1;                           // waits last so many times as long as the script says
   };
   RealStage(Loop& loop, World& world, Injector& injector, Wiring wiring);
+
+  scenario::Player& player() { return player_; }
+  void start_plan(plan::Plan drawn, std::size_t written);
+  Instant tick();  // does what is due; when there is more to do
 
   Status play(const scenario::Scenario& scenario);
   void interrupt() { interrupted_ = true; }  // play() ends at its next wait
@@ -25,6 +29,11 @@ class RealStage final : private scenario::Stage {
   void observe(const TraceEvent& event);
 
  private:
+  [[nodiscard]] Instant now() const override;
+  void at(Instant time, std::function<void()> act) override { due_.emplace(time, std::move(act)); }
+  const plan::WorldView& view() override { return world_.view; }
+  void begin_and_prove(const scenario::Cue& cue) override { injector_.begin(cue.step, cue.events, cue.drawn); }
+  void heal_and_prove(const scenario::Cue& cue) override { injector_.heal(cue.step.id); }
   Status pass(Duration time) override;
   bool wait(const std::function<bool()>& done, Duration within, bool closely) override;
   Status begin(const scenario::Fault& fault) override;
@@ -37,6 +46,7 @@ class RealStage final : private scenario::Stage {
                                         std::span<const plan::Value> arguments) const override;
   [[nodiscard]] Result<plan::Value> count(
       const std::string& kind, const std::vector<std::pair<std::string, plan::Value>>& fields) const override;
+  void read_states();
   [[nodiscard]] Status outcome_of(const std::string& id) const;
 
   Loop& loop_;
@@ -48,6 +58,8 @@ class RealStage final : private scenario::Stage {
   std::map<std::string, std::int64_t> ordered_;  // by host
   Instant began_ = kForever;
   bool interrupted_ = false;
+  std::multimap<Instant, std::function<void()>> due_;  // not the loop's timers: these end with the stage
+  scenario::Player player_{*this};
 };
 
 }  // namespace ordeal::nemesis

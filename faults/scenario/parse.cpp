@@ -6,6 +6,7 @@
 
 #include "broker/mutation/mutation.h"
 #include "faults/plan/params.h"
+#include "faults/plan/script_targets.h"
 #include "faults/plan/text.h"
 #include "faults/scenario/convert.h"
 #include "faults/plan/expression.h"
@@ -38,7 +39,7 @@ class Parser {
   Step step(const Node& node, const std::string& path);
   nlohmann::ordered_json argument(const Field& field, const Node& node, const std::string& path, Step& into);
   nlohmann::ordered_json names(const Node& node, const std::string& path);
-  std::string expression(const Node& node, const std::string& path);
+  std::string expression(const Node& node, const std::string& path, bool or_target = true);
   std::string new_name(const Node& node, const std::string& path);
   std::string client(const Node& node, const std::string& path);
   nlohmann::ordered_json counts(const Node& node, const std::string& path);
@@ -117,13 +118,14 @@ ClusterSpec Parser::cluster(const Node& node, const std::string& path) {
   return out;
 }
 
-std::string Parser::expression(const Node& node, const std::string& path) {
+std::string Parser::expression(const Node& node, const std::string& path, bool or_target) {
   if (!node.IsScalar()) {
     reader_.complain(node, path, "an expression is expected; one that begins with { or [ stands in quotes");
     return {};
   }
   const auto parsed = parse_expression(node.Scalar(), scope_);
-  if (!parsed) reader_.complain(node, path, parsed.error().text);
+  if (!parsed && !(or_target && plan::parse_script_target(node.Scalar(), scope_.nodes)))
+    reader_.complain(node, path, parsed.error().text);
   return node.Scalar();
 }
 
@@ -180,7 +182,7 @@ nlohmann::ordered_json Parser::argument(const Field& field, const Node& node, co
   switch (field.kind) {
     case Kind::expression:
     case Kind::condition:
-      return expression(node, path);
+      return expression(node, path, field.kind != Kind::condition);
     case Kind::names:
       return names(node, path);
     case Kind::duration:

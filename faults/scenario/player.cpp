@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-namespace ordeal::scenario {
+#include "faults/plan/script_targets.h"
 
-Status play(const Script& script, int nodes, Stage& stage) { return Player(script, nodes, stage).play_all(); }
+namespace ordeal::scenario {
 
 Value value_in(const nlohmann::json& state, std::string_view function) {
   const auto found = state.find(function);
@@ -17,16 +17,15 @@ Value value_in(const nlohmann::json& state, std::string_view function) {
   return found->is_array() ? Value::nodes(*found) : Value::number(*found);
 }
 
-Player::Player(const Script& script, int nodes, Stage& stage)
-    : script_(script), stage_(stage), scope_(scope_of(script, nodes)), clients_(clients_of(script)) {
+Status Player::play(const Scenario& scenario) {
+  scope_ = scope_of(scenario.script, scenario.cluster.nodes);
+  clients_ = clients_of(scenario.script);
+  choices_ = Random(scenario.seed).fork("script");
   std::int64_t host = kClients;
   for (const std::string& name : clients_) bindings_[name] = Value::number(++host);
-}
-
-Status Player::play_all() {
   Status played;
   try {
-    play(script_);
+    play_steps(scenario.script);
   } catch (const Stopped& stopped) {
     played = fail(stopped.error);
   }
@@ -36,7 +35,7 @@ Status Player::play_all() {
   return played ? told : played;
 }
 
-void Player::play(const Script& steps) {
+void Player::play_steps(const Script& steps) {
   for (const Step& step : steps) {
     try {
       const Given& given = step.arguments[step.verb];
@@ -65,14 +64,14 @@ bool Player::flow(const Step& step, const Given& given) {
   } else if (step.verb == "expect") {
     if (!must(truth(given))) stop(Errc::timed_out, "does not hold: " + said());
   } else if (step.verb == "repeat") {
-    for (std::int64_t left = number(given["times"]); left > 0; --left) play(step.steps);
+    for (std::int64_t left = number(given["times"]); left > 0; --left) play_steps(step.steps);
   } else if (step.verb == "each") {
     for (const std::int64_t member : value<Nodes>(given["in"], "each takes a set")) {
       bindings_[given["as"]] = Value::number(member);
-      play(step.steps);
+      play_steps(step.steps);
     }
   } else if (step.verb == "if") {
-    play(must(truth(given)) ? step.steps : step.otherwise);
+    play_steps(must(truth(given)) ? step.steps : step.otherwise);
   } else {
     return false;
   }
@@ -136,7 +135,6 @@ void Player::order(const Step& step, const Given& given) {
 }
 
 Result<Value> Player::ask(std::string_view function, std::span<const Value> arguments) const {
-  static const std::set<std::string_view> of_clients{"idle", "said", "owns", "owned", "generation", "received"};
   if (function == "held") {
     std::int64_t held = 0;
     for (const Fault& fault : open_) {
@@ -145,7 +143,7 @@ Result<Value> Player::ask(std::string_view function, std::span<const Value> argu
     }
     return Value::number(held);
   }
-  if (!of_clients.contains(function)) return stage_.ask(function, arguments);
+  if (!plan::is_about_a_client(function)) return stage_.ask(function, arguments);
   const nlohmann::json state = stage_.client(static_cast<int>(std::get<std::int64_t>(arguments[0].is) - kClients));
   if (function != "idle" && function != "said" && !state.contains("member")) {
     return fail(Errc::invalid_argument, fmt::format("{} takes a member of a group", function));
@@ -154,17 +152,24 @@ Result<Value> Player::ask(std::string_view function, std::span<const Value> argu
   return Value::truth(state["owns"].contains(std::get<TopicPartition>(arguments[1].is).to_string()));
 }
 
-Result<Value> Player::evaluated(const std::string& text) {
+const Result<Expression>& Player::parsed(const std::string& text) {
   auto known = parsed_.find(text);
-  if (known == parsed_.end()) known = parsed_.emplace(text, must(parse_expression(text, scope_))).first;
-  return evaluate(known->second, bindings_, *this);
+  if (known == parsed_.end()) known = parsed_.emplace(text, parse_expression(text, scope_)).first;
+  return known->second;
+}
+
+// What is no expression is a short target: the parser of scenarios lets nothing else pass.
+Result<Value> Player::evaluated(const std::string& text) {
+  if (const Result<Expression>& expression = parsed(text)) return evaluate(*expression, bindings_, *this);
+  Result<Value> hosts = plan::resolve_script_target(text, stage_.view(), choices_.next());
+  if (!hosts && hosts.error().code == Errc::not_found) hosts.error().code = Errc::timed_out;
+  return hosts;
 }
 
 Result<bool> Player::truth(const std::string& text) {
-  const Result<Value> found = evaluated(text);
-  if (!found) return fail(found.error());
-  if (const bool* is = std::get_if<bool>(&found->is)) return *is;
-  return fail(Errc::invalid_argument, fmt::format("{} is neither true nor false but {}", text, found->to_string()));
+  const Result<Expression>& condition = parsed(text);
+  if (!condition) return fail(condition.error());
+  return plan::holds(*condition, text, bindings_, *this);
 }
 
 std::vector<NodeId> Player::nodes(const std::string& text, bool or_clients) {

@@ -1,22 +1,42 @@
-// Plays the steps of a script one after another on a Stage. Private to faults/scenario.
+// Plays a schedule on a Stage, simulated or real: the steps of a script one after another, or those of a plan side by
+// side. Conditions and roles mean the same in both.
 #pragma once
 
 #include <map>
+#include <memory>
 #include <set>
 
+#include "broker/base/random.h"
+#include "faults/plan/conductor.h"
+#include "faults/scenario/scenario.h"
 #include "faults/scenario/stage.h"
 
 namespace ordeal::scenario {
 
 class Player final : private Sight {
  public:
-  Player(const Script& script, int nodes, Stage& stage);
-  Status play_all();
+  explicit Player(Stage& stage) : stage_(stage) {}
+  Player(const Player&) = delete;
+  Player& operator=(const Player&) = delete;
+
+  // The scenario's script, to its end. Errc::timed_out says that a situation did not come about, others that a step
+  // makes no sense. The text begins with the place of the step in its file.
+  Status play(const Scenario& scenario);
+
+  // A plan, whose time begins now; it goes on as the stage's time passes. The first `written` steps stood in the plan,
+  // the others came from its seed.
+  void start(plan::Plan drawn, std::size_t written = 0);
+  // With what its roles resolved to. Null before start(), and the four below need it.
+  [[nodiscard]] const plan::Plan* plan() const { return conductor_ ? &conductor_->plan() : nullptr; }
+  void operations(std::int64_t completed);  // of the clients so far, for triggers that count them
+  void finish();                            // heals what is held, begins nothing more
+  [[nodiscard]] bool done() const { return conductor_->done(); }
+  [[nodiscard]] const Status& mistake() const { return mistake_; }  // a condition made no sense, and counted as false
 
  private:
   using Given = nlohmann::ordered_json;
   using Hosts = std::vector<std::string>;
-  // Thrown by a step that cannot be done, and caught by play_all().
+  // Thrown by a step that cannot be done, and caught by play().
   struct Stopped {
     Error error;
     bool placed = false;
@@ -28,7 +48,7 @@ class Player final : private Sight {
     return *std::move(result);
   }
 
-  void play(const Script& steps);
+  void play_steps(const Script& steps);
   bool flow(const Step& step, const Given& given);  // these two: whether the verb is theirs
   bool break_or_heal(const Step& step, const Given& given);
   void order(const Step& step, const Given& given);
@@ -43,15 +63,24 @@ class Player final : private Sight {
   void open_links(const plan::Step& like, const std::vector<plan::Cut>& links);
   std::vector<Fault> take_open(const std::function<bool(const Fault&)>& which);
   void heal(const std::function<bool(const Fault&)>& which);
-  void start(NodeId node);
+  void start_node(NodeId node);
   void make_leader(const Fault& kill, NodeId wanted, const TopicPartition& at);
   [[nodiscard]] bool is_down(NodeId node) const;
+
+  // player_plan.cpp
+  [[nodiscard]] Duration elapsed() const { return stage_.now() - zero_; }
+  void observe(const TraceEvent& event);
+  void watch_conditions();
+  void perform(const std::vector<plan::Action>& actions);
+  void arm();
+  Cue cue(std::size_t index);
 
   [[nodiscard]] Result<Value> ask(std::string_view function, std::span<const Value> arguments) const override;
   [[nodiscard]] Result<Value> count(const std::string& kind,
                                     const std::vector<std::pair<std::string, Value>>& fields) const override {
     return stage_.count(kind, fields);
   }
+  const Result<Expression>& parsed(const std::string& text);
   Result<Value> evaluated(const std::string& text);
   template <class T>
   T value(const std::string& text, const std::string& wanted) {
@@ -66,13 +95,19 @@ class Player final : private Sight {
   NodeId node(const std::string& text);
   Hosts hosts(const std::string& text);
 
-  const Script& script_;
   Stage& stage_;
-  const Scope scope_;
-  const std::vector<std::string> clients_;
+  Scope scope_{.nodes = plan::kAnyNode};
   Bindings bindings_;
-  std::map<std::string, Expression> parsed_;
-  std::vector<Fault> open_;  // begun and not healed, oldest first
+  std::map<std::string, Result<Expression>> parsed_;
+
+  std::unique_ptr<plan::Conductor> conductor_;
+  std::size_t written_ = 0;
+  Instant zero_{};
+  Status mistake_;
+
+  std::vector<std::string> clients_;  // of the script
+  Random choices_{0};                 // among hosts
+  std::vector<Fault> open_;           // begun and not healed, oldest first
   int faults_begun_ = 0;
   std::set<std::string> groups_;  // of the script's members
 };

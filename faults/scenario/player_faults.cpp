@@ -26,7 +26,7 @@ bool of_links(const Fault& fault) { return plan::is_network(fault.step.verb) || 
 
 bool Player::break_or_heal(const Step& step, const Given& given) {
   if (step.verb == "start") {
-    for (const NodeId id : nodes(given)) start(id);
+    for (const NodeId id : nodes(given)) start_node(id);
   } else if (step.verb == "resume") {
     for (const NodeId id : nodes(given)) heal(verb_on(plan::Verb::proc_pause, id));
   } else if (step.verb == "disk_heal") {
@@ -37,7 +37,7 @@ bool Player::break_or_heal(const Step& step, const Given& given) {
       if (std::ranges::any_of(open_,
                               [&](auto& fault) { return named(fault) && takes_down(fault) && is_on(fault, id); })) {
         reach(fmt::format("down({})", id), 60s, false, fmt::format("n{} is down", id));
-        start(id);
+        start_node(id);
       }
     }
     heal(named);
@@ -172,7 +172,7 @@ bool Player::is_down(NodeId node) const {
   return std::get<bool>(must(ask("down", std::array{Value::number(node)})).is);
 }
 
-void Player::start(NodeId node) {
+void Player::start_node(NodeId node) {
   if (!is_down(node)) return;
   heal(verb_on(plan::Verb::proc_pause, node));
   take_open([&](const Fault& fault) { return takes_down(fault) && is_on(fault, node); });
@@ -187,7 +187,7 @@ void Player::make_leader(const Fault& kill, NodeId wanted, const TopicPartition&
     const auto old = static_cast<NodeId>(number(leader));
     if (old != kNobody) begin_on_node(kill, old);
     reach(fmt::format("not {} in {{0, {}}}", leader, old), 20s, false, "another leader");
-    if (old != kNobody) start(old);
+    if (old != kNobody) start_node(old);
     reach("whole()", 30s, false, "a whole cluster after a kill");
   }
   if (number(leader) != wanted) stop(Errc::timed_out, fmt::format("never came to pass: n{} leads", wanted));

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <cctype>
 
+#include "faults/plan/conditions.h"
+#include "faults/plan/script_targets.h"
 #include "faults/scenario/convert.h"
 #include "faults/scenario/verbs.h"
 
@@ -12,6 +14,14 @@ namespace {
 
 using Refuse = std::function<void(const std::string& what, std::string_view why)>;
 constexpr std::string_view kOnlyOurs = "only Ordeal's own broker tells it";
+
+// Each thing once, with the place of its first use.
+Refuse into(std::vector<Refusal>& found, const std::string& where) {
+  return [&found, where](const std::string& what, std::string_view why) {
+    if (!why.empty() && std::ranges::count(found, what, &Refusal::what) == 0)
+      found.push_back({what, std::string(why), where});
+  };
+}
 
 std::vector<std::string> expressions_of(const Step& step) {
   std::vector<std::string> texts;
@@ -36,6 +46,8 @@ void refuse_unseen(const Expression& expression, Depth seen, const Refuse& refus
     const auto& kind = std::get<std::string>(expression.literal.is);
     if (!watched.contains(kind)) refuse("count(" + kind + ")", kOnlyOurs);
   }
+  if (seen == Depth::protocol && (expression.word == "@voters" || expression.word == "@observers"))
+    refuse(expression.word.substr(1), kOnlyOurs);
   const auto function = std::ranges::find(functions(), expression.word, &Function::name);
   if (function == functions().end() || function->depth <= seen) return;
   refuse(expression.word + "()", function->depth == Depth::state ? kOnlyOurs : "only a simulated world sees it");
@@ -43,14 +55,19 @@ void refuse_unseen(const Expression& expression, Depth seen, const Refuse& refus
 
 }  // namespace
 
+std::vector<Refusal> refusals(const plan::Plan& plan, Depth seen) {
+  std::vector<Refusal> found;
+  for (const plan::Condition& condition : plan::conditions_of(plan))
+    refuse_unseen(plan::parse_condition(condition.text).value(), seen, into(found, "step " + condition.step));
+  return found;
+}
+
 std::vector<Refusal> refusals(const Scenario& scenario, Depth seen) {
+  if (scenario.plan) return refusals(*scenario.plan, seen);
   std::vector<Refusal> found;
   const Scope scope = scope_of(scenario.script, scenario.cluster.nodes);
   for_each_step(scenario.script, [&](const Step& step) {
-    const Refuse refuse = [&](const std::string& what, std::string_view why) {
-      if (!why.empty() && std::ranges::count(found, what, &Refusal::what) == 0)
-        found.push_back({what, std::string(why), step.where});
-    };
+    const Refuse refuse = into(found, step.where);
     for (const Fault& fault : faults_of(step)) {
       refuse(std::string(plan::verb_name(fault.step.verb)), plan::why_not_real(fault.step.verb, fault.step.params));
       const std::string& api = fault.step.params.api;
@@ -59,8 +76,10 @@ std::vector<Refusal> refusals(const Scenario& scenario, Depth seen) {
       }
     }
     if (step.verb == "voters") refuse("quorum.voters", "the voters of a real trial are fixed");
-    for (const std::string& text : expressions_of(step))
-      refuse_unseen(parse_expression(text, scope).value(), seen, refuse);
+    for (const std::string& text : expressions_of(step)) {
+      const Result<Expression> whole = parse_expression(text, scope);
+      refuse_unseen(whole ? *whole : plan::parse_script_target(text, scope.nodes).value_or(Expression{}), seen, refuse);
+    }
   });
   return found;
 }

@@ -1,4 +1,4 @@
-// Finds what a script needs and real processes do not offer, before anything starts.
+// Finds what a script or the conditions of a plan need and real processes do not offer, before anything starts.
 #pragma once
 
 #include "faults/scenario/scenario.h"
@@ -12,6 +12,7 @@ struct Refusal {
 };
 
 std::vector<Refusal> refusals(const Scenario& scenario, Depth seen);
+std::vector<Refusal> refusals(const plan::Plan& plan, Depth seen);  // plan::check_real() looks at its faults
 std::set<plan::Verb> verbs_of(const Script& script);
 
 }  // namespace ordeal::scenario

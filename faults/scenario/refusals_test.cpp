@@ -23,6 +23,26 @@ TEST_CASE("faults and conditions are refused by name, each once, with their plac
   CHECK(refusals(*read, Depth::state)[1].where == "s:3:33");
 }
 
+TEST_CASE("so are the conditions of a plan, and roles that no watcher sees") {
+  const auto first = [](const std::string& text, Depth seen) {
+    const auto read = parse_scenario(text, "s");
+    REQUIRE_MESSAGE(read.has_value(), read.error().text);
+    const std::vector<Refusal> found = refusals(*read, seen);
+    return found.empty() ? "" : found[0].where + " " + found[0].what;
+  };
+  const std::string plan = "plan: {steps: [{id: a, do: proc.kill, on: n1, until: {condition: raft_term(n2) > 1}}]}";
+  CHECK(first(plan, Depth::state).empty());
+  CHECK(first(plan, Depth::protocol) == "step a raft_term()");
+  CHECK(first("script: [kill: one(observers)]", Depth::state).empty());
+  CHECK(first("script: [kill: one(observers)]", Depth::protocol) == "s:1:10 observers");
+}
+
+TEST_CASE("a short target is refused where it can mean nothing to a script") {
+  CHECK(parse_scenario("script: [kill: all - n3]", "s").has_value());
+  for (const std::string step : {"kill: all - n4", "kill: n0", "kill: harness", "kill: same(a)", "wait: leader"})
+    CHECK_MESSAGE(!parse_scenario("script: [" + step + "]", "s").has_value(), step);
+}
+
 TEST_CASE("a fault in a script is checked as in a plan") {
   const auto refusal = [](const std::string& step) {
     const auto read = parse_scenario("script: [" + step + "]", "s");

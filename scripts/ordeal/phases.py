@@ -70,7 +70,9 @@ def _spawn_client(trial, host: str, name: str, words: list[str]) -> None:
             str(trial.folder / "history"), "--host", host]
     if trial.spec.script and name == host:
         (folder / ORDERS).touch()
-        argv += ["--orders", str(folder / ORDERS), "--state", str(folder / STATE)]
+        argv += ["--orders", str(folder / ORDERS)]
+    if trial.spec.needs_states and name == host:
+        argv += ["--state", str(folder / STATE)]
     suffix = "" if name == host else f"-{name}"
     trial.nemesis.call("spawn", id=name, kind="client", host=host, argv=argv, cwd=str(folder), env=trial.client_environment if name == host else {},
                       stdout=str(folder / f"out{suffix}.log"), stderr=str(folder / f"err{suffix}.log"))
@@ -97,6 +99,11 @@ def _read_back(trial) -> None:
     trial.read_back = rows[-1]
 
 
+def _states(trial) -> list[str]:
+    hosts = (trial.folder / "clients" / host for host in (*trial.hosts, *trial.script_hosts))
+    return [str(folder / STATE) for folder in (*hosts, *(trace.parent for trace in trial.target.trace_files(trial.folder)))]
+
+
 def _start_script(trial):
     """A script begins together with its clients. Returns the reply that comes at its end."""
     script, hosts = trial.spec.script, [*trial.hosts, *trial.script_hosts]
@@ -106,8 +113,7 @@ def _start_script(trial):
     trial.wait_for(lambda: '"started"' in (folders["c1"] / "out.log").read_text(errors="replace"),
                    trial.target.connect_s + clients.start_s(trial.spec.client), "drive", "waiting for the clients")
     _read_back(trial)
-    states = [str(folder / STATE) for folder in (*folders.values(), *(trace.parent for trace in trial.target.trace_files(trial.folder)))]
-    return trial.nemesis.send("script.play", scenario=script["text"], origin=script["origin"], states=states, patience=trial.target.patience,
+    return trial.nemesis.send("script.play", scenario=script["text"], origin=script["origin"], states=_states(trial), patience=trial.target.patience,
                               orders={host: str(folder / ORDERS) for host, folder in folders.items()})
 
 
@@ -132,7 +138,8 @@ def _start_plan(trial) -> None:
                           f"{trial.shown('clients', late[0], 'err.log')}", detail=last_lines(trial.folder / "clients" / late[0] / "err.log"))
     _read_back(trial)
     try:
-        trial.nemesis.call("plan.start", plan=trial.spec.plan_text, seed=trial.spec.seed, time=f"{round(trial.spec.time_s * 1000)}ms")
+        trial.nemesis.call("plan.start", plan=trial.spec.plan_text, seed=trial.spec.seed, time=f"{round(trial.spec.time_s * 1000)}ms",
+                           states=_states(trial) if trial.spec.needs_states else [])
     except Refused as refused:
         raise usage(f"plan {trial.spec.plan_name}: {refused}", "docs/formats/plan.md shows the form") from refused
 
@@ -163,6 +170,8 @@ def heal(trial) -> None:
     reply = trial.wait_while(trial.nemesis.send("script.stop" if trial.spec.script else "plan.stop"), "heal", "healing what is still active", patience + 10)
     trial.unmet += reply.get("unproven", [])
     trial.summary = reply.get("summary") or {}
+    if "mistake" in trial.summary:
+        raise OrdealError(trial.summary["mistake"], "docs/formats/scenario.md says what each function takes")
     (trial.folder / "resolved-plan.json").write_text(json.dumps(reply.get("plan") or {}, indent=2) + "\n")
     left_down = any((step.get("params") or {}).get("restart") is False for step in (reply.get("plan") or {}).get("steps", []))
     began = time.monotonic()

@@ -45,10 +45,16 @@ class Spec:
     settings: dict[str, Any] = field(default_factory=dict)  # --set, Kafka's names
     workload_extra: dict[str, Any] = field(default_factory=dict)  # fields of the plan's workload that have no option
     script: dict[str, Any] = field(default_factory=dict)  # of a scenario, in place of the plan's steps (scenarios.py)
+    conditions: bool = False  # a step of the plan waits for one
     keep: bool = False
     fail_fast: bool = False  # the driving ends with the first thing that is certainly wrong
     out: str | None = None
     command: str = ""
+
+    @property
+    def needs_states(self) -> bool:
+        """Whether conditions are asked, for which brokers and clients have to tell their state."""
+        return bool(self.script) or self.conditions
 
     @property
     def client_mutations(self) -> list[str]:

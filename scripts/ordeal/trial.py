@@ -80,7 +80,7 @@ class Trial:
         s = self.spec
         (self.folder / "history").mkdir()
         (self.folder / "plan.yaml").write_text(s.plan_text)
-        _check_plan(self.folder / "plan.yaml", s.plan_name)
+        _check_plan(self.folder / "plan.yaml", s.plan_name, watched=not self.target.traces)
         _check_possible(s, self.target)
         self.target.prepare(self.folder)
         for i in range(1, s.clients + len(self.script_hosts) + 1):
@@ -179,8 +179,8 @@ class Trial:
         return paths.shown(self.folder.joinpath(*parts))
 
 
-def _check_plan(path: Path, name: str) -> None:
-    done = subprocess.run([str(paths.binary("ordeal-nemesis")), "--check-plan", str(path)], capture_output=True, text=True)
+def _check_plan(path: Path, name: str, watched: bool) -> None:
+    done = subprocess.run([str(paths.binary("ordeal-nemesis")), "--check-plan", str(path), *(["--watched"] if watched else [])], capture_output=True, text=True)
     if done.returncode != 0:
         raise refused(f"plan {name}", done.returncode, done.stdout + done.stderr)
 
@@ -189,6 +189,8 @@ def _check_possible(spec: Spec, target) -> None:
     """What the fault injector can do, but not to these brokers."""
     import yaml
 
+    if spec.conditions and not target.plays_scenarios():
+        raise usage(f"plan {spec.plan_name}: a condition needs brokers that the trial starts and can look at, which {target.title} has not", "wait for an event, or --target ordeal or kafka")
     for verb in sorted(_verbs(yaml.safe_load(spec.plan_text)).union(spec.script.get("faults", ())) & set(target.impossible)):
         raise usage(f"plan {spec.plan_name}: {verb} cannot be had with {target.title}: {target.impossible[verb]}", "another plan, or another --target")
 

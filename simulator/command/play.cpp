@@ -6,7 +6,7 @@
 #include <chrono>
 #include <ctime>
 
-#include "simulator/scripts/sim_stage.h"
+#include "simulator/scripts/play_script.h"
 #include "simulator/trial/sim_setup.h"
 
 namespace ordeal::sim {

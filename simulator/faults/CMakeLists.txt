@@ -1,1 +1,1 @@
-ordeal_library(ordeal_sim_faults ordeal_sim_lib ordeal_plan)
+ordeal_library(ordeal_sim_faults ordeal_sim_lib ordeal_scenario)

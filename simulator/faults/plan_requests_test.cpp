@@ -3,7 +3,7 @@
 
 #include "broker/meta/control.pb.h"
 #include "faults/plan/draw.h"
-#include "simulator/faults/plan_runner.h"
+#include "simulator/faults/bare_stage_test.h"
 
 namespace ordeal::sim {
 namespace {
@@ -44,13 +44,12 @@ struct Fixture {
     }
     auto plan = plan::parse_plan(text, "test");
     REQUIRE_MESSAGE(plan.has_value(), plan.error().text);
-    runner = std::make_unique<PlanRunner>(
-        world, plan::draw(*plan, 1, 30s), std::vector<std::string>{}, [](NodeId) {}, std::move(hands));
-    runner->start();
+    stage = std::make_unique<BareStage>(world, std::vector<std::string>{}, [](NodeId) {}, std::move(hands));
+    stage->player.start(plan::draw(*plan, 1, 30s));
     world.run_for(20s);
   }
   World world;
-  std::unique_ptr<PlanRunner> runner;
+  std::unique_ptr<BareStage> stage;
   std::vector<NodeId> voters{1, 2, 3};
   std::vector<meta::ControllerRequest> asked;
   std::vector<NodeId> asker;
@@ -64,7 +63,7 @@ TEST_CASE("an election is asked for by the partition that roles speak of") {
   REQUIRE(test.asked[0].elect_leaders().partitions().size() == 1);
   CHECK(test.asked[0].elect_leaders().partitions()[0].topic() == "t");
   CHECK(test.asker[0] == 3);
-  CHECK(test.runner->verified_faults() == 1);
+  CHECK(test.stage->verified_faults() == 1);
 }
 
 TEST_CASE("voters are added who do not vote, and never removed below three") {
@@ -76,8 +75,8 @@ TEST_CASE("voters are added who do not vote, and never removed below three") {
   CHECK(!test.asked[0].alter_voters().remove());
   CHECK(test.asked[0].alter_voters().host() == "10.77.0.14");
   CHECK(test.asked[0].alter_voters().port() == 9094);
-  CHECK(test.runner->verified_faults() == 1);
-  CHECK(test.runner->events().back().event == "fault.missed");
+  CHECK(test.stage->verified_faults() == 1);
+  CHECK(test.stage->events().back().event == "fault.missed");
 }
 
 TEST_CASE("producers rest as long as any step wants it") {
@@ -102,8 +101,8 @@ TEST_CASE("topic settings are as before at the heal, or the default again") {
 
 TEST_CASE("a world that nobody can be asked in lets these steps miss") {
   Fixture test("steps: [{when: 1s, do: clients.pause, hold: 1s}, {when: 2s, do: partition.elect, hold: 0s}]", false);
-  CHECK(test.runner->verified_faults() == 0);
-  CHECK(test.runner->done());
+  CHECK(test.stage->verified_faults() == 0);
+  CHECK(test.stage->player.done());
 }
 
 }  // namespace

@@ -23,7 +23,7 @@
 #include "broker/mutation/mutation.h"
 #include "broker/server/broker.h"
 #include "broker/simulated/sim_world.h"
-#include "simulator/faults/plan_runner.h"
+#include "simulator/faults/fault_stage.h"
 #include "simulator/invariants/invariants.h"
 
 namespace ordeal::sim {

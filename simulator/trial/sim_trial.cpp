@@ -7,6 +7,7 @@
 #include "broker/base/check.h"
 #include "broker/meta/control.pb.h"
 #include "simulator/trial/sim_setup.h"
+#include "simulator/trial/sim_stage.h"
 #include "simulator/trial/sim_trial_parts.h"
 
 namespace ordeal::sim {
@@ -171,8 +172,8 @@ void Trial::watch_files() {
 void Trial::count_operations() {
   world().at(world().now() + 50ms, [this] {
     if (!watching_) return;
-    for (const std::uint64_t done = progress_.ok + progress_.fail + progress_.info; counted_ < done; ++counted_)
-      runner_->operation_completed();
+    for (const std::uint64_t done = progress_.ok + progress_.fail + progress_.info; counted_ < done;)
+      player_->operations(static_cast<std::int64_t>(++counted_));
     count_operations();
   });
 }
@@ -218,18 +219,32 @@ PlanHands Trial::hands() {
   return hands;
 }
 
+void Trial::set_stage(const std::vector<std::string>& client_hosts, std::optional<mutation::Bug> bug,
+                      std::function<void(NodeId)> stop) {
+  ORDEAL_CHECK(stage_ == nullptr, "one plan or script a trial");
+  stage_ = std::make_unique<SimStage>(*this, bug, client_hosts, std::move(stop), hands());
+  player_ = std::make_unique<scenario::Player>(*stage_);
+}
+
+Status Trial::play(const scenario::Scenario& scenario) {
+  std::vector<std::string> hosts(1 + scenario::clients_of(scenario.script).size());
+  for (int number = 0; std::string& host : hosts) host = client_host(++number);
+  set_stage(hosts, mutation::find_bug(scenario.bug), [this](NodeId node) { cluster_->stop(node); });
+  return player_->play(scenario);
+}
+
 void Trial::drive(plan::Plan drawn, Duration time) {
-  ORDEAL_CHECK(runner_ == nullptr, "one plan a trial");
   evidence_.effective =
       effective_settings({.cluster = options_.cluster, .workload = with_settings_of(drawn, workload_)});
   cluster_->invariants().promise(promises_of(evidence_.effective));
   std::vector<std::string> hosts{client_host(1)};
   for (const std::string& host : workers_ ? workers_->hosts() : std::vector<std::string>{}) hosts.push_back(host);
-  runner_ = std::make_unique<PlanRunner>(
-      world(), std::move(drawn), std::move(hosts),
-      [this](NodeId node) { cluster_->stop(node); }, hands());
+  const std::vector<mutation::Bug>& bugs = options_.cluster.mutations;
+  set_stage(hosts, bugs.empty() ? std::nullopt : std::optional(bugs.front()), [this](NodeId node) {
+    if (world().state(node) == NodeState::running) cluster_->stop(node);
+  });
   count_operations();
-  runner_->start();
+  player_->start(std::move(drawn));
   world().run_for(time);
 }
 
@@ -267,6 +282,7 @@ TrialResult Trial::run(TrialOptions options, plan::Plan drawn, Duration time) {
     }
     trial.start_clients();
     trial.drive(std::move(drawn), time);
+    if (const Status& sound = trial.player_->mistake(); !sound) return trial.give_up(sound.error().text);
     return trial.finish();
   });
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "checker/verdict/check.h"
+#include "faults/scenario/player.h"
 #include "simulator/trial/liveness.h"
 #include "simulator/trial/sim_cluster.h"
 #include "workloads/program/modest.h"
@@ -98,6 +99,7 @@ class Trial {
   Status prepare();                             // nodes serve, topics exist with full ISRs
   void start_clients();                         // records flow from now on
   void drive(plan::Plan drawn, Duration time);  // under a drawn plan
+  Status play(const scenario::Scenario& scenario);  // its script, instead
   void drive(Duration time) { world().run_for(time); }
   TrialResult finish();  // heal, converge, outcomes, audit, verdict
 
@@ -110,6 +112,9 @@ class Trial {
 
  private:
   PlanHands hands();
+  void set_stage(const std::vector<std::string>& client_hosts, std::optional<mutation::Bug> bug, std::function<void(NodeId)> stop);
+  const plan::Plan* plan() const { return player_ ? player_->plan() : nullptr; }
+  std::vector<FaultEvent> fault_events() const;
   void watch_files();
   void count_operations();
   void end_faults();
@@ -138,7 +143,8 @@ class Trial {
   workload::Progress progress_;
   TrialResult result_;
   Evidence evidence_;
-  std::unique_ptr<PlanRunner> runner_;
+  std::unique_ptr<FaultStage> stage_;
+  std::unique_ptr<scenario::Player> player_;
   std::unique_ptr<SimCluster> cluster_;
   env::Env* client_ = nullptr;
   std::unique_ptr<workload::EnvDriver> driver_;

@@ -17,28 +17,22 @@ env::Task<> hold_differences(server::Coordinators* coordinators, std::shared_ptr
   *out = std::move(found);
 }
 
-// Of the plan, if there is one, and of the script.
-template <class Runner, class Cluster, class Is>
-bool any_fault(const Runner& runner, const Cluster& cluster, Is is) {
-  return (runner && std::ranges::any_of(runner->events(), is)) || std::ranges::any_of(cluster->faults(), is);
-}
-
 }  // namespace
 
 // A voter that lost its disk votes again only when all the others have followed its leader since.
 bool Trial::any_wiped() const {
   const auto wiped = [](const FaultEvent& event) { return event.kind == "node.amnesia" || event.kind == "disk.wipe"; };
-  return any_fault(runner_, cluster_, wiped);
+  return std::ranges::any_of(fault_events(), wiped);
 }
 
 bool Trial::any_disk_damaged() const {
   const auto damaged = [](const FaultEvent& event) {
     return event.kind.starts_with("disk.") || event.kind == "node.amnesia" || event.kind == "node.rollback";
   };
-  return any_fault(runner_, cluster_, damaged);
+  return std::ranges::any_of(fault_events(), damaged);
 }
 
-// What a coordinator holds is what its log says, however it came to lead [37].
+// What a coordinator holds is what its log says, however it came to lead.
 void Trial::compare_coordinators() {
   constexpr Duration kBound = 30s;
   const meta::ImagePtr image = cluster_->newest_image();
@@ -54,7 +48,7 @@ void Trial::compare_coordinators() {
   }
 }
 
-// The auditor has waited for longer than transactions last, so readers of committed data come to every end by now [32].
+// The auditor has waited for longer than transactions last, so readers of committed data come to every end by now.
 // What an unclean election took from a partition its leader makes up for (KIP-704); what a coordinator lost nobody does.
 void Trial::demand_stable_ends() {
   const auto set_to = [&](const char* key, const char* value) {

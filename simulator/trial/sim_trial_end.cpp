@@ -50,11 +50,11 @@ checker::FaultEvent to_checker(const FaultEvent& event) {
 }  // namespace
 
 void Trial::end_faults() {
-  if (runner_) {
-    runner_->finish();
+  if (plan() != nullptr) {
+    player_->finish();
     world().run_for(kLateStrikes);
     if (options_.core_first) demand_of_core();
-    runner_->revive();
+    stage_->revive();
   }
   cluster_->heal_all();
   for (const NodeId id : world().nodes())
@@ -162,7 +162,7 @@ checker::Context Trial::context() const {
   context.settings = *settings;
   for (const FaultEvent& event : result_.events) context.faults.push_back(to_checker(event));
   for (const TraceEvent& event : cluster_->world().trace().events()) context.traces.push_back(to_checker(event));
-  if (runner_) context.min_faults = static_cast<std::uint64_t>(std::max<std::int64_t>(0, runner_->plan().min_faults));
+  if (plan() != nullptr) context.min_faults = static_cast<std::uint64_t>(std::max<std::int64_t>(0, plan()->min_faults));
   context.nodes = cluster_->world().nodes();
   return context;
 }
@@ -178,11 +178,16 @@ void Trial::judge() {
     result_.trouble = "the checker refused the history: " + verdict.error().to_string();
 }
 
+std::vector<FaultEvent> Trial::fault_events() const {
+  std::vector<FaultEvent> events = cluster_->faults();
+  if (stage_) events.insert(events.end(), stage_->events().begin(), stage_->events().end());
+  return events;
+}
+
 // What is common to every end: what the world says of itself.
 void Trial::close_books() {
   for (const std::string& why : cluster_->fatals()) result_.violations.push_back({"Fatal", why, world().now()});
-  result_.events = cluster_->faults();
-  if (runner_) result_.events.insert(result_.events.end(), runner_->events().begin(), runner_->events().end());
+  result_.events = fault_events();
   evidence_.context = context();
   const std::vector<Violation>& broken = cluster_->invariants().violations();
   result_.violations.insert(result_.violations.end(), broken.begin(), broken.end());
@@ -207,7 +212,7 @@ void Trial::keep_evidence() {
   world().network().on_message({});
   if (!options_.keep_evidence && result_.outcome() == checker::Outcome::pass) return;
   evidence_.traces = world().trace().events();
-  if (runner_) evidence_.plan = runner_->plan();
+  if (plan() != nullptr) evidence_.plan = *plan();
   evidence_.workload = workload_;
   if (options_.cluster.log_draws) evidence_.draws = world().draws();
   result_.evidence = std::make_shared<const Evidence>(std::move(evidence_));

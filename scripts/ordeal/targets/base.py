@@ -29,7 +29,7 @@ class Target:
     traces = True  # its brokers write trace.jsonl; otherwise a watcher does
     tells_settings = False  # it serves DescribeConfigs for certain; a trial of another goes on if the answer cannot be had
     impossible: dict[str, str] = {}  # verbs that the real world can do but not with this target, and why
-    tells_state = False  # its brokers write state.jsonl beside their trace, when a script is played
+    tells_state = False  # its brokers write state.jsonl beside their trace, when conditions are asked
     patience = 4  # a script waits so many times as long as it says: its times are those of our broker
     start_s = 30  # for a node to serve
     connect_s = 30  # for every client host to complete a first write
@@ -48,7 +48,7 @@ class Target:
         return cls.controlled and (cls.tells_state or not cls.traces)
 
     def state_words(self, folder: Path) -> list[str]:
-        return ["--state", str(folder / STATE)] if self.spec.script else []
+        return ["--state", str(folder / STATE)] if self.spec.needs_states else []
 
     def make_ready(self, terminal: Terminal) -> None:
         """Before the run's folder exists: what must be there (a download, an interpreter). Says what takes long."""

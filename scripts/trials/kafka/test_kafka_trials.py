@@ -68,3 +68,9 @@ def test_the_native_client_speaks_with_kafka(tmp_path):
 def test_a_script_is_played_on_kafka(tmp_path):
     done = ordeal(tmp_path, "run", "--target", "kafka", "--scenario", str(ROOT / "scripts/trials/every_world.yaml"))
     assert done.returncode == 0, told(done)
+
+
+@pytest.mark.long
+def test_a_plan_waits_for_conditions_on_kafka(tmp_path):
+    done = ordeal(tmp_path, "run", "--target", "kafka", "--plan", str(ROOT / "scripts/trials/conditions.yaml"), "--time", "25s")
+    assert done.returncode == 0, told(done)

@@ -26,6 +26,14 @@ def test_one_script_is_played_in_both_worlds(tmp_path, client):
     assert row(verdict(tmp_path), "lost-commit")["status"] == "held"
 
 
+def test_a_plan_waits_for_conditions(tmp_path):
+    done = ordeal(tmp_path, "run", "--plan", str(ROOT / "scripts/trials/conditions.yaml"))
+    assert done.returncode == 0, told(done)
+    acted = [(one["event"], one["id"]) for one in events(tmp_path) if one["event"] in ("fault.begin", "fault.heal")]
+    assert [step for event, step in acted if event == "fault.begin"] == ["cut", "out", "pause"]
+    assert acted.index(("fault.heal", "cut")) < acted.index(("fault.begin", "pause"))
+
+
 def test_a_known_bug_shows_by_its_script(tmp_path):
     done = ordeal(tmp_path, "corpus", "--real", "--bug", "fetch.lso_inclusive", "--json")
     real = json.loads(done.stdout)["real"]
@@ -53,6 +61,7 @@ def test_a_script_that_does_not_end_is_unknown_also_when_judged_or_played_again(
         ("script: [power_cut: n1, wait: ran() > 0]", [], 64, "needs node.power_cut, ran()"),
         ("script: [wait: raft_term(n1) > 1]", ["--target", "kafka"], 64, "mine.yaml:1:10: raft_term(): only Ordeal's own broker tells it"),
         ("plan: {steps: [{do: disk.stall, on: n1}]}", [], 64, "disk.stall: real disks"),
+        ("plan: {steps: [{do: proc.kill, on: n1, when: {condition: ran() > 0}}]}", [], 64, "step s1: ran(): only a simulated world"),
         ("script: [kil: n1]", [], 64, "mine.yaml:1:10"),
         ("workload: {rat: 1}", [], 64, "rat"),
         ("script: [run: 1s]", ["--nodes", "5"], 64, "--nodes: the scenario decides"),
@@ -65,6 +74,16 @@ def test_what_cannot_be_played_is_named_and_gets_no_verdict(tmp_path, text, more
     assert done.returncode == code and said in done.stdout + done.stderr, told(done)
     assert not list(tmp_path.glob("*/verdict.json"))
     assert code == 3 or not list(tmp_path.glob("*/faults.jsonl"))
+
+
+@pytest.mark.parametrize(
+    ("target", "said"),
+    [("kafka", "step s1: elr(): only Ordeal's own broker tells it"), ("compose", "a condition needs brokers that the trial starts")],
+)
+def test_a_plan_whose_condition_cannot_be_seen_is_refused(tmp_path, target, said):
+    (tmp_path / "mine.yaml").write_text("steps: [{do: proc.kill, on: n1, until: {condition: size(elr(t/0)) > 0}}]")
+    done = ordeal(tmp_path, "run", "--plan", str(tmp_path / "mine.yaml"), "--target", target)
+    assert done.returncode == 64 and said in done.stdout + done.stderr and not list(tmp_path.glob("*/faults.jsonl")), told(done)
 
 
 @pytest.mark.long

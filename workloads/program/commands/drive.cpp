@@ -132,7 +132,7 @@ int run_clients(const Arguments& arguments, workload::LogConfig config, int sign
   if (const Status started = driver.start(); !started) return harness_failure(started.error());
   const Status opened = world.call([&]() -> Status {
     ORDEAL_TRY(env_driver.open(scripted));
-    if (scripted) ORDEAL_TRY(orders.start());
+    if (scripted || !arguments.state.empty()) ORDEAL_TRY(orders.start());
     env_driver.start();
     return {};
   });

@@ -29,7 +29,8 @@ Orders::Orders(env::Env& env, const Arguments& arguments, const workload::LogCon
       tasks_(env.scheduler) {}
 
 Status Orders::start() {
-  if (!orders_) return fail(Errc::not_found, "--orders " + arguments_.orders + ": cannot be read");
+  if (!orders_ && !arguments_.orders.empty())
+    return fail(Errc::not_found, "--orders " + arguments_.orders + ": cannot be read");
   tasks_.spawn(follow(), "orders");
   return {};
 }

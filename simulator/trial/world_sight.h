@@ -1,4 +1,4 @@
-// What a script's expressions see: the simulated cluster and its clients, looked at without disturbing anything.
+// What expressions see: the simulated cluster and its clients, looked at without disturbing anything.
 #pragma once
 
 #include <map>
@@ -7,19 +7,20 @@
 #include <utility>
 #include <vector>
 
-#include "faults/scenario/stage.h"
+#include "simulator/faults/fault_stage.h"
 #include "simulator/trial/sim_trial.h"
 
 namespace ordeal::sim {
 
-class WorldSight : public scenario::Stage {
+class WorldSight : public FaultStage {
  public:
   // Counts trace events from now on. `bug`: what ran() tells of.
-  WorldSight(Trial& trial, std::optional<mutation::Bug> bug);
+  WorldSight(Trial& trial, std::optional<mutation::Bug> bug, const std::vector<std::string>& client_hosts,
+             std::function<void(NodeId)> stop, PlanHands hands);
 
   Result<plan::Value> ask(std::string_view function, std::span<const plan::Value> arguments) const override;
   Result<plan::Value> count(const std::string& kind,
-                                const std::vector<std::pair<std::string, plan::Value>>& fields) const override;
+                            const std::vector<std::pair<std::string, plan::Value>>& fields) const override;
 
  protected:
   Trial& trial_;

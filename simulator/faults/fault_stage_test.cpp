@@ -1,9 +1,8 @@
-#include "simulator/faults/plan_runner.h"
-
 #include <doctest/doctest.h>
 
 #include "broker/env/sync.h"
 #include "faults/plan/draw.h"
+#include "simulator/faults/bare_stage_test.h"
 
 namespace ordeal::sim {
 namespace {
@@ -43,18 +42,18 @@ struct PlanFixture {
                      [](NodeContext& context) { return std::make_shared<PlanSpeaker>(context); });
     }
     world.add_client("10.77.0.101");
-    runner = std::make_unique<PlanRunner>(world, plan::draw(parsed(text), seed, 30s),
-                                          std::vector<std::string>{"10.77.0.101"}, [this](NodeId id) {
-                                            ++stops;
-                                            if (stoppable) world.kill(id);
-                                          });
+    const auto stop = [this](NodeId id) {
+      ++stops;
+      if (stoppable) world.kill(id);
+    };
+    stage = std::make_unique<BareStage>(world, std::vector<std::string>{"10.77.0.101"}, stop, PlanHands{});
     for (NodeId id = 1; id <= 3; ++id) world.start(id);
     world.run_for(1s);
-    runner->start();
+    stage->player.start(plan::draw(parsed(text), seed, 30s));
   }
-  std::string story() const {
+  [[nodiscard]] std::string story() const {
     std::string text;
-    for (const FaultEvent& event : runner->events()) {
+    for (const FaultEvent& event : stage->events()) {
       text += event.event.substr(6) + "(" + event.step;
       for (const std::string& target : event.targets) text += " " + target;
       text += event.verified ? ") " : " unverified) ";
@@ -62,7 +61,7 @@ struct PlanFixture {
     return text;
   }
   World world;
-  std::unique_ptr<PlanRunner> runner;
+  std::unique_ptr<BareStage> stage;
   int stops = 0;
   bool stoppable = true;
 };
@@ -73,14 +72,14 @@ TEST_CASE("a kill aims at the leader, and its heal is the node saying that it is
   PlanFixture test("name: k\nsteps: [{id: a, when: 1s, do: proc.kill, on: leader(t/0), hold: 2s}]");
   test.world.run_for(1500ms);
   CHECK(test.world.state(2) == NodeState::down);
-  CHECK(test.runner->view().killed == std::set<std::string>{"n2"});
+  CHECK(test.stage->view().killed == std::set<std::string>{"n2"});
   test.world.run_for(1600ms);
   CHECK(test.world.state(2) == NodeState::running);
   CHECK(test.story() == "resolve(a n2) begin(a n2) ");
   test.world.run_for(1s);
   CHECK(test.story() == "resolve(a n2) begin(a n2) heal(a n2) ");
-  CHECK(test.runner->done());
-  CHECK(test.runner->verified_faults() == 1);
+  CHECK(test.stage->player.done());
+  CHECK(test.stage->verified_faults() == 1);
 }
 
 TEST_CASE("a link cut by listener stands until its time is over") {
@@ -116,10 +115,10 @@ TEST_CASE("a node that does not stop in time is ended by force") {
   PlanFixture test("name: f\nsteps: [{id: a, when: 1s, do: proc.restart, on: n1, params: {timeout: 3s}}]");
   test.stoppable = false;
   test.world.run_for(2s);
-  CHECK(test.runner->events().size() == 1);
+  CHECK(test.stage->events().size() == 1);
   test.world.run_for(5s);
-  REQUIRE(test.runner->events().size() == 3);
-  CHECK(test.runner->events()[1].evidence.find("force") != std::string::npos);
+  REQUIRE(test.stage->events().size() == 3);
+  CHECK(test.stage->events()[1].evidence.find("force") != std::string::npos);
 }
 
 TEST_CASE("a role nobody holds is a miss, operations trigger, and finish heals what is held") {
@@ -128,29 +127,29 @@ TEST_CASE("a role nobody holds is a miss, operations trigger, and finish heals w
       "{id: b, when: {operations: 3}, do: net.partition, on: controller}]");
   test.world.run_for(2s);
   CHECK(test.story() == "missed(a unverified) ");
-  for (int i = 0; i < 3; ++i) test.runner->operation_completed();
+  for (int i = 1; i <= 3; ++i) test.stage->player.operations(i);
   test.world.run_for(1ms);
   CHECK(test.world.network().is_cut("10.77.0.11", "10.77.0.13", 0));
   CHECK(test.world.network().is_cut("10.77.0.101", "10.77.0.11", 0));
-  test.runner->finish();
+  test.stage->player.finish();
   test.world.run_for(1ms);
   CHECK_FALSE(test.world.network().is_cut("10.77.0.11", "10.77.0.13", 0));
-  CHECK(test.runner->done());
+  CHECK(test.stage->player.done());
 }
 
 TEST_CASE("a built-in plan runs, the same way for the same seed") {
   std::string stories[2];
   std::uint64_t digests[2];
   for (int i = 0; i < 2; ++i) {
-    PlanFixture test(*plan::builtin_plan_text("mixed"), 7);
+    PlanFixture test(plan::builtin_plan_text("mixed").value_or(""), 7);
     test.world.run_for(30s);
-    test.runner->finish();
-    test.runner->revive();
+    test.stage->player.finish();
+    test.stage->revive();
     test.world.run_for(2s);
     stories[i] = test.story();
     digests[i] = test.world.digest();
-    CHECK(test.runner->verified_faults() > 1);
-    CHECK(test.runner->view().killed.empty());
+    CHECK(test.stage->verified_faults() > 1);
+    CHECK(test.stage->view().killed.empty());
   }
   CHECK(stories[0] == stories[1]);
   CHECK(digests[0] == digests[1]);
@@ -179,7 +178,7 @@ TEST_CASE("faults on links and messages stand while they hold, and end with thei
   CHECK_FALSE(network.refuses("10.77.0.11", 9093));
   test.world.run_for(3s);
   CHECK(standing() == std::vector<bool>(6, false));
-  CHECK(test.runner->verified_faults() == 5);
+  CHECK(test.stage->verified_faults() == 5);
   CHECK(test.story().find("missed(f n1 n2 unverified)") != std::string::npos);  // there was no connection to forget
 }
 
@@ -205,8 +204,8 @@ TEST_CASE("faults on disks and clocks stand while they hold, and a node that end
   CHECK(test.world.incarnation(1) == 2);
   CHECK(test.world.wall_offset(3) == 0s);
   CHECK(test.world.clock_drift(3) == 0);
-  CHECK(test.runner->verified_faults() == 4);
-  CHECK(test.runner->done());
+  CHECK(test.stage->verified_faults() == 4);
+  CHECK(test.stage->player.done());
 }
 
 TEST_CASE("damage stays within what the plan declares") {

@@ -1,4 +1,4 @@
-#include "simulator/scripts/world_sight.h"
+#include "simulator/trial/world_sight.h"
 
 #include <fmt/format.h>
 
@@ -18,7 +18,7 @@ Value set_of(const Container& nodes) {
   return Value::nodes(Nodes(nodes.begin(), nodes.end()));
 }
 
-bool matches(const TraceEvent& event, const std::string& field, const Value& wanted) {
+bool has_field(const TraceEvent& event, const std::string& field, const Value& wanted) {
   const auto* number = std::get_if<std::int64_t>(&wanted.is);
   if (field == "n") return number != nullptr && event.node == *number;
   if (number != nullptr) return event.number(field) == *number;
@@ -28,8 +28,12 @@ bool matches(const TraceEvent& event, const std::string& field, const Value& wan
 
 }  // namespace
 
-WorldSight::WorldSight(Trial& trial, std::optional<mutation::Bug> bug)
-    : trial_(trial), bug_(bug), began_(trial.world().trace().events().size()) {}
+WorldSight::WorldSight(Trial& trial, std::optional<mutation::Bug> bug, const std::vector<std::string>& client_hosts,
+                       std::function<void(NodeId)> stop, PlanHands hands)
+    : FaultStage(trial.world(), client_hosts, std::move(stop), std::move(hands)),
+      trial_(trial),
+      bug_(bug),
+      began_(trial.world().trace().events().size()) {}
 
 Result<Value> WorldSight::ask(std::string_view function, std::span<const Value> arguments) const {
   std::optional<Value> answer;
@@ -131,7 +135,7 @@ Result<Value> WorldSight::count(const std::string& kind,
   for (; counted.next < events.size(); ++counted.next) {
     const TraceEvent& event = events[counted.next];
     const bool fits = event.kind == kind && std::ranges::all_of(fields, [&](const auto& field) {
-                        return matches(event, field.first, field.second);
+                        return has_field(event, field.first, field.second);
                       });
     counted.found += fits ? 1 : 0;
   }

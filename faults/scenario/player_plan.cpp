@@ -1,0 +1,77 @@
+// Plays the steps of a plan side by side: tells the conductor what happens, and cues the steps that it finds due.
+#include "broker/base/check.h"
+#include "faults/scenario/player.h"
+
+namespace ordeal::scenario {
+namespace {
+
+constexpr Duration kConditionsEvery = 5ms;
+
+}  // namespace
+
+void Player::start(plan::Plan drawn, std::size_t written) {
+  ORDEAL_CHECK(!conductor_, "one plan a player");
+  conductor_ = std::make_unique<plan::Conductor>(std::move(drawn));
+  written_ = written;
+  zero_ = stage_.now();
+  stage_.on_event = [this](const TraceEvent& event) { observe(event); };
+  perform(conductor_->advance(elapsed()));
+  watch_conditions();
+}
+
+void Player::operations(std::int64_t completed) { perform(conductor_->operations(elapsed(), completed)); }
+
+void Player::finish() { perform(conductor_->finish()); }
+
+// May be called inside the emitting node's step: what follows from the event happens between steps.
+void Player::observe(const TraceEvent& event) {
+  const std::vector<plan::Action> actions = conductor_->observe(elapsed(), event);
+  if (actions.empty()) return arm();
+  stage_.at(stage_.now(), [this, actions] { perform(actions); });
+}
+
+void Player::watch_conditions() {
+  if (!conductor_->has_conditions()) return;
+  const auto holds = [this](const std::string& condition) {
+    const Result<bool> found = truth(condition);
+    if (!found && found.error().code != Errc::not_found) mistake_ = fail(found.error().at("condition " + condition));
+    return found.value_or(false);
+  };
+  const std::optional<Duration> deadline = conductor_->next_deadline();
+  const std::vector<plan::Action> actions = conductor_->look(elapsed(), holds);
+  if (!actions.empty() || conductor_->next_deadline() != deadline) perform(actions);
+  stage_.at(stage_.now() + kConditionsEvery, [this] { watch_conditions(); });
+}
+
+void Player::perform(const std::vector<plan::Action>& actions) {
+  for (const plan::Action& action : actions) {
+    if (action.kind == plan::Action::Kind::begin) {
+      stage_.begin_and_prove(cue(action.step));
+    } else {
+      stage_.heal_and_prove(cue(action.step));
+    }
+  }
+  arm();
+}
+
+// One wake-up for the conductor's next deadline; superfluous ones find nothing due.
+void Player::arm() {
+  const std::optional<Duration> next = conductor_->next_deadline();
+  if (!next) return;
+  stage_.at(zero_ + *next, [this, due = *next] {
+    if (conductor_->next_deadline() == due) perform(conductor_->advance(elapsed()));
+  });
+}
+
+Cue Player::cue(std::size_t index) {
+  plan::Step& step = conductor_->plan().steps[index];
+  return {.plan = conductor_->plan(),
+          .step = step,
+          .drawn = index >= written_ && step.of.empty(),
+          .events = {.resolved = [&step](const plan::Resolution& resolution) { step.resolved = resolution; },
+                     .begun = [this, index] { perform(conductor_->began(elapsed(), index)); },
+                     .gave_up = [this, index] { perform(conductor_->gave_up(elapsed(), index)); },
+                     .healed = [this, index] { perform(conductor_->healed(elapsed(), index)); }}};
+}
+
+}  // namespace ordeal::scenario

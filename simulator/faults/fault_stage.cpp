@@ -1,0 +1,193 @@
+// Acts on a simulated world for the steps of a plan, and waits until the world shows it.
+#include "simulator/faults/fault_stage.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "faults/plan/targets.h"
+
+namespace ordeal::sim {
+namespace {
+
+constexpr Duration kPoll{5'000'000};
+
+}  // namespace
+
+std::string FaultEvent::to_json() const {
+  nlohmann::ordered_json line;
+  line["t"] = at.time_since_epoch().count();
+  line["event"] = event;
+  if (!step.empty()) line["id"] = step;
+  if (!kind.empty()) line["kind"] = kind;
+  if (!targets.empty()) line["targets"] = targets;
+  line["verified"] = verified;
+  if (!evidence.empty()) line["evidence"] = evidence;
+  return line.dump();
+}
+
+FaultStage::FaultStage(World& world, const std::vector<std::string>& client_hosts, std::function<void(NodeId)> stop,
+                       PlanHands hands)
+    : world_(world), effects_(world, client_hosts, std::move(stop), std::move(hands)) {
+  for (const NodeId id : world_.nodes()) view_.nodes.push_back(plan::node_name(id));
+  for (std::size_t i = 0; i < client_hosts.size(); ++i) view_.clients.push_back(fmt::format("c{}", i + 1));
+  for (const TraceEvent& event : world_.trace().events()) observe(event);  // what the nodes said before
+  world_.trace().observe([this](const TraceEvent& event) { observe(event); });
+}
+
+const plan::WorldView& FaultStage::view() {
+  view_.killed.clear();
+  view_.paused.clear();
+  for (const NodeId id : world_.nodes()) {
+    if (world_.state(id) == NodeState::down) view_.killed.insert(plan::node_name(id));
+    if (world_.state(id) == NodeState::paused) view_.paused.insert(plan::node_name(id));
+  }
+  return view_;
+}
+
+Status FaultStage::pass(Duration time) {
+  world_.run_for(time);
+  return {};
+}
+
+void FaultStage::revive() {
+  world_.heal_all();
+  for (const NodeId id : world_.nodes()) {
+    world_.disk(id).clear_faults();
+    world_.disk(id).disarm_crash();
+    if (world_.clock_drift(id) != 0) world_.set_clock_drift(id, 0);
+    if (world_.state(id) == NodeState::paused) world_.resume(id);
+    if (world_.state(id) == NodeState::down) world_.start(id);
+  }
+}
+
+void FaultStage::observe(const TraceEvent& event) {
+  if (event.kind == "broker.ready") ready_[event.node] = world_.incarnation(event.node);
+  plan::RoleTracker::observe(event, view_);
+  if (on_event) on_event(event);
+}
+
+void FaultStage::when(std::function<bool()> condition, Duration patience, std::function<void(bool)> then) {
+  const bool holds = condition();
+  if (holds || patience <= Duration::zero()) {
+    then(holds);
+    return;
+  }
+  world_.at(world_.now() + kPoll, [this, condition = std::move(condition), patience, then = std::move(then)] {
+    when(condition, patience - kPoll, then);
+  });
+}
+
+void FaultStage::note(std::string event, const plan::Step& step, bool verified, std::string evidence) {
+  FaultEvent line{world_.now(), std::move(event),   step.id, std::string(plan::verb_name(step.verb)), {},
+                  verified,     std::move(evidence)};
+  if (step.resolved) line.targets = step.resolved->targets;
+  world_.loop().digest().note(line.event, line.at, std::string_view(line.step));
+  events_.push_back(std::move(line));
+}
+
+// No plan damages more nodes than it declares: beyond that nothing is promised, and nothing would be learnt.
+Status FaultStage::within_envelope(const Cue& cue) {
+  if (!plan::kind_of(cue.step.verb).damages) return {};
+  std::set<NodeId> damaged = damaged_;
+  for (const NodeId id : effects_.nodes_of(cue.step)) damaged.insert(id);
+  const plan::Loss loss = cue.plan.loss;
+  std::size_t whole = world_.nodes().size();
+  // What few nodes vote on must survive too.
+  if (effects_.hands().voters) whole = std::min(whole, effects_.hands().voters().size());
+  const std::size_t minority = (whole - 1) / 2;
+  if (loss != plan::Loss::any && damaged.size() > (loss == plan::Loss::minority ? minority : 0))
+    return fail(Errc::unsupported, fmt::format("it would damage {} of {} nodes, more than the plan's loss allows",
+                                               damaged.size(), world_.nodes().size()));
+  damaged_ = std::move(damaged);
+  return {};
+}
+
+void FaultStage::miss(const Cue& cue, std::string why) {
+  note("fault.missed", cue.step, false, std::move(why));
+  cue.events.gave_up();
+}
+
+void FaultStage::begin_and_prove(const Cue& cue) {
+  const Result<plan::Resolution> resolved = plan::resolve(cue.step, view(), cue.plan.steps);
+  if (!resolved) return miss(cue, resolved.error().text);
+  cue.events.resolved(*resolved);
+  note("fault.resolve", cue.step, true, resolved->role);
+  if (const Status allowed = within_envelope(cue); !allowed) return miss(cue, allowed.error().text);
+  Result<std::string> struck = effects_.begin(cue.step);
+  if (!struck) return miss(cue, struck.error().text);
+  if (plan::subject_of(cue.step.verb) == plan::Subject::process) return await_struck(cue);
+  began(cue, std::move(*struck));
+}
+
+void FaultStage::await_struck(const Cue& cue) {
+  const plan::Step& step = cue.step;
+  const std::vector<NodeId> nodes = effects_.nodes_of(step);
+  const NodeState wanted = step.verb == plan::Verb::proc_pause ? NodeState::paused : NodeState::down;
+  const auto struck = [this, nodes, wanted] {
+    return std::ranges::all_of(nodes, [&](NodeId id) { return world_.state(id) == wanted; });
+  };
+  const bool crash = step.verb == plan::Verb::node_crash;
+  const bool power = crash && !step.params.process;
+  when(struck, crash ? Duration(1s) : step.params.timeout, [this, cue, nodes, power](bool done) {
+    for (const NodeId id : nodes) {  // neither a file call nor an orderly end came: by force
+      if (!done && power) world_.power_cut(id);
+      if (!done && !power) world_.kill(id);
+    }
+    began(cue, done ? "seen down or stopped" : "ended by force after the timeout");
+  });
+}
+
+void FaultStage::began(const Cue& cue, std::string evidence) {
+  holding_.push_back(&cue.step);
+  note("fault.begin", cue.step, true, std::move(evidence));
+  cue.events.begun();
+}
+
+void FaultStage::heal_and_prove(const Cue& cue) {
+  const plan::Step& step = cue.step;
+  if (!step.resolved) return healed(cue, false, "it never began");
+  const Result<std::string> done = effects_.heal(step);
+  if (!done) return healed(cue, false, done.error().text);
+  const plan::Subject subject = plan::subject_of(step.verb);
+  std::vector<NodeId> nodes = effects_.nodes_of(step);
+  if (subject == plan::Subject::process && step.verb != plan::Verb::proc_pause) {
+    if (!step.params.restart) return healed(cue, true, "stays down as the plan wants");
+    return await_serving(cue, std::move(nodes), "serving again");
+  }
+  // A broker may have ended itself over what its disk did to it: then it is started again on the healed disk.
+  std::erase_if(nodes, [&](NodeId id) { return world_.state(id) != NodeState::down || kept_down(step, id); });
+  if (subject != plan::Subject::disk || !step.params.restart || nodes.empty()) return healed(cue, true, *done);
+  await_serving(cue, std::move(nodes), *done + ", started again");
+}
+
+// Whether another step that still holds has taken this node down.
+bool FaultStage::kept_down(const plan::Step& by_others_than, NodeId id) const {
+  return std::ranges::any_of(holding_, [&](const plan::Step* step) {
+    return step != &by_others_than && plan::subject_of(step->verb) == plan::Subject::process &&
+           std::ranges::count(effects_.nodes_of(*step), id) > 0;
+  });
+}
+
+// Starts those of the nodes that are down, and calls the step healed when all of them have said that they are ready.
+void FaultStage::await_serving(const Cue& cue, std::vector<NodeId> nodes, std::string done) {
+  for (const NodeId id : nodes)
+    if (world_.state(id) == NodeState::down) world_.start(id);
+  const auto serving = [this, nodes = std::move(nodes)] {
+    return std::ranges::all_of(nodes, [this](NodeId id) {
+      return world_.state(id) != NodeState::down && ready_[id] == world_.incarnation(id);
+    });
+  };
+  when(serving, cue.step.params.timeout, [this, cue, done = std::move(done)](bool ready) {
+    healed(cue, ready, ready ? done : "did not serve again within the timeout");
+  });
+}
+
+void FaultStage::healed(const Cue& cue, bool verified, std::string evidence) {
+  std::erase(holding_, &cue.step);
+  note("fault.heal", cue.step, verified, std::move(evidence));
+  cue.events.healed();
+}
+
+}  // namespace ordeal::sim

@@ -1,0 +1,29 @@
+// The stage of a trial in a simulated world: faults go to Effects, orders to clients and the controller.
+#pragma once
+
+#include "simulator/trial/world_sight.h"
+
+namespace ordeal::sim {
+
+class SimStage final : public WorldSight {
+ public:
+  using WorldSight::WorldSight;
+
+  bool wait(const std::function<bool()>& done, Duration within, bool closely) override;
+  Status begin(const scenario::Fault& fault) override;
+  Status heal(const scenario::Fault& fault) override;
+  Status heal_all(const std::vector<scenario::Fault>& of_links_and_disks) override;
+  Status start(NodeId node) override;
+  Status order(const nlohmann::json& order) override;
+  [[nodiscard]] nlohmann::json client(int number) const override;
+
+ private:
+  Status record(const std::string& event, const scenario::Fault& fault, const Result<std::string>& done);
+  Status tell_client(const nlohmann::json& order);
+  Status send(const nlohmann::json& order);
+  Status ask_controller(const nlohmann::json& order);
+
+  std::map<int, workload::ScriptedClient*> clients_;  // the trial owns them
+};
+
+}  // namespace ordeal::sim
