@@ -64,7 +64,7 @@ void ControllerInvariants::epochs_rise(const TopicPartition& at, const Committed
                                                before.partition_epoch, before.leader_epoch));
 }
 
-// [3], KIP-966.
+// KIP-966.
 void ControllerInvariants::isr_and_elr_disjoint(const TopicPartition& at, const CommittedPartition& now) {
   for (const NodeId id : now.elr)
     if (now.isr.contains(id))
@@ -72,14 +72,14 @@ void ControllerInvariants::isr_and_elr_disjoint(const TopicPartition& at, const 
                                                      joined(now.isr), joined(now.elr)));
 }
 
-// [3] as the controller has it; a partition may have no leader.
+// As the controller has it; a partition may have no leader.
 void ControllerInvariants::leader_in_isr(const TopicPartition& at, const CommittedPartition& now) {
   if (now.leader > 0 && !now.isr.contains(now.leader))
     breaches_.report("LeaderInIsr", fmt::format("{}: the controller has leader {} outside ISR {}", at.to_string(),
                                                 now.leader, joined(now.isr)));
 }
 
-// [3], KIP-841: nobody joins while fenced or stopping. The records of one change come one after the other, so a member
+// KIP-841: nobody joins while fenced or stopping. The records of one change come one after the other, so a member
 // that was fenced at this very instant may still be on its way out.
 void ControllerInvariants::no_fenced_in_isr(const TopicPartition& at, const CommittedPartition& before,
                                             const CommittedPartition& now) {

@@ -36,7 +36,7 @@ class Invariants {
   // Over whole files, as often as one likes: what the models' reading by increments could have missed.
   void check_replicas();
   // After heal and convergence: every replica of a partition holds the same batches up to the shortest end, and the
-  // leader reaches the highest HW anyone announced [6, 7].
+  // leader reaches the highest HW anyone announced.
   void check_leaders_complete();
 
   const std::vector<Violation>& violations() const { return breaches_.all(); }

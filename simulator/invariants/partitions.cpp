@@ -143,7 +143,7 @@ void PartitionInvariants::disturbed(NodeId node, DiskChange change) {
 
 // ---- Leaders and epochs
 
-// [3] One leader an epoch.
+// One leader an epoch.
 void PartitionInvariants::single_leader(const TopicPartition& at, NodeId node, LeaderEpoch epoch) {
   const auto [held, first] = partitions_[at].leaders.emplace(epoch, node);
   if (!first && held->second != node)
@@ -160,7 +160,7 @@ void PartitionInvariants::monotonic_epoch(const TopicPartition& at, NodeId node,
   known->second = std::max(known->second, epoch);
 }
 
-// LeaderInIsr [3]: the ISR holds the leader that speaks of it; one partition epoch, one ISR.
+// LeaderInIsr: the ISR holds the leader that speaks of it; one partition epoch, one ISR.
 void PartitionInvariants::one_isr_per_epoch(const TraceEvent& event, const TopicPartition& at) {
   const std::set<NodeId> isr = parse_nodes(event.text("isr").value_or(""));
   if (!isr.contains(event.node))
@@ -175,7 +175,7 @@ void PartitionInvariants::one_isr_per_epoch(const TraceEvent& event, const Topic
 
 // ---- High watermarks
 
-// [11] Within one leader's epoch the HW only rises.
+// Within one leader's epoch the HW only rises.
 void PartitionInvariants::monotonic_high_watermark(const TopicPartition& at, NodeId node, LeaderEpoch epoch,
                                                    Offset hw) {
   auto [known, first] = nodes_[node].high_watermark.emplace(std::pair(at, epoch), hw);
@@ -185,7 +185,7 @@ void PartitionInvariants::monotonic_high_watermark(const TopicPartition& at, Nod
   known->second = std::max(known->second, hw);
 }
 
-// [39] Log start <= HW <= end.
+// Log start <= HW <= end.
 void PartitionInvariants::offsets_ordered(const TraceEvent& event, const TopicPartition& at) {
   const Offset hw = event.number("hw").value_or(0);
   const Offset start = event.number("log_start").value_or(0);

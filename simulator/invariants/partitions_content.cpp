@@ -70,7 +70,7 @@ void PartitionInvariants::extend_truth(PartitionView& view, const TopicPartition
   view.agrees[node] = view.truth.size();
 }
 
-// LeaderCompleteness [6], UncleanExclusion [10]: a leader holds all that was committed.
+// LeaderCompleteness, UncleanExclusion: a leader holds all that was committed.
 void PartitionInvariants::leader_complete(const TopicPartition& at, NodeId node) {
   PartitionView& view = partitions_[at];
   const bool was_behind = view.behind.contains(node);
@@ -81,7 +81,7 @@ void PartitionInvariants::leader_complete(const TopicPartition& at, NodeId node)
   restart_truth(view, node, at);
 }
 
-// StrongIsr [1], WeakIsr [2], ValidHighWatermark [4], LeaderCandidateCompleteness [5]: below the HW every member of
+// StrongIsr, WeakIsr, ValidHighWatermark, LeaderCandidateCompleteness: below the HW every member of
 // the ISR holds the same, and has it synced where that is promised.
 void PartitionInvariants::isr_complete(const TopicPartition& at, const std::set<NodeId>& isr, Whose whose) {
   PartitionView& view = partitions_[at];
@@ -123,7 +123,7 @@ void PartitionInvariants::joiners_complete(const TopicPartition& at, const std::
 
 // ---- Over whole files
 
-// LogMatching [8]: (epoch, base offset) names one batch on every replica; within a replica offsets rise without
+// LogMatching: (epoch, base offset) names one batch on every replica; within a replica offsets rise without
 // overlap and epochs never fall.
 void PartitionInvariants::log_matching(const TopicPartition& at) {
   std::map<std::pair<LeaderEpoch, Offset>, std::pair<NodeId, BatchId>> seen;
@@ -145,7 +145,7 @@ void PartitionInvariants::log_matching(const TopicPartition& at) {
   }
 }
 
-// NoCommittedRecordLostGlobally [7] and [1] once more, when nothing is in motion: the leader holds all that was
+// NoCommittedRecordLostGlobally and StrongIsr once more, when nothing is in motion: the leader holds all that was
 // committed, and no replica holds anything else below its end.
 void PartitionInvariants::all_replicas_complete(const TopicPartition& at) {
   PartitionView& view = partitions_[at];

@@ -45,7 +45,7 @@ void RaftInvariants::observe_role(const TraceEvent& event, NodeView& node) {
   metadata_durable(event);
 }
 
-// [13] One leader a term, and of that node one incarnation: what it had written may be gone with the first
+// One leader a term, and of that node one incarnation: what it had written may be gone with the first
 // (KAFKA-10527). A lone voter may die before it has stored the term that it told us of.
 void RaftInvariants::election_safety(NodeId node, std::int64_t term) {
   const std::uint64_t incarnation = world_.incarnation(node);
@@ -64,7 +64,7 @@ bool RaftInvariants::disks_lied() const {
   return std::ranges::any_of(world_.nodes(), [&](NodeId id) { return world_.disk(id).has_lied(); });
 }
 
-// A new leader's log reaches at least as far as anything that was committed in earlier terms [15]. What later ones have
+// A new leader's log reaches at least as far as anything that was committed in earlier terms. What later ones have
 // committed it may lack: a candidate that stood still may win its old term when others lead already.
 void RaftInvariants::metadata_durable(const TraceEvent& event) {
   const auto end = event.number("end");
@@ -114,7 +114,7 @@ void RaftInvariants::one_active_controller(NodeId deposed, std::int64_t its_term
   });
 }
 
-// [12] Wherever two nodes speak of one index, the logs up to it are one.
+// Wherever two nodes speak of one index, the logs up to it are one.
 void RaftInvariants::metadata_log_matching(const TraceEvent& event, std::int64_t index) {
   const auto hash = event.number("hash");
   if (!hash || disks_lied()) return;
@@ -128,7 +128,7 @@ void RaftInvariants::metadata_log_matching(const TraceEvent& event, std::int64_t
                                  event.kind == "raft.commit" ? "committed" : "applied"));
 }
 
-// [12] Equal logs make equal state machines.
+// Equal logs make equal state machines.
 void RaftInvariants::applied_metadata_matching(const TraceEvent& event, std::int64_t index) {
   const auto digest = event.number("digest");
   if (!digest || disks_lied()) return;
@@ -139,7 +139,7 @@ void RaftInvariants::applied_metadata_matching(const TraceEvent& event, std::int
                                  known->second.first, event.node, index));
 }
 
-// [14] The commit index of a running node only rises.
+// The commit index of a running node only rises.
 void RaftInvariants::observe_commit(const TraceEvent& event, NodeView& node) {
   const std::int64_t index = event.number("index").value_or(-1);
   if (index < node.commit)
@@ -151,7 +151,7 @@ void RaftInvariants::observe_commit(const TraceEvent& event, NodeView& node) {
   metadata_log_matching(event, index);
 }
 
-// [14] Nothing above the commit index is applied.
+// Nothing above the commit index is applied.
 void RaftInvariants::observe_applied(const TraceEvent& event, NodeView& node) {
   const std::int64_t index = event.number("index").value_or(-1);
   node.applied = std::max(node.applied, index);
@@ -162,7 +162,7 @@ void RaftInvariants::observe_applied(const TraceEvent& event, NodeView& node) {
   if (index <= node.commit) applied_metadata_matching(event, index);
 }
 
-// [14] Nothing at or below the commit index is cut. `to` is the new last index.
+// Nothing at or below the commit index is cut. `to` is the new last index.
 void RaftInvariants::committed_metadata_stays(const TraceEvent& event, const NodeView& node) {
   const std::int64_t to = event.number("to").value_or(0);
   if (to < node.commit)
@@ -171,14 +171,13 @@ void RaftInvariants::committed_metadata_stays(const TraceEvent& event, const Nod
                                                            event.node, to, node.commit));
 }
 
-// [16]
 void RaftInvariants::leader_loads_no_snapshot(const TraceEvent& event, const NodeView& node) {
   if (node.leads)
     breaches_.report("LeaderLoadsNoSnapshot",
                      fmt::format("node {} leads term {} and installed a snapshot", event.node, node.term));
 }
 
-// [16] The log may begin only after what the state machine holds.
+// The log may begin only after what the state machine holds.
 void RaftInvariants::snapshot_at_log_start(const TraceEvent& event, const NodeView& node) {
   const std::int64_t index = event.number("index").value_or(0);
   if (node.applied >= 0 && index > node.applied)
@@ -186,7 +185,7 @@ void RaftInvariants::snapshot_at_log_start(const TraceEvent& event, const NodeVi
                                                        event.node, index, node.applied));
 }
 
-// [15] A change of the voters adds or removes one, and follows a change that is committed. A node that comes from a
+// A change of the voters adds or removes one, and follows a change that is committed. A node that comes from a
 // snapshot may have missed some.
 void RaftInvariants::one_voter_change_at_a_time(const TraceEvent& event, NodeView& node) {
   const std::set<NodeId> now = parse_nodes(event.text("voters").value_or(""));

@@ -32,7 +32,7 @@ void StorageInvariants::observe(const TraceEvent& event) {
     crash_prefix(event, {*topic, static_cast<PartitionId>(*partition)});
 }
 
-// CrashPrefix [38]: after a power cut a recovered log is a prefix of what was written, and holds all that was synced.
+// CrashPrefix: after a power cut a recovered log is a prefix of what was written, and holds all that was synced.
 void StorageInvariants::crash_prefix(const TraceEvent& event, const TopicPartition& at) {
   const auto found = written_.find({event.node, at});
   if (found == written_.end()) return;
@@ -58,7 +58,7 @@ void StorageInvariants::crash_prefix(const TraceEvent& event, const TopicPartiti
   }
 }
 
-// [39] An index entry at or below the wanted offset leads to a position at or before it.
+// An index entry at or below the wanted offset leads to a position at or before it.
 void StorageInvariants::index_within_target(const TraceEvent& event) {
   breaches_.report("IndexWithinTarget",
                    fmt::format("{}-{}: node {} looked up {} and its index led to {}", event.text("topic").value_or("?"),
@@ -66,7 +66,7 @@ void StorageInvariants::index_within_target(const TraceEvent& event) {
                                event.number("found").value_or(-1)));
 }
 
-// [39] Retention takes nothing at or above the HW.
+// Retention takes nothing at or above the HW.
 void StorageInvariants::retention_below_high_watermark(const TraceEvent& event) {
   const Offset to = event.number("to").value_or(0);
   const Offset hw = event.number("hw").value_or(to);

@@ -22,7 +22,7 @@ void TransactionInvariants::restarted(const TopicPartition& at, const std::vecto
   for (auto& [id, producer] : partitions_.at(at).producers) producer.end_lost = producer.open.has_value();
 }
 
-// Fencing [31]: after a batch of one epoch there is none of an older one, and no transaction outlives its epoch.
+// Fencing: after a batch of one epoch there is none of an older one, and no transaction outlives its epoch.
 void TransactionInvariants::follow(const TopicPartition& at, const BatchId& batch, bool silent) {
   if (!batch.transactional && !partitions_.contains(at)) return;
   Producer& producer = partitions_[at].producers[batch.producer_id];
@@ -46,8 +46,8 @@ void TransactionInvariants::follow(const TopicPartition& at, const BatchId& batc
   }
 }
 
-// MarkerMatch [30]: it ends the transaction that its producer has open, whose epoch is not above its own. Where nothing
-// is open it ends nothing: a partition may have been added, and not written to. Coordinators follow one another [31].
+// MarkerMatch: it ends the transaction that its producer has open, whose epoch is not above its own. Where nothing
+// is open it ends nothing: a partition may have been added, and not written to. Coordinators follow one another.
 void TransactionInvariants::marker(const TopicPartition& at, const BatchId& batch, Producer& producer, bool silent) {
   if (!silent && !promises_.unclean && batch.coordinator_epoch < producer.coordinator_epoch)
     breaches_.report("CoordinatorEpoch",
@@ -61,7 +61,7 @@ void TransactionInvariants::marker(const TopicPartition& at, const BatchId& batc
   if (!silent && !by_leader) one_outcome(at, batch);
 }
 
-// TxnAtomic [28]: in version 2 each transaction ends under an epoch of its own, so all markers of that epoch agree.
+// TxnAtomic: in version 2 each transaction ends under an epoch of its own, so all markers of that epoch agree.
 void TransactionInvariants::one_outcome(const TopicPartition& at, const BatchId& marker) {
   if (promises_.transaction_version < 2 || promises_.unclean) return;
   const auto [known, first] = outcomes_.emplace(std::pair(marker.producer_id, marker.producer_epoch),
@@ -73,7 +73,7 @@ void TransactionInvariants::one_outcome(const TopicPartition& at, const BatchId&
                                              at.to_string()));
 }
 
-// [29]: it lies at or below the HW and the first open transaction, and only rises within an epoch.
+// The last stable offset lies at or below the HW and the first open transaction, and only rises within an epoch.
 void TransactionInvariants::stable(const TopicPartition& at, NodeId node, LeaderEpoch epoch, Offset last_stable,
                                    Offset high_watermark, Offset log_start) {
   Partition& partition = partitions_.at(at);

@@ -4,7 +4,7 @@
 //   NoLeader         a partition with a replica that may lead has no leader
 //   NotWhole         an ISR does not fill up again although nothing new is written, or although the replica that it
 //                    lacks keeps up with what is written
-//   AlterPartitionStuck [40]  a leader's proposed ISR is never answered
+//   AlterPartitionStuck  a leader's proposed ISR is never answered
 //   NoProgress       writes to a whole cluster are not answered
 //   ClientsStuck     the clients' tasks do not end
 //   AuditStuck       a reader does not come to the end of the log
