@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::size_t kPool = 4 << 20;
 constexpr std::uint64_t kRecordsAtLeast = 1000;
+constexpr std::int64_t kFetchBatch = 20000;
 // A producer that had just asked the leader which is cut off who leads waits a second for the answer. That is luck, and
 // not the cluster's: the first of several counts.
 constexpr int kProbers = 4;
@@ -153,8 +154,8 @@ Result<ProduceFigures> produce(const Options& options) {
       window.until = now + kSecond / 5;
     }
     if (cpu < 0 && now >= window.from) cpu = cpu_seconds();
-    const std::uint64_t due =
-        paced ? static_cast<std::uint64_t>(static_cast<double>(now - start) * 1e-9 * static_cast<double>(options.rate))
+    const std::uint64_t due =  // the first record is due at the start
+        paced ? 1 + static_cast<std::uint64_t>(static_cast<double>(now - start) * 1e-9 * static_cast<double>(options.rate))
               : sent + 500;
     bool full = false;
     while (sent < due && !full) {
@@ -185,7 +186,11 @@ Result<ProduceFigures> produce(const Options& options) {
   return figures;
 }
 
+// A poll waits until its batch is full, so the last one asks for no more than is left: its wait would be measured.
 Result<FetchFigures> fetch(const Options& options) {
+  const auto stored = log_ends(options);
+  if (!stored) return fail(stored.error());
+  std::int64_t left = *stored;
   client::Properties properties = common_properties(options);
   properties.emplace_back("group.id", "ordeal-load");
   properties.emplace_back("enable.auto.commit", "false");
@@ -208,8 +213,9 @@ Result<FetchFigures> fetch(const Options& options) {
   std::int64_t first = 0;
   std::int64_t last = 0;
   const std::int64_t until = now_ns() + static_cast<std::int64_t>((options.seconds + 10) * 1e9);
-  while (now_ns() < until) {
-    const auto batch = (*consumer)->poll(500, 20000);
+  while (left > 0 && now_ns() < until) {
+    const auto batch = (*consumer)->poll(500, static_cast<std::size_t>(std::min(left, kFetchBatch)));
+    left -= std::ssize(batch.records);
     const std::int64_t now = now_ns();
     figures.errors += batch.errors.size();
     if (batch.records.empty()) {
