@@ -12,22 +12,20 @@ import time
 
 PYTHON = "/usr/bin/python3" if os.path.exists("/usr/bin/python3") else sys.executable
 ECHO = r"""
-import signal, socket, sys, threading
-if "stubborn" in sys.argv: signal.signal(signal.SIGTERM, signal.SIG_IGN)
-else: signal.signal(signal.SIGTERM, lambda *a: __import__("os")._exit(143 if "jvm" in sys.argv else 0))
+import os, signal, socket, sys, threading, time
+signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})
 if "die" in sys.argv: sys.exit(7)
-if "slow" in sys.argv: __import__("time").sleep(1)
-def serve(port):
-    s = socket.socket(); s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    s.bind(("0.0.0.0", port)); s.listen(50)
+def serve(s):
     while True:
         c, _ = s.accept()
         threading.Thread(target=lambda c=c: [c.send(d) for d in iter(lambda: c.recv(99), b"")], daemon=True).start()
-# Only the main thread runs handlers; in another one the signal would wake nobody.
-signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})
-for p in (9093, 9094): threading.Thread(target=serve, args=(p,), daemon=True).start()
-signal.pthread_sigmask(signal.SIG_UNBLOCK, {signal.SIGTERM})
-serve(9092)
+def start():
+    if "slow" in sys.argv: time.sleep(1)
+    for p in (9093, 9094, 9092): threading.Thread(target=serve, args=(socket.create_server(("0.0.0.0", p), backlog=50),), daemon=True).start()
+threading.Thread(target=start, daemon=True).start()
+# No handler: Python would not run one for a signal that comes just before a call that blocks.
+while signal.sigwait({signal.SIGTERM}) and "stubborn" in sys.argv: pass
+os._exit(143 if "jvm" in sys.argv else 0)
 """
 CONNECT = r"""
 import socket, sys
