@@ -1,7 +1,8 @@
 # Precompiles the headers of other libraries: with and without Asio, optimised and for drafts.
 #
 # CMake's own precompiled headers name the build folder, so no other clone could use what the compiler cache has of
-# them. These are read from standard input and name no path of ours: every clone makes the same bytes.
+# them. These are read from standard input and name no path of ours. Their bytes still differ from run to run, so the
+# cache knows each by the checksum of its preprocessed text, in a file beside it.
 if(ORDEAL_BATCH EQUAL 1)  # tools see each file as it is written
   return()
 endif()
@@ -24,7 +25,9 @@ foreach(kind IN ITEMS plain asio plain_draft asio_draft)
   endif()
   add_custom_command(OUTPUT ${out} DEPENDS ${CMAKE_CURRENT_LIST_DIR}/precompiled.h DEPFILE ${out}.d WORKING_DIRECTORY / VERBATIM
     COMMAND ${CMAKE_CXX_COMPILER} ${flags} ${options} ${own} -fpch-instantiate-templates -Xclang -fno-pch-timestamp
-            -MD -MF ${out}.d -x c++-header - -o ${out} < ${CMAKE_CURRENT_LIST_DIR}/precompiled.h)
+            -MD -MF ${out}.d -x c++-header - -o ${out} < ${CMAKE_CURRENT_LIST_DIR}/precompiled.h
+    COMMAND ${CMAKE_CXX_COMPILER} ${flags} ${options} ${own} -E -dD -x c++-header - < ${CMAKE_CURRENT_LIST_DIR}/precompiled.h
+            | sha256sum > ${out}.sum)
   if(BUILD_TESTING)  # so that the first edit need not wait for them
     add_custom_target(ordeal_precompiled_${kind} ALL DEPENDS ${out})
   else()

@@ -37,7 +37,14 @@ def test_a_second_folder_is_built_from_the_cache(tmp_path):
     for name in ("first", "second"):
         (tmp_path / name).mkdir()
     first = built(copied(tmp_path / "first"), "ordeal_base", tmp_path / "cache")
-    second = built(copied(tmp_path / "second"), "ordeal_base", tmp_path / "cache")
+    other = copied(tmp_path / "second")
+    for command in (["cmake", "--preset", "dev"], ["ninja", "-C", "build/dev", "ordeal_precompiled_plain"]):
+        subprocess.run(command, cwd=other, capture_output=True, check=True)
+    precompiled = other / "build/dev/precompiled/plain.pch"
+    made = precompiled.stat()
+    precompiled.write_bytes(precompiled.read_bytes() + bytes(4))  # as clang now and then makes it otherwise
+    os.utime(precompiled, ns=(made.st_atime_ns, made.st_mtime_ns))
+    second = built(other, "ordeal_base", tmp_path / "cache")
     assert int(first["cache_miss"]) > 0
     assert second["cache_miss"] == "0"
     assert int(second["direct_cache_hit"]) == int(first["cache_miss"])
