@@ -180,7 +180,7 @@ class Trial:
 
 
 def _check_plan(path: Path, name: str, watched: bool) -> None:
-    done = subprocess.run([str(paths.binary("ordeal-nemesis")), "--check-plan", str(path), *(["--watched"] if watched else [])], capture_output=True, text=True)
+    done = subprocess.run([str(paths.binary("ordeal-nemesis")), *(["--watched"] if watched else []), "--check-plan", str(path)], capture_output=True, text=True)
     if done.returncode != 0:
         raise refused(f"plan {name}", done.returncode, done.stdout + done.stderr)
 
