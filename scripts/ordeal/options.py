@@ -135,7 +135,7 @@ def resolve(arguments) -> Spec:
         target=target, target_options=targets.options_of(target, arguments), mutations=list(arguments.mutate), settings=settings,
         workload_extra={k: v for k, v in workload.items() if k not in PLAN_WORKLOAD},
         keep=arguments.keep, fail_fast=arguments.fail_fast, out=arguments.out, workload=work.name, order=str(chosen["order"]), workers=int(chosen["workers"]))
-    spec.conditions = any("condition" in step[key] for step in scenarios.mappings(plan) for key in ("when", "until") if isinstance(step.get(key), dict))
+    spec.conditions = scenarios.has_conditions(plan)
     if arguments.librdkafka:
         spec.librdkafka = str(Path(arguments.librdkafka).resolve())
     if scenario:

@@ -63,7 +63,9 @@ class Scenario:
         """What a trial keeps of it; nothing if it has a plan."""
         if "script" not in self.read:
             return {}
-        unclean = any(part.get("unclean") or part.get("unclean.leader.election.enable") == "true" for part in mappings(self.read["script"]))
+        unclean = any(
+            part.get("unclean") or part.get("unclean.leader.election.enable") == "true" for part in _mappings(self.read["script"])
+        )
         return {
             "text": self.path.read_text(errors="replace"),
             "origin": self.path.name,
@@ -83,6 +85,17 @@ def find(name: str) -> Scenario:
     return Scenario(path, _asked("ordeal-nemesis", "--read-scenario", paths.shown(path), path))
 
 
+def has_conditions(plan: dict[str, Any]) -> bool:
+    """Whether a step, or one of a manoeuvre, waits for a condition. The plan is not checked yet, and may be anything."""
+
+    def listed(part: object, key: str) -> list[dict[str, Any]]:
+        found = part.get(key) if isinstance(part, dict) else None
+        return [one for one in found if isinstance(one, dict)] if isinstance(found, list) else []
+
+    steps = (step for part in (plan, *listed(plan.get("random"), "choose")) for step in listed(part, "steps"))
+    return any(isinstance(step.get(key), dict) and "condition" in step[key] for step in steps for key in ("when", "until"))
+
+
 def _asked(program: str, command: str, argument: str, path: Path) -> dict[str, Any]:
     done = subprocess.run([paths.binary(program), command, argument], capture_output=True, text=True, errors="replace")
     if done.returncode != 0:
@@ -91,8 +104,8 @@ def _asked(program: str, command: str, argument: str, path: Path) -> dict[str, A
     return dict(json.loads(done.stdout))
 
 
-def mappings(part: object) -> Iterator[dict[str, Any]]:
+def _mappings(part: object) -> Iterator[dict[str, Any]]:
     if isinstance(part, dict):
         yield part
     for inner in part.values() if isinstance(part, dict) else part if isinstance(part, list) else ():
-        yield from mappings(inner)
+        yield from _mappings(inner)
