@@ -136,6 +136,9 @@ def resolve(arguments) -> Spec:
         workload_extra={k: v for k, v in workload.items() if k not in PLAN_WORKLOAD},
         keep=arguments.keep, fail_fast=arguments.fail_fast, out=arguments.out, workload=work.name, order=str(chosen["order"]), workers=int(chosen["workers"]))
     spec.conditions = scenarios.has_conditions(plan)
+    if spec.conditions and not targets.find(target).plays_scenarios():
+        raise usage(f"plan {plan_name}: a condition needs brokers that the trial starts and can look at, which --target {target} has not",
+                    "wait for an event, or --target ordeal or kafka")
     if arguments.librdkafka:
         spec.librdkafka = str(Path(arguments.librdkafka).resolve())
     if scenario:

@@ -189,8 +189,6 @@ def _check_possible(spec: Spec, target) -> None:
     """What the fault injector can do, but not to these brokers."""
     import yaml
 
-    if spec.conditions and not target.plays_scenarios():
-        raise usage(f"plan {spec.plan_name}: a condition needs brokers that the trial starts and can look at, which {target.title} has not", "wait for an event, or --target ordeal or kafka")
     for verb in sorted(_verbs(yaml.safe_load(spec.plan_text)).union(spec.script.get("faults", ())) & set(target.impossible)):
         raise usage(f"plan {spec.plan_name}: {verb} cannot be had with {target.title}: {target.impossible[verb]}", "another plan, or another --target")
 
