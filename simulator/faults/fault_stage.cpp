@@ -52,6 +52,7 @@ Status FaultStage::pass(Duration time) {
 }
 
 void FaultStage::revive() {
+  revived_ = true;
   world_.heal_all();
   for (const NodeId id : world_.nodes()) {
     world_.disk(id).clear_faults();
@@ -131,6 +132,7 @@ void FaultStage::await_struck(const Cue& cue) {
   const bool crash = step.verb == plan::Verb::node_crash;
   const bool power = crash && !step.params.process;
   when(struck, crash ? Duration(1s) : step.params.timeout, [this, cue, nodes, power](bool done) {
+    if (!done && revived_) return;  // nobody would start the nodes again
     for (const NodeId id : nodes) {  // neither a file call nor an orderly end came: by force
       if (!done && power) world_.power_cut(id);
       if (!done && !power) world_.kill(id);

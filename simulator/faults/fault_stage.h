@@ -71,6 +71,7 @@ class FaultStage : public scenario::Stage {
   std::vector<FaultEvent> events_;
   std::vector<const plan::Step*> holding_;  // begun and not healed
   std::set<NodeId> damaged_;                // by verbs that cost a node what it had promised to keep
+  bool revived_ = false;
 };
 
 }  // namespace ordeal::sim

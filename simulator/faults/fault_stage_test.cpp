@@ -121,6 +121,17 @@ TEST_CASE("a node that does not stop in time is ended by force") {
   CHECK(test.stage->events()[1].evidence.find("force") != std::string::npos);
 }
 
+TEST_CASE("no node is ended by force once the world is revived") {
+  PlanFixture test("name: f\nsteps: [{id: a, when: 1s, do: proc.restart, on: n1, params: {timeout: 3s}}]");
+  test.stoppable = false;
+  test.world.run_for(2s);
+  test.stage->player.finish();
+  test.stage->revive();
+  test.world.run_for(5s);
+  CHECK(test.world.state(1) == NodeState::running);
+  CHECK(test.stage->verified_faults() == 0);
+}
+
 TEST_CASE("a role nobody holds is a miss, operations trigger, and finish heals what is held") {
   PlanFixture test(
       "name: m\nsteps: [{id: a, when: 1s, do: proc.kill, on: leader(x/0), hold: 1s},"
