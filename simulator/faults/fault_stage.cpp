@@ -132,7 +132,7 @@ void FaultStage::await_struck(const Cue& cue) {
   const bool crash = step.verb == plan::Verb::node_crash;
   const bool power = crash && !step.params.process;
   when(struck, crash ? Duration(1s) : step.params.timeout, [this, cue, nodes, power](bool done) {
-    if (!done && revived_) return;  // nobody would start the nodes again
+    if (!done && revived_) return;   // nobody would start the nodes again
     for (const NodeId id : nodes) {  // neither a file call nor an orderly end came: by force
       if (!done && power) world_.power_cut(id);
       if (!done && !power) world_.kill(id);
