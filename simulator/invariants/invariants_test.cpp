@@ -242,6 +242,17 @@ TEST_CASE("a recovered log that lost synced batches, or found others, is named")
   CHECK(test.broken() == "CrashPrefix CrashPrefix ");
 }
 
+TEST_CASE("a copy of a compacted log owes its first offset only once that is synced") {
+  for (const bool sync : {false, true}) {
+    Fixture test;
+    test.append(2, {{410, 4}, {411, 4}}, 0, sync);
+    test.world.disk(2).power_cut();
+    REQUIRE(DiskHandle(test.world.disk(2)).remove_tree("/data/t-0").has_value());
+    test.say(2, "log.recovered", {{"topic", "t"}, {"partition", 0}, {"end", 0}});
+    CHECK(test.broken() == std::string(sync ? "CrashPrefix " : ""));
+  }
+}
+
 TEST_CASE("a loss before anything was committed still counts when a leader commits on the word of before") {
   Fixture test;
   test.invariants.promise({.fsync = false, .min_isr = 2});
