@@ -119,7 +119,7 @@ json Nemesis::environment() const {
   json fields = {{"kernel", kernel.release},
                  {"tcp_profile", tcp_profile_},
                  {"sysctls", world_.network().sysctls()},
-                 {"congestion_control", read_sysctl("net.ipv4.tcp_congestion_control")},
+                 {"congestion_control", congestion_control_},
                  {"cpus", ::sysconf(_SC_NPROCESSORS_ONLN)},
                  {"rootless", rootless_}};
   return fields;
@@ -149,6 +149,9 @@ void Nemesis::setup(const json& command, const json& re) {
     }
   }
   if (!own && !nodes.empty()) return journal_.refuse(re, "nodes need a network of ours");
+  const bool own_control = command.contains("congestion_control");
+  if (!own && own_control) return journal_.refuse(re, "congestion_control needs a network of ours");
+  congestion_control_ = command.value("congestion_control", read_sysctl("net.ipv4.tcp_congestion_control"));
   world_.quorum = command.value("quorum", true);
   tcp_profile_ = command.value("tcp", "fast-heal");
   if (tcp_profile_ != "fast-heal" && tcp_profile_ != "default") {
@@ -161,6 +164,10 @@ void Nemesis::setup(const json& command, const json& re) {
   const Status built = own ? world_.build(nodes, hosts("clients"), profile) : world_.stay_outside(hosts("clients"));
   if (!built) {
     return journal_.refuse(re, "setup: " + built.error().text);
+  }
+  if (own_control) {
+    const Status chosen = world_.network().use_congestion_control(congestion_control_);
+    if (!chosen) return journal_.refuse(re, "setup: " + chosen.error().text);
   }
   if (const Status ready = prepare_messages(command); !ready) {
     return journal_.refuse(re, "setup: " + ready.error().text);

@@ -79,6 +79,7 @@ class Nemesis {
   std::optional<json> script_stop_;  // whom to answer when all is healed
   std::map<std::string, Tail> tails_;
   std::string tcp_profile_;
+  std::string congestion_control_;
   std::int64_t lost_trace_events_ = 0;
   int next_fault_ = 1;
   int next_exec_ = 1;

@@ -1,5 +1,6 @@
 #include "faults/real/netlink.h"
 
+#include <arpa/inet.h>
 #include <linux/if_link.h>
 #include <linux/veth.h>
 #include <net/if.h>
@@ -138,16 +139,31 @@ Status add_address(Netlink& netlink, int index, std::uint32_t ip, std::uint8_t p
   return netlink.request(message, "giving an interface its address");
 }
 
-Status add_default_route(Netlink& netlink, int index) {
-  NetlinkMessage message(RTM_NEWROUTE, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL);
+static rtmsg link_route() {
   rtmsg route{};
   route.rtm_family = AF_INET;
   route.rtm_table = RT_TABLE_MAIN;
   route.rtm_protocol = RTPROT_STATIC;
   route.rtm_scope = RT_SCOPE_LINK;
   route.rtm_type = RTN_UNICAST;
-  message.put(route).attribute(RTA_OIF, index);
+  return route;
+}
+
+Status add_default_route(Netlink& netlink, int index) {
+  NetlinkMessage message(RTM_NEWROUTE, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL);
+  message.put(link_route()).attribute(RTA_OIF, index);
   return netlink.request(message, "adding a default route");
+}
+
+Status route_congestion_control(Netlink& netlink, int index, std::uint32_t ip, std::uint8_t prefix,
+                                const std::string& algorithm) {
+  NetlinkMessage message(RTM_NEWROUTE, NLM_F_ACK | NLM_F_REPLACE);
+  rtmsg route = link_route();
+  route.rtm_dst_len = prefix;
+  const std::uint32_t subnet = ip & htonl(~std::uint32_t{0} << (32 - prefix));
+  message.put(route).attribute(RTA_DST, subnet).attribute(RTA_OIF, index).attribute(RTA_PREFSRC, ip);
+  message.begin(RTA_METRICS).attribute_text(RTAX_CC_ALGO, algorithm).end();
+  return netlink.request(message, "choosing the congestion control '" + algorithm + "'");
 }
 
 Status add_neighbour(Netlink& netlink, int index, std::uint32_t ip, const Mac& mac) {

@@ -70,6 +70,9 @@ Status add_veth(Netlink& netlink, const std::string& name, const std::string& pe
 Status set_up(Netlink& netlink, int index, int master = 0);
 Status add_address(Netlink& netlink, int index, std::uint32_t ip, std::uint8_t prefix);  // ip in network order
 Status add_default_route(Netlink& netlink, int index);  // everybody is reached directly through that interface
+// Connections to and from the subnet of `ip` get that algorithm. A namespace's sysctl takes only those that the machine allows everybody.
+Status route_congestion_control(Netlink& netlink, int index, std::uint32_t ip, std::uint8_t prefix,
+                                const std::string& algorithm);
 Status add_neighbour(Netlink& netlink, int index, std::uint32_t ip, const Mac& mac);  // permanent
 
 }  // namespace ordeal::nemesis

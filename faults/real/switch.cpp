@@ -87,6 +87,17 @@ Status Switch::introduce() {
   return {};
 }
 
+Status Switch::use_congestion_control(const std::string& algorithm) const {
+  for (const Host& host : hosts_) {
+    const InNetns inside(host.netns.get());
+    auto netlink = Netlink::open(NETLINK_ROUTE);
+    if (!netlink) return fail(netlink.error());
+    const int eth0 = static_cast<int>(::if_nametoindex("eth0"));
+    ORDEAL_TRY(route_congestion_control(*netlink, eth0, host.address, kPrefix, algorithm));
+  }
+  return {};
+}
+
 Switch Switch::names_only(const std::vector<HostSpec>& hosts) {
   Switch result;
   result.hosts_.emplace_back().id = kHarness;

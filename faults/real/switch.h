@@ -52,6 +52,9 @@ class Switch {
   // Names for clients that use the caller's network as it is: no bridge, nothing that could be cut or probed.
   static Switch names_only(const std::vector<HostSpec>& hosts);
 
+  // For connections between hosts, instead of the machine's.
+  Status use_congestion_control(const std::string& algorithm) const;
+
   const std::vector<Host>& hosts() const { return hosts_; }
   const Host* find(const std::string& id) const;
   const std::map<std::string, std::string>& sysctls() const { return sysctls_; }  // set and read back

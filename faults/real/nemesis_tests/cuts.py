@@ -91,3 +91,17 @@ def test_a_drawn_cut_that_would_add_nothing_is_drawn_again(binary):
         assert (summary["verified"], summary["superseded"], summary["missed"]) == (2, 1, 0), summary
         n.close()
     assert max(draws) > 1 and min(draws) == 1, draws
+
+
+def test_hosts_get_the_congestion_control_that_is_asked_for(binary):
+    hosts = {"nodes": [{"id": "n1", "ip": "10.77.0.11"}], "clients": [{"id": "c1", "ip": "10.77.0.101"}]}
+    ask = "import socket as s; print(s.create_connection(('10.77.0.11', 9092)).getsockopt(6, s.TCP_CONGESTION, 16).strip(b'\\0').decode())"
+    for algorithm in ("reno", "cubic"):
+        n = Nemesis(binary, setup=False)
+        assert n.call("setup", congestion_control=algorithm, **hosts)["env"]["congestion_control"] == algorithm
+        n.node(1)
+        assert n.call("exec", host="c1", argv=[PYTHON, "-c", ask])["stdout"] == algorithm + "\n"
+        n.close()
+    n = Nemesis(binary, setup=False)
+    assert "congestion control 'nonesuch'" in n.refused("setup", congestion_control="nonesuch", **hosts)
+    n.close()

@@ -5,7 +5,7 @@ import time
 from pathlib import Path
 
 from ordeal import layout, paths
-from ordeal.bench.loads import CLIENT, Loads
+from ordeal.bench.loads import CLIENT, CONGESTION_CONTROL, Loads
 from ordeal.errors import OrdealError
 from ordeal.nemesis import Nemesis, Refused
 from ordeal.spec import PAGE_CACHE
@@ -28,7 +28,7 @@ class Cluster(Loads):
         try:
             nodes = [{"id": f"n{n}", "ip": layout.node_address(n)} for n in range(1, self.nodes + 1)]
             self.nemesis.call("setup", 60, nodes=nodes, clients=[{"id": CLIENT, "ip": layout.client_address(1)}],
-                              faults=str(self.folder / "faults.jsonl"))
+                              congestion_control=CONGESTION_CONTROL, faults=str(self.folder / "faults.jsonl"))
             for pending, node in [(self.nemesis.send("spawn", **self._node(n)), n) for n in range(1, self.nodes + 1)]:
                 reply = pending.wait(START_MS / 1000 + 10)
                 self.pids[node] = reply["pid"]

@@ -11,7 +11,7 @@ import time
 from pathlib import Path
 
 from ordeal import layout, paths, targets
-from ordeal.bench.loads import CLIENT, Loads
+from ordeal.bench.loads import CLIENT, CONGESTION_CONTROL, Loads
 from ordeal.errors import OrdealError
 from ordeal.nemesis import Nemesis, Refused
 from ordeal.spec import Spec
@@ -49,7 +49,7 @@ class Field(Loads):
         self.nemesis = Nemesis(paths.binary("ordeal-nemesis"), self.folder / "nemesis.log")
         try:
             self.nemesis.call("setup", 60, nodes=self.target.hosts(), clients=[{"id": CLIENT, "ip": layout.client_address(1)}], quorum=self.target.quorum,
-                              faults=str(self.folder / "faults.jsonl"))
+                              congestion_control=CONGESTION_CONTROL, faults=str(self.folder / "faults.jsonl"))
             self._start()
         except Refused as refused:
             self.nemesis.close()

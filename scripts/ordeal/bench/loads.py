@@ -9,6 +9,8 @@ from ordeal import paths
 from ordeal.errors import OrdealError
 
 CLIENT = "c1"  # the load generator's host
+# Linux's default. Some machines choose BBR, which sets a timer for every packet: that would be counted as the brokers' work.
+CONGESTION_CONTROL = "cubic"
 
 
 class Loads:

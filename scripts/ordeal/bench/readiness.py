@@ -12,6 +12,7 @@ from pathlib import Path
 
 REPORTED = 2 << 20  # a guest hands free memory back to its host in whole blocks of this size, seconds after they fell free
 CALM_S, STALL_S = 2.5, 0.02  # it does so every two seconds
+HUGE_PAGES = Path("/sys/kernel/mm/transparent_hugepage")
 _held: list[mmap.mmap] = []
 
 
@@ -21,10 +22,21 @@ def prepare_machine(megabytes: int) -> None:
     while _held:
         _held.pop().close()
     size = min(megabytes << 20, os.sysconf("SC_PHYS_PAGES") * mmap.PAGESIZE // 3)
-    memory = mmap.mmap(-1, size // REPORTED * REPORTED, flags=mmap.MAP_PRIVATE | mmap.MAP_POPULATE)
-    for at in range(0, len(memory), REPORTED):
+    _held.extend(_touch(size // REPORTED * REPORTED, huge) for huge in (False, True))
+
+
+def _touch(size: int, huge: bool) -> mmap.mmap:
+    """Small pages come from the scraps of free memory, huge ones from the whole blocks that the page cache cuts its large folios from."""
+    memory = mmap.mmap(-1, size, flags=mmap.MAP_PRIVATE)
+    if huge and HUGE_PAGES.is_dir():
+        memory.madvise(mmap.MADV_HUGEPAGE)
+    memory[::mmap.PAGESIZE] = bytes(size // mmap.PAGESIZE)
+    if huge and HUGE_PAGES.is_dir():
+        memory.madvise(mmap.MADV_NOHUGEPAGE)  # or the kernel makes them whole again
+    for at in range(0, size, REPORTED):
+        memory.madvise(mmap.MADV_FREE, at + mmap.PAGESIZE, mmap.PAGESIZE)  # splits a huge page, which would be freed only as a whole
         memory.madvise(mmap.MADV_DONTNEED, at + mmap.PAGESIZE, REPORTED - mmap.PAGESIZE)
-    _held.append(memory)
+    return memory
 
 
 def await_calm(folder: Path, patience_s: float = 20) -> None:
