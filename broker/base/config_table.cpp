@@ -121,7 +121,9 @@ constexpr auto make_broker_keys() {
       int32("max.connections", "2147483647", 1, "Connections served at a time; further clients wait, brokers do not."),
       int64("connections.max.idle.ms", "600000", 1, "A connection silent for this long is closed."),
       int32("ordeal.max.in.flight.requests.per.connection", "64", 1,
-            "Requests of one connection being answered; reading pauses beyond it.", 65536),
+            "Requests of one connection being answered; reading pauses beyond it. Unless this is set, Produce requests "
+            "go on to 1,024, within 16 MiB.",
+            65536),
       int32("offsets.topic.num.partitions", "50", 1, "Partitions of __consumer_offsets, when it is created.", 10000),
       int16("offsets.topic.replication.factor", "3",
             "Replicas of __consumer_offsets, when it is created; no more than there are brokers alive then."),

@@ -78,6 +78,12 @@ env::Task<Error> Connection::read_loop() {
   co_return Error{Errc::closed, "closed"};
 }
 
+bool Connection::has_room(bool is_write, std::size_t bytes) const {
+  if (slots_.size() < limits_.in_flight_max) return true;
+  return is_write && slots_.size() < limits_.writes_in_flight_max &&
+         slot_bytes_ + bytes <= limits_.writes_in_flight_bytes;
+}
+
 env::Task<Status> Connection::start_request(Slice frame) {
   Result<wire::DecodedHeader> decoded = wire::decode_request_header(frame);
   if (!decoded) co_return fail(decoded.error());
@@ -86,7 +92,7 @@ env::Task<Status> Connection::start_request(Slice frame) {
   if (decoded->api == nullptr && unserved == nullptr) {
     co_return fail(Errc::unsupported, fmt::format("api key {} version {}", key, version));
   }
-  while (slots_.size() >= limits_.in_flight_max && !closed_) {
+  while (!has_room(key == std::to_underlying(wire::ApiKey::produce), frame.size()) && !closed_) {
     const bool woken = co_await changed_.wait();
     (void)woken;
   }
@@ -101,6 +107,8 @@ env::Task<Status> Connection::start_request(Slice frame) {
   }
   Request request{std::move(decoded->header), decoded->api, std::move(decoded->body), listener_, stream_->peer()};
   auto slot = std::make_shared<Slot>();
+  slot->bytes = frame.size();
+  slot_bytes_ += slot->bytes;
   slots_.push_back(slot);
   const std::uint64_t before = started_;
   const std::string_view api = request.api->name;  // a task that takes long is told by its name
@@ -146,7 +154,10 @@ env::Task<> Connection::write_loop() {
       const Status written = co_await stream_->write(parts);
       if (!written) break;
     }
-    slots_.erase(slots_.begin(), slots_.begin() + static_cast<std::ptrdiff_t>(answered));
+    for (; answered > 0; --answered) {
+      slot_bytes_ -= slots_.front()->bytes;
+      slots_.pop_front();
+    }
     last_activity_ = services_.env.scheduler.now();
     changed_.notify_all();
     if (fatal) {

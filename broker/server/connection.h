@@ -2,7 +2,7 @@
 //
 // Requests are pipelined: each runs in its own task, started in order and before the next frame is looked at, so that
 // appends reach the logs in order; replies that are ready early wait for those before them. Reading pauses while
-// `in_flight_max` requests are unanswered. Whatever is no request ends the connection with a trace line.
+// too many requests are unanswered (ConnectionLimits). Whatever is no request ends the connection with a trace line.
 #pragma once
 
 #include <deque>
@@ -19,6 +19,10 @@ namespace ordeal::server {
 struct ConnectionLimits {
   std::size_t frame_max = 100 << 20;
   std::size_t in_flight_max = 64;
+  // A Produce request is taken beyond that, within both of these. Librdkafka sends one for each partition, and with
+  // many partitions 64 of them give the followers too little for a round.
+  std::size_t writes_in_flight_max = 1024;
+  std::size_t writes_in_flight_bytes = 16 << 20;
   Duration idle_max = 600s;  // without a request in flight
 };
 
@@ -38,10 +42,12 @@ class Connection {
  private:
   struct Slot {
     std::optional<Reply> reply;  // set when the handler is done
+    std::size_t bytes = 0;       // of the request
   };
 
   env::Task<Error> read_loop();
   env::Task<Status> start_request(Slice frame);
+  bool has_room(bool is_write, std::size_t bytes) const;
   env::Task<> handle(std::shared_ptr<Slot> slot, Request request);
   env::Task<> write_loop();
   void watch_idleness();
@@ -54,6 +60,7 @@ class Connection {
   wire::FrameReader frames_;
   env::Gate gate_;
   std::deque<std::shared_ptr<Slot>> slots_;  // unanswered requests, oldest first
+  std::size_t slot_bytes_ = 0;               // of them all
   env::Signal changed_;                      // a reply is ready, a reply was sent, or the connection is closing
   std::uint64_t started_ = 0;                // handlers that have begun
   bool closed_ = false;

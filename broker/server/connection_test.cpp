@@ -68,10 +68,14 @@ env::Task<> many_produces(ServerWorld* world, int count) {
   }
 }
 
-env::Task<> bounded(ServerWorld* world, std::size_t bound, int count) {
+env::Task<> bounded(ServerWorld* world, std::size_t bound, int count, std::size_t bytes = 3) {
   auto wire = co_await Wire::open(world->client);
   world->partitions->hold_appends = true;
-  for (int i = 0; i < count; ++i) co_await wire->send(i, 7, produce_to(i));
+  for (int i = 0; i < count; ++i) {
+    wire::ProduceRequest request = produce_to(i);
+    request.topic_data[0].partition_data[0].records = Slice::own(Bytes(bytes));
+    co_await wire->send(i, 7, std::move(request));
+  }
   co_await world->client->scheduler.sleep_for(1s);
   CHECK(world->partitions->appended.size() == bound);
   world->partitions->hold_appends = false;
@@ -213,6 +217,15 @@ TEST_CASE("records of any size arrive between the fields around them") {
 TEST_CASE("reading pauses while too many requests are unanswered") {
   ServerWorld world({{"ordeal.max.in.flight.requests.per.connection", "5"}});
   world.run(bounded(&world, 5, 12));
+}
+
+TEST_CASE("without that setting writes go on, as far as their number and their bytes allow") {
+  ServerWorld small;
+  small.run(bounded(&small, 1024, 1030));
+  ServerWorld large;
+  large.run(bounded(&large, 83, 84, 200'000));
+  large.partitions->appended.clear();
+  large.run(bounded(&large, 64, 65, 300'000));
 }
 
 TEST_CASE("what is no request closes the connection and leaves a line") {

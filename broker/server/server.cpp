@@ -12,6 +12,7 @@ Server::Server(Services& services)
     : services_(services), gate_(services.env.scheduler), closed_(services.env.scheduler) {
   limits_.frame_max = static_cast<std::size_t>(services.config.socket_request_max_bytes);
   limits_.in_flight_max = static_cast<std::size_t>(services.config.max_in_flight);
+  if (services.config.given.contains("ordeal.max.in.flight.requests.per.connection")) limits_.writes_in_flight_max = 0;
   limits_.idle_max = services.config.connections_max_idle;
 }
 
