@@ -3,8 +3,6 @@
 The simulator asserts them after every event, so a violation comes with its moment but, unlike the checker's, with no operation.
 """
 
-import json
-
 GENERIC = "invariant of the simulated cluster"
 TITLES = {
     "StrongIsr": "what is committed stands on every replica of the controller's ISR", "WeakIsr": "what is committed stands on every replica of the leader's ISR",
@@ -34,30 +32,17 @@ EVENTS = 24  # of the brokers, before the moment
 WINDOW_NS = 3_000_000_000
 
 
-def explain(folder, verdict: dict, aggregates: dict) -> None:
+def explain(run) -> None:
     """Fills in titles, and events and faults of violations that have only a moment."""
-    for row in verdict.get("properties", []):
+    for row in run.properties:
         if row.get("title") == GENERIC and row.get("name") in TITLES:
             row["title"] = TITLES[row["name"]]
-    bare = [v for v in verdict.get("violations", []) if v.get("property") in TITLES and not v.get("trace") and v.get("from_ns")]
-    events = _events(folder) if bare else []
+    bare = [v for v in run.violations if v.get("property") in TITLES and not v.get("trace") and v.get("from_ns")]
+    events = [e for e in run.traces() if e.get("s") != "debug" and e.get("k") != "partition.hw"] if bare else []
     for violation in bare:
         moment = violation["from_ns"]
         violation["trace"] = [e for e in events if moment - WINDOW_NS <= e["t"] <= moment][-EVENTS:]
         violation["story"] = [f"The invariant: {TITLES[violation['property']]}.", *violation.get("story", [])]
         violation["faults"] = violation.get("faults") or [
-            f["id"] for f in aggregates.get("faults", []) if f.get("verified") and 0 < (f.get("begin_ns") or 0) <= moment
+            f["id"] for f in run.faults() if f.get("verified") and 0 < (f.get("begin_ns") or 0) <= moment
             and (not f.get("heal_ns") or f["heal_ns"] >= moment - WINDOW_NS)]
-
-
-def _events(folder) -> list[dict]:
-    rows = []
-    for path in folder.glob("nodes/*/trace.jsonl"):
-        for line in path.read_text().splitlines():
-            try:
-                event = json.loads(line)
-            except ValueError:
-                break  # a torn tail
-            if event.get("s") != "debug" and event.get("k") != "partition.hw" and isinstance(event.get("t"), int):
-                rows.append(event)
-    return sorted(rows, key=lambda e: e["t"])

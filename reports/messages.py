@@ -4,11 +4,10 @@ Only simulated worlds have messages.jsonl (docs/formats/sim.md). Times become mi
 become indices: tens of thousands of messages fit a page that opens at once.
 """
 
-import json
 import re
 from collections import Counter, deque
 
-from .model import Run, plural
+from .model import Run, json_lines, plural
 
 MOST = 20_000  # messages and marks embedded; those nearest to the violation stay
 IDLE_SPREAD = 4  # bytes that terms and offsets add to an empty append as they grow
@@ -24,7 +23,7 @@ def diagram(run: Run) -> dict | None:
     middle = (focus[0].get("to_ns") or focus[0]["from_ns"]) if focus else None
     rows = _quiet_fetches(_quietened(_nearest(rows, middle)))
     t0, t1 = rows[0]["t"], max(max(r["t"], r.get("a") or 0) for r in rows)
-    marks = _nearest([m for m in _marks(run, t0, t1)], middle)
+    marks = _nearest(_marks(run, t0, t1), middle)
     lanes = _lanes(rows, marks)
     apis, parts, texts = _Names(), _Names(), _Names()
     texts.of("")  # number 0: nothing to say
@@ -57,16 +56,7 @@ def _us(t: int, t0: int) -> int:
 
 
 def _read(path) -> list[dict]:
-    if not path.is_file():
-        return []
-    rows = []
-    for line in path.read_text().splitlines():
-        try:
-            row = json.loads(line)
-        except ValueError:
-            break  # a torn tail
-        if isinstance(row, dict) and {"t", "from", "to"} <= row.keys():
-            rows.append(row)
+    rows = (row for row in json_lines(path) if isinstance(row, dict) and {"t", "from", "to"} <= row.keys())
     return sorted(rows, key=lambda r: r["t"])
 
 
@@ -135,20 +125,7 @@ def _lanes(rows: list[dict], marks: list[dict]) -> list[str]:
 
 
 def _marks(run: Run, t0: int, t1: int) -> list[dict]:
-    out = []
-    for path in run.folder.glob("nodes/*/trace.jsonl"):
-        for event in _lines(path):
-            if isinstance(event.get("t"), int) and t0 <= event["t"] <= t1 and (told := _told(event)):
-                out.append({"t": event["t"], "lane": f"n{event.get('n')}", **told})
-    return sorted(out, key=lambda m: m["t"])
-
-
-def _lines(path):
-    for line in path.read_text().splitlines():
-        try:
-            yield json.loads(line)
-        except ValueError:
-            return
+    return [{"t": event["t"], "lane": f"n{event.get('n')}", **told} for event in run.traces() if t0 <= event["t"] <= t1 and (told := _told(event))]
 
 
 def _told(event: dict) -> dict | None:

@@ -65,6 +65,11 @@ class Run:
     def faults(self) -> list:
         return self.aggregates.get("faults", [])
 
+    def traces(self) -> list[dict]:
+        """The events of all brokers, by time."""
+        events = (event for path in self.folder.glob("nodes/*/trace.jsonl") for event in json_lines(path))
+        return sorted((event for event in events if isinstance(event.get("t"), int)), key=lambda event: event["t"])
+
     def evidence(self, fault: dict) -> str:
         """What proved that the fault acted, or why it did not."""
         whys = [e.get("why") for e in self.events if e.get("id") == fault.get("id") and e.get("why")]
@@ -87,10 +92,10 @@ def load(folder: Path) -> Run:
     verdict, aggregates = _worst_first(_object(folder / "verdict.json")), _object(folder / "aggregates.json", {})
     if lanes := aggregates.get("lanes"):  # what the clients wrote to stands above the brokers' own topics
         lanes["partitions"] = sorted(lanes.get("partitions", []), key=lambda lane: str(lane.get("topic", "")).startswith("__"))
+    run = Run(folder=folder, verdict=verdict, aggregates=aggregates, trial=trial, events=json_lines(folder / "faults.jsonl"))
     if trial.get("world") == "sim":
-        invariants.explain(folder, verdict, aggregates)
-    return Run(folder=folder, verdict=verdict, aggregates=aggregates,
-               trial=trial, events=_lines(folder / "faults.jsonl"))
+        invariants.explain(run)
+    return run
 
 
 def _shown(folder: Path) -> str:
@@ -119,8 +124,9 @@ def _object(path: Path, default=None) -> dict:
     return json.loads(path.read_text())
 
 
-def _lines(path: Path) -> list:
-    if not path.exists():
+def json_lines(path: Path) -> list:
+    """The rows before the first that is torn; none without the file."""
+    if not path.is_file():
         return []
     rows = []
     for line in path.read_text().splitlines():

@@ -165,7 +165,7 @@ def versions(logs: list[Path]) -> dict:
     """What the client hosts said of the clients they drive with (their status lines): a row of the report's facts each."""
     found: dict[str, set] = {}
     for log in logs:
-        for row in Tail(log).read() if log.is_file() else []:
+        for row in Tail(log).read():
             if row.get("event") == "client":
                 facts = row.get("facts") or {}
                 words = [facts.get("client.library"), row.get("version"), f"on {runtime}" if (runtime := facts.get("client.runtime")) else None]
@@ -180,7 +180,7 @@ def protocol_versions(logs: list[Path]) -> dict:
     found different brokers the lower version counts, and none where one host does not know."""
     found: dict[str, dict | str] = {}
     for log in logs:
-        for row in Tail(log).read() if log.is_file() else []:
+        for row in Tail(log).read():
             if row.get("event") == "protocol":
                 kind, versions = row.get("kind"), row.get("versions") or f"unknown: {row.get('unknown') or 'nothing in common'}"
                 before = found.setdefault(kind, versions)

@@ -7,6 +7,7 @@ from ordeal import build, facts, ledger, marks, paths, simulator
 from ordeal.commands import sim
 from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, usage, worst
 from ordeal.errors import OUTCOME_WORDS as WORDS
+from ordeal.reports.model import json_lines
 from ordeal.terminal import count, seconds
 
 BATCH = 200  # worlds between two looks at --hours, and between two entries of the ledger
@@ -70,15 +71,7 @@ def _batch(seeds: list[int], words: list[str], commit: str, folder, counts: dict
 
 def _read(path, commit: str, words: list[str]) -> dict[int, dict]:
     """What was played at this commit with these options; a harness failure is played again."""
-    rows = {}
-    for line in path.read_text().splitlines() if path.is_file() else []:
-        try:
-            row = json.loads(line)
-        except ValueError:
-            break  # a torn last line: that world is played again
-        if row["commit"] == commit and row["words"] == words and row["exit"] != HARNESS:
-            rows[row["seed"]] = row
-    return rows
+    return {row["seed"]: row for row in json_lines(path) if row["commit"] == commit and row["words"] == words and row["exit"] != HARNESS}
 
 
 def _finish(rows: list[dict], counts: dict, words: list[str], arguments, terminal, took: float) -> int:

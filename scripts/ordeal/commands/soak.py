@@ -14,6 +14,7 @@ from ordeal import build, facts, options, paths, runs
 from ordeal.cli import Parser
 from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, OrdealError, usage, worst
 from ordeal.errors import OUTCOME_WORDS as WORDS
+from ordeal.reports.model import json_lines
 from ordeal.terminal import count, seconds
 from ordeal.trial import Trial
 
@@ -52,7 +53,7 @@ def trials(arguments, terminal) -> int:
     folder = paths.runs_dir() / f"soak-{arguments.name}"
     folder.mkdir(parents=True, exist_ok=True)
     ledger, commit = folder / "ledger.jsonl", facts.versions().get("commit", "")
-    done = {row["seed"]: row for row in read(ledger) if row.get("commit") == commit and row["exit"] != HARNESS}
+    done = {row["seed"]: row for row in json_lines(ledger) if row.get("commit") == commit and row["exit"] != HARNESS}
     build.ensure(terminal)
     began, rows = time.monotonic(), []
     for seed in range(arguments.first, arguments.first + arguments.trials):
@@ -110,16 +111,6 @@ def _trial_words() -> list[str]:
         elif not word.startswith(("--trials=", "--hours=", "--first=", "--name=", "--seed=")):
             words.append(word)
     return words
-
-
-def read(ledger: Path) -> list[dict]:
-    rows = []
-    for line in ledger.read_text().splitlines() if ledger.is_file() else []:
-        try:
-            rows.append(json.loads(line))
-        except ValueError:
-            break  # a torn last line: that trial runs again
-    return rows
 
 
 def line_of(row: dict) -> str:
