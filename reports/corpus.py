@@ -123,6 +123,7 @@ def merge(old: dict, fresh: dict) -> dict:
 
 
 def order(bug_id: str) -> tuple:
+    """A2 before A10, A15a before A15b."""
     digits = "".join(c for c in bug_id if c.isdigit())
     return bug_id[0], int(digits or 0), bug_id
 

@@ -8,11 +8,9 @@ from pathlib import Path
 
 from markupsafe import Markup, escape
 
-from .model import number, plural
+from .model import VERDICT_WORDS, number, plural
 from .simulation import write
 
-WORDS = {"pass": "PASS", "fail": "FAIL"}
-CHIPS = {"violated": "violated", "allowed": "allowed", "unknown": "unknown"}
 NODE = (92, 34)  # of a transaction in the picture
 MEANING = {"ww": "wrote before the other did", "wr": "wrote what the other read", "rw": "read before the other wrote",
            "process": "came earlier in the same process", "realtime": "had returned before the other was invoked"}
@@ -27,9 +25,9 @@ def render(page: Path, found: dict, history: str, command: str) -> Path:
              (number(counts["dependencies"]), "dependencies", "one read or changed what another wrote"),
              (number(len(broken)), "anomalies ruled out by the profile", f"{len(found['anomalies']) - len(broken)} more are allowed by it")]
     used = sorted({s["relation"] for a in found["anomalies"] for w in a["witnesses"] for s in w.get("steps") or []}, key=list(MEANING).index)
-    return write(page, "cycles.html.j2", name=history, kind=found["verdict"], word=WORDS.get(found["verdict"], "UNKNOWN"), sentence=found["sentence"],
+    return write(page, "cycles.html.j2", name=history, kind=found["verdict"], word=VERDICT_WORDS.get(found["verdict"], "UNKNOWN"), sentence=found["sentence"],
                  command=command, configuration=[f"profile {found['profile']}", plural(counts["transactions"], "transaction")], tiles=tiles,
-                 anomalies=found["anomalies"], chip=CHIPS, meaning=[(r, MEANING[r]) for r in used], facts=facts_of(found),
+                 anomalies=found["anomalies"], meaning=[(r, MEANING[r]) for r in used], facts=facts_of(found),
                  sections=[(f"anomaly-{i}", a["name"]) for i, a in enumerate(found["anomalies"], 1)])
 
 

@@ -16,7 +16,6 @@ ROOT = Path(__file__).resolve().parent.parent
 COMMAND = "./ordeal" if (ROOT / "ordeal").is_file() else "ordeal"
 SECOND = 1_000_000_000
 
-STATUS_WORDS = {"held": "held", "violated": "violated", "allowed": "allowed", "unknown": "unknown"}
 PROMISE_WORDS = {"promised": "promised", "allowed": "not promised", "not-judged": "not judged"}
 VERDICT_WORDS = {"pass": "PASS", "fail": "FAIL", "unknown": "UNKNOWN"}
 VERDICT_SAYS = {"pass": "every promise of this configuration was kept, and all that is needed to say so was there", "fail": "a promise of this configuration was broken",
@@ -146,8 +145,8 @@ def number(value) -> str:
     return f"{int(value):,}"
 
 
-def plural(count: int, one: str, many: str | None = None) -> str:
-    return f"{number(count)} {one if count == 1 else many or one + 's'}"
+def plural(count: int, one: str) -> str:
+    return f"{number(count)} {one if count == 1 else one + 's'}"
 
 
 def nodes_of(value) -> list[int]:

@@ -8,14 +8,13 @@ from pathlib import Path
 
 from markupsafe import Markup
 
-from .model import number, plural
+from .model import VERDICT_WORDS, number, plural
 from .simulation import write
 
 HEAD, ROW, WHEN, PAD, BAR = 46, 26, 112, 14, 14
 CHARACTER = 6.7  # of a label, in pixels
 LABEL_MAX = 44
 SHOWN_MAX = 40  # operations of one proof
-WORDS = {"pass": "PASS", "fail": "FAIL"}
 
 
 def render(page: Path, document: dict, history: str, command: str) -> Path:
@@ -23,7 +22,7 @@ def render(page: Path, document: dict, history: str, command: str) -> Path:
     tiles = [(number(counts["ok"]), "operations answered", f"{counts['fail']:,} failed"), (number(counts["info"]), "without an answer", "each may have happened or not"),
              (number(counts["objects"]), "objects", "each judged by itself"), (number(counts["violated"]), "not linearizable", "")]
     return write(
-        page, "operations.html.j2", name=Path(history).name, kind=document["verdict"], word=WORDS.get(document["verdict"], "UNKNOWN"), sentence=document["sentence"], command=command,
+        page, "operations.html.j2", name=Path(history).name, kind=document["verdict"], word=VERDICT_WORDS.get(document["verdict"], "UNKNOWN"), sentence=document["sentence"], command=command,
         configuration=[f"model {document['model']}", *(f"{plural(n, 'object')} judged by {engine}" for engine, n in document["engines"].items())], tiles=tiles,
         violations=[(v, Markup(diagram(v)), told(v)) for v in violations], reasons=document["reasons"], more=counts["violated"] - len(violations),
         sections=[*([("violations", "What has no order")] if violations else []), ("facts", "Facts")], facts=[("Checker", [("reading", f"{document['checker']['load_s'] * 1000:,.1f} ms"), ("judging", f"{document['checker']['check_s'] * 1000:,.1f} ms"),

@@ -7,10 +7,9 @@ import json
 import sys
 from pathlib import Path
 
-import jinja2
 from markupsafe import Markup
 
-from . import facts, messages, model
+from . import facts, messages, model, simulation
 from .escaping import printable
 from .guarantees import areas
 from .junit import junit
@@ -32,14 +31,12 @@ def render(folder: Path) -> Path:
 
 
 def html(run: model.Run) -> str:
-    environment = jinja2.Environment(loader=jinja2.FileSystemLoader(HERE), autoescape=True, trim_blocks=True,
-                                     lstrip_blocks=True, undefined=jinja2.ChainableUndefined)
-    environment.filters.update(number=model.number, moment=run.moment, words=model.words_of, kind=model.kind_words,
-                               process=model.process_words, capital=model.sentence_case)
+    environment = simulation.environment()
+    environment.filters.update(moment=run.moment, words=model.words_of, kind=model.kind_words, process=model.process_words)
     assets, lanes = HERE / "assets", messages.diagram(run)
     return environment.get_template("page.html.j2").render(
         run=run, verdict_word=model.VERDICT_WORDS.get(run.kind, "UNKNOWN"), verdict_says=model.VERDICT_SAYS.get(run.kind, ""), areas=areas(run.properties), configuration=model.configuration(run),
-        tiles=model.tiles(run), status_words=model.STATUS_WORDS, promise_words=model.PROMISE_WORDS,
+        tiles=model.tiles(run), promise_words=model.PROMISE_WORDS,
         diagrams=[Markup(diagram(run, v, i)) for i, v in enumerate(run.violations)], facts=facts.facts(run),
         messages=lanes, messages_data=Markup(_inside_script(lanes)) if lanes else "",
         not_covered=run.trial.get("not_covered", []),

@@ -1,7 +1,7 @@
 """summary.md: fits a pull request comment. The sentence, the table, three lines a violation."""
 
 from .escaping import markdown, markdown_code
-from .model import PROMISE_WORDS, STATUS_WORDS, VERDICT_WORDS, Run, configuration, number, plural, sentence_case
+from .model import PROMISE_WORDS, VERDICT_WORDS, Run, configuration, number, plural, sentence_case
 
 MARKS = {"held": "✅", "violated": "❌", "allowed": "➖", "unknown": "❔"}
 VERDICT_MARKS = {"pass": "✅", "fail": "❌", "unknown": "❔"}
@@ -29,7 +29,7 @@ def _table(run: Run) -> list[str]:
     for row in run.properties:
         status = row.get("status", "unknown")
         rows.append(f"| {markdown(sentence_case(row.get('title') or row.get('name', '')))} | {PROMISE_WORDS.get(row.get('promised'), '–')} "
-                    f"| {MARKS.get(status, '❔')} {STATUS_WORDS.get(status, status)} | {number(row.get('count') or 0)} |")
+                    f"| {MARKS.get(status, '❔')} {status} | {number(row.get('count') or 0)} |")
     return rows
 
 

@@ -17,7 +17,6 @@ from ordeal import facts, paths, simulator
 from ordeal.errors import HARNESS, PASS, UNKNOWN, USAGE, VIOLATION, OrdealError
 
 CAUGHT, MISSED, NEEDS, NOT = "caught", "MISSED", "needs feature", "not applicable"
-ABSENCES = {"needs feature": NEEDS, "needs_feature": NEEDS, "not applicable": NOT, "not_applicable": NOT}
 SEARCHES = 3
 SEARCH_STRIDE = 1_000_000  # the searches of a bug draw from ranges of seeds that do not overlap
 SLOWEST = 10  # times its cap may a search take on a busy machine
@@ -26,20 +25,17 @@ SCRIPTS = paths.ROOT / "faults" / "scenario" / "corpus"
 
 def bugs() -> list[dict]:
     """Every known bug of the registry, those without a switch included."""
+    from ordeal.reports.corpus import order
+
     rows = []
     for bug in simulator.ask("--list", "bugs"):
         absence = bug.get("absence")
         row = {"id": bug["id"], "group": bug["id"][0], "name": bug["name"], "source": bug.get("source", ""), "summary": bug.get("summary", ""),
                "property": bug.get("property", "")}
         if absence:
-            row |= {"code": ABSENCES.get(absence, str(absence).replace("_", " ")), "why": bug.get("why", "")}
+            row |= {"code": str(absence).replace("_", " "), "why": bug.get("why", "")}
         rows.append(row)
     return sorted(rows, key=lambda row: order(row["id"]))
-
-
-def order(bug_id: str) -> tuple:
-    """A2 before A10, A15a before A15b."""
-    return bug_id[0], int("".join(c for c in bug_id if c.isdigit()) or 0), bug_id
 
 
 def play(bug: dict, folder: Path) -> dict:

@@ -84,5 +84,5 @@ def clock(value: float) -> str:
     return f"{int(value) // 60:02d}:{int(value) % 60:02d}"
 
 
-def count(number: int, one: str, many: str | None = None) -> str:
-    return f"{number:,} {one if number == 1 else many or one + 's'}"
+def count(number: int, one: str) -> str:
+    return f"{number:,} {one if number == 1 else one + 's'}"
