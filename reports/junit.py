@@ -12,25 +12,26 @@ def junit(run: Run) -> str:
     suite = ElementTree.Element("testsuite", name=name, time=str(run.trial.get("time_s") or 0))
     if "seed" in run.trial:
         ElementTree.SubElement(ElementTree.SubElement(suite, "properties"), "property", name="seed", value=str(run.trial["seed"]))
-    tally = {"failure": 0, "error": 0, "skipped": 0}
     for row in run.properties:
         case = ElementTree.SubElement(suite, "testcase", classname=name, name=row.get("name", "?"), time="0")
         outcome = _outcome(run, row)
         if outcome:
             tag, message, text = outcome
             ElementTree.SubElement(case, tag, message=message).text = text
-            tally[tag] += 1
-    cases = len(run.properties)
     # The verdict itself is a case, so that an unknown without an unknown property cannot look green.
     case = ElementTree.SubElement(suite, "testcase", classname=name, name="verdict", time="0")
     if run.kind != "pass":
         tag = "failure" if run.kind == "fail" else "error"
         reasons = "\n".join(run.verdict.get("reasons", []))
         ElementTree.SubElement(case, tag, message=sentence(run)).text = reasons
-        tally[tag] += 1
-    suite.set("tests", str(cases + 1))
+    return counted(suite)
+
+
+def counted(suite: ElementTree.Element) -> str:
+    """The file of one suite, with the numbers of its cases and of their outcomes."""
+    suite.set("tests", str(len(suite.findall("testcase"))))
     for tag, name in (("failure", "failures"), ("error", "errors"), ("skipped", "skipped")):
-        suite.set(name, str(tally[tag]))
+        suite.set(name, str(len(suite.findall(f"testcase/{tag}"))))
     root = ElementTree.Element("testsuites")
     root.append(suite)
     return xml_document(root)

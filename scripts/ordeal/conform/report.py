@@ -15,7 +15,7 @@ from ordeal import facts, paths
 from ordeal.conform.compare import Difference
 from ordeal.conform.conversation import Conversation
 from ordeal.conform.known import ranges
-from ordeal.reports.escaping import xml_document
+from ordeal.reports.junit import counted
 from ordeal.terminal import Terminal
 
 EQUAL, DIFFERING, EXCUSED, LACKING, UNHELD = "equal", "differing", "excused", "lacking", "not held"
@@ -127,14 +127,12 @@ def write_page(cases: list[Case], document: dict[str, Any], command: str) -> Pat
 
 def write_junit(path: Path, cases: list[Case], unneeded: list[str], took_s: float) -> None:
     """One test case a conversation; what nobody excuses is a failure, what could not be held an error."""
-    suite = ElementTree.Element("testsuite", name="ordeal.conform", time=f"{took_s:.1f}", tests=str(len(cases) + len(unneeded)))
-    tally: Counter[str] = Counter()
+    suite = ElementTree.Element("testsuite", name="ordeal.conform", time=f"{took_s:.1f}")
 
     def add(api: str, name: str, tag: str, message: str, text: str = "") -> None:
         case = ElementTree.SubElement(suite, "testcase", classname=f"ordeal.conform.{api}", name=name, time="0")
         if tag:
             ElementTree.SubElement(case, tag, message=message).text = text
-            tally[tag] += 1
 
     tags = {DIFFERING: "failure", UNHELD: "error", LACKING: "skipped", EXCUSED: "skipped", EQUAL: ""}
     for case in cases:
@@ -142,8 +140,4 @@ def write_junit(path: Path, cases: list[Case], unneeded: list[str], took_s: floa
         add(case.conversation.api, case.conversation.name, tags[case.state], case.why or f"{len(case.differences)} fields differ", text)
     for excuse in unneeded:
         add("known", excuse, "failure", "nothing needs this excuse any more")
-    for tag, name in (("failure", "failures"), ("error", "errors"), ("skipped", "skipped")):
-        suite.set(name, str(tally[tag]))
-    root = ElementTree.Element("testsuites")
-    root.append(suite)
-    path.write_text(xml_document(root), encoding="utf-8")
+    path.write_text(counted(suite), encoding="utf-8")
