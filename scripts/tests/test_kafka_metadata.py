@@ -5,6 +5,7 @@ import struct
 
 import pytest
 
+from ordeal.conform.primitives import Malformed
 from ordeal.targets import kafka_metadata as metadata
 
 TOPIC = bytes(range(16))
@@ -84,7 +85,7 @@ def test_records_of_other_kinds_and_control_batches_are_passed_over_and_a_torn_e
 @pytest.mark.parametrize("log", [b"\1" * 100, batch(0, 1, topic(), partition(1), attributes=1), batch(0, 1, change(_0=ints(1))), batch(0, 1, b"\2\0\0")],
                          ids=["no batches", "compressed", "a change without its partition", "another frame"])
 def test_what_cannot_be_read_is_an_error(log):
-    with pytest.raises(metadata.Unreadable):
+    with pytest.raises(Malformed):
         metadata.rows_of(log)
 
 
@@ -107,5 +108,5 @@ def test_a_trace_is_completed_by_the_longest_log_and_what_was_seen_is_kept(tmp_p
 def test_a_log_that_begins_after_a_snapshot_is_not_the_whole_story(tmp_path):
     (tmp_path / metadata.FOLDER).mkdir()
     (tmp_path / metadata.FOLDER / "00000000000000000500.log").write_bytes(batch(500, 1, topic()))
-    with pytest.raises(metadata.Unreadable, match="from the beginning"):
+    with pytest.raises(Malformed, match="from the beginning"):
         metadata.whole_log([tmp_path])

@@ -10,6 +10,7 @@ import hashlib
 from pathlib import Path
 
 from ordeal import layout
+from ordeal.conform.primitives import Malformed
 from ordeal.errors import usage
 from ordeal.spec import PAGE_CACHE
 from ordeal.targets import kafka_files, kafka_metadata
@@ -84,7 +85,7 @@ class KafkaBroker(Target):
         trace = self.trace_files(run)[0]
         try:
             kafka_metadata.complete(trace, [self.data(run, n) for n in self.nodes()])
-        except (kafka_metadata.Unreadable, OSError, ValueError) as error:
+        except (Malformed, OSError, ValueError) as error:
             self._unread = str(error)
 
     def not_covered(self) -> list[str]:

@@ -14,6 +14,9 @@ import struct
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from ordeal.conform import primitives
+from ordeal.conform.primitives import Malformed
+
 FOLDER = "__cluster_metadata-0"
 HEADER = struct.Struct(">qiibIhiqqqhii")  # base offset .. record count
 CONTROL, COMPRESSED = 0x20, 0x07
@@ -22,43 +25,12 @@ NO_LEADER, NO_LEADER_CHANGE = -1, -2
 OF_PARTITIONS = ("partition.leader", "partition.follower", "partition.isr", "trace.dropped")
 
 
-class Unreadable(Exception):
-    """The log does not say what a log that we know would say."""
-
-
-class Reader:
-    def __init__(self, data: bytes):
-        self.data, self.at = data, 0
-
-    def take(self, size: int) -> bytes:
-        if size < 0 or self.at + size > len(self.data):
-            raise Unreadable(f"{size} bytes wanted at {self.at} of {len(self.data)}")
-        self.at += size
-        return self.data[self.at - size:self.at]
-
-    def number(self, size: int) -> int:
-        return int.from_bytes(self.take(size), "big", signed=True)
-
-    def uvarint(self) -> int:
-        value = shift = 0
-        while True:
-            byte = self.take(1)[0]
-            value |= (byte & 0x7F) << shift
-            if byte < 0x80:
-                return value
-            shift += 7
-            if shift > 63:
-                raise Unreadable("a number of more than 64 bits")
-
-    def varint(self) -> int:
-        value = self.uvarint()
-        return (value >> 1) ^ -(value & 1)
-
+class Reader(primitives.Reader):
     def text(self) -> str:
         return self.take(self.uvarint() - 1).decode()
 
     def numbers(self) -> list[int]:
-        return [self.number(4) for _ in range(max(0, self.uvarint() - 1))]
+        return [self.number("int32") for _ in range(max(0, self.uvarint() - 1))]
 
     def tags(self) -> dict[int, "Reader"]:
         found = {}
@@ -88,7 +60,7 @@ class Image:
     partitions: dict = field(default_factory=dict)
     rows: list = field(default_factory=list)
 
-    def apply(self, key: int, version: int, body: Reader, wall_ms: int) -> None:
+    def apply(self, key: int, body: Reader, wall_ms: int) -> None:
         if key == TOPIC:
             name = body.text()
             self.names[body.take(16)] = name
@@ -96,32 +68,32 @@ class Image:
             gone = body.take(16)
             self.partitions = {at: p for at, p in self.partitions.items() if at[0] != gone}
         elif key == PARTITION:
-            self._partition(body, version, wall_ms)
+            self._partition(body, wall_ms)
         elif key == PARTITION_CHANGE:
             self._change(body, wall_ms)
 
-    def _partition(self, body: Reader, version: int, wall_ms: int) -> None:
-        number, topic = body.number(4), body.take(16)
+    def _partition(self, body: Reader, wall_ms: int) -> None:
+        number, topic = body.number("int32"), body.take(16)
         replicas, isr = body.numbers(), body.numbers()
         body.numbers(), body.numbers()  # being removed, being added
-        leader = body.number(4)
-        body.number(1)  # whether the leader recovers from an unclean election
-        fresh = Partition(topic, number, replicas, isr, leader, body.number(4), body.number(4))
+        leader = body.number("int32")
+        body.number("int8")  # whether the leader recovers from an unclean election
+        fresh = Partition(topic, number, replicas, isr, leader, body.number("int32"), body.number("int32"))
         self.partitions[topic, number] = fresh
         self._led(fresh, wall_ms)
 
     def _change(self, body: Reader, wall_ms: int) -> None:
-        number, topic = body.number(4), body.take(16)
+        number, topic = body.number("int32"), body.take(16)
         known = self.partitions.get((topic, number))
         if known is None:
-            raise Unreadable(f"a change of partition {number} of a topic that was never made")
+            raise Malformed(f"a change of partition {number} of a topic that was never made")
         changed = body.tags()
         before = known.isr
         known.isr = changed[0].numbers() if 0 in changed else known.isr
         known.replicas = changed[2].numbers() if 2 in changed else known.replicas
         known.elr = changed[6].numbers() if 6 in changed else known.elr
         known.partition_epoch += 1
-        leader = changed[1].number(4) if 1 in changed else NO_LEADER_CHANGE
+        leader = changed[1].number("int32") if 1 in changed else NO_LEADER_CHANGE
         if leader != NO_LEADER_CHANGE:
             known.leader, known.leader_epoch = leader, known.leader_epoch + 1
             self._led(known, wall_ms)
@@ -151,11 +123,11 @@ def records(log: bytes):
     while at + HEADER.size <= len(log):
         base, length, _, magic, _, attributes, _, first_ms, _, _, _, _, count = HEADER.unpack_from(log, at)
         if magic != 2 or length <= 0:
-            raise Unreadable(f"no record batch at byte {at}")
+            raise Malformed(f"no record batch at byte {at}")
         if at + 12 + length > len(log):
             return
         if attributes & COMPRESSED:
-            raise Unreadable(f"a compressed batch at byte {at}")
+            raise Malformed(f"a compressed batch at byte {at}")
         body = Reader(log[at + HEADER.size:at + 12 + length])
         at += 12 + length
         for _ in range(count if not attributes & CONTROL else 0):
@@ -171,9 +143,9 @@ def rows_of(log: bytes) -> list[dict]:
     for _, wall_ms, value in records(log):
         body = Reader(value)
         if body.uvarint() != 1:
-            raise Unreadable("a frame of another version")
-        key, version = body.uvarint(), body.uvarint()
-        image.apply(key, version, body, wall_ms)
+            raise Malformed("a frame of another version")
+        key, _version = body.uvarint(), body.uvarint()
+        image.apply(key, body, wall_ms)
     return image.rows
 
 
@@ -185,7 +157,7 @@ def whole_log(data_folders: list[Path]) -> bytes:
         if segments and int(segments[0].stem) == 0:
             found.append(b"".join(path.read_bytes() for path in segments))
     if not found:
-        raise Unreadable("no node has its metadata log from the beginning on")
+        raise Malformed("no node has its metadata log from the beginning on")
     return max(found, key=len)
 
 
@@ -194,7 +166,7 @@ def complete(trace: Path, data_folders: list[Path]) -> None:
     seen = [json.loads(line) for line in trace.read_text().splitlines() if line.endswith("}")]
     timed = [row["t"] - row["w"] * 1_000_000 for row in seen if "t" in row and "w" in row]
     if not timed:
-        raise Unreadable("the watcher saw nothing, so the two clocks cannot be compared")
+        raise Malformed("the watcher saw nothing, so the two clocks cannot be compared")
     # How far the monotonic clock is ahead. The wall clock's milliseconds are cut off, so the smallest is nearest; one less makes sure
     # that a leader never seems to come later than it did.
     ahead = min(timed) - 1_000_000
