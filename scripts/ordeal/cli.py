@@ -11,7 +11,7 @@ import signal
 import sys
 
 from ordeal import __version__, paths, runs
-from ordeal.errors import HARNESS, INTERRUPTED, USAGE, OrdealError
+from ordeal.errors import HARNESS, INTERRUPTED, USAGE, OrdealError, meant
 from ordeal.terminal import Terminal
 
 COMMANDS = {
@@ -67,16 +67,9 @@ class Parser(argparse.ArgumentParser):
         if message.startswith("unrecognized arguments:"):
             word = message.split(":", 1)[1].split()[0].split("=")[0]
             known = [o for a in self._actions for o in a.option_strings]
-            hint = _meant(word, known)
+            hint = meant(word, known)
         sys.stderr.write(f"{self.prog}: {message}{hint}\n  next: {self.prog.replace('ordeal', paths.COMMAND, 1)} --help\n")
         raise SystemExit(USAGE)
-
-
-def _meant(word: str, known) -> str:
-    import difflib
-
-    near = difflib.get_close_matches(word, known, n=1)
-    return f"; did you mean {near[0]}?" if near else ""
 
 
 def top_help() -> str:
@@ -92,7 +85,7 @@ def main(argv: list[str]) -> int:
         print(f"ordeal {__version__}")
         return 0
     if argv[0] not in COMMANDS:
-        sys.stderr.write(f"ordeal: there is no command '{argv[0]}'{_meant(argv[0], COMMANDS)}\n  next: {paths.COMMAND} --help\n")
+        sys.stderr.write(f"ordeal: there is no command '{argv[0]}'{meant(argv[0], COMMANDS)}\n  next: {paths.COMMAND} --help\n")
         return USAGE
     # A program built with sanitizers would end with 1 over a mistake of its own.
     for sanitizer in ("ASAN_OPTIONS", "UBSAN_OPTIONS"):

@@ -35,3 +35,11 @@ class OrdealError(Exception):
 
 def usage(message: str, hint: str = "") -> OrdealError:
     return OrdealError(message, hint or "the command with --help shows its options", USAGE)
+
+
+def meant(word: str, known) -> str:
+    """The end of a message about an unknown name: the nearest known one, if any is near."""
+    import difflib
+
+    near = difflib.get_close_matches(word, known, n=1)
+    return f"; did you mean {near[0]}?" if near else ""

@@ -1,7 +1,6 @@
 """The options of a trial, and what they resolve to. The command line wins over the plan, the plan over the defaults."""
 
 import argparse
-import difflib
 import json
 import random
 import re
@@ -10,7 +9,7 @@ import sys
 from pathlib import Path
 
 from ordeal import clients, paths, scenarios, targets, workloads
-from ordeal.errors import USAGE, OrdealError, usage
+from ordeal.errors import USAGE, OrdealError, meant, usage
 from ordeal.spec import PAGE_CACHE as PAGE_CACHE, Spec as Spec  # users' targets import both from here
 
 MAX_NODES = 7
@@ -81,8 +80,7 @@ def read_plan(name: str) -> tuple[str, str, dict]:
     if not path.is_file():
         path = paths.PLANS / f"{name}.yaml"
         if not path.is_file():
-            near = difflib.get_close_matches(name, plan_names(), n=1)
-            raise usage(f"there is no plan '{name}'{f'; did you mean {near[0]}?' if near else ''}",
+            raise usage(f"there is no plan '{name}'{meant(name, plan_names())}",
                         f"a file, or one of: {', '.join(plan_names())}")
     text = path.read_text()
     try:

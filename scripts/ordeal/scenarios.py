@@ -1,6 +1,5 @@
 """Reads a scenario for a trial on real processes, and refuses by name what they cannot play."""
 
-import difflib
 import json
 import subprocess
 from collections.abc import Iterator
@@ -9,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from ordeal import paths
-from ordeal.errors import HARNESS, USAGE, OrdealError, usage
+from ordeal.errors import HARNESS, USAGE, OrdealError, meant, usage
 
 FOLDER = paths.ROOT / "faults" / "scenario"
 LONGEST = "10m"  # that a script may take, unless --time says otherwise
@@ -80,8 +79,7 @@ def find(name: str) -> Scenario:
     known = {("" if file.parent.name == "corpus" else f"{file.parent.name}.") + file.stem: file for file in FOLDER.glob("*/*.yaml")}
     path = Path(name) if Path(name).is_file() else known.get(name)
     if path is None:
-        near = "".join(f"; did you mean {one}?" for one in difflib.get_close_matches(name, known, n=1))
-        raise usage(f"there is no scenario '{name}'{near}", "a file, or a name that ./ordeal corpus shows")
+        raise usage(f"there is no scenario '{name}'{meant(name, known)}", "a file, or a name that ./ordeal corpus shows")
     return Scenario(path, _asked("ordeal-nemesis", "--read-scenario", paths.shown(path), path))
 
 

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
 
-from ordeal.errors import OrdealError, usage
+from ordeal.errors import OrdealError, meant, usage
 
 FILE = Path(__file__).with_name("messages.txt")
 LAST = 32767  # the end of a range that has none
@@ -147,12 +147,7 @@ def apis() -> dict[str, Api]:
 def find(name: str) -> Api:
     known = apis()
     if name not in known:
-        import difflib
-
-        near = difflib.get_close_matches(name, known, n=1)
-        raise usage(
-            f"Kafka has no API '{name}'{f'; did you mean {near[0]}?' if near else ''}", "names are Kafka's own: Produce, OffsetCommit, ..."
-        )
+        raise usage(f"Kafka has no API '{name}'{meant(name, known)}", "names are Kafka's own: Produce, OffsetCommit, ...")
     return known[name]
 
 

@@ -5,13 +5,12 @@ else's is such a file anywhere, by its path (`--target mine.py`). Modules are im
 so they must not import anything heavy at the top.
 """
 
-import difflib
 import importlib
 import importlib.util
 import pkgutil
 from pathlib import Path
 
-from ordeal.errors import usage
+from ordeal.errors import meant, usage
 from ordeal.targets.base import Target
 
 DEFAULT = "ordeal"
@@ -31,8 +30,7 @@ def find(name: str) -> type[Target]:
         return from_file(Path(name))
     known = all_targets()
     if name not in known:
-        near = difflib.get_close_matches(name, known, n=1)
-        raise usage(f"there is no target '{name}'{f'; did you mean {near[0]}?' if near else ''}", f"one of: {', '.join(known)}")
+        raise usage(f"there is no target '{name}'{meant(name, known)}", f"one of: {', '.join(known)}")
     return known[name]
 
 

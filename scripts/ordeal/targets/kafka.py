@@ -5,13 +5,12 @@ no setting for is refused, and so is what its storage tool does not take.
 """
 
 import base64
-import difflib
 import hashlib
 from pathlib import Path
 
 from ordeal import layout
 from ordeal.conform.primitives import Malformed
-from ordeal.errors import usage
+from ordeal.errors import meant, usage
 from ordeal.spec import PAGE_CACHE
 from ordeal.targets import kafka_files, kafka_metadata
 from ordeal.targets.base import Target, no_mutations
@@ -99,8 +98,7 @@ def refuse_unknown(settings: dict, known: set[str], title: str) -> None:
     for key in settings:
         if key in known or key.startswith(("listener.name.", "unstable.")):
             continue
-        near = difflib.get_close_matches(key, known, n=1)
-        raise usage(f"setting {key}: {title} has no such one{f'; did you mean {near[0]}?' if near else ''}", "Kafka's documentation lists its broker settings")
+        raise usage(f"setting {key}: {title} has no such one{meant(key, known)}", "Kafka's documentation lists its broker settings")
 
 
 def cluster_id(name: str) -> str:
