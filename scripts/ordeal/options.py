@@ -9,6 +9,7 @@ import sys
 from pathlib import Path
 
 from ordeal import clients, paths, scenarios, targets, workloads
+from ordeal.cli import setting
 from ordeal.errors import USAGE, OrdealError, meant, usage
 from ordeal.spec import PAGE_CACHE as PAGE_CACHE, Spec as Spec  # users' targets import both from here
 
@@ -115,7 +116,7 @@ def resolve(arguments) -> Spec:
     seed = arguments.seed if arguments.seed is not None else plan.get("seed")
     # Brokers that run already keep their settings.
     settings = (dict(work.brokers) if targets.find(target).controlled else {}) | {k: str(v) for k, v in (cluster.get("config") or {}).items()}
-    settings |= dict(_setting(s) for s in arguments.settings)
+    settings |= dict(map(setting, arguments.settings))
     nodes, acks = int(chosen["nodes"]), str(chosen["acks"])
     given_rf = arguments.rf is not None or "rf" in cluster or "rf" in workload
     rf = int(chosen["rf"]) if given_rf else min(int(chosen["rf"]), nodes)
@@ -189,13 +190,6 @@ def of_command(command: str, out: Path) -> Spec:
     return spec
 
 
-def _setting(text: str) -> tuple[str, str]:
-    key, sign, value = text.partition("=")
-    if not sign or not key:
-        raise usage(f"--set {text}: write KEY=VALUE")
-    return key.strip(), value.strip()
-
-
 def _check(spec: Spec) -> None:
     of_clients = next(iter(spec.client_mutations), "")
     rules = ((not of_clients or spec.client == "native", f"--mutate {of_clients}: the native client has this bug, and {spec.client} drives this trial: --client native"),
@@ -220,16 +214,22 @@ def _check(spec: Spec) -> None:
             raise usage(message, "./ordeal run --help")
 
 
-def command_line(argv: list[str], seed: int) -> str:
-    """The command that repeats this trial: what was typed, with the seed that was drawn and without its output folder."""
+def without(argv: list[str], *options: str) -> list[str]:
+    """What was typed, less these options and their values."""
     words, skip = [], False
     for word in argv:
         if skip:
             skip = False
-        elif word == "--out":
+        elif word in options:
             skip = True
-        elif not word.startswith("--out="):
+        elif word.partition("=")[0] not in options:
             words.append(word)
+    return words
+
+
+def command_line(argv: list[str], seed: int) -> str:
+    """The command that repeats this trial: what was typed, with the seed that was drawn and without its output folder."""
+    words = without(argv, "--out")
     if not any(w == "--seed" or w.startswith("--seed=") for w in words):
         words += ["--seed", str(seed)]
     return f"{paths.COMMAND} " + " ".join(shlex.quote(w) for w in words)

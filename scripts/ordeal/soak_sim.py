@@ -21,7 +21,7 @@ def main(arguments, terminal) -> int:
             raise usage(f"--{name.replace('_', '-')} belongs to trials on real processes", "with --sim each seed draws its own world; --time, --plan, --nodes and --set shape it")
     if arguments.seeds is not None and arguments.seeds < 1:
         raise usage("--seeds must be at least 1")
-    words = words_of(arguments)
+    words = sim.words_of(arguments)
     if arguments.ledger and arguments.mutate:
         raise usage("--ledger with --mutate: the ledger is about the broker as it is")
     commit = ledger.refuse_unless_exact() if arguments.ledger else facts.versions().get("commit", "")
@@ -41,16 +41,6 @@ def main(arguments, terminal) -> int:
         batch, todo = todo[:BATCH], todo[BATCH:]
         rows += _batch(batch, words, commit, folder, counts, arguments, terminal)
     return _finish(rows, counts, words, arguments, terminal, time.monotonic() - began)
-
-
-def words_of(arguments) -> list[str]:
-    words = []
-    for name in ("time", "plan", "workload", "nodes"):
-        if getattr(arguments, name, None) is not None:
-            words += [f"--{name}", str(getattr(arguments, name))]
-    for option, values in (("--set", arguments.settings), ("--mutate", arguments.mutate)):
-        words += [word for value in values for word in (option, value)]
-    return words
 
 
 def _batch(seeds: list[int], words: list[str], commit: str, folder, counts: dict, arguments, terminal) -> list[dict]:

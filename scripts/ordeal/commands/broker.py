@@ -6,7 +6,7 @@ import json
 import re
 import signal
 
-from ordeal.cli import Parser
+from ordeal.cli import Parser, setting
 from ordeal.errors import OrdealError, usage
 from ordeal.terminal import Terminal
 from ordeal.throwaway.cluster import Broker
@@ -44,7 +44,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
         advertise=arguments.advertise,
         data=arguments.data,
         topics=topics,
-        settings=dict(map(_setting, arguments.settings)),
+        settings=dict(map(setting, arguments.settings)),
     )
     serve(broker, arguments.json)
     return 0
@@ -82,10 +82,3 @@ def _topic(text: str) -> tuple[str, int]:
     if not (found := re.fullmatch(r"([\w.-]+)(?::([1-9]\d*))?", text, re.ASCII)):
         raise usage(f"--topic {text}: write NAME or NAME:PARTITIONS; a name has letters, digits, '.', '_' and '-'")
     return found[1], int(found[2] or -1)
-
-
-def _setting(text: str) -> tuple[str, str]:
-    key, sign, value = text.partition("=")
-    if not sign or not key:
-        raise usage(f"--set {text}: write KEY=VALUE")
-    return key.strip(), value.strip()

@@ -58,7 +58,7 @@ def words_of(arguments) -> list[str]:
     for name in ("scenario", "time", "plan", "workload", "nodes"):
         if getattr(arguments, name, None) is not None:
             words += [f"--{name}", str(getattr(arguments, name))]
-    words += [f"--{name}" for name in ("plain", "small") if getattr(arguments, name)]
+    words += [f"--{name}" for name in ("plain", "small") if getattr(arguments, name, False)]
     for option, values in (("--set", arguments.settings), ("--mutate", arguments.mutate)):
         for value in values:
             words += [option, value]

@@ -7,6 +7,7 @@ the ledger are not run again, unless the harness failed on them or the commit ch
 import copy
 import json
 import shutil
+import sys
 import time
 from pathlib import Path
 
@@ -17,6 +18,8 @@ from ordeal.errors import OUTCOME_WORDS as WORDS
 from ordeal.reports.model import json_lines
 from ordeal.terminal import count, seconds
 from ordeal.trial import Trial
+
+OWN_OPTIONS = ("--trials", "--hours", "--first", "--name", "--seed")  # no part of the command that repeats one trial
 
 
 def parser() -> Parser:
@@ -76,7 +79,7 @@ def one(arguments, seed: int, folder: Path, commit: str, terminal) -> dict:
     given.seed, given.out = seed, str(folder / f"seed-{seed}")
     shutil.rmtree(given.out, ignore_errors=True)
     spec = options.resolve(given)
-    spec.command = options.command_line(["run", *_trial_words()], seed)
+    spec.command = options.command_line(["run", *options.without(sys.argv[2:], *OWN_OPTIONS)], seed)
     began = time.monotonic()
     row = {"seed": seed, "commit": commit, "started": time.strftime("%Y-%m-%dT%H:%M:%S"), "folder": given.out}
     trial = None
@@ -96,21 +99,6 @@ def one(arguments, seed: int, folder: Path, commit: str, terminal) -> dict:
     if row["exit"] == PASS and not arguments.keep:
         shutil.rmtree(Path(given.out) / "history", ignore_errors=True)
     return row
-
-
-def _trial_words() -> list[str]:
-    """What was typed, less the words that only a soak knows."""
-    import sys
-
-    words, skip = [], False
-    for word in sys.argv[2:]:
-        if skip:
-            skip = False
-        elif word in ("--trials", "--hours", "--first", "--name", "--seed"):
-            skip = True
-        elif not word.startswith(("--trials=", "--hours=", "--first=", "--name=", "--seed=")):
-            words.append(word)
-    return words
 
 
 def line_of(row: dict) -> str:
