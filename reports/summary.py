@@ -1,5 +1,7 @@
 """summary.md: fits a pull request comment. The sentence, the table, three lines a violation."""
 
+from collections import Counter
+
 from .escaping import markdown, markdown_code
 from .model import PROMISE_WORDS, VERDICT_WORDS, Run, configuration, number, plural, sentence_case
 
@@ -38,9 +40,7 @@ def _faults(run: Run) -> str:
     if not faults:
         return "No faults were injected."
     acted = [f for f in faults if f.get("verified")]
-    kinds = {}
-    for fault in acted:
-        kinds[fault.get("kind", "?")] = kinds.get(fault.get("kind", "?"), 0) + 1
+    kinds = Counter(fault.get("kind", "?") for fault in acted)
     listed = ", ".join(f"{many} × {kind}" for kind, many in sorted(kinds.items()))
     return f"Faults that took hold: {len(acted)} of {len(faults)}" + (f" ({listed})." if listed else ".")
 

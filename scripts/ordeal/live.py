@@ -4,6 +4,7 @@ Fed from the clients' status lines, the brokers' traces and the nemesis's events
 here decides a verdict.
 """
 
+from collections import Counter
 from dataclasses import dataclass, field
 
 from ordeal.terminal import count
@@ -28,9 +29,8 @@ class Live:
     answering: set = field(default_factory=set)  # nodes that a watcher's last question reached
     ready: set = field(default_factory=set)  # brokers that said so, or were seen in the cluster's list
     faults: dict = field(default_factory=dict)  # id -> (words, since)
-    counts: dict = field(default_factory=dict)  # what happened to faults: began, healed, missed, failed
-    kinds: dict = field(default_factory=dict)  # kind -> how many took hold
-    exits: list = field(default_factory=list)  # client.exit events
+    counts: Counter = field(default_factory=Counter)  # faults that did not act: missed, superseded
+    kinds: Counter = field(default_factory=Counter)  # kind -> how many took hold
     _history: list = field(default_factory=list)  # (seconds, operations) over the last moments
 
     def client(self, host: str, row: dict) -> None:
@@ -70,19 +70,14 @@ class Live:
     def fault(self, row: dict, now: float) -> None:
         event, key = row.get("event", ""), row.get("id", "")
         if event == "fault.begin" and row.get("verified"):
-            self.counts["began"] = self.counts.get("began", 0) + 1
-            self.kinds[row.get("kind", "?")] = self.kinds.get(row.get("kind", "?"), 0) + 1
+            self.kinds[row.get("kind", "?")] += 1
             words = row.get("evidence", "") if row.get("kind") == "net.message" else f"{_targets(row)} {row.get('kind', '')}"
             self.faults[key] = (words, now)
         elif event == "fault.heal":
-            self.counts["healed"] = self.counts.get("healed", 0) + 1
             self.faults.pop(key, None)
         elif event in ("fault.missed", "fault.failed"):
-            name = "superseded" if row.get("superseded") else event.split(".")[1]
-            self.counts[name] = self.counts.get(name, 0) + 1
+            self.counts["superseded" if row.get("superseded") else "missed"] += 1
             self.faults.pop(key, None)
-        elif event == "client.exit":
-            self.exits.append(row)
 
     def line(self, now: float) -> str:
         return (f"{self.rate(now):,.0f} ops/s · {self.total('ok'):,} ok · {self.total('info'):,} unknown · "
@@ -97,11 +92,9 @@ class Live:
         return f"now: {faults} · leaders {leaders or 'none yet'}{isr}"
 
     def fault_words(self) -> str:
-        began = self.counts.get("began", 0)
         kinds = ", ".join(f"{n} {kind}" for kind, n in sorted(self.kinds.items()))
-        missed = self.counts.get("missed", 0) + self.counts.get("failed", 0)
-        superseded = self.counts.get("superseded", 0)
-        return (f"{count(began, 'fault')}" + (f" ({kinds})" if kinds else "") + (f", {missed} did not act" if missed else "")
+        missed, superseded = self.counts["missed"], self.counts["superseded"]
+        return (f"{count(self.kinds.total(), 'fault')}" + (f" ({kinds})" if kinds else "") + (f", {missed} did not act" if missed else "")
                 + (f", {superseded} superseded by others" if superseded else ""))
 
 

@@ -3,12 +3,6 @@
 from ordeal.terminal import Terminal, count
 
 
-def add(into: dict, more: dict) -> dict:
-    for name, many in more.items():
-        into[name] = into.get(name, 0) + many
-    return into
-
-
 def by_component(counts: dict) -> dict[str, list[tuple[str, int]]]:
     """Names are `component.what_happened`."""
     groups: dict[str, list[tuple[str, int]]] = {}

@@ -12,6 +12,7 @@ import subprocess
 import tempfile
 import threading
 import time
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -95,7 +96,7 @@ class Sweep:
     out: Path | None = None
     marks: bool = False
     limit_s: float = WORLD_LIMIT_S
-    counts: dict = field(default_factory=dict)  # marks, summed over the processes that ended in order
+    counts: Counter = field(default_factory=Counter)  # marks, summed over the processes that ended in order
 
     def run(self, on_wait=lambda: None) -> Iterator[dict]:
         """Rows as worlds end, in no fixed order; `on_wait` is called several times a second. Closing it ends the processes."""
@@ -256,8 +257,7 @@ class _Pool:
         if not path.is_file():
             return
         with self.lock:
-            for name, count in json.loads(path.read_text()).items():
-                self.sweep.counts[name] = self.sweep.counts.get(name, 0) + count
+            self.sweep.counts.update(json.loads(path.read_text()))
 
 
 def seeds_of(texts: list[str]) -> list[int]:

@@ -2,8 +2,9 @@
 
 import json
 import time
+from collections import Counter
 
-from ordeal import build, facts, ledger, marks, paths, simulator
+from ordeal import build, facts, ledger, paths, simulator
 from ordeal.commands import sim
 from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, usage, worst
 from ordeal.errors import OUTCOME_WORDS as WORDS
@@ -35,7 +36,7 @@ def main(arguments, terminal) -> int:
     todo = [s for s in wanted if s not in done] if not arguments.ledger else wanted
     if rows:
         terminal.line(f"{count(len(rows), 'world')} of {len(wanted)} are in {paths.shown(folder / 'sim-ledger.jsonl')} already")
-    counts: dict = {}
+    counts = Counter()
     began = time.monotonic()
     while todo and not (arguments.hours and time.monotonic() - began > arguments.hours * 3600):
         batch, todo = todo[:BATCH], todo[BATCH:]
@@ -43,11 +44,11 @@ def main(arguments, terminal) -> int:
     return _finish(rows, counts, words, arguments, terminal, time.monotonic() - began)
 
 
-def _batch(seeds: list[int], words: list[str], commit: str, folder, counts: dict, arguments, terminal) -> list[dict]:
+def _batch(seeds: list[int], words: list[str], commit: str, folder, counts: Counter, arguments, terminal) -> list[dict]:
     began = time.monotonic()
     sweep = simulator.Sweep(words, seeds, arguments.jobs or build.jobs(), out=folder, marks=True)
     found = sim.play(sweep, terminal)
-    marks.add(counts, sweep.counts)
+    counts.update(sweep.counts)
     with open(folder / "sim-ledger.jsonl", "a") as file:
         for row in found:
             row["again"] = sim.replay_of(row, words)

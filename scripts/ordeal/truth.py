@@ -11,6 +11,7 @@ import hashlib
 import json
 import os
 import time
+from collections import Counter
 from pathlib import Path
 from typing import NamedTuple
 
@@ -182,11 +183,8 @@ def _property(found: dict, name: str) -> dict:
 
 def faults(folder: Path) -> dict[str, int]:
     """How many of each kind took hold, verified."""
-    kinds: dict[str, int] = {}
-    for line in (folder / "faults.jsonl").read_text().splitlines():
-        event = json.loads(line)
-        if event.get("event") == "fault.begin" and event.get("verified") and event.get("kind"):
-            kinds[event["kind"]] = kinds.get(event["kind"], 0) + 1
+    events = map(json.loads, (folder / "faults.jsonl").read_text().splitlines())
+    kinds = Counter(e["kind"] for e in events if e.get("event") == "fault.begin" and e.get("verified") and e.get("kind"))
     return dict(sorted(kinds.items()))
 
 

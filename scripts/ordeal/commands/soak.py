@@ -9,6 +9,7 @@ import json
 import shutil
 import sys
 import time
+from collections import Counter
 from pathlib import Path
 
 from ordeal import build, facts, options, paths, runs
@@ -111,10 +112,7 @@ def line_of(row: dict) -> str:
 
 def finish(arguments, terminal, rows: list[dict], folder: Path) -> int:
     codes = [row["exit"] for row in rows]
-    faults: dict[str, int] = {}
-    for row in rows:
-        for kind, n in (row.get("faults") or {}).items():
-            faults[kind] = faults.get(kind, 0) + n
+    faults = sum((Counter(row.get("faults")) for row in rows), Counter())
     tally = {word: codes.count(code) for code, word in WORDS.items()}
     if arguments.json:
         print(json.dumps({"exit": worst(codes), "trials": len(rows), **tally, "faults": faults, "ledger": str(folder / "ledger.jsonl")}))
