@@ -8,7 +8,6 @@ Whatever goes wrong around the judged cluster ends as HARNESS or UNKNOWN with a 
 import json
 import os
 import shlex
-import subprocess
 import time
 from pathlib import Path
 
@@ -18,7 +17,7 @@ from ordeal.live import Live
 from ordeal.nemesis import Nemesis, Refused
 from ordeal.spec import Spec
 from ordeal.tail import Tail, last_lines
-from ordeal.targets.base import refused
+from ordeal.targets.base import must_accept
 from ordeal.terminal import Terminal, count, seconds
 
 
@@ -80,7 +79,7 @@ class Trial:
         s = self.spec
         (self.folder / "history").mkdir()
         (self.folder / "plan.yaml").write_text(s.plan_text)
-        _check_plan(self.folder / "plan.yaml", s.plan_name, watched=not self.target.traces)
+        must_accept(f"plan {s.plan_name}", "ordeal-nemesis", *([] if self.target.traces else ["--watched"]), "--check-plan", str(self.folder / "plan.yaml"))
         _check_possible(s, self.target)
         self.target.prepare(self.folder)
         for i in range(1, s.clients + len(self.script_hosts) + 1):
@@ -177,12 +176,6 @@ class Trial:
 
     def shown(self, *parts: str) -> str:
         return paths.shown(self.folder.joinpath(*parts))
-
-
-def _check_plan(path: Path, name: str, watched: bool) -> None:
-    done = subprocess.run([str(paths.binary("ordeal-nemesis")), *(["--watched"] if watched else []), "--check-plan", str(path)], capture_output=True, text=True)
-    if done.returncode != 0:
-        raise refused(f"plan {name}", done.returncode, done.stdout + done.stderr)
 
 
 def _check_possible(spec: Spec, target) -> None:
