@@ -6,7 +6,7 @@ Each takes the trial (trial.py), uses its nemesis and leaves what it learnt in i
 import json
 import time
 
-from ordeal import clients, effective, failfast, paths, workloads
+from ordeal import clients, document, effective, failfast, paths, workloads
 from ordeal.errors import HARNESS, UNKNOWN, OrdealError, usage
 from ordeal.nemesis import Nemesis, Refused
 from ordeal.tail import Tail, last_lines
@@ -134,8 +134,8 @@ def _start_plan(trial) -> None:
     late = [h for h in trial.hosts if not trial.live.totals.get(h, {}).get("ok")]
     if late:
         driving = "".join(f" ({name} {version})" for name, version in clients.versions([trial.folder / "clients" / late[0] / "out.log"]).items())
-        raise OrdealError(f"no write of {', '.join(late)} was acknowledged within {limit} s{driving}", f"its log: "
-                          f"{trial.shown('clients', late[0], 'err.log')}", detail=last_lines(trial.folder / "clients" / late[0] / "err.log"))
+        log = trial.folder / "clients" / late[0] / "err.log"
+        raise OrdealError(f"no write of {', '.join(late)} was acknowledged within {limit} s{driving}", f"its log: {paths.shown(log)}", detail=last_lines(log))
     _read_back(trial)
     try:
         trial.nemesis.call("plan.start", plan=trial.spec.plan_text, seed=trial.spec.seed, time=f"{round(trial.spec.time_s * 1000)}ms",
@@ -234,4 +234,4 @@ def stop(trial) -> None:
         trial.terminal.phase("stop", f"{count(len(slow), 'broker')} ignored SIGTERM for {limit} s and had to be killed")
     trial.tick()
     trial.target.finish(trial.folder)
-    trial.write_document()
+    document.write(trial)

@@ -62,9 +62,7 @@ class Scenario:
         """What a trial keeps of it; nothing if it has a plan."""
         if "script" not in self.read:
             return {}
-        unclean = any(
-            part.get("unclean") or part.get("unclean.leader.election.enable") == "true" for part in _mappings(self.read["script"])
-        )
+        unclean = any(part.get("unclean") or part.get("unclean.leader.election.enable") == "true" for part in mappings(self.read["script"]))
         return {
             "text": self.path.read_text(errors="replace"),
             "origin": self.path.name,
@@ -102,8 +100,8 @@ def _asked(program: str, command: str, argument: str, path: Path) -> dict[str, A
     return dict(json.loads(done.stdout))
 
 
-def _mappings(part: object) -> Iterator[dict[str, Any]]:
+def mappings(part: object) -> Iterator[dict[str, Any]]:
     if isinstance(part, dict):
         yield part
     for inner in part.values() if isinstance(part, dict) else part if isinstance(part, list) else ():
-        yield from _mappings(inner)
+        yield from mappings(inner)

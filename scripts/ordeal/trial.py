@@ -11,7 +11,7 @@ import shlex
 import time
 from pathlib import Path
 
-from ordeal import clients, document, layout, librdkafka, paths, phases, runs, targets, verdict
+from ordeal import clients, document, layout, librdkafka, paths, phases, runs, scenarios, targets, verdict
 from ordeal.errors import HARNESS, PASS, OrdealError, usage
 from ordeal.live import Live
 from ordeal.nemesis import Nemesis, Refused
@@ -85,15 +85,12 @@ class Trial:
         for i in range(1, s.clients + len(self.script_hosts) + 1):
             layout.write_workload(s, self.run_id, i, self.folder, self.target.bootstrap())
         (self.folder / "topology.json").write_text(json.dumps(self.topology(), indent=2) + "\n")
-        self.write_document()
+        document.write(self)
 
     def topology(self) -> dict:
         s = self.spec
         return {"nodes": self.target.hosts(),
                 "clients": [{"id": f"c{c}", "ip": layout.client_address(c)} for c in range(1, s.clients + len(self.script_hosts) + 1)]}
-
-    def write_document(self) -> None:
-        document.write(self)
 
     def _judge(self) -> int:
         self.terminal.live("check", "reading the history")
@@ -174,20 +171,11 @@ class Trial:
             time.sleep(0.05)
         return pending.wait(1)
 
-    def shown(self, *parts: str) -> str:
-        return paths.shown(self.folder.joinpath(*parts))
-
 
 def _check_possible(spec: Spec, target) -> None:
     """What the fault injector can do, but not to these brokers."""
     import yaml
 
-    for verb in sorted(_verbs(yaml.safe_load(spec.plan_text)).union(spec.script.get("faults", ())) & set(target.impossible)):
+    verbs = {str(part["do"]) for part in scenarios.mappings(yaml.safe_load(spec.plan_text)) if "do" in part}
+    for verb in sorted(verbs.union(spec.script.get("faults", ())) & set(target.impossible)):
         raise usage(f"plan {spec.plan_name}: {verb} cannot be had with {target.title}: {target.impossible[verb]}", "another plan, or another --target")
-
-
-def _verbs(part) -> set[str]:
-    """Every verb that a plan names, in steps, choices and manoeuvres."""
-    if isinstance(part, dict):
-        return {str(part["do"])}.union(*map(_verbs, part.values())) if "do" in part else set().union(*map(_verbs, part.values()))
-    return set().union(*map(_verbs, part)) if isinstance(part, list) else set()
