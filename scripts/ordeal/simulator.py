@@ -92,9 +92,7 @@ class Sweep:
     words: list[str]
     seeds: list[int]
     jobs: int = 1
-    chunk: int = CHUNK
     out: Path | None = None
-    marks: bool = False
     limit_s: float = WORLD_LIMIT_S
     counts: Counter = field(default_factory=Counter)  # marks, summed over the processes that ended in order
 
@@ -138,8 +136,8 @@ class _Pool:
                 thread.join()
 
     def _chunks(self, seeds: list[int]) -> list[list[int]]:
-        """Runs of neighbours, at most `chunk` long and short enough that every job has work to the end."""
-        size = max(1, min(self.sweep.chunk, -(-len(seeds) // (2 * max(1, self.sweep.jobs)))))
+        """Runs of neighbours, at most CHUNK long and short enough that every job has work to the end."""
+        size = max(1, min(CHUNK, -(-len(seeds) // (2 * max(1, self.sweep.jobs)))))
         chunks: list[list[int]] = []
         for seed in sorted(set(seeds)):
             if chunks and chunks[-1][-1] == seed - 1 and len(chunks[-1]) < size:
@@ -189,7 +187,7 @@ class _Pool:
         sweep = self.sweep
         command = [program(), "--seeds", str(len(seeds)), "--first", str(seeds[0]), *sweep.words, "--json"]
         command += ["--out", str(sweep.out)] if sweep.out else []
-        return command + (["--marks", str(marks)] if sweep.marks else [])
+        return command + ["--marks", str(marks)]
 
     def _listen(self, child, hung: threading.Event) -> list[int]:
         """Reads rows until the process closes its output; a watchdog kills it when it falls silent."""

@@ -46,7 +46,7 @@ def main(arguments, terminal) -> int:
 
 def _batch(seeds: list[int], words: list[str], commit: str, folder, counts: Counter, arguments, terminal) -> list[dict]:
     began = time.monotonic()
-    sweep = simulator.Sweep(words, seeds, arguments.jobs or build.jobs(), out=folder, marks=True)
+    sweep = simulator.Sweep(words, seeds, arguments.jobs or build.jobs(), out=folder)
     found = sim.play(sweep, terminal)
     counts.update(sweep.counts)
     with open(folder / "sim-ledger.jsonl", "a") as file:

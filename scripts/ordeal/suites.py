@@ -17,7 +17,6 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from ordeal import build, paths
-from ordeal.errors import OrdealError
 from ordeal.terminal import Terminal, seconds
 
 UNIT_TIMEOUT_S = 600  # one of them plays the script of every known bug, twice
@@ -257,11 +256,3 @@ SUITES = (
     Suite("package", "the throwaway broker, `import ordeal`, and the wheel on minimal systems", True, pytest_suite("scripts/trials/package", abreast=True)),
     Suite("compose", "the container files, where a Docker engine answers", True, pytest_suite("scripts/trials/compose")),
 )
-
-
-def by_name(names: list[str]) -> list[Suite]:
-    known = {s.name: s for s in SUITES}
-    wrong = [n for n in names if n not in known]
-    if wrong:
-        raise OrdealError(f"there is no suite '{wrong[0]}'", f"one of: {', '.join(known)}", 64)
-    return [known[n] for n in names]

@@ -89,7 +89,7 @@ def main(arguments, terminal) -> int:
     words = words_of(arguments) + (["--twice"] if arguments.twice else []) + (["--keep"] if arguments.keep else [])
     if own_seed:
         return _one(arguments, words, folder, limit_s, terminal)
-    sweep = simulator.Sweep(words, seeds, arguments.jobs or build.jobs(), out=folder, marks=True, limit_s=limit_s)
+    sweep = simulator.Sweep(words, seeds, arguments.jobs or build.jobs(), out=folder, limit_s=limit_s)
     rows = play(sweep, terminal, arguments.json, arguments.until_fail, most=len(seeds) if arguments.keep else MOST_STORED)
     return finish(arguments, terminal, rows, sweep.counts, folder)
 

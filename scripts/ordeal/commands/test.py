@@ -29,12 +29,12 @@ def parser() -> Parser:
 
 def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     level = suites.QUICK if arguments.quick else suites.LONG if arguments.long else suites.USUAL
-    known = {s.name for s in suites.SUITES}
+    known = {s.name: s for s in suites.SUITES}
     names = [word for word in arguments.what if word in known]
     files = beside.named(word for word in arguments.what if word not in known)
     began, outcomes = time.monotonic(), []
     if names or not (files or arguments.changed):
-        chosen = suites.by_name(names) if names else [s for s in suites.SUITES if s.quick or not arguments.quick]
+        chosen = [known[name] for name in names] if names else [s for s in suites.SUITES if s.quick or not arguments.quick]
         outcomes += course.Course(terminal, level, chosen).run()
     if files or arguments.changed:
         outcomes += _beside(terminal, level, files, _changed() if arguments.changed else [])

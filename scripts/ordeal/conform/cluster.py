@@ -39,6 +39,7 @@ class Cluster:
     """`with` it, its brokers are up; `brokers` has the address of each, by its id."""
 
     title = ""
+    ours = False
     brokers: dict[int, tuple[str, int]]
 
     def __enter__(self) -> "Cluster":
@@ -56,14 +57,8 @@ class Cluster:
     def start(self, node: int) -> None:
         raise OrdealError("a cluster that is not ours cannot be started")
 
-    @property
-    def ours(self) -> bool:
-        return False
-
 
 class External(Cluster):
-    title = "the cluster"
-
     def __init__(self, bootstrap: str | None):
         self._servers = endpoints(bootstrap)
         self.title = f"the cluster at {bootstrap}"
@@ -77,14 +72,12 @@ class External(Cluster):
 
 
 class Started(Cluster):
+    ours = True
+
     def __init__(self, name: str, nodes: int, options: dict[str, str], folder: Path, terminal: Terminal):
         self.target: Target = (DynamicQuorum if name == DynamicQuorum.name else targets.find(name))(spec_of(name, nodes, options))
         self.folder, self.terminal = folder.resolve(), terminal
         self._scratch = Path(tempfile.mkdtemp(prefix="ordeal-door-"))  # a Unix socket's path has to be short
-
-    @property
-    def ours(self) -> bool:
-        return True
 
     def __enter__(self) -> "Started":
         shutil.rmtree(self.folder, ignore_errors=True)

@@ -33,9 +33,7 @@ def edges(field: Field, now: Any) -> Iterator[Edge]:
         if now:
             yield "twice", [*now, *copy.deepcopy(now)]
         if field.element != "struct":
-            yield from (
-                (f"[{name}]", [value]) for name, value in edges(Field(field.name, field.element, field.versions, entity=field.entity), None)
-            )
+            yield from ((f"[{name}]", [value]) for name, value in edges(Field(field.name, field.element, field.versions), None))
     elif field.type == "struct":
         yield "null", None
     elif field.type in ("string", "bytes"):

@@ -10,7 +10,7 @@ from ordeal.conform.conversation import Conversation, Step
 from ordeal.conform.link import Closed, Link, Silent
 from ordeal.conform.primitives import ZERO_ID, Malformed, to_bytes
 from ordeal.conform.roles import Roles
-from ordeal.conform.stage import READY_S, NotReady, Stage, error_codes
+from ordeal.conform.stage import NotReady, Stage, error_codes
 from ordeal.errors import usage
 
 # What every client asks again for: the coordinator is on its way, or still busy with what the same producer did before.
@@ -197,7 +197,7 @@ class _Talk:
     def _must(self, api: str, version: int, values: codec.Values) -> codec.Values:
         """Asks until there is no error."""
         try:
-            return self._stage.asked(self._link(Step("ask", {}), "main"), api, version, values, READY_S)
+            return self._stage.asked(self._link(Step("ask", {}), "main"), api, version, values)
         except (Closed, Silent, Malformed, NotReady) as error:
             self._links.pop("main").close()
             raise Unfit(f"{api}: {str(error) or type(error).__name__}") from error

@@ -54,8 +54,6 @@ class Field:
     tagged: Range = NONE
     tag: int = -1
     default: str = ""
-    entity: str = ""  # what Kafka says that it names: topicName, groupId, brokerId, ...
-    key: bool = False  # elements of the list are told apart by it
     fields: list["Field"] = field(default_factory=list)
 
     @property
@@ -102,11 +100,7 @@ def _field(line: str) -> Field:
             found.tag = int(value)
         elif option == "default":
             found.default = value
-        elif option == "is":
-            found.entity = value
-        elif option == "key":
-            found.key = True
-        else:
+        elif option not in ("is", "key"):  # what it names, and whether it tells elements apart: for people
             raise ValueError(f"{word} is no option of a field")
     return found
 

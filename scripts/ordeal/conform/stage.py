@@ -89,7 +89,7 @@ class Stage:
             except OSError:
                 continue
             try:
-                self.asked(link, "Metadata", 9, {"Topics": [{"Name": topic}], "AllowAutoTopicCreation": False}, READY_S)
+                self.asked(link, "Metadata", 9, {"Topics": [{"Name": topic}], "AllowAutoTopicCreation": False})
             finally:
                 link.close()
 
@@ -104,18 +104,18 @@ class Stage:
             self._ask("DeleteTopics", 4, {"TopicNames": names, "TimeoutMs": 60000})
 
     def _ask(self, name: str, version: int, values: codec.Values) -> codec.Values:
-        return self.asked(self._link, name, version, values, READY_S)
+        return self.asked(self._link, name, version, values)
 
-    def asked(self, link: Link, name: str, version: int, values: codec.Values, patience_s: float) -> codec.Values:
+    def asked(self, link: Link, name: str, version: int, values: codec.Values) -> codec.Values:
         """Asks until there is no error; at an older version than the wanted one, if the broker has no newer."""
-        api, until = schema.find(name), time.monotonic() + patience_s
+        api, until = schema.find(name), time.monotonic() + READY_S
         there = self._offered.get(api.key, schema.NONE)
         version = min(version, there.last)
         if version not in there or version not in api.request.versions:
             raise NotReady(f"the broker does not serve {name}")
         while True:
             link.send(api, version, codec.encode(api.request, version, values))
-            answer = link.receive(patience_s)
+            answer = link.receive(READY_S)
             if not (errors := error_codes(answer) - {0}):
                 return answer
             if time.monotonic() > until or errors & FINAL:
