@@ -6,8 +6,6 @@
 #include <map>
 #include <utility>
 
-#include "faults/plan/text.h"
-
 namespace ordeal::plan {
 namespace {
 
@@ -20,11 +18,7 @@ struct GivenParam {
   std::string path;
 
   [[nodiscard]] std::size_t place_among(const std::vector<std::string>& words) const {
-    const std::string word = reader.text(node, path);
-    const auto found = std::ranges::find(words, word);
-    if (found != words.end()) return static_cast<std::size_t>(found - words.begin());
-    reader.complain(node, path, "'" + word.substr(0, 64) + "' is unknown" + suggest(word, words));
-    return 0;
+    return reader.choice(node, path, words);
   }
 };
 

@@ -87,7 +87,7 @@ Result<Plan> Parser::parse(const Node& document) {
   if (const auto value = fields.get("workload")) plan.workload = reader_.passthrough(*value, "workload");
   if (const auto value = fields.get("cluster")) plan.cluster = reader_.passthrough(*value, "cluster");
   if (const auto value = fields.get("loss"))
-    plan.loss = one_of<Loss>(*value, "loss", {{"none", Loss::none}, {"minority", Loss::minority}, {"any", Loss::any}});
+    plan.loss = static_cast<Loss>(reader_.choice(*value, "loss", {"none", "minority", "any"}));
   if (const auto value = fields.get("min_faults"))
     plan.min_faults = reader_.integer(*value, "min_faults", 0, 1'000'000);
   if (const auto value = fields.get("random")) plan.random = random(*value, "random");

@@ -12,11 +12,12 @@
 
 namespace ordeal::plan {
 
-
-Verb Parser::verb(const Node& node, const std::string& path) {
-  std::vector<std::pair<std::string, Verb>> table;
-  for (const FaultKind& kind : kFaultKinds) table.emplace_back(kind.name, kind.verb);
-  return one_of(node, path, table);
+Verb Parser::verb(const Node& node, const std::string& path, Fields& fields) {
+  std::vector<std::string> names;
+  for (const FaultKind& kind : kFaultKinds) names.emplace_back(kind.name);
+  if (const auto value = fields.get("do")) return kFaultKinds[reader_.choice(*value, fields.path("do"), names)].verb;
+  reader_.complain(node, path, "the verb is missing: do: proc.kill");
+  return Verb::proc_kill;
 }
 
 Distribution Parser::distribution(const Node& node, const std::string& path) {
@@ -148,7 +149,7 @@ Trigger Parser::trigger(const Node& node, const std::string& path, Distribution*
     result.kind = Trigger::Kind::after;
     result.step = reader_.text(*value, fields.path("after"));
     if (const auto phase = fields.get("phase")) {
-      result.phase = one_of<Phase>(*phase, fields.path("phase"), {{"begin", Phase::begin}, {"heal", Phase::heal}});
+      result.phase = static_cast<Phase>(reader_.choice(*phase, fields.path("phase"), {"begin", "heal"}));
     }
   }
   if (const auto value = fields.get("delay")) {

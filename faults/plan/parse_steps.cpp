@@ -21,11 +21,7 @@ Step Parser::step(const Node& node, const std::string& path, std::size_t index) 
     if (!is_plan_name(result.id))
       reader_.complain(*value, at("id"), "lower-case letters, digits, '-', '_' and '.' only");
   }
-  if (const auto value = fields.get("do")) {
-    result.verb = verb(*value, at("do"));
-  } else if (fields.ok()) {
-    reader_.complain(node, path, "the verb is missing: do: proc.kill");
-  }
+  result.verb = verb(node, path, fields);
   if (const auto value = fields.get("when")) result.when = trigger(*value, at("when"));
   if (const auto value = fields.get("on")) result.on = targets(*value, at("on"));
   if (const auto value = fields.get("hold")) result.hold = reader_.duration(*value, at("hold"));
@@ -47,28 +43,22 @@ Step Parser::step(const Node& node, const std::string& path, std::size_t index) 
 Choice Parser::choice(const Node& node, const std::string& path) {
   Choice result;
   Fields fields(reader_, node, path);
-  if (const auto steps = fields.get("steps")) {
+  const auto steps = fields.get("steps");
+  if (steps) {
     result = manoeuvre(*steps, fields.path("steps"));
     if (const auto value = fields.get("name")) result.name = reader_.text(*value, fields.path("name"));
-    if (const auto value = fields.get("weight"))
-      result.weight = reader_.integer(*value, fields.path("weight"), 1, 1'000'000);
-    fields.finish();
-    return result;
+  } else {
+    result.verb = verb(node, path, fields);
+    if (const auto value = fields.get("on")) result.on = targets(*value, fields.path("on"));
+    if (const auto value = fields.get("hold")) result.hold = distribution(*value, fields.path("hold"));
+    if (const auto value = fields.get("params"))
+      result.params = read_params(reader_, *value, fields.path("params"), result.verb);
   }
-  if (const auto value = fields.get("do")) {
-    result.verb = verb(*value, fields.path("do"));
-  } else if (fields.ok()) {
-    reader_.complain(node, path, "the verb is missing: do: proc.kill");
-  }
-  if (const auto value = fields.get("on")) result.on = targets(*value, fields.path("on"));
-  if (const auto value = fields.get("hold")) result.hold = distribution(*value, fields.path("hold"));
-  if (const auto value = fields.get("params"))
-    result.params = read_params(reader_, *value, fields.path("params"), result.verb);
   if (const auto value = fields.get("weight")) {
     result.weight = reader_.integer(*value, fields.path("weight"), 1, 1'000'000);
   }
   fields.finish();
-  if (fields.ok()) check_targets(reader_, node, path, result.verb, result.params, result.on);
+  if (!steps && fields.ok()) check_targets(reader_, node, path, result.verb, result.params, result.on);
   return result;
 }
 
@@ -83,11 +73,7 @@ Move Parser::move(const Node& node, const std::string& path) {
   } else if (fields.ok()) {
     reader_.complain(node, path, "a step of a manoeuvre needs an id");
   }
-  if (const auto value = fields.get("do")) {
-    step.verb = verb(*value, at("do"));
-  } else if (fields.ok()) {
-    reader_.complain(node, path, "the verb is missing: do: proc.kill");
-  }
+  step.verb = verb(node, path, fields);
   if (const auto value = fields.get("when")) {
     step.when = trigger(*value, at("when"), &result.delay);
     if (step.when.kind != Trigger::Kind::after && step.when.since.empty())

@@ -44,28 +44,13 @@ class Parser {
   Targets targets(const Node& node, const std::string& path);
   std::string expression(const Node& node, const std::string& path);
   std::string condition(const Node& node, const std::string& path);
-  Verb verb(const Node& node, const std::string& path);
+  Verb verb(const Node& node, const std::string& path, Fields& fields);  // the `do` of that mapping
   Distribution distribution(const Node& node, const std::string& path);
   Resolution resolution(const Node& node, const std::string& path);
   void check_references(const Node& steps, const Plan& plan);
   void check_loss(const Node& document, const Plan& plan);
 
-  template <class Enum>
-  Enum one_of(const Node& node, const std::string& path, const std::vector<std::pair<std::string, Enum>>& table);
-
   Reader reader_;
 };
-
-template <class Enum>
-Enum Parser::one_of(const Node& node, const std::string& path, const std::vector<std::pair<std::string, Enum>>& table) {
-  const std::string name = reader_.text(node, path);
-  std::vector<std::string> names;
-  for (const auto& [known, value] : table) {
-    if (known == name) return value;
-    names.push_back(known);
-  }
-  reader_.complain(node, path, "'" + name.substr(0, 64) + "' is unknown" + suggest(name, names));
-  return table.front().second;
-}
 
 }  // namespace ordeal::plan

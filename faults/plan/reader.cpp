@@ -83,6 +83,14 @@ Duration Reader::duration(const YAML::Node& node, const std::string& field) {
   return {};
 }
 
+std::size_t Reader::choice(const YAML::Node& node, const std::string& field, const std::vector<std::string>& words) {
+  const std::string word = text(node, field);
+  const auto found = std::ranges::find(words, word);
+  if (found != words.end()) return static_cast<std::size_t>(found - words.begin());
+  complain(node, field, "'" + word.substr(0, 64) + "' is unknown" + suggest(word, words));
+  return 0;
+}
+
 nlohmann::json Reader::passthrough(const YAML::Node& node, const std::string& field) {
   if (!node.IsMap()) {
     complain(node, field, "a mapping is expected, not " + show(node));

@@ -36,6 +36,8 @@ class Reader {
   std::uint64_t unsigned64(const YAML::Node& node, const std::string& field);
   bool boolean(const YAML::Node& node, const std::string& field);
   Duration duration(const YAML::Node& node, const std::string& field);
+  // Its place among `words`.
+  std::size_t choice(const YAML::Node& node, const std::string& field, const std::vector<std::string>& words);
   nlohmann::json passthrough(const YAML::Node& node, const std::string& field);
 
  private:
