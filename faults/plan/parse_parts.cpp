@@ -8,7 +8,7 @@
 #include "faults/plan/conditions.h"
 #include "faults/plan/params.h"
 #include "faults/plan/parser.h"
-#include "faults/plan/targets.h"
+#include "faults/plan/short_targets.h"
 
 namespace ordeal::plan {
 
@@ -46,18 +46,10 @@ Distribution Parser::distribution(const Node& node, const std::string& path) {
   return result;
 }
 
-std::string Parser::expression(const Node& node, const std::string& path) {
+std::string Parser::expression(const Node& node, const std::string& path, Language language) {
   std::string text = reader_.text(node, path);
   if (!reader_.error()) {
-    if (const Status ok = check_expression(text); !ok) reader_.complain(node, path, ok.error().text);
-  }
-  return text;
-}
-
-std::string Parser::condition(const Node& node, const std::string& path) {
-  std::string text = reader_.text(node, path);
-  if (!reader_.error()) {
-    if (const auto parsed = parse_condition(text); !parsed) reader_.complain(node, path, parsed.error().text);
+    if (const auto parsed = language(text); !parsed) reader_.complain(node, path, parsed.error().text);
   }
   return text;
 }
@@ -65,13 +57,13 @@ std::string Parser::condition(const Node& node, const std::string& path) {
 Targets Parser::targets(const Node& node, const std::string& path) {
   Targets on;
   if (node.IsScalar()) {
-    on.nodes = expression(node, path);
+    on.nodes = expression(node, path, parse_targets);
     return on;
   }
   Fields fields(reader_, node, path);
-  if (const auto value = fields.get("nodes")) on.nodes = expression(*value, fields.path("nodes"));
-  if (const auto value = fields.get("from")) on.from = expression(*value, fields.path("from"));
-  if (const auto value = fields.get("to")) on.to = expression(*value, fields.path("to"));
+  if (const auto value = fields.get("nodes")) on.nodes = expression(*value, fields.path("nodes"), parse_targets);
+  if (const auto value = fields.get("from")) on.from = expression(*value, fields.path("from"), parse_targets);
+  if (const auto value = fields.get("to")) on.to = expression(*value, fields.path("to"), parse_targets);
   fields.finish();
   return on;
 }
@@ -139,7 +131,7 @@ Trigger Parser::trigger(const Node& node, const std::string& path, Distribution*
   if (const auto value = fields.get("condition")) {
     ++kinds;
     result.kind = Trigger::Kind::condition;
-    result.condition = condition(*value, fields.path("condition"));
+    result.condition = expression(*value, fields.path("condition"), parse_condition);
   }
   if (result.kind == Trigger::Kind::event || result.kind == Trigger::Kind::condition) {
     if (const auto since = fields.get("since")) result.since = reader_.text(*since, fields.path("since"));
@@ -176,7 +168,7 @@ Until Parser::until(const Node& node, const std::string& path) {
   } else if (event) {
     result.event = event_pattern(*event, fields);
   } else if (given) {
-    result.condition = condition(*given, fields.path("condition"));
+    result.condition = expression(*given, fields.path("condition"), parse_condition);
   } else {
     reader_.complain(node, path, "the event is missing, or a condition");
   }

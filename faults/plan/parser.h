@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "faults/plan/expression.h"
 #include "faults/plan/plan.h"
 #include "faults/plan/reader.h"
 #include "faults/plan/text.h"
@@ -30,6 +31,7 @@ class Parser {
 
  private:
   using Node = YAML::Node;
+  using Language = Result<Expression> (*)(std::string_view);  // the parser of targets, or of conditions
   Step step(const Node& node, const std::string& path, std::size_t index);
   Choice choice(const Node& node, const std::string& path);
   Choice manoeuvre(const Node& steps, const std::string& path);
@@ -42,8 +44,7 @@ class Parser {
   EventPattern event_pattern(const Node& kind, Fields& beside);
   std::vector<FieldTest> field_tests(const Node& node, const std::string& path);
   Targets targets(const Node& node, const std::string& path);
-  std::string expression(const Node& node, const std::string& path);
-  std::string condition(const Node& node, const std::string& path);
+  std::string expression(const Node& node, const std::string& path, Language language);
   Verb verb(const Node& node, const std::string& path, Fields& fields);  // the `do` of that mapping
   Distribution distribution(const Node& node, const std::string& path);
   Resolution resolution(const Node& node, const std::string& path);

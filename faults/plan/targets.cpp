@@ -150,12 +150,6 @@ Result<Resolution> resolve_request(const Step& step, Evaluator& evaluator) {
 
 }  // namespace
 
-Status check_expression(std::string_view expression) {
-  const auto parsed = parse_targets(expression);
-  if (!parsed) return fail(parsed.error());
-  return {};
-}
-
 std::vector<std::string> steps_needed(const Step& step) {
   std::vector<std::string> ids;
   if (step.when.kind == Trigger::Kind::after) ids.push_back(step.when.step);

@@ -26,9 +26,6 @@
 
 namespace ordeal::plan {
 
-// Syntax only: Errc::invalid_argument says what is wrong and at which character.
-Status check_expression(std::string_view expression);
-
 // Turns a step's targets into hosts and, for network verbs, into directed cuts. The same step, seed and view give the
 // same answer. Uses step.resolved when present. Errors: Errc::not_found when a role has no holder or a set is empty
 // (the step has missed), Errc::invalid_argument when the shape cannot be formed (bridge on three nodes).

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "faults/plan/short_targets.h"
 #include "faults/plan/targets.h"
 
 namespace ordeal::plan {
@@ -65,7 +66,7 @@ TEST_CASE("a target may be written as in a script") {
   CHECK(hosts("harness | c2 | n3", view) == Names{"c2", "harness", "n3"});
   CHECK(hosts("isr(t/0)[2]", view).front().contains("there is no [2]"));
   CHECK(hosts("nodes() == {}", view).front().contains("hosts are expected"));
-  CHECK(check_expression("{raft_leader(n1)}").error().text == "raft_leader() is seen by scripts and conditions only");
+  CHECK(parse_targets("{raft_leader(n1)}").error().text == "raft_leader() is seen by scripts and conditions only");
 }
 
 // The ids and where Kafka's clients look for them were worked out with Java's String.hashCode().
