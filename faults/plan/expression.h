@@ -48,6 +48,8 @@ struct Expression {
   std::string word;                 // the operator, name, function, or what all() and any() bind
   std::vector<Expression> parts;    // operands and arguments; all and any: the set, the condition
   std::vector<std::string> fields;  // count: the field that each part is to equal
+
+  static Expression join(std::string op, Expression left, Expression right);  // a binary one
 };
 
 // What a script's expression sees of the world.

@@ -113,34 +113,21 @@ class ExpressionParser {
   void expect(std::string_view text) {
     if (!accept(text)) throw Wrong{peek().at, fmt::format("'{}' is expected, not '{}'", text, peek().text)};
   }
-  static Expression two(std::string op, Expression left, Expression right) {
-    Expression out;
-    out.kind = Expression::Kind::binary;
-    out.word = std::move(op);
-    out.parts.push_back(std::move(left));
-    out.parts.push_back(std::move(right));
-    return out;
-  }
   static Expression one(Expression::Kind kind, Expression of) {
-    Expression out;
-    out.kind = kind;
+    Expression out{.kind = kind};
     out.parts.push_back(std::move(of));
     return out;
   }
-  static Expression constant(Value value) {
-    Expression out;
-    out.literal = std::move(value);
-    return out;
-  }
+  static Expression constant(Value value) { return {.literal = std::move(value)}; }
 
   Expression choice() {
     Expression left = both();
-    while (accept("or")) left = two("or", std::move(left), both());
+    while (accept("or")) left = Expression::join("or", std::move(left), both());
     return left;
   }
   Expression both() {
     Expression left = inverted();
-    while (accept("and")) left = two("and", std::move(left), inverted());
+    while (accept("and")) left = Expression::join("and", std::move(left), inverted());
     return left;
   }
   Expression inverted() {
@@ -152,17 +139,16 @@ class ExpressionParser {
   Expression comparison() {
     Expression left = sum();
     for (const std::string_view op : {"==", "!=", "<=", ">=", "<", ">", "in"})
-      if (accept(op)) return two(std::string(op), std::move(left), sum());
+      if (accept(op)) return Expression::join(std::string(op), std::move(left), sum());
     return left;
   }
   Expression sum() {
     Expression left = indexed();
-    for (;;) {
-      if (!is("|") && !is("&") && !is("-") && !is("+")) return left;
+    while (is("|") || is("&") || is("-") || is("+")) {
       std::string op = take().text;
-      left = two(std::move(op), std::move(left), indexed());
-      if (left.parts.size() != 2) throw Wrong{peek().at, "an operand is missing"};
+      left = Expression::join(std::move(op), std::move(left), indexed());
     }
+    return left;
   }
   Expression indexed() {
     Expression left = primary();
@@ -249,10 +235,7 @@ class ExpressionParser {
       return constant(Value::number(node));
     }
     if (bound_.contains(token.text) || scope_.names.contains(token.text)) {
-      Expression out;
-      out.kind = Expression::Kind::name;
-      out.word = token.text;
-      return out;
+      return {.kind = Expression::Kind::name, .word = token.text};
     }
     std::vector<std::string> known(scope_.names.begin(), scope_.names.end());
     const std::string near = nearest(token.text, known);
@@ -337,6 +320,13 @@ class ExpressionParser {
 };
 
 }  // namespace
+
+Expression Expression::join(std::string op, Expression left, Expression right) {
+  Expression out{.kind = Kind::binary, .word = std::move(op)};
+  out.parts.push_back(std::move(left));
+  out.parts.push_back(std::move(right));
+  return out;
+}
 
 const std::vector<Function>& functions() {
   using enum Parameter;

@@ -57,7 +57,7 @@ class ShortTargetParser {
       if (!unite && !take('-')) return left;
       auto right = product(depth);
       if (!right) return right;
-      left = join(unite ? "|" : "-", std::move(*left), std::move(*right));
+      left = Expression::join(unite ? "|" : "-", std::move(*left), std::move(*right));
     }
     return left;
   }
@@ -67,16 +67,9 @@ class ShortTargetParser {
     while (left && take('&')) {
       auto right = atom(depth);
       if (!right) return right;
-      left = join("&", std::move(*left), std::move(*right));
+      left = Expression::join("&", std::move(*left), std::move(*right));
     }
     return left;
-  }
-
-  static Expression join(const char* sign, Expression left, Expression right) {
-    Expression joined{.kind = Expression::Kind::binary, .word = sign};
-    joined.parts.push_back(std::move(left));
-    joined.parts.push_back(std::move(right));
-    return joined;
   }
 
   static Expression call(const std::string& word) { return {.kind = Expression::Kind::call, .word = "@" + word}; }
