@@ -52,28 +52,10 @@ std::string_view why_not_real(Verb verb, const Params& params) {
 
 std::string_view shape_name(Shape shape) { return kShapeNames.at(static_cast<std::size_t>(shape)); }
 
-std::string_view listener_name(ListenerClass listener) {
-  switch (listener) {
-    case ListenerClass::client:
-      return "client";
-    case ListenerClass::replication:
-      return "replication";
-    case ListenerClass::control:
-      return "control";
-  }
-  ORDEAL_CHECK(false, "unknown listener class");
-}
+std::string_view listener_name(ListenerClass listener) { return kListenerNames.at(static_cast<std::size_t>(listener)); }
 
 std::uint16_t listener_port(ListenerClass listener) {
-  switch (listener) {
-    case ListenerClass::client:
-      return 9092;
-    case ListenerClass::replication:
-      return 9093;
-    case ListenerClass::control:
-      return 9094;
-  }
-  ORDEAL_CHECK(false, "unknown listener class");
+  return static_cast<std::uint16_t>(9092 + static_cast<int>(listener));
 }
 
 std::string node_name(NodeId node) { return "n" + std::to_string(node); }

@@ -65,9 +65,9 @@ void read_listeners(const GivenParam& given, Params& into) {
     given.reader.complain(given.node, given.path, "a list such as [replication, control] is expected");
     return;
   }
+  const std::vector<std::string> names(kListenerNames.begin(), kListenerNames.end());
   for (const YAML::Node& entry : given.node) {
-    const GivenParam one{given.reader, entry, given.path};
-    const auto listener = static_cast<ListenerClass>(one.place_among({"client", "replication", "control"}));
+    const auto listener = static_cast<ListenerClass>(given.reader.choice(entry, given.path, names));
     if (std::ranges::count(into.listeners, listener) == 0) into.listeners.push_back(listener);
   }
 }

@@ -1,11 +1,11 @@
 #include "faults/scenario/verbs.h"
 
-#include "faults/plan/catalog.h"
+#include "faults/plan/plan.h"
 
 namespace ordeal::scenario {
 namespace {
 
-const std::vector<std::string_view> kListeners{"client", "replication", "control"};
+const std::vector<std::string_view> kListeners(plan::kListenerNames.begin(), plan::kListenerNames.end());
 
 std::vector<Field> message_fields(bool hold) {
   std::vector<Field> fields{{"api", Kind::text, true, {}},         {"reply", Kind::truth, false, {}},
