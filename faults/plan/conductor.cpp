@@ -53,7 +53,7 @@ bool Conductor::since_begun(const Trigger& when) const {
   return since != plan_.steps.end() && progress_[static_cast<std::size_t>(since - plan_.steps.begin())].begun;
 }
 
-std::vector<Action> Conductor::collect(Duration now) {
+std::vector<Action> Conductor::advance(Duration now) {
   std::vector<Action> actions;
   if (finished_) return actions;
   now_ = std::max(now_, now);
@@ -73,8 +73,6 @@ std::vector<Action> Conductor::collect(Duration now) {
   return actions;
 }
 
-std::vector<Action> Conductor::advance(Duration now) { return collect(now); }
-
 std::vector<Action> Conductor::operations(Duration now, std::int64_t completed) {
   for (std::size_t i = 0; i < progress_.size(); ++i) {
     const Trigger& when = plan_.steps[i].when;
@@ -83,7 +81,7 @@ std::vector<Action> Conductor::operations(Duration now, std::int64_t completed) 
       arm(now, i);
     }
   }
-  return collect(now);
+  return advance(now);
 }
 
 std::vector<Action> Conductor::observe(Duration now, const TraceEvent& event) {
@@ -98,7 +96,7 @@ std::vector<Action> Conductor::observe(Duration now, const TraceEvent& event) {
       progress.due = now;
     }
   }
-  return collect(now);
+  return advance(now);
 }
 
 std::vector<Action> Conductor::look(Duration now, const std::function<bool(const std::string&)>& holds) {
@@ -112,7 +110,7 @@ std::vector<Action> Conductor::look(Duration now, const std::function<bool(const
       progress_[i].due = now;
     }
   }
-  return collect(now);
+  return advance(now);
 }
 
 bool Conductor::has_conditions() const {
@@ -133,19 +131,19 @@ std::vector<Action> Conductor::began(Duration now, std::size_t step) {
   if (what.hold) progress.due = now + *what.hold;
   if (what.until) progress.due = now + what.until->timeout;
   notify(now, step, Phase::begin);
-  return collect(now);
+  return advance(now);
 }
 
 std::vector<Action> Conductor::gave_up(Duration now, std::size_t step) {
   abandon(now, step);
-  return collect(now);
+  return advance(now);
 }
 
 std::vector<Action> Conductor::healed(Duration now, std::size_t step) {
   progress_[step].state = State::over;
   progress_[step].due.reset();
   notify(now, step, Phase::heal);
-  return collect(now);
+  return advance(now);
 }
 
 std::optional<Duration> Conductor::next_deadline() const {

@@ -56,7 +56,6 @@ class Conductor {
   void notify(Duration now, std::size_t step, Phase phase);
   void abandon(Duration now, std::size_t step);
   bool since_begun(const Trigger& when) const;
-  std::vector<Action> collect(Duration now);
 
   Plan plan_;
   std::vector<Progress> progress_;
