@@ -18,7 +18,7 @@ void check_targets(Reader& reader, const YAML::Node& at, const std::string& path
       reader.complain(at, path, fmt::format("{} needs on: {{from: ..., to: ...}}", what));
     }
   };
-  if (const std::string_view missing = missing_param(params, verb); !missing.empty()) {
+  if (const std::string missing = missing_param(params, verb); !missing.empty()) {
     reader.complain(at, path, fmt::format("{} needs params: {{{}: ...}}", verb_name(verb), missing));
   }
   if (is_request(verb) || verb == Verb::clients_pause) {

@@ -6,6 +6,8 @@
 #include <map>
 #include <utility>
 
+#include "broker/base/config_text.h"
+
 namespace ordeal::plan {
 namespace {
 
@@ -149,15 +151,6 @@ const Param& param_named(std::string_view name) {
 
 constexpr std::string_view kRestartAfter = "restart_after";  // another word for the step's hold
 
-std::vector<std::string_view> names_in(std::string_view list) {
-  std::vector<std::string_view> names;
-  while (!list.empty()) {
-    names.push_back(list.substr(0, list.find(' ')));
-    list.remove_prefix(std::min(list.size(), names.back().size() + 1));
-  }
-  return names;
-}
-
 bool is_given(const Params& params, std::string_view name) {
   return param_named(name).print(params) != param_named(name).print({});
 }
@@ -168,9 +161,9 @@ Params read_params(Reader& reader, const YAML::Node& node, const std::string& pa
                    std::optional<Duration>* hold) {
   Params params;
   Fields fields(reader, node, path);
-  for (const std::string_view name : names_in(kind_of(verb).params)) {
+  for (const std::string& name : config_text::split(kind_of(verb).params, ' ')) {
     if (name == kRestartAfter && hold == nullptr) continue;
-    const auto value = fields.get(std::string(name));
+    const auto value = fields.get(name);
     if (!value) continue;
     if (name != kRestartAfter) {
       param_named(name).read({reader, *value, fields.path(name)}, params);
@@ -191,16 +184,16 @@ Result<Params> parse_params(Verb verb, const std::string& text) {
 
 nlohmann::json print_params(const Params& params, Verb verb) {
   nlohmann::json out = nlohmann::json::object();
-  for (const std::string_view name : names_in(kind_of(verb).params)) {
+  for (const std::string& name : config_text::split(kind_of(verb).params, ' ')) {
     if (name == kRestartAfter) continue;
     if (param_named(name).always_printed || is_given(params, name)) out[name] = param_named(name).print(params);
   }
   return out;
 }
 
-std::string_view missing_param(const Params& params, Verb verb) {
+std::string missing_param(const Params& params, Verb verb) {
   const bool delays = verb == Verb::net_message && params.action == MessageAction::delay;
-  const std::vector<std::string_view> needed = names_in(delays ? "by" : kind_of(verb).needs);
+  const std::vector<std::string> needed = config_text::split(delays ? "by" : kind_of(verb).needs, ' ');
   const bool given = std::ranges::any_of(needed, [&](std::string_view name) { return is_given(params, name); });
   return given || needed.empty() ? "" : needed.front();
 }

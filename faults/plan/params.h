@@ -9,8 +9,8 @@ namespace ordeal::plan {
 // `hold`: where restart_after goes; null where that has no meaning.
 Params read_params(Reader& reader, const YAML::Node& node, const std::string& path, Verb verb,
                    std::optional<Duration>* hold = nullptr);
-nlohmann::json print_params(const Params& params, Verb verb);     // those that are not as by default
-std::string_view missing_param(const Params& params, Verb verb);  // empty: none
+nlohmann::json print_params(const Params& params, Verb verb);  // those that are not as by default
+std::string missing_param(const Params& params, Verb verb);    // empty: none
 // Which targets a verb and shape need; fills in the documented defaults.
 void check_targets(Reader& reader, const YAML::Node& at, const std::string& path, Verb verb, const Params& params,
                    Targets& on);

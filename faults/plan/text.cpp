@@ -1,6 +1,7 @@
 #include "faults/plan/text.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <algorithm>
 #include <numeric>
 
@@ -56,9 +57,7 @@ std::string nearest(std::string_view word, const std::vector<std::string>& candi
 
 std::string suggest(std::string_view word, const std::vector<std::string>& candidates) {
   if (const std::string near = nearest(word, candidates); !near.empty()) return " (did you mean " + near + "?)";
-  std::string text = "; known: ";
-  for (std::size_t i = 0; i < candidates.size(); ++i) text += (i == 0 ? "" : ", ") + candidates[i];
-  return text;
+  return fmt::format("; known: {}", fmt::join(candidates, ", "));
 }
 
 Result<Duration> parse_duration(std::string_view text) {
