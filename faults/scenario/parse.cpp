@@ -44,7 +44,6 @@ class Parser {
   std::string client(const Node& node, const std::string& path);
   nlohmann::ordered_json counts(const Node& node, const std::string& path);
   std::string choice(const Field& field, const Node& node, const std::string& path);
-  Duration positive(const Node& node, const std::string& path);
   void check(const Node& document, const Scenario& scenario);
 
   std::string origin_;
@@ -66,12 +65,6 @@ ConfigMap Parser::config(const Node& node, const std::string& path) {
   return out;
 }
 
-Duration Parser::positive(const Node& node, const std::string& path) {
-  const Duration value = reader_.duration(node, path);
-  if (value < Duration::zero()) reader_.complain(node, path, "a length of time is not negative");
-  return value;
-}
-
 NetworkSpec Parser::network(const Node& node, const std::string& path) {
   NetworkSpec out;
   Fields fields(reader_, node, path);
@@ -80,14 +73,14 @@ NetworkSpec Parser::network(const Node& node, const std::string& path) {
     if (!value->IsSequence() || value->size() != 2) {
       reader_.complain(*value, at, "two durations are expected, as in [50us, 600us]");
     } else {
-      out.latency_min = positive((*value)[0], at);
-      out.latency_max = positive((*value)[1], at);
+      out.latency_min = reader_.duration((*value)[0], at);
+      out.latency_max = reader_.duration((*value)[1], at);
       if (out.latency_min > out.latency_max) reader_.complain(*value, at, "the first is to be the smaller");
     }
   }
   if (const auto value = fields.get("slow_in"))
     out.slow_in = reader_.integer(*value, fields.path("slow_in"), 0, 1'000'000'000);
-  if (const auto value = fields.get("slow_max")) out.slow_max = positive(*value, fields.path("slow_max"));
+  if (const auto value = fields.get("slow_max")) out.slow_max = reader_.duration(*value, fields.path("slow_max"));
   if (const auto value = fields.get("window")) out.window = reader_.integer(*value, fields.path("window"), 1, 1 << 30);
   if (const auto value = fields.get("split_in"))
     out.split_in = reader_.integer(*value, fields.path("split_in"), 0, 1'000'000'000);
@@ -186,7 +179,7 @@ nlohmann::ordered_json Parser::argument(const Field& field, const Node& node, co
     case Kind::names:
       return names(node, path);
     case Kind::duration:
-      return plan::format_duration(positive(node, path));
+      return plan::format_duration(reader_.duration(node, path));
     case Kind::integer:
       return reader_.integer(node, path, 0, INT64_MAX);
     case Kind::truth:
@@ -331,7 +324,7 @@ Result<Scenario> Parser::parse(const Node& document) {
   if (const auto value = fields.get("seed")) out.seed = reader_.unsigned64(*value, "seed");
   if (const auto value = fields.get("cluster")) out.cluster = cluster(*value, "cluster");
   if (const auto value = fields.get("workload")) out.workload = reader_.passthrough(*value, "workload");
-  if (const auto value = fields.get("time")) out.time = positive(*value, "time");
+  if (const auto value = fields.get("time")) out.time = reader_.duration(*value, "time");
   if (const auto value = fields.get("plan")) {
     Result<plan::Plan> read = plan::parse_plan(*value, origin_);
     if (!read) return fail(read.error());
