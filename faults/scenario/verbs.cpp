@@ -7,17 +7,11 @@ namespace {
 
 const std::vector<std::string_view> kListeners(plan::kListenerNames.begin(), plan::kListenerNames.end());
 
-std::vector<Field> message_fields(bool hold) {
+std::vector<Field> message_fields(const std::vector<Field>& more = {}) {
   std::vector<Field> fields{{"api", Kind::text, true, {}},         {"reply", Kind::truth, false, {}},
                             {"from", Kind::expression, false, {}}, {"to", Kind::expression, false, {}},
                             {"skip", Kind::integer, false, {}},    {"count", Kind::integer, false, {}}};
-  if (hold) fields.push_back({"as", Kind::new_hold, true, {}});
-  return fields;
-}
-
-std::vector<Field> delay_fields() {
-  std::vector<Field> fields = message_fields(false);
-  fields.push_back({"by", Kind::duration, true, {}});
+  fields.insert(fields.end(), more.begin(), more.end());
   return fields;
 }
 
@@ -93,11 +87,11 @@ const std::vector<VerbSpec>& verbs() {
        {},
        {}},
       {"heal_all", Kind::truth, {}, {}, {}},
-      {"delay", Kind::mapping, delay_fields(), {}, {}},
-      {"drop", Kind::mapping, message_fields(false), {}, {}},
-      {"duplicate", Kind::mapping, message_fields(false), {}, {}},
-      {"hold", Kind::mapping, message_fields(true), {}, {}},
-      {"damage", Kind::mapping, message_fields(false), {}, {}},
+      {"delay", Kind::mapping, message_fields({Field{"by", Kind::duration, true, {}}}), {}, {}},
+      {"drop", Kind::mapping, message_fields(), {}, {}},
+      {"duplicate", Kind::mapping, message_fields(), {}, {}},
+      {"hold", Kind::mapping, message_fields({Field{"as", Kind::new_hold, true, {}}}), {}, {}},
+      {"damage", Kind::mapping, message_fields(), {}, {}},
       {"release", Kind::hold, {}, {}, {}},
       {"disk", Kind::mapping, kDisk, {}, {}},
       {"disk_heal", Kind::expression, {}, {}, {}},
