@@ -36,7 +36,7 @@ void Journal::write(int fd, const json& line) {
   }
 }
 
-std::int64_t Journal::event(const std::string& name, json fields) {
+void Journal::event(const std::string& name, json fields) {
   const std::int64_t t = now().time_since_epoch().count();
   json line = {{"t", t}, {"event", name}};
   line.update(fields);
@@ -46,7 +46,6 @@ std::int64_t Journal::event(const std::string& name, json fields) {
     before_file_.push_back(line);
   }
   if (!output_gone_) write(output_, line);
-  return t;
 }
 
 void Journal::reply(const json& re, json fields) {

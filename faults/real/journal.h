@@ -18,8 +18,8 @@ class Journal {
 
   // Appended to; begins with the events that came before it was opened.
   Status open_file(const std::string& path);
-  // Adds `t` and `event`; returns the time it stamped, in nanoseconds.
-  std::int64_t event(const std::string& name, nlohmann::json fields);
+  // Adds `t` and `event`.
+  void event(const std::string& name, nlohmann::json fields);
   void reply(const nlohmann::json& re, nlohmann::json fields);      // no `re`, no reply
   void refuse(const nlohmann::json& re, const std::string& error);  // without `re`: an `error` event
 

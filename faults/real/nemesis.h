@@ -82,7 +82,6 @@ class Nemesis {
   std::string congestion_control_;
   std::int64_t lost_trace_events_ = 0;
   int next_fault_ = 1;
-  int next_exec_ = 1;
 };
 
 }  // namespace ordeal::nemesis

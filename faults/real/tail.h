@@ -17,7 +17,6 @@ class Tail {
   // Hands over each whole line that has appeared since the last call; an unfinished line waits. A file that became
   // shorter was made anew: it is read from its start.
   void poll(const std::function<void(std::string_view)>& line);
-  const std::string& path() const { return path_; }
 
  private:
   std::string path_;

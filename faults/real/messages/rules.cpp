@@ -22,8 +22,6 @@ bool fits(const MessageRule& rule, const sim::MessageId& message, const std::str
 
 }  // namespace
 
-std::string_view action_name(MessageAction action) { return kActions[static_cast<std::size_t>(action)]; }
-
 json to_json(const MessageRule& rule) {
   return {{"id", rule.id},
           {"api", rule.api},
@@ -58,11 +56,6 @@ void MessageRules::disarm(const std::string& id) {
   tallies_[id].disarmed = true;
 }
 
-bool MessageRules::stands(const std::string& id) const {
-  const auto found = tallies_.find(id);
-  return found != tallies_.end() && !found->second.disarmed;
-}
-
 std::optional<MessageRule> MessageRules::strike(const sim::MessageId& message, const std::string& from,
                                                 const std::string& to) {
   for (auto at = rules_.begin(); at != rules_.end(); ++at) {
@@ -83,7 +76,7 @@ std::optional<MessageRule> MessageRules::strike(const sim::MessageId& message, c
              {"reply", message.reply},
              {"from", from},
              {"to", to},
-             {"action", action_name(rule.action)},
+             {"action", kActions[static_cast<std::size_t>(rule.action)]},
              {"correlation", message.correlation}});
     }
     return rule;

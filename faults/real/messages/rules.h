@@ -33,7 +33,6 @@ struct MessageRule {
 
 nlohmann::json to_json(const MessageRule& rule);
 MessageRule rule_from(const nlohmann::json& json);  // of to_json()
-std::string_view action_name(plan::MessageAction action);
 
 // A message that a rule acts on.
 struct Touched {
@@ -54,7 +53,6 @@ class MessageRules {
   std::optional<MessageRule> strike(const sim::MessageId& message, const std::string& from, const std::string& to);
   void settle(const Touched& message, Fate fate, Duration after);
   void closed(const std::string& id) { ++tallies_[id].closed; }  // a connection that the rule had made mute
-  bool stands(const std::string& id) const;
   void report();  // says of each disarmed rule whose messages are settled that it is over
 
  private:
