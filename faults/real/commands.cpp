@@ -8,6 +8,7 @@
 #include "faults/plan/conditions.h"
 #include "faults/plan/draw.h"
 #include "faults/real/clock.h"
+#include "faults/real/evidence.h"
 #include "faults/real/nemesis.h"
 #include "faults/real/plan_summary.h"
 #include "faults/scenario/refusals.h"
@@ -83,7 +84,7 @@ void Nemesis::spawn(const json& command, const json& re) {
   world_.when_serving(process, process.ready_timeout, [this, re, wait, pid](const Result<Duration>& served) {
     if (!wait) return;
     if (!served) return journal_.refuse(re, served.error().text);
-    journal_.reply(re, {{"pid", pid}, {"serving_ms", static_cast<double>(served->count()) / 1e6}});
+    journal_.reply(re, {{"pid", pid}, {"serving_ms", ms(*served)}});
   });
 }
 

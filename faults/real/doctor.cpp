@@ -77,9 +77,7 @@ Status try_socket_destroy(const Host& host) {
     listener = Fd(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
     client = Fd(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   }
-  sockaddr_in at{};
-  at.sin_family = AF_INET;
-  at.sin_addr.s_addr = host.address;
+  sockaddr_in at = socket_address({host.address, 0});
   socklen_t size = sizeof at;
   if (::bind(listener.get(), reinterpret_cast<sockaddr*>(&at), size) != 0 || ::listen(listener.get(), 1) != 0 ||
       ::getsockname(listener.get(), reinterpret_cast<sockaddr*>(&at), &size) != 0 ||

@@ -6,10 +6,9 @@
 #include <sys/utsname.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "broker/base/json.h"
-#include "faults/plan/draw.h"
+#include "faults/plan/text.h"
 #include "faults/real/clock.h"
 #include "faults/real/netns.h"
 
@@ -24,9 +23,8 @@ std::optional<Place> place_of(const std::string& text) {
   const std::size_t colon = text.rfind(':');
   Place place;
   if (colon == std::string::npos || ::inet_pton(AF_INET, text.substr(0, colon).c_str(), &place.address) != 1) return {};
-  const auto [end, error] = std::from_chars(text.data() + colon + 1, text.data() + text.size(), place.port);
-  return error == std::errc{} && end == text.data() + text.size() && place.port != 0 ? std::optional(place)
-                                                                                     : std::nullopt;
+  place.port = plan::parse_int<std::uint16_t>(std::string_view(text).substr(colon + 1)).value_or(0);
+  return place.port != 0 ? std::optional(place) : std::nullopt;
 }
 
 constexpr Duration kTracePoll = 5ms;

@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 
 #include "faults/real/clock.h"
+#include "faults/real/evidence.h"
 #include "faults/real/netns.h"
 
 namespace ordeal::nemesis {
@@ -24,14 +25,6 @@ struct Datagram {
   std::uint16_t probe_class;
 };
 
-sockaddr_in endpoint(std::uint32_t address, std::uint16_t port) {
-  sockaddr_in result{};
-  result.sin_family = AF_INET;
-  result.sin_addr.s_addr = address;
-  result.sin_port = htons(port);
-  return result;
-}
-
 }  // namespace
 
 Result<Prober> Prober::create(const std::vector<Host>& hosts) {
@@ -42,7 +35,7 @@ Result<Prober> Prober::create(const std::vector<Host>& hosts) {
     for (std::size_t i = 0; i < kProbeClasses; ++i) {
       sockets[i] = Fd(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
       if (!sockets[i]) return fail_errno("opening a probe socket in " + host.id);
-      const sockaddr_in at = endpoint(host.address, kProbePorts[i]);
+      const sockaddr_in at = socket_address({host.address, kProbePorts[i]});
       if (::bind(sockets[i].get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) != 0) {
         return fail_errno(fmt::format("binding the probe socket {}:{}", host.ip, kProbePorts[i]));
       }
@@ -57,7 +50,7 @@ Result<Prober> Prober::create(const std::vector<Host>& hosts) {
 void Prober::send(std::size_t probe_class, std::size_t from, std::size_t to) {
   const Datagram datagram{kMagic, round_, static_cast<std::uint16_t>(from), static_cast<std::uint16_t>(to),
                           static_cast<std::uint16_t>(probe_class)};
-  const sockaddr_in at = endpoint(addresses_[to], kProbePorts[probe_class]);
+  const sockaddr_in at = socket_address({addresses_[to], kProbePorts[probe_class]});
   // A send that fails is a link that does not work, which is what the caller finds out from the missing arrival.
   (void)::sendto(sockets_[from][0].get(), &datagram, sizeof datagram, 0, reinterpret_cast<const sockaddr*>(&at),
                  sizeof at);
@@ -118,7 +111,7 @@ ProbeReport Prober::measure(const Expectation& expected, Duration patience) {
     });
   }
   for (const Instant until = now() + kSettle; now() < until;) receive(report.matrix, 500us);
-  report.took = now() - start;
+  const double took = ms(now() - start);
   std::size_t closed = 0;
   std::size_t total = 0;
   std::string wrong;
@@ -132,11 +125,10 @@ ProbeReport Prober::measure(const Expectation& expected, Duration patience) {
     }
   });
   report.as_expected = wrong.empty();
-  const double ms = static_cast<double>(report.took.count()) / 1e6;
   report.evidence = wrong.empty()
                         ? fmt::format("probe matrix equals the plan: {} of {} probes closed, {} open ({:.1f} ms)",
-                                      closed, total, total - closed, ms)
-                        : fmt::format("probe matrix differs from the plan: {} ({:.1f} ms)", wrong, ms);
+                                      closed, total, total - closed, took)
+                        : fmt::format("probe matrix differs from the plan: {} ({:.1f} ms)", wrong, took);
   return report;
 }
 

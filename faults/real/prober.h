@@ -34,7 +34,6 @@ struct ProbeReport {
   LinkMatrix matrix;
   bool as_expected = false;
   std::string evidence;  // "probe matrix: 8 of 30 links closed as planned, 22 open (0.4 ms)"
-  Duration took{};
 };
 
 class Prober {

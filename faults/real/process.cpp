@@ -8,12 +8,12 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
-#include <charconv>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
 
+#include "faults/plan/text.h"
 #include "faults/real/clock.h"
 
 extern char** environ;
@@ -209,11 +209,7 @@ Status Process::resume_and_verify(Duration patience) {
 }
 
 std::optional<int> signal_number(const std::string& name) {
-  int number = 0;
-  if (std::from_chars(name.data(), name.data() + name.size(), number).ptr == name.data() + name.size() && number > 0 &&
-      number < NSIG) {
-    return number;
-  }
+  if (const auto number = plan::parse_int<int>(name); number && *number > 0 && *number < NSIG) return number;
   const std::string bare = name.starts_with("SIG") ? name.substr(3) : name;
   for (int candidate = 1; candidate < NSIG; ++candidate) {
     const char* known = ::sigabbrev_np(candidate);

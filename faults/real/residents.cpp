@@ -5,9 +5,9 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
-#include <charconv>
 #include <filesystem>
 
+#include "faults/plan/text.h"
 #include "faults/real/fd.h"
 
 namespace ordeal::nemesis {
@@ -33,11 +33,8 @@ std::vector<pid_t> Residents::pids() const {
   std::vector<pid_t> found;
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator("/proc", error)) {
-    const std::string name = entry.path().filename();
-    pid_t pid = 0;
-    const auto parsed = std::from_chars(name.data(), name.data() + name.size(), pid);
-    if (parsed.ec != std::errc{} || parsed.ptr != name.data() + name.size()) continue;
-    if (!holders_.contains(pid) && lives_here(pid)) found.push_back(pid);
+    const auto pid = plan::parse_int<pid_t>(entry.path().filename().string());
+    if (pid && !holders_.contains(*pid) && lives_here(*pid)) found.push_back(*pid);
   }
   return found;
 }

@@ -7,9 +7,9 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "broker/base/check.h"
+#include "faults/plan/text.h"
 #include "faults/real/clock.h"
 #include "faults/real/netns.h"
 
@@ -20,10 +20,8 @@ namespace {
 constexpr Duration kPortPoll = 3ms;
 
 bool is_host_name(const std::string& id, char prefix) {
-  unsigned number = 0;
-  const auto parsed = std::from_chars(id.data() + std::min<std::size_t>(1, id.size()), id.data() + id.size(), number);
-  return id.size() > 1 && id.size() <= 6 && id[0] == prefix && parsed.ec == std::errc{} &&
-         parsed.ptr == id.data() + id.size() && number > 0 && id[1] != '0';
+  return id.size() > 1 && id.size() <= 6 && id[0] == prefix && id[1] != '0' &&
+         plan::parse_int<unsigned>(std::string_view(id).substr(1)).has_value();
 }
 
 Result<Fd> connect_between(const Host& from, const Host& to, std::uint16_t port) {
@@ -127,7 +125,7 @@ Status World::build(const Hosts& nodes, const Hosts& clients, TcpProfile profile
 }
 
 ProbeReport World::probe(Duration patience) {
-  if (!owns_network()) return {{}, true, "the network is not ours: nothing was cut, nothing to probe", {}};
+  if (!owns_network()) return {{}, true, "the network is not ours: nothing was cut, nothing to probe"};
   const std::set<PortCut>& cuts = firewall_->cuts();
   const auto& hosts = network_.hosts();
   const auto expected = [&](std::size_t probe_class, std::size_t from, std::size_t to) {
