@@ -51,24 +51,19 @@ std::set<PortCut> without(const std::set<PortCut>& from, const std::set<PortCut>
 }  // namespace
 
 Result<std::unique_ptr<Firewall>> Firewall::create() {
+  auto context = open_nftables();
+  if (!context) return fail(context.error());
+  ::nft_ctx_buffer_output(context->get());
   std::unique_ptr<Firewall> firewall(new Firewall);
-  firewall->context_ = ::nft_ctx_new(NFT_CTX_DEFAULT);
-  if (firewall->context_ == nullptr) return fail(Errc::unsupported, "libnftables cannot talk to the kernel");
-  ::nft_ctx_buffer_output(firewall->context_);
-  ::nft_ctx_buffer_error(firewall->context_);
-  auto made = firewall->run(kTable);
-  if (!made) return fail(made.error());
+  firewall->context_ = std::move(*context);
+  ORDEAL_TRY(firewall->run(kTable));
   return firewall;
 }
 
-Firewall::~Firewall() {
-  if (context_ != nullptr) ::nft_ctx_free(context_);
-}
-
 Result<std::string> Firewall::run(const std::string& commands) {
-  const int code = ::nft_run_cmd_from_buffer(context_, commands.c_str());
-  std::string output = ::nft_ctx_get_output_buffer(context_);
-  const std::string error = ::nft_ctx_get_error_buffer(context_);
+  const int code = ::nft_run_cmd_from_buffer(context_.get(), commands.c_str());
+  std::string output = ::nft_ctx_get_output_buffer(context_.get());
+  const std::string error = ::nft_ctx_get_error_buffer(context_.get());
   if (code != 0) return fail(Errc::io, "nftables: " + (error.empty() ? std::string("refused") : error));
   return output;
 }

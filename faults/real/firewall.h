@@ -13,8 +13,7 @@
 #include <string_view>
 
 #include "broker/base/result.h"
-
-struct nft_ctx;
+#include "faults/real/owned_table.h"
 
 namespace ordeal::nemesis {
 
@@ -34,7 +33,6 @@ class Firewall {
  public:
   // In the calling thread's network namespace, which must be the switch's.
   static Result<std::unique_ptr<Firewall>> create();
-  ~Firewall();
 
   Status set(const std::set<PortCut>& cuts);  // exactly these from now on; atomic
   const std::set<PortCut>& cuts() const { return cuts_; }
@@ -44,7 +42,7 @@ class Firewall {
   Firewall() = default;
   Result<std::string> run(const std::string& commands);
 
-  nft_ctx* context_ = nullptr;
+  NftContext context_;
   std::set<PortCut> cuts_;
 };
 

@@ -1,4 +1,4 @@
-// An nftables table inside one host's namespace that lives as long as this object: it is owned by our netlink socket,
+// An nftables table inside one host's namespace that lives as long as its context: it is owned by our netlink socket,
 // so the kernel removes it with us, however we end.
 #pragma once
 
@@ -12,18 +12,15 @@ struct nft_ctx;
 
 namespace ordeal::nemesis {
 
-class OwnedTable {
- public:
-  // `body`: the table's chains, in nft's language. `purpose` names it in the error.
-  static Result<std::unique_ptr<OwnedTable>> create(const Host& host, const std::string& name, const std::string& body,
-                                                    const std::string& purpose);
-  ~OwnedTable();
-  OwnedTable(const OwnedTable&) = delete;
-  OwnedTable& operator=(const OwnedTable&) = delete;
-
- private:
-  OwnedTable() = default;
-  nft_ctx* context_ = nullptr;
+struct FreeNftContext {
+  void operator()(nft_ctx* context) const;
 };
+using NftContext = std::unique_ptr<nft_ctx, FreeNftContext>;
+
+Result<NftContext> open_nftables();  // in the calling thread's network namespace; errors are buffered
+
+// `body`: the table's chains, in nft's language. `purpose` names it in the error.
+Result<NftContext> create_owned_table(const Host& host, const std::string& name, const std::string& body,
+                                      const std::string& purpose);
 
 }  // namespace ordeal::nemesis

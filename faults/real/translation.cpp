@@ -18,7 +18,7 @@ std::string text_of(std::uint32_t address) {
 
 }  // namespace
 
-Result<std::unique_ptr<OwnedTable>> translate_addresses(const Host& host, const std::map<Place, Place>& moved) {
+Result<NftContext> translate_addresses(const Host& host, const std::map<Place, Place>& moved) {
   const InNetns inside(host.netns.get());
   // Somewhere to go for every address, before the translation is asked; and loopback addresses may leave.
   auto netlink = Netlink::open(NETLINK_ROUTE);
@@ -43,7 +43,7 @@ Result<std::unique_ptr<OwnedTable>> translate_addresses(const Host& host, const 
   }}
 )",
       rules);
-  return OwnedTable::create(host, "ordeal", body, "translate addresses");
+  return create_owned_table(host, "ordeal", body, "translate addresses");
 }
 
 }  // namespace ordeal::nemesis

@@ -14,6 +14,6 @@
 namespace ordeal::nemesis {
 
 // `moved`: what is dialled, and where it leads. For as long as the table lives.
-Result<std::unique_ptr<OwnedTable>> translate_addresses(const Host& host, const std::map<Place, Place>& moved);
+Result<NftContext> translate_addresses(const Host& host, const std::map<Place, Place>& moved);
 
 }  // namespace ordeal::nemesis

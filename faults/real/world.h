@@ -104,7 +104,7 @@ class World {
   std::unique_ptr<Firewall> firewall_;
   std::unique_ptr<Prober> prober_;
   std::optional<Relay> relay_;
-  std::vector<std::unique_ptr<OwnedTable>> translations_;  // of clients and the harness's host
+  std::vector<NftContext> translations_;  // of clients and the harness's host
   std::unique_ptr<MessageFaults> messages_;
   std::map<std::string, std::unique_ptr<Managed>> processes_;
 };

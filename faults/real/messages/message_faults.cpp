@@ -55,7 +55,7 @@ void close_others(int control, const std::vector<Door>& doors) {
   ::close_range(from, ~0U, 0);
 }
 
-Result<std::unique_ptr<OwnedTable>> lead_to_doors(const Host& host) {
+Result<NftContext> lead_to_doors(const Host& host) {
   std::string rules;
   for (const ListenerClass listener : kListeners) {
     const std::uint16_t port = plan::listener_port(listener);
@@ -63,7 +63,7 @@ Result<std::unique_ptr<OwnedTable>> lead_to_doors(const Host& host) {
                          door_port(port));
   }
   const std::string chain = "  chain arriving {\n    type nat hook prerouting priority -100; policy accept;\n";
-  return OwnedTable::create(host, "ordeal_messages", chain + rules + "  }\n", "redirect connections");
+  return create_owned_table(host, "ordeal_messages", chain + rules + "  }\n", "redirect connections");
 }
 
 }  // namespace

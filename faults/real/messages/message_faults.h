@@ -36,7 +36,7 @@ class MessageFaults {
   Status order(const nlohmann::json& what) const;
 
   Fd control_;
-  std::vector<std::unique_ptr<OwnedTable>> redirects_;
+  std::vector<NftContext> redirects_;
 };
 
 }  // namespace ordeal::nemesis
