@@ -71,18 +71,9 @@ Status Switch::configure(Host& host, TcpProfile profile) {
   if (!netlink) return fail(netlink.error());
   const int eth0 = static_cast<int>(::if_nametoindex("eth0"));
   ORDEAL_TRY(add_address(*netlink, eth0, host.address, kPrefix));
-  return set_up(*netlink, eth0);
-}
-
-Status Switch::introduce() {
-  for (const Host& host : hosts_) {
-    const InNetns inside(host.netns.get());
-    auto netlink = Netlink::open(NETLINK_ROUTE);
-    if (!netlink) return fail(netlink.error());
-    const int eth0 = static_cast<int>(::if_nametoindex("eth0"));
-    for (const Host& other : hosts_) {
-      if (other.id != host.id) ORDEAL_TRY(add_neighbour(*netlink, eth0, other.address, other.mac));
-    }
+  ORDEAL_TRY(set_up(*netlink, eth0));
+  for (const Host& other : hosts_) {
+    if (other.id != host.id) ORDEAL_TRY(add_neighbour(*netlink, eth0, other.address, other.mac));
   }
   return {};
 }
@@ -122,7 +113,6 @@ Result<Switch> Switch::build(const std::vector<HostSpec>& hosts, TcpProfile prof
   ORDEAL_TRY(result.add_host(*netlink, {kHarness, kHarnessIp, {}, {}}, bridge));
   for (const HostSpec& spec : hosts) ORDEAL_TRY(result.add_host(*netlink, spec, bridge));
   for (Host& host : result.hosts_) ORDEAL_TRY(result.configure(host, profile));
-  ORDEAL_TRY(result.introduce());
   return result;
 }
 

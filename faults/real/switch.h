@@ -61,8 +61,7 @@ class Switch {
 
  private:
   Status add_host(Netlink& netlink, const HostSpec& spec, int bridge);
-  Status configure(Host& host, TcpProfile profile);
-  Status introduce();  // tells every host every other's hardware address
+  Status configure(Host& host, TcpProfile profile);  // also tells it every other host's hardware address
 
   std::vector<Host> hosts_;
   std::map<std::string, std::string> sysctls_;
