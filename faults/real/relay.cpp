@@ -100,22 +100,23 @@ short wanted(const Connection& connection, bool of_client) {
   return static_cast<short>((out.empty() && !out.ended ? POLLIN : 0) | (in.empty() ? 0 : POLLOUT));
 }
 
-// A listener and where it leads to; false when the nemesis is gone.
-bool take_order(int control, std::vector<Listener>& listeners) {
+// A packet of the socket pair: a listener's descriptor and where it leads to. It points into itself: not to be copied.
+struct RelayOrder {
   Place to;
   iovec bytes{&to, sizeof to};
   alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> space{};
-  msghdr message{};
-  message.msg_iov = &bytes;
-  message.msg_iovlen = 1;
-  message.msg_control = space.data();
-  message.msg_controllen = space.size();
-  const ssize_t got = ::recvmsg(control, &message, MSG_CMSG_CLOEXEC);
-  const cmsghdr* header = CMSG_FIRSTHDR(&message);
-  if (got != static_cast<ssize_t>(sizeof to) || header == nullptr || header->cmsg_type != SCM_RIGHTS) return false;
+  msghdr message{.msg_iov = &bytes, .msg_iovlen = 1, .msg_control = space.data(), .msg_controllen = space.size()};
+};
+
+// False when the nemesis is gone.
+bool take_order(int control, std::vector<Listener>& listeners) {
+  RelayOrder order;
+  const ssize_t got = ::recvmsg(control, &order.message, MSG_CMSG_CLOEXEC);
+  const cmsghdr* header = CMSG_FIRSTHDR(&order.message);
+  if (got != static_cast<ssize_t>(sizeof(Place)) || header == nullptr || header->cmsg_type != SCM_RIGHTS) return false;
   int fd = -1;
   std::memcpy(&fd, CMSG_DATA(header), sizeof fd);
-  listeners.push_back({Fd(fd), to});
+  listeners.push_back({Fd(fd), order.to});
   return true;
 }
 
@@ -169,20 +170,15 @@ Result<Relay> Relay::start() {
 }
 
 Status Relay::carry(const Fd& listener, Place to) {
-  iovec bytes{&to, sizeof to};
-  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> space{};
-  msghdr message{};
-  message.msg_iov = &bytes;
-  message.msg_iovlen = 1;
-  message.msg_control = space.data();
-  message.msg_controllen = space.size();
-  cmsghdr* header = CMSG_FIRSTHDR(&message);
+  RelayOrder order;
+  order.to = to;
+  cmsghdr* header = CMSG_FIRSTHDR(&order.message);
   header->cmsg_level = SOL_SOCKET;
   header->cmsg_type = SCM_RIGHTS;
   header->cmsg_len = CMSG_LEN(sizeof(int));
   const int fd = listener.get();
   std::memcpy(CMSG_DATA(header), &fd, sizeof fd);
-  if (::sendmsg(control_.get(), &message, MSG_NOSIGNAL) < 0) return fail_errno("telling the relay of a listener");
+  if (::sendmsg(control_.get(), &order.message, MSG_NOSIGNAL) < 0) return fail_errno("telling the relay of a listener");
   return {};
 }
 
