@@ -21,11 +21,6 @@ namespace {
 
 constexpr std::size_t kOutputMax = 1 << 20;
 
-json exit_fields(const ExitStatus& status) {
-  if (status.signal != 0) return {{"signal", status.signal}, {"core", status.core}};
-  return {{"code", status.code}};
-}
-
 SpawnSpec spec_of(const json& command) {
   SpawnSpec spec;
   spec.argv = command.at("argv").get<std::vector<std::string>>();

@@ -24,12 +24,10 @@ bool is_host_name(const std::string& id, char prefix) {
          plan::parse_int<unsigned>(std::string_view(id).substr(1)).has_value();
 }
 
-Result<Fd> connect_between(const Host& from, const Host& to, std::uint16_t port) {
+Fd connect_between(const Host& from, const Host& to, std::uint16_t port) {
   std::optional<InNetns> inside;
   if (from.netns) inside.emplace(from.netns.get());
-  Fd socket = begin_connect({to.address, port});
-  if (!socket) return fail_errno("connecting");
-  return socket;
+  return begin_connect({to.address, port});
 }
 
 Status check_names(const World::Hosts& hosts, char prefix) {
@@ -43,6 +41,11 @@ Status check_names(const World::Hosts& hosts, char prefix) {
 }
 
 }  // namespace
+
+nlohmann::json exit_fields(const ExitStatus& status) {
+  if (status.signal != 0) return {{"signal", status.signal}, {"core", status.core}};
+  return {{"code", status.code}};
+}
 
 std::vector<plan::Verb> World::verbs() const {
   if (!owns_network()) return {plan::Verb::proc_pause};
@@ -190,12 +193,7 @@ void World::ended(Managed& managed) {
                            {"incarnation", managed.incarnation},
                            {"expected", expected}};
   if (managed.node) fields["node"] = std::stoi(managed.host.substr(1));
-  if (status.signal == 0) {
-    fields["code"] = status.code;
-  } else {
-    fields["signal"] = status.signal;
-    fields["core"] = status.core;
-  }
+  fields.update(exit_fields(status));
   managed.paused = false;
   update_view(managed);
   journal_.event(managed.node ? "node.exit" : "client.exit", std::move(fields));
@@ -229,21 +227,13 @@ void World::set_paused(Managed& managed, bool paused) {
 // seen open.
 void World::update_view(const Managed& managed) {
   if (!managed.node) return;
-  if (managed.running()) {
-    view.killed.erase(managed.host);
-  } else {
-    view.killed.insert(managed.host);
-  }
-  if (managed.running() && !managed.serving) {
-    view.starting.insert(managed.host);
-  } else {
-    view.starting.erase(managed.host);
-  }
-  if (managed.paused) {
-    view.paused.insert(managed.host);
-  } else {
-    view.paused.erase(managed.host);
-  }
+  const auto note = [&](std::set<std::string>& hosts, bool is) {
+    hosts.erase(managed.host);
+    if (is) hosts.insert(managed.host);
+  };
+  note(view.killed, !managed.running());
+  note(view.starting, managed.running() && !managed.serving);
+  note(view.paused, managed.paused);
 }
 
 Managed* World::find(const std::string& id) {
@@ -307,8 +297,7 @@ void World::poll_port(const std::shared_ptr<PortWait>& wait) {
                                                         wait->id, managed->port, (wait->deadline - wait->start) / 1s)));
   }
   if (!wait->socket) {
-    auto socket = connect_between(*network_.find(kHarness), *network_.find(managed->host), managed->port);
-    if (socket) wait->socket = std::move(*socket);
+    wait->socket = connect_between(*network_.find(kHarness), *network_.find(managed->host), managed->port);
   }
   loop_.call_at(now() + kPortPoll, [this, wait] { poll_port(wait); });
 }

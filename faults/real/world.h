@@ -45,6 +45,8 @@ struct Managed {
   }
 };
 
+nlohmann::json exit_fields(const ExitStatus& status);  // of replies and events
+
 class World {
  public:
   World(Loop& loop, Journal& journal) : loop_(loop), journal_(journal) {}
