@@ -30,7 +30,8 @@ namespace {
 // The examination so far; `needed` things decide whether trials can run here at all.
 class Examination {
  public:
-  void record(const std::string& name, const Status& result, const std::string& costs, bool needed = true) {
+  template <class T>
+  void record(const std::string& name, const Result<T>& result, const std::string& costs, bool needed = true) {
     const bool ok = result.has_value();
     list_.push_back(
         {{"name", name}, {"ok", ok}, {"detail", ok ? "works" : result.error().text}, {"costs", ok ? "" : costs}});
@@ -111,12 +112,12 @@ void examine_network(Examination& examination) {
   examination.record("network namespaces", netns, costs);
   if (!netns) return;
   auto network = Switch::build({{"n1", "10.77.0.11", ""}}, TcpProfile::fast_heal);
-  examination.record("bridge and veth", network ? Status() : Status(fail(network.error())), costs);
+  examination.record("bridge and veth", network, costs);
   if (!network) return;
   examination.record("nftables cuts a bridge link", try_firewall(*network), costs);
   const Host& one = network->hosts()[1];
   const auto moved = translate_addresses(one, {{{htonl(INADDR_LOOPBACK), 9092}, {network->hosts()[0].address, 9092}}});
-  examination.record("nftables translates addresses", moved ? Status() : Status(fail(moved.error())),
+  examination.record("nftables translates addresses", moved,
                      "links of clients to a cluster of somebody else's cannot be cut (--target external), and single messages "
                      "cannot be touched (net.message)",
                      false);
@@ -127,14 +128,14 @@ void examine_network(Examination& examination) {
                      capped ? Status() : Status(fail(Errc::unsupported, "this kernel is older than 6.15")),
                      "TCP backs off beyond one second during cuts", false);
   const auto reaper = start_reaper();
-  examination.record("PID namespaces", reaper ? Status() : Status(fail(reaper.error())), costs);
+  examination.record("PID namespaces", reaper, costs);
 }
 
 json examine_here() {
   Examination examination;
   const auto rootless = become_root();
-  examination.record(rootless && !*rootless ? "root" : "user namespaces",
-                     rootless ? Status() : Status(fail(rootless.error())), "no trial on real processes without root");
+  examination.record(rootless && !*rootless ? "root" : "user namespaces", rootless,
+                     "no trial on real processes without root");
   examination.record("pidfd", try_pidfd(), "processes cannot be supervised safely");
   if (rootless) examine_network(examination);
   examination.record("FUSE", can_open("/dev/fuse", O_RDWR), "no disk faults through a fault filesystem", false);

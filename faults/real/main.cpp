@@ -40,6 +40,11 @@ int usage(const std::string& message) {
   return kUsage;
 }
 
+int refuse(const Error& error) {
+  fmt::print(stderr, "{}\n", error.text);
+  return kUsage;
+}
+
 Result<plan::Plan> load(const std::string& name) {
   if (const auto builtin = plan::builtin_plan_text(name)) return plan::parse_plan(*builtin, name);
   std::ifstream file(name, std::ios::binary);
@@ -54,11 +59,8 @@ Result<plan::Plan> load(const std::string& name) {
 
 int check_plan(const std::string& name, plan::Depth seen) {
   const auto plan = load(name);
-  const Status able = plan ? plan::check_real(*plan) : Status(fail(plan.error()));
-  if (!able) {
-    fmt::print(stderr, "{}\n", able.error().text);
-    return kUsage;
-  }
+  if (!plan) return refuse(plan.error());
+  if (const Status able = plan::check_real(*plan); !able) return refuse(able.error());
   const auto refused = scenario::refusals(*plan, seen);
   for (const auto& [what, why, where] : refused) fmt::print(stderr, "{}: {}: {}\n", where, what, why);
   if (!refused.empty()) return kUsage;
@@ -72,10 +74,7 @@ int read_scenario(const std::string& path) {
   std::ostringstream text;
   text << file.rdbuf();
   const auto read = file ? scenario::parse_scenario(text.str(), path) : fail(Errc::not_found, path + ": cannot be read");
-  if (!read) {
-    fmt::print(stderr, "{}\n", read.error().text);
-    return kUsage;
-  }
+  if (!read) return refuse(read.error());
   nlohmann::ordered_json out = scenario::to_json(*read);
   out["clients"] = scenario::clients_of(read->script);
   for (const plan::Verb verb : scenario::verbs_of(read->script)) out["faults"].push_back(plan::verb_name(verb));
@@ -96,10 +95,7 @@ int list_faults() {
 
 int draw_plan(const std::string& name, std::optional<std::uint64_t> seed, const std::string& length) {
   const auto plan = load(name);
-  if (!plan) {
-    fmt::print(stderr, "{}\n", plan.error().text);
-    return kUsage;
-  }
+  if (!plan) return refuse(plan.error());
   const auto time = length.empty() ? plan->time.value_or(60s) : plan::parse_duration(length);
   if (!time) return usage("--draw takes --seed N and --time 60s");
   fmt::print("{}\n", plan::to_json(plan::draw(*plan, seed.value_or(plan->seed.value_or(1)), *time)).dump(2));

@@ -159,17 +159,10 @@ void Nemesis::setup(const json& command, const json& re) {
   if (const std::string path = command.value("faults", ""); !path.empty()) {
     if (const Status opened = journal_.open_file(path); !opened) return journal_.refuse(re, opened.error().text);
   }
-  const Status built = own ? world_.build(nodes, hosts("clients"), profile) : world_.stay_outside(hosts("clients"));
-  if (!built) {
-    return journal_.refuse(re, "setup: " + built.error().text);
-  }
-  if (own_control) {
-    const Status chosen = world_.network().use_congestion_control(congestion_control_);
-    if (!chosen) return journal_.refuse(re, "setup: " + chosen.error().text);
-  }
-  if (const Status ready = prepare_messages(command); !ready) {
-    return journal_.refuse(re, "setup: " + ready.error().text);
-  }
+  Status ready = own ? world_.build(nodes, hosts("clients"), profile) : world_.stay_outside(hosts("clients"));
+  if (ready && own_control) ready = world_.network().use_congestion_control(congestion_control_);
+  if (ready) ready = prepare_messages(command);
+  if (!ready) return journal_.refuse(re, "setup: " + ready.error().text);
   const ProbeReport report = world_.probe();
   journal_.event("env", environment());
   journal_.reply(re, {{"took_ms", (now() - start) / 1ms},
