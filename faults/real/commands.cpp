@@ -10,7 +10,6 @@
 #include "faults/real/clock.h"
 #include "faults/real/evidence.h"
 #include "faults/real/nemesis.h"
-#include "faults/real/plan_summary.h"
 #include "faults/scenario/refusals.h"
 
 namespace ordeal::nemesis {
@@ -228,12 +227,6 @@ void Nemesis::end_plan_if_done() {
   if (!std::exchange(plan_over_, true)) journal_.event("plan.done", {{"name", played.name}, {"summary", plan_summary()}});
   for (const json& re : std::exchange(plan_stops_, {}))
     journal_.reply(re, {{"summary", plan_summary()}, {"plan", plan::to_json(played)}});
-}
-
-json Nemesis::plan_summary() {
-  json summary = summary_of(*plan_->player().plan(), injector_);
-  if (const Status& sound = plan_->player().mistake(); !sound) summary["mistake"] = sound.error().text;
-  return summary;
 }
 
 void Nemesis::script_play(const json& command, const json& re) {

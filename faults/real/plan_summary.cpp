@@ -1,17 +1,18 @@
-// Asks the injector for the outcome of each step of a plan.
-#include "faults/real/plan_summary.h"
+// Counts what became of the steps of a plan on real processes, and whether that is enough for a verdict.
+#include "faults/real/nemesis.h"
 
 namespace ordeal::nemesis {
 
-nlohmann::json summary_of(const plan::Plan& plan, const Injector& injector) {
+nlohmann::json Nemesis::plan_summary() {
   using enum Fault::Outcome;
+  const plan::Plan& plan = *plan_->player().plan();
   std::map<Fault::Outcome, std::int64_t> steps;
   std::map<std::string, std::int64_t> kinds;
   std::vector<std::string> required_missed;
   std::int64_t waiting = 0;
   std::int64_t unhealed = 0;
   for (const plan::Step& step : plan.steps) {
-    const Fault* fault = injector.find(step.id);
+    const Fault* fault = injector_.find(step.id);
     if (fault == nullptr) {
       ++waiting;
     } else if (fault->state != Fault::State::over || (fault->begin_verified && !fault->heal_verified)) {
@@ -25,17 +26,19 @@ nlohmann::json summary_of(const plan::Plan& plan, const Injector& injector) {
       required_missed.push_back(step.id);
     }
   }
-  return {{"steps", plan.steps.size()},
-          {"verified", steps[verified]},
-          {"failed", steps[failed]},
-          {"missed", steps[missed]},
-          {"superseded", steps[superseded]},
-          {"waiting", waiting},
-          {"unhealed", unhealed},
-          {"required_missed", required_missed},
-          {"min_faults", plan.min_faults},
-          {"enough", steps[verified] >= plan.min_faults && required_missed.empty()},
-          {"kinds", kinds}};
+  json summary = {{"steps", plan.steps.size()},
+                  {"verified", steps[verified]},
+                  {"failed", steps[failed]},
+                  {"missed", steps[missed]},
+                  {"superseded", steps[superseded]},
+                  {"waiting", waiting},
+                  {"unhealed", unhealed},
+                  {"required_missed", required_missed},
+                  {"min_faults", plan.min_faults},
+                  {"enough", steps[verified] >= plan.min_faults && required_missed.empty()},
+                  {"kinds", kinds}};
+  if (const Status& sound = plan_->player().mistake(); !sound) summary["mistake"] = sound.error().text;
+  return summary;
 }
 
 }  // namespace ordeal::nemesis
