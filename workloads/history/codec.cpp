@@ -195,7 +195,7 @@ Result<Header> decode_header(ByteView proto_bytes) {
   return header;
 }
 
-Bytes encode_side(const SideBatch& side) {
+Bytes encode_side(const Side& side) {
   if (side.empty()) return {};
   pb::SideBlock out;
   for (const auto& [id, error] : side.errors) {
@@ -277,16 +277,6 @@ Status decode_side(ByteView bytes, Side& into) {
     }
   }
   return {};
-}
-
-void add_side(SideBatch&& batch, Side& into) {
-  for (auto& [id, error] : batch.errors) into.errors[id] = std::move(error);
-  for (auto& [id, payload] : batch.foreign) into.foreign[id] = std::move(payload);
-  for (auto& [id, who] : batch.memberships) into.memberships[id] = std::move(who);
-  for (auto& [id, name] : batch.txn_ids) into.txn_ids[id] = std::move(name);
-  into.batches.insert(into.batches.end(), batch.batches.begin(), batch.batches.end());
-  into.resets.insert(into.resets.end(), batch.resets.begin(), batch.resets.end());
-  for (std::string& note : batch.notes) into.notes.push_back(std::move(note));
 }
 
 namespace {

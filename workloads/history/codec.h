@@ -45,24 +45,18 @@ inline std::size_t padded(std::size_t size) { return (size + kAlign - 1) / kAlig
 Bytes encode_file_header(const Header& header);
 Result<Header> decode_header(ByteView proto_bytes);
 
-// What a recorder collected beside the records since the last block.
-struct SideBatch {
-  std::vector<std::pair<std::uint16_t, ErrorDetail>> errors;
-  std::vector<std::pair<std::uint16_t, ForeignPayload>> foreign;
-  std::vector<std::pair<std::uint16_t, Membership>> memberships;
-  std::vector<std::pair<std::uint16_t, std::string>> txn_ids;
-  std::vector<AuditBatch> batches;
-  std::vector<ProducerReset> resets;
-  std::vector<std::string> notes;
-
-  bool empty() const {
-    return errors.empty() && foreign.empty() && memberships.empty() && txn_ids.empty() && batches.empty() &&
-           resets.empty() && notes.empty();
-  }
-};
-Bytes encode_side(const SideBatch& side);
+Bytes encode_side(const Side& side);
 Status decode_side(ByteView bytes, Side& into);  // adds; checks ids and ranges
-void add_side(SideBatch&& batch, Side& into);
+
+inline Record make(Instant now, Function function, Type type, std::uint16_t process, std::uint16_t object) {
+  Record record;
+  record.time_ns = static_cast<std::uint64_t>(now.time_since_epoch().count());
+  record.function = function;
+  record.type = type;
+  record.process = process;
+  record.object = object;
+  return record;
+}
 
 // nullptr, or what is wrong with this record of a file with `objects` topic-partitions.
 const char* record_problem(const Record& record, std::size_t objects);

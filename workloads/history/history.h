@@ -102,6 +102,11 @@ struct Side {
   std::vector<AuditBatch> batches;
   std::vector<ProducerReset> resets;
   std::vector<std::string> notes;
+
+  bool empty() const {
+    return errors.empty() && foreign.empty() && memberships.empty() && txn_ids.empty() && batches.empty() &&
+           resets.empty() && notes.empty();
+  }
 };
 
 // One writer's part of a history.

@@ -7,9 +7,10 @@
 
 #include <cerrno>
 #include <cstdio>
+#include <utility>
 
 #include "broker/base/check.h"
-#include "workloads/history/pending.h"
+#include "workloads/history/codec.h"
 
 namespace ordeal::history {
 namespace {
@@ -61,7 +62,7 @@ class FileSink final : public Sink {
 using codec::make;
 
 Recorder::Recorder(Header header, std::unique_ptr<Sink> sink, RecorderOptions options)
-    : header_(std::move(header)), sink_(std::move(sink)), options_(options), pending_(std::make_unique<PendingSide>()) {
+    : header_(std::move(header)), sink_(std::move(sink)), options_(options) {
   ORDEAL_CHECK(options_.block_records > 0 && options_.block_records <= codec::kMaxBlockRecords, "block of {} records",
                options_.block_records);
   ORDEAL_CHECK(header_.objects.size() < kNoObject, "{} topic-partitions are too many", header_.objects.size());
@@ -226,11 +227,11 @@ void Recorder::audit_end(Instant now, std::uint16_t process, std::uint16_t objec
 
 Status Recorder::write_out(bool last) {
   if (!status_.has_value() || !sink_) return status_;
-  if (buffer_.empty() && pending_->empty() && !last) return status_;
-  const Bytes side = codec::encode_side(*pending_);
+  if (buffer_.empty() && pending_.empty() && !last) return status_;
+  const Bytes side = codec::encode_side(pending_);
   status_ = sink_->write_block(buffer_, side, last);
   buffer_.clear();
-  static_cast<codec::SideBatch&>(*pending_) = {};
+  pending_ = {};
   return status_;
 }
 
@@ -252,8 +253,7 @@ FileView Recorder::to_memory() {
   view.name = "memory:" + header_.writer;
   view.header = header_;
   view.closed = true;
-  codec::add_side(std::move(*pending_), view.side);
-  static_cast<codec::SideBatch&>(*pending_) = {};
+  view.side = std::exchange(pending_, {});
   auto records = std::make_shared<std::vector<Record>>(std::move(buffer_));
   buffer_ = {};
   if (!records->empty()) view.blocks.emplace_back(*records);

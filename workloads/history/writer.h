@@ -143,7 +143,6 @@ class Recorder {
   FileView to_memory();
 
  private:
-  struct PendingSide;
   Recorder(Header header, std::unique_ptr<Sink> sink, RecorderOptions options);
   std::uint16_t next_detail();
   Status write_out(bool last);
@@ -152,7 +151,7 @@ class Recorder {
   std::unique_ptr<Sink> sink_;  // null for in_memory()
   RecorderOptions options_;
   std::vector<Record> buffer_;
-  std::unique_ptr<PendingSide> pending_;
+  Side pending_;  // collected beside the records since the last block
   std::map<ErrorDetail, std::uint16_t> error_ids_;
   std::map<Membership, std::uint16_t> membership_ids_;
   std::map<std::string, std::uint16_t> txn_id_ids_;

@@ -1,5 +1,5 @@
 // Side entries of the recorder: ids that records refer to, and copying them from one history into another.
-#include "workloads/history/pending.h"
+#include "workloads/history/writer.h"
 
 namespace ordeal::history {
 
@@ -13,12 +13,11 @@ std::uint16_t Recorder::error_id(const ErrorDetail& error) {
   if (known != error_ids_.end()) return known->second;
   const std::uint16_t id = next_detail();
   if (id == kDetailOverflow) {
-    pending_->errors.emplace_back(id,
-                                  ErrorDetail{"TOO_MANY_DETAILS", 0, "the writer ran out of detail ids", false, ""});
+    pending_.errors[id] = {"TOO_MANY_DETAILS", 0, "the writer ran out of detail ids", false, ""};
     return id;
   }
   error_ids_.emplace(error, id);
-  pending_->errors.emplace_back(id, error);
+  pending_.errors[id] = error;
   return id;
 }
 
@@ -29,7 +28,7 @@ std::uint16_t Recorder::membership_id(const Membership& who) {
   const std::uint16_t id = next_detail();
   if (id == kDetailOverflow) return id;
   membership_ids_.emplace(who, id);
-  pending_->memberships.emplace_back(id, who);
+  pending_.memberships[id] = who;
   return id;
 }
 
@@ -39,19 +38,19 @@ std::uint16_t Recorder::txn_id_id(const std::string& transactional_id) {
   const std::uint16_t id = next_detail();
   if (id == kDetailOverflow) return id;
   txn_id_ids_.emplace(transactional_id, id);
-  pending_->txn_ids.emplace_back(id, transactional_id);
+  pending_.txn_ids[id] = transactional_id;
   return id;
 }
 
 std::uint16_t Recorder::foreign_id(const ForeignPayload& payload) {
   const std::uint16_t id = next_detail();
-  pending_->foreign.emplace_back(id, payload);  // past the last id the newest stands for all: the reads themselves stay
+  pending_.foreign[id] = payload;  // past the last id the newest stands for all: the reads themselves stay
   return id;
 }
 
-void Recorder::audit_batch(const AuditBatch& batch) { pending_->batches.push_back(batch); }
-void Recorder::producer_reset(const ProducerReset& reset) { pending_->resets.push_back(reset); }
-void Recorder::note(std::string text) { pending_->notes.push_back(std::move(text)); }
+void Recorder::audit_batch(const AuditBatch& batch) { pending_.batches.push_back(batch); }
+void Recorder::producer_reset(const ProducerReset& reset) { pending_.resets.push_back(reset); }
+void Recorder::note(std::string text) { pending_.notes.push_back(std::move(text)); }
 
 void Recorder::append_all(const FileView& view) {
   std::map<std::uint16_t, std::uint16_t> foreign;

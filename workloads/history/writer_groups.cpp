@@ -1,5 +1,6 @@
 // The recorder's words for transactions, consumer groups, pipelines and what the auditor adds about them.
-#include "workloads/history/pending.h"
+#include "workloads/history/codec.h"
+#include "workloads/history/writer.h"
 
 namespace ordeal::history {
 
