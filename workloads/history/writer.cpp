@@ -20,10 +20,12 @@ Error io_error(const std::string& path, const char* what) {
   return {code, fmt::format("{}: {}: {}", path, what, std::strerror(errno))};
 }
 
-class FileSink final : public Sink {
+}  // namespace
+
+class FileSink {
  public:
   FileSink(int fd, std::string path) : fd_(fd), path_(std::move(path)) {}
-  ~FileSink() override { ::close(fd_); }
+  ~FileSink() { ::close(fd_); }
 
   Status write_all(ByteView bytes) {
     while (!bytes.empty()) {
@@ -35,7 +37,8 @@ class FileSink final : public Sink {
     return {};
   }
 
-  Status write_block(std::span<const Record> records, const std::vector<std::uint8_t>& side, bool last) override {
+  // `side` holds what was added since the last block, already with ids. `last` is set on the closing block.
+  Status write_block(std::span<const Record> records, const std::vector<std::uint8_t>& side, bool last) {
     codec::BlockHeader head;
     head.sequence = sequence_++;
     head.record_count = static_cast<std::uint32_t>(records.size());
@@ -57,11 +60,9 @@ class FileSink final : public Sink {
   Bytes block_;
 };
 
-}  // namespace
-
 using codec::make;
 
-Recorder::Recorder(Header header, std::unique_ptr<Sink> sink, RecorderOptions options)
+Recorder::Recorder(Header header, std::unique_ptr<FileSink> sink, RecorderOptions options)
     : header_(std::move(header)), sink_(std::move(sink)), options_(options) {
   ORDEAL_CHECK(options_.block_records > 0 && options_.block_records <= codec::kMaxBlockRecords, "block of {} records",
                options_.block_records);

@@ -20,13 +20,7 @@
 
 namespace ordeal::history {
 
-// Where finished blocks go.
-class Sink {
- public:
-  virtual ~Sink() = default;
-  // `side` holds what was added since the last block, already with ids. `last` is set on the closing block.
-  virtual Status write_block(std::span<const Record> records, const std::vector<std::uint8_t>& side, bool last) = 0;
-};
+class FileSink;  // where finished blocks go
 
 struct RecorderOptions {
   std::size_t block_records = 4096;  // at most 1 << 20
@@ -143,12 +137,12 @@ class Recorder {
   FileView to_memory();
 
  private:
-  Recorder(Header header, std::unique_ptr<Sink> sink, RecorderOptions options);
+  Recorder(Header header, std::unique_ptr<FileSink> sink, RecorderOptions options);
   std::uint16_t next_detail();
   Status write_out(bool last);
 
   Header header_;
-  std::unique_ptr<Sink> sink_;  // null for in_memory()
+  std::unique_ptr<FileSink> sink_;  // null for in_memory()
   RecorderOptions options_;
   std::vector<Record> buffer_;
   Side pending_;  // collected beside the records since the last block
