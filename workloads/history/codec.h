@@ -48,13 +48,24 @@ Result<Header> decode_header(ByteView proto_bytes);
 Bytes encode_side(const Side& side);
 Status decode_side(ByteView bytes, Side& into);  // adds; checks ids and ranges
 
-inline Record make(Instant now, Function function, Type type, std::uint16_t process, std::uint16_t object) {
+// What only some records have.
+struct Particulars {
+  Offset offset = -1;
+  std::uint64_t value = kNoValue;
+  LeaderEpoch epoch = kNoEpoch;
+  std::uint16_t detail = 0;
+};
+inline Record make(Instant now, Function function, Type type, std::uint16_t process, std::uint16_t object,
+                   const Particulars& with = {}) {
   Record record;
   record.time_ns = static_cast<std::uint64_t>(now.time_since_epoch().count());
   record.function = function;
   record.type = type;
   record.process = process;
   record.object = object;
+  record.offset = with.offset;
+  record.set_value(with.value, with.epoch);
+  record.detail = with.detail;
   return record;
 }
 

@@ -112,64 +112,41 @@ void Recorder::append(const Record& record) {
 
 void Recorder::send_invoke(Instant now, std::uint16_t process, std::uint16_t object, std::uint64_t value,
                            std::int64_t txn) {
-  Record record = make(now, Function::send, Type::invoke, process, object);
-  record.offset = txn;
-  record.set_value(value);
-  append(record);
+  append(make(now, Function::send, Type::invoke, process, object, {.offset = txn, .value = value}));
 }
 
 void Recorder::send_ok(Instant now, std::uint16_t process, std::uint16_t object, std::uint64_t value, Offset offset,
                        LeaderEpoch epoch) {
-  Record record = make(now, Function::send, Type::ok, process, object);
-  record.set_value(value, epoch);
-  record.offset = offset;
-  append(record);
+  append(make(now, Function::send, Type::ok, process, object, {.offset = offset, .value = value, .epoch = epoch}));
 }
 
 void Recorder::send_fail(Instant now, std::uint16_t process, std::uint16_t object, std::uint64_t value,
                          const ErrorDetail& why) {
-  Record record = make(now, Function::send, Type::fail, process, object);
-  record.set_value(value);
-  record.detail = error_id(why);
-  append(record);
+  append(make(now, Function::send, Type::fail, process, object, {.value = value, .detail = error_id(why)}));
 }
 
 void Recorder::send_info(Instant now, std::uint16_t process, std::uint16_t object, std::uint64_t value,
                          const ErrorDetail& why) {
-  Record record = make(now, Function::send, Type::info, process, object);
-  record.set_value(value);
-  record.detail = error_id(why);
-  append(record);
+  append(make(now, Function::send, Type::info, process, object, {.value = value, .detail = error_id(why)}));
 }
 
 void Recorder::poll_invoke(Instant now, std::uint16_t process, std::int64_t txn) {
-  Record record = make(now, Function::poll, Type::invoke, process, kNoObject);
-  record.offset = txn;
-  append(record);
+  append(make(now, Function::poll, Type::invoke, process, kNoObject, {.offset = txn}));
 }
 
 void Recorder::read(Instant now, std::uint16_t process, std::uint16_t object, Offset offset, std::uint64_t value,
                     LeaderEpoch epoch) {
-  Record record = make(now, Function::read, Type::ok, process, object);
-  record.offset = offset;
-  record.set_value(value, epoch);
-  append(record);
+  append(make(now, Function::read, Type::ok, process, object, {.offset = offset, .value = value, .epoch = epoch}));
 }
 
 void Recorder::read_foreign(Instant now, std::uint16_t process, std::uint16_t object, Offset offset,
                             const ForeignPayload& what, LeaderEpoch epoch) {
-  Record record = make(now, Function::read, Type::ok, process, object);
-  record.offset = offset;
-  record.set_value(kForeignValue, epoch);
-  record.detail = foreign_id(what);
-  append(record);
+  append(make(now, Function::read, Type::ok, process, object,
+              {.offset = offset, .value = kForeignValue, .epoch = epoch, .detail = foreign_id(what)}));
 }
 
 void Recorder::poll_done(Instant now, std::uint16_t process, Type type, std::int64_t records, const ErrorDetail* why) {
-  Record record = make(now, Function::poll, type, process, kNoObject);
-  record.offset = records;
-  if (why != nullptr) record.detail = error_id(*why);
-  append(record);
+  append(make(now, Function::poll, type, process, kNoObject, {.offset = records, .detail = error_id_if_any(why)}));
 }
 
 void Recorder::list_end_invoke(Instant now, std::uint16_t process, std::uint16_t object) {
@@ -177,53 +154,36 @@ void Recorder::list_end_invoke(Instant now, std::uint16_t process, std::uint16_t
 }
 
 void Recorder::list_end_ok(Instant now, std::uint16_t process, std::uint16_t object, Offset end, LeaderEpoch epoch) {
-  Record record = make(now, Function::list_end, Type::ok, process, object);
-  record.offset = end;
-  record.set_value(kNoValue, epoch);
-  append(record);
+  append(make(now, Function::list_end, Type::ok, process, object, {.offset = end, .epoch = epoch}));
 }
 
 void Recorder::list_end_failed(Instant now, std::uint16_t process, std::uint16_t object, const ErrorDetail& why) {
-  Record record = make(now, Function::list_end, Type::info, process, object);
-  record.detail = error_id(why);
-  append(record);
+  append(make(now, Function::list_end, Type::info, process, object, {.detail = error_id(why)}));
 }
 
 void Recorder::assign(Instant now, std::uint16_t process, std::uint16_t object, Offset position) {
-  Record record = make(now, Function::assign, Type::ok, process, object);
-  record.offset = position;
-  append(record);
+  append(make(now, Function::assign, Type::ok, process, object, {.offset = position}));
 }
 
 void Recorder::audit(Instant now, std::uint16_t process, std::uint16_t object, Offset offset, std::uint64_t value,
                      LeaderEpoch epoch) {
-  Record record = make(now, Function::audit, Type::ok, process, object);
-  record.offset = offset;
-  record.set_value(value, epoch);
-  append(record);
+  append(make(now, Function::audit, Type::ok, process, object, {.offset = offset, .value = value, .epoch = epoch}));
 }
 
 void Recorder::audit_foreign(Instant now, std::uint16_t process, std::uint16_t object, Offset offset,
                              const ForeignPayload& what, LeaderEpoch epoch) {
-  Record record = make(now, Function::audit, Type::ok, process, object);
-  record.offset = offset;
-  record.set_value(kForeignValue, epoch);
-  record.detail = foreign_id(what);
-  append(record);
+  append(make(now, Function::audit, Type::ok, process, object,
+              {.offset = offset, .value = kForeignValue, .epoch = epoch, .detail = foreign_id(what)}));
 }
 
 void Recorder::audit_start(Instant now, std::uint16_t process, std::uint16_t object, Offset log_start) {
-  Record record = make(now, Function::audit_start, Type::ok, process, object);
-  record.offset = log_start;
-  append(record);
+  append(make(now, Function::audit_start, Type::ok, process, object, {.offset = log_start}));
 }
 
 void Recorder::audit_end(Instant now, std::uint16_t process, std::uint16_t object, Offset position, bool proven,
                          const ErrorDetail* why) {
-  Record record = make(now, Function::audit_end, proven ? Type::ok : Type::info, process, object);
-  record.offset = position;
-  if (why != nullptr) record.detail = error_id(*why);
-  append(record);
+  append(make(now, Function::audit_end, proven ? Type::ok : Type::info, process, object,
+              {.offset = position, .detail = error_id_if_any(why)}));
 }
 
 Status Recorder::write_out(bool last) {

@@ -139,6 +139,7 @@ class Recorder {
  private:
   Recorder(Header header, std::unique_ptr<FileSink> sink, RecorderOptions options);
   std::uint16_t next_detail();
+  std::uint16_t error_id_if_any(const ErrorDetail* error) { return error != nullptr ? error_id(*error) : 0; }
   Status write_out(bool last);
 
   Header header_;
