@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "workloads/config/fields.h"
+#include "workloads/config/config_fields.h"
 
 namespace ordeal::workload {
 namespace {
@@ -39,9 +39,9 @@ const fields::Table<EosConfig>& eos_table() {
 }  // namespace
 
 Result<EosConfig> read_eos_config(const LogConfig& config, const std::string& where) {
-  EosConfig eos;
-  const auto section = config.sections.find("eos");
-  if (section != config.sections.end()) ORDEAL_TRY(fields::read(eos, section->second, eos_table(), where + ": eos"));
+  auto read = read_section<EosConfig>(config, "eos", eos_table(), where);
+  if (!read) return read;
+  EosConfig& eos = *read;
   if (eos.declared.empty()) eos.declared = eos.order;
   for (const std::string* topic : {&eos.source, &eos.sink}) {
     const bool known = std::ranges::any_of(config.topics, [&](const TopicSpec& spec) { return spec.name == *topic; });
@@ -49,7 +49,7 @@ Result<EosConfig> read_eos_config(const LogConfig& config, const std::string& wh
       return fail(Errc::invalid_argument, fmt::format("{}: eos: '{}' is not among the topics", where, *topic));
   }
   if (eos.source == eos.sink) return fail(Errc::invalid_argument, where + ": eos: source and sink are the same topic");
-  return eos;
+  return read;
 }
 
 }  // namespace ordeal::workload

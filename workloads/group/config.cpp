@@ -1,16 +1,15 @@
 #include "workloads/group/config.h"
 
-#include "workloads/config/fields.h"
+#include "workloads/config/config_fields.h"
 
 namespace ordeal::workload {
-namespace {
 
-const fields::Table<GroupConfig>& group_table() {
+Result<GroupConfig> read_group_config(const LogConfig& config, const std::string& where) {
   using C = GroupConfig;
   using fields::choice;
   using fields::number;
   using fields::text;
-  static const fields::Table<C> all{
+  const fields::Table<C> table{
       {"group", text(&C::group)},
       {"workers", number(&C::workers, 0, 100)},
       {"poll_max", number(&C::poll_max, 1, 10000)},
@@ -25,16 +24,7 @@ const fields::Table<GroupConfig>& group_table() {
       {"slow_every_s", number(&C::slow_every_s, 0, 1e6)},
       {"slow_s", number(&C::slow_s, 0, 3600)},
   };
-  return all;
-}
-
-}  // namespace
-
-Result<GroupConfig> read_group_config(const LogConfig& config, const std::string& where) {
-  GroupConfig group;
-  const auto section = config.sections.find("group");
-  if (section != config.sections.end()) ORDEAL_TRY(fields::read(group, section->second, group_table(), where + ": group"));
-  return group;
+  return read_section<C>(config, "group", table, where);
 }
 
 }  // namespace ordeal::workload

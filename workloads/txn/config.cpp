@@ -1,16 +1,15 @@
 #include "workloads/txn/config.h"
 
-#include "workloads/config/fields.h"
+#include "workloads/config/config_fields.h"
 
 namespace ordeal::workload {
-namespace {
 
-const fields::Table<TxnConfig>& txn_table() {
+Result<TxnConfig> read_txn_config(const LogConfig& config, const std::string& where) {
   using C = TxnConfig;
   using fields::choice;
   using fields::number;
   using fields::text;
-  static const fields::Table<C> all{
+  const fields::Table<C> table{
       {"group", text(&C::group)},
       {"workers", number(&C::workers, 0, 100)},
       {"length_max", number(&C::length_max, 1, 1000)},
@@ -28,16 +27,7 @@ const fields::Table<TxnConfig>& txn_table() {
       {"slow_every_s", number(&C::slow_every_s, 0, 1e6)},
       {"slow_s", number(&C::slow_s, 0, 3600)},
   };
-  return all;
-}
-
-}  // namespace
-
-Result<TxnConfig> read_txn_config(const LogConfig& config, const std::string& where) {
-  TxnConfig txn;
-  const auto section = config.sections.find("txn");
-  if (section != config.sections.end()) ORDEAL_TRY(fields::read(txn, section->second, txn_table(), where + ": txn"));
-  return txn;
+  return read_section<C>(config, "txn", table, where);
 }
 
 }  // namespace ordeal::workload
