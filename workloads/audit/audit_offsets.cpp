@@ -2,15 +2,14 @@
 
 #include <algorithm>
 
+#include "workloads/config/client_settings.h"
+
 namespace ordeal::workload {
 
 bool audit_committed(const LogConfig& config, const AuditedGroup& of, client::ClientFamily& family,
                      std::uint16_t process, history::Recorder& into) {
   client::Time& time = family.time();
-  client::GroupSettings settings;
-  settings.bootstrap = config.bootstrap;
-  settings.client_id = "auditor";
-  settings.request_timeout_ms = config.request_timeout_ms;
+  auto settings = settings_for<client::GroupSettings>(config, "auditor");
   settings.isolation = "read_committed";  // require stable
   settings.group = of.group;
   const std::vector<TopicPartition> objects = config.objects();

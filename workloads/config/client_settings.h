@@ -1,5 +1,5 @@
-// What a workload's configuration asks of members of its group and of its transactional producers. A workload changes
-// what it wants otherwise.
+// What a workload's configuration asks of every client, of members of its group and of its transactional producers. A
+// workload changes what it wants otherwise.
 #pragma once
 
 #include <string>
@@ -16,14 +16,21 @@ inline std::vector<std::string> topic_names(const LogConfig& config) {
   return names;
 }
 
+// Where the cluster is, who asks, and for how long; all else is the default of `Settings`.
+template <class Settings = client::ClientSettings>
+Settings settings_for(const LogConfig& config, const std::string& client_id) {
+  Settings settings;
+  settings.bootstrap = config.bootstrap;
+  settings.client_id = client_id;
+  settings.request_timeout_ms = config.request_timeout_ms;
+  return settings;
+}
+
 // `Workload` is the configuration of a workload with a group: eos, group, txn.
 template <class Workload>
 client::GroupSettings member_settings(const LogConfig& config, const Workload& workload, const std::string& name,
                                       std::int32_t poll_max) {
-  client::GroupSettings settings;
-  settings.bootstrap = config.bootstrap;
-  settings.client_id = name;
-  settings.request_timeout_ms = config.request_timeout_ms;
+  auto settings = settings_for<client::GroupSettings>(config, name);
   settings.isolation = config.isolation;
   settings.poll_interval_ms = config.poll_interval_ms;
   settings.poll_max = static_cast<std::size_t>(poll_max);
@@ -37,10 +44,7 @@ client::GroupSettings member_settings(const LogConfig& config, const Workload& w
 // The transactional id is the client's name: who comes back under it fences who had it.
 inline client::TxnSettings transactional_settings(const LogConfig& config, const std::string& name,
                                                   std::int32_t transaction_timeout_ms) {
-  client::TxnSettings settings;
-  settings.bootstrap = config.bootstrap;
-  settings.client_id = name;
-  settings.request_timeout_ms = config.request_timeout_ms;
+  auto settings = settings_for<client::TxnSettings>(config, name);
   settings.compression = config.compression;
   settings.linger_ms = config.linger_ms;
   settings.max_in_flight = config.max_in_flight;

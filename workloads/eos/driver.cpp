@@ -1,6 +1,7 @@
 // The `eos` workload of one client host: producers fill the source, workers carry it over to the sink, consumers read
 // both.
 #include "workloads/client/rdkafka_lag.h"
+#include "workloads/config/client_settings.h"
 #include "workloads/eos/sink.h"
 #include "workloads/eos/worker.h"
 #include "workloads/host/client_plan.h"
@@ -16,7 +17,7 @@ std::function<Result<std::int64_t>()> left_to_do(const LogConfig& config, const 
   for (const TopicPartition& tp : config.objects()) {
     if (tp.topic == eos.source) source.push_back(tp);
   }
-  const client::ClientSettings settings{config.bootstrap, "ordeal-lag", config.request_timeout_ms};
+  const client::ClientSettings settings = settings_for(config, "ordeal-lag");
   std::shared_ptr<client::RdLag> lag;  // made when it is first needed
   return [=, group = eos.group]() mutable -> Result<std::int64_t> {
     if (!lag) {

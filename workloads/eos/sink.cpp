@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "workloads/config/client_settings.h"
 #include "workloads/history/payload.h"
 
 namespace ordeal::workload {
@@ -25,10 +26,7 @@ DedupSink::DedupSink(const LogConfig& config, const std::string& topic, client::
 }
 
 Status DedupSink::open() {
-  client::ConsumerSettings settings;
-  settings.bootstrap = config_.bootstrap;
-  settings.client_id = recorder_->header().writer;
-  settings.request_timeout_ms = config_.request_timeout_ms;
+  auto settings = settings_for<client::ConsumerSettings>(config_, recorder_->header().writer);
   settings.poll_interval_ms = config_.poll_interval_ms;
   auto made = family_.consumer(settings, objects_);
   if (!made) return fail(made.error());

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "workloads/config/client_settings.h"
 #include "workloads/host/lives.h"
 #include "workloads/host/workload.h"
 
@@ -30,8 +31,7 @@ HostPlan client_plan(const LogConfig& config, const Workload& workload, client::
 // `own` is what a workload has read of its section; `plan` is given it.
 template <class Workload, class Plan>
 Workers workers_of(const LogConfig& config, const Workload& own, Plan plan) {
-  Workers workers{.count = own.workers, .group = {own.group, {}}};
-  for (const TopicSpec& topic : config.topics) workers.group.topics.push_back(topic.name);
+  Workers workers{.count = own.workers, .group = {own.group, topic_names(config)}};
   workers.plan = [own, plan](const LogConfig& whole, auto&... more) { return plan(whole, own, more...); };
   return workers;
 }

@@ -2,15 +2,13 @@
 
 #include <fmt/format.h>
 
+#include "workloads/config/client_settings.h"
 
 namespace ordeal::workload {
 namespace {
 
 client::ConsumerSettings consumer_settings(const LogConfig& config, const std::string& client_id) {
-  client::ConsumerSettings settings;
-  settings.bootstrap = config.bootstrap;
-  settings.client_id = client_id;
-  settings.request_timeout_ms = config.request_timeout_ms;
+  auto settings = settings_for<client::ConsumerSettings>(config, client_id);
   settings.isolation = config.isolation;
   settings.poll_interval_ms = config.poll_interval_ms;
   settings.shows_damage = true;  // that a broker serves damaged batches is to be seen

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "workloads/config/client_settings.h"
 #include "workloads/recording/record_delivery.h"
 
 namespace ordeal::workload {
@@ -12,10 +13,7 @@ namespace {
 constexpr std::uint16_t kProcessStep = 100;  // producers of a host are numbered below it
 
 client::ProducerSettings producer_settings(const LogConfig& config, const std::string& client_id) {
-  client::ProducerSettings settings;
-  settings.bootstrap = config.bootstrap;
-  settings.client_id = client_id;
-  settings.request_timeout_ms = config.request_timeout_ms;
+  auto settings = settings_for<client::ProducerSettings>(config, client_id);
   settings.acks = config.acks;
   settings.idempotence = config.idempotence;
   settings.compression = config.compression;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "workloads/config/client_settings.h"
 #include "workloads/recording/recorded_producer.h"
 
 namespace ordeal::workload {
@@ -22,10 +23,7 @@ RegisterClient::RegisterClient(ClientContext context, const RegisterConfig& reg)
 
 Status RegisterClient::come_up() {
   ORDEAL_TRY(lives_.begin());
-  client::GroupSettings settings;
-  settings.bootstrap = context_.config.bootstrap;
-  settings.client_id = context_.name(reg_.group);
-  settings.request_timeout_ms = context_.config.request_timeout_ms;
+  auto settings = settings_for<client::GroupSettings>(context_.config, context_.name(reg_.group));
   settings.isolation = "read_committed";  // require stable offsets
   settings.group = reg_.group;
   auto made = context_.family.member(settings, objects_, nullptr);

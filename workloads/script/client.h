@@ -16,6 +16,7 @@
 #include "broker/env/sync.h"
 #include "workloads/client/native/family.h"
 #include "workloads/client/native/waiting_clients.h"
+#include "workloads/config/client_settings.h"
 #include "workloads/host/host_drive.h"
 
 namespace ordeal::workload {
@@ -66,9 +67,7 @@ class ScriptedClient {
   Result<std::map<std::uint16_t, std::int64_t>> objects(const nlohmann::json& given) const;
   template <class Settings>
   Settings settings() const {
-    Settings made;
-    static_cast<client::ClientSettings&>(made) = {place_.workload.bootstrap, recorder_->header().writer, place_.workload.request_timeout_ms};
-    return made;
+    return settings_for<Settings>(place_.workload, recorder_->header().writer);
   }
   std::uint16_t next_process();  // each of its lives is a process of its own
 

@@ -5,6 +5,7 @@
 
 #include "workloads/adapter/family.h"
 #include "workloads/client/rdkafka.h"
+#include "workloads/config/client_settings.h"
 #include "workloads/host/side_by_side.h"
 #include "workloads/log/env_clients.h"
 #include "workloads/program/commands/commands.h"
@@ -37,12 +38,12 @@ Status create_by_librdkafka(const workload::LogConfig& config, Duration timeout)
   std::vector<client::NewTopicSpec> topics;
   for (const auto& topic : config.topics)
     topics.push_back({topic.name, topic.partitions, topic.replication, topic.configs});
-  const client::ClientSettings settings{config.bootstrap, "ordeal-admin", config.request_timeout_ms};
+  const client::ClientSettings settings = workload::settings_for(config, "ordeal-admin");
   return client::create_topics(client::rdkafka_properties(settings), topics, timeout / 1ms);
 }
 
 bool librdkafka_reaches(const workload::LogConfig& config) {
-  const client::ClientSettings settings{config.bootstrap, "ordeal-admin", config.request_timeout_ms};
+  const client::ClientSettings settings = workload::settings_for(config, "ordeal-admin");
   const Status reached = client::probe(client::rdkafka_properties(settings), 10'000);
   if (!reached) fmt::print(stderr, "ordeal-workload: {}\n", reached.error().text);
   return reached.has_value();
