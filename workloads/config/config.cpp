@@ -195,11 +195,11 @@ std::vector<TopicPartition> LogConfig::objects() const {
   return all;
 }
 
-std::vector<std::uint16_t> LogConfig::targets() const {
+std::vector<std::uint16_t> LogConfig::objects_in(const std::string& topic) const {
   const std::vector<TopicPartition> all = objects();
   std::vector<std::uint16_t> chosen;
   for (std::size_t i = 0; i < all.size(); ++i) {
-    if (produce_to.empty() || all[i].topic == produce_to) chosen.push_back(static_cast<std::uint16_t>(i));
+    if (topic.empty() || all[i].topic == topic) chosen.push_back(static_cast<std::uint16_t>(i));
   }
   return chosen;
 }

@@ -87,7 +87,7 @@ struct LogConfig {
 
   // Every topic-partition, in table order: its index is the history's `object`.
   std::vector<TopicPartition> objects() const;
-  std::vector<std::uint16_t> targets() const;  // the objects that plain producers write to
+  std::vector<std::uint16_t> objects_in(const std::string& topic) const;  // those indices; of all topics if empty
 };
 
 // Errors name the file and the field; unknown fields are refused. `sections`: the workloads that may have one.

@@ -19,11 +19,8 @@ DedupSink::DedupSink(const LogConfig& config, const std::string& topic, client::
       recorder_(std::move(recorder)),
       progress_(progress),
       objects_(config.objects()),
-      run_hash_(history::run_hash(config.run_id)) {
-  for (std::size_t i = 0; i < objects_.size(); ++i) {
-    if (objects_[i].topic == topic) mine_.push_back(static_cast<std::uint16_t>(i));
-  }
-}
+      mine_(config.objects_in(topic)),
+      run_hash_(history::run_hash(config.run_id)) {}
 
 Status DedupSink::open() {
   auto settings = settings_for<client::ConsumerSettings>(config_, recorder_->header().writer);

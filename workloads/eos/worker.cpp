@@ -25,11 +25,8 @@ Worker::Worker(ClientContext context, const EosConfig& eos)
       eos_(eos),
       random_(context_.random("worker")),
       lives_(context_, eos.workers, {eos.crash_every_s, eos.back_after_s, eos.slow_every_s, eos.slow_s}),
-      objects_(context_.config.objects()) {
-  for (std::size_t i = 0; i < objects_.size(); ++i) {
-    if (objects_[i].topic == eos_.sink) sinks_.push_back(static_cast<std::uint16_t>(i));
-  }
-}
+      objects_(context_.config.objects()),
+      sinks_(context_.config.objects_in(eos.sink)) {}
 
 Status Worker::come_up() {
   ORDEAL_TRY(lives_.begin());

@@ -36,7 +36,7 @@ ProducerLoop::ProducerLoop(const LogConfig& config, client::ClientFamily& family
       progress_(progress),
       random_(Random(config.seed).fork(fmt::format("producer-{}-{}", config.value_offset, index))),
       objects_(config.objects()),
-      targets_(config.targets()),
+      targets_(config.objects_in(config.produce_to)),
       run_hash_(history::run_hash(config.run_id)),
       process_(static_cast<std::uint16_t>(config.process_base + index)),
       client_id_(recorder_->header().writer) {}
