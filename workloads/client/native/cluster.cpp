@@ -203,7 +203,6 @@ Task<Status> NativeCluster::ask_metadata(Instant deadline) {
       if (moved) stale_.erase(tp);
     }
   }
-  refreshed_at_ = env_.scheduler.now();
   co_return Status{};
 }
 

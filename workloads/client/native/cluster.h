@@ -29,7 +29,6 @@ struct ClusterOptions {
   Duration request_timeout = 5s;
   Duration connect_timeout = 2s;
   Duration retry_backoff = 50ms;
-  Duration metadata_max_age = 2s;
   const mutation::Switches* switches = nullptr;  // what is wrong with this client; null: nothing. Outlives the cluster object
 };
 
@@ -157,7 +156,6 @@ class NativeCluster {
   std::int64_t features_epoch_ = -1;
   std::set<std::string> topics_wanted_;
   std::size_t next_bootstrap_ = 0;
-  Instant refreshed_at_{};
   bool refreshing_ = false;
   bool closed_ = false;
   env::Signal refreshed_;

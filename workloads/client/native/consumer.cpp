@@ -301,9 +301,6 @@ void NativeConsumer::take_partition(NodeId node, const TopicPartition& tp,
   chunk.from = assigned.position;
   chunk.next = assigned.position;
   chunk.high_watermark = data.high_watermark;
-  chunk.last_stable = data.last_stable_offset;
-  chunk.log_start = data.log_start_offset;
-  chunk.leader = *assigned.leader;
   if (data.aborted_transactions) {
     for (const auto& aborted : *data.aborted_transactions)
       chunk.aborted.emplace_back(aborted.producer_id, aborted.first_offset);

@@ -38,9 +38,6 @@ struct Fetched {
   Offset from = 0;  // the position asked for
   Offset next = 0;  // the position after these batches
   Offset high_watermark = 0;
-  Offset last_stable = 0;
-  Offset log_start = 0;
-  LeaderInfo leader;                                   // who served it
   LeaderEpoch epoch_before = kNoEpoch;                 // of what was read before `from`
   LeaderEpoch last_epoch = kNoEpoch;                   // of the last batch
   std::vector<std::pair<ProducerId, Offset>> aborted;  // read_committed: (producer id, first offset)

@@ -79,14 +79,11 @@ struct CommitReport {
   // `fail` only if no attempt can have taken effect.
   enum class Outcome : std::uint8_t { ok, fail, unknown } outcome = Outcome::unknown;
   GroupIdentity who;
-  Offsets offsets;
   std::map<TopicPartition, Outcome> partitions;
   std::string error;  // Kafka's name of the last one met; empty: ok
   std::string text;
   std::int32_t attempts = 0;
   std::int32_t lost_attempts = 0;  // without a reply: each may still arrive
-  Instant began{};
-  Instant ended{};
 };
 
 class NativeGroup {
@@ -101,10 +98,7 @@ class NativeGroup {
   const std::set<TopicPartition>& owned() const { return owned_; }
   const GroupIdentity& identity() const { return identity_; }
   bool settled() const { return stage_ == Stage::stable && !rejoin_ && !lost_; }
-  bool leads() const { return leads_; }
-  bool cooperative() const { return cooperative_; }
   const std::optional<Error>& failure() const { return failure_; }  // the member can never work again
-  env::Signal& changed() { return changed_; }                       // settle() would have something to do
   void on_change(std::function<void()> poke) { poke_ = std::move(poke); }
 
   // Retries what may be retried until the deadline. Outside a generation nothing is sent and the outcome is `fail`.

@@ -114,8 +114,6 @@ Task<CommitReport> NativeGroup::commit(Offsets offsets, Instant deadline) {
     refused.who = identity_;
     refused.error = stage_ == Stage::outside || lost_ ? "_NOT_A_MEMBER" : "_REBALANCE_IN_PROGRESS";
     for (const auto& [tp, offset] : offsets) refused.partitions[tp] = CommitReport::Outcome::fail;
-    refused.offsets = std::move(offsets);
-    refused.began = refused.ended = now();
     co_return refused;
   }
   CommitReport report = co_await commit_as(identity_, std::move(offsets), deadline);
@@ -136,8 +134,6 @@ Task<CommitReport> NativeGroup::commit(Offsets offsets, Instant deadline) {
 Task<CommitReport> NativeGroup::commit_as(GroupIdentity who, Offsets offsets, Instant deadline) {
   CommitReport report;
   report.who = std::move(who);
-  report.offsets = offsets;
-  report.began = now();
   Attempted attempted{std::move(offsets), {}};
   while (!attempted.open.empty() && !gate_.closing()) {
     wire::OffsetCommitRequest request = make_commit(report.who, attempted.open);
@@ -160,7 +156,6 @@ Task<CommitReport> NativeGroup::commit_as(GroupIdentity who, Offsets offsets, In
     co_await gate_.sleep_for(options_.retry_backoff);
   }
   judge(report, attempted);
-  report.ended = now();
   co_return report;
 }
 

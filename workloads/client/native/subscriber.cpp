@@ -149,11 +149,6 @@ Task<> NativeSubscriber::reset_position(TopicPartition tp, std::uint64_t ticket,
   if (listed && still_wanted(tp, ticket)) start_at(tp, {listed->offset, kNoEpoch});
 }
 
-Task<CommitReport> NativeSubscriber::commit(Offsets offsets, Instant deadline) {
-  CommitReport report = co_await group_.commit(std::move(offsets), deadline);
-  co_return report;
-}
-
 Task<CommitReport> NativeSubscriber::commit_positions(Instant deadline) {
   CommitReport report = co_await group_.commit(positions_, deadline);
   co_return report;

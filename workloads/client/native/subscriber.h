@@ -45,7 +45,6 @@ class NativeSubscriber {
   std::optional<Offset> cut_at(const TopicPartition& tp) const { return consumer_.cut_at(tp); }
   // Back to what the group has committed: after an aborted transaction.
   void rewind();
-  env::Task<CommitReport> commit(Offsets offsets, Instant deadline);
   env::Task<CommitReport> commit_positions(Instant deadline);
   NativeGroup& group() { return group_; }
 

@@ -75,7 +75,6 @@ TxnReport NativeTransactions::report() const {
   fresh.producer_id = producer_.producer_id();
   fresh.producer_epoch = producer_.producer_epoch();
   fresh.version = version_;
-  fresh.began = fresh.ended = now();
   return fresh;
 }
 
@@ -84,7 +83,6 @@ TxnReport NativeTransactions::stopped(TxnReport report) const {
   report.severity = severity_ == TxnSeverity::none ? TxnSeverity::retriable : severity_;
   report.error = error_.empty() ? "_STATE" : error_;
   report.text = text_;
-  report.ended = now();
   return report;
 }
 
@@ -185,7 +183,6 @@ Task<TxnReport> NativeTransactions::ask_identity(Instant deadline, bool bump) {
     co_await gate_.sleep_for(options_.retry_backoff);
   }
   if (asked.ok()) asked.severity = TxnSeverity::none;
-  asked.ended = now();
   co_return asked;
 }
 

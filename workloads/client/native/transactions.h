@@ -52,8 +52,6 @@ struct TxnReport {
   std::int16_t version = 1;  // of the transaction protocol
   std::int32_t attempts = 0;
   std::int32_t lost_attempts = 0;  // may have taken effect, or may yet
-  Instant began{};
-  Instant ended{};
   bool ok() const { return outcome == Outcome::ok; }
 };
 
@@ -75,7 +73,6 @@ class NativeTransactions {
   env::Task<TxnReport> abort(Instant deadline);
 
   State state() const { return state_; }
-  std::int16_t version() const { return version_; }  // of the open or last transaction
   const std::string& error() const { return error_; }
   ProducerId producer_id() const { return producer_.producer_id(); }
   ProducerEpoch producer_epoch() const { return producer_.producer_epoch(); }

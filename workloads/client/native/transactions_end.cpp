@@ -57,7 +57,6 @@ Task<TxnReport> NativeTransactions::commit(Instant deadline) {
     if (!started_) {
       finish_transaction();
       asked.outcome = TxnReport::Outcome::ok;
-      asked.ended = now();
       co_return asked;
     }
     state_ = State::committing;
@@ -79,7 +78,6 @@ Task<TxnReport> NativeTransactions::abort(Instant deadline) {
   if (state_ != State::aborting) co_return stopped(asked);
   asked.error = "_TIMED_OUT";
   asked.severity = TxnSeverity::retriable;
-  asked.ended = now();
   if (!flushed) co_return asked;
   if (started_ && !ended_) {
     asked = co_await end(false, asked, deadline);
@@ -95,7 +93,6 @@ Task<TxnReport> NativeTransactions::abort(Instant deadline) {
   asked.outcome = TxnReport::Outcome::ok;
   asked.severity = TxnSeverity::none;
   asked.error.clear();
-  asked.ended = now();
   co_return asked;
 }
 
@@ -124,19 +121,13 @@ Task<TxnReport> NativeTransactions::end(bool commit, TxnReport report, Instant d
       report.outcome = TxnReport::Outcome::ok;
       report.severity = TxnSeverity::none;
       report.error.clear();
-      report.ended = now();
       co_return report;
-    } else {
-      bool again = take_end_error(commit, answer.body->error_code, answer.node, &report);
-      if (!again) {
-        report.ended = now();
-        co_return report;
-      }
+    } else if (!take_end_error(commit, answer.body->error_code, answer.node, &report)) {
+      co_return report;
     }
     if (now() + options_.retry_backoff >= deadline) break;
     co_await gate_.sleep_for(options_.retry_backoff);
   }
-  report.ended = now();
   report.severity = TxnSeverity::retriable;
   report.outcome = TxnReport::Outcome::unknown;
   if (commit && !end_lost_) {

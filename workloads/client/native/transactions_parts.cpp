@@ -195,7 +195,6 @@ Task<TxnReport> NativeTransactions::send_offsets(Offsets offsets, GroupIdentity 
   if (offsets.empty() && state_ == State::open) {
     sent.outcome = TxnReport::Outcome::ok;
     sent.error.clear();
-    sent.ended = now();
     co_return sent;
   }
   // Some may be in, so this transaction must not be committed.
