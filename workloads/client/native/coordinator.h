@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "broker/wire/error_codes.h"
 #include "broker/wire/messages/metadata.h"
 #include "workloads/client/native/cluster.h"
 
@@ -30,6 +31,10 @@ class NativeCoordinator {
   // The last answer is wrong, or its broker is gone; a later call asks again.
   void forget(NodeId used) {
     if (node_ == used) node_ = kNoNode;
+  }
+  // The same if the error says that the coordinator is elsewhere, or not ready.
+  void forget_if_moved(wire::ErrorCode error, NodeId used) {
+    if (error == wire::ErrorCode::not_coordinator || error == wire::ErrorCode::coordinator_not_available) forget(used);
   }
 
   template <class Request>

@@ -16,11 +16,6 @@ namespace {
 
 std::int32_t milliseconds(Duration duration) { return static_cast<std::int32_t>(duration / 1ms); }
 
-// The coordinator is elsewhere, or not ready; the request changed nothing that a later one would not mend.
-bool wants_other_coordinator(ErrorCode error) {
-  return error == ErrorCode::not_coordinator || error == ErrorCode::coordinator_not_available;
-}
-
 }  // namespace
 
 Task<> NativeGroup::run_join() {
@@ -88,7 +83,7 @@ Task<bool> NativeGroup::join_once() {
 
 // Errors of JoinGroup and SyncGroup alike.
 void NativeGroup::on_join_error(ErrorCode error, NodeId used) {
-  if (wants_other_coordinator(error)) coordinator_.forget(used);
+  coordinator_.forget_if_moved(error, used);
   if (error == ErrorCode::unknown_member_id || error == ErrorCode::illegal_generation) {
     // What was kept over this round, cooperatively, is not ours to keep any more.
     put_out(error, error == ErrorCode::unknown_member_id);
@@ -211,9 +206,9 @@ Task<> NativeGroup::beat() {
     if (!std::exchange(rejoin_, true)) note_change();
   } else if (error == ErrorCode::unknown_member_id || error == ErrorCode::illegal_generation) {
     put_out(error, error == ErrorCode::unknown_member_id);
-  } else if (wants_other_coordinator(error)) {
-    coordinator_.forget(answer.node);
-  } else if (!wire::is_retriable(error)) {
+  } else if (wire::is_retriable(error)) {
+    coordinator_.forget_if_moved(error, answer.node);
+  } else {
     fail_for_ever(error);
   }
 }

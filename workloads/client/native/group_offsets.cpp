@@ -188,9 +188,7 @@ Task<Result<Offsets>> NativeGroup::committed(std::vector<TopicPartition> partiti
       last = {Errc::refused, fmt::format("{}: OffsetFetch of {}", wire::error_name(error), options_.group_id)};
       if (!wire::is_retriable(error)) co_return fail(last);
       if (error == ErrorCode::unstable_offset_commit) ORDEAL_MARK("client.group_offset_unstable");
-      if (error == ErrorCode::not_coordinator || error == ErrorCode::coordinator_not_available) {
-        coordinator_.forget(answer.node);
-      }
+      coordinator_.forget_if_moved(error, answer.node);
     } else {
       last = answer.error;
     }

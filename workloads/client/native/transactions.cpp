@@ -166,7 +166,7 @@ Task<TxnReport> NativeTransactions::ask_identity(Instant deadline, bool bump) {
     if (answer.body) {
       const ErrorCode error = answer.body->error_code;
       asked.error = wire::error_name(error);
-      pause_for(error, answer.node);
+      coordinator_.forget_if_moved(error, answer.node);
       if (severity_of(error) != TxnSeverity::retriable) {
         fall(TxnSeverity::fatal, asked.error, "InitProducerId");
         asked.outcome = TxnReport::Outcome::fail;
@@ -184,10 +184,6 @@ Task<TxnReport> NativeTransactions::ask_identity(Instant deadline, bool bump) {
   }
   if (asked.ok()) asked.severity = TxnSeverity::none;
   co_return asked;
-}
-
-void NativeTransactions::pause_for(ErrorCode error, NodeId used) {
-  if (error == ErrorCode::not_coordinator || error == ErrorCode::coordinator_not_available) coordinator_.forget(used);
 }
 
 Task<TxnReport> NativeTransactions::init(Instant deadline) {

@@ -97,7 +97,6 @@ class NativeTransactions {
   bool take_end_error(bool commit, wire::ErrorCode error, NodeId used, TxnReport* report);
   void finish_transaction();
   TxnReport stopped(TxnReport report) const;  // by state_, when nothing was asked of the coordinator
-  void pause_for(wire::ErrorCode error, NodeId used);
   Instant now() const { return cluster_.env().scheduler.now(); }
   Instant until(Instant deadline) const { return std::min(deadline, now() + cluster_.options().request_timeout); }
 

@@ -142,7 +142,7 @@ Task<TxnReport> NativeTransactions::end(bool commit, TxnReport report, Instant d
 // True: ask again.
 bool NativeTransactions::take_end_error(bool commit, ErrorCode error, NodeId used, TxnReport* report) {
   report->error = wire::error_name(error);
-  pause_for(error, used);
+  coordinator_.forget_if_moved(error, used);
   const TxnSeverity severity = severity_of(error);
   if (!surely_not_taken(error)) end_lost_ = true;
   if (severity == TxnSeverity::retriable) return true;

@@ -92,7 +92,7 @@ Task<bool> NativeTransactions::add_once() {
       }
       all = false;
       concurrent = concurrent || error == ErrorCode::concurrent_transactions;
-      pause_for(error, answer.node);
+      coordinator_.forget_if_moved(error, answer.node);
       if (severity == TxnSeverity::retriable || error == ErrorCode::operation_not_attempted) continue;
       fall(severity, std::string(wire::error_name(error)), "AddPartitionsToTxn " + tp.to_string());
     }
@@ -126,7 +126,7 @@ Task<bool> NativeTransactions::add_group(std::string group_id, TxnReport* report
         co_return true;
       }
       report->error = wire::error_name(error);
-      pause_for(error, answer.node);
+      coordinator_.forget_if_moved(error, answer.node);
       const TxnSeverity severity = severity_of(error);
       if (severity != TxnSeverity::retriable) {
         fall(severity, report->error, "AddOffsetsToTxn " + group_id);
@@ -177,9 +177,7 @@ Task<TxnReport> NativeTransactions::send_offsets(Offsets offsets, GroupIdentity 
             continue;
           }
           sent.error = wire::error_name(error);
-          if (error == ErrorCode::not_coordinator || error == ErrorCode::coordinator_not_available) {
-            coordinator->forget(answer.node);
-          }
+          coordinator->forget_if_moved(error, answer.node);
           const TxnSeverity severity = severity_of(error);
           if (severity != TxnSeverity::retriable) fall(severity, sent.error, "TxnOffsetCommit " + who.group_id);
         }
