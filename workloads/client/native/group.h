@@ -75,6 +75,19 @@ struct CommittedOffset {
 };
 using Offsets = std::map<TopicPartition, CommittedOffset>;
 
+// Into an OffsetCommit or a TxnOffsetCommit request.
+template <class Request>
+void put_offsets(Request& request, const Offsets& offsets) {
+  for (const auto& [tp, committed] : offsets) {
+    if (request.topics.empty() || request.topics.back().name != tp.topic) request.topics.emplace_back().name = tp.topic;
+    auto& partition = request.topics.back().partitions.emplace_back();
+    partition.partition_index = tp.partition;
+    partition.committed_offset = committed.offset;
+    partition.committed_leader_epoch = committed.leader_epoch;
+    partition.committed_metadata = "";
+  }
+}
+
 struct CommitReport {
   // `fail` only if no attempt can have taken effect.
   enum class Outcome : std::uint8_t { ok, fail, unknown } outcome = Outcome::unknown;

@@ -44,14 +44,7 @@ wire::OffsetCommitRequest make_commit(const GroupIdentity& who, const Offsets& o
   request.generation_id_or_member_epoch = who.generation;
   request.member_id = who.member_id;
   request.group_instance_id = who.instance_id;
-  for (const auto& [tp, committed] : offsets) {
-    if (request.topics.empty() || request.topics.back().name != tp.topic) request.topics.emplace_back().name = tp.topic;
-    auto& partition = request.topics.back().partitions.emplace_back();
-    partition.partition_index = tp.partition;
-    partition.committed_offset = committed.offset;
-    partition.committed_leader_epoch = committed.leader_epoch;
-    partition.committed_metadata = "";
-  }
+  put_offsets(request, offsets);
   return request;
 }
 

@@ -23,13 +23,7 @@ wire::TxnOffsetCommitRequest make_offsets(const Offsets& offsets, const GroupIde
   request.generation_id = who.generation;
   request.member_id = who.member_id;
   request.group_instance_id = who.instance_id;
-  for (const auto& [tp, committed] : offsets) {
-    if (request.topics.empty() || request.topics.back().name != tp.topic) request.topics.emplace_back().name = tp.topic;
-    auto& partition = request.topics.back().partitions.emplace_back();
-    partition.partition_index = tp.partition;
-    partition.committed_offset = committed.offset;
-    partition.committed_leader_epoch = committed.leader_epoch;
-  }
+  put_offsets(request, offsets);
   return request;
 }
 
