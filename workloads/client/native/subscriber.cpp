@@ -8,13 +8,6 @@ namespace ordeal::client {
 
 using env::Task;
 
-namespace {
-
-constexpr std::int64_t kLatest = -1;
-constexpr std::int64_t kEarliest = -2;
-
-}  // namespace
-
 NativeSubscriber::NativeSubscriber(NativeCluster& cluster, SubscriberOptions options, RebalanceHook hook,
                                    GroupObserver observer)
     : cluster_(cluster),
@@ -143,7 +136,8 @@ Task<> NativeSubscriber::reset_position(TopicPartition tp, std::uint64_t ticket,
     events_.push_back({ConsumerEvent::Kind::error, tp, kNoOffset, kNoOffset, "_NO_OFFSET"});
     co_return;
   }
-  const std::int64_t where = options_.reset == OffsetReset::earliest ? kEarliest : kLatest;
+  const std::int64_t where =
+      options_.reset == OffsetReset::earliest ? wire::kEarliestTimestamp : wire::kLatestTimestamp;
   const std::int8_t isolation = options_.consumer.read_committed ? 1 : 0;
   auto listed = co_await cluster_.list_offset(tp, where, deadline, isolation);
   if (listed && still_wanted(tp, ticket)) start_at(tp, {listed->offset, kNoEpoch});

@@ -9,14 +9,6 @@ namespace {
 
 constexpr Duration kTick = 5ms;  // between two looks at whether something was delivered
 
-wire::Codec codec_of(const std::string& name) {
-  if (name == "gzip") return wire::Codec::gzip;
-  if (name == "snappy") return wire::Codec::snappy;
-  if (name == "lz4") return wire::Codec::lz4;
-  if (name == "zstd") return wire::Codec::zstd;
-  return wire::Codec::none;
-}
-
 Refused full() { return {"_QUEUE_FULL", "the producer's buffer is full"}; }
 
 TransactionOptions options_of(const TxnSettings& settings, std::int16_t version) {
@@ -57,7 +49,7 @@ ProducerOptions native_producer_options(const ProducerSettings& settings) {
   ProducerOptions options;
   options.acks = static_cast<std::int16_t>(settings.acks);
   options.idempotence = settings.idempotence;
-  options.codec = codec_of(settings.compression);
+  options.codec = wire::find_codec(settings.compression).value_or(wire::Codec::none);
   options.max_in_flight = settings.idempotence ? std::min(settings.max_in_flight, 5) : settings.max_in_flight;
   options.linger = std::chrono::milliseconds(settings.linger_ms);
   options.delivery_timeout = std::chrono::milliseconds(settings.delivery_timeout_ms);
