@@ -37,6 +37,14 @@ Result<rd_kafka_conf_t*> make_rd_conf(const Properties& properties) {
   return conf;
 }
 
+Status open_rd_handle(rd_kafka_type_t type, rd_kafka_conf_t* conf, const char* role, rd_kafka_t*& handle) {
+  char error[512];
+  handle = rd_kafka_new(type, conf, error, sizeof error);
+  if (handle != nullptr) return {};
+  rd_kafka_conf_destroy(conf);
+  return fail(Errc::invalid_argument, fmt::format("librdkafka {}: {}", role, error));
+}
+
 std::string rdkafka_version() { return rd_kafka_version_str(); }
 
 // Which file was loaded, whoever chose it.
@@ -75,12 +83,7 @@ Result<std::unique_ptr<RdProducer>> RdProducer::create(const Properties& propert
   impl->on_delivery = std::move(on_delivery);
   rd_kafka_conf_set_dr_msg_cb(*conf, &Impl::delivered);
   rd_kafka_conf_set_opaque(*conf, impl.get());
-  char error[512];
-  impl->handle = rd_kafka_new(RD_KAFKA_PRODUCER, *conf, error, sizeof error);
-  if (impl->handle == nullptr) {
-    rd_kafka_conf_destroy(*conf);
-    return fail(Errc::invalid_argument, fmt::format("librdkafka producer: {}", error));
-  }
+  ORDEAL_TRY(open_rd_handle(RD_KAFKA_PRODUCER, *conf, "producer", impl->handle));
   return std::unique_ptr<RdProducer>(new RdProducer(std::move(impl)));
 }
 
@@ -143,14 +146,6 @@ struct Handle {
     if (handle != nullptr) rd_kafka_destroy(handle);
   }
 };
-
-Status open_admin(rd_kafka_conf_t* conf, Handle& client) {
-  char error[512];
-  client.handle = rd_kafka_new(RD_KAFKA_PRODUCER, conf, error, sizeof error);
-  if (client.handle != nullptr) return {};
-  rd_kafka_conf_destroy(conf);
-  return fail(Errc::invalid_argument, fmt::format("librdkafka admin: {}", error));
-}
 
 // One attempt; the first error that is not "already there".
 Status try_create(rd_kafka_t* handle, const std::vector<NewTopicSpec>& topics, int timeout_ms) {
@@ -228,7 +223,7 @@ Status probe(const Properties& properties, int timeout_ms) {
     if (first.empty() && code != RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) first = reason;
   });
   Handle client;
-  ORDEAL_TRY(open_admin(*conf, client));
+  ORDEAL_TRY(open_rd_handle(RD_KAFKA_PRODUCER, *conf, "admin", client.handle));
   rd_kafka_resp_err_t error = RD_KAFKA_RESP_ERR__TIMED_OUT;
   constexpr int kAttemptMs = 2000;
   for (int spent = 0; spent < timeout_ms && complaint.empty(); spent += kAttemptMs) {
@@ -248,7 +243,7 @@ Status create_topics(const Properties& properties, const std::vector<NewTopicSpe
   auto conf = make_rd_conf(properties);
   if (!conf) return fail(conf.error());
   Handle client;
-  ORDEAL_TRY(open_admin(*conf, client));
+  ORDEAL_TRY(open_rd_handle(RD_KAFKA_PRODUCER, *conf, "admin", client.handle));
   constexpr int kAttemptMs = 3000;
   Status last = fail(Errc::timed_out, "no attempt was made");
   bool created = false;

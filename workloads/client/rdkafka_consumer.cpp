@@ -179,12 +179,7 @@ Result<std::unique_ptr<RdConsumer>> RdConsumer::create(const Properties& propert
   impl->on_rebalance = std::move(on_rebalance);
   rd_kafka_conf_set_opaque(*conf, impl.get());
   rd_kafka_conf_set_rebalance_cb(*conf, &Impl::rebalanced);
-  char error[512];
-  impl->handle = rd_kafka_new(RD_KAFKA_CONSUMER, *conf, error, sizeof error);
-  if (impl->handle == nullptr) {
-    rd_kafka_conf_destroy(*conf);
-    return fail(Errc::invalid_argument, fmt::format("librdkafka consumer: {}", error));
-  }
+  ORDEAL_TRY(open_rd_handle(RD_KAFKA_CONSUMER, *conf, "consumer", impl->handle));
   rd_kafka_poll_set_consumer(impl->handle);
   impl->queue = rd_kafka_queue_get_consumer(impl->handle);
   for (std::size_t i = 0; i < table.size(); ++i) impl->index[{table[i].topic, table[i].partition}] = i;

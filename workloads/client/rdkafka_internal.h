@@ -15,6 +15,8 @@
 namespace ordeal::client {
 
 Result<rd_kafka_conf_t*> make_rd_conf(const Properties& properties);  // the caller's, unless rd_kafka_new() takes it
+// Takes `conf`, also when it fails; `role` is for the error.
+Status open_rd_handle(rd_kafka_type_t type, rd_kafka_conf_t* conf, const char* role, rd_kafka_t*& handle);
 
 struct RdProducer::Impl {
   rd_kafka_t* handle = nullptr;

@@ -26,12 +26,7 @@ Result<std::unique_ptr<RdLag>> RdLag::create(const ClientSettings& settings, con
   auto conf = make_rd_conf(properties);
   if (!conf) return fail(conf.error());
   auto impl = std::make_unique<Impl>();
-  char error[512];
-  impl->handle = rd_kafka_new(RD_KAFKA_CONSUMER, *conf, error, sizeof error);
-  if (impl->handle == nullptr) {
-    rd_kafka_conf_destroy(*conf);
-    return fail(Errc::invalid_argument, fmt::format("librdkafka consumer: {}", error));
-  }
+  ORDEAL_TRY(open_rd_handle(RD_KAFKA_CONSUMER, *conf, "consumer", impl->handle));
   impl->of = std::move(of);
   return std::unique_ptr<RdLag>(new RdLag(std::move(impl)));
 }
