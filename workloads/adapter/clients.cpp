@@ -173,13 +173,6 @@ void AdapterProducer::purge_all() {
 
 // ---- consumer
 
-namespace {
-
-// What the values of a batch point into.
-using Values = std::vector<Bytes>;
-
-}  // namespace
-
 AdapterConsumer::AdapterConsumer(std::shared_ptr<Process> process, std::uint64_t id, std::vector<TopicPartition> table)
     : process_(std::move(process)), id_(id), table_(std::move(table)) {
   for (std::size_t i = 0; i < table_.size(); ++i) index_[table_[i]] = i;
@@ -211,24 +204,22 @@ Message AdapterConsumer::place(const client::Position& position) const {
   return {{"topic", tp.topic}, {"partition", tp.partition}, {"offset", position.offset}};
 }
 
-Status AdapterConsumer::assign(const std::vector<client::Position>& positions) {
-  Message places = Message::array();
-  for (const client::Position& position : positions) places.push_back(place(position));
-  process_->post(Message{{"cmd", "assign"}, {"id", id_}, {"positions", places}}.dump());
-  const auto ready = answer(*process_, id_, "assign", "ready", process_->limits().reply);
-  if (!ready) return fail(ready.error());
+// A command whose answer is `ready`.
+Status AdapterConsumer::order(const std::string& name, Message command) {
+  command["cmd"] = name;
+  command["id"] = id_;
+  process_->post(command.dump());
+  ORDEAL_TRY(answer(*process_, id_, name, "ready", process_->limits().reply));
   return {};
 }
 
-Status AdapterConsumer::seek(const client::Position& to) {
-  Message command = place(to);
-  command["cmd"] = "seek";
-  command["id"] = id_;
-  process_->post(command.dump());
-  const auto ready = answer(*process_, id_, "seek", "ready", process_->limits().reply);
-  if (!ready) return fail(ready.error());
-  return {};
+Status AdapterConsumer::assign(const std::vector<client::Position>& positions) {
+  Message places = Message::array();
+  for (const client::Position& position : positions) places.push_back(place(position));
+  return order("assign", Message::object({{"positions", places}}));
 }
+
+Status AdapterConsumer::seek(const client::Position& to) { return order("seek", place(to)); }
 
 client::ConsumedBatch AdapterConsumer::poll(int timeout_ms, std::size_t max) {
   process_->post(fmt::format(R"({{"cmd":"poll","id":{},"timeout_ms":{},"max":{}}})", id_, timeout_ms, max));
@@ -253,7 +244,7 @@ std::optional<std::size_t> AdapterConsumer::object_of(const Message& message) co
 client::ConsumedBatch AdapterConsumer::unpack(const Message& message) const {
   client::ConsumedBatch batch;
   const Message& records = list_of(message, "records");
-  auto values = std::make_shared<Values>();
+  auto values = std::make_shared<std::vector<Bytes>>();  // what the values of the batch point into
   values->reserve(2 * records.size());  // with keys; never more, so that nothing moves
   for (const Message& record : records) {
     const auto object = object_of(record);

@@ -88,6 +88,7 @@ class AdapterConsumer final : public client::GroupClient {
 
  private:
   AdapterConsumer(std::shared_ptr<Process> process, std::uint64_t id, std::vector<TopicPartition> table);
+  Status order(const std::string& name, Message command);
   void take_membership(const Message& message);
   void take_rebalances(const Message& message);
   Message place(const client::Position& position) const;

@@ -27,8 +27,9 @@ client::Properties common(const client::ClientSettings& settings) {
           {"enable.metrics.push", "false"}};
 }
 
-void append(client::Properties& all, const client::Properties& more) {
+client::Properties followed_by(client::Properties all, const client::Properties& more) {
   all.insert(all.end(), more.begin(), more.end());
+  return all;
 }
 
 }  // namespace
@@ -113,15 +114,13 @@ client::Speaks AdapterFamily::speaks() const {
 
 Result<std::unique_ptr<client::ProducerClient>> AdapterFamily::producer(const client::ProducerSettings& settings,
                                                                         client::OnDelivery on_delivery) {
-  client::Properties all = kafka_properties(settings);
-  append(all, extra_);
+  const client::Properties all = followed_by(kafka_properties(settings), extra_);
   return AdapterProducer::create(process_, all, std::move(on_delivery));
 }
 
 Result<std::unique_ptr<client::ConsumerClient>> AdapterFamily::consumer(const client::ConsumerSettings& settings,
                                                                         std::vector<TopicPartition> table) {
-  client::Properties all = kafka_properties(settings);
-  append(all, extra_);
+  const client::Properties all = followed_by(kafka_properties(settings), extra_);
   return AdapterConsumer::create(process_, all, std::move(table));
 }
 
@@ -135,16 +134,14 @@ Result<std::unique_ptr<client::GroupClient>> AdapterFamily::member(const client:
                                                                    std::vector<TopicPartition> table,
                                                                    client::OnRebalance on_rebalance) {
   ORDEAL_TRY(need("groups"));
-  client::Properties all = kafka_properties(settings);
-  append(all, extra_);
+  const client::Properties all = followed_by(kafka_properties(settings), extra_);
   return AdapterConsumer::create(process_, all, std::move(table), std::move(on_rebalance));
 }
 
 Result<std::unique_ptr<client::TransactionalClient>> AdapterFamily::transactional(const client::TxnSettings& settings,
                                                                                   client::OnDelivery on_delivery) {
   ORDEAL_TRY(need("transactions"));
-  client::Properties all = kafka_properties(settings);
-  append(all, extra_);
+  const client::Properties all = followed_by(kafka_properties(settings), extra_);
   return AdapterProducer::create(process_, all, std::move(on_delivery));
 }
 

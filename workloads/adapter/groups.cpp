@@ -45,9 +45,7 @@ void AdapterConsumer::take_rebalances(const Message& message) {
 }
 
 Status AdapterConsumer::subscribe(const std::vector<std::string>& topics) {
-  process_->post(Message{{"cmd", "subscribe"}, {"id", id_}, {"topics", topics}}.dump());
-  const auto ready = answer(*process_, id_, "subscribe", "ready", process_->limits().reply);
-  if (!ready) return fail(ready.error());
+  ORDEAL_TRY(order("subscribe", Message::object({{"topics", topics}})));
   subscribed_ = true;
   return {};
 }
