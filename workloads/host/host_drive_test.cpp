@@ -6,7 +6,6 @@
 #include <thread>
 
 #include "workloads/host/fake_cluster.h"
-#include "workloads/recording/stopwatch.h"
 
 using namespace ordeal;
 using namespace std::chrono_literals;
@@ -43,9 +42,9 @@ Duration end_with(std::deque<std::int64_t> left, double drain_s) {
   };
   workload::HostDrive drive(config, std::move(plan), family, folder.string(), "c1", progress);
   REQUIRE(drive.start().has_value());
-  const Instant began = workload::monotonic_now();
+  const Instant began = client::kernel_time().now();
   REQUIRE(drive.finish().has_value());
-  const Duration took = workload::monotonic_now() - began;
+  const Duration took = client::kernel_time().now() - began;
   std::filesystem::remove_all(folder);
   return took;
 }

@@ -118,8 +118,7 @@ Status ProducerLoop::health() const {
 }
 
 Status ProducerLoop::wind_down() {
-  const Instant until =
-      family_.time().now() + std::chrono::milliseconds(static_cast<std::int64_t>(config_.stop_grace_s * 1000));
+  const Instant until = family_.time().in_seconds(config_.stop_grace_s);
   while (producer_->queued() > 0 && !producer_->broken() && family_.time().now() < until) producer_->poll(20);
   producer_->purge_all();
   record_resets();

@@ -13,7 +13,6 @@
 #include "workloads/program/commands/native_drive.h"
 #include "workloads/program/commands/orders.h"
 #include "workloads/recording/native.h"
-#include "workloads/recording/stopwatch.h"
 
 namespace ordeal::program {
 
@@ -140,9 +139,8 @@ int run_clients(const Arguments& arguments, workload::LogConfig config, int sign
   if (!opened) return harness_failure(opened.error());
   say({{"event", "started"}});
 
-  const Instant until =
-      workload::monotonic_now() + std::chrono::milliseconds(static_cast<std::int64_t>(config.duration_s * 1000));
-  while (workload::monotonic_now() < until && !signalled(signals) && !driver.failed()) {
+  const Instant until = client::kernel_time().in_seconds(config.duration_s);
+  while (client::kernel_time().now() < until && !signalled(signals) && !driver.failed()) {
     std::this_thread::sleep_for(std::chrono::milliseconds(250));
     print_status(progress, "drive");
   }
