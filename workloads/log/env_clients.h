@@ -38,7 +38,6 @@ class EnvSends {
   // other than -1 goes without idempotence.
   Result<std::shared_ptr<const Burst>> send(const TopicPartition& at, std::int64_t count, std::int16_t acks,
                                             Duration within, env::Gate& gate);
-  history::Recorder& recorder() { return *recorder_; }
 
  private:
   struct Sender;
@@ -58,7 +57,6 @@ class EndWatcher {
  public:
   EndWatcher(env::Env& env, const LogConfig& config, std::unique_ptr<history::Recorder> recorder);
   env::Task<> run(env::Gate* stop);
-  history::Recorder& recorder() { return *recorder_; }
 
  private:
   env::Task<> watch(std::uint16_t object, env::Gate* stop, env::Signal* ended, std::size_t* running);

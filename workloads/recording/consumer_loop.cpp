@@ -78,7 +78,6 @@ Status ConsumerLoop::run(const std::atomic<bool>& consuming) {
     if (broken) return fail(*broken);
     const auto count = static_cast<std::int64_t>(batch.records.size());
     recorder_->poll_done(family_.time().now(), process_, history::Type::ok, count);
-    progress_.polls.fetch_add(1, std::memory_order_relaxed);
     for (const client::ConsumeError& error : batch.errors)
       recover(error, std::ranges::any_of(batch.moved, [&](const client::Position& to) { return to.object == error.object; }));
     // A changed position orders nothing before it: it comes after the poll that noticed.

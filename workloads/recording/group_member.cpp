@@ -136,7 +136,6 @@ std::vector<Taken> GroupMember::poll(int timeout_ms, std::size_t max, std::int64
   for (const client::Position& position : batch.moved)
     recorder_.assign(time_->now(), process_, static_cast<std::uint16_t>(position.object), position.offset);
   progress_.reads.fetch_add(batch.records.size(), std::memory_order_relaxed);
-  progress_.polls.fetch_add(1, std::memory_order_relaxed);
   if (!batch.records.empty() && !std::exchange(seen_record_, true)) progress_.connected.fetch_add(1);
   return taken;
 }

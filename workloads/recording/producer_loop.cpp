@@ -38,13 +38,10 @@ ProducerLoop::ProducerLoop(const LogConfig& config, client::ClientFamily& family
       objects_(config.objects()),
       targets_(config.objects_in(config.produce_to)),
       run_hash_(history::run_hash(config.run_id)),
-      process_(static_cast<std::uint16_t>(config.process_base + index)),
-      client_id_(recorder_->header().writer) {}
+      process_(static_cast<std::uint16_t>(config.process_base + index)) {}
 
-Status ProducerLoop::open() { return open_client(); }
-
-Status ProducerLoop::open_client() {
-  auto made = family_.producer(producer_settings(config_, client_id_),
+Status ProducerLoop::open() {
+  auto made = family_.producer(producer_settings(config_, recorder_->header().writer),
                                [this](const client::Delivery& delivery) { on_delivery(delivery); });
   if (!made) return fail(made.error());
   producer_ = std::move(*made);
@@ -80,7 +77,7 @@ Status ProducerLoop::replace_client_if_dead() {
   producer_->purge_all();  // their outcomes stay unknown
   // A new client is a new process: what the old one has on the wire may still land.
   process_ = static_cast<std::uint16_t>(process_ + kProcessStep);
-  Status reopened = open_client();
+  Status reopened = open();
   return reopened ? reopened : fail(reopened.error().at("a producer could not be replaced"));
 }
 

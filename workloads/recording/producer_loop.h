@@ -21,12 +21,11 @@ class ProducerLoop {
   // the client had to be replaced. `family` outlives the loop.
   ProducerLoop(const LogConfig& config, client::ClientFamily& family, std::int32_t index,
                std::unique_ptr<history::Recorder> recorder, Progress& progress);
-  Status open();                                   // makes the first client
+  Status open();  // makes a client: the first, or the successor of one that gave up
   // Until told to stop and all outcomes are in, or grace ran out. What a pause left out is not made up for.
   Status run(const std::atomic<bool>& producing, const std::atomic<bool>& paused);
 
  private:
-  Status open_client();
   void on_delivery(const client::Delivery& delivery);
   void send_one();
   Status replace_client_if_dead();
@@ -44,7 +43,6 @@ class ProducerLoop {
   std::uint64_t run_hash_;
   std::uint64_t next_value_ = 0;
   std::uint16_t process_;
-  std::string client_id_;
   bool seen_ok_ = false;
   std::unique_ptr<client::ProducerClient> producer_;
 };

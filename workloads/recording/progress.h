@@ -12,7 +12,6 @@ struct Progress {
   std::atomic<std::uint64_t> info{0};
   std::atomic<std::uint64_t> fail{0};
   std::atomic<std::uint64_t> reads{0};
-  std::atomic<std::uint64_t> polls{0};
   std::atomic<std::uint64_t> member_commits{0};  // offsets accepted in the name of a group's member
   std::atomic<std::uint32_t> connected{0};  // clients that completed at least one operation
 };

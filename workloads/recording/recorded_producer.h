@@ -33,7 +33,7 @@ class RecordedProducer {
   // Waits for the coordinator until `deadline`. An error: this process cannot begin; not_found means "in time".
   Status open_transactional(client::ClientFamily& family, const client::TxnSettings& settings, Instant deadline);
 
-  // The value's id. It may have been refused: failed() tells.
+  // The value's id. It may have been refused.
   std::uint64_t send(const TopicPartition& to, std::uint16_t object, ByteView key, std::optional<Input> made_of);
   int poll(int timeout_ms) { return client_->poll(timeout_ms); }
   bool settled(Instant deadline);  // outside of transactions: every outcome is known, and all are acknowledged
@@ -51,7 +51,6 @@ class RecordedProducer {
   const std::string& error() const { return error_; }  // of the last such call that failed, Kafka's name
   client::ProducerClient& client() { return *client_; }
   bool finished() const { return finished_; }  // another process is to go on
-  bool failed() const { return failed_ > 0; }  // a record since begin() or forget_failures() was not acknowledged
   std::optional<Error> broken() const { return client_ ? client_->broken() : std::nullopt; }
 
  private:
@@ -73,7 +72,7 @@ class RecordedProducer {
   std::optional<int> once_ms_;
   std::string error_;
   std::int64_t number_ = -1;
-  std::uint64_t failed_ = 0;
+  std::uint64_t failed_ = 0;  // records since begin() or forget_failures() that were not acknowledged
   bool open_ = false;
   bool finished_ = false;
   bool seen_ok_ = false;
