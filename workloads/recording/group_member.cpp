@@ -175,17 +175,13 @@ bool GroupMember::fetch_committed(const std::vector<std::size_t>& objects, int t
     recorder_.offset_fetch_invoke(asked, process_, static_cast<std::uint16_t>(object), recorded(who_), stable);
   const auto held = consumer_->committed(objects, timeout_ms);
   const Instant now = time_->now();
-  history::ErrorDetail why;
-  if (!held) {
-    why.class_name = "OFFSET_FETCH_FAILED";
-    why.text = held.error().text;
-  }
   for (std::size_t i = 0; i < objects.size(); ++i) {
     const auto object = static_cast<std::uint16_t>(objects[i]);
     if (held)
       recorder_.offset_fetch_ok(now, process_, object, (*held)[i].offset);
     else
-      recorder_.offset_fetch_failed(now, process_, object, Type::info, why);
+      recorder_.offset_fetch_failed(now, process_, object, Type::info,
+                                    error_of({"OFFSET_FETCH_FAILED", held.error().text}));
   }
   return held.has_value();
 }

@@ -52,9 +52,7 @@ void RegisterClient::fetch(std::uint16_t object) {
     context_.progress.reads.fetch_add(1, std::memory_order_relaxed);
     return;
   }
-  history::ErrorDetail why;
-  why.class_name = "OFFSET_FETCH_FAILED";
-  why.text = held.error().text;
+  const history::ErrorDetail why = error_of({"OFFSET_FETCH_FAILED", held.error().text});
   context_.recorder->offset_fetch_failed(context_.now(), lives_.process(), object, Type::info, why);
 }
 
