@@ -31,9 +31,9 @@ enum class Shape {
 };
 
 inline constexpr std::array kShapeNames{"isolate", "halves", "link", "bridge", "ring", "brokers-not-clients", "client-broker"};
+inline constexpr std::array kListenerNames{"client", "replication", "control"};
 enum class Clients { by_shape, keep, cut };
 enum class ListenerClass { client, replication, control };  // ports 9092, 9093, 9094
-inline constexpr std::array kListenerNames{"client", "replication", "control"};
 enum class Direction { out, in };                           // of a net.simplex with one target set: what it drops
 
 std::string_view shape_name(Shape shape);
