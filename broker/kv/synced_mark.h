@@ -28,8 +28,6 @@ class SyncedMark {
   // The store is to go: without it there is nothing to miss.
   rocksdb::IOStatus remove();
 
-  [[nodiscard]] const std::string& path() const { return path_; }
-
  private:
   rocksdb::IOStatus create(std::uint64_t sequence);
 

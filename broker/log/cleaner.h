@@ -38,7 +38,6 @@ class CleanTicket {
   Status run();
   void stop() { *stopped_ = true; }  // from anywhere: run() ends soon, and the pass is void
   bool empty() const { return sources_.empty(); }
-  Offset end() const { return end_; }  // exclusive: what the pass covers
 
  private:
   friend class PartitionLog;
@@ -76,7 +75,7 @@ class CleanTicket {
   LogConfig config_;
   WallMs now_ = 0;
   Offset dirty_from_ = 0;
-  Offset end_ = 0;
+  Offset end_ = 0;  // exclusive: what the pass covers
   std::uint64_t generation_ = 0;
   std::vector<Source> sources_;
   std::vector<AbortedTxn> aborted_;

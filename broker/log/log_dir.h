@@ -73,7 +73,6 @@ class LogDirectory {
                                                     const mutation::Switches& switches, TraceSink& trace,
                                                     env::Buggify* buggify = nullptr);
 
-  const std::string& path() const { return path_; }
   const Uuid& directory_id() const { return identity_.directory_id; }
   bool was_clean() const { return clean_; }
   // Broker epoch that the clean-shutdown marker carried (KIP-966); -1 if there was none.
@@ -86,7 +85,6 @@ class LogDirectory {
   Result<PartitionLog*> open_log(const TopicPartition& partition, const Uuid& topic_id, LogConfig config, WallMs now);
   PartitionLog* find(const TopicPartition& partition);
   std::optional<Uuid> topic_id(const TopicPartition& partition) const;
-  const std::map<TopicPartition, std::unique_ptr<PartitionLog>>& logs() const { return logs_; }
 
   // [slow] Closes and renames the directory to <name>.<hex>-delete (durably); sweep() removes the bytes.
   Status remove(const TopicPartition& partition);

@@ -32,12 +32,10 @@ struct OpenHints {
 
 struct RecoveryReport {
   bool walked = false;  // an unclean start: segments from the recovery point on were verified
-  std::int64_t batches_walked = 0;
   std::int64_t truncated_bytes = 0;  // bytes cut after the last good batch, deleted later segments included
   std::int64_t zero_bytes = 0;       // of those, the zero tail that preallocation leaves
   int segments_deleted = 0;
   int indexes_rebuilt = 0;
-  Offset log_end = 0;
   std::string reason;  // why the cut was made; empty if none was
 };
 
@@ -71,7 +69,6 @@ class ReadPlan {
   Result<std::optional<Slice>> run_cached() { return read(false); }
   // The same for records that are only sent on: nobody looks at their bytes (File::lend_cached).
   Result<std::optional<Slice>> lend_cached();
-  bool empty() const { return file_ == nullptr; }
   // Set by run() if the index had led past the wanted offset, to this one (kNoOffset: to no batch at all).
   std::optional<Offset> past_target() const { return past_target_; }
 
@@ -152,8 +149,6 @@ class FileTicket {
 class FlushTicket {
  public:
   Status run();
-  Offset end() const { return end_; }
-  bool empty() const { return parts_.empty() && snapshots_.empty() && !epochs_ && !sync_directory_; }
 
  private:
   friend class PartitionLog;

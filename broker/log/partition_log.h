@@ -122,8 +122,6 @@ class PartitionLog {
   std::size_t segment_count() const { return segments_.size(); }
   bool failed() const { return failure_.has_value(); }
   const RecoveryReport& recovery() const { return recovery_; }
-  const TopicPartition& partition() const { return partition_; }
-  const std::string& directory() const { return dir_; }
   const LogConfig& config() const { return config_; }
   void set_config(LogConfig config) { config_ = std::move(config); }  // takes effect at the next append
 
@@ -307,7 +305,6 @@ class PartitionLog {
   bool flush_outstanding_ = false;
   std::vector<FileChange> changes_;  // to be made, in order
   bool files_outstanding_ = false;
-  Offset flush_cap_ = 0;          // lowest truncation since the outstanding ticket was prepared
   std::uint64_t generation_ = 0;  // rises with every truncation
   std::optional<Error> failure_;
   RecoveryReport recovery_;

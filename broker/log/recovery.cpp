@@ -144,8 +144,7 @@ Status PartitionLog::Recovery::drop_from(Offset base, const std::string& reason)
     bases_.erase(*it);
   }
   if (log_.segments_.empty()) return start_afresh(base);
-  Segment& last = log_.active();
-  last.sealed = last.indexes_unflushed = false;
+  log_.active().indexes_unflushed = false;
   return {};
 }
 
@@ -199,7 +198,6 @@ Status PartitionLog::Recovery::settle() {
   ORDEAL_TRY(collect_aborted());
   log_.recovery_point_max_ = std::max(hints_.recovery_point, Offset{0});
   log_.cleaned_end_ = std::min(hints_.cleaned, log_.log_end_);
-  report_.log_end = log_.log_end_;
   log_.recovery_ = report_;
   if (!report_.walked) {
     log_.set_flushed_end(log_.log_end_);

@@ -60,7 +60,6 @@ Status PartitionLog::Recovery::walk(Segment& segment, Offset expected) {
         if (auto refused = why_not_next(batch, segment, expected)) return refused;
         segment.note(facts_of(batch), log_.config_.index_interval_bytes);
         expected = batch.next_offset();
-        ++report_.batches_walked;
         if (note_rebuilt_epoch(log_.epochs_, batch, batch.base_offset(), log_.switches_)) log_.epochs_dirty_ = true;
         return std::nullopt;
       });

@@ -141,7 +141,6 @@ void Segment::seal() {
   if (max_timestamp_ >= 0) {
     times_.maybe_append(max_timestamp_, static_cast<std::int32_t>(max_timestamp_offset_ - base_));
   }
-  sealed = true;
   indexes_unflushed = true;
 }
 
@@ -208,7 +207,6 @@ void Segment::forget() {
   first_timestamp_ = max_timestamp_ = kNoTimestamp;
   max_timestamp_offset_ = kNoOffset;
   last_epoch_ = kNoEpoch;
-  sealed = false;
   indexes_unflushed = false;
 }
 

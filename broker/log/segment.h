@@ -137,7 +137,6 @@ class Segment {
   // those of the sealed segment.
   std::uint64_t flushed_size = 0;
   bool created_unflushed = false;
-  bool sealed = false;
   bool indexes_unflushed = false;
   std::size_t aborted_flushed = 0;  // rows in the file
   std::uint64_t reserved = 0;       // blocks up to here were asked for, beyond what is written

@@ -29,7 +29,6 @@ class TxnIndex {
   // A row that does not rise is left out: it stands there already.
   void append(const AbortedTxn& row);
   bool truncate(Offset end);  // drops rows whose marker is at or past `end`; true if any went
-  void clear() { rows_.clear(); }
   // Adds the rows that overlap [from, to). True: no later segment can have another one.
   bool collect(Offset from, Offset to, std::vector<AbortedTxn>& into) const;
 

@@ -40,7 +40,6 @@ class Verifications {
   void end(ProducerId producer) { open_.erase(producer); }
   void clear() { open_.clear(); }
   void expire(WallMs now, std::int64_t idle_ms);
-  std::size_t size() const { return open_.size(); }
 
  private:
   struct Entry {

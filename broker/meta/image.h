@@ -17,7 +17,6 @@
 
 namespace ordeal::meta {
 
-inline constexpr std::string_view kClientListener = "CLIENT";
 inline constexpr std::string_view kReplicationListener = "REPLICATION";
 inline constexpr std::string_view kControllerListener = "CONTROLLER";
 

@@ -157,7 +157,6 @@ class Node::Impl final : public ControlEvents {
   bool ready_ = false;
   bool want_shutdown_ = false;
   bool may_shut_down_ = false;
-  bool failed_ = false;
 };
 
 }  // namespace ordeal::meta

@@ -248,7 +248,6 @@ env::Task<Status> Node::Impl::write(kv::WriteBatch batch, kv::Sync sync) {
 }
 
 void Node::Impl::fatal(const Error& error) {
-  failed_ = true;
   env_.trace.error("meta.fatal", {{"error", error.text}});
   gate_.begin_close();
   if (config_.on_fatal) return config_.on_fatal(error);

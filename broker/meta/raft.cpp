@@ -255,12 +255,6 @@ const Entry& Raft::entry(Index index) const {
   return log_[static_cast<std::size_t>(index - first_index())];
 }
 
-Index Raft::match_index(NodeId peer) const {
-  if (peer == config_.id) return last_index();
-  const auto it = progress_.find(peer);
-  return it == progress_.end() ? 0 : it->second.match;
-}
-
 std::vector<Raft::Peer> Raft::peers() const {
   std::vector<Peer> peers;
   for (const auto& [id, progress] : progress_)

@@ -117,9 +117,7 @@ class Raft {
   Instant next_deadline() const;
   Role role() const { return role_; }
   Term term() const { return hard_state_.term; }
-  NodeId vote() const { return hard_state_.vote; }
   NodeId leader() const { return leader_; }
-  NodeId id() const { return config_.id; }
   Index commit_index() const { return commit_; }
   Index applied_index() const { return applied_; }  // handed out for applying
   Index last_index() const { return base_.index + static_cast<Index>(log_.size()); }
@@ -130,7 +128,6 @@ class Raft {
   std::optional<Term> term_at(Index index) const;  // nullopt when compacted away or beyond the end
   const Entry& entry(Index index) const;           // first_index() <= index <= last_index()
   std::uint64_t hash_at(Index index) const;        // base index <= index <= last_index()
-  Index match_index(NodeId peer) const;            // leader only
   // What a leader knows of those that follow it: the other voters, and observers.
   struct Peer {
     NodeId id = kNoNode;

@@ -35,7 +35,6 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
 
   // Which partitions to copy from now on, and in which leader epoch. Called after every image.
   void follow(const std::map<TopicPartition, ReplicaPtr>& replicas);
-  bool idle() const { return followed_.empty(); }
   void start();
   void stop();  // the loop ends soon; nothing is fetched any more
 

@@ -209,7 +209,6 @@ class Partition {
   // not been heard of in this epoch.
   Offset low_watermark(Offset own_start, const std::vector<NodeId>& alive) const;
 
-  Role role() const { return role_; }
   bool leading() const { return role_ == Role::leader; }
   bool following() const { return role_ == Role::follower; }
   NodeId leader() const { return leader_; }

@@ -115,10 +115,4 @@ std::optional<PartitionStatus> ReplicaManager::status(const TopicPartition& at) 
   return found->second->status();
 }
 
-std::size_t ReplicaManager::leading() const {
-  std::size_t count = 0;
-  for (const auto& [at, replica] : impl_->replicas) count += replica->partition().leading() ? 1 : 0;
-  return count;
-}
-
 }  // namespace ordeal::replica

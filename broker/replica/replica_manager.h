@@ -293,7 +293,6 @@ class ReplicaManager final : public Partitions {
 
   std::vector<PartitionStatus> status() const override;  // by topic and partition
   std::optional<PartitionStatus> status(const TopicPartition& at) const;
-  std::size_t leading() const;  // how many partitions this node leads: controlled shutdown waits for zero
 
  private:
   class Local;
