@@ -1,6 +1,7 @@
 #include "broker/meta/control_codec.h"
 
 #include <fmt/format.h>
+#include <google/protobuf/descriptor.h>
 
 #include "broker/base/bytes.h"
 #include "broker/base/check.h"
@@ -186,35 +187,8 @@ std::optional<raft::Message> decode_raft(const Envelope& envelope) {
 }
 
 const char* api_name(const ControllerRequest& request) {
-  switch (request.body_case()) {
-    case ControllerRequest::kBrokerRegistration:
-      return "broker_registration";
-    case ControllerRequest::kBrokerHeartbeat:
-      return "broker_heartbeat";
-    case ControllerRequest::kAlterPartition:
-      return "alter_partition";
-    case ControllerRequest::kCreateTopics:
-      return "create_topics";
-    case ControllerRequest::kCreatePartitions:
-      return "create_partitions";
-    case ControllerRequest::kDeleteTopics:
-      return "delete_topics";
-    case ControllerRequest::kAllocateProducerIds:
-      return "allocate_producer_ids";
-    case ControllerRequest::kElectLeaders:
-      return "elect_leaders";
-    case ControllerRequest::kAlterTopicConfigs:
-      return "alter_topic_configs";
-    case ControllerRequest::kAlterVoters:
-      return "alter_voters";
-    case ControllerRequest::kDescribeQuorum:
-      return "describe_quorum";
-    case ControllerRequest::kUnregisterBroker:
-      return "unregister_broker";
-    case ControllerRequest::BODY_NOT_SET:
-      break;
-  }
-  return "none";
+  const auto* body = ControllerRequest::descriptor()->FindFieldByNumber(request.body_case());
+  return body == nullptr ? "none" : body->name().data();
 }
 
 ControllerResponse too_large(std::size_t bytes) {

@@ -19,7 +19,7 @@ void encode_raft(const raft::Message& message, Envelope& envelope);
 // nullopt when the body is missing or makes no sense; from and to come from the envelope.
 std::optional<raft::Message> decode_raft(const Envelope& envelope);
 
-const char* api_name(const ControllerRequest& request);  // "broker_heartbeat", ...
+const char* api_name(const ControllerRequest& request);  // the name of its body in control.proto: "broker_heartbeat"
 
 // The answer to a request that is too large to be passed on or decided on.
 ControllerResponse too_large(std::size_t bytes);
