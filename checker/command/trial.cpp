@@ -1,9 +1,7 @@
 // Judges a run folder or history files.
 #include <fmt/format.h>
-#include <sys/resource.h>
 
 #include <algorithm>
-#include <chrono>
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
@@ -16,6 +14,7 @@
 #include "checker/properties/promises.h"
 #include "checker/verdict/bench.h"
 #include "checker/verdict/check.h"
+#include "checker/verdict/measure.h"
 #include "workloads/history/export.h"
 #include "workloads/history/reader.h"
 
@@ -135,14 +134,8 @@ Result<Context> context_of(const TrialArguments& arguments) {
   return context;
 }
 
-double seconds_since(std::chrono::steady_clock::time_point start) {
-  return std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
-}
-
 nlohmann::json figures(const checker::Verdict& verdict, double load_s, double check_s) {
-  rusage usage{};
-  getrusage(RUSAGE_SELF, &usage);
-  const double rss = static_cast<double>(usage.ru_maxrss) * 1024;
+  const auto rss = static_cast<double>(checker::peak_rss());
   const auto operations = static_cast<double>(std::max<std::uint64_t>(verdict.counts.operations, 1));
   return {{"load_s", load_s},
           {"check_s", check_s},
@@ -170,20 +163,20 @@ Status export_history(const std::string& path, const history::History& history) 
 }
 
 int judge(const TrialArguments& arguments) {
-  const auto start = std::chrono::steady_clock::now();
+  const double start = checker::wall_seconds();
   auto context = context_of(arguments);
   if (!context)
     return context.error().code == Errc::invalid_argument ? usage(context.error().text) : harness(context.error());
   auto history = load(arguments);
   if (!history) return harness(history.error());
-  const double load_s = seconds_since(start);
-  const auto loaded = std::chrono::steady_clock::now();
+  const double loaded = checker::wall_seconds();
+  const double load_s = loaded - start;
   checker::Options options;
   options.max_witnesses = arguments.witnesses;
   options.threads = static_cast<unsigned>(arguments.threads);
   const auto verdict = checker::check(*history, *context, options);
   if (!verdict) return harness(verdict.error());
-  const double check_s = seconds_since(loaded);
+  const double check_s = checker::wall_seconds() - loaded;
   nlohmann::json json = checker::to_json(*verdict);
   json["checker"] = figures(*verdict, load_s, check_s);
   if (const auto written = write_results(arguments, json, *history, *context); !written)

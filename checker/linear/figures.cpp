@@ -1,10 +1,8 @@
 #include "checker/linear/figures.h"
 
 #include <fmt/format.h>
-#include <sys/resource.h>
 
 #include <algorithm>
-#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <functional>
@@ -13,6 +11,7 @@
 #include "checker/linear/decide.h"
 #include "checker/linear/generate.h"
 #include "checker/linear/objects.h"
+#include "checker/verdict/measure.h"
 
 namespace ordeal::linear {
 namespace {
@@ -23,22 +22,7 @@ constexpr std::uint64_t kSeed = 20261218;
 constexpr Limits kLimits{.seconds = 60};
 
 // Of this thread's processor time: a machine that has other work to do would measure that.
-double now() {
-  timespec time{};
-  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
-  return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) / 1e9;
-}
-
-double median(std::vector<double> all) {
-  std::ranges::sort(all);
-  return all[all.size() / 2];
-}
-
-std::uint64_t peak_rss() {
-  rusage usage{};
-  getrusage(RUSAGE_SELF, &usage);
-  return static_cast<std::uint64_t>(usage.ru_maxrss) * 1024;
-}
+double now() { return checker::clock_seconds(CLOCK_THREAD_CPUTIME_ID); }
 
 const char* word(Answer answer) { return answer == Answer::linearizable ? "pass" : answer == Answer::violated ? "fail" : "unknown"; }
 
@@ -51,8 +35,8 @@ Json large(const char* name, const std::string& title, std::uint32_t operations,
     answer = check();
     took.push_back(now() - began);
   }
-  return {{"name", name}, {"title", title}, {"histories", 1}, {"operations", operations}, {"clients", clients}, {"seconds", median(took)},
-          {"verdicts", {{word(answer), 1}}}, {"peak_rss", peak_rss()}};
+  return {{"name", name}, {"title", title}, {"histories", 1}, {"operations", operations}, {"clients", clients}, {"seconds", checker::median(took)},
+          {"verdicts", {{word(answer), 1}}}, {"peak_rss", checker::peak_rss()}};
 }
 
 // Several small ones, which can be written to files as well.
@@ -110,7 +94,7 @@ struct Tally {
       answer = decide(Kind::reg, made.objects[0].ops, static_cast<std::uint32_t>(made.objects[0].values.size()), kLimits).finding.answer;
       took.push_back(now() - began);
     }
-    const double middle = median(took);
+    const double middle = checker::median(took);
     ++histories;
     operations += made.history.operations.size();
     total += middle;
@@ -121,7 +105,7 @@ struct Tally {
 
   Json row(const char* name, const char* title, std::uint32_t clients) const {
     return {{"name", name}, {"title", title}, {"histories", histories}, {"operations", operations}, {"clients", clients}, {"seconds", total},
-            {"slowest", slowest}, {"verdicts", verdicts}, {"peak_rss", peak_rss()}, {"files", files}};
+            {"slowest", slowest}, {"verdicts", verdicts}, {"peak_rss", checker::peak_rss()}, {"files", files}};
   }
 };
 

@@ -1,13 +1,11 @@
-#include <time.h>
-
 #include <algorithm>
-#include <chrono>
 #include <nlohmann/json.hpp>
 
 #include "broker/base/check.h"
 #include "broker/base/random.h"
 #include "checker/evidence/sort.h"
 #include "checker/live/live.h"
+#include "checker/verdict/measure.h"
 
 namespace ordeal::checker {
 
@@ -48,12 +46,6 @@ std::vector<std::vector<Record>> healthy(std::uint64_t operations) {
   return says;
 }
 
-double seconds(clockid_t clock) {
-  timespec now{};
-  ::clock_gettime(clock, &now);
-  return static_cast<double>(now.tv_sec) + static_cast<double>(now.tv_nsec) / 1e9;
-}
-
 }  // namespace
 
 nlohmann::json live_figures(std::uint64_t operations, int repeats) {
@@ -65,7 +57,7 @@ nlohmann::json live_figures(std::uint64_t operations, int repeats) {
     history::Header header;
     for (std::size_t p = 0; p < kPartitions; ++p) header.objects.push_back({"t", static_cast<PartitionId>(p)});
     for (std::size_t w = 0; w < kWriters; ++w) check.open(header);
-    const double wall_before = seconds(CLOCK_MONOTONIC), cpu_before = seconds(CLOCK_PROCESS_CPUTIME_ID);
+    const double wall_before = wall_seconds(), cpu_before = cpu_seconds();
     for (std::size_t at = 0; at < says[0].size(); at += kPiece)
       for (std::size_t w = 0; w < kWriters; ++w) {
         const std::size_t from = at * says[w].size() / says[0].size();
@@ -73,19 +65,17 @@ nlohmann::json live_figures(std::uint64_t operations, int repeats) {
         check.feed(w, std::span(says[w]).subspan(from, to - from));
         ORDEAL_CHECK(!check.advance(), "a healthy log gave an alarm");
       }
-    wall.push_back(seconds(CLOCK_MONOTONIC) - wall_before);
-    cpu.push_back(seconds(CLOCK_PROCESS_CPUTIME_ID) - cpu_before);
+    wall.push_back(wall_seconds() - wall_before);
+    cpu.push_back(cpu_seconds() - cpu_before);
     bytes = check.bytes();
   }
-  std::ranges::sort(wall);
-  std::ranges::sort(cpu);
   return {{"name", "live"},
           {"title", "sends and reads of a log, judged while they come in (one thread)"},
           {"histories", 1},
           {"operations", operations},
           {"clients", kWriters},
-          {"seconds", cpu[cpu.size() / 2]},
-          {"wall_seconds", wall[wall.size() / 2]},
+          {"seconds", median(cpu)},
+          {"wall_seconds", median(wall)},
           {"held_bytes", bytes},
           {"verdicts", {{"pass", 1}}}};
 }

@@ -3,44 +3,19 @@
 #include "checker/verdict/bench.h"
 
 #include <fmt/format.h>
-#include <sys/resource.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
-#include <algorithm>
-#include <chrono>
 #include <cstdio>
 #include <filesystem>
 
 #include "checker/properties/story.h"
 #include "checker/verdict/check.h"
+#include "checker/verdict/measure.h"
 #include "workloads/history/reader.h"
 
 namespace ordeal::checker {
 namespace {
-
-double seconds_since(std::chrono::steady_clock::time_point start) {
-  return std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
-}
-
-// Wall time on a shared machine says little; processor time of all threads says what the work is.
-double cpu_seconds() {
-  timespec now{};
-  ::clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
-  return static_cast<double>(now.tv_sec) + static_cast<double>(now.tv_nsec) / 1e9;
-}
-
-double median(std::vector<double> values) {
-  std::ranges::sort(values);
-  return values[values.size() / 2];
-}
-
-std::uint64_t peak_rss() {
-  rusage usage{};
-  getrusage(RUSAGE_SELF, &usage);
-  return static_cast<std::uint64_t>(usage.ru_maxrss) * 1024;
-}
 
 Status generate_in_child(const std::string& folder, std::uint64_t operations) {
   std::fflush(stdout);
@@ -65,18 +40,18 @@ Status measure(const std::string& folder, std::uint64_t operations, int repeats,
   std::uint64_t records = 0;
   Verdict verdict;
   for (int i = 0; i < repeats; ++i) {
-    const auto start = std::chrono::steady_clock::now();
+    const double start = wall_seconds();
     auto history = history::read_folder(folder);
     if (!history) return fail(history.error());
-    load.push_back(seconds_since(start));
+    load.push_back(wall_seconds() - start);
     records = history->records();
-    const auto loaded = std::chrono::steady_clock::now();
+    const double loaded = wall_seconds();
     const double cpu_before = cpu_seconds();
     Options options;
     options.threads = threads;
     auto result = check(*history, Context{}, options);
     if (!result) return fail(result.error());
-    judge.push_back(seconds_since(loaded));
+    judge.push_back(wall_seconds() - loaded);
     cpu.push_back(cpu_seconds() - cpu_before);
     verdict = std::move(*result);
   }

@@ -1,8 +1,5 @@
 #include "checker/command/operations/curves.h"
 
-#include <time.h>
-
-#include <algorithm>
 #include <functional>
 #include <nlohmann/json.hpp>
 #include <vector>
@@ -11,6 +8,7 @@
 #include "checker/linear/decide.h"
 #include "checker/linear/generate.h"
 #include "checker/linear/objects.h"
+#include "checker/verdict/measure.h"
 
 namespace ordeal::command {
 namespace {
@@ -31,22 +29,15 @@ struct Cost {
   Answer answer = Answer::unknown;
 };
 
-double processor() {
-  timespec now{};
-  ::clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
-  return static_cast<double>(now.tv_sec) + static_cast<double>(now.tv_nsec) / 1e9;
-}
-
 Cost timed(const std::function<Answer()>& check) {
   std::vector<double> took;
   Cost cost;
   while (took.size() < 5 && (took.empty() || took[0] < 0.2)) {
-    const double began = processor();
+    const double began = checker::cpu_seconds();
     cost.answer = check();
-    took.push_back(processor() - began);
+    took.push_back(checker::cpu_seconds() - began);
   }
-  std::ranges::sort(took);
-  cost.seconds = took[took.size() / 2];
+  cost.seconds = checker::median(took);
   return cost;
 }
 

@@ -1,7 +1,6 @@
 // Judges any history of operations: a Jepsen test's, or a home-made one.
 #include <fmt/format.h>
 
-#include <chrono>
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
@@ -10,6 +9,7 @@
 #include "checker/command/command.h"
 #include "checker/command/operations/judges.h"
 #include "checker/formats/events.h"
+#include "checker/verdict/measure.h"
 
 namespace ordeal::command {
 namespace {
@@ -98,10 +98,6 @@ Status export_to(const std::string& path, const formats::History& history) {
   return out ? Status{} : fail(Errc::io, path + ": cannot be written");
 }
 
-double seconds_since(std::chrono::steady_clock::time_point start) {
-  return std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
-}
-
 int run(Arguments& arguments) {
   const Model* const model = find_model(arguments.asked.model);
   if (model == nullptr) return usage(fmt::format("'{}' is no model. There are:\n{}", arguments.asked.model, models_help()));
@@ -119,14 +115,14 @@ int run(Arguments& arguments) {
   const auto format = formats::parse_format(arguments.format);
   if (!format) return refuse(format.error());
 
-  const auto start = std::chrono::steady_clock::now();
+  const double start = checker::wall_seconds();
   const auto history = formats::read_file(arguments.input, *format, arguments.asked.semantics);
   if (!history) return refuse(history.error());
-  const double load_s = seconds_since(start);
-  const auto loaded = std::chrono::steady_clock::now();
+  const double loaded = checker::wall_seconds();
+  const double load_s = loaded - start;
   auto judged = model->judge(*history, arguments.asked);
   if (!judged) return refuse(judged.error());
-  const double check_s = seconds_since(loaded);
+  const double check_s = checker::wall_seconds() - loaded;
   if (!arguments.export_path.empty())
     if (const auto written = export_to(arguments.export_path, *history); !written) return refuse(written.error());
   if (arguments.json) {
