@@ -85,20 +85,6 @@ inline void append_utf8(std::uint32_t code, std::string& out) {
   }
 }
 
-// What a backslash and this letter stand for in both formats; 0: that is for each to say.
-inline char plain_escape(char letter) {
-  switch (letter) {
-    case 'n': return '\n';
-    case 't': return '\t';
-    case 'r': return '\r';
-    case 'b': return '\b';
-    case 'f': return '\f';
-    case '"':
-    case '\\': return letter;
-    default: return 0;
-  }
-}
-
 // After the backslash-u: one code point, whose second half may follow as another escape.
 inline bool unicode(Cursor& in, std::string& out) {
   std::uint32_t code = 0;
@@ -112,6 +98,17 @@ inline bool unicode(Cursor& in, std::string& out) {
   }
   if (code >= 0xD800 && code < 0xE000) code = 0xFFFD;  // half a character: what decoders put in its place
   append_utf8(code, out);
+  return true;
+}
+
+// After a backslash: the escapes that both formats have.
+inline bool escape(Cursor& in, std::string& out) {
+  constexpr std::string_view kLetters = "ntrbf\"\\", kMeant = "\n\t\r\b\f\"\\";
+  if (in.take('u')) return unicode(in, out);
+  const std::size_t which = kLetters.find(in.peek());
+  if (which == std::string_view::npos) return in.complain("an unknown escape");
+  in.skip();
+  out += kMeant[which];
   return true;
 }
 

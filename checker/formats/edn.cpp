@@ -16,6 +16,7 @@ bool ends_token(char c) {
          c == ';';
 }
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
+bool is_octal(char c) { return c >= '0' && c <= '7'; }
 
 class EdnParser {
  public:
@@ -124,26 +125,13 @@ class EdnParser {
       in_.skip();
       if (c != '\\') {
         text += c;
-        continue;
-      }
-      const char escaped = in_.peek();
-      in_.skip();
-      if (const char plain = plain_escape(escaped)) {
-        text += plain;
-        continue;
-      }
-      switch (escaped) {
-        case 'u':
-          if (!unicode(in_, text)) return false;
-          break;
-        default: {
-          std::uint32_t code = 0;
-          if (escaped < '0' || escaped > '7') return in_.complain(in_.at() - 1, "an unknown escape");
-          code = static_cast<std::uint32_t>(escaped - '0');
-          for (int i = 0; i < 2 && in_.peek() >= '0' && in_.peek() <= '7'; ++i, in_.skip())
-            code = code * 8 + static_cast<std::uint32_t>(in_.peek() - '0');
-          append_utf8(code, text);
-        }
+      } else if (is_octal(in_.peek())) {
+        std::uint32_t code = 0;
+        for (int i = 0; i < 3 && is_octal(in_.peek()); ++i, in_.skip())
+          code = code * 8 + static_cast<std::uint32_t>(in_.peek() - '0');
+        append_utf8(code, text);
+      } else if (!escape(in_, text)) {
+        return false;
       }
     }
     out = Value::text(std::move(text));

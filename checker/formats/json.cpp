@@ -115,20 +115,10 @@ class JsonParser {
       in_.skip();
       if (c != '\\') {
         text += c;
-        continue;
-      }
-      const char escaped = in_.peek();
-      in_.skip();
-      if (const char plain = plain_escape(escaped)) {
-        text += plain;
-        continue;
-      }
-      switch (escaped) {
-        case '/': text += escaped; break;
-        case 'u':
-          if (!unicode(in_, text)) return false;
-          break;
-        default: return in_.complain(in_.at() - 1, "an unknown escape");
+      } else if (in_.take('/')) {
+        text += '/';
+      } else if (!escape(in_, text)) {
+        return false;
       }
     }
     return true;
