@@ -70,5 +70,6 @@ Result<History> read_file(const std::string& path, Format format, const Semantic
 
 // As events in their order. Read again, it is the same history.
 void write(const History& history, Format format, std::ostream& out);
+Status write_file(const History& history, const std::string& path);  // EDN if it is named .edn, else JSON lines
 
 }  // namespace ordeal::formats

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <deque>
+#include <fstream>
 #include <functional>
 #include <map>
 #include <ostream>
@@ -40,32 +41,24 @@ std::int64_t time_of(const Operation& operation, bool ends) {
   return ends && operation.ret_ns >= 0 ? operation.ret_ns : operation.invoke_ns;
 }
 
-void write_edn(const History& history, const Operation& operation, bool ends, std::ostream& out) {
-  const Value& value = ends ? operation.result : operation.argument;
-  const Value process =
-      operation.process >= 0 ? Value::integer(operation.process) : Value::text(history.process_name(operation.process));
-  out << "{:type :" << type_name(operation, ends) << ", :process " << to_edn(process) << ", :f " << to_edn(function_of(operation));
-  if (!operation.key.is_nil()) out << ", :key " << to_edn(operation.key);
-  if (operation.every_key) out << ", :every-key true";
-  if (operation.moved) out << ", :moved true";
-  out << ", :value " << to_edn(value);
-  if (const auto ns = time_of(operation, ends); ns >= 0) out << ", :time " << ns;
-  if (ends && !operation.error.empty()) out << ", :error " << to_edn(Value::text(operation.error));
-  out << "}\n";
-}
-
-void write_json(const History& history, const Operation& operation, bool ends, std::ostream& out) {
-  const Value& value = ends ? operation.result : operation.argument;
-  const Value process =
-      operation.process >= 0 ? Value::integer(operation.process) : Value::text(history.process_name(operation.process));
-  out << R"({"type":")" << type_name(operation, ends) << R"(","process":)" << to_json(process) << R"(,"f":)"
-      << to_json(Value::text(operation.function));
-  if (!operation.key.is_nil()) out << R"(,"key":)" << to_json(operation.key);
-  if (operation.every_key) out << R"(,"every-key":true)";
-  if (operation.moved) out << R"(,"moved":true)";
-  out << R"(,"value":)" << to_json(value);
-  if (const auto ns = time_of(operation, ends); ns >= 0) out << R"(,"time":)" << ns;
-  if (ends && !operation.error.empty()) out << R"(,"error":)" << to_json(Value::text(operation.error));
+void write_line(const History& history, const Operation& operation, bool ends, Format format, std::ostream& out) {
+  bool first = true;
+  const auto field = [&](const char* name, const Value& value) {
+    if (format == Format::edn)
+      out << (first ? "{:" : ", :") << name << ' ' << to_edn(value);
+    else
+      out << (first ? "{\"" : ",\"") << name << "\":" << to_json(value);
+    first = false;
+  };
+  field("type", Value::word(type_name(operation, ends)));
+  field("process", operation.process >= 0 ? Value::integer(operation.process) : Value::text(history.process_name(operation.process)));
+  field("f", function_of(operation));
+  if (!operation.key.is_nil()) field("key", operation.key);
+  if (operation.every_key) field("every-key", Value::boolean(true));
+  if (operation.moved) field("moved", Value::boolean(true));
+  field("value", ends ? operation.result : operation.argument);
+  if (const auto ns = time_of(operation, ends); ns >= 0) field("time", Value::integer(ns));
+  if (ends && !operation.error.empty()) field("error", Value::text(operation.error));
   out << "}\n";
 }
 
@@ -91,9 +84,16 @@ void write(const History& history, Format format, std::ostream& out) {
     const Line line = next.top();
     next.pop();
     const Operation& operation = history.operations[line.operation];
-    (format == Format::edn ? write_edn : write_json)(history, operation, line.ends, out);
+    write_line(history, operation, line.ends, format, out);
     advance(processes[operation.process]);
   }
+}
+
+Status write_file(const History& history, const std::string& path) {
+  std::ofstream out(path, std::ios::binary | std::ios::trunc);
+  write(history, path.ends_with(".edn") ? Format::edn : Format::jsonl, out);
+  out.flush();
+  return out ? Status{} : fail(Errc::io, path + ": cannot be written");
 }
 
 }  // namespace ordeal::formats

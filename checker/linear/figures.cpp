@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <functional>
 #include <nlohmann/json.hpp>
 
@@ -69,13 +68,6 @@ Result<Made> make(const Batch& batch, int number) {
   return made;
 }
 
-Status write_file(const std::string& path, const formats::History& history) {
-  std::ofstream out(path, std::ios::binary | std::ios::trunc);
-  formats::write(history, formats::Format::jsonl, out);
-  out.flush();
-  return out ? Status{} : fail(Errc::io, path + ": cannot be written");
-}
-
 // Histories judged one after the other, which make up one row.
 struct Tally {
   int repeat = 7;
@@ -117,7 +109,7 @@ Result<Json> measure(const Batch& batch, const FigureOptions& options) {
     const auto made = make(batch, i);
     if (!made) return fail(made.error());
     const std::string file = folder.empty() ? "" : fmt::format("{}/{:04}.jsonl", folder, i);
-    if (!file.empty()) ORDEAL_TRY(write_file(file, made->history));
+    if (!file.empty()) ORDEAL_TRY(formats::write_file(made->history, file));
     tally.judge(*made, file);
   }
   Json row = tally.row(batch.name, batch.title, batch.what.clients);

@@ -3,7 +3,6 @@
 
 #include <cstdio>
 #include <filesystem>
-#include <fstream>
 
 #include "broker/base/command_line.h"
 #include "checker/command/command.h"
@@ -91,13 +90,6 @@ Status prepare(Arguments& arguments) {
   return {};
 }
 
-Status export_to(const std::string& path, const formats::History& history) {
-  std::ofstream out(path, std::ios::binary | std::ios::trunc);
-  formats::write(history, path.ends_with(".edn") ? formats::Format::edn : formats::Format::jsonl, out);
-  out.flush();
-  return out ? Status{} : fail(Errc::io, path + ": cannot be written");
-}
-
 int run(Arguments& arguments) {
   const Model* const model = find_model(arguments.asked.model);
   if (model == nullptr) return usage(fmt::format("'{}' is no model. There are:\n{}", arguments.asked.model, models_help()));
@@ -108,7 +100,7 @@ int run(Arguments& arguments) {
     const auto judged = model->judge_trial(arguments.input, arguments.asked);
     if (!judged) return refuse(judged.error());
     if (judged->exported)
-      if (const auto written = export_to(arguments.export_path, *judged->exported); !written) return refuse(written.error());
+      if (const auto written = formats::write_file(*judged->exported, arguments.export_path); !written) return refuse(written.error());
     fmt::print("{}\n", arguments.json ? judged->json.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) : judged->words);
     return judged->exit;
   }
@@ -124,7 +116,7 @@ int run(Arguments& arguments) {
   if (!judged) return refuse(judged.error());
   const double check_s = checker::wall_seconds() - loaded;
   if (!arguments.export_path.empty())
-    if (const auto written = export_to(arguments.export_path, *history); !written) return refuse(written.error());
+    if (const auto written = formats::write_file(*history, arguments.export_path); !written) return refuse(written.error());
   if (arguments.json) {
     judged->json["checker"] = {{"load_s", load_s}, {"check_s", check_s}};
     fmt::print("{}\n", judged->json.dump(2, ' ', false, nlohmann::json::error_handler_t::replace));
