@@ -199,7 +199,7 @@ bool set_field(Event& event, std::string_view field, Value&& value, std::size_t 
   } else if (field == "every-key") {
     event.every_key = says_yes(value);
   } else if (field == "error") {
-    event.error = value.name() != nullptr ? *value.name() : to_edn(value);
+    event.error = key_text(value);
   }
   return true;
 }

@@ -71,20 +71,13 @@ class JsonParser {
     const std::size_t begin = in_.at();
     std::vector<Value> items;
     const bool read = members([&](std::string& name, std::size_t) {
-      items.push_back(key(std::move(name)));
+      items.push_back(key_named(std::move(name)));
       items.emplace_back();
       return value(items.back(), depth + 1);
     });
     if (!read) return false;
     out = {Kind::map, std::move(items)};
     return put_in_order(out) || in_.complain(begin, "a name is twice in this object");
-  }
-
-  static Value key(std::string name) {
-    std::int64_t number = 0;
-    const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), number);
-    const bool whole = error == std::errc() && end == name.data() + name.size() && std::to_string(number) == name;
-    return whole ? Value::integer(number) : Value::text(std::move(name));
   }
 
   bool array(Value& out, int depth) {

@@ -29,7 +29,7 @@ std::string error_of(std::string_view rest) {
   rest.remove_prefix(begin);
   rest = rest.substr(0, rest.find_last_not_of(" \t\r") + 1);
   const auto value = parse_edn(rest);
-  return !value ? std::string(rest) : value->name() != nullptr ? *value->name() : to_edn(*value);
+  return value ? key_text(*value) : std::string(rest);
 }
 
 }  // namespace

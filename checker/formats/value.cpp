@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <charconv>
 #include <cmath>
 #include <utility>
 
@@ -98,7 +99,7 @@ void json(const Value& value, std::string& out) {
       const auto& items = *value.items();
       for (std::size_t i = 0; i + 1 < items.size(); i += 2) {
         if (i > 0) out += ',';
-        quote(items[i].name() != nullptr ? *items[i].name() : to_edn(items[i]), out);
+        quote(key_text(items[i]), out);
         out += ':';
         json(items[i + 1], out);
       }
@@ -130,6 +131,13 @@ std::string to_json(const Value& value) {
 }
 
 std::string key_text(const Value& value) { return value.name() != nullptr ? *value.name() : to_edn(value); }
+
+Value key_named(std::string name) {
+  std::int64_t number = 0;
+  const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), number);
+  const bool whole = error == std::errc() && end == name.data() + name.size() && std::to_string(number) == name;
+  return whole ? Value::integer(number) : Value::text(std::move(name));
+}
 
 bool put_in_order(Value& value) {
   auto& items = std::get<3>(value.data);

@@ -53,6 +53,7 @@ std::string to_edn(const Value& value);
 std::string to_json(const Value& value);  // words and characters become strings, sets lists
 // The identity of a value that names something: 3, "3" and :3 are one, as JSON has only strings as names in an object.
 std::string key_text(const Value& value);
+Value key_named(std::string name);  // the whole number that it spells, or else the text
 
 // Sorts a set's items or a map's entries. False if one of them is there twice.
 bool put_in_order(Value& set_or_map);

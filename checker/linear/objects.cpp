@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <unordered_map>
 
 namespace ordeal::linear {
@@ -28,11 +27,7 @@ class Numbers {
  public:
   std::uint32_t of_key(const Value& key, std::vector<Value>& names) {
     if (key.number() != nullptr) return of(key, names);
-    const std::string text = formats::key_text(key);
-    std::int64_t whole = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), whole);
-    if (error == std::errc() && end == text.data() + text.size() && std::to_string(whole) == text) return of(Value::integer(whole), names);
-    return of(Value::text(text), names);
+    return of(formats::key_named(formats::key_text(key)), names);
   }
   std::uint32_t of(const Value& value, std::vector<Value>& names) {
     const auto insert = [&](auto& map, const auto& key) {
