@@ -24,7 +24,6 @@ class Surveyor {
     if (from == kNone || to == kNone || from == to) return;
     ++found_.edges;
     if (from < to) return;
-    ++found_.backward;
     until_[to] = std::max(until_[to], from);
   }
 

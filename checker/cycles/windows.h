@@ -33,7 +33,6 @@ struct Window {
 struct Survey {
   std::vector<Window> windows;  // disjoint, ascending
   std::uint64_t edges = 0;      // dependencies between two transactions; 0: the history proves nothing
-  std::uint64_t backward = 0;
 };
 Survey survey(const Order& order, Relations wanted = kData);
 

@@ -86,7 +86,6 @@ class Evidence {
   std::uint64_t last_heal_ns() const;  // 0: no fault acted; UINT64_MAX: one was never healed
   // By node: the first epoch in which it led. Empty where the traces are missing or have gaps.
   std::map<NodeId, LeaderEpoch> first_led(const TopicPartition& partition) const;
-  const std::map<TopicPartition, PartitionStory>& stories() const { return stories_; }
   std::uint64_t dropped_trace_events() const { return dropped_; }
 
  private:

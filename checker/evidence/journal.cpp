@@ -85,7 +85,7 @@ class JournalBuilder {
         return;
       case Function::accept:
         journal_.has_pipeline = true;
-        journal_.accepted.push_back({r.value(), object(r), r.offset, ref});
+        journal_.accepted.push_back({r.value(), ref});
         return;
       case Function::audit_offset: {
         OffsetAnswer answer = {group_of(r), object(r), r.offset, true, true, kNoEpoch, r.time_ns, r.time_ns, ref, ref};
@@ -123,11 +123,7 @@ class JournalBuilder {
 
   std::uint32_t session_of(std::uint16_t process) {
     const auto [known, fresh] = sessions_.emplace(process, static_cast<std::uint32_t>(journal_.sessions.size()));
-    if (fresh) {
-      journal_.sessions.push_back({});
-      journal_.sessions.back().file = file_;
-      journal_.sessions.back().process = process;
-    }
+    if (fresh) journal_.sessions.emplace_back();
     return known->second;
   }
 
@@ -154,7 +150,6 @@ class JournalBuilder {
       Txn& txn = journal_.txns.emplace_back();
       txn.session = session_of(r.process);
       txn.file = file_;
-      txn.process = r.process;
       txn.number = r.txn();
       txn.begin_ns = r.time_ns;
       Session& session = journal_.sessions[txn.session];
@@ -180,7 +175,6 @@ class JournalBuilder {
         txn.commit_ns = std::max<std::uint64_t>(r.time_ns, 1);
         txn.commit = ref;
       }
-      txn.abort_asked |= !commit;
       txn.end_asked_ns = r.time_ns;
       txn.ended = Ended::unknown;
       return;
@@ -202,7 +196,6 @@ class JournalBuilder {
     journal_.has_members |= commit.who != nullptr && commit.who->generation >= 0;
     commit.invoke_ns = r.time_ns;
     commit.file = file_;
-    commit.process = r.process;
     commit.invoke = ref;
     const auto at = static_cast<std::uint32_t>(journal_.commits.size());
     if (r.txn() != history::kNoTxn) {

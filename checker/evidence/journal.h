@@ -23,8 +23,6 @@ enum class Fate : std::uint8_t { plain, committed, aborted, open };
 // One process' time with a transactional id.
 struct Session {
   std::string transactional_id;
-  std::uint32_t file = 0;
-  std::uint16_t process = 0;
   std::uint64_t init_invoke_ns = 0, init_ok_ns = 0;  // 0: never
   std::uint32_t last_txn = kNone;
   RecordRef init_invoke, init_ok;
@@ -35,11 +33,9 @@ enum class Ended : std::uint8_t { no, committed, aborted, refused, unknown };  /
 struct Txn {
   std::uint32_t session = kNone;
   std::uint32_t file = 0;
-  std::uint16_t process = 0;
   std::int64_t number = 0;
   std::uint64_t begin_ns = 0, commit_ns = 0, end_ns = 0;  // commit_ns: first asked for; 0: never
   Ended ended = Ended::no;
-  bool abort_asked = false;
   bool commit_in_doubt = false;     // asked to commit, and nothing proves that it had no effect
   std::uint64_t end_asked_ns = 0;   // when its last commit or abort was asked for; 0: never
   std::uint32_t before = kNone;     // the session's transaction before it
@@ -59,7 +55,6 @@ struct OffsetCommit {
   std::uint64_t invoke_ns = 0, end_ns = 0;   // end 0: none recorded
   Sent state = Sent::open;
   std::uint32_t file = 0;
-  std::uint16_t process = 0;
   RecordRef invoke, done;
 };
 
@@ -96,8 +91,6 @@ struct Made {
 };
 struct Accepted {
   std::uint64_t value = 0;
-  std::uint16_t object = 0;
-  std::int64_t offset = -1;
   RecordRef ref;
 };
 

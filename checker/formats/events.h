@@ -15,7 +15,7 @@ struct Event {
   Value process, value, key;
   std::string function, error;
   std::int64_t time_ns = -1;
-  bool has_value = false, has_key = false;
+  bool has_key = false;
   bool moved = false, every_key = false;  // as in Operation
   std::size_t at = 0;  // byte in the text
 };
@@ -34,9 +34,8 @@ bool is_field(std::string_view field);  // whether it has a place
 // Whether the line, now whole, can be an event. Transactions need not say that they are some.
 bool finish(Event& event, Cursor& in);
 
-// One form of either language, for tests and single values. Errors name the place.
+// One form of EDN, for tests and single values. Errors name the place.
 Result<Value> parse_edn(std::string_view text);
-Result<Value> parse_json(std::string_view text);
 // The first forms of a text, `most` at most; `text` becomes what follows them.
 Result<std::vector<Value>> take_edn(std::string_view& text, std::size_t most);
 

@@ -185,7 +185,6 @@ bool set_field(Event& event, std::string_view field, Value&& value, std::size_t 
     event.process = std::move(value);
   } else if (field == "value") {
     event.value = std::move(value);
-    event.has_value = true;
   } else if (field == "key") {
     event.key = std::move(value);
     event.has_key = true;

@@ -36,7 +36,7 @@ class JsonParser {
   bool event(Event& out) {
     out = Event{};
     out.at = in_.at();
-    return members([&](std::string& field, std::size_t) {
+    return members([&](std::string& field) {
       const std::size_t at = in_.at();
       Value given;
       return value(given, 1) && set_field(out, field, std::move(given), at, in_);
@@ -53,14 +53,13 @@ class JsonParser {
       blank();
       if (first && in_.take('}')) return true;
       if (in_.done()) return in_.complain(begin, "this object is not closed");
-      const std::size_t at = in_.at();
       std::string name;
       if (in_.peek() != '"') return in_.complain("a name in quotes should stand here");
       if (!string(name)) return false;
       blank();
       if (!in_.take(':')) return in_.complain("a colon is missing");
       blank();
-      if (!member(name, at)) return false;
+      if (!member(name)) return false;
       blank();
       if (in_.take('}')) return true;
       if (!in_.done() && !in_.take(',')) return in_.complain("a comma or a closing brace is missing");
@@ -70,7 +69,7 @@ class JsonParser {
   bool object(Value& out, int depth) {
     const std::size_t begin = in_.at();
     std::vector<Value> items;
-    const bool read = members([&](std::string& name, std::size_t) {
+    const bool read = members([&](std::string& name) {
       items.push_back(key_named(std::move(name)));
       items.emplace_back();
       return value(items.back(), depth + 1);
@@ -167,16 +166,6 @@ Status json_events(std::string_view name, std::string_view text, const EventSink
   parser.blank();
   if (!in.done()) return fail(in.error(in.at(), "something follows the end of the history"));
   return {};
-}
-
-Result<Value> parse_json(std::string_view text) {
-  Cursor in("value", text);
-  JsonParser parser(in);
-  Value value;
-  if (!parser.value(value, 0)) return fail(in.error());
-  parser.blank();
-  if (!in.done()) return fail(in.error(in.at(), "something follows the value"));
-  return value;
 }
 
 }  // namespace ordeal::formats

@@ -36,10 +36,10 @@ void give_back_ends(std::span<const Op> ops, std::vector<Op>& witness) {
 
 }  // namespace
 
-Decided decide(Kind kind, std::span<const Op> ops, std::uint32_t values, const Limits& limits, bool search_only) {
-  if (!search_only && kind == Kind::reg && written_once(ops, values)) return {check_zones(ops, values), Engine::zones};
+Decided decide(Kind kind, std::span<const Op> ops, std::uint32_t values, const Limits& limits) {
+  if (kind == Kind::reg && written_once(ops, values)) return {check_zones(ops, values), Engine::zones};
   const bool queue = kind == Kind::queue || kind == Kind::fifo;
-  if (!search_only && queue && enqueued_once(ops, values)) {
+  if (queue && enqueued_once(ops, values)) {
     Finding found = check_queue(ops, values, kind == Kind::fifo);
     if (found.answer != Answer::unknown) return {std::move(found), Engine::pairs};
   }

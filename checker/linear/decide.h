@@ -20,8 +20,8 @@ struct Decided {
   std::uint64_t configurations = 0;
 };
 
-// `ops` by call, values below `values`. With `search_only` the search judges what a faster engine could, for comparison.
-Decided decide(Kind kind, std::span<const Op> ops, std::uint32_t values, const Limits& limits = {}, bool search_only = false);
+// `ops` by call, values below `values`.
+Decided decide(Kind kind, std::span<const Op> ops, std::uint32_t values, const Limits& limits = {});
 
 std::unique_ptr<Model> model_of(Kind kind);
 

@@ -104,7 +104,7 @@ std::vector<Decided> decide_all(const std::vector<Object>& objects, Kind kind, c
   std::atomic<std::size_t> next = 0;
   const auto work = [&] {
     for (std::size_t i = next++; i < objects.size(); i = next++)
-      decided[i] = decide(kind, objects[i].ops, static_cast<std::uint32_t>(objects[i].values.size()), options.limits, options.search_only);
+      decided[i] = decide(kind, objects[i].ops, static_cast<std::uint32_t>(objects[i].values.size()), options.limits);
   };
   std::vector<std::jthread> others;
   for (std::size_t i = 1; i < std::min<std::size_t>(options.threads, objects.size()); ++i) others.emplace_back(work);

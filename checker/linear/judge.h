@@ -21,7 +21,6 @@ struct JudgeOptions {
   Limits limits{};           // for each object
   std::size_t max_violations = 8;  // spelled out
   unsigned threads = 2;
-  bool search_only = false;  // for comparison: no fast engine
 };
 
 // One operation of a witness: where it stands in the history, and what the proof does not use of it.

@@ -70,7 +70,7 @@ class Findings {
 
   void add(const Finding& finding);
   void merge(Findings&& other);
-  void looked(Prop prop, std::uint64_t many = 1) { of(prop).looked += many; }
+  void looked(Prop prop) { ++of(prop).looked; }
   Tally& of(Prop prop) { return tallies_[prop]; }
   Standing status_of(const Finding& finding) const;
   Promise promise_of(Prop prop, std::uint16_t object) const {

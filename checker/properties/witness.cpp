@@ -76,7 +76,6 @@ std::vector<RecordRef> Locator::about(const Finding& finding) const {
 namespace {
 void more_of(const Record& r, const history::FileView& file, Operation& op) {
   op.txn = r.txn();
-  if (r.function == Function::offset_fetch) op.stable = r.type == Type::invoke && r.offset == 1;
   if (!history::value_is_sent(r.function)) op.value = history::kNoValue;
   if (r.function == Function::txn_init && r.type == Type::ok) op.producer_id = r.offset;
   const bool in_offset =

@@ -108,8 +108,7 @@ struct Operation {
   std::int32_t generation = -1;
   ProducerId producer_id = kNoProducerId;  // of audited records and of markers
   ProducerEpoch producer_epoch = -1;
-  std::string marker;   // "commit", "abort": no operation but a marker that the auditor found
-  bool stable = false;  // a stable answer was asked for
+  std::string marker;  // "commit", "abort": no operation but a marker that the auditor found
   bool transactional = false;
 };
 
