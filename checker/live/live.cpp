@@ -114,11 +114,8 @@ void LiveCheck::judge(const Record& record, std::uint16_t object) {
   if (!served || record.type != Type::ok || record.offset < 0 || record.value() >= history::kForeignValue) return;
   const Sent& send = sends_[record.value() & (sends_.size() - 1)];
   if (send.value == record.value() && send.state == State::failed)
-    return raise("aborted-read", object,
-                 {.offset = record.offset,
-                  .value = record.value(),
-                  .time_ns = record.time_ns,
-                  .text = fmt::format("value {} was served, and its send had provably failed", record.value())});
+    return raise("aborted-read", object, record.offset, record.time_ns,
+                 fmt::format("value {} was served, and its send had provably failed", record.value()));
   stands(record.value(), record.offset, object, record.time_ns);
 }
 
@@ -136,25 +133,17 @@ void LiveCheck::sent(const Record& record, std::uint16_t object) {
   if (record.type == Type::fail) {
     send.state = State::failed;
     if (send.offset >= 0)
-      raise("aborted-read", object,
-            {.offset = send.offset,
-             .value = record.value(),
-             .time_ns = record.time_ns,
-             .text = fmt::format("value {} had been served when its send provably failed", record.value())});
+      raise("aborted-read", object, send.offset, record.time_ns,
+            fmt::format("value {} had been served when its send provably failed", record.value()));
     return;
   }
   if (record.type != Type::ok) return;
   send.state = State::ok;
   if (record.offset < 0) return;
   if (send.floor > record.offset)
-    return raise(
-        "real-time-order", object,
-        {.offset = record.offset,
-         .value = record.value(),
-         .other = send.floor_value,
-         .time_ns = record.time_ns,
-         .text = fmt::format("value {} was acknowledged at offset {} before value {} was sent, which stands at {}",
-                             send.floor_value, send.floor, record.value(), record.offset)});
+    return raise("real-time-order", object, record.offset, record.time_ns,
+                 fmt::format("value {} was acknowledged at offset {} before value {} was sent, which stands at {}",
+                             send.floor_value, send.floor, record.value(), record.offset));
   if (record.offset > partition.highest) {
     partition.highest = record.offset;
     partition.highest_value = record.value();
@@ -167,30 +156,21 @@ void LiveCheck::sent(const Record& record, std::uint16_t object) {
 void LiveCheck::stands(std::uint64_t value, std::int64_t offset, std::uint16_t object, std::uint64_t time_ns) {
   Slot& slot = partitions_[object].slots[static_cast<std::size_t>(offset) & (options_.offsets - 1)];
   if (slot.offset == offset && slot.value != value)
-    return raise("inconsistent-offsets", object,
-                 {.offset = offset,
-                  .value = value,
-                  .other = slot.value,
-                  .time_ns = time_ns,
-                  .text = fmt::format("offset {} held value {}, and then value {}", offset, slot.value, value)});
+    return raise("inconsistent-offsets", object, offset, time_ns,
+                 fmt::format("offset {} held value {}, and then value {}", offset, slot.value, value));
   if (slot.offset < offset) slot = {offset, value};
   Sent& send = sends_[value & (sends_.size() - 1)];
   if (send.value != value) return;
   if (send.offset >= 0 && send.offset != offset && send.object == object)
-    return raise("duplicate", object,
-                 {.offset = offset,
-                  .value = value,
-                  .other = value,
-                  .time_ns = time_ns,
-                  .text = fmt::format("value {} stands at offsets {} and {}", value, send.offset, offset)});
+    return raise("duplicate", object, offset, time_ns,
+                 fmt::format("value {} stands at offsets {} and {}", value, send.offset, offset));
   send.offset = offset;
 }
 
-void LiveCheck::raise(const char* property, std::uint16_t object, Alarm alarm) {
+void LiveCheck::raise(const char* property, std::uint16_t object, std::int64_t offset, std::uint64_t time_ns,
+                      std::string text) {
   if (alarm_ || !options_.promised.contains(property)) return;
-  alarm.property = property;
-  alarm.where = partitions_[object].where;
-  alarm_ = std::move(alarm);
+  alarm_ = Alarm{property, partitions_[object].where, offset, time_ns, std::move(text)};
 }
 
 }  // namespace ordeal::checker

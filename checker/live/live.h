@@ -29,9 +29,8 @@ struct Alarm {
   std::string property;
   TopicPartition where;
   std::int64_t offset = -1;
-  std::uint64_t value = 0, other = 0;  // the value that is wrong, and the one that shows it
-  std::uint64_t time_ns = 0;           // when it was certain
-  std::string text;                    // one sentence
+  std::uint64_t time_ns = 0;  // when it was certain
+  std::string text;           // one sentence
 };
 
 struct LiveOptions {
@@ -92,7 +91,7 @@ class LiveCheck {
   void judge(const history::Record& record, std::uint16_t object);
   void sent(const history::Record& record, std::uint16_t object);
   void stands(std::uint64_t value, std::int64_t offset, std::uint16_t object, std::uint64_t time_ns);
-  void raise(const char* property, std::uint16_t object, Alarm alarm);
+  void raise(const char* property, std::uint16_t object, std::int64_t offset, std::uint64_t time_ns, std::string text);
 
   LiveOptions options_;
   std::vector<Writer> writers_;
