@@ -22,9 +22,7 @@ Status generate_in_child(const std::string& folder, std::uint64_t operations) {
   const pid_t child = ::fork();
   if (child < 0) return fail(Errc::io, "cannot fork");
   if (child == 0) {
-    GeneratorOptions options;
-    options.operations = operations;
-    const auto done = generate_history(folder, options);
+    const auto done = generate_history(folder, operations);
     if (!done) fmt::print(stderr, "{}\n", done.error().to_string());
     ::_exit(done ? 0 : 1);
   }

@@ -9,16 +9,8 @@
 
 namespace ordeal::checker {
 
-struct GeneratorOptions {
-  std::uint64_t operations = 1'000'000;  // about a third sends, a third reads, a third audited records
-  std::uint16_t partitions = 24;
-  std::uint16_t producers = 8;
-  std::uint16_t consumers = 4;
-  std::uint64_t seed = 1;
-};
-
-// Writes history files into `folder` (which exists).
-Status generate_history(const std::string& folder, const GeneratorOptions& options);
+// Writes history files into `folder` (which exists): about a third sends, a third reads, a third audited records.
+Status generate_history(const std::string& folder, std::uint64_t operations);
 
 // Prints the figures for one size; `json` for machines. Uses a folder under `temp`, removed afterwards.
 Status run_bench(std::uint64_t operations, int repeats, unsigned threads, const std::string& temp, bool json);

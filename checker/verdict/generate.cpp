@@ -13,6 +13,7 @@ constexpr std::int64_t kStep = 5'000;              // one append every 5 us
 constexpr std::int64_t kSendLead = 400'000;        // invoked so long before the append
 constexpr std::int64_t kConsumerLag = 50'000'000;  // read so long after
 constexpr std::uint64_t kBatch = 50;
+constexpr std::uint16_t kPartitions = 24, kProducers = 8, kConsumers = 4;
 
 struct Placed {
   std::uint64_t value;
@@ -28,8 +29,8 @@ struct Pending {
 
 class Generator {
  public:
-  Generator(std::string folder, const GeneratorOptions& options)
-      : folder_(std::move(folder)), options_(options), random_(options.seed), log_(options.partitions) {}
+  Generator(std::string folder, std::uint64_t operations)
+      : folder_(std::move(folder)), operations_(operations), random_(1), log_(kPartitions) {}
 
   Status run() {
     ORDEAL_TRY(produce());
@@ -46,7 +47,7 @@ class Generator {
     header.config = {{"acks", "all"}, {"enable.idempotence", "true"}};
     header.value_first = first;
     header.value_stride = stride;
-    for (std::uint16_t p = 0; p < options_.partitions; ++p) header.objects.push_back({"bench", p});
+    for (std::uint16_t p = 0; p < kPartitions; ++p) header.objects.push_back({"bench", p});
     history::RecorderOptions recorder_options;
     recorder_options.flush_interval = std::chrono::hours(24);
     return Recorder::create(folder_ + "/" + writer + ".ohist", std::move(header), recorder_options);
@@ -56,10 +57,10 @@ class Generator {
 
   Status produce() {
     std::vector<std::unique_ptr<Recorder>> producers;
-    std::vector<std::deque<Pending>> pending(options_.producers);
-    std::vector<std::uint64_t> sent(options_.producers, 0);
-    for (std::uint16_t p = 0; p < options_.producers; ++p) {
-      auto made = recorder("producer-" + std::to_string(p), p, options_.producers);
+    std::vector<std::deque<Pending>> pending(kProducers);
+    std::vector<std::uint64_t> sent(kProducers, 0);
+    for (std::uint16_t p = 0; p < kProducers; ++p) {
+      auto made = recorder("producer-" + std::to_string(p), p, kProducers);
       if (!made) return fail(made.error());
       producers.push_back(std::move(*made));
     }
@@ -73,10 +74,10 @@ class Generator {
         pending[p].pop_front();
       }
     };
-    const std::uint64_t sends = options_.operations / 3;
+    const std::uint64_t sends = operations_ / 3;
     for (std::uint64_t i = 0; i < sends; ++i) {
-      const auto p = static_cast<std::uint16_t>(i % options_.producers);
-      const auto object = static_cast<std::uint16_t>(random_.below(options_.partitions));
+      const auto p = static_cast<std::uint16_t>(i % kProducers);
+      const auto object = static_cast<std::uint16_t>(random_.below(kPartitions));
       const std::int64_t append = kSendLead + static_cast<std::int64_t>(i) * kStep;
       answer(p, append - kSendLead);
       const std::uint64_t value = producers[p]->value_id(sent[p]++);
@@ -91,7 +92,7 @@ class Generator {
       pending[p].push_back({append + kSendLead, object, value, lost_answer ? -1 : offset});
       end_ = append;
     }
-    for (std::uint16_t p = 0; p < options_.producers; ++p) {
+    for (std::uint16_t p = 0; p < kProducers; ++p) {
       answer(p, INT64_MAX);
       ORDEAL_TRY(producers[p]->close());
     }
@@ -99,12 +100,12 @@ class Generator {
   }
 
   Status consume() {
-    for (std::uint16_t c = 0; c < options_.consumers; ++c) {
+    for (std::uint16_t c = 0; c < kConsumers; ++c) {
       auto made = recorder("consumer-" + std::to_string(c), 0, 0);
       if (!made) return fail(made.error());
       const auto process = static_cast<std::uint16_t>(1000 + c);
-      for (std::uint16_t object = c; object < options_.partitions;
-           object = static_cast<std::uint16_t>(object + options_.consumers)) {
+      for (std::uint16_t object = c; object < kPartitions;
+           object = static_cast<std::uint16_t>(object + kConsumers)) {
         (*made)->assign(at(0), process, object, 0);
         const auto& log = log_[object];
         for (std::size_t first = 0; first < log.size(); first += 500) {
@@ -125,7 +126,7 @@ class Generator {
     auto made = recorder("auditor", 0, 0);
     if (!made) return fail(made.error());
     const std::int64_t when = end_ + 1'000'000'000;
-    for (std::uint16_t object = 0; object < options_.partitions; ++object) {
+    for (std::uint16_t object = 0; object < kPartitions; ++object) {
       const auto& log = log_[object];
       (*made)->audit_start(at(when), 2000, object, 0);
       for (std::size_t i = 0; i < log.size(); ++i)
@@ -142,7 +143,7 @@ class Generator {
   }
 
   const std::string folder_;
-  const GeneratorOptions options_;
+  const std::uint64_t operations_;
   Random random_;
   std::vector<std::vector<Placed>> log_;
   std::int64_t end_ = 0;
@@ -150,8 +151,8 @@ class Generator {
 
 }  // namespace
 
-Status generate_history(const std::string& folder, const GeneratorOptions& options) {
-  return Generator(folder, options).run();
+Status generate_history(const std::string& folder, std::uint64_t operations) {
+  return Generator(folder, operations).run();
 }
 
 }  // namespace ordeal::checker
