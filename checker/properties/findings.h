@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstdint>
+#include <initializer_list>
 #include <string>
 #include <vector>
 
@@ -48,6 +49,9 @@ struct Finding {
   std::uint64_t from_ns = 0;        // when it can have gone wrong, if the check knows
   std::uint64_t to_ns = 0;
   std::vector<RecordRef> proof;  // of transactions, groups and pipelines: what the second opinion is shown
+
+  // Adds to the proof. Those that are not valid are passed over when it is looked up.
+  void cite(std::initializer_list<RecordRef> more) { proof.insert(proof.end(), more); }
 };
 
 // Counts everything and keeps the first few of each kind. One instance a thread; merge() joins them.

@@ -75,11 +75,8 @@ class Fused {
                     other == history::kNoValue ? -1 : scope_.journal.audited_at[other],
                     value,
                     other};
-    for (const Txn* each : {first, &txn}) {
-      if (each == nullptr) continue;
-      for (const RecordRef& ref : {each->begin, each->commit, each->end})
-        if (ref.valid()) finding.proof.push_back(ref);
-    }
+    if (first != nullptr) finding.cite({first->begin, first->commit, first->end});
+    finding.cite({txn.begin, txn.commit, txn.end});
     if (one_session) scope_.excuse(txn, finding);
     // A record of an aborted transaction that came late was taken along by the next one.
     if (first == nullptr && left_behind(txn)) finding.because = Cause::protocol_v1;

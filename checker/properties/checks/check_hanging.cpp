@@ -15,9 +15,7 @@ void partition(Scope& scope, std::uint16_t object) {
     Finding finding{
         &kHangingTransaction, settled ? Cause::matrix : Cause::not_settled, object, offset, -1, value};
     finding.proof = {partition.audit_end, scope.journal.stable_ref[object]};
-    if (txn != nullptr)
-      for (const RecordRef& ref : {txn->begin, txn->commit, txn->end})
-        if (ref.valid()) finding.proof.push_back(ref);
+    if (txn != nullptr) finding.cite({txn->begin, txn->commit, txn->end});
     finding.from_ns = txn == nullptr ? 0 : txn->begin_ns;
     finding.to_ns = scope.index.record(partition.audit_end).time_ns;
     scope.findings.add(finding);

@@ -141,12 +141,10 @@ class Checker {
     Finding finding{&kCommittedOffsetRegression, because, object_, answer.committed,
                     fact == nullptr ? -1 : fact->offset};
     finding.proof = {answer.invoke, answer.ok};
-    if (late != register_.left_behind.end())
-      for (const RecordRef& ref : {(*late)->invoke, (*late)->done})
-        if (ref.valid()) finding.proof.push_back(ref);
+    if (late != register_.left_behind.end()) finding.cite({(*late)->invoke, (*late)->done});
     if (fact != nullptr) {
       add_write(finding, fact->write);
-      if (fact->answer != nullptr) finding.proof.insert(finding.proof.end(), {fact->answer->invoke, fact->answer->ok});
+      if (fact->answer != nullptr) finding.cite({fact->answer->invoke, fact->answer->ok});
     }
     // Every write of the answered value, so that it can be seen that they were over.
     std::size_t most = 8;
@@ -160,17 +158,14 @@ class Checker {
   void add_write(Finding& finding, const Write* write) const {
     if (write == nullptr) return;
     const OffsetCommit* commit = write->commit;
-    for (const RecordRef& ref : {commit->invoke, commit->done})
-      if (ref.valid()) finding.proof.push_back(ref);
+    finding.cite({commit->invoke, commit->done});
     if (write->taken != nullptr) {
       const Session& own = scope_.journal.sessions[scope_.journal.txns[commit->txn].session];
-      finding.proof.insert(finding.proof.end(),
-                           {own.init_invoke, own.init_ok, write->taken->init_invoke, write->taken->init_ok});
+      finding.cite({own.init_invoke, own.init_ok, write->taken->init_invoke, write->taken->init_ok});
     }
     if (commit->txn == kNone) return;
     const Txn& txn = scope_.journal.txns[commit->txn];
-    for (const RecordRef& ref : {txn.commit, txn.end})
-      if (ref.valid()) finding.proof.push_back(ref);
+    finding.cite({txn.commit, txn.end});
   }
 
   void zones() {
@@ -217,7 +212,7 @@ class Checker {
       for (const OffsetAnswer* answer : register_.answers)
         if (answer->committed == each.first && answer->stable && trusted(*answer) &&
             (answer->end_ns == each.second->zone_from || answer->invoke_ns == each.second->zone_to) && most-- > 0)
-          finding.proof.insert(finding.proof.end(), {answer->invoke, answer->ok});
+          finding.cite({answer->invoke, answer->ok});
     }
     finding.from_ns = outer.second->zone_from;
     finding.to_ns = outer.second->zone_to;

@@ -24,7 +24,7 @@ void add(Scope& scope, Prop prop, const OffsetCommit& first, const OffsetCommit&
          const OffsetCommit* before = nullptr) {
   Finding finding{prop, Cause::matrix, second.object, second.offset, first.offset};
   finding.proof = {first.invoke, first.done, second.invoke, second.done};
-  if (before != nullptr) finding.proof.insert(finding.proof.end(), {before->invoke, before->done});
+  if (before != nullptr) finding.cite({before->invoke, before->done});
   finding.from_ns = std::min(first.invoke_ns, second.invoke_ns);
   finding.to_ns = std::max(first.end_ns, second.end_ns);
   scope.findings.add(finding);

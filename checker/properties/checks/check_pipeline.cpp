@@ -225,8 +225,7 @@ class Pipeline {
       const OffsetCommit& commit = journal_.commits[at];
       if (commit.object != input.object || commit.offset <= input.offset || commit.state == Sent::fail) continue;
       if (committed) finding.prop = &kCommitWithoutOutput;
-      for (const RecordRef& ref : {commit.invoke, commit.done, txn.commit, txn.end})
-        if (ref.valid()) finding.proof.push_back(ref);
+      finding.cite({commit.invoke, commit.done, txn.commit, txn.end});
       scope_.excuse(txn, finding);
       return;
     }
@@ -244,8 +243,7 @@ class Pipeline {
     excuse(made.output, finding);
     if (committed == -2) finding.because = Cause::no_final_offset;
     if (const std::uint32_t number = journal_.txn_of_value(made.output); number != kNone)
-      for (const RecordRef& ref : {journal_.txns[number].commit, journal_.txns[number].end})
-        if (ref.valid()) finding.proof.push_back(ref);
+      finding.cite({journal_.txns[number].commit, journal_.txns[number].end});
     add(finding);
   }
 

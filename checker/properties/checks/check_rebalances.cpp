@@ -56,11 +56,9 @@ class Rebalances {
     finding.proof = {gain.gain, gain.read};
     if (bounds.latest != nullptr && bounds.latest->commit != nullptr) {
       const OffsetCommit& commit = *bounds.latest->commit;
-      for (const RecordRef& ref : {commit.invoke, commit.done})
-        if (ref.valid()) finding.proof.push_back(ref);
+      finding.cite({commit.invoke, commit.done});
       if (commit.txn != kNone)
-        for (const RecordRef& ref : {scope_.journal.txns[commit.txn].commit, scope_.journal.txns[commit.txn].end})
-          if (ref.valid()) finding.proof.push_back(ref);
+        finding.cite({scope_.journal.txns[commit.txn].commit, scope_.journal.txns[commit.txn].end});
     }
     finding.from_ns = gain.at_ns;
     finding.to_ns = gain.read_ns;

@@ -25,8 +25,7 @@ void Scope::excuse(const Txn& txn, Finding& finding) const {
   if (!late_request_possible(txn)) return;
   finding.because = Cause::protocol_v1;
   const Txn& earlier = journal.txns[txn.late_from];
-  for (const RecordRef& ref : {earlier.commit, earlier.end})
-    if (ref.valid()) finding.proof.push_back(ref);
+  finding.cite({earlier.commit, earlier.end});
 }
 
 bool Scope::settled(std::uint16_t object, const Txn* txn) const {
@@ -149,8 +148,7 @@ void check_txn_parts(Scope& scope) {
                     -1,
                     parts.bad,
                     parts.good};
-    for (const RecordRef& ref : {txn.commit, txn.end})
-      if (ref.valid()) finding.proof.push_back(ref);
+    finding.cite({txn.commit, txn.end});
     if (torn) finding.proof.push_back(scope.index.partitions[scope.index.sends[parts.good].object].audit_end);
     scope.excuse(txn, finding);
     finding.from_ns = txn.begin_ns;
