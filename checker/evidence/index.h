@@ -102,9 +102,9 @@ struct Partition {
     const auto newest = newest_of_key.find(own_keys ? value : history::hot_key(value));
     return newest != newest_of_key.end() && newest->second > offset;
   }
-  std::uint64_t value_at(std::int64_t offset) const {  // kEmptySlot if nobody saw anything there
+  std::uint64_t value_at(std::int64_t offset) const {  // kNoValue if nobody saw anything there
     const std::size_t at = map.find(offset);
-    return at == map.size() ? kEmptySlot : slot[at];
+    return at == map.size() ? history::kNoValue : slot[at] & history::kNoValue;
   }
 };
 

@@ -32,8 +32,7 @@ void partition(Scope& scope, std::uint16_t object) {
       continue;
     told.insert(batch.producer_id);
     any = true;
-    const std::uint64_t packed = partition.value_at(batch.base_offset);
-    const std::uint64_t value = packed == kEmptySlot ? history::kNoValue : packed & history::kNoValue;
+    const std::uint64_t value = partition.value_at(batch.base_offset);
     const std::uint32_t txn = scope.journal.txn_of_value(value);
     tell(batch.base_offset, value, txn == kNone ? nullptr : &scope.journal.txns[txn]);
   }

@@ -14,13 +14,6 @@
 namespace ordeal::checker {
 namespace {
 
-const history::AuditBatch* batch_of(const Partition& partition, std::int64_t offset) {
-  const auto after = std::ranges::upper_bound(partition.batches, offset, {}, &history::AuditBatch::base_offset);
-  if (after == partition.batches.begin()) return nullptr;
-  const history::AuditBatch& batch = *std::prev(after);
-  return offset <= batch.last_offset ? &batch : nullptr;
-}
-
 // Whether the broker that refused was one that must have had `held`. A deposed leader lacks what its successors
 // appended and may say out of order in good faith, so: either nobody had succeeded anybody yet, or the one who refused
 // first led in the batch's epoch or a later one.
@@ -46,8 +39,8 @@ Cause who_copied(const Index& index, std::uint16_t object, std::uint64_t value, 
   const Partition& partition = index.partitions[object];
   if (partition.batches.empty()) return Cause::matrix;  // no raw batches at all: nothing can excuse it
   if (index.sent_once(value)) return Cause::matrix;
-  const history::AuditBatch* a = batch_of(partition, first);
-  const history::AuditBatch* b = batch_of(partition, second);
+  const history::AuditBatch* a = batch_at(partition, first);
+  const history::AuditBatch* b = batch_at(partition, second);
   if (a == nullptr || b == nullptr) return Cause::no_batch_evidence;
   if (a->producer_id < 0 && b->producer_id < 0) return Cause::matrix;
   if (a->producer_id != b->producer_id || a->producer_epoch != b->producer_epoch)

@@ -51,8 +51,7 @@ class Rebalances {
       return doubt.from_ns <= gain.read_ns && gain.at_ns <= doubt.to_ns;
     });
     Finding finding{prop, doubted ? Cause::stale_answer : Cause::matrix, gain.object, offset, other};
-    const std::uint64_t packed = scope_.index.partitions[gain.object].value_at(offset);
-    if (packed != kEmptySlot) finding.value = packed & history::kNoValue;
+    finding.value = scope_.index.partitions[gain.object].value_at(offset);
     finding.proof = {gain.gain, gain.read};
     if (bounds.latest != nullptr && bounds.latest->commit != nullptr) {
       const OffsetCommit& commit = *bounds.latest->commit;

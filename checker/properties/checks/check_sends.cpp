@@ -41,7 +41,12 @@ void place_acks(Index& index, Acks acks, Findings& findings) {
 
 namespace {
 
-Send* sender_at(Index& index, std::size_t object, std::int64_t offset);
+Send* sender_at(Index& index, std::size_t object, std::int64_t offset) {
+  const std::uint64_t value = index.partitions[object].value_at(offset);
+  if (value >= index.sends.size()) return nullptr;
+  Send& send = index.sends[value];
+  return send.object == object && send.state != Sent::never ? &send : nullptr;
+}
 
 // What stands where it was acknowledged was sent by the same client, as a numbered batch, and given up before this.
 bool number_reused(Index& index, const Partition& partition, const Send& send) {
@@ -73,20 +78,10 @@ void check_missing(Index& index, const Partition& partition, std::uint64_t value
 // The record is in the log, but is it where the acknowledgement said?
 void check_moved(const Partition& partition, std::uint64_t value, const Send& send, Findings& findings) {
   if (send.offset < 0 || !partition.decides(send.offset) || partition.superseded(value, send.offset)) return;
-  const std::uint64_t packed = partition.value_at(send.offset);
-  const std::uint64_t there = packed == kEmptySlot ? history::kNoValue : packed & history::kNoValue;
+  const std::uint64_t there = partition.value_at(send.offset);
   if (there == value) return;
   Finding finding{&kInconsistentOffsets, Cause::matrix, send.object, send.offset, -1, value, there};
   findings.add(finding);
-}
-
-Send* sender_at(Index& index, std::size_t object, std::int64_t offset) {
-  const Partition& partition = index.partitions[object];
-  const std::uint64_t packed = partition.value_at(offset);
-  const std::uint64_t value = packed & history::kNoValue;
-  if (packed == kEmptySlot || value >= index.sends.size()) return nullptr;
-  Send& send = index.sends[value];
-  return send.object == object && send.state != Sent::never ? &send : nullptr;
 }
 
 // A broker knows a repeated batch by its first and last sequence. When the client gives up some of a batch (its time is

@@ -24,10 +24,8 @@ void in_log(Scope& scope, std::uint16_t object) {
       known = &batch;
       continue;
     }
-    const std::uint64_t packed = partition.value_at(batch.base_offset);
-    Finding finding{
-        &kZombieWrite, Cause::matrix,    object,
-        batch.base_offset,  known->base_offset, packed == kEmptySlot ? history::kNoValue : packed & history::kNoValue};
+    Finding finding{&kZombieWrite, Cause::matrix, object, batch.base_offset, known->base_offset,
+                    partition.value_at(batch.base_offset)};
     scope.findings.add(finding);
   }
 }
