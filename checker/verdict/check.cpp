@@ -62,7 +62,7 @@ void check_partitions(Scope& scope, const Options& options) {
   std::atomic<std::size_t> next = 0;
   const auto work = [&] {
     for (std::size_t p = next++; p < index.partitions.size(); p = next++) {
-      Scope part{index, scope.journal, scope.settings, scope.evidence, parts[p], scope.verdict};
+      Scope part{index, scope.journal, scope.settings, scope.evidence, parts[p], scope.workers};
       for (const auto check : checks) check(part, static_cast<std::uint16_t>(p));
     }
   };
@@ -128,7 +128,7 @@ Result<Verdict> check(const history::History& history, const Context& given, con
                         : Journal{};
   mark_late(*index, evidence, journal);
   Verdict begun;
-  Scope scope{*index, journal, context.settings, evidence, findings, begun};
+  Scope scope{*index, journal, context.settings, evidence, findings, begun.workers};
   check_partitions(scope, options);
   for (const auto check : checks_of(options, journal, &PropertyKind::check)) check(scope);
   return judge({*index, journal, context, evidence, book, findings, options.properties}, std::move(begun), std::move(notes));

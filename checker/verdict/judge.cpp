@@ -21,11 +21,10 @@ class Judge {
         notes_(std::move(notes)) {}
 
   Verdict judge() {
-    const Counts more = verdict_.counts;
     verdict_.run_id = context_.run_id.empty() ? run_id() : context_.run_id;
     verdict_.promise_set = context_.promise_set;
     verdict_.counts = index_.counts;
-    more_counts(more);
+    more_counts();
     verdict_.counts.partitions = index_.partitions.size();
     verdict_.counts.partitions_drained =
         static_cast<std::uint64_t>(std::ranges::count_if(index_.partitions, &Partition::drained));
@@ -72,20 +71,11 @@ class Judge {
   // A property that had nothing to look at is unknown, whatever it is promised.
   bool nothing_seen(Prop prop) const { return prop->needs != nullptr && findings_.of(prop).looked == 0; }
 
-  void more_counts(const Counts& more) {
+  void more_counts() {
     Counts& counts = verdict_.counts;
     counts.has_txns = journal_.has_txns;
     counts.has_groups = journal_.has_groups;
     counts.has_pipeline = journal_.has_pipeline;
-    counts.txns = more.txns;
-    counts.txns_committed = more.txns_committed;
-    counts.txns_aborted = more.txns_aborted;
-    counts.txns_unknown = more.txns_unknown;
-    counts.unknown_committed = more.unknown_committed;
-    counts.unknown_aborted = more.unknown_aborted;
-    counts.inputs = more.inputs;
-    counts.inputs_done = more.inputs_done;
-    counts.outputs = more.outputs;
     counts.gains = journal_.gains.size();
     counts.offset_answers = journal_.answers.size();
     counts.offset_commits =

@@ -24,7 +24,7 @@ struct Judged {
 // What a workload does not have is not in its table.
 inline bool applies(Prop prop, const Journal& journal) { return prop->needs == nullptr || journal.*prop->needs; }
 
-// `begun` holds what the checks counted themselves; `notes` end up behind the reasons.
+// `begun` holds the shares of a pipeline's workers; `notes` end up behind the reasons.
 Verdict judge(const Judged& of, Verdict begun, std::vector<std::string> notes);
 
 }  // namespace ordeal::checker

@@ -26,7 +26,7 @@ struct Done {                     // one input
 
 class Pipeline {
  public:
-  Pipeline(Scope& scope, Verdict& verdict) : scope_(scope), verdict_(verdict), journal_(scope.journal) {}
+  explicit Pipeline(Scope& scope) : scope_(scope), journal_(scope.journal) {}
 
   void run() {
     sources();
@@ -36,7 +36,7 @@ class Pipeline {
     for (std::size_t p = 0; p < done_.size(); ++p)
       if (source_[p]) partition(static_cast<std::uint16_t>(p));
     commits();
-    for (auto& [key, share] : shares_) verdict_.workers.push_back(share);
+    for (auto& [key, share] : shares_) scope_.workers.push_back(share);
   }
 
  private:
@@ -103,7 +103,7 @@ class Pipeline {
     ++share.attempts;
     Done* done = done_at(made.from);
     const State state = state_of(made.output);
-    if (state == State::there) ++share.outputs, ++verdict_.counts.outputs;
+    if (state == State::there) ++share.outputs, ++scope_.index.counts.outputs;
     if (done == nullptr) return;
     done->attempt = number;
     done->undecided |= state == State::undecided;
@@ -180,7 +180,7 @@ class Pipeline {
       const Fate fate = journal_.fate[object].empty() ? Fate::plain : journal_.fate[object][at];
       if (fate == Fate::aborted || fate == Fate::open) continue;
       const std::int64_t offset = partition.map.offset_at(at);
-      ++verdict_.counts.inputs;
+      ++scope_.index.counts.inputs;
       for (const Prop prop : {&kInputSkipped, &kCommitWithoutOutput, &kOutputWithoutCommit})
         scope_.findings.looked(prop);
       if (scope_.settings.delivery != Delivery::effectively_once) scope_.findings.looked(&kInputProcessedTwice);
@@ -232,7 +232,7 @@ class Pipeline {
   }
 
   void present(const Input& input, const Done& done) {
-    ++verdict_.counts.inputs_done;
+    ++scope_.index.counts.inputs_done;
     if (scope_.settings.delivery != Delivery::exactly_once) return;
     const Made& made = journal_.made[done.first];
     const std::int64_t committed = committed_[input.object];
@@ -281,7 +281,6 @@ class Pipeline {
   }
 
   Scope& scope_;
-  Verdict& verdict_;
   const Journal& journal_;
   std::vector<bool> source_;             // by partition
   std::vector<std::vector<Done>> done_;  // by source partition and slot
@@ -293,6 +292,6 @@ class Pipeline {
 
 }  // namespace
 
-void check_pipeline(Scope& scope) { Pipeline(scope, scope.verdict).run(); }
+void check_pipeline(Scope& scope) { Pipeline(scope).run(); }
 
 }  // namespace ordeal::checker

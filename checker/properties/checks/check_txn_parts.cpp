@@ -127,7 +127,7 @@ void count(const Txn& txn, const Parts& parts, Counts& counts) {
 }  // namespace
 
 void check_txn_parts(Scope& scope) {
-  Counts& counts = scope.verdict.counts;
+  Counts& counts = scope.index.counts;
   for (const Txn& txn : scope.journal.txns) {
     const Parts parts = parts_of(scope, txn);
     count(txn, parts, counts);

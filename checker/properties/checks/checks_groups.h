@@ -12,7 +12,7 @@ struct Scope {
   const Settings& settings;
   const Evidence& evidence;
   Findings& findings;
-  Verdict& verdict;  // for what checks count
+  std::vector<WorkerShare>& workers;  // of a pipeline
 
   // Under transaction version 1 a late request of an earlier transaction of the same epoch may meet this one: what then
   // goes wrong is Kafka's own doing (KAFKA-17754).
