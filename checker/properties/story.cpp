@@ -141,7 +141,7 @@ bool StoryTeller::tell(const Finding& finding, Standing status, const std::strin
   }
   Story story(*this, finding, everything, out);
   finding.prop->tell(story, finding);
-  tell_surroundings(*this, finding, everything, out);
+  story.surroundings();
   if (!promise.empty()) out.story.push_back(promise);
   return true;
 }

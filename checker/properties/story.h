@@ -32,6 +32,8 @@ class Story {
   void ref_lines();  // of the records that the check named
   void batches_at(std::int64_t offset);
   void course();  // of transactions and groups: what was asked and answered in order, and what the markers say
+  // When it happened, and what was going on then: late messages, faults, the cluster's own trace (story_surroundings.cpp).
+  void surroundings();
 
   const Index& index() const { return with_.index; }
   const Ops& operations() const { return everything_; }
@@ -44,6 +46,10 @@ class Story {
  private:
   bool beside_the_point(const Operation& op) const;
   std::string sentence(const Operation& op) const;
+  void window();
+  void late_messages();
+  void faults();
+  void traces();
 
   const StoryTeller& with_;
   const Finding& finding_;
@@ -57,9 +63,5 @@ std::string value_text(std::uint64_t value);
 std::string offset_text(std::int64_t offset);  // "offset 1,234"
 std::string number_text(std::int64_t offset);  // "1,234", or "nothing"
 std::string batch_text(const history::AuditBatch& batch);
-
-// When it happened, and what was going on then: late messages, faults, the cluster's own trace (story_surroundings.cpp).
-void tell_surroundings(const StoryTeller& with, const Finding& finding, const std::vector<Operation>& everything,
-                       Violation& out);
 
 }  // namespace ordeal::checker

@@ -9,112 +9,83 @@ namespace ordeal::checker {
 
 using history::Function;
 
-namespace {
+void Story::surroundings() {
+  window();
+  late_messages();
+  faults();
+  traces();
+}
 
-class Surroundings {
- public:
-  Surroundings(const StoryTeller& with, const Finding& finding, const std::vector<Operation>& everything, Violation& out)
-      : with_(with),
-        finding_(finding),
-        everything_(everything),
-        out_(out),
-        name_(with.index.partitions[finding.object].name) {}
-
-  void tell() {
-    window();
-    late_messages();
-    faults();
-    traces();
+void Story::window() {
+  if (finding_.because == Cause::protocol_v1)
+    line(
+        "transaction version 1: a late request of an earlier transaction of the same epoch can do this on any Kafka "
+        "(KAFKA-17754); version 2 gives each transaction its own epoch");
+  if (finding_.because == Cause::stale_answer && finding_.prop->needs != nullptr)
+    line("a deposed coordinator may have answered from the past, which Kafka allows");
+  out_.from_ns = finding_.from_ns;
+  out_.to_ns = finding_.to_ns;
+  for (const Operation& op : out_.operations) {
+    if (op.function == Function::audit_end || op.function == Function::audit) continue;
+    out_.from_ns = out_.from_ns == 0 ? op.time_ns : std::min(out_.from_ns, op.time_ns);
+    out_.to_ns = std::max(out_.to_ns, op.time_ns);
   }
-
- private:
-  void line(std::string text) { out_.story.push_back(std::move(text)); }
-  std::string at(std::uint64_t t_ns) const { return clock_text(t_ns, with_.index.t0_ns); }
-
-  void window() {
-    if (finding_.because == Cause::protocol_v1)
-      line(
-          "transaction version 1: a late request of an earlier transaction of the same epoch can do this on any Kafka "
-          "(KAFKA-17754); version 2 gives each transaction its own epoch");
-    if (finding_.because == Cause::stale_answer && finding_.prop->needs != nullptr)
-      line("a deposed coordinator may have answered from the past, which Kafka allows");
-    out_.from_ns = finding_.from_ns;
-    out_.to_ns = finding_.to_ns;
-    for (const Operation& op : out_.operations) {
-      if (op.function == Function::audit_end || op.function == Function::audit) continue;
-      out_.from_ns = out_.from_ns == 0 ? op.time_ns : std::min(out_.from_ns, op.time_ns);
-      out_.to_ns = std::max(out_.to_ns, op.time_ns);
-    }
-    if (finding_.prop == &kLostWrite || finding_.prop == &kVanishedRead) {
-      constexpr std::uint64_t kAfter = 10'000'000'000;  // what undid it came after the acknowledgement, and soon
-      std::uint64_t other = with_.index.t1_ns;
-      for (const Operation& op : everything_)
-        if (op.offset == finding_.offset && op.value != finding_.value && op.function == Function::read &&
-            op.where == name_)
-          other = std::min(other, op.time_ns);
-      out_.to_ns = std::max(out_.to_ns, std::min(other, out_.to_ns + kAfter));
-    }
+  if (finding_.prop == &kLostWrite || finding_.prop == &kVanishedRead) {
+    constexpr std::uint64_t kAfter = 10'000'000'000;  // what undid it came after the acknowledgement, and soon
+    std::uint64_t other = with_.index.t1_ns;
+    for (const Operation& op : everything_)
+      if (op.offset == finding_.offset && op.value != finding_.value && op.function == Function::read &&
+          op.where == name_)
+        other = std::min(other, op.time_ns);
+    out_.to_ns = std::max(out_.to_ns, std::min(other, out_.to_ns + kAfter));
   }
+}
 
-  // Which requests that a fault had kept back came in that time, after the client in question had given them up. Files
-  // of a client begin with its host's name.
-  void late_messages() {
-    if (finding_.because != Cause::protocol_v1) return;
-    const auto sender = std::ranges::find(out_.operations, Function::send, &Operation::function);
-    const std::string writer = sender == out_.operations.end() ? "" : sender->writer;
-    constexpr std::size_t kMost = 6;
-    std::size_t told = 0;
-    for (const FaultEvent& event : with_.context.faults) {
-      if (event.event != "fault.message.settled" || event.body.value("fate", "") != "after_close") continue;
-      if (!writer.starts_with(event.body.value("from", "") + "-")) continue;
-      if (event.t_ns < out_.from_ns || event.t_ns > out_.to_ns || ++told > kMost) continue;
-      line(fmt::format("a late {} of {} reached {} at {}, {:.1f} s after it was sent",
-                       event.body.value("api", "request"), event.body.value("from", "a client"),
-                       event.body.value("to", "a broker"), at(event.t_ns), event.body.value("after_ms", 0.0) / 1000));
-    }
+// Which requests that a fault had kept back came in that time, after the client in question had given them up. Files
+// of a client begin with its host's name.
+void Story::late_messages() {
+  if (finding_.because != Cause::protocol_v1) return;
+  const auto sender = std::ranges::find(out_.operations, Function::send, &Operation::function);
+  const std::string writer = sender == out_.operations.end() ? "" : sender->writer;
+  constexpr std::size_t kMost = 6;
+  std::size_t told = 0;
+  for (const FaultEvent& event : with_.context.faults) {
+    if (event.event != "fault.message.settled" || event.body.value("fate", "") != "after_close") continue;
+    if (!writer.starts_with(event.body.value("from", "") + "-")) continue;
+    if (event.t_ns < out_.from_ns || event.t_ns > out_.to_ns || ++told > kMost) continue;
+    line(fmt::format("a late {} of {} reached {} at {}, {:.1f} s after it was sent",
+                     event.body.value("api", "request"), event.body.value("from", "a client"),
+                     event.body.value("to", "a broker"), at(event.t_ns), event.body.value("after_ms", 0.0) / 1000));
   }
+}
 
-  void faults() {
-    std::string active;
-    for (const FaultSpan& fault : with_.evidence.faults()) {
-      if (!fault.overlaps(out_.from_ns, out_.to_ns)) continue;
-      out_.faults.push_back(fault.id);
-      active += (active.empty() ? "" : " · ") + fault_text(fault, with_.index.t0_ns);
-    }
-    line(active.empty() ? "active then: no fault" : "active then: " + active);
+void Story::faults() {
+  std::string active;
+  for (const FaultSpan& fault : with_.evidence.faults()) {
+    if (!fault.overlaps(out_.from_ns, out_.to_ns)) continue;
+    out_.faults.push_back(fault.id);
+    active += (active.empty() ? "" : " · ") + fault_text(fault, with_.index.t0_ns);
   }
+  line(active.empty() ? "active then: no fault" : "active then: " + active);
+}
 
-  void traces() {
-    constexpr std::uint64_t kAround = 500'000'000;
-    constexpr std::size_t kMost = 24;
-    for (const TraceEvent& event : with_.context.traces) {
-      if (out_.trace.size() >= kMost) return;
-      if (event.t_ns + kAround < out_.from_ns || event.t_ns > out_.to_ns + kAround) continue;
-      const bool partition = event.kind.starts_with("partition.") && event.kind != "partition.hw";
-      if (partition && (event.body.value("topic", "") != name_.topic ||
-                        event.body.value("partition", PartitionId{-1}) != name_.partition))
-        continue;
-      const bool role = event.kind.starts_with("broker.") || event.kind.starts_with("controller.");
-      if (!partition && !role) continue;
-      nlohmann::json& shown = out_.trace.emplace_back(event.body);
-      shown["t"] = event.t_ns;
-      shown["n"] = event.node;
-      shown["k"] = event.kind;
-    }
+void Story::traces() {
+  constexpr std::uint64_t kAround = 500'000'000;
+  constexpr std::size_t kMost = 24;
+  for (const TraceEvent& event : with_.context.traces) {
+    if (out_.trace.size() >= kMost) return;
+    if (event.t_ns + kAround < out_.from_ns || event.t_ns > out_.to_ns + kAround) continue;
+    const bool partition = event.kind.starts_with("partition.") && event.kind != "partition.hw";
+    if (partition && (event.body.value("topic", "") != name_.topic ||
+                      event.body.value("partition", PartitionId{-1}) != name_.partition))
+      continue;
+    const bool role = event.kind.starts_with("broker.") || event.kind.starts_with("controller.");
+    if (!partition && !role) continue;
+    nlohmann::json& shown = out_.trace.emplace_back(event.body);
+    shown["t"] = event.t_ns;
+    shown["n"] = event.node;
+    shown["k"] = event.kind;
   }
-
-  const StoryTeller& with_;
-  const Finding& finding_;
-  const std::vector<Operation>& everything_;
-  Violation& out_;
-  const TopicPartition name_;
-};
-
-}  // namespace
-
-void tell_surroundings(const StoryTeller& with, const Finding& finding, const std::vector<Operation>& everything,
-                       Violation& out) {
-  Surroundings(with, finding, everything, out).tell();
 }
 
 }  // namespace ordeal::checker
