@@ -14,19 +14,20 @@ using Json = nlohmann::json;
 
 std::string text_of(const Json& body, const char* key) {
   const auto found = body.find(key);
-  if (found == body.end() || found->is_null()) return {};
-  return found->is_string() ? found->get<std::string>() : found->dump();
+  return found == body.end() || found->is_null() ? std::string() : scalar(*found);
+}
+
+bool is_true(const Json& body, const char* key) {
+  const auto found = body.find(key);
+  return found != body.end() && found->is_boolean() && found->get<bool>();
 }
 
 std::vector<std::string> targets_of(const Json& body) {
   std::vector<std::string> out;
   const auto found = body.find("targets");
   if (found == body.end()) return out;
-  if (found->is_array()) {
-    for (const Json& target : *found) out.push_back(target.is_string() ? target.get<std::string>() : target.dump());
-  } else {
-    out.push_back(found->is_string() ? found->get<std::string>() : found->dump());
-  }
+  if (!found->is_array()) return {scalar(*found)};
+  for (const Json& target : *found) out.push_back(scalar(target));
   return out;
 }
 
@@ -44,15 +45,12 @@ void apply(const FaultEvent& event, FaultSpan& span) {
   if (const std::string resolved = text_of(event.body, "resolved"); !resolved.empty()) span.resolved = resolved;
   if (event.event == "fault.begin") {
     span.begin_ns = event.t_ns;
-    const auto verified = event.body.find("verified");
-    span.verified = verified != event.body.end() && verified->is_boolean() && verified->get<bool>();
+    span.verified = is_true(event.body, "verified");
     span.status = span.verified ? "acted" : "failed";
     span.took_hold = span.verified;
   } else if (event.event == "fault.missed") {
-    const auto superseded = event.body.find("superseded");
-    span.status = superseded != event.body.end() && *superseded == true ? "superseded" : "missed";
-    const auto acted = event.body.find("acted");
-    if (acted != event.body.end() && acted->is_boolean() && acted->get<bool>() && !span.took_hold) {
+    span.status = is_true(event.body, "superseded") ? "superseded" : "missed";
+    if (is_true(event.body, "acted") && !span.took_hold) {
       span.took_hold = true;
       span.begin_ns = event.t_ns;
     }
@@ -66,6 +64,8 @@ void apply(const FaultEvent& event, FaultSpan& span) {
 }
 
 }  // namespace
+
+std::string scalar(const Json& value) { return value.is_string() ? value.get<std::string>() : value.dump(); }
 
 std::set<std::int32_t> parse_nodes(const std::string& list) {
   std::set<std::int32_t> out;

@@ -58,6 +58,7 @@ struct PartitionStory {
 };
 std::map<TopicPartition, PartitionStory> partition_stories(const std::vector<TraceEvent>& traces);
 
+std::string scalar(const nlohmann::json& value);              // a string without its quotes, anything else as JSON
 std::set<std::int32_t> parse_nodes(const std::string& list);  // "1,2,3"
 std::int32_t node_named(const std::string& target);           // "n2", "2", "node-2", "10.77.0.12" -> 2; -1 if none
 

@@ -54,6 +54,7 @@ class JournalBuilder {
       case Function::read:
         return first_read(r, ref);
       case Function::assign:
+      case Function::lose:
         open_gains_.erase({r.process, object(r)});
         return;
       case Function::txn_init:
@@ -76,9 +77,6 @@ class JournalBuilder {
         return;
       case Function::gain:
         return gain(r, ref);
-      case Function::lose:
-        open_gains_.erase({r.process, object(r)});
-        return;
       case Function::made_of:
         journal_.has_pipeline = true;
         journal_.made.push_back({r.value(), {object(r), r.offset}, ref});

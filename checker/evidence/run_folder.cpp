@@ -28,8 +28,6 @@ Result<std::string> slurp(const std::string& path) {
   return std::move(text).str();
 }
 
-std::string scalar(const Json& value) { return value.is_string() ? value.get<std::string>() : value.dump(); }
-
 // `effective` is flat, or grouped one level deep.
 Status read_settings(const Json& effective, Settings& into) {
   for (const auto& [key, value] : effective.items()) {

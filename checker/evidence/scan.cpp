@@ -65,11 +65,6 @@ class Scanner {
         return poll(r);
       case Function::list_end:
         return list_end(r, ref);
-      case Function::assign: {
-        Position& position = at(r);
-        position = {r.offset - 1, r.offset >= 0, false, 0, ref};
-        return;
-      }
       case Function::audit_start: {
         Partition& p = partition(r);
         p.log_start = std::max<std::int64_t>(r.offset, 0);
@@ -83,6 +78,7 @@ class Scanner {
         p.audit_end = ref;
         return;
       }
+      case Function::assign:
       case Function::gain:  // what it reads next depends on what the group has committed
         at(r) = {r.offset - 1, r.offset >= 0, false, 0, ref};
         return;

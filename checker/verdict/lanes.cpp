@@ -160,7 +160,7 @@ Json partition_lanes(const Context& context, std::uint64_t t0, std::uint64_t t1)
     if (newer) lane.leader = event->node;
     lane.epoch = epoch;
     const auto isr = body.find("isr");
-    if (isr != body.end()) lane.isr = parse_nodes(isr->is_string() ? isr->get<std::string>() : isr->dump());
+    if (isr != body.end()) lane.isr = parse_nodes(scalar(*isr));
   }
   Json out = Json::array();
   for (auto& [name, lane] : lanes) {

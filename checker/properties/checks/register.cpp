@@ -92,7 +92,6 @@ Registers registers_of(const Scope& scope) {
     const OffsetCommit& commit = scope.journal.commits[at];
     if (commit.group == kNone) continue;
     Register& reg = all[{commit.group, commit.object}];
-    reg.complete = reg.complete && scope.journal.closed[commit.file];
     if (commit.txn != kNone) {
       add_staged(scope, at, reg);
     } else {
@@ -107,7 +106,7 @@ Registers registers_of(const Scope& scope) {
   for (auto& [key, reg] : all) {
     sort_stably(reg.writes, &Write::invoke_ns);
     doubt_overtaken(reg.writes);
-    reg.complete = reg.complete && !any_open;
+    reg.complete = !any_open;
   }
   return all;
 }
