@@ -15,12 +15,6 @@ Result<Model> parse_model(std::string_view name) {
   return fail(Errc::invalid_argument, fmt::format("'{}' is no model of transactions: list-append or kafka", name));
 }
 
-Outcome outcome_of(const Operation& operation) {
-  return operation.outcome == formats::Outcome::ok     ? Outcome::ok
-         : operation.outcome == formats::Outcome::fail ? Outcome::fail
-                                                       : Outcome::info;
-}
-
 std::int64_t element_of(Builder& builder, const Value& value) {
   return value.number() != nullptr ? *value.number() : builder.element(formats::to_edn(value));
 }
@@ -53,7 +47,7 @@ class Importer {
     for (const Operation& operation : history_.operations) {
       const bool ok = operation.outcome == formats::Outcome::ok;
       times_.emplace_back(operation.invoke_ns, operation.ret_ns);
-      builder_.begin(operation.process, operation.invoke, operation.ret, outcome_of(operation));
+      builder_.begin(operation.process, operation.invoke, operation.ret, operation.outcome);
       // What failed or never ended says in its invocation what it wanted.
       const Status taken = take(ok ? operation.result : operation.argument, ok);
       if (!taken) return fail(taken.error().at(fmt::format("{}:{}", history_.name, operation.line)));

@@ -42,7 +42,7 @@ class LogImporter {
     if (!seeks && f != "send" && f != "poll" && f != "txn" && !f.empty()) return {};
     if (seeks && operation.outcome == formats::Outcome::fail) return {};
     Process& process = processes_[operation.process];
-    ToldOperation told{.outcome = outcome_of(operation),
+    ToldOperation told{.outcome = operation.outcome,
                        .rebalanced = operation.moved,
                        .happened = operation.outcome == formats::Outcome::ok,
                        .process = operation.process,

@@ -6,7 +6,6 @@
 
 namespace ordeal::cycles {
 
-Outcome outcome_of(const formats::Operation& operation);
 std::int64_t element_of(Builder& builder, const formats::Value& value);
 std::uint32_t key_of(Builder& builder, const formats::Value& value);
 

@@ -11,14 +11,16 @@
 #include <unordered_map>
 #include <vector>
 
+#include "checker/formats/history.h"
+
 namespace ordeal::cycles {
 
 inline constexpr std::uint32_t kNone = 0xFFFFFFFF;
-inline constexpr std::uint64_t kNever = UINT64_MAX;  // the return of what never returned
+using formats::kNever;  // the return of what never returned
 
 enum class Model : std::uint8_t { list_append, log };
 // info: nobody knows. It counts as committed, all of it, once a valid reader saw any of it.
-enum class Outcome : std::uint8_t { ok, fail, info };
+using formats::Outcome;
 
 enum class Did : std::uint8_t {
   append,   // installed version `at`; kUnplaced: nobody read it, so it came after all that were read, or it is lost
