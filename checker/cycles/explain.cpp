@@ -186,13 +186,11 @@ std::string deed(const Transactions& txns, std::uint32_t m) {
 
 }  // namespace
 
-Proof prove(const Order& order, const Step& step) { return Prover(order, step).run(); }
-
 Witness explain(const Order& order, const Cycle& cycle) {
   Witness out;
   for (const Step& step : cycle.steps) {
     out.txns.push_back(order.txn(step.from));
-    out.edges.push_back(prove(order, step));
+    out.edges.push_back(Prover(order, step).run());
     out.text.push_back(out.edges.back().sentence);
   }
   for (const Proof& edge : out.edges)

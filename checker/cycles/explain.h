@@ -23,7 +23,6 @@ struct Witness {
 
 const char* relation_name(Relation relation);  // "ww", "realtime"
 std::string txn_name(std::uint32_t txn);       // "T7": the seventh of the history
-Proof prove(const Order& order, const Step& step);
 Witness explain(const Order& order, const Cycle& cycle);
 // "T7 (process 3, ok): read 5 = [1 2], append 3 to 8"; of a long one what these edges cite.
 std::string describe(const Transactions& txns, std::uint32_t txn, const std::vector<Proof>& edges);

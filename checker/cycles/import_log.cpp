@@ -27,7 +27,6 @@ class LogImporter {
         return fail(taken.error().at(fmt::format("{}:{}", history_.name, operation.line)));
     find_happened();
     for (std::uint32_t i = 0; i < told_.operations.size(); ++i) hand_on(i);
-    told_.keys = keys_;
     auto built = std::move(builder_).finish();
     if (!built) return fail(built.error().at(history_.name));
     built->times = std::move(times_);
@@ -128,7 +127,7 @@ class LogImporter {
   void add(const ToldDeed& deed) { told_.deeds.push_back(deed); }
   std::uint32_t key_named(const Value& name) {
     const std::uint32_t key = key_of(builder_, name);
-    keys_ = std::max(keys_, key + 1);
+    told_.keys = std::max(told_.keys, key + 1);
     return key;
   }
 
@@ -177,7 +176,6 @@ class LogImporter {
   Builder builder_{Model::log};
   ToldLog told_;
   std::map<std::int64_t, Process> processes_;
-  std::uint32_t keys_ = 0;
   std::vector<std::pair<std::int64_t, std::int64_t>> times_;
 };
 

@@ -9,14 +9,10 @@
 
 namespace ordeal::cycles {
 
-const char* class_name(Class kind) {
-  constexpr std::array kNames{"G0", "G1c", "G-single", "G-nonadjacent", "G2-item"};
-  return kNames[static_cast<std::size_t>(kind)];
-}
-
 std::string anomaly_name(Class kind, Level level) {
+  constexpr std::array kNames{"G0", "G1c", "G-single", "G-nonadjacent", "G2-item"};
   constexpr std::array kSuffix{"", "-process", "-realtime"};
-  return std::string(class_name(kind)) + kSuffix[static_cast<std::size_t>(level)];
+  return std::string(kNames[static_cast<std::size_t>(kind)]) + kSuffix[static_cast<std::size_t>(level)];
 }
 
 std::pair<Class, Level> classify(const std::vector<Step>& steps) {
@@ -179,16 +175,11 @@ class Search {
   }
 
  private:
-  struct Found {
-    Class kind;
-    Level level;
-    std::uint32_t node;
-  };
-
   bool always(Class kind) const { return level_ == Level::plain && kind <= Class::g_single; }
   bool graver(Class kind, std::uint32_t component) const {
-    return std::ranges::any_of(
-        found_, [&](const Found& f) { return f.kind <= kind && f.level <= level_ && whole_.of[f.node] == component; });
+    return std::ranges::any_of(cycles_, [&](const Cycle& cycle) {
+      return cycle.kind <= kind && cycle.level <= level_ && whole_.of[cycle.steps.front().from - low_] == component;
+    });
   }
 
   void look(Class kind) {
@@ -253,10 +244,7 @@ class Search {
         best = std::move(cycle);
         limit = static_cast<std::uint32_t>(best.size()) - 1;
       }
-      if (!best.empty()) {
-        found_.push_back({kind, level_, best.front().from - low_});
-        cycles_.push_back({kind, level_, std::move(best)});
-      }
+      if (!best.empty()) cycles_.push_back({kind, level_, std::move(best)});
       begin = end;
     }
   }
@@ -289,7 +277,6 @@ class Search {
   std::uint32_t low_;
   Level level_ = Level::plain;
   Components whole_;
-  std::vector<Found> found_;
   std::vector<Cycle> cycles_;
 };
 

@@ -16,7 +16,6 @@ namespace ordeal::cycles {
 enum class Class : std::uint8_t { g0, g1c, g_single, g_nonadjacent, g2_item };
 enum class Level : std::uint8_t { plain, process, realtime };
 inline constexpr std::uint8_t kClasses = 5, kLevels = 3;
-const char* class_name(Class kind);
 std::string anomaly_name(Class kind, Level level);  // "G-single-realtime"
 
 struct Step {
