@@ -11,6 +11,7 @@ namespace ordeal::meta {
 namespace {
 
 using namespace raft;
+using RaftBody = decltype(raft::Message::body);
 
 struct Encoder {
   RaftMessage& out;
@@ -85,7 +86,7 @@ struct Encoder {
   }
 };
 
-std::optional<AppendRequest> decode_append(const RaftAppendRequest& from) {
+std::optional<RaftBody> decode_append(const RaftAppendRequest& from) {
   AppendRequest to;
   to.prev_index = from.prev_index();
   to.prev_term = from.prev_term();
@@ -101,7 +102,7 @@ std::optional<AppendRequest> decode_append(const RaftAppendRequest& from) {
   return to;
 }
 
-std::optional<SnapshotChunk> decode_chunk(const RaftSnapshotChunk& from) {
+std::optional<RaftBody> decode_chunk(const RaftSnapshotChunk& from) {
   SnapshotChunk to;
   to.base = {from.index(), from.snapshot_term(), from.hash(), {}};
   to.offset = from.offset();
@@ -114,9 +115,43 @@ std::optional<SnapshotChunk> decode_chunk(const RaftSnapshotChunk& from) {
   return to;
 }
 
-std::optional<Join> decode_join(const RaftJoin& from) {
+std::optional<RaftBody> decode_join(const RaftJoin& from) {
   if (from.port() == 0 || from.port() > 65535 || from.last_index() < 0) return std::nullopt;
   return Join{{from.host(), static_cast<std::uint16_t>(from.port())}, from.last_index()};
+}
+
+std::optional<RaftBody> decode_body(const RaftMessage& from) {
+  switch (from.body_case()) {
+    case RaftMessage::kVoteRequest: {
+      const auto& body = from.vote_request();
+      return VoteRequest{body.pre(), body.last_index(), body.last_term(), body.transfer()};
+    }
+    case RaftMessage::kVoteResponse:
+      return VoteResponse{from.vote_response().pre(), from.vote_response().granted()};
+    case RaftMessage::kAppendRequest:
+      return decode_append(from.append_request());
+    case RaftMessage::kAppendResponse: {
+      const auto& body = from.append_response();
+      return AppendResponse{body.ok(),         body.match_index(), body.rejected_prev(),
+                            body.hint_index(), body.hint_term(),   body.blank()};
+    }
+    case RaftMessage::kSnapshotChunk:
+      return decode_chunk(from.snapshot_chunk());
+    case RaftMessage::kSnapshotResponse:
+      return SnapshotResponse{from.snapshot_response().match_index(), from.snapshot_response().blank()};
+    case RaftMessage::kJoin:
+      return decode_join(from.join());
+    case RaftMessage::kJoinResponse: {
+      auto voters = decode_voters(from.join_response().voters());
+      if (!voters) return std::nullopt;
+      return JoinResponse{std::move(*voters)};
+    }
+    case RaftMessage::kTimeoutNow:
+      return TimeoutNow{};
+    case RaftMessage::BODY_NOT_SET:
+      break;
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -130,60 +165,9 @@ void encode_raft(const raft::Message& message, Envelope& envelope) {
 }
 
 std::optional<raft::Message> decode_raft(const Envelope& envelope) {
-  const RaftMessage& from = envelope.raft();
-  raft::Message to;
-  to.from = envelope.from();
-  to.to = envelope.to();
-  to.term = from.term();
-  switch (from.body_case()) {
-    case RaftMessage::kVoteRequest: {
-      const auto& body = from.vote_request();
-      to.body = VoteRequest{body.pre(), body.last_index(), body.last_term(), body.transfer()};
-      return to;
-    }
-    case RaftMessage::kVoteResponse:
-      to.body = VoteResponse{from.vote_response().pre(), from.vote_response().granted()};
-      return to;
-    case RaftMessage::kAppendRequest: {
-      auto body = decode_append(from.append_request());
-      if (!body) return std::nullopt;
-      to.body = std::move(*body);
-      return to;
-    }
-    case RaftMessage::kAppendResponse: {
-      const auto& body = from.append_response();
-      to.body = AppendResponse{body.ok(),         body.match_index(), body.rejected_prev(),
-                               body.hint_index(), body.hint_term(),   body.blank()};
-      return to;
-    }
-    case RaftMessage::kSnapshotChunk: {
-      auto body = decode_chunk(from.snapshot_chunk());
-      if (!body) return std::nullopt;
-      to.body = std::move(*body);
-      return to;
-    }
-    case RaftMessage::kSnapshotResponse:
-      to.body = SnapshotResponse{from.snapshot_response().match_index(), from.snapshot_response().blank()};
-      return to;
-    case RaftMessage::kJoin: {
-      auto body = decode_join(from.join());
-      if (!body) return std::nullopt;
-      to.body = std::move(*body);
-      return to;
-    }
-    case RaftMessage::kJoinResponse: {
-      auto voters = decode_voters(from.join_response().voters());
-      if (!voters) return std::nullopt;
-      to.body = JoinResponse{std::move(*voters)};
-      return to;
-    }
-    case RaftMessage::kTimeoutNow:
-      to.body = TimeoutNow{};
-      return to;
-    case RaftMessage::BODY_NOT_SET:
-      break;
-  }
-  return std::nullopt;
+  std::optional<RaftBody> body = decode_body(envelope.raft());
+  if (!body) return std::nullopt;
+  return raft::Message{envelope.from(), envelope.to(), envelope.raft().term(), std::move(*body)};
 }
 
 const char* api_name(const ControllerRequest& request) {
