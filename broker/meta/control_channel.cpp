@@ -8,6 +8,13 @@
 
 namespace ordeal::meta {
 
+void ChannelConfig::address(Envelope& envelope, NodeId to, std::uint64_t correlation) const {
+  envelope.set_from(self);
+  envelope.set_to(to);
+  envelope.set_cluster_id(cluster_id);
+  envelope.set_correlation(correlation);
+}
+
 // ---- one connection ----
 
 bool FramedStream::send(std::string frame) {
@@ -74,16 +81,9 @@ void PeerChannel::stop() {
   fail_pending({Errc::closed, "the node is stopping"});
 }
 
-void PeerChannel::address(Envelope& envelope, std::uint64_t correlation) const {
-  envelope.set_from(config_.self);
-  envelope.set_to(peer_);
-  envelope.set_cluster_id(config_.cluster_id);
-  envelope.set_correlation(correlation);
-}
-
 void PeerChannel::send_raft(Envelope envelope) {
   if (!connected()) return;
-  address(envelope, 0);
+  config_.address(envelope, peer_, 0);
   (void)stream_->send(encode_frame(envelope));
 }
 
@@ -91,7 +91,7 @@ env::Task<Result<ControllerResponse>> PeerChannel::call(ControllerRequest reques
   if (!connected()) co_return fail(Errc::unreachable, fmt::format("node {} is not connected", peer_));
   const std::uint64_t correlation = next_correlation_++;
   Envelope envelope;
-  address(envelope, correlation);
+  config_.address(envelope, peer_, correlation);
   envelope.set_api(api_name(request));
   *envelope.mutable_request() = std::move(request);
   if (!fits_frame(envelope)) co_return too_large(envelope.ByteSizeLong());
@@ -151,7 +151,7 @@ env::Task<> PeerChannel::ping_loop(std::shared_ptr<FramedStream> stream) {
       co_return;
     }
     Envelope ping;
-    address(ping, 0);
+    config_.address(ping, peer_, 0);
     ping.set_api("ping");
     (void)stream->send(encode_frame(ping));
     const bool go_on = co_await gate_.sleep_for(config_.ping_interval);

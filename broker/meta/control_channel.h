@@ -26,6 +26,8 @@ struct ChannelConfig {
   Duration ping_interval = 250ms;
   Duration silence_max = 1000ms;  // of an outgoing connection, then it is replaced
   Duration idle_max = 5000ms;     // of an incoming one, then it is closed
+
+  void address(Envelope& envelope, NodeId to, std::uint64_t correlation) const;
 };
 
 // One connection: a bounded queue and a task that writes it; reading is the owner's.
@@ -91,7 +93,6 @@ class PeerChannel {
   env::Task<> run();
   env::Task<> ping_loop(std::shared_ptr<FramedStream> stream);
   env::Task<Error> read_loop(std::shared_ptr<FramedStream> stream);
-  void address(Envelope& envelope, std::uint64_t correlation) const;
 
   env::Env& env_;
   env::Gate& gate_;

@@ -83,9 +83,7 @@ env::Task<> ControlServer::serve(std::shared_ptr<FramedStream> stream) {
     } else if (envelope->api() == "ping") {
       Envelope pong;
       pong.set_api("pong");
-      pong.set_from(config_.self);
-      pong.set_to(envelope->from());
-      pong.set_cluster_id(config_.cluster_id);
+      config_.address(pong, envelope->from(), 0);
       (void)stream->send(encode_frame(pong));
     }
   }
@@ -96,10 +94,7 @@ env::Task<> ControlServer::answer(std::shared_ptr<FramedStream> stream, NodeId f
   Envelope envelope;
   envelope.set_api(api_name(request));
   ControllerResponse response = co_await events_.on_request(from, std::move(request));
-  envelope.set_from(config_.self);
-  envelope.set_to(from);
-  envelope.set_cluster_id(config_.cluster_id);
-  envelope.set_correlation(correlation);
+  config_.address(envelope, from, correlation);
   *envelope.mutable_response() = std::move(response);
   if (!fits_frame(envelope)) *envelope.mutable_response() = too_large(envelope.ByteSizeLong());
   (void)stream->send(encode_frame(envelope));
