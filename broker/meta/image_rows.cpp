@@ -29,11 +29,15 @@ std::vector<ListenerEndpoint> listeners_from(const google::protobuf::RepeatedPtr
 namespace rows {
 namespace {
 
-template <class Int>
-std::string be(Int number) {
-  std::string bytes(sizeof number, '\0');
-  store_be(reinterpret_cast<std::uint8_t*>(bytes.data()), number);
-  return bytes;
+// Of a StoredTopic or a StoredResource.
+template <class Stored>
+std::string with_configs(Stored stored, const std::map<std::string, std::string, std::less<>>& configs) {
+  for (const auto& [name, value] : configs) {
+    StoredTopicConfig* config = stored.add_configs();
+    config->set_name(name);
+    config->set_value(value);
+  }
+  return stored.SerializeAsString();
 }
 
 template <class From>
@@ -69,12 +73,7 @@ std::string broker_value(const BrokerImage& broker) {
 std::string topic_value(const TopicImage& topic) {
   StoredTopic stored;
   stored.set_name(topic.name);
-  for (const auto& [name, value] : topic.configs) {
-    StoredTopicConfig* config = stored.add_configs();
-    config->set_name(name);
-    config->set_value(value);
-  }
-  return stored.SerializeAsString();
+  return with_configs(std::move(stored), topic.configs);
 }
 
 std::string partition_value(const Uuid& topic, PartitionId number, const PartitionImage& partition) {
@@ -93,13 +92,7 @@ std::string partition_value(const Uuid& topic, PartitionId number, const Partiti
 }
 
 std::string resource_value(const std::map<std::string, std::string, std::less<>>& configs) {
-  StoredResource stored;
-  for (const auto& [name, value] : configs) {
-    StoredTopicConfig* config = stored.add_configs();
-    config->set_name(name);
-    config->set_value(value);
-  }
-  return stored.SerializeAsString();
+  return with_configs(StoredResource(), configs);
 }
 
 std::string feature_value(std::int32_t level) { return be(level); }

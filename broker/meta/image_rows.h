@@ -3,9 +3,18 @@
 
 #include <string>
 
+#include "broker/base/bytes.h"
 #include "broker/meta/image_builder.h"
 
 namespace ordeal::meta::rows {
+
+// A number as the store has it in keys and values: big-endian.
+template <class Int>
+std::string be(Int number) {
+  std::string bytes(sizeof number, '\0');
+  store_be(reinterpret_cast<std::uint8_t*>(bytes.data()), number);
+  return bytes;
+}
 
 std::string broker_key(NodeId id);
 std::string topic_key(const Uuid& id);

@@ -5,9 +5,12 @@
 
 #include "broker/base/bytes.h"
 #include "broker/base/check.h"
+#include "broker/meta/image_rows.h"
 
 namespace ordeal::meta {
 namespace {
+
+using rows::be;
 
 constexpr std::string_view kHardState = "rh";
 constexpr std::string_view kBase = "rb";
@@ -19,42 +22,24 @@ constexpr std::size_t kHardStateSize = 13;
 constexpr std::size_t kBaseHeader = 24;
 
 template <class Int>
-void append_be(std::string& bytes, Int number) {
-  bytes.resize(bytes.size() + sizeof number);
-  store_be(reinterpret_cast<std::uint8_t*>(bytes.data() + bytes.size() - sizeof number), number);
-}
-
-template <class Int>
 Int read_be(std::string_view bytes, std::size_t at) {
   return load_be<Int>(as_bytes(bytes).data() + at);
 }
 
-std::string log_key(raft::Index index) {
-  std::string key(kLog);
-  append_be(key, index);
-  return key;
-}
+std::string log_key(raft::Index index) { return std::string(kLog) + be(index); }
 
-std::string pair_value(std::int64_t first, std::int64_t second) {
-  std::string value;
-  append_be(value, first);
-  append_be(value, second);
-  return value;
+std::string applied_value(const ClusterImage& image) { return be(image.offset()) + be(image.digest()); }
+
+std::string hard_state_value(const raft::HardState& state) {
+  return be(state.term) + be(state.vote) + be(static_cast<std::uint8_t>(state.blank));
 }
 
 std::string entry_value(const raft::Entry& entry) {
-  std::string value;
-  append_be(value, entry.term);
-  append_be(value, static_cast<std::int32_t>(entry.kind));
-  return value + entry.data;
+  return be(entry.term) + be(static_cast<std::int32_t>(entry.kind)) + entry.data;
 }
 
 std::string base_value(const raft::LogBase& base) {
-  std::string value;
-  append_be(value, base.index);
-  append_be(value, base.term);
-  append_be(value, base.hash);
-  return value + raft::encode_voters(base.voters);
+  return be(base.index) + be(base.term) + be(base.hash) + raft::encode_voters(base.voters);
 }
 
 std::unexpected<Error> damaged(std::string_view what) {
@@ -153,16 +138,10 @@ kv::WriteBatch persist_batch(const raft::Effects& effects, const ImagePtr& insta
     batch.remove_range(std::string(kLog), std::string(kLogEnd));
     batch.remove_range(std::string(kImagePrefix), std::string(kImageEnd));
     for (auto& [key, value] : ImageBuilder::to_rows(*installed)) batch.put(key, value);
-    batch.put(std::string(kApplied), pair_value(installed->offset(), static_cast<std::int64_t>(installed->digest())));
+    batch.put(std::string(kApplied), applied_value(*installed));
     batch.put(std::string(kBase), base_value(effects.install->base));
   }
-  if (effects.hard_state) {
-    std::string value;
-    append_be(value, effects.hard_state->term);
-    append_be(value, effects.hard_state->vote);
-    append_be(value, static_cast<std::uint8_t>(effects.hard_state->blank));
-    batch.put(std::string(kHardState), std::move(value));
-  }
+  if (effects.hard_state) batch.put(std::string(kHardState), hard_state_value(*effects.hard_state));
   if (effects.truncate_from) batch.remove_range(log_key(*effects.truncate_from), std::string(kLogEnd));
   for (const raft::Entry& entry : effects.append) batch.put(log_key(entry.index), entry_value(entry));
   return batch;
@@ -177,7 +156,7 @@ kv::WriteBatch apply_batch(const RowChanges& changes, const ClusterImage& image)
       batch.remove(key);
     }
   }
-  batch.put(std::string(kApplied), pair_value(image.offset(), static_cast<std::int64_t>(image.digest())));
+  batch.put(std::string(kApplied), applied_value(image));
   return batch;
 }
 
