@@ -17,25 +17,17 @@
 
 #include "broker/base/random.h"
 #include "broker/meta/control.pb.h"
+#include "broker/meta/controller_settings.h"
 #include "broker/meta/image_builder.h"
 #include "broker/meta/suspicion.h"
 #include "broker/mutation/mutation.h"
 
 namespace ordeal::meta {
 
-struct ControllerConfig {
+struct ControllerConfig : ControllerSettings {
   NodeId self = kNoNode;
   Uuid self_incarnation;  // an earlier incarnation of this very node cannot be alive
   std::string cluster_id;
-  Duration session_timeout = 1500ms;
-  Duration lost_connection_grace = 300ms;
-  Duration suspicion_timeout = 400ms;  // zero: leaderships move only when a session is over
-  std::int32_t num_partitions = 1;
-  std::int32_t default_replication_factor = 1;
-  std::int32_t min_insync_replicas = 1;
-  bool unclean_leader_election = false;
-  bool auto_leader_rebalance = true;
-  Duration leader_rebalance_interval = 300s;
 };
 
 struct Decision {

@@ -14,6 +14,7 @@
 #include "broker/env/env.h"
 #include "broker/env/sync.h"
 #include "broker/kv/kv_store.h"
+#include "broker/meta/controller_settings.h"
 #include "broker/meta/image.h"
 #include "broker/meta/raft_types.h"
 #include "broker/mutation/mutation.h"
@@ -25,7 +26,7 @@ class ControllerResponse;  // control.proto
 
 // Plain values; the defaults are the product's. They are shorter than Kafka's (election 1 s, fetch timeout 2 s,
 // heartbeat 2 s, session 9 s), so that the first write is acknowledged again within a second of a leader's death.
-struct NodeConfig {
+struct NodeConfig : ControllerSettings {
   NodeId id = kNoNode;     // node.id
   std::string cluster_id;  // cluster.id: messages of another cluster are refused
   // controller.quorum.voters: what a cluster begins with; later its log says. A node outside follows as an observer.
@@ -43,23 +44,9 @@ struct NodeConfig {
   Duration raft_heartbeat = 80ms;     // the leader's, when it has nothing else to say
   Duration quorum_timeout = 600ms;    // controller.quorum.fetch.timeout.ms: a leader no majority answers resigns
   Duration broker_heartbeat = 200ms;  // broker.heartbeat.interval.ms
-  Duration session_timeout = 1500ms;  // broker.session.timeout.ms: a silent broker is fenced
-  // A reset connection is a hint of death, never proof: such a broker has this long to be heard of before it is
-  // fenced (fencing a live broker is always safe, only slow).
-  Duration lost_connection_grace = 300ms;
-  // ordeal.broker.suspicion.timeout.ms: a broker of which nothing was heard for this long is relieved of what others can
-  // do; zero: only the end of its session moves anything. Every node answers the leader's `raft_heartbeat`.
-  Duration suspicion_timeout = 400ms;
   Duration connect_timeout = 500ms;
   Duration reconnect_backoff_max = 200ms;
-
-  std::int32_t num_partitions = 1;              // num.partitions
-  std::int32_t default_replication_factor = 1;  // default.replication.factor
-  std::int32_t min_insync_replicas = 1;         // min.insync.replicas, unless the topic says otherwise
-  bool unclean_leader_election = false;         // unclean.leader.election.enable, unless the topic says otherwise
-  bool auto_leader_rebalance = true;            // auto.leader.rebalance.enable
-  Duration leader_rebalance_interval = 300s;    // leader.imbalance.check.interval.seconds
-  std::int64_t raft_entries_max = 4096;         // the log is compacted beyond this many applied entries
+  std::int64_t raft_entries_max = 4096;  // the log is compacted beyond this many applied entries
 
   // Called once when the store fails or its content does not check: the node must not go on. The default aborts.
   std::function<void(const Error&)> on_fatal;

@@ -40,19 +40,8 @@ env::Task<ControllerResponse> Node::Impl::on_request(NodeId, ControllerRequest r
 // Once the entry that opened the term is applied, so is everything committed before it.
 void Node::Impl::activate_controller() {
   if (controller_ || !leads() || image_->offset() < raft_->term_start()) return;
-  ControllerConfig config;
-  config.self = config_.id;
-  config.self_incarnation = config_.incarnation;
-  config.cluster_id = config_.cluster_id;
-  config.session_timeout = config_.session_timeout;
-  config.lost_connection_grace = config_.lost_connection_grace;
-  config.suspicion_timeout = config_.suspicion_timeout;
-  config.num_partitions = config_.num_partitions;
-  config.default_replication_factor = config_.default_replication_factor;
-  config.min_insync_replicas = config_.min_insync_replicas;
-  config.unclean_leader_election = config_.unclean_leader_election;
-  config.auto_leader_rebalance = config_.auto_leader_rebalance;
-  config.leader_rebalance_interval = config_.leader_rebalance_interval;
+  const ControllerSettings& settings = config_;
+  ControllerConfig config{settings, config_.id, config_.incarnation, config_.cluster_id};
   const Instant now = env_.scheduler.now();
   controller_.emplace(std::move(config), *image_, Random(env_.random.next()), now, switches_);
   controller_term_ = raft_->term();
