@@ -70,6 +70,9 @@ void Raft::push(Entry entry) {
 }
 
 void Raft::cut(Index from) {
+  effects_.truncate_to = std::max(effects_.truncate_to, last_index());
+  mark_unpersisted(from);
+  truncated_ = true;
   log_.resize(static_cast<std::size_t>(from - first_index()));
   hashes_.resize(log_.size());
   while (voters_.size() > 1 && voters_.back().index >= from) voters_.pop_back();
@@ -128,11 +131,7 @@ void Raft::tick(Instant now) {
 
 std::optional<Index> Raft::propose(std::string data, Instant now) {
   if (role_ != Role::leader || halted_) return std::nullopt;
-  append_own(EntryKind::records, std::move(data));
-  const Index index = last_index();
-  replicate_to_all(now);
-  advance_commit(now);
-  return index;
+  return append_and_replicate(EntryKind::records, std::move(data), now);
 }
 
 void Raft::peer_lost(NodeId peer, Instant now) {

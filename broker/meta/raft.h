@@ -207,6 +207,7 @@ class Raft {
   void follow(NodeId leader, Instant now);
   void append_from_leader(std::vector<Entry> entries);
   void append_own(EntryKind kind, std::string data);
+  Index append_and_replicate(EntryKind kind, std::string data, Instant now);
   void send_append(NodeId to, Progress& progress, Instant now);
   void send_snapshot(NodeId to, Progress& progress, Instant now);
   void replicate_to(NodeId to, Progress& progress, Instant now);
@@ -220,7 +221,6 @@ class Raft {
 
   // raft_voters.cpp
   VoterRefusal check_change() const;
-  Index change_voters(const VoterSet& set, Instant now);
   bool leaving() const;
   void step_down(Instant now);
   void ask_for_log(Instant now);

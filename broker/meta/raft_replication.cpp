@@ -70,10 +70,7 @@ void Raft::append_from_leader(std::vector<Entry> entries) {
       }
       ORDEAL_MARK("raft.log_cut");
       commit_ = std::min(commit_, entry.index - 1);
-      effects_.truncate_to = std::max(effects_.truncate_to, last_index());
       cut(entry.index);
-      mark_unpersisted(entry.index);
-      truncated_ = true;
     }
     ORDEAL_CHECK(entry.index == last_index() + 1 && entry.term >= last_term());
     mark_unpersisted(entry.index);
@@ -136,6 +133,14 @@ void Raft::append_own(EntryKind kind, std::string data) {
   mark_unpersisted(last_index() + 1);
   push({last_index() + 1, hard_state_.term, kind, std::move(data)});
   advance_applied();
+}
+
+Index Raft::append_and_replicate(EntryKind kind, std::string data, Instant now) {
+  append_own(kind, std::move(data));
+  const Index index = last_index();
+  replicate_to_all(now);
+  advance_commit(now);
+  return index;
 }
 
 void Raft::send_append(NodeId to, Progress& progress, Instant now) {

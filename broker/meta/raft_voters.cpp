@@ -118,7 +118,7 @@ Raft::VoterAnswer Raft::add_voter(NodeId node, Endpoint endpoint, Instant now) {
   }
   VoterSet set = voters();
   set[node] = std::move(endpoint);
-  return {VoterRefusal::none, change_voters(set, now)};
+  return {VoterRefusal::none, append_and_replicate(EntryKind::voters, encode_voters(set), now)};
 }
 
 Raft::VoterAnswer Raft::remove_voter(NodeId node, Instant now) {
@@ -127,15 +127,7 @@ Raft::VoterAnswer Raft::remove_voter(NodeId node, Instant now) {
   if (voters().size() == 1) return {VoterRefusal::last_one, 0};
   VoterSet set = voters();
   set.erase(node);
-  return {VoterRefusal::none, change_voters(set, now)};
-}
-
-Index Raft::change_voters(const VoterSet& set, Instant now) {
-  append_own(EntryKind::voters, encode_voters(set));
-  const Index index = last_index();
-  replicate_to_all(now);
-  advance_commit(now);
-  return index;
+  return {VoterRefusal::none, append_and_replicate(EntryKind::voters, encode_voters(set), now)};
 }
 
 // It led to commit its own removal; the others go on without it.
@@ -194,10 +186,7 @@ bool Raft::begin_anew() {
   const bool of_first_leader = base_.index == 0 && commit_ == 0 && last_term() == entry(1).term;
   if (!of_first_leader) return false;
   ORDEAL_MARK("raft.founded_again");
-  effects_.truncate_to = std::max(effects_.truncate_to, last_index());
   cut(1);
-  mark_unpersisted(1);
-  truncated_ = true;
   return true;
 }
 
