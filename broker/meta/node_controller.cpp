@@ -10,16 +10,6 @@
 
 namespace ordeal::meta {
 
-namespace {
-
-std::string joined(const std::vector<NodeId>& ids) {
-  std::string text;
-  for (const NodeId id : ids) text += (text.empty() ? "" : ",") + std::to_string(id);
-  return text;
-}
-
-}  // namespace
-
 ControllerResponse not_controller() {
   ControllerResponse response;
   response.set_error_code(error_code::kNotController);
@@ -166,8 +156,8 @@ void Node::Impl::report_broker(const BrokerImage& broker, Offset index) {
 
 void Node::Impl::report_partition(const TopicImage& topic, PartitionId number, Offset index) {
   const PartitionImage& partition = topic.partitions[static_cast<std::size_t>(number)];
-  const std::string isr = joined(partition.isr);
-  const std::string elr = joined(partition.elr);
+  const std::string isr = fmt::format("{}", fmt::join(partition.isr, ","));
+  const std::string elr = fmt::format("{}", fmt::join(partition.elr, ","));
   env_.trace.debug("controller.partition", {{"topic", std::string_view(topic.name)},
                                             {"partition", number},
                                             {"leader", partition.leader},

@@ -4,6 +4,7 @@
 #include "broker/base/mark.h"
 #include "broker/meta/control.pb.h"
 #include "broker/meta/error_code.h"
+#include "broker/meta/image_builder.h"
 #include "broker/replica/manager_impl.h"
 
 namespace ordeal::replica {
@@ -43,8 +44,6 @@ AlterResult result_of(const meta::AlterPartitionResponse::Partition& answer, Nod
   return result;
 }
 
-std::string raw(const Uuid& id) { return {reinterpret_cast<const char*>(id.bytes.data()), id.bytes.size()}; }
-
 }  // namespace
 
 void ReplicaManager::Impl::queue_proposal(const ReplicaPtr& replica) {
@@ -79,7 +78,7 @@ env::Task<bool> ReplicaManager::Impl::send_once(std::map<TopicPartition, Replica
     const auto proposal = replica->retired() ? std::nullopt : replica->partition().proposal(own_epoch);
     if (!proposal) continue;
     auto& part = *alter.add_partitions();
-    part.set_topic_id(raw(replica->topic_id()));
+    part.set_topic_id(meta::uuid_to_bytes(replica->topic_id()));
     part.set_partition(at.partition);
     part.set_leader_epoch(proposal->leader_epoch);
     part.set_partition_epoch(proposal->partition_epoch);

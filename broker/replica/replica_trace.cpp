@@ -1,21 +1,14 @@
 // What a replica says of itself in the trace: roles, ISR, high watermark, truncations.
+#include <fmt/format.h>
+
 #include "broker/replica/replica.h"
 
 namespace ordeal::replica {
-namespace {
-
-std::string joined(const std::vector<NodeId>& ids) {
-  std::string text;
-  for (const NodeId id : ids) text += (text.empty() ? "" : ",") + std::to_string(id);
-  return text;
-}
-
-}  // namespace
 
 void Replica::trace_role() {
   TraceSink& trace = context_.env.trace;
   if (partition_.leading()) {
-    const std::string isr = joined(partition_.isr());
+    const std::string isr = fmt::format("{}", fmt::join(partition_.isr(), ","));
     trace.info("partition.leader", {{"topic", at_.topic},
                                     {"partition", at_.partition},
                                     {"leader_epoch", partition_.leader_epoch()},
@@ -34,7 +27,7 @@ void Replica::trace_role() {
 }
 
 void Replica::trace_isr() {
-  const std::string isr = joined(partition_.isr());
+  const std::string isr = fmt::format("{}", fmt::join(partition_.isr(), ","));
   context_.env.trace.info("partition.isr", {{"topic", at_.topic},
                                             {"partition", at_.partition},
                                             {"leader_epoch", partition_.leader_epoch()},
