@@ -189,7 +189,7 @@ env::Task<> ReplicaFetcher::run(std::shared_ptr<ReplicaFetcher> self) {
 
 env::Task<> ReplicaFetcher::make_ready(Round round) {
   auto repairs = std::make_shared<Repairs>(context_.env.scheduler);
-  for (const ReplicaPtr& replica : round.trim_first) repair(repairs, trim(replica));
+  for (const ReplicaPtr& replica : round.trim_first) repair(repairs, replica, replica->drop_unwritten_epoch());
   for (const ReplicaPtr& replica : round.keep_first) replica->keep();
   for (const ReplicaPtr& replica : round.keep_first) co_await replica->wait_kept();
   co_await finish(std::move(repairs));
@@ -250,7 +250,8 @@ bool ReplicaFetcher::take(const Asked& asked, const wire::FetchResponse::Partiti
     }
   }
   replica.on_leader_state(data.high_watermark);
-  if (data.log_start_offset > replica.ends().start) repair(repairs, raise_start(asked.replica, data.log_start_offset));
+  if (data.log_start_offset > replica.ends().start)
+    repair(repairs, asked.replica, replica.raise_log_start(data.log_start_offset));
   return grown;
 }
 
@@ -269,9 +270,9 @@ void ReplicaFetcher::mend(const Asked& asked, const wire::FetchResponse::Partiti
   switch (replica.partition().repair_for(misfit)) {
     case Repair::cut:
       if (const auto entry = followed_.find(replica.at()); entry != followed_.end()) entry->second.pause = {};
-      return repair(repairs, cut(asked, leader));
+      return repair(repairs, asked.replica, replica.truncate_diverging(leader, asked.epoch, asked.offset));
     case Repair::start_over:
-      return repair(repairs, start_over(asked, data.log_start_offset));
+      return repair(repairs, asked.replica, replica.start_over_at(data.log_start_offset, asked.epoch, asked.offset));
     case Repair::look_up:
       lookups_.push_back(asked);
       return postpone(replica.at());
@@ -280,36 +281,19 @@ void ReplicaFetcher::mend(const Asked& asked, const wire::FetchResponse::Partiti
 
 // ---- Repairs
 
-void ReplicaFetcher::repair(const RepairsPtr& repairs, env::Task<> work) {
+void ReplicaFetcher::repair(const RepairsPtr& repairs, const ReplicaPtr& replica, env::Task<Status> work) {
   if (context_.gate.closing()) return;
   ++repairs->running;
-  context_.gate.spawn(count_down(repairs, std::move(work)), "replica.repair");
+  context_.gate.spawn(count_down(repairs, replica, std::move(work)), "replica.repair");
 }
 
-env::Task<> ReplicaFetcher::count_down(RepairsPtr repairs, env::Task<> work) {
-  co_await std::move(work);
+// Keeps the replica alive for its work. A failure of the disk has been reported as fatal by then; there is nothing to
+// add.
+env::Task<> ReplicaFetcher::count_down(RepairsPtr repairs, [[maybe_unused]] ReplicaPtr replica,
+                                       env::Task<Status> work) {
+  const Status done = co_await std::move(work);
+  (void)done;
   if (--repairs->running == 0) repairs->done.notify_all();
-}
-
-// A failure of the disk has been reported as fatal by then; there is nothing to add.
-env::Task<> ReplicaFetcher::cut(Asked asked, EpochEnd leader) {
-  const Status done = co_await asked.replica->truncate_diverging(leader, asked.epoch, asked.offset);
-  (void)done;
-}
-
-env::Task<> ReplicaFetcher::trim(ReplicaPtr replica) {
-  const Status done = co_await replica->drop_unwritten_epoch();
-  (void)done;
-}
-
-env::Task<> ReplicaFetcher::start_over(Asked asked, Offset log_start) {
-  const Status done = co_await asked.replica->start_over_at(log_start, asked.epoch, asked.offset);
-  (void)done;
-}
-
-env::Task<> ReplicaFetcher::raise_start(ReplicaPtr replica, Offset log_start) {
-  const Status done = co_await replica->raise_log_start(log_start);
-  (void)done;
 }
 
 // The leader could not place our last epoch: ask it where that epoch ends, and cut there. Without an answer the

@@ -79,13 +79,9 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   // Appends, or starts a repair. True: records were appended.
   bool take(const Asked& asked, const wire::FetchResponse::PartitionData& data, const RepairsPtr& repairs);
   void mend(const Asked& asked, const wire::FetchResponse::PartitionData& data, const RepairsPtr& repairs);
-  void repair(const RepairsPtr& repairs, env::Task<> work);
-  static env::Task<> count_down(RepairsPtr repairs, env::Task<> work);
-  static env::Task<> start_over(Asked asked, Offset log_start);
-  static env::Task<> cut(Asked asked, EpochEnd leader);
-  static env::Task<> trim(ReplicaPtr replica);
+  void repair(const RepairsPtr& repairs, const ReplicaPtr& replica, env::Task<Status> work);  // `work` is the replica's
+  static env::Task<> count_down(RepairsPtr repairs, ReplicaPtr replica, env::Task<Status> work);
   static env::Task<> finish(RepairsPtr repairs);
-  static env::Task<> raise_start(ReplicaPtr replica, Offset log_start);
   env::Task<> look_up_epochs(std::vector<Asked> asked);
   void postpone(const TopicPartition& at);
   env::Task<> pause_after_failure();
