@@ -23,10 +23,7 @@ env::Task<bool> Replica::clean() {
     std::function<Status()> work = [ticket] { return ticket->run(); };
     const Status ran = co_await env::blocking(context_.env.scheduler, std::move(work));
     (void)ran;  // the ticket remembers it
-    while (busy_) {
-      const bool woken = co_await rest_.wait();
-      (void)woken;
-    }
+    co_await wait_free();
     if (!retired_ && !log_->failed()) {
       const Offset before = log_->cleaned_end();
       const Result<bool> swapped = log_->complete_cleaning(*ticket);

@@ -67,6 +67,7 @@ struct ReplicaManager::Impl {
   env::Task<> remove_all(std::vector<ReplicaPtr> some);
   env::Task<> create_all(std::vector<std::pair<TopicPartition, Uuid>> some);
   env::Task<> remove_strays();
+  env::Task<> remove_logs(std::vector<TopicPartition> names);
   void refresh_fetchers();
   bool assigned_here(const meta::ClusterImage& in, const TopicPartition& at, const Uuid& id) const;
   TopicSettings settings_for(const TopicPartition& at) const;

@@ -106,6 +106,10 @@ env::Task<> ReplicaManager::Impl::remove_all(std::vector<ReplicaPtr> some) {
   refresh_fetchers();
   std::vector<TopicPartition> names;
   for (const ReplicaPtr& replica : some) names.push_back(replica->at());
+  co_await remove_logs(std::move(names));
+}
+
+env::Task<> ReplicaManager::Impl::remove_logs(std::vector<TopicPartition> names) {
   co_await directory_lock.lock();
   std::function<Status()> work = [this, names]() -> Status {
     for (const TopicPartition& at : names) ORDEAL_TRY(directory->remove(at));
@@ -125,14 +129,7 @@ env::Task<> ReplicaManager::Impl::remove_strays() {
     }
   }
   if (strays.empty()) co_return;
-  co_await directory_lock.lock();
-  std::function<Status()> work = [this, strays]() -> Status {
-    for (const TopicPartition& at : strays) ORDEAL_TRY(directory->remove(at));
-    return {};
-  };
-  const Status removed = co_await env::blocking(env.scheduler, std::move(work));
-  directory_lock.unlock();
-  if (!removed) fatal(removed.error());
+  co_await remove_logs(std::move(strays));
 }
 
 env::Task<> ReplicaManager::Impl::create_all(std::vector<std::pair<TopicPartition, Uuid>> some) {

@@ -91,10 +91,7 @@ void Replica::release() {
 }
 
 env::Task<> Replica::assign(Assignment to, log::LogConfig config, ProducerId next_producer_id) {
-  while (busy_) {
-    const bool woken = co_await rest_.wait();
-    (void)woken;
-  }
+  co_await wait_free();
   if (retired_) co_return;
   log_->set_config(std::move(config));
   const RoleChange change = partition_.assign(to, ends_, context_.env.scheduler.now());
@@ -276,10 +273,7 @@ FetchVerdict Replica::on_follower_fetch(const FollowerFetch& fetch) {
 }
 
 env::Task<ErrorCode> Replica::delete_before(Offset offset) {
-  while (busy_) {
-    const bool woken = co_await rest_.wait();
-    (void)woken;
-  }
+  co_await wait_free();
   if (retired_ || !partition_.leading()) co_return ErrorCode::not_leader_or_follower;
   const Offset high_watermark = partition_.high_watermark();
   if (offset > high_watermark) co_return ErrorCode::offset_out_of_range;
