@@ -247,10 +247,10 @@ env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
     const bool late = impl.env.scheduler.now() >= deadline;
     if (settled || there >= bytes_wanted || late || impl.context.stopping) break;
     if (!wait) {
-      wait = std::make_shared<FetchWait>(impl.env.scheduler);
+      wait = std::make_shared<env::Signal>(impl.env.scheduler);
       for (const Slot& slot : slots) slot.replica->add_fetch_wait(id, wait, is_follower(params));
     }
-    const bool moved = co_await wait->woken.wait(deadline);
+    const bool moved = co_await wait->wait(deadline);
     (void)moved;
     look_again();
   }

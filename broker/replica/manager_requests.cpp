@@ -117,16 +117,6 @@ env::Task<std::vector<AppendResult>> ReplicaManager::append(AppendParams params)
 
 namespace {
 
-ListOffsetsResult answer(const std::optional<log::TimestampOffset>& found) {
-  ListOffsetsResult result;
-  if (found) {
-    result.timestamp = found->timestamp;
-    result.offset = found->offset;
-    result.leader_epoch = found->leader_epoch;
-  }
-  return result;
-}
-
 // A lookup by time that is still to be made.
 struct Lookup {
   Offset limit = 0;
@@ -198,8 +188,10 @@ ListOffsetsResult conclude(const Lookup& lookup, const Found& found) {
   } else if (lookup.error != ErrorCode::none && (!*found || (*found)->offset >= lookup.visible)) {
     ORDEAL_MARK("replica.lookup_past_known_end");
     result.error = lookup.error;
-  } else {
-    result = answer(*found);
+  } else if (const std::optional<log::TimestampOffset>& record = *found) {
+    result.timestamp = record->timestamp;
+    result.offset = record->offset;
+    result.leader_epoch = record->leader_epoch;
   }
   return result;
 }

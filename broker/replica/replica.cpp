@@ -244,7 +244,7 @@ void Replica::remove_fetch_wait(std::uint64_t id) { fetch_waits_.erase(id); }
 
 void Replica::wake_fetches(bool followers, bool consumers) {
   for (auto& [id, entry] : fetch_waits_) {
-    if (entry.follower ? followers : consumers) entry.wait->fire();
+    if (entry.follower ? followers : consumers) entry.wait->notify_all();
   }
 }
 

@@ -50,12 +50,7 @@ struct AckWait {
 using AckWaitPtr = std::shared_ptr<AckWait>;
 
 // A fetch request that waits for any of its partitions to move.
-struct FetchWait {
-  explicit FetchWait(env::Scheduler& scheduler) : woken(scheduler) {}
-  env::Signal woken;
-  void fire() { woken.notify_all(); }
-};
-using FetchWaitPtr = std::shared_ptr<FetchWait>;
+using FetchWaitPtr = std::shared_ptr<env::Signal>;
 
 class Replica : public std::enable_shared_from_this<Replica> {
  public:
