@@ -38,6 +38,23 @@ Status CleanTicket::run() {
   return done;
 }
 
+// Every batch of a source with its position, until one is refused or the pass is stopped.
+Status CleanTicket::scan(const Source& source,
+                         const std::function<Status(const wire::BatchView&, std::uint64_t)>& visit) const {
+  Status bad;
+  const auto each = [&](const wire::BatchView& batch, std::uint64_t position) -> std::optional<std::string> {
+    if (*stopped_) return std::string("stopped");
+    bad = visit(batch, position);
+    return bad ? std::nullopt : std::optional(bad.error().text);
+  };
+  const auto end = Segment::scan_file(*source.file, source.name, 0, source.size, each);
+  if (!end) return fail(end.error());
+  if (*stopped_) return fail(Errc::closed, "the pass was stopped");
+  if (!bad) return bad;
+  if (!end->bad.empty()) return fail(Errc::corrupt, fmt::format("{}: {}", source.name, end->bad));
+  return {};
+}
+
 // The newest offset of each key in the part that was never cleaned. Ends the pass early when it gets too large.
 Status CleanTicket::build_map() {
   TxnFilter filter(aborted_);
@@ -45,29 +62,21 @@ Status CleanTicket::build_map() {
   for (std::size_t i = 0; i < sources_.size(); ++i) {
     const Source& source = sources_[i];
     if (source.end <= dirty_from_) continue;
-    Status bad;
-    const auto end = Segment::scan_file(
-        *source.file, source.name, 0, source.size,
-        [&](const wire::BatchView& batch, std::uint64_t) -> std::optional<std::string> {
-          if (*stopped_) return std::string("stopped");
-          if (filter.discardable(batch) || batch.is_control() || batch.last_offset() < dirty_from_) return std::nullopt;
-          auto reader = wire::RecordReader::open(batch);
-          if (!reader) bad = fail(reader.error().at(source.name));
-          wire::Record record;
-          while (bad) {
-            const auto more = reader->next(record);
-            if (!more) bad = fail(more.error().at(source.name));
-            if (!more || !*more) break;
-            if (!record.key || record.offset < dirty_from_) continue;
-            const auto [at, fresh] = newest_.insert_or_assign(std::string(as_text(*record.key)), record.offset);
-            if (fresh) bytes += record.key->size() + kMapEntryBytes;
-          }
-          return bad ? std::nullopt : std::optional(bad.error().text);
-        });
-    if (!end) return fail(end.error());
-    if (*stopped_) return fail(Errc::closed, "the pass was stopped");
-    if (!bad) return bad;
-    if (!end->bad.empty()) return fail(Errc::corrupt, fmt::format("{}: {}", source.name, end->bad));
+    const auto note_keys = [&](const wire::BatchView& batch, std::uint64_t) -> Status {
+      if (filter.discardable(batch) || batch.is_control() || batch.last_offset() < dirty_from_) return {};
+      auto reader = wire::RecordReader::open(batch);
+      if (!reader) return fail(reader.error().at(source.name));
+      wire::Record record;
+      while (true) {
+        const auto more = reader->next(record);
+        if (!more) return fail(more.error().at(source.name));
+        if (!*more) return {};
+        if (!record.key || record.offset < dirty_from_) continue;
+        const auto [at, fresh] = newest_.insert_or_assign(std::string(as_text(*record.key)), record.offset);
+        if (fresh) bytes += record.key->size() + kMapEntryBytes;
+      }
+    };
+    ORDEAL_TRY(scan(source, note_keys));
     if (bytes > kMapBytes && i + 1 < sources_.size()) {
       ORDEAL_MARK("cleaner.map_full");
       end_ = source.end;
@@ -103,19 +112,10 @@ Status CleanTicket::clean(Group& group, TxnFilter& filter) {
   for (std::size_t i = group.first; i < group.first + group.count; ++i) {
     const Source& source = sources_[i];
     const bool last_source = i + 1 == group.first + group.count;
-    Status bad;
-    const auto end =
-        Segment::scan_file(*source.file, source.name, 0, source.size,
-                           [&](const wire::BatchView& batch, std::uint64_t position) -> std::optional<std::string> {
-                             if (*stopped_) return std::string("stopped");
-                             const bool last = last_source && position + batch.size() == source.size;
-                             bad = clean_batch(batch, last, filter, into, changed);
-                             return bad ? std::nullopt : std::optional(bad.error().text);
-                           });
-    if (!end) return fail(end.error());
-    if (*stopped_) return fail(Errc::closed, "the pass was stopped");
-    if (!bad) return bad;
-    if (!end->bad.empty()) return fail(Errc::corrupt, fmt::format("{}: {}", source.name, end->bad));
+    const auto clean_one = [&](const wire::BatchView& batch, std::uint64_t position) {
+      return clean_batch(batch, last_source && position + batch.size() == source.size, filter, into, changed);
+    };
+    ORDEAL_TRY(scan(source, clean_one));
   }
   for (const AbortedTxn& row : filter.take_rows()) into.aborted().append(row);
   if (!changed) return disk_->remove(into.name());

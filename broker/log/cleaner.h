@@ -61,6 +61,7 @@ class CleanTicket {
     ProducerEpoch epoch = wire::kNoProducerEpoch;
   };
 
+  Status scan(const Source& source, const std::function<Status(const wire::BatchView&, std::uint64_t)>& visit) const;
   Status build_map();
   void form_groups();
   Status clean(Group& group, TxnFilter& filter);
