@@ -165,11 +165,7 @@ std::optional<AppendError> PartitionLog::check_producer(const wire::BatchView& b
   if (!batch.has_producer_id()) return std::nullopt;
   ProducerDecision decision;
   if (batch.is_control()) {
-    wire::Record record;
-    auto reader = wire::RecordReader::open(batch);
-    const auto more = reader ? reader->next(record) : Result<bool>(false);
-    if (!more || !*more) return refuse(ErrorCode::invalid_record, "a control batch without a record");
-    const auto marker = wire::parse_control_record(record);
+    const auto marker = marker_of(batch);
     if (!marker) return refuse(ErrorCode::invalid_record, marker.error().text);
     decision = producers_.check_marker(batch, *marker, proof.transaction_version, switches_);
   } else if (origin == AppendOrigin::coordinator) {

@@ -22,16 +22,20 @@ std::int32_t subtract_sequence(std::int32_t sequence, std::int32_t by) {
   return static_cast<std::int32_t>(std::int64_t{sequence} - by + (std::int64_t{1} << 31));
 }
 
+ProducerDecision refusal(ProducerVerdict verdict, std::string text) { return {verdict, {}, std::move(text)}; }
+
 }  // namespace
+
+Result<wire::ControlMarker> marker_of(const wire::BatchView& batch) {
+  wire::Record record;
+  auto reader = wire::RecordReader::open(batch);
+  if (!reader || !reader->next(record).value_or(false)) return fail(Errc::corrupt, "a control batch without a record");
+  return wire::parse_control_record(record);
+}
 
 ProducerDecision ProducerState::check(const wire::BatchView& batch, const mutation::Switches& switches, bool is_new,
                                       std::int32_t lowest) const {
   ProducerDecision decision;
-  const auto refuse = [&decision](ProducerVerdict verdict, std::string text) {
-    decision.verdict = verdict;
-    decision.text = std::move(text);
-    return decision;
-  };
   const auto found = entries_.find(batch.producer_id());
   if (found == entries_.end()) {
     // Where nothing can have been forgotten, a later batch than the first means that the first is still on its way: it
@@ -39,9 +43,9 @@ ProducerDecision ProducerState::check(const wire::BatchView& batch, const mutati
     const bool skips = (is_new && batch.base_sequence() > 0) || (lowest >= 0 && batch.base_sequence() > lowest);
     if (!skips || switches.active(mutation::Bug::idem_any_first_seq)) return decision;
     ORDEAL_MARK("producer.first_batch_missing");
-    return refuse(ProducerVerdict::out_of_order, fmt::format("producer {} begins with sequence {} in a log without any "
-                                                             "of its batches",
-                                                             batch.producer_id(), batch.base_sequence()));
+    return refusal(ProducerVerdict::out_of_order,
+                   fmt::format("producer {} begins with sequence {} in a log without any of its batches",
+                               batch.producer_id(), batch.base_sequence()));
   }
   const ProducerEntry& entry = found->second;
   const ProducerEpoch epoch = batch.producer_epoch();
@@ -62,8 +66,8 @@ ProducerDecision ProducerState::check(const wire::BatchView& batch, const mutati
     }
   }
   if (epoch < entry.epoch) {
-    return refuse(ProducerVerdict::stale_epoch,
-                  fmt::format("producer {} epoch {} is older than {}", batch.producer_id(), epoch, entry.epoch));
+    return refusal(ProducerVerdict::stale_epoch,
+                   fmt::format("producer {} epoch {} is older than {}", batch.producer_id(), epoch, entry.epoch));
   }
   if (first >= 0) {
     // A new epoch starts at 0. An entry without an epoch or without batches of this epoch says nothing of the next
@@ -77,28 +81,25 @@ ProducerDecision ProducerState::check(const wire::BatchView& batch, const mutati
     const bool fits = unknown || first == expected ||
                       (first > expected && switches.active(mutation::Bug::idem_accept_gap));
     if (!fits) {
-      return refuse(ProducerVerdict::out_of_order,
-                    fmt::format("producer {} epoch {}: sequence {} came, {} was expected", batch.producer_id(), epoch,
-                                first, expected));
+      return refusal(ProducerVerdict::out_of_order,
+                     fmt::format("producer {} epoch {}: sequence {} came, {} was expected", batch.producer_id(), epoch,
+                                 first, expected));
     }
   }
   if (entry.txn_first_offset != kNoOffset && !batch.is_transactional()) {
     ORDEAL_MARK("producer.plain_in_transaction");
-    return refuse(ProducerVerdict::invalid_txn,
-                  fmt::format("producer {} has an open transaction and sent a plain batch", batch.producer_id()));
+    return refusal(ProducerVerdict::invalid_txn,
+                   fmt::format("producer {} has an open transaction and sent a plain batch", batch.producer_id()));
   }
   return decision;
 }
 
 ProducerDecision ProducerState::check_epoch(const wire::BatchView& batch) const {
-  ProducerDecision decision;
   const ProducerEntry* entry = find(batch.producer_id());
-  if (entry == nullptr || batch.producer_epoch() >= entry->epoch) return decision;
+  if (entry == nullptr || batch.producer_epoch() >= entry->epoch) return {};
   ORDEAL_MARK("producer.stale_coordinator_batch");
-  decision.verdict = ProducerVerdict::stale_epoch;
-  decision.text =
-      fmt::format("producer {} epoch {} is older than {}", batch.producer_id(), batch.producer_epoch(), entry->epoch);
-  return decision;
+  return refusal(ProducerVerdict::stale_epoch, fmt::format("producer {} epoch {} is older than {}", batch.producer_id(),
+                                                           batch.producer_epoch(), entry->epoch));
 }
 
 ProducerDecision ProducerState::check_marker(const wire::BatchView& batch, const wire::ControlMarker& marker,
@@ -110,30 +111,25 @@ ProducerDecision ProducerState::check_marker(const wire::BatchView& batch, const
   if (marker.coordinator_epoch < entry->coordinator_epoch &&
       !switches.active(mutation::Bug::txn_keep_coordinator_after_demotion)) {
     ORDEAL_MARK("producer.marker_of_old_coordinator");
-    decision.verdict = ProducerVerdict::fenced;
-    decision.text = fmt::format("producer {}: a marker of coordinator epoch {} after one of {}", batch.producer_id(),
-                                marker.coordinator_epoch, entry->coordinator_epoch);
-    return decision;
+    return refusal(ProducerVerdict::fenced,
+                   fmt::format("producer {}: a marker of coordinator epoch {} after one of {}", batch.producer_id(),
+                               marker.coordinator_epoch, entry->coordinator_epoch));
   }
   if (transaction_version < 2 || batch.producer_epoch() != entry->epoch) return decision;
   const bool open = entry->txn_first_offset != kNoOffset;
   if (open ? !switches.active(mutation::Bug::txn_marker_epoch_ge)
            : switches.active(mutation::Bug::txn_marker_retry_rejected)) {
     ORDEAL_MARK("producer.late_marker_in_next_transaction");
-    decision.verdict = ProducerVerdict::stale_epoch;
-    decision.text = fmt::format("producer {}: a marker of epoch {} in a transaction of that epoch", batch.producer_id(),
-                                batch.producer_epoch());
+    return refusal(ProducerVerdict::stale_epoch,
+                   fmt::format("producer {}: a marker of epoch {} in a transaction of that epoch", batch.producer_id(),
+                               batch.producer_epoch()));
   }
   return decision;
 }
 
 std::optional<FinishedTxn> ProducerState::finish(ProducerId id, ProducerEntry& entry, const wire::BatchView& batch,
                                                  Offset base) {
-  wire::Record record;
-  auto reader = wire::RecordReader::open(batch);
-  const auto more = reader ? reader->next(record) : Result<bool>(false);
-  const auto marker = more && *more ? wire::parse_control_record(record)
-                                    : Result<wire::ControlMarker>(fail(Errc::corrupt, "a marker without a record"));
+  const auto marker = marker_of(batch);
   if (marker) entry.coordinator_epoch = std::max(entry.coordinator_epoch, marker->coordinator_epoch);
   if (entry.txn_first_offset == kNoOffset) return std::nullopt;
   FinishedTxn done{id, std::exchange(entry.txn_first_offset, kNoOffset), base + batch.last_offset_delta(), 0, false};

@@ -69,6 +69,9 @@ struct FinishedTxn {
   bool aborted = false;
 };
 
+// What the first record of a control batch says.
+Result<wire::ControlMarker> marker_of(const wire::BatchView& batch);
+
 class ProducerState {
  public:
   // Decides about a client batch that carries a producer id. PROTOCOL section 2, in its order.

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/log/producer_state.h"
+
 namespace ordeal::log {
 
 TxnFilter::TxnFilter(std::vector<AbortedTxn> aborted) : pending_(std::move(aborted)) {
@@ -31,11 +33,7 @@ bool TxnFilter::discardable(const wire::BatchView& batch) {
     return true;
   }
   if (batch.record_count() == 0) return true;  // its record went in an earlier pass
-  wire::Record record;
-  auto reader = wire::RecordReader::open(batch);
-  const auto more = reader ? reader->next(record) : Result<bool>(false);
-  if (!more || !*more) return false;
-  const auto marker = wire::parse_control_record(record);
+  const auto marker = marker_of(batch);
   if (!marker) return false;
   if (marker->type == static_cast<std::int16_t>(wire::ControlType::commit)) return committed_.erase(producer) == 0;
   if (marker->type != static_cast<std::int16_t>(wire::ControlType::abort)) return false;
