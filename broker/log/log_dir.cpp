@@ -77,6 +77,10 @@ Result<std::map<TopicPartition, Offset>> read_offsets(env::Disk& disk, const std
   return offsets;
 }
 
+LogDirectory::Job offsets_job(env::Disk& disk, std::string path, const std::map<TopicPartition, Offset>& offsets) {
+  return [&disk, file = std::move(path), text = encode_offsets(offsets)] { return disk.replace_file(file, text); };
+}
+
 // What the text of a clean-shutdown marker says of the broker epoch; -1 if nothing.
 BrokerEpoch epoch_in_marker(ByteView text) {
   constexpr std::string_view kField = "\"brokerEpoch\":";
@@ -327,34 +331,26 @@ Offset LogDirectory::checkpointed_high_watermark(const TopicPartition& partition
 
 LogDirectory::Job LogDirectory::prepare_recovery_points() {
   for (const auto& [partition, log] : logs_) recovery_points_[partition] = log->flushed_end();
-  return [&disk = disk_, file = path_ + "/" + kRecoveryPoints, content = encode_offsets(recovery_points_)] {
-    return disk.replace_file(file, content);
-  };
+  return offsets_job(disk_, path_ + "/" + kRecoveryPoints, recovery_points_);
 }
 
 LogDirectory::Job LogDirectory::prepare_log_starts() {
   for (const auto& [partition, log] : logs_) log_starts_[partition] = log->log_start();
-  return [&disk = disk_, file = path_ + "/" + kLogStarts, content = encode_offsets(log_starts_)] {
-    return disk.replace_file(file, content);
-  };
+  return offsets_job(disk_, path_ + "/" + kLogStarts, log_starts_);
 }
 
 LogDirectory::Job LogDirectory::prepare_cleaned_ends() {
   for (const auto& [partition, log] : logs_) {
     if (log->cleaned_end() > 0) cleaned_ends_[partition] = log->cleaned_end();
   }
-  return [&disk = disk_, file = path_ + "/" + kCleanedEnds, content = encode_offsets(cleaned_ends_)] {
-    return disk.replace_file(file, content);
-  };
+  return offsets_job(disk_, path_ + "/" + kCleanedEnds, cleaned_ends_);
 }
 
 LogDirectory::Job LogDirectory::prepare_high_watermarks(const std::map<TopicPartition, Offset>& high_watermarks) {
   for (const auto& [partition, offset] : high_watermarks) {
     if (ids_.contains(partition)) high_watermarks_[partition] = offset;
   }
-  return [&disk = disk_, file = path_ + "/" + kHighWatermarks, content = encode_offsets(high_watermarks_)] {
-    return disk.replace_file(file, content);
-  };
+  return offsets_job(disk_, path_ + "/" + kHighWatermarks, high_watermarks_);
 }
 
 Status LogDirectory::close_clean(const std::map<TopicPartition, Offset>& high_watermarks, BrokerEpoch broker_epoch) {

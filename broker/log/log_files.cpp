@@ -8,12 +8,12 @@
 namespace ordeal::log {
 namespace {
 
-Status write_whole(env::Disk& disk, const std::string& path, ByteView content) {
+Status write_whole(env::Disk& disk, const std::string& path, ByteView content, bool synced = true) {
   auto file = disk.open(path, env::OpenMode::create);
   if (!file) return fail(file.error());
   ORDEAL_TRY((*file)->truncate(0));
   if (!content.empty()) ORDEAL_TRY((*file)->write_at(0, content));
-  return (*file)->sync();
+  return synced ? (*file)->sync() : Status{};
 }
 
 }  // namespace
@@ -47,13 +47,7 @@ Status write_cleaned(env::Disk& disk, const std::string& dir, Offset base, std::
 
 Status place_file(env::Disk& disk, const std::string& path, ByteView content, bool synced) {
   const std::string temporary = path + ".tmp";
-  {
-    auto file = disk.open(temporary, env::OpenMode::create);
-    if (!file) return fail(file.error());
-    ORDEAL_TRY((*file)->truncate(0));
-    if (!content.empty()) ORDEAL_TRY((*file)->write_at(0, content));
-    if (synced) ORDEAL_TRY((*file)->sync());
-  }
+  ORDEAL_TRY(write_whole(disk, temporary, content, synced));
   return disk.rename(temporary, path);
 }
 
