@@ -18,8 +18,7 @@ bool EpochHistory::assign(LeaderEpoch epoch, Offset start) {
 EpochEnd EpochHistory::end_offset_for(LeaderEpoch asked, Offset log_end) const {
   if (asked == kNoEpoch || entries_.empty() || asked > latest()) return {};
   if (asked == latest()) return {asked, log_end};
-  const auto next = std::upper_bound(entries_.begin(), entries_.end(), asked,
-                                     [](LeaderEpoch wanted, const EpochEntry& entry) { return wanted < entry.epoch; });
+  const auto next = std::ranges::upper_bound(entries_, asked, {}, &EpochEntry::epoch);
   const LeaderEpoch found = next == entries_.begin() ? asked : std::prev(next)->epoch;
   return {found, next->start};
 }
@@ -31,8 +30,7 @@ bool EpochHistory::truncate_from_end(Offset end) {
 }
 
 bool EpochHistory::truncate_from_start(Offset start) {
-  const auto keep = std::upper_bound(entries_.begin(), entries_.end(), start,
-                                     [](Offset wanted, const EpochEntry& entry) { return wanted < entry.start; });
+  const auto keep = std::ranges::upper_bound(entries_, start, {}, &EpochEntry::start);
   if (keep == entries_.begin()) return false;
   const auto across = std::prev(keep);
   if (across == entries_.begin() && across->start == start) return false;
@@ -42,8 +40,7 @@ bool EpochHistory::truncate_from_start(Offset start) {
 }
 
 LeaderEpoch EpochHistory::epoch_of(Offset offset) const {
-  const auto next = std::upper_bound(entries_.begin(), entries_.end(), offset,
-                                     [](Offset wanted, const EpochEntry& entry) { return wanted < entry.start; });
+  const auto next = std::ranges::upper_bound(entries_, offset, {}, &EpochEntry::start);
   return next == entries_.begin() ? kNoEpoch : std::prev(next)->epoch;
 }
 

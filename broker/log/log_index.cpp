@@ -8,8 +8,7 @@
 namespace ordeal::log {
 
 std::uint32_t OffsetIndex::lookup(std::int64_t relative) const {
-  const auto after = std::upper_bound(entries_.begin(), entries_.end(), relative,
-                                      [](std::int64_t wanted, const Entry& entry) { return wanted < entry.first; });
+  const auto after = std::ranges::upper_bound(entries_, relative, {}, &Entry::first);
   return after == entries_.begin() ? 0 : static_cast<std::uint32_t>(std::prev(after)->position);
 }
 
@@ -56,8 +55,7 @@ void TimeIndex::maybe_append(WallMs timestamp, std::int32_t last) {
 }
 
 TimeIndex::Entry TimeIndex::lookup(WallMs timestamp) const {
-  const auto after = std::upper_bound(entries_.begin(), entries_.end(), timestamp,
-                                      [](WallMs wanted, const Entry& entry) { return wanted < entry.timestamp; });
+  const auto after = std::ranges::upper_bound(entries_, timestamp, {}, &Entry::timestamp);
   return after == entries_.begin() ? Entry{} : *std::prev(after);
 }
 

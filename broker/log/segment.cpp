@@ -111,9 +111,7 @@ void Segment::note(const BatchFacts& batch, std::int32_t index_interval) {
   if (bytes_since_entry_ > static_cast<std::uint64_t>(index_interval)) {
     offsets_.append(static_cast<std::int32_t>(batch.base - base_), static_cast<std::int32_t>(batch.last - base_),
                     static_cast<std::int32_t>(size_));
-    if (max_timestamp_ >= 0) {
-      times_.maybe_append(max_timestamp_, static_cast<std::int32_t>(max_timestamp_offset_ - base_));
-    }
+    times_.maybe_append(max_timestamp_, static_cast<std::int32_t>(max_timestamp_offset_ - base_));
     bytes_since_entry_ = 0;
   }
   bytes_since_entry_ += batch.size;
@@ -138,9 +136,7 @@ std::int64_t Segment::age_ms(WallMs record_timestamp, WallMs now) const {
 }
 
 void Segment::seal() {
-  if (max_timestamp_ >= 0) {
-    times_.maybe_append(max_timestamp_, static_cast<std::int32_t>(max_timestamp_offset_ - base_));
-  }
+  times_.maybe_append(max_timestamp_, static_cast<std::int32_t>(max_timestamp_offset_ - base_));
   indexes_unflushed = true;
 }
 

@@ -37,9 +37,9 @@ class FileWithTail final : public env::File {
   Result<std::optional<Slice>> lend_cached(std::uint64_t offset, std::size_t size) override {
     if (offset + size <= tail_.from) return file_->lend_cached(offset, size);
     std::uint64_t begin = tail_.from;
-    for (const TailPart::Piece& piece : tail_.pieces) {
+    for (const Slice& piece : tail_.pieces) {
       const std::uint64_t end = begin + piece.view.size();
-      if (offset >= begin && offset + size <= end) return Slice(piece.owner, piece.view.subspan(offset - begin, size));
+      if (offset >= begin && offset + size <= end) return piece.sub(offset - begin, size);
       begin = end;
     }
     return File::lend_cached(offset, size);  // it lies in several places
@@ -59,7 +59,7 @@ class FileWithTail final : public env::File {
   // After the first `done` bytes; returns how many there are then.
   [[nodiscard]] std::size_t copy_tail(std::uint64_t offset, MutableByteView buffer, std::size_t done) const {
     std::uint64_t skip = offset + done - tail_.from;
-    for (const TailPart::Piece& piece : tail_.pieces) {
+    for (const Slice& piece : tail_.pieces) {
       if (done == buffer.size()) break;
       if (skip >= piece.view.size()) {
         skip -= piece.view.size();
@@ -85,7 +85,7 @@ Status TailPart::write_to(env::File& file) const {
   if (pieces.empty()) return {};
   std::vector<ByteView> parts;
   parts.reserve(pieces.size());
-  for (const Piece& piece : pieces) parts.push_back(piece.view);
+  for (const Slice& piece : pieces) parts.push_back(piece.view);
   return file.write_at(from, parts);
 }
 

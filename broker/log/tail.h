@@ -28,12 +28,8 @@ struct Source {
 
 // Consecutive bytes of a file, in pieces.
 struct TailPart {
-  struct Piece {
-    std::shared_ptr<const void> owner;
-    ByteView view;
-  };
   std::uint64_t from = 0;
-  std::vector<Piece> pieces;
+  std::vector<Slice> pieces;
 
   Status write_to(env::File& file) const;
 };
@@ -59,7 +55,7 @@ class Tail {
   };
   void copy(ByteView bytes);
 
-  std::deque<TailPart::Piece> pieces_;  // from `begin_` on
+  std::deque<Slice> pieces_;  // from `begin_` on
   std::uint64_t begin_ = 0;
   std::uint64_t end_ = 0;
   Block block_;
