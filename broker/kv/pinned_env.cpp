@@ -2,6 +2,7 @@
 
 #include <rocksdb/system_clock.h>
 
+#include <algorithm>
 #include <atomic>
 #include <utility>
 
@@ -65,9 +66,7 @@ int PinnedEnv::UnSchedule(void* tag, Priority priority) {
 void PinnedEnv::StartThread(void (*)(void*), void*) { ORDEAL_CHECK(false, "RocksDB asked for a thread of its own"); }
 
 unsigned int PinnedEnv::GetThreadPoolQueueLen(Priority priority) const {
-  unsigned int length = 0;
-  for (const Job& job : jobs_) length += job.priority == priority ? 1 : 0;
-  return length;
+  return static_cast<unsigned int>(std::ranges::count(jobs_, priority, &Job::priority));
 }
 
 rocksdb::Status PinnedEnv::GetHostName(char* name, uint64_t length) {

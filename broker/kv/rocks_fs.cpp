@@ -60,7 +60,7 @@ class WritableFile final : public rocksdb::FSWritableFile {
       : FSWritableFile(options), file_(std::move(file)), size_(size) {}
   using FSWritableFile::Append;  // the overload with a checksum hands over to the plain one
   IOStatus Append(const rocksdb::Slice& data, const IOOptions&, IODebugContext*) override {
-    const ByteView bytes = as_bytes(std::string_view(data.data(), data.size()));
+    const ByteView bytes = as_bytes(data.ToStringView());
     Status written = file_->write_at(size_, bytes);
     if (written) size_ += bytes.size();
     return to_rocks(written);
@@ -85,7 +85,7 @@ class RandomRWFile final : public rocksdb::FSRandomRWFile {
  public:
   explicit RandomRWFile(std::unique_ptr<env::File> file) : file_(std::move(file)) {}
   IOStatus Write(uint64_t offset, const rocksdb::Slice& data, const IOOptions&, IODebugContext*) override {
-    return to_rocks(file_->write_at(offset, as_bytes(std::string_view(data.data(), data.size()))));
+    return to_rocks(file_->write_at(offset, as_bytes(data.ToStringView())));
   }
   IOStatus Read(uint64_t offset, size_t count, const IOOptions&, rocksdb::Slice* result, char* scratch,
                 IODebugContext*) const override {

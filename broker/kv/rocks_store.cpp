@@ -29,9 +29,6 @@ Error to_error(const rocksdb::Status& status) {
 }
 Status to_status(const rocksdb::Status& status) { return status.ok() ? Status{} : fail(to_error(status)); }
 
-rocksdb::Slice slice(std::string_view text) { return {text.data(), text.size()}; }
-std::string_view view(const rocksdb::Slice& part) { return {part.data(), part.size()}; }
-
 // RocksDB's own log file is not kept: its writer aborts the process at the second line that a full disk refuses. What
 // goes wrong comes back as a status, and background errors through the listener.
 class SilentLogger final : public rocksdb::Logger {
@@ -120,7 +117,7 @@ class RocksReader : public KvReader {
 
   Result<std::optional<std::string>> get(std::string_view key) const override {
     std::string value;
-    const rocksdb::Status status = db_->Get(options(), slice(key), &value);
+    const rocksdb::Status status = db_->Get(options(), key, &value);
     if (status.IsNotFound()) return std::nullopt;
     if (!status.ok()) return fail(to_error(status));
     return value;
@@ -129,11 +126,11 @@ class RocksReader : public KvReader {
   Status scan(std::string_view from, std::string_view to,
               const std::function<bool(std::string_view, std::string_view)>& visit) const override {
     rocksdb::ReadOptions read = options();
-    const rocksdb::Slice bound = slice(to);
+    const rocksdb::Slice bound(to);
     if (!to.empty()) read.iterate_upper_bound = &bound;
     const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(read));
-    for (at->Seek(slice(from)); at->Valid(); at->Next())
-      if (!visit(view(at->key()), view(at->value()))) return {};
+    for (at->Seek(from); at->Valid(); at->Next())
+      if (!visit(at->key().ToStringView(), at->value().ToStringView())) return {};
     return to_status(at->status());
   }
 
@@ -320,24 +317,15 @@ Status destroy_rocks(const RocksConfig& config) {
 
 KvFactory rocks_factory(FatalHandler on_background_error, DamageHandler believe_damage) {
   return [handler = std::move(on_background_error), believe = std::move(believe_damage)](const std::string& path) {
-    RocksConfig config;
-    config.path = path;
-    config.on_background_error = handler;
-    config.believe_damage = believe;
-    return open_rocks(config);
+    return open_rocks({.path = path, .on_background_error = handler, .believe_damage = believe});
   };
 }
 
 KvFactory pinned_rocks_factory(env::Disk& disk, FatalHandler on_background_error, DamageHandler believe_damage) {
   return [&disk, handler = std::move(on_background_error),
           believe = std::move(believe_damage)](const std::string& path) {
-    RocksConfig config;
-    config.path = path;
-    config.disk = &disk;
-    config.pinned = true;
-    config.on_background_error = handler;
-    config.believe_damage = believe;
-    return open_rocks(config);
+    return open_rocks(
+        {.path = path, .disk = &disk, .pinned = true, .on_background_error = handler, .believe_damage = believe});
   };
 }
 
