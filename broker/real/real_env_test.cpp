@@ -142,8 +142,7 @@ TEST_CASE("a file system says how large it is and how much of it may be used") {
 TEST_CASE("trace events become JSON lines with text escaped") {
   const std::string dir = scratch("trace");
   {
-    auto trace =
-        real::RealTrace::open({.node = 3, .file = dir + "/t.jsonl", .socket = "", .log_from = Severity::error});
+    auto trace = real::RealTrace::open({.node = 3, .file = dir + "/t.jsonl", .log_from = Severity::error});
     REQUIRE(trace.has_value());
     (*trace)->info("partition.leader", {{"topic", "a\"b"}, {"leader_epoch", 5}});
   }

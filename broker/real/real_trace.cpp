@@ -3,8 +3,6 @@
 #include <fcntl.h>
 #include <fmt/chrono.h>
 #include <fmt/format.h>
-#include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -87,11 +85,10 @@ std::string readable_line(std::int64_t wall_ms, NodeId node, Severity severity, 
   return line;
 }
 
-// Writes all of it; false when the descriptor is beyond use. A full subscriber socket counts as beyond use.
-bool write_fully(int fd, std::string_view text, bool is_socket) {
+// Writes all of it; false when the descriptor is beyond use.
+bool write_fully(int fd, std::string_view text) {
   while (!text.empty()) {
-    const ssize_t put = is_socket ? ::send(fd, text.data(), text.size(), MSG_DONTWAIT | MSG_NOSIGNAL)
-                                  : ::write(fd, text.data(), text.size());
+    const ssize_t put = ::write(fd, text.data(), text.size());
     if (put < 0 && errno == EINTR) continue;
     if (put < 0) return false;
     text.remove_prefix(static_cast<std::size_t>(put));
@@ -112,20 +109,6 @@ Status RealTrace::start() {
     file_ = ::open(options_.file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
     if (file_ < 0) return fail(Errc::io, fmt::format("trace file {}: {}", options_.file, std::strerror(errno)));
   }
-  if (!options_.socket.empty()) {
-    sockaddr_un address{};
-    address.sun_family = AF_UNIX;
-    if (options_.socket.size() >= sizeof address.sun_path) {
-      return fail(Errc::invalid_argument, fmt::format("trace socket {}: path too long", options_.socket));
-    }
-    std::memcpy(address.sun_path, options_.socket.c_str(), options_.socket.size() + 1);
-    ::unlink(options_.socket.c_str());
-    listener_ = ::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (listener_ < 0 || ::bind(listener_, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0 ||
-        ::listen(listener_, 8) != 0) {
-      return fail(Errc::io, fmt::format("trace socket {}: {}", options_.socket, std::strerror(errno)));
-    }
-  }
   thread_ = std::thread([this] { run(); });
   return {};
 }
@@ -140,11 +123,6 @@ RealTrace::~RealTrace() {
     thread_.join();
   }
   if (file_ >= 0) ::close(file_);
-  if (listener_ >= 0) {
-    ::close(listener_);
-    ::unlink(options_.socket.c_str());
-  }
-  for (const int subscriber : subscribers_) ::close(subscriber);
 }
 
 void RealTrace::emit(Severity severity, std::string_view kind, std::initializer_list<TraceField> fields) {
@@ -152,7 +130,7 @@ void RealTrace::emit(Severity severity, std::string_view kind, std::initializer_
   const std::int64_t wall_ms = nanos(CLOCK_REALTIME) / 1'000'000;
   if (severity >= options_.log_from) {
     const std::string line = readable_line(wall_ms, options_.node, severity, kind, fields);
-    write_fully(STDERR_FILENO, line, false);
+    write_fully(STDERR_FILENO, line);
   }
   std::string line = json_line(monotonic, wall_ms, options_.node, severity, kind, fields);
   {
@@ -177,7 +155,6 @@ void RealTrace::run() {
       if (dropped_ > 0) lines.push_back(dropped_line(std::exchange(dropped_, 0)));
       stopping = stopping_;
     }
-    accept_subscribers();
     write_out(lines);
     lines.clear();
     if (stopping) return;
@@ -189,29 +166,15 @@ std::string RealTrace::dropped_line(std::uint64_t count) const {
                    "trace.dropped", {TraceField("count", static_cast<std::int64_t>(count))});
 }
 
-void RealTrace::accept_subscribers() {
-  if (listener_ < 0) return;
-  while (true) {
-    const int fd = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
-    if (fd < 0) return;
-    subscribers_.push_back(fd);
-  }
-}
-
 void RealTrace::write_out(const std::vector<std::string>& lines) {
   if (lines.empty()) return;
   std::string all;
   for (const std::string& line : lines) all += line;
-  if (file_ >= 0 && !write_fully(file_, all, false)) {
+  if (file_ >= 0 && !write_fully(file_, all)) {
     fmt::print(stderr, "trace file {}: {}: later events are lost\n", options_.file, std::strerror(errno));
     const std::lock_guard lock(mutex_);
     dropped_ += lines.size();
   }
-  std::erase_if(subscribers_, [&all](int fd) {
-    if (write_fully(fd, all, true)) return false;
-    ::close(fd);
-    return true;
-  });
 }
 
 }  // namespace ordeal::real

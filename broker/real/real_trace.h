@@ -1,4 +1,4 @@
-// Trace events of a real broker: JSON lines to a file and to whoever connects to a local socket.
+// Trace events of a real broker: JSON lines to a file.
 //
 // emit() formats and queues; a thread of its own writes. The queue is bounded: what does not fit is dropped, counted
 // and reported in a `trace.dropped` event, because a verdict that depends on a complete trace must know.
@@ -22,7 +22,6 @@ class RealTrace final : public TraceSink {
   struct Options {
     NodeId node = kNoNode;
     std::string file;                    // empty: no file
-    std::string socket;                  // path of a Unix stream socket; empty: none
     Severity log_from = Severity::info;  // events this severe are also written to stderr as readable lines
     std::size_t queue_max = 65536;
   };
@@ -36,13 +35,10 @@ class RealTrace final : public TraceSink {
   Status start();
   void run();
   void write_out(const std::vector<std::string>& lines);
-  void accept_subscribers();
   std::string dropped_line(std::uint64_t count) const;
 
   Options options_;
   int file_ = -1;
-  int listener_ = -1;
-  std::vector<int> subscribers_;
   std::mutex mutex_;
   std::condition_variable wake_;
   std::vector<std::string> queue_;
