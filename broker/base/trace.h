@@ -5,6 +5,7 @@
 //   {"t":<monotonic ns>,"n":<node>,"k":"partition.leader","topic":"t","partition":0,"leader_epoch":5}
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <initializer_list>
 #include <string>
@@ -14,6 +15,11 @@
 namespace ordeal {
 
 enum class Severity : std::uint8_t { debug, info, warn, error };
+
+inline std::string_view severity_name(Severity severity) {
+  constexpr std::array<std::string_view, 4> kSeverities{"debug", "info", "warn", "error"};
+  return kSeverities.at(static_cast<std::size_t>(severity));
+}
 
 struct TraceField {
   std::string_view key;

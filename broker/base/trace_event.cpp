@@ -4,21 +4,6 @@
 #include <nlohmann/json.hpp>
 
 namespace ordeal {
-namespace {
-const char* severity_name(Severity severity) {
-  switch (severity) {
-    case Severity::debug:
-      return "debug";
-    case Severity::info:
-      return "info";
-    case Severity::warn:
-      return "warn";
-    case Severity::error:
-      return "error";
-  }
-  return "error";
-}
-}  // namespace
 
 std::optional<std::int64_t> TraceEvent::number(std::string_view key) const {
   for (const auto& [name, value] : fields)
@@ -37,7 +22,7 @@ std::string TraceEvent::to_json() const {
   line["t"] = at.time_since_epoch().count();
   line["w"] = wall_ms;
   line["n"] = node;
-  line["s"] = severity_name(severity);
+  line["s"] = std::string(severity_name(severity));
   line["k"] = kind;
   for (const auto& [name, value] : fields) std::visit([&, key = name](const auto& v) { line[key] = v; }, value);
   return line.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);

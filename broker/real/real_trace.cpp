@@ -16,20 +16,6 @@ namespace {
 
 constexpr auto kFlushInterval = std::chrono::milliseconds(50);
 
-std::string_view severity_name(Severity severity) {
-  switch (severity) {
-    case Severity::debug:
-      return "debug";
-    case Severity::info:
-      return "info";
-    case Severity::warn:
-      return "warn";
-    case Severity::error:
-      return "error";
-  }
-  return "unknown";
-}
-
 void append_json_string(std::string& out, std::string_view text) {
   out += '"';
   for (const char c : text) {
