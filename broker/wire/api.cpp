@@ -27,14 +27,6 @@ constexpr auto kApis = [] {
 
 constexpr std::size_t kFrameSizeField = 4;
 
-void skip_tags(Reader& reader) {
-  const std::uint32_t count = reader.uvarint();
-  for (std::uint32_t i = 0; i < count && reader.ok(); ++i) {
-    reader.uvarint();
-    reader.take(reader.uvarint());
-  }
-}
-
 }  // namespace
 
 std::span<const ApiVersionRange> all_apis() { return kApis; }
@@ -63,7 +55,7 @@ Result<DecodedHeader> decode_request_header(const Slice& frame) {
   if (decoded.api == nullptr) return decoded;
   // The client id keeps its old encoding even in the flexible header, so that a broker can read it at any version.
   if (const auto client_id = reader.string(Style::old)) decoded.header.client_id.emplace(*client_id);
-  if (decoded.api->flexible(decoded.header.api_version)) skip_tags(reader);
+  if (decoded.api->flexible(decoded.header.api_version)) reader.skip_tags();
   if (!reader.ok()) {
     return fail(Errc::corrupt, fmt::format("request header at byte {}: {}", reader.failed_at(), reader.failure()));
   }
@@ -122,7 +114,7 @@ void GatheredFrame::append_to(std::vector<ByteView>& parts) const {
 Result<ResponseHead> decode_response_header(const Slice& frame, ApiKey key, std::int16_t version) {
   Reader reader(frame);
   const auto correlation_id = reader.integer<std::int32_t>();
-  if (flexible_response_header(api_of(key), version)) skip_tags(reader);
+  if (flexible_response_header(api_of(key), version)) reader.skip_tags();
   if (!reader.ok()) {
     return fail(Errc::corrupt, fmt::format("{} response header at byte {}: {}", api_of(key).name, reader.failed_at(),
                                            reader.failure()));

@@ -50,6 +50,13 @@ ByteView Reader::take(std::size_t count) {
   return part;
 }
 
+void Reader::skip_tags() {
+  for (std::uint32_t left = uvarint(); left > 0 && ok(); --left) {
+    uvarint();
+    take(uvarint());
+  }
+}
+
 Uuid Reader::uuid() {
   Uuid id;
   const ByteView part = take(id.bytes.size());

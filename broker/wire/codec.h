@@ -44,6 +44,7 @@ class Reader {
   std::int32_t varint();   // zigzag
   std::int64_t varlong();  // zigzag
   ByteView take(std::size_t count);
+  void skip_tags();  // the whole tag section of a flexible structure
 
   std::optional<std::string_view> string(Style style);  // nullopt: null (or failed)
   std::optional<Slice> bytes(Style style);              // shares the reader's buffer; nullopt: null (or failed)

@@ -64,21 +64,6 @@ Bytes read_bytes(Reader& reader, Style style) {
   return bytes ? Bytes(bytes->view.begin(), bytes->view.end()) : Bytes();
 }
 
-// The tags of a flexible structure; `known(tag)` reads one of ours and says so.
-template <class Known>
-void read_tags(Reader& reader, Known&& known) {
-  const std::uint32_t count = reader.uvarint();
-  for (std::uint32_t i = 0; i < count && reader.ok(); ++i) {
-    const std::uint32_t tag = reader.uvarint();
-    const std::uint32_t size = reader.uvarint();
-    if (!known(tag)) reader.take(size);
-  }
-}
-
-void skip_tags(Reader& reader) {
-  read_tags(reader, [](std::uint32_t) { return false; });
-}
-
 Status whole(const Reader& reader, const char* what) {
   if (!reader.ok()) {
     return fail(Errc::corrupt, fmt::format("{} at byte {}: {}", what, reader.failed_at(), reader.failure()));
@@ -116,7 +101,7 @@ MemberValue read_member(Reader& reader, std::int16_t version, Style style) {
   if (version < 1) member.rebalance_timeout_ms = member.session_timeout_ms;
   member.subscription = read_bytes(reader, style);
   member.assignment = read_bytes(reader, style);
-  if (style == Style::compact) skip_tags(reader);
+  if (style == Style::compact) reader.skip_tags();
   return member;
 }
 
@@ -191,12 +176,14 @@ Result<OffsetValue> read_offset_value(ByteView bytes) {
     const auto expires = reader.integer<WallMs>();
     if (expires != kNoTimestamp) value.expire_timestamp = expires;
   }
-  if (*version >= 4) {
-    read_tags(reader, [&](std::uint32_t tag) {
-      if (tag != kTopicIdTag) return false;
+  for (std::uint32_t tags = *version >= 4 ? reader.uvarint() : 0; tags > 0 && reader.ok(); --tags) {
+    const std::uint32_t tag = reader.uvarint();
+    const std::uint32_t size = reader.uvarint();
+    if (tag == kTopicIdTag) {
       value.topic_id = reader.uuid();
-      return true;
-    });
+    } else {
+      reader.take(size);
+    }
   }
   ORDEAL_TRY(whole(reader, "offset value"));
   return value;
@@ -216,7 +203,7 @@ Result<GroupValue> read_group_value(ByteView bytes) {
   const std::size_t members = reader.array_count(style).value_or(0);
   for (std::size_t i = 0; i < members && reader.ok(); ++i)
     value.members.push_back(read_member(reader, *version, style));
-  if (*version >= 4) skip_tags(reader);
+  if (*version >= 4) reader.skip_tags();
   ORDEAL_TRY(whole(reader, "group value"));
   std::ranges::sort(value.members, {}, &MemberValue::member_id);
   return value;

@@ -135,11 +135,7 @@ class Listener {
     return said;
   }
   void skip_tags() {
-    if (style_ == wire::Style::old) return;
-    for (std::uint32_t left = reader_.uvarint(); left > 0 && reader_.ok(); --left) {
-      reader_.uvarint();
-      reader_.take(reader_.uvarint());
-    }
+    if (style_ == wire::Style::compact) reader_.skip_tags();
   }
   [[nodiscard]] std::size_t position() const { return reader_.position(); }
   [[nodiscard]] Status status(std::string_view api) const {
