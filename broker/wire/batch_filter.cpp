@@ -3,44 +3,20 @@
 
 #include <algorithm>
 
-#include "broker/wire/codec.h"
 #include "broker/wire/compression.h"
 
 namespace ordeal::wire {
-namespace {
-
-void encode(const Record& record, Offset base_offset, WallMs base_timestamp, Bytes& into) {
-  Bytes body;
-  Writer writer(body);
-  const auto nullable = [&writer](const std::optional<ByteView>& field) {
-    writer.varint(field ? static_cast<std::int32_t>(field->size()) : -1);
-    if (field) writer.raw(*field);
-  };
-  writer.integer(std::int8_t{0});
-  // Unsigned on purpose: the times are what clients claim.
-  writer.varlong(static_cast<std::int64_t>(static_cast<std::uint64_t>(record.timestamp) -
-                                           static_cast<std::uint64_t>(base_timestamp)));
-  writer.varint(static_cast<std::int32_t>(record.offset - base_offset));
-  nullable(record.key);
-  nullable(record.value);
-  writer.varint(static_cast<std::int32_t>(record.headers.size()));
-  for (const RecordHeader& header : record.headers) {
-    nullable(as_bytes(header.key));
-    nullable(header.value);
-  }
-  Writer out(into);
-  out.varint(static_cast<std::int32_t>(body.size()));
-  out.raw(body);
-}
-
-}  // namespace
 
 Bytes filtered_batch(const BatchView& batch, std::span<const Record> kept, std::optional<WallMs> delete_horizon) {
   const WallMs base_timestamp = kept.empty() ? kNoTimestamp : delete_horizon.value_or(batch.base_timestamp());
   WallMs max_timestamp = kept.empty() || batch.is_log_append_time() ? batch.max_timestamp() : kNoTimestamp;
   Bytes plain;
   for (const Record& record : kept) {
-    encode(record, batch.base_offset(), base_timestamp, plain);
+    // Unsigned on purpose: the times are what clients claim.
+    const auto timestamp_delta = static_cast<std::int64_t>(static_cast<std::uint64_t>(record.timestamp) -
+                                                           static_cast<std::uint64_t>(base_timestamp));
+    const auto offset_delta = static_cast<std::int32_t>(record.offset - batch.base_offset());
+    write_record(plain, timestamp_delta, offset_delta, record.key, record.value, record.headers);
     max_timestamp = std::max(max_timestamp, record.timestamp);
   }
   std::int16_t attributes = batch.attributes();

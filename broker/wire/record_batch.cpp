@@ -211,10 +211,8 @@ Result<bool> RecordReader::next(Record& record) {
   return true;
 }
 
-void BatchBuilder::append(WallMs timestamp, std::optional<ByteView> key, std::optional<ByteView> value,
-                          const std::vector<RecordHeader>& headers) {
-  if (count_ == 0) base_timestamp_ = timestamp;
-  max_timestamp_ = std::max(max_timestamp_, timestamp);
+void write_record(Bytes& into, std::int64_t timestamp_delta, std::int32_t offset_delta, std::optional<ByteView> key,
+                  std::optional<ByteView> value, const std::vector<RecordHeader>& headers) {
   Bytes body;
   body.reserve(32 + (key ? key->size() : 0) + (value ? value->size() : 0));
   Writer writer(body);
@@ -223,8 +221,8 @@ void BatchBuilder::append(WallMs timestamp, std::optional<ByteView> key, std::op
     if (field) writer.raw(*field);
   };
   writer.integer(std::int8_t{0});
-  writer.varlong(timestamp - base_timestamp_);
-  writer.varint(count_);
+  writer.varlong(timestamp_delta);
+  writer.varint(offset_delta);
   nullable(key);
   nullable(value);
   writer.varint(static_cast<std::int32_t>(headers.size()));
@@ -232,9 +230,16 @@ void BatchBuilder::append(WallMs timestamp, std::optional<ByteView> key, std::op
     nullable(as_bytes(header.key));
     nullable(header.value);
   }
-  Writer out(records_);
+  Writer out(into);
   out.varint(static_cast<std::int32_t>(body.size()));
   out.raw(body);
+}
+
+void BatchBuilder::append(WallMs timestamp, std::optional<ByteView> key, std::optional<ByteView> value,
+                          const std::vector<RecordHeader>& headers) {
+  if (count_ == 0) base_timestamp_ = timestamp;
+  max_timestamp_ = std::max(max_timestamp_, timestamp);
+  write_record(records_, timestamp - base_timestamp_, count_, key, value, headers);
   ++count_;
 }
 

@@ -144,6 +144,10 @@ class RecordReader {
   std::optional<WallMs> append_time_;
 };
 
+// Appends one record to a batch's uncompressed payload.
+void write_record(Bytes& into, std::int64_t timestamp_delta, std::int32_t offset_delta, std::optional<ByteView> key,
+                  std::optional<ByteView> value, const std::vector<RecordHeader>& headers);
+
 struct BatchOptions {
   Offset base_offset = 0;
   LeaderEpoch partition_leader_epoch = kNoEpoch;
