@@ -1,6 +1,7 @@
 // Byte buffers: owned, borrowed, and shared slices; big-endian access (Kafka's order); CRC-32C.
 #pragma once
 
+#include <bit>
 #include <concepts>
 #include <cstdint>
 #include <cstring>
@@ -74,20 +75,14 @@ struct Slice {
 
 template <class Int>
 Int load_be(const std::uint8_t* at) {
-  std::make_unsigned_t<Int> value;
+  Int value;
   std::memcpy(&value, at, sizeof value);
-  if constexpr (sizeof(Int) == 2) value = __builtin_bswap16(value);
-  if constexpr (sizeof(Int) == 4) value = __builtin_bswap32(value);
-  if constexpr (sizeof(Int) == 8) value = __builtin_bswap64(value);
-  return static_cast<Int>(value);
+  return std::byteswap(value);
 }
 
 template <class Int>
 void store_be(std::uint8_t* at, Int number) {
-  auto value = static_cast<std::make_unsigned_t<Int>>(number);
-  if constexpr (sizeof(Int) == 2) value = __builtin_bswap16(value);
-  if constexpr (sizeof(Int) == 4) value = __builtin_bswap32(value);
-  if constexpr (sizeof(Int) == 8) value = __builtin_bswap64(value);
+  const Int value = std::byteswap(number);
   std::memcpy(at, &value, sizeof value);
 }
 

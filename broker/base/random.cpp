@@ -1,5 +1,7 @@
 #include "broker/base/random.h"
 
+#include <bit>
+
 #include "broker/base/bytes.h"
 #include "broker/base/check.h"
 
@@ -11,7 +13,6 @@ std::uint64_t split_mix(std::uint64_t& state) {
   z = (z ^ (z >> 27)) * 0x94D049BB133111EBULL;
   return z ^ (z >> 31);
 }
-std::uint64_t rotate(std::uint64_t value, int by) { return (value << by) | (value >> (64 - by)); }
 }  // namespace
 
 Random::Random(std::uint64_t seed) : seed_(seed) {
@@ -21,14 +22,14 @@ Random::Random(std::uint64_t seed) : seed_(seed) {
 
 std::uint64_t Random::next() {
   ++draws_;
-  const std::uint64_t result = rotate(state_[1] * 5, 7) * 9;
+  const std::uint64_t result = std::rotl(state_[1] * 5, 7) * 9;
   const std::uint64_t shifted = state_[1] << 17;
   state_[2] ^= state_[0];
   state_[3] ^= state_[1];
   state_[1] ^= state_[2];
   state_[0] ^= state_[3];
   state_[2] ^= shifted;
-  state_[3] = rotate(state_[3], 45);
+  state_[3] = std::rotl(state_[3], 45);
   return result;
 }
 

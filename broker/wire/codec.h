@@ -28,12 +28,7 @@ class Reader {
   template <class Int>
   Int integer() {
     if (!need(sizeof(Int))) return 0;
-    Int value;
-    if constexpr (sizeof(Int) == 1) {
-      value = static_cast<Int>(bytes_[position_]);
-    } else {
-      value = load_be<Int>(bytes_.data() + position_);
-    }
+    const Int value = load_be<Int>(bytes_.data() + position_);
     position_ += sizeof(Int);
     return value;
   }
