@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "broker/base/bytes.h"
+
 namespace ordeal {
 namespace {
 
@@ -32,6 +34,13 @@ Duration sample_exponential(Duration mean, Random& random) {
   const auto scaled = static_cast<unsigned __int128>(mean.count()) * exponent >> 32;
   const auto cap = static_cast<unsigned __int128>(mean.count()) * 5;
   return Duration(static_cast<std::int64_t>(std::min(scaled, cap)));
+}
+
+Uuid draw_uuid(Random& random) {
+  Uuid id;
+  store_be<std::uint64_t>(id.bytes.data(), random.next());
+  store_be<std::uint64_t>(id.bytes.data() + 8, random.next());
+  return id;
 }
 
 }  // namespace ordeal

@@ -1,4 +1,4 @@
-// Drawn durations, by integers only: floats would differ between machines' libraries.
+// Drawn durations and ids, by integers only: floats would differ between machines' libraries.
 #pragma once
 
 #include "broker/base/random.h"
@@ -8,5 +8,7 @@ namespace ordeal {
 
 // One draw. The tail is cut at five means: a rare giant gap would leave a short run without faults.
 Duration sample_exponential(Duration mean, Random& random);
+
+Uuid draw_uuid(Random& random);  // two draws
 
 }  // namespace ordeal

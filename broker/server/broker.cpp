@@ -5,6 +5,7 @@
 
 #include "broker/base/check.h"
 #include "broker/base/config_text.h"
+#include "broker/base/sample.h"
 #include "broker/log/log_dir.h"
 #include "broker/meta/control.pb.h"
 #include "broker/server/coordinators.h"
@@ -14,13 +15,6 @@ namespace ordeal::server {
 namespace {
 
 constexpr const char* kViewFolder = "/__coordinator_view";  // in the log directory
-
-Uuid draw_uuid(Random& random) {
-  Uuid id;
-  store_be<std::uint64_t>(id.bytes.data(), random.next());
-  store_be<std::uint64_t>(id.bytes.data() + 8, random.next());
-  return id;
-}
 
 // What can be done about a damaged metadata store depends on the other nodes, of which the store knows nothing.
 Error with_remedy(Error error, const std::string& folder) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "broker/base/mark.h"
+#include "broker/base/sample.h"
 #include "broker/coord/group/submit.h"
 #include "broker/coord/placement.h"
 
@@ -18,13 +19,6 @@ constexpr Duration kRoundSlack = 10min;
 // Without an authorizer everything is allowed: READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS and ALTER_CONFIGS of a group.
 constexpr std::int32_t kGroupOperations = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;
 constexpr std::int16_t kUnknownGroupIsAnError = 6;  // of DescribeGroups
-
-Uuid draw_uuid(Random& random) {
-  Uuid id;
-  store_be<std::uint64_t>(id.bytes.data(), random.next());
-  store_be<std::uint64_t>(id.bytes.data() + 8, random.next());
-  return id;
-}
 
 }  // namespace
 
