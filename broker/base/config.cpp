@@ -172,11 +172,9 @@ void fill_numbers(BrokerConfig& config, const Values& values) {
   config.replica_fetch_response_max_bytes = values.int32("replica.fetch.response.max.bytes");
   config.replica_fetch_backoff = values.ms("replica.fetch.backoff.ms");
   config.replica_socket_timeout = values.ms("replica.socket.timeout.ms");
-  config.num_replica_fetchers = values.int32("num.replica.fetchers");
   config.high_watermark_checkpoint_interval = values.ms("replica.high.watermark.checkpoint.interval.ms");
   config.retention_check_interval = values.ms("log.retention.check.interval.ms");
   config.flush_offset_checkpoint_interval = values.ms("log.flush.offset.checkpoint.interval.ms");
-  config.segment_delete_delay = values.ms("log.segment.delete.delay.ms");
   config.producer_id_expiration_ms = values.number("producer.id.expiration.ms");
   config.io_threads = values.int32("num.io.threads");
   config.socket_request_max_bytes = values.int32("socket.request.max.bytes");

@@ -157,13 +157,11 @@ struct BrokerConfig {
   std::int32_t replica_fetch_response_max_bytes = 10 << 20;
   Duration replica_fetch_backoff{};
   Duration replica_socket_timeout{};
-  std::int32_t num_replica_fetchers = 1;
   Duration high_watermark_checkpoint_interval{};
 
   // Logs.
   Duration retention_check_interval{};
   Duration flush_offset_checkpoint_interval{};
-  Duration segment_delete_delay{};
   std::int64_t producer_id_expiration_ms = 0;
   std::int32_t io_threads = 8;  // num.io.threads: the pool for blocking file work
 

@@ -45,11 +45,3 @@ bool Uuid::parse(std::string_view text, Uuid& out) {
 }
 
 }  // namespace ordeal
-
-std::size_t std::hash<ordeal::Uuid>::operator()(const ordeal::Uuid& id) const noexcept {
-  std::uint64_t high = 0;
-  std::uint64_t low = 0;
-  std::memcpy(&high, id.bytes.data(), 8);
-  std::memcpy(&low, id.bytes.data() + 8, 8);
-  return high * 0x9E3779B97F4A7C15ULL ^ low;
-}

@@ -79,14 +79,3 @@ struct Endpoint {
 };
 
 }  // namespace ordeal
-
-template <>
-struct std::hash<ordeal::Uuid> {
-  std::size_t operator()(const ordeal::Uuid& id) const noexcept;
-};
-template <>
-struct std::hash<ordeal::TopicPartition> {
-  std::size_t operator()(const ordeal::TopicPartition& tp) const noexcept {
-    return std::hash<std::string>{}(tp.topic) * 31 + static_cast<std::size_t>(tp.partition);
-  }
-};

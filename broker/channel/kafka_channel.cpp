@@ -51,7 +51,6 @@ KafkaChannel::~KafkaChannel() { close(); }
 void KafkaChannel::close() { state_->end({Errc::closed, state_->stream->peer().to_string() + ": closed by us"}); }
 bool KafkaChannel::broken() const { return state_->ended; }
 std::size_t KafkaChannel::in_flight() const { return state_->waiting.size(); }
-Endpoint KafkaChannel::peer() const { return state_->stream->peer(); }
 
 std::int32_t KafkaChannel::next_id() {
   const std::int32_t id = state_->next_id;

@@ -69,7 +69,6 @@ class KafkaChannel {
   void close();
   bool broken() const;  // no further call can succeed
   std::size_t in_flight() const;
-  Endpoint peer() const;
 
  private:
   struct State;

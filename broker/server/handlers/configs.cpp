@@ -121,7 +121,6 @@ std::vector<DescribedConfig> changed_for_all(const BrokerConfig& broker) {
 }
 
 struct Settings {
-  const Services& services;
   const meta::ClusterImage& image;
   BrokerConfig broker;  // with what was changed at run time, as the image has it
 };
@@ -193,7 +192,7 @@ wire::DescribeConfigsResponse describe_configs(const Services& services, const w
     return response;
   }
   const meta::ImagePtr image = services.metadata.image();
-  Settings settings{services, *image, services.config};
+  Settings settings{*image, services.config};
   take_changes(settings.broker,
                image->configs_of({meta::kBrokerResource, std::to_string(services.config.node_id)}),
                image->configs_of({meta::kBrokerResource, ""}));
