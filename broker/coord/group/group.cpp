@@ -66,7 +66,7 @@ std::set<PartitionId> Group::partitions_with_offsets(const std::string& topic) c
   return partitions;
 }
 
-void Group::overtake(const PartitionKey& key, std::uint64_t order) {
+void Group::overtake(const TopicPartition& key, std::uint64_t order) {
   const auto at = staged.find(key);
   if (at == staged.end()) return;
   for (auto& [producer, other] : at->second) other.overtaken |= other.order < order;
@@ -235,7 +235,5 @@ std::optional<Instant> Group::next_deadline() const {
   }
   return next;
 }
-
-bool same_protocols(const std::vector<Protocol>& a, const std::vector<Protocol>& b) { return a == b; }
 
 }  // namespace ordeal::coord::group

@@ -64,19 +64,13 @@ struct Staged {
   bool overtaken = false;   // a later record of the same key counts already: this one never will
 };
 
-struct PartitionKey {
-  std::string topic;
-  PartitionId partition = 0;
-  auto operator<=>(const PartitionKey&) const = default;
-};
-
 struct Group {
   std::string id;
 
   // ---- What the log says.
   std::optional<GroupValue> durable;
-  std::map<PartitionKey, OffsetValue> offsets;
-  std::map<PartitionKey, std::map<ProducerId, Staged>> staged;
+  std::map<TopicPartition, OffsetValue> offsets;
+  std::map<TopicPartition, std::map<ProducerId, Staged>> staged;
 
   // ---- The protocol.
   State state = State::empty;
@@ -103,10 +97,10 @@ struct Group {
 
   // Neither in the log nor with anybody in it: need not exist.
   bool blank() const;
-  bool has_staged(const PartitionKey& key) const { return staged.contains(key); }
+  bool has_staged(const TopicPartition& key) const { return staged.contains(key); }
   std::set<PartitionId> partitions_with_offsets(const std::string& topic) const;  // committed or staged
   // An offset committed by the record of that order counts: those staged before it never will.
-  void overtake(const PartitionKey& key, std::uint64_t order);
+  void overtake(const TopicPartition& key, std::uint64_t order);
 
   void add(Member member);  // the first one brings the protocol type and leads
   void remove(const std::string& member_id);
@@ -125,7 +119,5 @@ struct Group {
   void restore(Instant now);  // from `durable`, when a coordinator takes over
   std::optional<Instant> next_deadline() const;
 };
-
-bool same_protocols(const std::vector<Protocol>& a, const std::vector<Protocol>& b);
 
 }  // namespace ordeal::coord::group

@@ -83,7 +83,7 @@ void GroupShard::replay_group(const std::string& group_id, std::optional<GroupVa
 
 void GroupShard::replay_offset(const OffsetKey& key, const std::optional<OffsetValue>& value, const At& at) {
   if (follows_changes()) changed(offset_tombstone(key).key);
-  const PartitionKey partition{key.topic, key.partition};
+  const TopicPartition partition{key.topic, key.partition};
   Group& group = find_or_create(key.group);
   const std::uint64_t order = ++offsets_replayed_;
   if (at.producer_id != kNoProducerId) {

@@ -142,8 +142,8 @@ class GroupShard final : public Shard {
   // ---- What happens by itself (shard_expiry.cpp)
   void expire_offsets(Effects& out, const Now& now);
   bool expire_in(Effects& out, const Group& group, const Now& now, std::size_t records_max) const;
-  bool expired(const Group& group, const PartitionKey& key, const OffsetValue& value, const Now& now) const;
-  bool unused(const Group& group, const PartitionKey& key, const OffsetValue& value, const Now& now) const;
+  bool expired(const Group& group, const TopicPartition& key, const OffsetValue& value, const Now& now) const;
+  bool unused(const Group& group, const TopicPartition& key, const OffsetValue& value, const Now& now) const;
   void forget_topics(Effects& out);
 
   const GroupConfig config_;

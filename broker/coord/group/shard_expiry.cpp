@@ -8,12 +8,14 @@
 #include "broker/coord/group/group_shard.h"
 
 namespace ordeal::coord::group {
-bool GroupShard::expired(const Group& group, const PartitionKey& key, const OffsetValue& value, const Now& now) const {
+bool GroupShard::expired(const Group& group, const TopicPartition& key, const OffsetValue& value,
+                         const Now& now) const {
   if (!unused(group, key, value, now)) return false;
   return !group.has_staged(key) || switches_.active(mutation::Bug::grp_expire_staged);
 }
 
-bool GroupShard::unused(const Group& group, const PartitionKey& key, const OffsetValue& value, const Now& now) const {
+bool GroupShard::unused(const Group& group, const TopicPartition& key, const OffsetValue& value,
+                        const Now& now) const {
   const bool empty = group.is(State::empty);
   // Once the last member has left its group only that moment counts: what is committed later buys no time.
   const bool left = empty && !group.protocol_type.empty() && group.state_timestamp != kNoTimestamp;

@@ -108,7 +108,7 @@ void GroupShard::join_known(Effects& out, Group& group, const wire::JoinGroupReq
   const Code refusal = check_member(group, member_id, request.group_instance_id);
   if (refusal != Code::none) return answer_join(out, token, refusal, member_id);
   Member& member = *group.member(member_id);
-  const bool same = same_protocols(member.protocols, protocols_of(request));
+  const bool same = member.protocols == protocols_of(request);
   // It may not have got our answer to the round that just ended. In a stable group the leader joins to have a new
   // round.
   const bool repeats =

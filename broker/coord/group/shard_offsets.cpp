@@ -114,7 +114,7 @@ bool of_another_topic(const OffsetValue& value, const Uuid& topic_id) {
 }
 
 OffsetFetchResponse::OffsetFetchResponsePartition fetched(const mutation::Switches& switches, const Group* group,
-                                                          const PartitionKey& key, bool require_stable,
+                                                          const TopicPartition& key, bool require_stable,
                                                           const Uuid& topic_id = {}) {
   OffsetFetchResponse::OffsetFetchResponsePartition result;
   result.partition_index = key.partition;
@@ -157,12 +157,12 @@ OffsetFetchResponse::OffsetFetchResponseGroup GroupShard::fetch(
     return response;
   }
   if (group == nullptr) return response;
-  std::set<PartitionKey> all;
+  std::set<TopicPartition> all;
   for (const auto& [key, value] : group->offsets) all.insert(key);
   if (require_stable) {
     for (const auto& [key, staged] : group->staged) all.insert(key);
   }
-  for (const PartitionKey& key : all) {
+  for (const TopicPartition& key : all) {
     if (response.topics.empty() || response.topics.back().name != key.topic) {
       response.topics.emplace_back().name = key.topic;
     }

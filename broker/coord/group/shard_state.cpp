@@ -47,7 +47,7 @@ std::vector<KeyState::Kept> GroupShard::state_of(ByteView bytes) const {
 // In the order of the log, as far as it matters: staged offsets that never will count, what is committed, and the staged
 // ones behind it.
 std::vector<KeyState::Kept> GroupShard::offset_state(const Group& group, const OffsetKey& key) const {
-  const PartitionKey partition{key.topic, key.partition};
+  const TopicPartition partition{key.topic, key.partition};
   std::vector<KeyState::Kept> records;
   std::map<std::uint64_t, KeyState::Kept> behind;
   if (const auto staged = group.staged.find(partition); staged != group.staged.end()) {
