@@ -263,6 +263,8 @@ PartitionId Runtime::partition_of(std::string_view key) const {
   return impl_->partitions == 0 ? -1 : coordinating_partition(key, impl_->partitions);
 }
 
+Instant Runtime::after(Duration duration) const { return impl_->env.scheduler.now() + duration; }
+
 ErrorCode Runtime::availability(PartitionId partition) const { return impl_->availability(partition); }
 
 std::vector<PartitionId> Runtime::active() const {

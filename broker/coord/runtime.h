@@ -19,6 +19,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "broker/base/types.h"
@@ -31,6 +32,9 @@
 #include "broker/wire/error_codes.h"
 
 namespace ordeal::coord {
+
+// Less than clients wait by default, so that they hear from us what to do.
+inline constexpr Duration kAnswerWithin = 20s;
 
 class Runtime {
  public:
@@ -111,6 +115,21 @@ class Runtime {
   // Not before the deadline: COORDINATOR_LOAD_IN_PROGRESS, since Java consumers up to 3.8 take COORDINATOR_NOT_AVAILABLE
   // in answer to a question about offsets for their end.
   env::Task<Answer> read(PartitionId partition, Look look, Instant deadline);
+  // Both for the shard of a group or a transactional id, with errors in words that clients of coordinators know.
+  template <class Body>
+  env::Task<std::expected<Body, wire::ErrorCode>> submit_for(std::string key, Decide decide,
+                                                             Duration within = kAnswerWithin) {
+    Answer answer = co_await submit(partition_of(key), std::move(decide), after(within));
+    if (answer) co_return std::any_cast<Body>(std::move(*answer));
+    const bool oversized = answer.error() == wire::ErrorCode::message_too_large;
+    co_return std::unexpected(oversized ? wire::ErrorCode::unknown_server_error : answer.error());
+  }
+  template <class Body>
+  env::Task<std::expected<Body, wire::ErrorCode>> read_for(std::string key, Look look) {
+    Answer answer = co_await read(partition_of(key), std::move(look), after(kAnswerWithin));
+    if (answer) co_return std::any_cast<Body>(std::move(*answer));
+    co_return std::unexpected(answer.error());
+  }
   // The same path for things without a client: results of markers, changes of the image. Nothing happens unless the
   // shard is loaded in `epoch`.
   void inject(PartitionId partition, LeaderEpoch epoch, Event event);
@@ -125,6 +144,8 @@ class Runtime {
   env::Task<wire::ErrorCode> append_marker(PartitionId partition, Marker marker, MarkerOrigin origin, Instant deadline);
 
  private:
+  Instant after(Duration duration) const;
+
   struct Impl;
   std::shared_ptr<Impl> impl_;
 };

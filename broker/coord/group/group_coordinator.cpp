@@ -5,14 +5,11 @@
 
 #include "broker/base/mark.h"
 #include "broker/base/sample.h"
-#include "broker/coord/group/submit.h"
 #include "broker/coord/placement.h"
 
 namespace ordeal::coord::group {
 namespace {
 
-// Less than clients wait by default, so that they hear from us what to do.
-constexpr Duration kAnswerWithin = 20s;
 // Rounds end by the shard's own timers; this is for answers that nobody can wait for any longer.
 constexpr Duration kRoundSlack = 10min;
 
@@ -72,7 +69,7 @@ env::Task<wire::JoinGroupResponse> GroupCoordinator::join(wire::JoinGroupRequest
                                                                                       const Now& now) {
     return static_cast<GroupShard&>(shard).join(request, caller, token, now);
   };
-  auto answer = co_await submit<wire::JoinGroupResponse>(group_id, std::move(decide), within);
+  auto answer = co_await runtime_->submit_for<wire::JoinGroupResponse>(group_id, std::move(decide), within);
   if (answer.has_value()) co_return std::move(*answer);
   wire::JoinGroupResponse response;
   response.error_code = answer.error();
@@ -85,7 +82,7 @@ env::Task<wire::SyncGroupResponse> GroupCoordinator::sync(wire::SyncGroupRequest
   Runtime::Decide decide = [request = std::move(request)](Shard& shard, Token token, const Now& now) {
     return static_cast<GroupShard&>(shard).sync(request, token, now);
   };
-  auto answer = co_await submit<wire::SyncGroupResponse>(group_id, std::move(decide), kRoundSlack);
+  auto answer = co_await runtime_->submit_for<wire::SyncGroupResponse>(group_id, std::move(decide), kRoundSlack);
   if (answer.has_value()) co_return std::move(*answer);
   wire::SyncGroupResponse response;
   response.error_code = answer.error();
@@ -97,7 +94,7 @@ env::Task<wire::HeartbeatResponse> GroupCoordinator::heartbeat(wire::HeartbeatRe
   Runtime::Decide decide = [request = std::move(request)](Shard& shard, Token token, const Now& now) {
     return static_cast<GroupShard&>(shard).heartbeat(request, token, now);
   };
-  auto answer = co_await submit<wire::HeartbeatResponse>(group_id, std::move(decide), kAnswerWithin);
+  auto answer = co_await runtime_->submit_for<wire::HeartbeatResponse>(group_id, std::move(decide));
   wire::HeartbeatResponse response;
   if (answer.has_value()) {
     response = std::move(*answer);
@@ -114,7 +111,7 @@ env::Task<wire::LeaveGroupResponse> GroupCoordinator::leave(wire::LeaveGroupRequ
   Runtime::Decide decide = [request = std::move(request)](Shard& shard, Token token, const Now& now) {
     return static_cast<GroupShard&>(shard).leave(request, token, now);
   };
-  auto answer = co_await submit<wire::LeaveGroupResponse>(group_id, std::move(decide), kAnswerWithin);
+  auto answer = co_await runtime_->submit_for<wire::LeaveGroupResponse>(group_id, std::move(decide));
   wire::LeaveGroupResponse response;
   if (answer.has_value()) {
     response = std::move(*answer);
@@ -134,7 +131,7 @@ env::Task<wire::DescribeGroupsResponse> GroupCoordinator::describe(wire::Describ
     Runtime::Look look = [group_id](const Shard& shard, const Now&) {
       return std::any(static_cast<const GroupShard&>(shard).describe(group_id));
     };
-    auto answer = co_await read<Described>(group_id, std::move(look));
+    auto answer = co_await runtime_->read_for<Described>(group_id, std::move(look));
     Described described;
     described.group_id = group_id;
     if (answer.has_value()) {
@@ -181,7 +178,7 @@ env::Task<wire::DeleteGroupsResponse> GroupCoordinator::delete_groups(wire::Dele
     Runtime::Decide decide = [group_id](Shard& shard, Token token, const Now& now) {
       return static_cast<GroupShard&>(shard).delete_groups({group_id}, token, now);
     };
-    auto answer = co_await submit<wire::DeleteGroupsResponse>(group_id, std::move(decide), kAnswerWithin);
+    auto answer = co_await runtime_->submit_for<wire::DeleteGroupsResponse>(group_id, std::move(decide));
     if (answer.has_value()) {
       std::ranges::move(answer->results, std::back_inserter(response.results));
     } else {

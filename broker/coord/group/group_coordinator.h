@@ -80,14 +80,9 @@ class GroupCoordinator {
   using FetchGroup = wire::OffsetFetchRequest::OffsetFetchRequestGroup;
   using FetchedGroup = wire::OffsetFetchResponse::OffsetFetchResponseGroup;
 
-  template <class Answer>
-  env::Task<std::expected<Answer, Code>> submit(std::string group_id, Runtime::Decide decide, Duration within);
-  template <class Answer>
-  env::Task<std::expected<Answer, Code>> read(std::string group_id, Runtime::Look look);
   env::Task<FetchedGroup> fetch_group(FetchGroup request, bool require_stable, bool by_id);
   // Topics that a client may have seen: partitions take a while to follow an image.
   meta::ImagePtr known_image() const { return image_ && wiring_.image ? wiring_.image() : image_; }
-  PartitionId partition_of(const std::string& group_id) const { return runtime_->partition_of(group_id); }
 
   env::Env& env_;
   const Wiring wiring_;

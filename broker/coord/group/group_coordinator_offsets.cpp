@@ -2,13 +2,12 @@
 #include <algorithm>
 
 #include "broker/base/mark.h"
-#include "broker/coord/group/submit.h"
+#include "broker/coord/group/group_coordinator.h"
 #include "broker/coord/placement.h"
 
 namespace ordeal::coord::group {
 namespace {
 
-constexpr Duration kCommitWithin = 20s;
 constexpr std::int16_t kTopicsById = 10;       // of OffsetCommit and OffsetFetch
 constexpr std::int16_t kManyGroups = 8;        // of OffsetFetch
 constexpr std::int16_t kKnowsGroupErrors = 2;  // of OffsetFetch: errors about the group have a place of their own
@@ -97,7 +96,7 @@ env::Task<wire::OffsetCommitResponse> GroupCoordinator::commit(wire::OffsetCommi
   Runtime::Decide decide = [request = std::move(request), version](Shard& shard, Token token, const Now& now) {
     return static_cast<GroupShard&>(shard).commit(request, token, now, version);
   };
-  auto answer = co_await submit<wire::OffsetCommitResponse>(group_id, std::move(decide), kCommitWithin);
+  auto answer = co_await runtime_->submit_for<wire::OffsetCommitResponse>(group_id, std::move(decide));
   wire::OffsetCommitResponse response;
   if (answer.has_value()) {
     response = std::move(*answer);
@@ -114,7 +113,7 @@ env::Task<wire::TxnOffsetCommitResponse> GroupCoordinator::commit_in_transaction
       wire::TxnOffsetCommitRequest request, std::int16_t version) {
   using Response = wire::TxnOffsetCommitResponse;
   const auto all = request.topics;
-  const PartitionId shard = partition_of(request.group_id);
+  const PartitionId shard = runtime_->partition_of(request.group_id);
   const meta::ImagePtr image = known_image();
   if (request.group_id.empty()) co_return refused<Response>(all, Code::invalid_group_id);
   if (shard < 0 || !image) co_return refused<Response>(all, Code::not_coordinator);
@@ -129,7 +128,7 @@ env::Task<wire::TxnOffsetCommitResponse> GroupCoordinator::commit_in_transaction
                         request.producer_epoch,
                         {std::string(kOffsetsTopic), shard},
                         version};
-      verdict = co_await wiring_.verify(std::move(question), env_.scheduler.now() + kCommitWithin);
+      verdict = co_await wiring_.verify(std::move(question), env_.scheduler.now() + kAnswerWithin);
     }
     if (verdict.error != Code::none) {
       ORDEAL_MARK("group.txn_commit_not_verified");
@@ -142,7 +141,7 @@ env::Task<wire::TxnOffsetCommitResponse> GroupCoordinator::commit_in_transaction
         effects.batch.guard = guard;
         return effects;
       };
-      auto answer = co_await submit<Response>(group_id, std::move(decide), kCommitWithin);
+      auto answer = co_await runtime_->submit_for<Response>(group_id, std::move(decide));
       if (answer.has_value()) {
         response = std::move(*answer);
       } else {
@@ -185,7 +184,7 @@ env::Task<GroupCoordinator::FetchedGroup> GroupCoordinator::fetch_group(FetchGro
   Runtime::Look look = [request = std::move(request), require_stable](const Shard& shard, const Now&) {
     return std::any(static_cast<const GroupShard&>(shard).fetch(request, require_stable));
   };
-  auto answer = co_await read<FetchedGroup>(group_id, std::move(look));
+  auto answer = co_await runtime_->read_for<FetchedGroup>(group_id, std::move(look));
   FetchedGroup response;
   response.group_id = group_id;
   if (!answer.has_value()) {
@@ -244,7 +243,7 @@ env::Task<wire::OffsetDeleteResponse> GroupCoordinator::delete_offsets(wire::Off
   Runtime::Decide decide = [request = std::move(request)](Shard& shard, Token token, const Now& now) {
     return static_cast<GroupShard&>(shard).delete_offsets(request, token, now);
   };
-  auto answer = co_await submit<wire::OffsetDeleteResponse>(group_id, std::move(decide), kCommitWithin);
+  auto answer = co_await runtime_->submit_for<wire::OffsetDeleteResponse>(group_id, std::move(decide));
   wire::OffsetDeleteResponse response;
   if (!answer.has_value()) {
     response.error_code = answer.error();

@@ -13,9 +13,6 @@ using wire::ErrorCode;
 
 namespace {
 
-// Less than clients wait by default, so that they hear from us what to do.
-constexpr Duration kAnswerWithin = 20s;
-
 TxnShard::Options options_from(const BrokerConfig& broker) {
   const TransactionConfig& config = broker.transactions;
   TxnShard::Options options;
@@ -31,11 +28,6 @@ TxnShard::Options options_from(const BrokerConfig& broker) {
 // PRODUCER_FENCED is a word of KIP-588; who does not know it is told what it was told before.
 ErrorCode in_version(ErrorCode error, std::int16_t version, std::int16_t fenced_since) {
   return error == ErrorCode::producer_fenced && version < fenced_since ? ErrorCode::invalid_producer_epoch : error;
-}
-
-// What the runtime says where no shard answered, in words that clients of the coordinator know.
-ErrorCode of_runtime(ErrorCode error) {
-  return error == ErrorCode::message_too_large ? ErrorCode::unknown_server_error : error;
 }
 
 std::set<TopicPartition> partitions_of(
@@ -116,16 +108,6 @@ bool TxnCoordinator::exists(const TopicPartition& at) const {
   return image_ && image_->partition(at.topic, at.partition) != nullptr;
 }
 
-template <class Answer>
-env::Task<std::expected<Answer, ErrorCode>> TxnCoordinator::submit(std::string transactional_id,
-                                                                   Runtime::Decide decide) {
-  const PartitionId shard = runtime_->partition_of(transactional_id);
-  if (shard < 0) co_return std::unexpected(ErrorCode::not_coordinator);
-  Runtime::Answer answer = co_await runtime_->submit(shard, std::move(decide), env_.scheduler.now() + kAnswerWithin);
-  if (!answer) co_return std::unexpected(of_runtime(answer.error()));
-  co_return std::any_cast<Answer>(std::move(*answer));
-}
-
 env::Task<wire::InitProducerIdResponse> TxnCoordinator::init_producer_id(wire::InitProducerIdRequest request,
                                                                          std::int16_t version) {
   wire::InitProducerIdResponse response;
@@ -142,7 +124,7 @@ env::Task<wire::InitProducerIdResponse> TxnCoordinator::init_producer_id(wire::I
     Runtime::Decide decide = [asked](Shard& shard, Token token, const Now& now) {
       return static_cast<TxnShard&>(shard).init_producer_id(asked, token, now);
     };
-    auto answer = co_await submit<InitAnswer>(asked.transactional_id, std::move(decide));
+    auto answer = co_await runtime_->submit_for<InitAnswer>(asked.transactional_id, std::move(decide));
     if (answer.has_value() && answer->needs_id) {
       Result<ProducerId> fresh = co_await wiring_.next_producer_id(env_.scheduler.now() + kAnswerWithin);
       if (fresh) {
@@ -165,7 +147,7 @@ env::Task<ErrorCode> TxnCoordinator::add(AddRequest request) {
   Runtime::Decide decide = [request = std::move(request)](Shard& shard, Token token, const Now& now) {
     return static_cast<TxnShard&>(shard).add_partitions(request, token, now);
   };
-  const auto answer = co_await submit<AddAnswer>(std::move(id), std::move(decide));
+  const auto answer = co_await runtime_->submit_for<AddAnswer>(std::move(id), std::move(decide));
   co_return answer.has_value() ? answer->error : answer.error();
 }
 
@@ -184,21 +166,13 @@ env::Task<TxnCoordinator::Verdicts> TxnCoordinator::add_or_verify(OneTransaction
     co_return verdicts;
   }
   if (transaction.verify_only) {
-    const PartitionId shard = runtime_->partition_of(request.transactional_id);
     Runtime::Look look = [request](const Shard& state, const Now&) {
       return std::any(
           static_cast<const TxnShard&>(state).verify(request.transactional_id, request.producer, request.partitions));
     };
-    if (shard < 0) {
-      all(ErrorCode::not_coordinator);
-      co_return verdicts;
-    }
-    Runtime::Answer answer = co_await runtime_->read(shard, std::move(look), env_.scheduler.now() + kAnswerWithin);
-    if (answer) {
-      verdicts = std::any_cast<Verdicts>(std::move(*answer));
-    } else {
-      all(of_runtime(answer.error()));
-    }
+    auto answer = co_await runtime_->read_for<Verdicts>(request.transactional_id, std::move(look));
+    if (answer.has_value()) co_return std::move(*answer);
+    all(answer.error());
     co_return verdicts;
   }
   const bool known = std::ranges::all_of(request.partitions, [&](const TopicPartition& at) { return exists(at); });
@@ -300,7 +274,7 @@ env::Task<wire::EndTxnResponse> TxnCoordinator::end(wire::EndTxnRequest request,
     Runtime::Decide decide = [asked](Shard& shard, Token token, const Now& now) {
       return static_cast<TxnShard&>(shard).end(asked, token, now);
     };
-    auto answer = co_await submit<EndAnswer>(asked.transactional_id, std::move(decide));
+    auto answer = co_await runtime_->submit_for<EndAnswer>(asked.transactional_id, std::move(decide));
     if (answer.has_value() && answer->needs_id) {
       Result<ProducerId> fresh = co_await wiring_.next_producer_id(env_.scheduler.now() + kAnswerWithin);
       if (fresh) {

@@ -55,8 +55,6 @@ class TxnCoordinator {
   using OneTransaction = wire::AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction;
   struct Collected;
 
-  template <class Answer>
-  env::Task<std::expected<Answer, wire::ErrorCode>> submit(std::string transactional_id, Runtime::Decide decide);
   env::Task<wire::ErrorCode> add(AddRequest request);
   env::Task<Verdicts> add_or_verify(OneTransaction transaction, std::int16_t version);
   static env::Task<> collect(TxnCoordinator* self, OneTransaction transaction, std::int16_t version,

@@ -9,7 +9,6 @@ using wire::ErrorCode;
 
 namespace {
 
-constexpr Duration kAdminAnswerWithin = 20s;
 constexpr std::size_t kPatternMax = 1000;
 
 // In time proportional to both lengths, whatever the pattern: it comes from a client.
@@ -44,20 +43,17 @@ env::Task<wire::DescribeTransactionsResponse> TxnCoordinator::describe(wire::Des
   for (const std::string& id : request.transactional_ids) {
     wire::DescribeTransactionsResponse::TransactionState state;
     state.transactional_id = id;
-    const PartitionId shard = runtime_->partition_of(id);
     if (id.empty()) {
       state.error_code = ErrorCode::invalid_request;
-    } else if (shard < 0) {
-      state.error_code = ErrorCode::not_coordinator;
     } else {
       Runtime::Look look = [id](const Shard& from, const Now&) {
         const Transaction* found = static_cast<const TxnShard&>(from).find(id);
         return std::any(found == nullptr ? std::optional<Transaction>() : std::optional(*found));
       };
-      Runtime::Answer answer = co_await runtime_->read(shard, std::move(look), env_.scheduler.now() + kAdminAnswerWithin);
-      if (!answer) {
+      const auto answer = co_await runtime_->read_for<std::optional<Transaction>>(id, std::move(look));
+      if (!answer.has_value()) {
         state.error_code = answer.error();
-      } else if (const auto found = std::any_cast<std::optional<Transaction>>(std::move(*answer))) {
+      } else if (const std::optional<Transaction>& found = *answer) {
         state = described(id, *found);
       } else {
         state.error_code = ErrorCode::transactional_id_not_found;
@@ -99,7 +95,7 @@ env::Task<wire::ListTransactionsResponse> TxnCoordinator::list(wire::ListTransac
     Runtime::Look look = [filter](const Shard& from, const Now& now) {
       return std::any(static_cast<const TxnShard&>(from).list(filter, now));
     };
-    Runtime::Answer answer = co_await runtime_->read(shard, std::move(look), env_.scheduler.now() + kAdminAnswerWithin);
+    Runtime::Answer answer = co_await runtime_->read(shard, std::move(look), env_.scheduler.now() + kAnswerWithin);
     if (!answer) continue;  // another broker's by now, which is asked too
     for (const auto& [id, transaction] : std::any_cast<Rows>(std::move(*answer))) {
       if (pattern && !std::regex_match(id, *pattern)) continue;
