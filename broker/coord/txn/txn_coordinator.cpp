@@ -108,6 +108,22 @@ bool TxnCoordinator::exists(const TopicPartition& at) const {
   return image_ && image_->partition(at.topic, at.partition) != nullptr;
 }
 
+template <class Answer, class Request>
+env::Task<Answer> TxnCoordinator::submit_with_id(Request request,
+                                                 Effects (TxnShard::*method)(const Request&, Token, const Now&)) {
+  while (true) {
+    Runtime::Decide decide = [request, method](Shard& shard, Token token, const Now& now) {
+      return (static_cast<TxnShard&>(shard).*method)(request, token, now);
+    };
+    auto answer = co_await runtime_->submit_for<Answer>(request.transactional_id, std::move(decide));
+    if (!answer.has_value()) co_return Answer{.error = answer.error()};
+    if (!answer->needs_id) co_return *answer;
+    const Result<ProducerId> fresh = co_await wiring_.next_producer_id(env_.scheduler.now() + kAnswerWithin);
+    if (!fresh) co_return Answer{.error = ErrorCode::coordinator_not_available};
+    request.fresh = *fresh;
+  }
+}
+
 env::Task<wire::InitProducerIdResponse> TxnCoordinator::init_producer_id(wire::InitProducerIdRequest request,
                                                                          std::int16_t version) {
   wire::InitProducerIdResponse response;
@@ -120,26 +136,13 @@ env::Task<wire::InitProducerIdResponse> TxnCoordinator::init_producer_id(wire::I
     response.error_code = ErrorCode::invalid_request;
     co_return response;
   }
-  while (true) {
-    Runtime::Decide decide = [asked](Shard& shard, Token token, const Now& now) {
-      return static_cast<TxnShard&>(shard).init_producer_id(asked, token, now);
-    };
-    auto answer = co_await runtime_->submit_for<InitAnswer>(asked.transactional_id, std::move(decide));
-    if (answer.has_value() && answer->needs_id) {
-      Result<ProducerId> fresh = co_await wiring_.next_producer_id(env_.scheduler.now() + kAnswerWithin);
-      if (fresh) {
-        asked.fresh = *fresh;
-        continue;
-      }
-      answer = std::unexpected(ErrorCode::coordinator_not_available);
-    }
-    response.error_code = in_version(answer.has_value() ? answer->error : answer.error(), version, 4);
-    if (response.error_code == ErrorCode::none) {
-      response.producer_id = answer->producer.id;
-      response.producer_epoch = answer->producer.epoch;
-    }
-    co_return response;
+  const InitAnswer answer = co_await submit_with_id<InitAnswer>(std::move(asked), &TxnShard::init_producer_id);
+  response.error_code = in_version(answer.error, version, 4);
+  if (response.error_code == ErrorCode::none) {
+    response.producer_id = answer.producer.id;
+    response.producer_epoch = answer.producer.epoch;
   }
+  co_return response;
 }
 
 env::Task<ErrorCode> TxnCoordinator::add(AddRequest request) {
@@ -270,26 +273,13 @@ env::Task<wire::EndTxnResponse> TxnCoordinator::end(wire::EndTxnRequest request,
     response.error_code = ErrorCode::invalid_request;
     co_return response;
   }
-  while (true) {
-    Runtime::Decide decide = [asked](Shard& shard, Token token, const Now& now) {
-      return static_cast<TxnShard&>(shard).end(asked, token, now);
-    };
-    auto answer = co_await runtime_->submit_for<EndAnswer>(asked.transactional_id, std::move(decide));
-    if (answer.has_value() && answer->needs_id) {
-      Result<ProducerId> fresh = co_await wiring_.next_producer_id(env_.scheduler.now() + kAnswerWithin);
-      if (fresh) {
-        asked.fresh = *fresh;
-        continue;
-      }
-      answer = std::unexpected(ErrorCode::coordinator_not_available);
-    }
-    response.error_code = in_version(answer.has_value() ? answer->error : answer.error(), version, 2);
-    if (response.error_code == ErrorCode::none) {
-      response.producer_id = answer->next.id;
-      response.producer_epoch = answer->next.epoch;
-    }
-    co_return response;
+  const EndAnswer answer = co_await submit_with_id<EndAnswer>(std::move(asked), &TxnShard::end);
+  response.error_code = in_version(answer.error, version, 2);
+  if (response.error_code == ErrorCode::none) {
+    response.producer_id = answer.next.id;
+    response.producer_epoch = answer.next.epoch;
   }
+  co_return response;
 }
 
 }  // namespace ordeal::coord::txn

@@ -55,6 +55,9 @@ class TxnCoordinator {
   using OneTransaction = wire::AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction;
   struct Collected;
 
+  // Asks the shard, and again with a fresh producer id if it needs one.
+  template <class Answer, class Request>
+  env::Task<Answer> submit_with_id(Request request, Effects (TxnShard::*method)(const Request&, Token, const Now&));
   env::Task<wire::ErrorCode> add(AddRequest request);
   env::Task<Verdicts> add_or_verify(OneTransaction transaction, std::int16_t version);
   static env::Task<> collect(TxnCoordinator* self, OneTransaction transaction, std::int16_t version,
