@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/base/mark.h"
+#include "broker/coord/txn/broker_link.h"
 #include "broker/env/buggify.h"
 
 namespace ordeal::coord::txn {
@@ -13,7 +14,6 @@ using wire::WriteTxnMarkersResponse;
 
 namespace {
 
-constexpr Duration kConnectTimeout = 1s;
 using JobId = std::uint64_t;
 
 struct Left {
@@ -36,9 +36,9 @@ struct Round {
 };
 
 struct MarkerLane {
-  explicit MarkerLane(env::Scheduler& scheduler) : changed(scheduler) {}
-  std::shared_ptr<channel::KafkaChannel> channel;
-  Endpoint channel_to;
+  MarkerLane(env::Env& env, NodeId self, NodeId leader)
+      : link(env, leader, "broker-" + std::to_string(self) + "-markers"), changed(env.scheduler) {}
+  BrokerLink link;
   std::set<TopicPartition> asking;  // of the request in flight
   bool running = false;
   env::Signal changed;  // something new for it, or its leader is another
@@ -67,15 +67,13 @@ struct MarkerMover::State {
   void drop_gone(Job& job);
   void finish(JobId id);
   void wake(const std::shared_ptr<State>& self, NodeId leader);
-  void wake_for(const std::shared_ptr<State>& self, const Job& job);
+  void advance(const std::shared_ptr<State>& self, JobId id);
   Round collect(NodeId leader, Instant& next);
   void settle(const Round& round, const Result<WriteTxnMarkersResponse>& response);
   void settle_one(const TopicPartition& at, JobId id, ErrorCode error);
   void pass_on(const std::shared_ptr<State>& self, const Round& round, NodeId from);
 
   static env::Task<> run(std::shared_ptr<State> self, NodeId leader, std::shared_ptr<MarkerLane> lane);
-  static env::Task<Result<WriteTxnMarkersResponse>> send(std::shared_ptr<State> self, NodeId leader,
-                                                         std::shared_ptr<MarkerLane> lane, WriteTxnMarkersRequest request);
 };
 
 MarkerMover::MarkerMover(env::Env& env, Options options, Written written)
@@ -93,20 +91,12 @@ void MarkerMover::on_image(meta::ImagePtr image) {
       const meta::PartitionImage* partition = state.partition(at);
       return partition == nullptr || partition->leader != node;
     });
-    if (moved && lane->channel) lane->channel->close();
+    if (moved) lane->link.close();
     lane->changed.notify_all();
   }
   std::vector<JobId> ids;
   for (const auto& [id, job] : state.jobs) ids.push_back(id);
-  for (const JobId id : ids) {
-    Job& job = state.jobs.at(id);
-    state.drop_gone(job);
-    if (job.left.empty()) {
-      state.finish(id);
-    } else {
-      state.wake_for(state_, job);
-    }
-  }
+  for (const JobId id : ids) state.advance(state_, id);
 }
 
 void MarkerMover::due(PartitionId shard, LeaderEpoch epoch, MarkersDue markers) {
@@ -121,12 +111,7 @@ void MarkerMover::due(PartitionId shard, LeaderEpoch epoch, MarkersDue markers) 
     job.left[at].not_before = late ? state.now() + state.options.max_pause : state.now();
   }
   job.due = std::move(markers);
-  state.drop_gone(job);
-  if (job.left.empty()) {
-    state.finish(id);
-  } else {
-    state.wake_for(state_, job);
-  }
+  state.advance(state_, id);
 }
 
 void MarkerMover::forget(PartitionId shard, LeaderEpoch epoch) {
@@ -140,7 +125,7 @@ env::Task<> MarkerMover::stop() {
   state->jobs.clear();
   state->gate.begin_close();
   for (auto& [node, lane] : state->lanes) {
-    if (lane->channel) lane->channel->close();
+    lane->link.close();
     lane->changed.notify_all();
   }
   co_await state->gate.close();
@@ -166,7 +151,11 @@ void MarkerMover::State::finish(JobId id) {
   written(job.shard, job.epoch, job.due.transactional_id, job.due.producer);
 }
 
-void MarkerMover::State::wake_for(const std::shared_ptr<State>& self, const Job& job) {
+// Finishes the job, or wakes the lanes of the partitions that it has left.
+void MarkerMover::State::advance(const std::shared_ptr<State>& self, JobId id) {
+  Job& job = jobs.at(id);
+  drop_gone(job);
+  if (job.left.empty()) return finish(id);
   std::set<NodeId> leaders;
   for (const auto& [at, left] : job.left) {
     const meta::PartitionImage* found = partition(at);
@@ -177,7 +166,7 @@ void MarkerMover::State::wake_for(const std::shared_ptr<State>& self, const Job&
 
 void MarkerMover::State::wake(const std::shared_ptr<State>& self, NodeId leader) {
   std::shared_ptr<MarkerLane>& lane = lanes[leader];
-  if (!lane) lane = std::make_shared<MarkerLane>(env.scheduler);
+  if (!lane) lane = std::make_shared<MarkerLane>(env, options.self, leader);
   lane->changed.notify_all();
   if (lane->running || gate.closing()) return;
   lane->running = true;
@@ -274,30 +263,6 @@ void MarkerMover::State::pass_on(const std::shared_ptr<State>& self, const Round
   for (const NodeId leader : leaders) wake(self, leader);
 }
 
-env::Task<Result<WriteTxnMarkersResponse>> MarkerMover::State::send(std::shared_ptr<State> self, NodeId leader,
-                                                                    std::shared_ptr<MarkerLane> lane,
-                                                                    WriteTxnMarkersRequest request) {
-  const meta::BrokerImage* broker = self->image ? self->image->broker(leader) : nullptr;
-  const Endpoint* endpoint = broker == nullptr ? nullptr : broker->endpoint(meta::kReplicationListener);
-  if (endpoint == nullptr) co_return fail(Errc::not_found, "the leader has no replication listener");
-  const Endpoint to = *endpoint;
-  if (!lane->channel || lane->channel->broken() || lane->channel_to != to) {
-    lane->channel.reset();
-    channel::ChannelOptions options;
-    options.client_id = "broker-" + std::to_string(self->options.self) + "-markers";
-    const Instant give_up = self->now() + kConnectTimeout;
-    auto opened = co_await channel::KafkaChannel::open(self->env, to, std::move(options), give_up);
-    if (!opened) co_return fail(opened.error());
-    lane->channel = std::move(*opened);
-    lane->channel_to = to;
-  }
-  std::shared_ptr<channel::KafkaChannel> channel = lane->channel;
-  const std::int16_t version = wire::api_of(wire::ApiKey::write_txn_markers).supported.to;
-  const Instant deadline = self->now() + self->options.request_timeout;
-  auto response = co_await channel->call<WriteTxnMarkersRequest>(std::move(request), version, deadline);
-  co_return response;
-}
-
 env::Task<> MarkerMover::State::run(std::shared_ptr<State> self, NodeId leader, std::shared_ptr<MarkerLane> lane) {
   while (!self->gate.closing()) {
     Instant next = kForever;
@@ -309,7 +274,8 @@ env::Task<> MarkerMover::State::run(std::shared_ptr<State> self, NodeId leader, 
       continue;
     }
     for (const auto& [what, id] : round.asked) lane->asking.insert(what.second);
-    Result<WriteTxnMarkersResponse> response = co_await send(self, leader, lane, round.request);
+    const std::int16_t version = wire::api_of(wire::ApiKey::write_txn_markers).supported.to;
+    auto response = co_await lane->link.call(self->image, round.request, version, self->options.request_timeout);
     lane->asking.clear();
     self->settle(round, response);
     self->pass_on(self, round, leader);

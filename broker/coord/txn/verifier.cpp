@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "broker/base/mark.h"
-#include "broker/channel/kafka_channel.h"
 #include "broker/coord/placement.h"
+#include "broker/coord/txn/broker_link.h"
 #include "broker/env/sync.h"
 
 namespace ordeal::coord::txn {
@@ -16,7 +16,6 @@ using wire::ErrorCode;
 
 namespace {
 
-constexpr Duration kVerifierConnectTimeout = 1s;
 constexpr std::int16_t kVersion = 5;
 constexpr std::size_t kTransactionsAtOnce = 1000;
 
@@ -28,8 +27,9 @@ struct Asked {
 using AskedPtr = std::shared_ptr<Asked>;
 
 struct QuestionLane {
-  std::shared_ptr<channel::KafkaChannel> channel;
-  Endpoint channel_to;
+  QuestionLane(env::Env& env, NodeId self, NodeId node)
+      : link(env, node, "broker-" + std::to_string(self) + "-verifier") {}
+  BrokerLink link;
   std::deque<AskedPtr> waiting;
   bool running = false;
 };
@@ -144,10 +144,7 @@ struct Verifier::State {
     return partition == nullptr ? kNoNode : partition->leader;
   }
 
-  static env::Task<> run(std::shared_ptr<State> self, NodeId node, std::shared_ptr<QuestionLane> lane);
-  static env::Task<Result<AddPartitionsToTxnResponse>> send(std::shared_ptr<State> self, NodeId node,
-                                                            std::shared_ptr<QuestionLane> lane,
-                                                            AddPartitionsToTxnRequest request);
+  static env::Task<> run(std::shared_ptr<State> self, std::shared_ptr<QuestionLane> lane);
 };
 
 Verifier::Verifier(env::Env& env, Options options, Wiring wiring)
@@ -170,11 +167,11 @@ env::Task<Verifier::Verdicts> Verifier::ask(Question question, Instant deadline)
   auto asked = std::make_shared<Asked>(state->env.scheduler);
   asked->question = question;
   std::shared_ptr<QuestionLane>& lane = state->lanes[node];
-  if (!lane) lane = std::make_shared<QuestionLane>();
+  if (!lane) lane = std::make_shared<QuestionLane>(state->env, state->options.self, node);
   lane->waiting.push_back(asked);
   if (!lane->running) {
     lane->running = true;
-    state->gate.spawn(State::run(state, node, lane), "txn.verify");
+    state->gate.spawn(State::run(state, lane), "txn.verify");
   }
   std::optional<Verdicts> verdicts = co_await asked->verdicts.wait(deadline);
   if (!verdicts) co_return all(question, ErrorCode::not_enough_replicas);
@@ -184,41 +181,16 @@ env::Task<Verifier::Verdicts> Verifier::ask(Question question, Instant deadline)
 env::Task<> Verifier::stop() {
   std::shared_ptr<State> state = state_;
   state->gate.begin_close();
-  for (auto& [node, lane] : state->lanes) {
-    if (lane->channel) lane->channel->close();
-  }
+  for (auto& [node, lane] : state->lanes) lane->link.close();
   co_await state->gate.close();
 }
 
-env::Task<Result<AddPartitionsToTxnResponse>> Verifier::State::send(std::shared_ptr<State> self, NodeId node,
-                                                                    std::shared_ptr<QuestionLane> lane,
-                                                                    AddPartitionsToTxnRequest request) {
-  const meta::ImagePtr image = self->wiring.image();
-  const meta::BrokerImage* broker = image ? image->broker(node) : nullptr;
-  const Endpoint* endpoint = broker == nullptr ? nullptr : broker->endpoint(meta::kReplicationListener);
-  if (endpoint == nullptr) co_return fail(Errc::not_found, "the coordinator has no replication listener");
-  const Endpoint to = *endpoint;
-  if (!lane->channel || lane->channel->broken() || lane->channel_to != to) {
-    lane->channel.reset();
-    channel::ChannelOptions options;
-    options.client_id = "broker-" + std::to_string(self->options.self) + "-verifier";
-    const Instant give_up = self->env.scheduler.now() + kVerifierConnectTimeout;
-    auto opened = co_await channel::KafkaChannel::open(self->env, to, std::move(options), give_up);
-    if (!opened) co_return fail(opened.error());
-    lane->channel = std::move(*opened);
-    lane->channel_to = to;
-  }
-  std::shared_ptr<channel::KafkaChannel> channel = lane->channel;
-  const Instant deadline = self->env.scheduler.now() + self->options.request_timeout;
-  auto response = co_await channel->call<AddPartitionsToTxnRequest>(std::move(request), kVersion, deadline);
-  co_return response;
-}
-
-env::Task<> Verifier::State::run(std::shared_ptr<State> self, NodeId node, std::shared_ptr<QuestionLane> lane) {
+env::Task<> Verifier::State::run(std::shared_ptr<State> self, std::shared_ptr<QuestionLane> lane) {
   while (!self->gate.closing() && !lane->waiting.empty()) {
     AddPartitionsToTxnRequest request;
     const std::vector<AskedPtr> taken = take(lane->waiting, request);
-    Result<AddPartitionsToTxnResponse> response = co_await send(self, node, lane, std::move(request));
+    const meta::ImagePtr image = self->wiring.image();
+    auto response = co_await lane->link.call(image, std::move(request), kVersion, self->options.request_timeout);
     for (const AskedPtr& asked : taken) {
       asked->verdicts.set(response ? verdicts_from(asked->question, *response)
                                    : all(asked->question, ErrorCode::not_enough_replicas));
