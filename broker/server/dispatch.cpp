@@ -8,9 +8,9 @@
 
 #include "broker/base/check.h"
 #include "broker/coord/group/group_coordinator.h"
+#include "broker/coord/txn/txn_coordinator.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/repeats.h"
-#include "broker/server/handlers/transactions.h"
 
 namespace ordeal::server {
 namespace {
@@ -20,8 +20,9 @@ Call call_of(const Request& request) {
 }
 
 using coord::group::GroupCoordinator;
+using coord::txn::TxnCoordinator;
 
-// A handler is a function of the services or a method of the group coordinator. It may take the call, or its version.
+// A handler is a function of the services or a method of a coordinator. It may take the call, or its version.
 template <auto kHandler, class Message>
 auto handle(Services& services, const Request& request, Message&& message) {
   using Handler = decltype(kHandler);
@@ -31,8 +32,12 @@ auto handle(Services& services, const Request& request, Message&& message) {
     return kHandler(services, std::move(message));
   else if constexpr (std::is_invocable_v<Handler, GroupCoordinator&, Message>)
     return std::invoke(kHandler, services.groups, std::move(message));
-  else
+  else if constexpr (std::is_invocable_v<Handler, GroupCoordinator&, Message, std::int16_t>)
     return std::invoke(kHandler, services.groups, std::move(message), request.header.api_version);
+  else if constexpr (std::is_invocable_v<Handler, TxnCoordinator&, Message>)
+    return std::invoke(kHandler, services.transactions, std::move(message));
+  else
+    return std::invoke(kHandler, services.transactions, std::move(message), request.header.api_version);
 }
 
 // Decode, handle, encode. The handler returns the response, or a task of it.
@@ -103,10 +108,13 @@ constexpr Route route() {
 }
 
 #define ORDEAL_ROUTE(Name, name, ...) route<wire::Name##Request, name>(),
-constexpr Route kRoutes[] = {ORDEAL_DATA_APIS(ORDEAL_ROUTE) ORDEAL_ADMIN_APIS(ORDEAL_ROUTE) ORDEAL_TXN_APIS(ORDEAL_ROUTE)};
+constexpr Route kRoutes[] = {
+    route<wire::WriteTxnMarkersRequest, write_txn_markers>(),
+    route<wire::DescribeProducersRequest, describe_producers>(),
+    ORDEAL_DATA_APIS(ORDEAL_ROUTE) ORDEAL_ADMIN_APIS(ORDEAL_ROUTE)};
 #undef ORDEAL_ROUTE
-// Only where a coordinator of groups runs.
-constexpr Route kGroupRoutes[] = {
+// Only where coordinators run.
+constexpr Route kCoordinatorRoutes[] = {
     route<wire::JoinGroupRequest, join_group>(),
     route<wire::SyncGroupRequest, sync_group>(),
     route<wire::HeartbeatRequest, &GroupCoordinator::heartbeat>(),
@@ -118,6 +126,11 @@ constexpr Route kGroupRoutes[] = {
     route<wire::DescribeGroupsRequest, &GroupCoordinator::describe>(),
     route<wire::ListGroupsRequest, &GroupCoordinator::list>(),
     route<wire::DeleteGroupsRequest, delete_groups>(),
+    route<wire::AddPartitionsToTxnRequest, &TxnCoordinator::add_partitions>(),
+    route<wire::AddOffsetsToTxnRequest, &TxnCoordinator::add_offsets>(),
+    route<wire::EndTxnRequest, &TxnCoordinator::end>(),
+    route<wire::DescribeTransactionsRequest, &TxnCoordinator::describe>(),
+    route<wire::ListTransactionsRequest, &TxnCoordinator::list>(),
 };
 
 }  // namespace
@@ -130,7 +143,7 @@ env::Task<Reply> dispatch(Services& services, Request request) {
   }
   for (const Route& to : kRoutes)
     if (to.key == request.api->key) return to.answer(services, std::move(request));
-  for (const Route& to : kGroupRoutes)
+  for (const Route& to : kCoordinatorRoutes)
     if (to.key == request.api->key && services.groups != nullptr) return to.answer(services, std::move(request));
   return refuse({Errc::unsupported, fmt::format("api key {}", request.header.api_key)});
 }

@@ -21,6 +21,7 @@
 #include "broker/wire/messages/records.h"
 #include "broker/wire/messages/topic_partitions.h"
 #include "broker/wire/messages/topics.h"
+#include "broker/wire/messages/txn_admin.h"
 #include "broker/wire/messages/txn_markers.h"
 #include "broker/wire/messages/voters.h"
 
@@ -54,6 +55,8 @@ env::Task<Result<std::optional<wire::ProduceResponse>>> produce(Services& servic
                                                                 wire::ProduceRequest request);
 // The control batches of transactions that end.
 env::Task<wire::WriteTxnMarkersResponse> write_txn_markers(Services& services, wire::WriteTxnMarkersRequest request);
+wire::DescribeProducersResponse describe_producers(const Services& services, const Call& call,
+                                                   const wire::DescribeProducersRequest& request);
 env::Task<wire::FetchResponse> fetch(Services& services, Call call, wire::FetchRequest request);
 env::Task<wire::ListOffsetsResponse> list_offsets(Services& services, Call call, wire::ListOffsetsRequest request);
 env::Task<wire::OffsetForLeaderEpochResponse> offset_for_leader_epoch(Services& services,

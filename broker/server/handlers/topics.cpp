@@ -4,10 +4,10 @@
 
 #include <map>
 
+#include "broker/coord/txn/txn_coordinator.h"
 #include "broker/meta/control.pb.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/repeats.h"
-#include "broker/server/handlers/transactions.h"
 #include "broker/server/internal_topics.h"
 #include "broker/server/producer_ids.h"
 #include "broker/wire/record_batch.h"
@@ -212,7 +212,9 @@ env::Task<wire::InitProducerIdResponse> init_producer_id(Services& services, Cal
     co_return response;
   }
   if (request.transactional_id) {
-    response = co_await init_transactional_id(services, std::move(call), std::move(request));
+    response.error_code = ErrorCode::coordinator_not_available;
+    if (services.transactions == nullptr) co_return response;
+    response = co_await services.transactions->init_producer_id(std::move(request), call.version);
     co_return response;
   }
   constexpr Duration kWait = 5s;

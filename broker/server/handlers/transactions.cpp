@@ -1,83 +1,10 @@
-// Thin: what is asked of a coordinator goes to it as it came.
-#include "broker/server/handlers/transactions.h"
-
+// DescribeProducers: what the leaders of partitions know of producers and their open transactions.
 #include "broker/base/check.h"
-#include "broker/coord/txn/txn_coordinator.h"
+#include "broker/server/handlers/handlers.h"
 
 namespace ordeal::server {
 
 using wire::ErrorCode;
-
-env::Task<wire::InitProducerIdResponse> init_transactional_id(Services& services, Call call,
-                                                              wire::InitProducerIdRequest request) {
-  if (services.transactions == nullptr) {
-    wire::InitProducerIdResponse response;
-    response.error_code = ErrorCode::coordinator_not_available;
-    co_return response;
-  }
-  co_return co_await services.transactions->init_producer_id(std::move(request), call.version);
-}
-
-env::Task<wire::AddPartitionsToTxnResponse> add_partitions_to_txn(Services& services, Call call,
-                                                                  wire::AddPartitionsToTxnRequest request) {
-  wire::AddPartitionsToTxnResponse response;
-  if (services.transactions == nullptr) {
-    const ErrorCode error = ErrorCode::coordinator_not_available;
-    response.error_code = error;
-    for (const auto& topic : request.v3_and_below_topics) {
-      response.results_by_topic_v3_and_below.push_back({topic.name, {}});
-      for (const std::int32_t partition : topic.partitions) {
-        response.results_by_topic_v3_and_below.back().results_by_partition.push_back({partition, error});
-      }
-    }
-    co_return response;
-  }
-  co_return co_await services.transactions->add_partitions(std::move(request), call.version);
-}
-
-env::Task<wire::AddOffsetsToTxnResponse> add_offsets_to_txn(Services& services, Call call,
-                                                            wire::AddOffsetsToTxnRequest request) {
-  if (services.transactions == nullptr) {
-    wire::AddOffsetsToTxnResponse response;
-    response.error_code = ErrorCode::coordinator_not_available;
-    co_return response;
-  }
-  co_return co_await services.transactions->add_offsets(std::move(request), call.version);
-}
-
-env::Task<wire::EndTxnResponse> end_txn(Services& services, Call call, wire::EndTxnRequest request) {
-  if (services.transactions == nullptr) {
-    wire::EndTxnResponse response;
-    response.error_code = ErrorCode::coordinator_not_available;
-    co_return response;
-  }
-  co_return co_await services.transactions->end(std::move(request), call.version);
-}
-
-env::Task<wire::DescribeTransactionsResponse> describe_transactions(Services& services, Call,
-                                                                    wire::DescribeTransactionsRequest request) {
-  if (services.transactions == nullptr) {
-    wire::DescribeTransactionsResponse response;
-    for (const std::string& id : request.transactional_ids) {
-      wire::DescribeTransactionsResponse::TransactionState state;
-      state.transactional_id = id;
-      state.error_code = ErrorCode::coordinator_not_available;
-      response.transaction_states.push_back(std::move(state));
-    }
-    co_return response;
-  }
-  co_return co_await services.transactions->describe(std::move(request));
-}
-
-env::Task<wire::ListTransactionsResponse> list_transactions(Services& services, Call,
-                                                            wire::ListTransactionsRequest request) {
-  if (services.transactions == nullptr) {
-    wire::ListTransactionsResponse response;
-    response.error_code = ErrorCode::coordinator_not_available;
-    co_return response;
-  }
-  co_return co_await services.transactions->list(std::move(request));
-}
 
 wire::DescribeProducersResponse describe_producers(const Services& services, const Call&,
                                                    const wire::DescribeProducersRequest& request) {
