@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "broker/meta/topic_config.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/unserved.h"
 #include "broker/wire/api.h"
@@ -80,13 +81,7 @@ wire::DescribeClusterResponse describe_cluster(const Services& services, const C
   return response;
 }
 
-bool valid_topic_name(std::string_view name) {
-  if (name.empty() || name.size() > 249 || name == "." || name == "..") return false;
-  return std::all_of(name.begin(), name.end(), [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '_' ||
-           c == '-';
-  });
-}
+bool valid_topic_name(std::string_view name) { return !meta::check_topic_name(name); }
 
 std::vector<wire::NodeEndpoint> endpoints_of(const Services& services, const std::string& listener,
                                              const std::set<NodeId>& nodes) {

@@ -18,8 +18,6 @@ namespace {
 // How long a Metadata request waits for a topic it just had created: most clients need no second round then.
 constexpr Duration kAutoCreateWait = 1s;
 
-constexpr std::int32_t kTopicOperations = 1 << 3 | 1 << 4 | 1 << 5 | 1 << 6 | 1 << 7 | 1 << 8 | 1 << 10 | 1 << 11;
-
 struct View {
   const meta::ClusterImage& image;
   const Call& call;

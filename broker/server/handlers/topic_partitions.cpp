@@ -15,8 +15,6 @@ using PagedPartition = PagedResponse::DescribeTopicPartitionsResponsePartition;
 
 namespace {
 
-constexpr std::int32_t kOperationsOnTopic = 1 << 3 | 1 << 4 | 1 << 5 | 1 << 6 | 1 << 7 | 1 << 8 | 1 << 10 | 1 << 11;
-
 PagedPartition paged(const meta::ClusterImage& image, const std::string& listener,
                      const meta::PartitionImage& partition, PartitionId index) {
   PagedPartition out;
@@ -80,10 +78,10 @@ PagedResponse describe_topic_partitions(const Services& services, const Call& ca
     if (!topic) {
       const ErrorCode error =
           valid_topic_name(*name) ? ErrorCode::unknown_topic_or_partition : ErrorCode::invalid_topic_exception;
-      response.topics.push_back(without_partitions(*name, error, kOperationsOnTopic));
+      response.topics.push_back(without_partitions(*name, error, kTopicOperations));
       continue;
     }
-    PagedTopic& out = response.topics.emplace_back(without_partitions(*name, ErrorCode::none, kOperationsOnTopic));
+    PagedTopic& out = response.topics.emplace_back(without_partitions(*name, ErrorCode::none, kTopicOperations));
     out.topic_id = topic->id;
     out.is_internal = is_internal_topic(*name);
     const auto count = static_cast<PartitionId>(topic->partitions.size());

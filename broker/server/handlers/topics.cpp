@@ -6,6 +6,7 @@
 
 #include "broker/coord/txn/txn_coordinator.h"
 #include "broker/meta/control.pb.h"
+#include "broker/meta/image_builder.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/repeats.h"
 #include "broker/server/internal_topics.h"
@@ -22,12 +23,6 @@ namespace {
 
 // Version 4 and below cannot ask for less than the wait this takes; a request without patience gets this much.
 constexpr Duration kPatienceMin = 1s;
-
-Uuid to_uuid(const std::string& bytes) {
-  Uuid id;
-  if (bytes.size() == id.bytes.size()) std::copy(bytes.begin(), bytes.end(), id.bytes.begin());
-  return id;
-}
 
 Instant deadline_of(const Services& services, std::int32_t timeout_ms) {
   return std::max(services.in_ms(timeout_ms), services.in(kPatienceMin));
@@ -143,7 +138,7 @@ env::Task<wire::CreateTopicsResponse> create_topics(Services& services, Call, wi
     }
     Created created;
     created.name = topic.name();
-    created.topic_id = to_uuid(topic.topic_id());
+    created.topic_id = meta::uuid_from_bytes(topic.topic_id());
     created.num_partitions = topic.num_partitions();
     created.replication_factor = static_cast<std::int16_t>(topic.replication_factor());
     add_configs(services, topic, created);
@@ -192,7 +187,7 @@ env::Task<wire::DeleteTopicsResponse> delete_topics(Services& services, Call cal
   for (const meta::DeleteTopicsResponse::Topic& topic : answer->delete_topics().topics()) {
     Deleted deleted;
     if (!topic.name().empty()) deleted.name = topic.name();
-    deleted.topic_id = to_uuid(topic.topic_id());
+    deleted.topic_id = meta::uuid_from_bytes(topic.topic_id());
     deleted.error_code = static_cast<ErrorCode>(topic.error_code());
     if (deleted.error_code != ErrorCode::none) deleted.error_message = topic.error_message();
     const bool done = deleted.error_code == ErrorCode::none;
