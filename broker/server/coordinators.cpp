@@ -12,11 +12,6 @@
 namespace ordeal::server {
 namespace {
 
-env::Task<> ensure(Services* services, std::string topic, Instant deadline) {
-  const wire::ErrorCode made = co_await ensure_internal_topic(*services, std::move(topic), deadline);
-  (void)made;  // whoever asked for it looks at the image
-}
-
 using coord::group::GroupCoordinator;
 using coord::txn::Verifier;
 
@@ -58,7 +53,7 @@ Coordinators::Coordinators(Services& services, replica::LocalLog& log, const mut
   wiring.view = view;
   wiring.next_producer_id = [&services](Instant deadline) { return services.producer_ids.next(deadline); };
   wiring.ensure_topic = [&services](std::string topic, Instant deadline) {
-    return ensure(&services, std::move(topic), deadline);
+    return ensure_internal_topic(services, std::move(topic), deadline);
   };
   transactions_ =
       std::make_unique<coord::txn::TxnCoordinator>(services.env, log, services.config, switches, std::move(wiring));
@@ -82,7 +77,6 @@ Coordinators::Coordinators(Services& services, replica::LocalLog& log, const mut
   };
   groups_ = std::make_unique<GroupCoordinator>(services.env, log, services.config, switches, std::move(about_groups));
   services.groups = groups_.get();
-  services.group_runtime = &groups_->runtime();
 }
 
 void Coordinators::on_image(const meta::ImagePtr& image) {

@@ -16,9 +16,6 @@
 #include "broker/server/fetch_session.h"
 #include "broker/server/producer_turns.h"
 
-namespace ordeal::coord {
-class Runtime;
-}
 namespace ordeal::coord::group {
 class GroupCoordinator;
 }
@@ -47,7 +44,6 @@ struct Services {
   ProducerIds& producer_ids;
   FetchSessions fetch_sessions{fetch_session_limits(config)};
   // Null where no coordinators run (tests of single connections): their requests are refused then.
-  coord::Runtime* group_runtime = nullptr;
   coord::group::GroupCoordinator* groups = nullptr;
   coord::txn::TxnCoordinator* transactions = nullptr;
   coord::txn::Verifier* verifier = nullptr;

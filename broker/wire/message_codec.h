@@ -34,12 +34,6 @@ struct AnyVisitor {
 template <class T>
 concept Structure = requires(T value, AnyVisitor visitor) { value.visit(visitor); };
 
-// Equal to what the struct's own initialisers give.
-template <class T>
-bool is_default(const T& value, const T& fallback) {
-  return value == fallback;
-}
-
 // A byte field of this size is cheaper to point to than to copy.
 inline constexpr std::size_t kPieceMin = 4096;
 
@@ -62,7 +56,7 @@ class Encoder {
 
   template <class T>
   void tagged(std::uint32_t tag, const char*, const T& member, Versions present, const T& fallback = T{}) {
-    if (!flexible_ || !present.has(version_) || is_default(member, fallback)) return;
+    if (!flexible_ || !present.has(version_) || member == fallback) return;
     Bytes content;
     Encoder nested(content, version_, flexible_);
     nested.value(member, kAllVersions);

@@ -69,7 +69,7 @@ TxnCoordinator::TxnCoordinator(env::Env& env, replica::LocalLog& log, const Brok
   options.topic = kTransactionTopic;
   options.make_shard = [this, &switches](PartitionId) { return std::make_unique<TxnShard>(shard_options_, switches); };
   options.perform = [this](PartitionId shard, LeaderEpoch epoch, const std::any& action) {
-    perform(shard, epoch, action);
+    markers_.due(shard, epoch, std::any_cast<const MarkersDue&>(action));
   };
   options.view = wiring_.view;
   options.unloaded = [this](PartitionId shard, LeaderEpoch epoch) { markers_.forget(shard, epoch); };
@@ -92,10 +92,6 @@ env::Task<> TxnCoordinator::stop() {
   co_await runtime_->stop();
   co_await markers_.stop();
   co_await gate_.close();
-}
-
-void TxnCoordinator::perform(PartitionId shard, LeaderEpoch epoch, const std::any& action) {
-  markers_.due(shard, epoch, std::any_cast<const MarkersDue&>(action));
 }
 
 void TxnCoordinator::on_written(PartitionId shard, LeaderEpoch epoch, const std::string& id, Identity producer) {

@@ -25,7 +25,7 @@ class TxnCoordinator {
   struct Wiring {
     std::function<env::Task<Result<ProducerId>>(Instant deadline)> next_producer_id;
     // Has an internal topic created if it is not there; returns when it is, or when the deadline passed.
-    std::function<env::Task<>(std::string topic, Instant deadline)> ensure_topic;
+    std::function<env::Task<wire::ErrorCode>(std::string topic, Instant deadline)> ensure_topic;
     View::Storage view;  // Runtime::Options::view
   };
 
@@ -62,7 +62,6 @@ class TxnCoordinator {
   env::Task<Verdicts> add_or_verify(OneTransaction transaction, std::int16_t version);
   static env::Task<> collect(TxnCoordinator* self, OneTransaction transaction, std::int16_t version,
                              std::shared_ptr<Collected> collected, std::size_t index);
-  void perform(PartitionId shard, LeaderEpoch epoch, const std::any& action);
   void on_written(PartitionId shard, LeaderEpoch epoch, const std::string& id, Identity producer);
   bool exists(const TopicPartition& at) const;
 

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "broker/base/mark.h"
+#include "broker/coord/group/group_coordinator.h"
 #include "broker/coord/placement.h"
 #include "broker/coord/runtime.h"
 #include "broker/server/handlers/handlers.h"
@@ -109,13 +110,13 @@ env::Task<wire::WriteTxnMarkersResponse> write_txn_markers(Services& services, w
     const Marker& marker = request.markers[written.marker];
     if (const ErrorCode fault = fault_of_marker(marker); fault != ErrorCode::none) {
       round->all[i].error = fault;
-    } else if (services.group_runtime != nullptr && written.at.topic == coord::kOffsetsTopic) {
+    } else if (services.groups != nullptr && written.at.topic == coord::kOffsetsTopic) {
       const coord::Marker ended{marker.producer_id, marker.producer_epoch, marker.transaction_result};
       coord::Runtime::MarkerOrigin origin;
       origin.coordinator_epoch = marker.coordinator_epoch;
       origin.transaction_version = marker.transaction_version;
       ++round->waiting;
-      scheduler.spawn(write_offsets_marker(services.group_runtime, round, i, ended, origin, deadline),
+      scheduler.spawn(write_offsets_marker(&services.groups->runtime(), round, i, ended, origin, deadline),
                       "server.offsets_marker");
     } else {
       params.requests.push_back(control_batch(marker, written.at, scheduler.wall_ms()));
