@@ -29,8 +29,7 @@ bool Standbys::fits(const TopicPartition& at, const View::Position& position) co
 
 env::Task<std::optional<Standbys::Ready>> Standbys::take(PartitionId partition) {
   while (making_.contains(partition)) {
-    const bool notified = co_await made_.wait();
-    (void)notified;
+    co_await made_.wait();
   }
   const auto found = copies_.find(partition);
   if (found == copies_.end()) co_return std::nullopt;

@@ -146,8 +146,7 @@ bool View::due(const Claim& claim, const Shard& shard) const {
 
 env::Task<> View::until_free(Place place) {
   while (saving_.contains(place)) {
-    const bool notified = co_await saved_.wait();
-    (void)notified;
+    co_await saved_.wait();
   }
 }
 

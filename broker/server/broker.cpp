@@ -217,8 +217,7 @@ env::Task<Status> Broker::wait_registered() {
     const meta::ImagePtr image = node_->image();
     const meta::BrokerImage* self = image->broker(config_.node_id);
     if (self != nullptr && node_->broker_epoch() >= 0 && self->epoch == node_->broker_epoch()) co_return Status{};
-    const bool changed = co_await node_->image_changed().wait(env_.scheduler.now() + 10ms);
-    (void)changed;
+    co_await node_->image_changed().wait(env_.scheduler.now() + 10ms);
   }
   co_return fail(Errc::closed, "stopping");
 }
@@ -228,8 +227,7 @@ env::Task<> Broker::follow_image() {
   while (!gate_.closing()) {
     meta::ImagePtr image = node_->image();
     if (image->offset() == applied) {
-      const bool changed = co_await node_->image_changed().wait(env_.scheduler.now() + 1s);
-      (void)changed;
+      co_await node_->image_changed().wait(env_.scheduler.now() + 1s);
       continue;
     }
     applied = image->offset();
@@ -246,8 +244,7 @@ env::Task<> Broker::stop() {
   if (stopped_) co_return;
   if (stopping_) {  // someone else is at it
     while (!stopped_) {
-      const bool settled = co_await settled_.wait();
-      (void)settled;
+      co_await settled_.wait();
     }
     co_return;
   }
@@ -256,8 +253,7 @@ env::Task<> Broker::stop() {
   stopping_ = true;
   serving_ = false;
   while (starting_) {
-    const bool settled = co_await settled_.wait();
-    (void)settled;
+    co_await settled_.wait();
   }
   co_await tear_down(controlled);
 }

@@ -93,8 +93,7 @@ env::Task<Status> Connection::start_request(Slice frame) {
     co_return fail(Errc::unsupported, fmt::format("api key {} version {}", key, version));
   }
   while (!has_room(key == std::to_underlying(wire::ApiKey::produce), frame.size()) && !closed_) {
-    const bool woken = co_await changed_.wait();
-    (void)woken;
+    co_await changed_.wait();
   }
   if (closed_ || draining_) co_return fail(Errc::closed, "closing");
   if (unserved != nullptr) {
@@ -116,8 +115,7 @@ env::Task<Status> Connection::start_request(Slice frame) {
   // The handler announces itself and then runs on to its first wait; this task only resumes after that, because
   // everything here is on one run queue. By then an append is in the log.
   while (started_ == before && !closed_) {
-    const bool woken = co_await changed_.wait();
-    (void)woken;
+    co_await changed_.wait();
   }
   co_return Status{};
 }
@@ -144,8 +142,7 @@ env::Task<> Connection::write_loop() {
       }
     }
     if (answered == 0) {
-      const bool woken = co_await changed_.wait();
-      (void)woken;
+      co_await changed_.wait();
       continue;
     }
     if (!frames.empty()) {

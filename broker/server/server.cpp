@@ -52,8 +52,7 @@ env::Task<> Server::accept_loop(std::string name, env::Listener& listener) {
       if (enters) close_quietest_client();
     }
     while (full() && !enters && !draining_) {
-      const bool woken = co_await closed_.wait();
-      (void)woken;
+      co_await closed_.wait();
     }
     if (draining_) co_return;
     const std::uint64_t id = next_id_++;

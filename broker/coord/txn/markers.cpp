@@ -269,8 +269,7 @@ env::Task<> MarkerMover::State::run(std::shared_ptr<State> self, NodeId leader, 
     Round round = self->collect(leader, next);
     if (round.asked.empty()) {
       if (next == kForever) break;
-      const bool woken = co_await lane->changed.wait(next);
-      (void)woken;
+      co_await lane->changed.wait(next);
       continue;
     }
     for (const auto& [what, id] : round.asked) lane->asking.insert(what.second);

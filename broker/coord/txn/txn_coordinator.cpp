@@ -222,8 +222,7 @@ env::Task<wire::AddPartitionsToTxnResponse> TxnCoordinator::add_partitions(wire:
     gate_.spawn(collect(this, request.transactions[i], version, collected, i), "txn.add");
   }
   while (collected->left > 0 && !gate_.closing()) {
-    const bool woken = co_await collected->done.wait(env_.scheduler.now() + kAnswerWithin);
-    (void)woken;
+    co_await collected->done.wait(env_.scheduler.now() + kAnswerWithin);
   }
   if (collected->left > 0) response.error_code = ErrorCode::not_coordinator;
   for (std::size_t i = 0; i < request.transactions.size(); ++i) {

@@ -126,8 +126,7 @@ env::Task<wire::WriteTxnMarkersResponse> write_txn_markers(Services& services, w
   std::vector<replica::AppendResult> results = co_await services.partitions.append(std::move(params));
   for (std::size_t i = 0; i < appended.size(); ++i) round->all[appended[i]].error = results[i].error;
   while (round->waiting > 0) {
-    const bool notified = co_await round->done.wait();
-    (void)notified;
+    co_await round->done.wait();
   }
   for (const Written& written : round->all) {
     if (written.error != ErrorCode::none) ORDEAL_MARK("server.marker_refused");
