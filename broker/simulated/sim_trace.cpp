@@ -12,7 +12,7 @@ void TraceLog::add(TraceEvent event) {
     if (const auto* text = std::get_if<std::string>(&value)) digest.mix(std::string_view(*text));
   }
   for (const auto& observer : observers_) observer(event);
-  if (keep_) events_.push_back(std::move(event));
+  events_.push_back(std::move(event));
 }
 
 void NodeTrace::emit(Severity severity, std::string_view kind, std::initializer_list<TraceField> fields) {

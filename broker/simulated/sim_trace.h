@@ -23,12 +23,10 @@ class TraceLog {
   void add(TraceEvent event);
   // Called inside the emitting task: observers must not kill the emitting node directly.
   void observe(std::function<void(const TraceEvent&)> observer) { observers_.push_back(std::move(observer)); }
-  void keep(bool keep) { keep_ = keep; }  // off saves memory in long campaigns
   const std::vector<TraceEvent>& events() const { return events_; }
 
  private:
   SimLoop& loop_;
-  bool keep_ = true;
   std::vector<TraceEvent> events_;
   std::vector<std::function<void(const TraceEvent&)>> observers_;
 };

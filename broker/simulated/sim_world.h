@@ -118,7 +118,6 @@ class World {
   TraceLog& trace() { return trace_; }
   SimLoop& loop() { return loop_; }
   Random& random() { return random_; }  // for what the test or the plan draws
-  std::uint64_t seed() const { return options_.seed; }
   std::uint64_t digest() const;  // over every step, delivery, file call and trace event so far, and the draws made
   std::uint64_t last_draw() const { return loop_.last_draw(); }  // of the order of tasks: equal only after equal runs
   const DrawLog& draws() const { return draw_log_; }             // empty without WorldOptions::log_draws

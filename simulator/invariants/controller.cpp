@@ -14,7 +14,6 @@ void ControllerInvariants::observe(const TraceEvent& event) {
     broker.index = index;
     broker.told_by = event.node;
     const bool barred = broker.fenced || broker.stopping;
-    broker.epoch = event.number("broker_epoch").value_or(-1);
     broker.fenced = event.number("fenced").value_or(0) != 0;
     broker.stopping = event.number("in_shutdown").value_or(0) != 0;
     if (!barred) broker.since = world_.now();

@@ -24,7 +24,6 @@ class ControllerInvariants {
 
  private:
   struct BrokerView {
-    BrokerEpoch epoch = -1;
     bool fenced = true;
     bool stopping = false;
     Instant since{};          // of fenced or stopping

@@ -1,7 +1,5 @@
 #include "simulator/invariants/invariants.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 namespace ordeal::sim {
@@ -17,17 +15,15 @@ std::set<NodeId> parse_nodes(const std::string& list) {
 }
 
 Invariants::Invariants(World& world, std::string log_dir, WorldPromises promises)
-    : world_(world),
-      log_dir_(std::move(log_dir)),
-      promises_(promises),
+    : promises_(promises),
       breaches_(world),
-      models_(world, log_dir_),
+      models_(world, std::move(log_dir)),
       controller_(world, breaches_),
       transactions_(promises_, breaches_),
       partitions_(promises_, models_, transactions_, breaches_),
       raft_(world, promises_, breaches_),
       storage_(models_, breaches_) {
-  world_.trace().observe([this](const TraceEvent& event) { observe(event); });
+  world.trace().observe([this](const TraceEvent& event) { observe(event); });
   models_.on_disturbed([this](NodeId node, DiskChange change) {
     partitions_.disturbed(node, change);
     storage_.disturbed(node, change);
@@ -63,14 +59,6 @@ void Invariants::check_replicas() {
 void Invariants::check_leaders_complete() {
   check_replicas();
   for (const TopicPartition& at : partitions()) partitions_.all_replicas_complete(at);
-}
-
-std::string Invariants::summary() const {
-  std::string text;
-  for (const Violation& violation : violations())
-    text +=
-        fmt::format("{} at {} ns: {}\n", violation.invariant, violation.at.time_since_epoch().count(), violation.text);
-  return text;
 }
 
 }  // namespace ordeal::sim

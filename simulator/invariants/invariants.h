@@ -43,14 +43,11 @@ class Invariants {
   Offset high_watermark(const TopicPartition& at) const { return partitions_.high_watermark(at); }
   std::vector<TopicPartition> partitions() const { return partitions_.all(); }
   std::optional<NodeId> leader(const TopicPartition& at) const { return partitions_.leader(at); }
-  std::string summary() const;  // one line a violation
 
  private:
   void observe(const TraceEvent& event);
   void observe_stable(const TraceEvent& event);
 
-  World& world_;
-  std::string log_dir_;
   WorldPromises promises_;
   Breaches breaches_;
   ReplicaModels models_;

@@ -56,7 +56,6 @@ class ReplicaModel {
 
 class ReplicaModels {
  public:
-  using Changed = std::function<void(NodeId, const TopicPartition&, DiskChange)>;
   using Disturbed = std::function<void(NodeId, DiskChange)>;  // power_cut and wipe, before the models follow
 
   // Follows the disks of all nodes that `world` has when attach() is called, and of those added later once they start.

@@ -78,8 +78,7 @@ class SimCluster::Process {
 
 SimCluster::SimCluster(ClusterOptions options)
     : options_(std::move(options)),
-      world_(WorldOptions{options_.seed, options_.loop, options_.blocking, options_.network, options_.buggify,
-                          options_.log_draws}),
+      world_(WorldOptions{options_.seed, options_.loop, {}, options_.network, options_.buggify, options_.log_draws}),
       invariants_(world_, kLogDir) {
   for (const mutation::Bug bug : options_.mutations) switches_[kClientsNode].turn_on(bug);
   (void)switches_[kClientsNode];
@@ -143,7 +142,7 @@ void SimCluster::watch_switches() {
 
 // ---- verbs
 
-std::string SimCluster::note_begin(std::string kind, std::vector<NodeId> nodes, std::string evidence) {
+void SimCluster::note_begin(std::string kind, std::vector<NodeId> nodes, std::string evidence) {
   FaultEvent event;
   event.at = world_.now();
   event.event = "fault.begin";
@@ -152,8 +151,7 @@ std::string SimCluster::note_begin(std::string kind, std::vector<NodeId> nodes, 
   for (const NodeId node : nodes) event.targets.push_back(plan::node_name(node));
   event.verified = true;
   event.evidence = std::move(evidence);
-  faults_.push_back(event);
-  return event.step;
+  faults_.push_back(std::move(event));
 }
 
 // Ends the latest open fault of that kind on that node; a verb without one (a first start) heals nothing.
@@ -187,11 +185,6 @@ void SimCluster::start(NodeId node) {
 void SimCluster::kill(NodeId node) {
   world_.kill(node);
   note_begin("proc.kill", {node}, "killed by the script");
-}
-
-void SimCluster::power_cut(NodeId node) {
-  world_.power_cut(node);
-  note_begin("node.power_cut", {node}, "cut by the script");
 }
 
 void SimCluster::pause(NodeId node) {

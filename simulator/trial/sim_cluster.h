@@ -34,7 +34,6 @@ struct ClusterOptions {
   ConfigMap config;                      // broker settings under Kafka's names, over those of cluster_config()
   std::vector<mutation::Bug> mutations;  // switched on in every broker, or in the clients if they are theirs
   LoopOptions loop;
-  BlockingProfile blocking;
   NetworkProfile network;
   bool buggify = false;    // rare but legal behaviour is asked for
   bool log_draws = false;  // draw_log.h
@@ -83,7 +82,6 @@ class SimCluster {
   void start_all();
   void start(NodeId node);
   void kill(NodeId node);
-  void power_cut(NodeId node);
   void pause(NodeId node);
   void resume(NodeId node);
   void stop(NodeId node);                        // asks for a controlled shutdown; the node is down when it is done
@@ -132,7 +130,7 @@ class SimCluster {
 
   const meta::PartitionImage* partition(const TopicPartition& at);
   Result<NodeId> asker(NodeId via);
-  std::string note_begin(std::string kind, std::vector<NodeId> nodes, std::string evidence);
+  void note_begin(std::string kind, std::vector<NodeId> nodes, std::string evidence);
   void note_heal(const std::string& kind, NodeId node);
   void watch_switches();
 

@@ -87,7 +87,6 @@ class Trial {
 
   SimCluster& cluster() { return *cluster_; }
   World& world() { return cluster_->world(); }
-  const workload::Progress& progress() const { return progress_; }
   const workload::LogConfig& workload() const { return workload_; }
   workload::Progress& progress() { return progress_; }
   workload::EnvDriver& clients() { return *driver_; }  // after prepare()
