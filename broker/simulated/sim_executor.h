@@ -223,7 +223,6 @@ class SimExecutor {
   static constexpr boost::asio::execution::blocking_t query(boost::asio::execution::blocking_t) noexcept {
     return boost::asio::execution::blocking.never;
   }
-  SimExecutor require(boost::asio::execution::blocking_t::never_t) const noexcept { return *this; }
   template <class Fn>
   void execute(Fn&& fn) const {
     scheduler_->post(Job(std::forward<Fn>(fn)));
