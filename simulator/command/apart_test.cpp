@@ -125,10 +125,10 @@ TEST_CASE("a broker that kills itself breaks a promise of its world, which leave
       const Status ready = trial.prepare();
       if (!ready) return trial.give_up(ready.error().text);
       trial.start_clients();
-      trial.drive(2s);
+      trial.world().run_for(2s);
       env::Env& env = trial.world().env(2);
       env.scheduler.spawn(fail_own_check(&env), "mischief");
-      trial.drive(10s);
+      trial.world().run_for(10s);
       return trial.finish();
     });
     const bool evidence =

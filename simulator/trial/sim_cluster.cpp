@@ -202,13 +202,6 @@ void SimCluster::stop(NodeId node) {
   world_.env(node).scheduler.spawn(Process::shut_down(&world_.process<Process>(node)), "broker.shutdown");
 }
 
-NodeId SimCluster::kill_leader(const TopicPartition& at) {
-  const NodeId leads = leader(at);
-  ORDEAL_CHECK(leads != kNoNode, "nobody leads {}", at.to_string());
-  kill(leads);
-  return leads;
-}
-
 namespace {
 std::vector<NodeId> nodes_among(std::initializer_list<std::string> hosts, int nodes) {
   std::vector<NodeId> ids;

@@ -3,7 +3,8 @@
 //   SimCluster cluster({.seed = 7});
 //   cluster.start_all();
 //   REQUIRE(cluster.wait_ready());
-//   const NodeId old = cluster.kill_leader({"t", 0});
+//   const NodeId old = cluster.leader({"t", 0});
+//   cluster.kill(old);
 //   REQUIRE(cluster.wait_until([&] { return cluster.leader({"t", 0}) != old; }, 5s));
 //
 // Node i is server::Broker at 10.77.0.(10+i), its metadata store RocksDB pinned on the node's simulated disk. Every
@@ -84,8 +85,7 @@ class SimCluster {
   void kill(NodeId node);
   void pause(NodeId node);
   void resume(NodeId node);
-  void stop(NodeId node);                        // asks for a controlled shutdown; the node is down when it is done
-  NodeId kill_leader(const TopicPartition& at);  // who it was
+  void stop(NodeId node);  // asks for a controlled shutdown; the node is down when it is done
   // Links between two hosts; port 0: all traffic, else that listener's only.
   void cut(const std::string& a, const std::string& b, std::uint16_t port = 0);
   void heal(const std::string& a, const std::string& b, std::uint16_t port = 0);

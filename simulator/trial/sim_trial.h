@@ -99,7 +99,6 @@ class Trial {
   void start_clients();                         // records flow from now on
   void drive(plan::Plan drawn, Duration time);  // under a drawn plan
   Status play(const scenario::Scenario& scenario);  // its script, instead
-  void drive(Duration time) { world().run_for(time); }
   TrialResult finish();  // heal, converge, outcomes, audit, verdict
 
   TrialResult give_up(std::string why);  // instead of finish(): a situation did not come about

@@ -235,7 +235,8 @@ TEST_CASE("markers reach partitions whose leaders are dying") {
                                           fmt::format("c{}", round)};
     bank.begin(*producer, values);
     REQUIRE(bank.flushed(*producer));
-    const NodeId victim = bank.cluster.kill_leader({"t", round});
+    const NodeId victim = bank.cluster.leader({"t", round});
+    bank.cluster.kill(victim);
     CHECK(bank.ending(*producer, true) == "");
     for (const std::string& value : values) kept.insert(value);
     bank.cluster.start(victim);
