@@ -42,6 +42,7 @@ random:
     - {do: net.simplex, on: {from: one(all), to: controller}, weight: 1}
 )";
 
+constexpr Duration kReadyBound = 30s;
 constexpr Duration kFilesEvery = 5s;
 constexpr Duration kRequestBound = 10s;  // for what a plan asks the controller
 
@@ -114,7 +115,7 @@ Trial::~Trial() {
 
 Status Trial::prepare() {
   cluster_->start_all();
-  if (!cluster_->wait_ready(options_.ready_bound))
+  if (!cluster_->wait_ready(kReadyBound))
     return fail(Errc::timed_out, "the cluster did not come up: " + cluster_->why_not_whole());
   const workload::MakeRecorder make = [](history::Header header) -> Result<std::unique_ptr<history::Recorder>> {
     return history::Recorder::in_memory(std::move(header));
@@ -125,21 +126,21 @@ Status Trial::prepare() {
         [this](const TopicPartition& at) { return cluster_->invariants().high_watermark(at); });
   ORDEAL_TRY(driver_->open(true, workers_ ? workers_->senders() : 0));
   auto created = std::make_shared<std::optional<Status>>();
-  world().spawn(*client_, hold_status(driver_->create_topics(world().now() + options_.ready_bound), created), "topics");
-  if (!cluster_->wait_until([created] { return created->has_value(); }, options_.ready_bound + 1s))
+  world().spawn(*client_, hold_status(driver_->create_topics(world().now() + kReadyBound), created), "topics");
+  if (!cluster_->wait_until([created] { return created->has_value(); }, kReadyBound + 1s))
     return fail(Errc::timed_out, "the topics were not created in time");
   if (!**created) return fail((*created)->error());
   if (workers_) ORDEAL_TRY(prepare_workers());
-  if (!cluster_->wait_whole(options_.ready_bound))
+  if (!cluster_->wait_whole(kReadyBound))
     return fail(Errc::timed_out, "the topics did not become whole: " + cluster_->why_not_whole());
   return {};
 }
 
 Status Trial::prepare_workers() {
   auto found = std::make_shared<std::optional<Status>>();
-  world().spawn(workers_->env(), hold_status(workers_->find_coordinators(world().now() + options_.ready_bound), found),
+  world().spawn(workers_->env(), hold_status(workers_->find_coordinators(world().now() + kReadyBound), found),
                 "coordinators");
-  if (!cluster_->wait_until([found] { return found->has_value(); }, options_.ready_bound + 5s))
+  if (!cluster_->wait_until([found] { return found->has_value(); }, kReadyBound + 5s))
     return fail(Errc::timed_out, "no coordinator was found in time");
   if (!**found) return fail((*found)->error().at("coordinators"));
   return workers_->open(workload_.producers + 1);
@@ -157,7 +158,7 @@ void Trial::start_clients() {
   driver_->start();
   if (workers_) workers_->start();
   watching_ = true;
-  if (options_.check_files) watch_files();
+  watch_files();
 }
 
 void Trial::watch_files() {
@@ -272,7 +273,6 @@ TrialResult Trial::to_the_end(const std::function<TrialResult()>& course) {
 }
 
 TrialResult Trial::run(TrialOptions options, plan::Plan drawn, Duration time) {
-  options.core_first = true;
   Trial trial(std::move(options));
   return trial.to_the_end([&] {
     const Status ready = trial.prepare();

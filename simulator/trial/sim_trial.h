@@ -33,10 +33,6 @@ class SimWorkers;
 struct TrialOptions {
   ClusterOptions cluster;
   std::optional<workload::LogConfig> workload;  // workload::modest_workload() if none; bootstrap and seed are filled in
-  Duration ready_bound = 30s;
-  LivenessBounds bounds;
-  bool core_first = false;                             // a quarter of the seeds heals a majority before the rest
-  bool check_files = true;                             // compare the replicas' files every few seconds and at the end
   std::function<void(const TraceEvent&)> on_trace;     // each event as it is emitted, for people
   std::function<void(const MessageSeen&)> on_message;  // each message once it arrived or was lost
   bool keep_evidence = false;                          // also of a world that passed

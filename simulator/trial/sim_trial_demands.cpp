@@ -12,6 +12,8 @@
 namespace ordeal::sim {
 namespace {
 
+constexpr LivenessBounds kBounds{};
+
 env::Task<> hold_differences(server::Coordinators* coordinators, std::shared_ptr<std::vector<std::string>> out) {
   std::vector<std::string> found = co_await coordinators->differ_from_logs();
   *out = std::move(found);
@@ -99,13 +101,12 @@ void Trial::demand_of_core() {
       if (world().state(id) == NodeState::down && std::ranges::find(rest, id) == rest.end()) cluster_->start(id);
     return missing_in_core(*cluster_);
   };
-  if (auto found = await_none(*cluster_, options_.bounds.core, missing))
+  if (auto found = await_none(*cluster_, kBounds.core, missing))
     result_.violations.push_back(std::move(*found));
 }
 
 // Leaders while clients write; a full ISR at the latest once they rest; then writes are answered again.
 void Trial::demand_liveness() {
-  const LivenessBounds& bounds = options_.bounds;
   const auto demand = [&](Duration bound, const std::function<std::optional<Violation>()>& missing,
                           Patience patience = Patience::once) {
     const auto still_missing = [&] {
@@ -119,17 +120,17 @@ void Trial::demand_liveness() {
     if (found) result_.violations.push_back(std::move(*found));
     return !found.has_value();
   };
-  if (!demand(bounds.leaders, [this] { return missing_leader(*cluster_); })) return;
+  if (!demand(kBounds.leaders, [this] { return missing_leader(*cluster_); })) return;
   ShutOut shut_out(*cluster_);
   const auto missing_meanwhile = [&] {
     shut_out.look();
     return missing_member(*cluster_);
   };
-  if (await_none(*cluster_, bounds.with_writers, missing_meanwhile)) {
-    if (auto found = shut_out.for_longer_than(bounds.kept_up)) result_.violations.push_back(std::move(*found));
+  if (await_none(*cluster_, kBounds.with_writers, missing_meanwhile)) {
+    if (auto found = shut_out.for_longer_than(kBounds.kept_up)) result_.violations.push_back(std::move(*found));
     pause_clients(true);
     const auto missing = [this] { return missing_member(*cluster_); };
-    if (!demand(bounds.whole, missing, Patience::while_replicas_grow)) return;
+    if (!demand(kBounds.whole, missing, Patience::while_replicas_grow)) return;
   }
   pause_clients(false);
   const bool all_led = cluster_->why_not_whole().empty();  // else some writes wait, and hold up those behind them
@@ -138,7 +139,7 @@ void Trial::demand_liveness() {
   const std::uint64_t before = progress_.ok;
   // Who has just come to from one rest may take another.
   const Duration rests = workers_ ? 2 * workers_->longest_rest() : Duration{0};
-  demand(bounds.progress + rests, [this, before]() -> std::optional<Violation> {
+  demand(kBounds.progress + rests, [this, before]() -> std::optional<Violation> {
     if (progress_.ok > before) return std::nullopt;
     return Violation{"NoProgress", "no write was acknowledged since the cluster was whole", world().now()};
   });

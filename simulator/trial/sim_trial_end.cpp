@@ -53,7 +53,7 @@ void Trial::end_faults() {
   if (plan() != nullptr) {
     player_->finish();
     world().run_for(kLateStrikes);
-    if (options_.core_first) demand_of_core();
+    demand_of_core();
     stage_->revive();
   }
   cluster_->heal_all();
@@ -233,7 +233,7 @@ TrialResult Trial::finish() {
   let_retention_rest();
   if (result_.trouble.empty()) audit();
   if (result_.trouble.empty()) demand_stable_ends();
-  if (options_.check_files) cluster_->invariants().check_leaders_complete();
+  cluster_->invariants().check_leaders_complete();
   close_books();
   if (result_.trouble.empty()) judge();
   keep_evidence();
