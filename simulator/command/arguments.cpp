@@ -59,9 +59,7 @@ std::string take_set(Arguments& into, const std::string& value) {
   const auto equals = value.find('=');
   if (equals == std::string::npos) return complain("--set", value) + ": it is key=value";
   into.world.set.insert_or_assign(value.substr(0, equals), value.substr(equals + 1));
-  ConfigMap probe = cluster_config(1, into.world.nodes.value_or(3));
-  for (const auto& [key, given] : into.world.set) probe.insert_or_assign(key, given);
-  const auto config = make_broker_config(std::move(probe));
+  const auto config = cluster_config(1, into.world.nodes.value_or(3), into.world.set);
   return config ? "" : "--set: " + config.error().text;
 }
 

@@ -1,7 +1,5 @@
 #include "simulator/search/settings.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "simulator/trial/sim_cluster.h"
@@ -26,10 +24,7 @@ int draw_nodes(Random random, bool small, std::string_view focus) {
 void draw_voters(Random random, int nodes, std::string_view focus, ConfigMap& set) {
   constexpr int kVoters = 3;
   if (nodes <= kVoters || !random.chance(focus == "F" ? 2 : 1, 3)) return;
-  std::string voters;
-  for (NodeId id = 1; id <= kVoters; ++id)
-    voters += fmt::format("{}{}@{}:{}", id == 1 ? "" : ",", id, node_host(id), kControllerPort);
-  set["controller.quorum.voters"] = voters;
+  set["controller.quorum.voters"] = voters_setting(kVoters);
 }
 
 std::vector<workload::TopicSpec> draw_topics(Random random, int nodes, bool small) {

@@ -13,21 +13,26 @@ namespace ordeal::sim {
 std::string node_host(NodeId node) { return fmt::format("10.77.0.{}", 10 + node); }
 std::string client_host(int client) { return fmt::format("10.77.0.{}", 100 + client); }
 
+std::string voters_setting(int voters) {
+  std::string setting;
+  for (NodeId id = 1; id <= voters; ++id)
+    setting += fmt::format("{}{}@{}:{}", id == 1 ? "" : ",", id, node_host(id), kControllerPort);
+  return setting;
+}
+
 // Timeouts as the product's, but a lag limit and checkpoints short enough to matter within a minute, and segments
 // small enough to roll.
-ConfigMap cluster_config(NodeId node, int nodes) {
+Result<BrokerConfig> cluster_config(NodeId node, int nodes, const ConfigMap& set) {
   const std::string host = node_host(node);
-  std::string voters;
-  for (NodeId id = 1; id <= std::min(nodes, static_cast<int>(kVotersMax)); ++id)
-    voters += fmt::format("{}{}@{}:{}", id == 1 ? "" : ",", id, node_host(id), kControllerPort);
   ConfigMap config{{"node.id", std::to_string(node)},
           {"cluster.id", "ordeal-sim"},
           {"listeners", fmt::format("CLIENT://{}:{},REPLICATION://{}:{},CONTROLLER://{}:{}", host, kClientPort, host,
                                     kReplicationPort, host, kControllerPort)},
-          {"controller.quorum.voters", voters},
+          {"controller.quorum.voters", voters_setting(std::min(nodes, static_cast<int>(kVotersMax)))},
           {"log.dirs", SimCluster::kLogDir}};
   config.merge(workload::modest_brokers(nodes));
-  return config;
+  for (const auto& [key, value] : set) config[key] = value;
+  return make_broker_config(std::move(config));
 }
 
 // What a simulated node runs: one broker, started at once.
@@ -84,9 +89,7 @@ SimCluster::SimCluster(ClusterOptions options)
   (void)switches_[kClientsNode];
   for (NodeId id = 1; id <= options_.nodes; ++id) {
     for (const mutation::Bug bug : options_.mutations) switches_[id].turn_on(bug);
-    ConfigMap given = cluster_config(id, options_.nodes);
-    for (const auto& [key, value] : options_.config) given[key] = value;
-    Result<BrokerConfig> config = make_broker_config(std::move(given));
+    const Result<BrokerConfig> config = cluster_config(id, options_.nodes, options_.config);
     ORDEAL_CHECK(config.has_value(), "node {}: {}", id, config.error().to_string());
     world_.add_node(id, node_host(id), [this, id, config = *config](NodeContext& context) {
       return std::make_shared<Process>(world_, context, config, switches_[id], fatals_);

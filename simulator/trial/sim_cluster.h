@@ -47,8 +47,9 @@ inline constexpr std::uint16_t kControllerPort = 9094;
 
 std::string node_host(NodeId node);   // 10.77.0.(10 + node)
 std::string client_host(int client);  // 10.77.0.(100 + client)
-// What node `node` of a cluster of `nodes` runs with, before ClusterOptions::config.
-ConfigMap cluster_config(NodeId node, int nodes);
+std::string voters_setting(int voters);  // controller.quorum.voters, of nodes 1 to `voters`
+// What node `node` of a cluster of `nodes` runs with: `set` over the simulator's own settings.
+Result<BrokerConfig> cluster_config(NodeId node, int nodes, const ConfigMap& set);
 
 inline constexpr NodeId kClientsNode = 0;  // where a node is asked for and it was a client
 

@@ -10,13 +10,6 @@
 namespace ordeal::sim {
 namespace {
 
-// The settings that every broker of that world has, parsed.
-Result<BrokerConfig> broker_config(const ConfigMap& set, int nodes) {
-  ConfigMap config = cluster_config(1, nodes);
-  for (const auto& [key, value] : set) config[key] = value;
-  return make_broker_config(std::move(config));
-}
-
 // What is set for the topic alone, over what its brokers have. Some keys exist for topics only.
 Result<TopicConfig> topic_config(const BrokerConfig& broker, const workload::TopicSpec& topic) {
   ConfigMap overrides;
@@ -74,7 +67,7 @@ Result<TrialOptions> trial_options(const scenario::Scenario& scenario, bool with
   if ((*chosen)->name != "log") {
     for (const auto& [key, value] : workload::quick_coordinators()) cluster.config.try_emplace(key, value);
   }
-  const auto broker = broker_config(cluster.config, cluster.nodes);
+  const auto broker = cluster_config(1, cluster.nodes, cluster.config);
   if (!broker) return fail(broker.error());
   ORDEAL_TRY(check_topics(*broker, *workload, cluster.nodes));
   options.workload = std::move(*workload);
@@ -83,7 +76,7 @@ Result<TrialOptions> trial_options(const scenario::Scenario& scenario, bool with
 
 std::map<std::string, std::string> effective_settings(const TrialOptions& options) {
   const workload::LogConfig workload = options.workload.value_or(workload::modest_workload(options.cluster.nodes));
-  const auto broker = broker_config(options.cluster.config, options.cluster.nodes);
+  const auto broker = cluster_config(1, options.cluster.nodes, options.cluster.config);
   ORDEAL_CHECK(broker.has_value(), "{}", broker.error().to_string());
   bool fsync = true;
   bool unclean = false;

@@ -121,10 +121,8 @@ void Trial::end_clients() {
 void Trial::let_retention_rest() {
   if (evidence_.effective.at("log.retention.acts") != "true") return;
   constexpr Duration kLongest = 10s;
-  ConfigMap config = cluster_config(1, options_.cluster.nodes);
-  for (const auto& [key, value] : options_.cluster.config) config.insert_or_assign(key, value);
-  world().run_for(std::min<Duration>(make_broker_config(std::move(config))->retention_check_interval * 2, kLongest) +
-                  1s);
+  const auto config = cluster_config(1, options_.cluster.nodes, options_.cluster.config);
+  world().run_for(std::min<Duration>(config->retention_check_interval * 2, kLongest) + 1s);
 }
 
 void Trial::audit() {
