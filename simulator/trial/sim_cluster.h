@@ -62,6 +62,12 @@ struct BranchRun {
   Instant at{};
 };
 
+template <class T>
+env::Task<> hold_result(env::Task<T> task, std::shared_ptr<std::optional<T>> out) {
+  T result = co_await std::move(task);
+  out->emplace(std::move(result));
+}
+
 class SimCluster {
  public:
   static constexpr const char* kLogDir = "/data";
@@ -108,6 +114,7 @@ class SimCluster {
   LeaderEpoch leader_epoch(const TopicPartition& at);
   std::set<NodeId> isr(const TopicPartition& at);
   NodeId controller();
+  std::optional<std::vector<NodeId>> voters();  // as the node sees them that has come furthest; none: no node runs
   std::vector<NodeId> followers(const TopicPartition& at);  // the replicas that do not lead, by id
   std::vector<NodeId> replicas(const TopicPartition& at);   // in order of preference
   meta::ImagePtr newest_image();                            // of the nodes that serve; null when none does
@@ -123,6 +130,13 @@ class SimCluster {
 
   // A task on a client's or node's run queue, run to its end; false when that did not come in time.
   bool finish(env::Env& where, env::Task<> task, std::string_view name, Duration bound);
+  template <class T>  // likewise, with what it returned
+  std::optional<T> result_of(env::Env& where, env::Task<T> task, std::string_view name, Duration bound) {
+    auto result = std::make_shared<std::optional<T>>();
+    where.scheduler.spawn(hold_result(std::move(task), result), name);
+    wait_until([result] { return result->has_value(); }, bound);
+    return std::move(*result);
+  }
 
   const std::vector<FaultEvent>& faults() const { return faults_; }  // of the verbs above, not of plans
 

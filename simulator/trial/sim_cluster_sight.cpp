@@ -55,6 +55,15 @@ NodeId SimCluster::controller() {
   return kNoNode;
 }
 
+std::optional<std::vector<NodeId>> SimCluster::voters() {
+  std::optional<meta::QuorumStatus> furthest;
+  for (const NodeId id : world_.nodes()) {
+    const auto own = quorum(id);
+    if (own && (!furthest || own->commit > furthest->commit)) furthest = own;
+  }
+  return furthest ? std::optional(furthest->voters) : std::nullopt;
+}
+
 std::vector<NodeId> SimCluster::replicas(const TopicPartition& at) {
   const meta::PartitionImage* found = partition(at);
   return found == nullptr ? std::vector<NodeId>{} : found->replicas;

@@ -8,7 +8,9 @@
 #include "broker/meta/control.pb.h"
 #include "simulator/trial/sim_setup.h"
 #include "simulator/trial/sim_stage.h"
-#include "simulator/trial/sim_trial_parts.h"
+#include "simulator/trial/sim_workers.h"
+#include "workloads/audit/audit.h"
+#include "workloads/log/env_clients.h"
 
 namespace ordeal::sim {
 namespace {
@@ -125,11 +127,10 @@ Status Trial::prepare() {
         world(), *chosen_, make, progress_,
         [this](const TopicPartition& at) { return cluster_->invariants().high_watermark(at); });
   ORDEAL_TRY(driver_->open(true, workers_ ? workers_->senders() : 0));
-  auto created = std::make_shared<std::optional<Status>>();
-  world().spawn(*client_, hold_status(driver_->create_topics(world().now() + kReadyBound), created), "topics");
-  if (!cluster_->wait_until([created] { return created->has_value(); }, kReadyBound + 1s))
-    return fail(Errc::timed_out, "the topics were not created in time");
-  if (!**created) return fail((*created)->error());
+  const auto created =
+      cluster_->result_of(*client_, driver_->create_topics(world().now() + kReadyBound), "topics", kReadyBound + 1s);
+  if (!created) return fail(Errc::timed_out, "the topics were not created in time");
+  ORDEAL_TRY(*created);
   if (workers_) ORDEAL_TRY(prepare_workers());
   if (!cluster_->wait_whole(kReadyBound))
     return fail(Errc::timed_out, "the topics did not become whole: " + cluster_->why_not_whole());
@@ -137,12 +138,10 @@ Status Trial::prepare() {
 }
 
 Status Trial::prepare_workers() {
-  auto found = std::make_shared<std::optional<Status>>();
-  world().spawn(workers_->env(), hold_status(workers_->find_coordinators(world().now() + kReadyBound), found),
-                "coordinators");
-  if (!cluster_->wait_until([found] { return found->has_value(); }, kReadyBound + 5s))
-    return fail(Errc::timed_out, "no coordinator was found in time");
-  if (!**found) return fail((*found)->error().at("coordinators"));
+  const auto found = cluster_->result_of(workers_->env(), workers_->find_coordinators(world().now() + kReadyBound),
+                                         "coordinators", kReadyBound + 5s);
+  if (!found) return fail(Errc::timed_out, "no coordinator was found in time");
+  if (!*found) return fail(found->error().at("coordinators"));
   return workers_->open(workload_.producers + 1);
 }
 
@@ -208,7 +207,7 @@ PlanHands Trial::hands() {
     return cluster_->tell_controller(request, kRequestBound, via);
   };
   hands.pause_clients = [this](bool off) { pause_clients(off); };
-  hands.voters = [this] { return voters_of(*cluster_); };
+  hands.voters = [this] { return cluster_->voters().value_or(world().nodes()); };
   hands.topic_settings = [this](const std::string& name) {
     const meta::ImagePtr image = cluster_->newest_image();
     std::map<std::string, std::string> set;

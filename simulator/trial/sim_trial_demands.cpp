@@ -7,17 +7,12 @@
 #include "broker/server/coordinators.h"
 #include "simulator/trial/sim_setup.h"
 #include "simulator/trial/sim_trial.h"
-#include "simulator/trial/sim_trial_parts.h"
+#include "simulator/trial/sim_workers.h"
 
 namespace ordeal::sim {
 namespace {
 
 constexpr LivenessBounds kBounds{};
-
-env::Task<> hold_differences(server::Coordinators* coordinators, std::shared_ptr<std::vector<std::string>> out) {
-  std::vector<std::string> found = co_await coordinators->differ_from_logs();
-  *out = std::move(found);
-}
 
 }  // namespace
 
@@ -42,9 +37,8 @@ void Trial::compare_coordinators() {
   for (const NodeId id : world().nodes()) {
     server::Broker* const broker = cluster_->broker(id);
     if (broker == nullptr) continue;
-    auto found = std::make_shared<std::vector<std::string>>();
-    if (!cluster_->finish(world().env(id), hold_differences(&broker->coordinators(), found), "compare", kBound))
-      found->push_back("its logs could not be replayed within 30 s");
+    auto found = cluster_->result_of(world().env(id), broker->coordinators().differ_from_logs(), "compare", kBound);
+    if (!found) found.emplace().push_back("its logs could not be replayed within 30 s");
     for (const std::string& difference : *found)
       result_.violations.push_back({"ReplayIsLive", fmt::format("node {}: {}", id, difference), world().now()});
   }
@@ -83,7 +77,7 @@ void Trial::demand_of_core() {
   if (rest.size() < 3 || !draw.chance(1, 4) || any_wiped()) return;
   begin_phase("core");
   // A majority of those that vote on the metadata.
-  const std::vector<NodeId> voters = voters_of(*cluster_);
+  const std::vector<NodeId> voters = cluster_->voters().value_or(world().nodes());
   const auto votes = [&](NodeId id) { return std::ranges::find(voters, id) != voters.end(); };
   for (std::size_t in_core = 0; in_core <= voters.size() / 2;) {
     const auto drawn = rest.begin() + static_cast<std::ptrdiff_t>(draw.below(rest.size()));

@@ -9,7 +9,9 @@
 #include "checker/evidence/settings.h"
 #include "simulator/trial/sim_setup.h"
 #include "simulator/trial/sim_trial.h"
-#include "simulator/trial/sim_trial_parts.h"
+#include "simulator/trial/sim_workers.h"
+#include "workloads/audit/audit.h"
+#include "workloads/log/env_clients.h"
 #include "workloads/script/client.h"
 
 namespace ordeal::sim {
@@ -17,11 +19,6 @@ namespace {
 
 constexpr Duration kLateStrikes = 1100ms;  // a crash that was armed when the plan ended strikes within a second
 constexpr std::uint16_t kAuditProcess = 65000;
-
-env::Task<> hold_report(workload::Auditor* auditor, std::shared_ptr<std::optional<workload::AuditReport>> out) {
-  workload::AuditReport report = co_await auditor->run();
-  out->emplace(report);
-}
 
 checker::TraceEvent to_checker(const TraceEvent& event) {
   checker::TraceEvent out;
@@ -65,15 +62,14 @@ void Trial::end_faults() {
 bool Trial::end_guests() {
   constexpr Duration kBound = 60s;
   for (const auto& guest : guests_) {
-    auto left = std::make_shared<std::optional<Status>>();
-    world().spawn(guest->env(), hold_status(guest->leave(), left), "leave");
-    if (!cluster_->wait_until([left] { return left->has_value(); }, kBound)) {
+    const auto left = cluster_->result_of(guest->env(), guest->leave(), "leave", kBound);
+    if (!left) {
       result_.trouble = "a client of the script did not end";
       result_.violations.push_back({"ClientsStuck", result_.trouble, world().now()});
       return false;
     }
-    if (!**left) {
-      const Error& error = (*left)->error();
+    if (!*left) {
+      const Error& error = left->error();
       if (error.code == Errc::timed_out)
         result_.violations.push_back({"NoProgress", error.text, world().now()});
       else
@@ -86,10 +82,8 @@ bool Trial::end_guests() {
 
 // What has been sent is processed first: the producers end, then the workers, then those who read.
 bool Trial::end_workers() {
-  auto quiet = std::make_shared<bool>(false);
-  world().spawn(*client_, hold_end(driver_->stop_sending(), quiet), "stop producers");
   const Duration grace = std::chrono::milliseconds(static_cast<std::int64_t>(workload_.stop_grace_s * 1000)) + 30s;
-  if (!cluster_->wait_until([quiet] { return *quiet; }, grace)) return false;
+  if (!cluster_->finish(*client_, driver_->stop_sending(), "stop producers", grace)) return false;
   workers_->finish();
   if (!cluster_->wait_until([this] { return workers_->finished(); }, workers_->longest_finish())) return false;
   const Status worked = workers_->failure();
@@ -105,15 +99,14 @@ void Trial::end_clients() {
     result_.violations.push_back({"ClientsStuck", result_.trouble, world().now()});
     return;
   }
-  auto stopped = std::make_shared<std::optional<Status>>();
-  world().spawn(*client_, hold_status(driver_->stop(), stopped), "stop clients");
   const Duration bound = std::chrono::milliseconds(static_cast<std::int64_t>(workload_.stop_grace_s * 1000)) + 30s;
-  if (!cluster_->wait_until([stopped] { return stopped->has_value(); }, bound)) {
+  const auto stopped = cluster_->result_of(*client_, driver_->stop(), "stop clients", bound);
+  if (!stopped) {
     result_.trouble = "the clients did not end";
     result_.violations.push_back({"ClientsStuck", result_.trouble, world().now()});
     return;
   }
-  if (!**stopped) result_.trouble = (*stopped)->error().to_string();
+  if (!*stopped) result_.trouble = stopped->error().to_string();
   for (history::Recorder* recorder : driver_->recorders()) evidence_.history.files.push_back(recorder->to_memory());
 }
 
@@ -128,11 +121,9 @@ void Trial::let_retention_rest() {
 void Trial::audit() {
   audit_recorder_ = history::Recorder::in_memory(workload::native_header(workload_, "c1-auditor"));
   auditor_ = std::make_unique<workload::Auditor>(*client_, workload_, kAuditProcess, *audit_recorder_);
-  auto report = std::make_shared<std::optional<workload::AuditReport>>();
-  world().spawn(*client_, hold_report(auditor_.get(), report), "audit");
   const double budget_s = workload_.audit_budget_s + workload_.audit_stable_s;
   const Duration bound = std::chrono::milliseconds(static_cast<std::int64_t>(budget_s * 1000)) + 30s;
-  if (!cluster_->wait_until([report] { return report->has_value(); }, bound)) {
+  if (!cluster_->result_of(*client_, auditor_->run(), "audit", bound)) {
     result_.trouble = "the audit did not end";
     result_.violations.push_back({"AuditStuck", result_.trouble, world().now()});
     return;
@@ -143,11 +134,10 @@ void Trial::audit() {
 
 // Into the auditor's history, and in its name.
 void Trial::audit_offsets() {
-  auto asked = std::make_shared<bool>(false);
-  world().spawn(workers_->env(), hold_end(workers_->audit(kAuditProcess, audit_recorder_.get()), asked), "audit offsets");
   constexpr Duration kSlack = 60s;
   const auto stable = std::chrono::milliseconds(static_cast<std::int64_t>(workload_.audit_stable_s * 1000));
-  if (cluster_->wait_until([asked] { return *asked; }, stable + kSlack)) return;
+  env::Task<> task = workers_->audit(kAuditProcess, audit_recorder_.get());
+  if (cluster_->finish(workers_->env(), std::move(task), "audit offsets", stable + kSlack)) return;
   result_.trouble = "the audit of committed offsets did not end";
   result_.violations.push_back({"AuditStuck", result_.trouble, world().now()});
 }

@@ -6,7 +6,8 @@
 
 #include "broker/wire/error_codes.h"
 #include "broker/wire/messages/metadata.h"
-#include "simulator/trial/sim_trial_parts.h"
+#include "simulator/trial/sim_cluster.h"
+#include "workloads/audit/audit_offsets.h"
 #include "workloads/recording/native.h"
 
 namespace ordeal::sim {
@@ -107,7 +108,7 @@ void SimWorkers::look_at_rest() {
 void SimWorkers::finish() {
   if (drains_)
     world_.spawn(env(), hosts_.front().workers->fibers().run([this] { look_at_rest(); }), "lag");
-  for (Host& host : hosts_) world_.spawn(*host.env, hold_status(host.workers->finish(), host.ended), "stop workers");
+  for (Host& host : hosts_) world_.spawn(*host.env, hold_result(host.workers->finish(), host.ended), "stop workers");
 }
 
 bool SimWorkers::finished() const {

@@ -99,22 +99,12 @@ std::optional<Value> WorldSight::of_node(std::string_view function, NodeId node)
   return std::nullopt;
 }
 
-// As the node sees them that has come furthest.
-Value WorldSight::voters() const {
-  std::optional<meta::QuorumStatus> furthest;
-  for (const NodeId id : trial_.world().nodes()) {
-    const auto own = trial_.cluster().quorum(id);
-    if (own && (!furthest || own->commit > furthest->commit)) furthest = own;
-  }
-  return furthest ? set_of(furthest->voters) : Value::nodes({});
-}
-
 std::optional<Value> WorldSight::of_world(std::string_view function) const {
   SimCluster& cluster = trial_.cluster();
   const workload::Progress& progress = trial_.progress();
   if (function == "controller") return Value::number(shown(cluster.controller()));
   if (function == "nodes") return set_of(trial_.world().nodes());
-  if (function == "voters") return voters();
+  if (function == "voters") return set_of(cluster.voters().value_or(std::vector<NodeId>()));
   if (function == "whole") return Value::truth(cluster.why_not_whole().empty());
   if (function == "acked") return Value::number(static_cast<std::int64_t>(progress.ok));
   if (function == "sent") return Value::number(static_cast<std::int64_t>(progress.invoked));

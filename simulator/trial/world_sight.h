@@ -34,7 +34,6 @@ class WorldSight : public FaultStage {
   std::optional<plan::Value> of_partition(std::string_view function, const TopicPartition& at) const;
   std::optional<plan::Value> of_replica(std::string_view function, NodeId node, const TopicPartition& at) const;
   std::optional<plan::Value> of_node(std::string_view function, NodeId node) const;
-  plan::Value voters() const;
   std::optional<plan::Value> of_world(std::string_view function) const;
 
   std::optional<mutation::Bug> bug_;
