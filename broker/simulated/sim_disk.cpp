@@ -375,7 +375,7 @@ Status DiskHandle::sync_directory(const std::string& path) {
 
 Result<env::DiskSpace> DiskHandle::space(const std::string& path) {
   const SimLoop::Aside own(disk_.loop_);
-  if (frozen_->frozen) return fail(Errc::io, path + ": the disk of a dead node");
+  if (frozen_->frozen) return dead(path);
   if (disk_.find(path) == nullptr) return missing(path);
   const std::uint64_t total = disk_.capacity_ == UINT64_MAX ? kDiskBytes : disk_.capacity_;
   const std::uint64_t used = disk_.used_bytes();

@@ -81,8 +81,7 @@ World::World(WorldOptions options)
 World::~World() {
   ORDEAL_CHECK(loop_.running() == nullptr, "a world cannot end inside one of its own steps");
   for (auto& [id, owned] : nodes_) end(*owned, CrashKind::process, false);
-  for (auto& client : clients_) client->silence();
-  for (auto& client : clients_) client->destroy();
+  drop_clients();
   bury();
 }
 

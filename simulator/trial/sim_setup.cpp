@@ -51,13 +51,12 @@ Result<TrialOptions> trial_options(const scenario::Scenario& scenario, bool with
   cluster.loop.shuffle = scenario.cluster.shuffle;
   cluster.buggify = scenario.cluster.buggify;
   if (with_bug && !scenario.bug.empty()) {
-    const auto bug = mutation::find_bug(scenario.bug);
-    if (!bug) return fail(Errc::invalid_argument, scenario.bug + " is no known bug");
-    cluster.mutations.push_back(*bug);
-    for (const std::string& name : scenario.with) {
-      const auto other = mutation::find_bug(name);
-      if (!other) return fail(Errc::invalid_argument, name + " is no known bug");
-      cluster.mutations.push_back(*other);
+    std::vector<std::string> names = scenario.with;
+    names.insert(names.begin(), scenario.bug);
+    for (const std::string& name : names) {
+      const auto bug = mutation::find_bug(name);
+      if (!bug) return fail(Errc::invalid_argument, name + " is no known bug");
+      cluster.mutations.push_back(*bug);
     }
   }
   auto workload = workload::workload_of(scenario.workload, cluster.nodes);

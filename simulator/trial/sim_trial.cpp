@@ -211,9 +211,7 @@ PlanHands Trial::hands() {
   hands.topic_settings = [this](const std::string& name) {
     const meta::ImagePtr image = cluster_->newest_image();
     std::map<std::string, std::string> set;
-    if (!image) return set;
-    for (const auto& [known, topic] : image->topics())
-      if (known == name) set.insert(topic->configs.begin(), topic->configs.end());
+    if (const auto topic = image ? image->topic(name) : nullptr) set.insert(topic->configs.begin(), topic->configs.end());
     return set;
   };
   return hands;

@@ -106,8 +106,7 @@ void Trial::demand_liveness() {
     const auto still_missing = [&] {
       constexpr std::size_t kFatalsMax = 20;  // the world has failed, and a broker that ends at each start would for ever
       if (cluster_->fatals().size() >= kFatalsMax) return missing();
-      for (const NodeId id : world().nodes())  // a clean stop begun by the plan may end only now
-        if (world().state(id) == NodeState::down) cluster_->start(id);
+      cluster_->start_all();  // a clean stop begun by the plan may end only now
       return missing();
     };
     auto found = await_none(*cluster_, bound, still_missing, patience);
