@@ -82,10 +82,7 @@ int run_bench(const Arguments& arguments) {
   Totals totals;
   for (std::uint64_t seed = arguments.first; seed < arguments.first + worlds; ++seed) {
     const auto played = play(bench_world(seed), {});
-    if (!played) {
-      fmt::print(stderr, "ordeal-sim: {}\n", played.error().text);
-      return kExitUsage;
-    }
+    if (!played) return exit_with(kExitUsage, played.error().text);
     add(totals, *played);
     if (exit_code(played->trial) != 0)
       fmt::print(stderr, "ordeal-sim: seed {} did not pass: {}\n", seed, played->trial.sentence());

@@ -70,8 +70,7 @@ int show_list(const Arguments& arguments) {
   } else if (arguments.list == "plans") {
     list = plans();
   } else {
-    fmt::print(stderr, "ordeal-sim: --list bugs, scenarios or plans, not {}\n", arguments.list);
-    return kExitUsage;
+    return exit_with(kExitUsage, "--list bugs, scenarios or plans, not " + arguments.list);
   }
   if (arguments.json)
     fmt::print("{}\n", list.dump(1));

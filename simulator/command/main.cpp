@@ -40,9 +40,7 @@ int run_and_mark(const Arguments& arguments) {
   const int code = run(arguments);
   if (arguments.marks.empty()) return code;
   const auto written = write_marks(arguments.marks);
-  if (written) return code;
-  fmt::print(stderr, "ordeal-sim: {}\n", written.error().to_string());
-  return worst(code, kExitHarness);
+  return written ? code : worst(code, exit_with(kExitHarness, written.error().to_string()));
 }
 
 // One world, which may end the process that plays it. Of many seeds whoever asked for them has the one played alone that
@@ -54,9 +52,7 @@ int run_apart(const Arguments& arguments) {
     own.trace = arguments.trace && !watched.ending;  // it has been told
     return std::to_string(run_and_mark(own));
   });
-  if (code) return std::stoi(*code);
-  fmt::print(stderr, "ordeal-sim: {}\n", code.error().text);
-  return kExitHarness;
+  return code ? std::stoi(*code) : exit_with(kExitHarness, code.error().text);
 }
 
 }  // namespace

@@ -57,6 +57,11 @@ int worst(int a, int b) {
   return rank(b) > rank(a) ? b : a;
 }
 
+int exit_with(int code, const std::string& why) {
+  fmt::print(stderr, "ordeal-sim: {}\n", why);
+  return code;
+}
+
 Result<Played> play(const scenario::Scenario& scenario, PlayOptions options) {
   auto made = trial_options(scenario, options.with_bug);
   if (!made) return fail(made.error());

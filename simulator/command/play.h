@@ -42,5 +42,6 @@ std::vector<std::string> broken_names(const TrialResult& trial);
 int exit_code(const TrialResult& result);  // 0 pass, 1 violation, 2 unknown, 3 the harness could not judge
 const char* outcome_name(const TrialResult& result);
 int worst(int a, int b);  // a violation outranks the harness' failure, and that the unknown
+int exit_with(int code, const std::string& why);  // says why on stderr, and returns `code`
 
 }  // namespace ordeal::sim

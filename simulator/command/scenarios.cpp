@@ -63,10 +63,7 @@ int run_one(const Arguments& arguments, const scenario::Scenario& scenario) {
   options.keep_messages = !arguments.out.empty();
   if (arguments.trace) options.on_trace = [](const TraceEvent& event) { fmt::print("{}\n", trace_line(event)); };
   const auto played = play(scenario, options);
-  if (!played) {
-    fmt::print(stderr, "ordeal-sim: {}: {}\n", scenario.name, played.error().text);
-    return kExitUsage;
-  }
+  if (!played) return exit_with(kExitUsage, fmt::format("{}: {}", scenario.name, played.error().text));
   const bool mutated = arguments.mutate_scenario || !arguments.mutations.empty();
   int code = exit_code(played->trial);
   const std::vector<std::string> words = words_of(arguments, scenario);
@@ -122,10 +119,7 @@ Result<scenario::Scenario> load_scenario(const std::string& name) {
 
 int run_scenarios(const Arguments& arguments) {
   auto scenarios = wanted(arguments.scenario);
-  if (!scenarios) {
-    fmt::print(stderr, "ordeal-sim: {}\n", scenarios.error().text);
-    return kExitUsage;
-  }
+  if (!scenarios) return exit_with(kExitUsage, scenarios.error().text);
   int code = 0;
   for (scenario::Scenario& scenario : *scenarios) {
     for (std::uint64_t i = 0; i < arguments.count; ++i) {

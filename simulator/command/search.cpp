@@ -243,10 +243,7 @@ int run_search(const Arguments& given) {
   arguments.world.with = needed_with(bug);
   for (const std::string& other : arguments.world.with) arguments.words.insert(arguments.words.end(), {"--mutate", other});
   Search search(arguments, bug);
-  if (const Status done = search.run(); !done) {
-    fmt::print(stderr, "ordeal-sim: {}\n", done.error().to_string());
-    return kExitHarness;
-  }
+  if (const Status done = search.run(); !done) return exit_with(kExitHarness, done.error().to_string());
   if (arguments.json)
     fmt::print("{}\n", search.json().dump());
   else

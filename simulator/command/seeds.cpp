@@ -61,20 +61,15 @@ int store(const Arguments& arguments, const scenario::Scenario& world, const Pla
   const auto again = play(world, options);
   if (!again) return kExitHarness;
   const std::string folder = fmt::format("{}/seed-{}", arguments.out, world.seed);
-  if (const Status stored = store_world(folder, world, *again, words); !stored) {
-    fmt::print(stderr, "ordeal-sim: seed {} could not be stored: {}\n", world.seed, stored.error().to_string());
-    return kExitHarness;
-  }
+  if (const Status stored = store_world(folder, world, *again, words); !stored)
+    return exit_with(kExitHarness, fmt::format("seed {} could not be stored: {}", world.seed, stored.error().to_string()));
   line["folder"] = folder;
   return compare(arguments, world, first, *again);
 }
 
 int run_seed(const Arguments& arguments, std::uint64_t seed) {
   const auto drawn = variant_of(arguments, seed);
-  if (!drawn) {
-    fmt::print(stderr, "ordeal-sim: seed {}: {}\n", seed, drawn.error().text);
-    return kExitUsage;
-  }
+  if (!drawn) return exit_with(kExitUsage, fmt::format("seed {}: {}", seed, drawn.error().text));
   const scenario::Scenario& world = *drawn;
   const std::vector<std::string> words = replay_words(arguments, seed);
   PlayOptions options = play_options(arguments);
@@ -83,10 +78,7 @@ int run_seed(const Arguments& arguments, std::uint64_t seed) {
     options.on_message = [](const MessageSeen& seen) { fmt::print("{}\n", message_line(seen)); };
   }
   const auto played = play(world, std::move(options));
-  if (!played) {
-    fmt::print(stderr, "ordeal-sim: seed {}: {}\n", seed, played.error().text);
-    return kExitUsage;
-  }
+  if (!played) return exit_with(kExitUsage, fmt::format("seed {}: {}", seed, played.error().text));
   int code = exit_code(played->trial);
   nlohmann::ordered_json line = world_json(*played, words);
   const bool stored = !arguments.out.empty() && (code != 0 || arguments.keep);
@@ -147,10 +139,7 @@ int run_seeds(const Arguments& arguments) {
 
 int show_world(const Arguments& arguments) {
   const auto drawn = variant_of(arguments, arguments.first);
-  if (!drawn) {
-    fmt::print(stderr, "ordeal-sim: {}\n", drawn.error().text);
-    return kExitUsage;
-  }
+  if (!drawn) return exit_with(kExitUsage, drawn.error().text);
   const scenario::Scenario& world = *drawn;
   fmt::print("{}", arguments.json ? scenario::to_json(world).dump(2) + "\n" : scenario::to_yaml(world));
   return 0;

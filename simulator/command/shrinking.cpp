@@ -83,10 +83,7 @@ std::string header(const scenario::Scenario& from, const Seen& seen, const Shrun
 
 int run_shrink(const Arguments& arguments) {
   auto loaded = load_scenario(arguments.shrink);
-  if (!loaded) {
-    fmt::print(stderr, "ordeal-sim: {}\n", loaded.error().text);
-    return kExitUsage;
-  }
+  if (!loaded) return exit_with(kExitUsage, loaded.error().text);
   scenario::Scenario failing = std::move(*loaded);
   if (failing.bug.empty() && arguments.mutations.size() == 1)
     failing.bug = mutation::info_of(arguments.mutations.front()).name;
@@ -95,14 +92,9 @@ int run_shrink(const Arguments& arguments) {
   options.mutations = arguments.mutations;
   const auto began = Clock::now();
   const auto seen = see(failing, options);
-  if (!seen || !seen->refused.empty()) {
-    fmt::print(stderr, "ordeal-sim: {}\n", seen ? seen->refused : seen.error().text);
-    return seen ? kExitUsage : kExitHarness;
-  }
-  if (seen->named.empty()) {
-    fmt::print(stderr, "ordeal-sim: {} does not fail: {}\n", failing.name, seen->sentence);
-    return 1;
-  }
+  if (!seen || !seen->refused.empty())
+    return exit_with(seen ? kExitUsage : kExitHarness, seen ? seen->refused : seen.error().text);
+  if (seen->named.empty()) return exit_with(1, fmt::format("{} does not fail: {}", failing.name, seen->sentence));
   if (!arguments.json)
     fmt::print("{} is violated; shrinking for {}\n", seen->named, plan::format_duration(arguments.budget));
   ShrinkOptions how;
@@ -117,10 +109,8 @@ int run_shrink(const Arguments& arguments) {
   shrunk.scenario.property = seen->named;
   shrunk.scenario.title = fmt::format("{}, the smallest found", seen->named);
   const std::string text = header(failing, *seen, shrunk) + scenario::to_yaml(shrunk.scenario);
-  if (const Status written = checker::write_file(arguments.out, text); !written) {
-    fmt::print(stderr, "ordeal-sim: {}\n", written.error().to_string());
-    return kExitHarness;
-  }
+  if (const Status written = checker::write_file(arguments.out, text); !written)
+    return exit_with(kExitHarness, written.error().to_string());
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - began).count();
   const nlohmann::ordered_json line{{"property", seen->named},
                                     {"sentence", seen->sentence},
