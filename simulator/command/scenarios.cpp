@@ -17,13 +17,7 @@ namespace {
 
 Result<std::vector<scenario::Scenario>> wanted(const std::string& name) {
   std::vector<scenario::Scenario> all;
-  if (name != "all") {
-    auto one = load_scenario(name);
-    if (!one) return fail(one.error());
-    all.push_back(std::move(*one));
-    return all;
-  }
-  for (const std::string& known : scenario::corpus_names()) {
+  for (const std::string& known : name == "all" ? scenario::corpus_names() : std::vector<std::string>{name}) {
     auto one = load_scenario(known);
     if (!one) return fail(one.error());
     all.push_back(std::move(*one));

@@ -74,7 +74,7 @@ class Search {
   Status fresh(std::uint64_t seed);
   Status vary();
   Result<Played> play_with_bug(const scenario::Scenario& world, std::uint64_t seed, std::uint64_t variant);
-  Result<bool> judge(const scenario::Scenario& world, const Played& played, std::uint64_t seed, std::uint64_t variant);
+  Status judge(const scenario::Scenario& world, const Played& played, std::uint64_t seed, std::uint64_t variant);
   std::vector<std::string> words() const;
   double cpu() const { return cpu_seconds() - cpu_began_; }
   bool worth_varying() const;
@@ -135,10 +135,9 @@ Status Search::fresh(std::uint64_t seed) {
   if (!played) return fail(played.error().at(fmt::format("seed {}", seed)));
   ++tried_;
   exercised_ += played->trial.mutations_ran.at(world.bug) > 0 ? 1 : 0;
-  const auto done = judge(world, *played, seed, 0);
-  if (!done) return fail(done.error());
+  ORDEAL_TRY(judge(world, *played, seed, 0));
   const std::vector<BranchRun>& runs = played->trial.branch_runs;
-  if (!*done && !runs.empty()) candidates_.push_back({seed, std::move(world), runs});
+  if (!found() && !runs.empty()) candidates_.push_back({seed, std::move(world), runs});
   return {};
 }
 
@@ -151,16 +150,14 @@ Status Search::vary() {
   const auto played = play_with_bug(world, seed, variant);
   if (!played) return fail(played.error().at(fmt::format("seed {}, variant {}", seed, variant)));
   ++varied_;
-  const auto done = judge(world, *played, seed, variant);
-  return done ? Status{} : fail(done.error());
+  return judge(world, *played, seed, variant);
 }
 
-Result<bool> Search::judge(const scenario::Scenario& world, const Played& played, std::uint64_t seed,
-                           std::uint64_t variant) {
+Status Search::judge(const scenario::Scenario& world, const Played& played, std::uint64_t seed, std::uint64_t variant) {
   auto blamed = blame(world, played);
   if (!blamed) return fail(blamed.error());
   if (!blamed->alarm.empty()) alarms_.push_back({{"seed", seed}, {"variant", variant}, {"named", blamed->alarm}});
-  if (blamed->bug.empty()) return false;
+  if (blamed->bug.empty()) return {};
   PlayOptions options;
   options.with_bug = true;
   options.keep_evidence = true;
@@ -178,7 +175,7 @@ Result<bool> Search::judge(const scenario::Scenario& world, const Played& played
     folder_ = fmt::format("{}/seed-{}{}", arguments_.out, seed, variant > 0 ? fmt::format("-variant-{}", variant) : "");
     ORDEAL_TRY(store_world(folder_, world, *again, words()));
   }
-  return true;
+  return {};
 }
 
 std::vector<std::string> Search::words() const {
