@@ -11,12 +11,13 @@
 namespace ordeal::sim {
 namespace {
 
-void take_workload(const Overrides& overrides, nlohmann::json& into) {
-  for (const auto& [key, value] : overrides.workload.items()) into[key] = value;
-}
-
-void take_settings(const Overrides& overrides, ConfigMap& set) {
-  for (const auto& [key, value] : overrides.set) set.insert_or_assign(key, value);
+scenario::Scenario world_named(std::uint64_t seed, const Overrides& overrides) {
+  scenario::Scenario world;
+  world.name = fmt::format("seed-{}", seed);
+  world.seed = seed;
+  world.bug = overrides.bug;
+  world.with = overrides.with;
+  return world;
 }
 
 // A setting of the command line holds for every topic, so no topic may keep its own.
@@ -79,11 +80,7 @@ Duration draw_time(Random random, bool small) {
 
 scenario::Scenario draw_world(std::uint64_t seed, const Overrides& overrides) {
   const Random root = Random(seed).fork("swarm");
-  scenario::Scenario world;
-  world.name = fmt::format("seed-{}", seed);
-  world.seed = seed;
-  world.bug = overrides.bug;
-  world.with = overrides.with;
+  scenario::Scenario world = world_named(seed, overrides);
   world.cluster.nodes = overrides.nodes.value_or(draw_nodes(root.fork("nodes"), overrides.small, overrides.focus));
   const int nodes = world.cluster.nodes;
   ConfigMap& set = world.cluster.set;
@@ -105,12 +102,12 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& overrides) {
   fit_segments(workload, name != "log", set, workload.topics);
   world.cluster.network = draw_network(root.fork("network"));
   fit_fetches(world.cluster.network, workload, set);
-  take_settings(overrides, set);
+  for (const auto& [key, value] : overrides.set) set.insert_or_assign(key, value);
   world.cluster.shuffle = root.fork("shuffle").chance(3, 4);
   world.cluster.buggify = overrides.buggify.value_or(root.fork("buggify").chance(1, 2));
   world.time = overrides.time.value_or(draw_time(root.fork("time"), overrides.small));
   world.workload = workload::workload_json(workload);
-  take_workload(overrides, world.workload);
+  world.workload.update(overrides.workload);
   const plan::Plan mix = overrides.plan
                              ? *overrides.plan
                              : draw_faults(root.fork("faults"), nodes, overrides.small, overrides.focus, name);
@@ -120,18 +117,14 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& overrides) {
 }
 
 scenario::Scenario plain_world(std::uint64_t seed, const Overrides& overrides) {
-  scenario::Scenario world;
-  world.name = fmt::format("seed-{}", seed);
+  scenario::Scenario world = world_named(seed, overrides);
   world.title = "the plain world";
-  world.seed = seed;
-  world.bug = overrides.bug;
-  world.with = overrides.with;
   world.cluster.nodes = overrides.nodes.value_or(3);
   world.cluster.set = overrides.set;
   world.cluster.buggify = overrides.buggify.value_or(false);
   const std::string name = overrides.workload_name.value_or("log");
   if (name != "log") world.workload[name] = nlohmann::ordered_json::object();
-  take_workload(overrides, world.workload);
+  world.workload.update(overrides.workload);
   world.time = overrides.time.value_or(60s);
   world.plan = plan::draw(overrides.plan ? *overrides.plan : default_plan(), seed, world.time);
   return world;

@@ -9,11 +9,6 @@
 namespace ordeal::sim {
 namespace {
 
-template <class T>
-std::string text(T value) {
-  return std::to_string(value);
-}
-
 // Clients that die and stand still, each in some worlds only.
 void draw_accidents(Random random, nlohmann::json& section) {
   section["crash_every_s"] = one_of(random, {0, 0, 6, 15, 30});
@@ -34,7 +29,7 @@ void draw_membership(Random random, std::int64_t transaction_timeout, nlohmann::
 void suit_group(Random random, char group, nlohmann::json& section,
                 workload::LogConfig& workload, ConfigMap& set) {
   if (group == 'C' && random.chance(1, 3))  // the last epoch is near
-    set["ordeal.transaction.first.epoch"] = text(random.between(32'760, 32'766));
+    set["ordeal.transaction.first.epoch"] = std::to_string(random.between(32'760, 32'766));
   if (group != 'D') return;
   workload.topics.front().partitions = static_cast<std::int32_t>(random.between(2, 5));
   if (section.contains("session_timeout_ms") && random.chance(1, 2)) {
@@ -55,11 +50,11 @@ void hurry_workers(Random random, nlohmann::json& section, ConfigMap& set) {
     section["transaction_timeout_ms"] = random.between(1000, 3000);
   if (section.contains("assignor") && random.chance(1, 3)) section["assignor"] = "cooperative-sticky";
   if (section.contains("transaction_timeout_ms")) section["workers"] = random.between(2, 4);
-  set["offsets.retention.check.interval.ms"] = text(random.between(300, 2000));
-  if (random.chance(1, 4)) set["transactional.id.expiration.ms"] = text(random.between(1500, 4000));
+  set["offsets.retention.check.interval.ms"] = std::to_string(random.between(300, 2000));
+  if (random.chance(1, 4)) set["transactional.id.expiration.ms"] = std::to_string(random.between(1500, 4000));
   if (random.chance(1, 4)) {
-    set["producer.id.expiration.ms"] = text(random.between(5000, 8000));
-    set["log.retention.check.interval.ms"] = text(random.between(200, 1000));
+    set["producer.id.expiration.ms"] = std::to_string(random.between(5000, 8000));
+    set["log.retention.check.interval.ms"] = std::to_string(random.between(200, 1000));
   }
 }
 
@@ -121,10 +116,10 @@ void draw_workers(Random random, const std::string& name, workload::LogConfig& w
   workload.audit_stable_s = static_cast<double>(timeout + scan) / 1000 + 20;
 
   for (const auto& [key, value] : workload::quick_coordinators()) set.try_emplace(key, value);
-  set["offsets.topic.num.partitions"] = text(random.between(1, 4));
-  set["transaction.state.log.num.partitions"] = text(random.between(1, 4));
-  set["group.initial.rebalance.delay.ms"] = text(one_of(random, {0, 0, 500}));
-  set["transaction.abort.timed.out.transaction.cleanup.interval.ms"] = text(scan);
+  set["offsets.topic.num.partitions"] = std::to_string(random.between(1, 4));
+  set["transaction.state.log.num.partitions"] = std::to_string(random.between(1, 4));
+  set["group.initial.rebalance.delay.ms"] = std::to_string(one_of(random, {0, 0, 500}));
+  set["transaction.abort.timed.out.transaction.cleanup.interval.ms"] = std::to_string(scan);
 }
 
 }  // namespace ordeal::sim

@@ -21,15 +21,16 @@ std::int64_t count_steps(const scenario::Script& script) {
   return count;
 }
 
-json topics_of(const Scenario& scenario) {
-  if (scenario.workload.contains("topics")) return scenario.workload.at("topics");
-  return workload::workload_json(workload::modest_workload(scenario.cluster.nodes)).at("topics");
+json defaults_of(const Scenario& scenario) {
+  return workload::workload_json(workload::modest_workload(scenario.cluster.nodes));
 }
 
 json value_of(const Scenario& scenario, const char* key) {
   if (scenario.workload.contains(key)) return scenario.workload.at(key);
-  return json(workload::workload_json(workload::modest_workload(scenario.cluster.nodes))).at(key);
+  return defaults_of(scenario).at(key);
 }
+
+json topics_of(const Scenario& scenario) { return value_of(scenario, "topics"); }
 
 // A step is told apart by its id; whatever names another step needs it.
 bool dangles(const std::vector<plan::Step>& steps) {
@@ -266,12 +267,12 @@ class Shrinker {
     }
     for (const char* key : {"max_in_flight", "outstanding_max", "request_timeout_ms", "delivery_timeout_ms",
                             "poll_interval_ms", "isolation"})
-      try_workload(key, json(workload::workload_json(workload::modest_workload(now().cluster.nodes))).at(key));
+      try_workload(key, defaults_of(now()).at(key));
   }
 
   // What says nothing need not stand in the file.
   void forget_defaults() {
-    const json defaults = workload::workload_json(workload::modest_workload(now().cluster.nodes));
+    const json defaults = defaults_of(now());
     for (const auto& [key, value] : defaults.items())
       if (now().workload.contains(key) && now().workload.at(key) == value) result_.scenario.workload.erase(key);
   }
