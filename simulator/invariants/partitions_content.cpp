@@ -127,9 +127,9 @@ void PartitionInvariants::joiners_complete(const TopicPartition& at, const std::
 // overlap and epochs never fall.
 void PartitionInvariants::log_matching(const TopicPartition& at) {
   std::map<std::pair<LeaderEpoch, Offset>, std::pair<NodeId, BatchId>> seen;
-  for (const auto& [id, replica] : models_.read(at)) {
+  for (const auto& [id, batches] : models_.read(at)) {
     const BatchId* before = nullptr;
-    for (const BatchId& batch : replica.batches) {
+    for (const BatchId& batch : batches) {
       if (!batch.crc_good) break;  // a torn tail: recovery's business, not a claim of the replica
       if (before != nullptr && (batch.base_offset <= before->last_offset || batch.leader_epoch < before->leader_epoch))
         breaches_.report("LogMatching", fmt::format("{} on node {}: {} follows {}", at.to_string(), id,

@@ -62,32 +62,23 @@ bool read_batch(ByteView bytes, std::size_t& at, BatchId& out) {
   return true;
 }
 
-namespace {
-
-bool all_zero(ByteView bytes) {
-  return std::all_of(bytes.begin(), bytes.end(), [](std::uint8_t byte) { return byte == 0; });
-}
-
-}  // namespace
-
 std::string BatchId::to_string() const {
   return fmt::format("[{}..{} epoch {} crc {:08x}{}]", base_offset, last_offset, leader_epoch, crc,
                      crc_good ? "" : " BAD");
 }
 
-ReplicaFiles read_replica(const SimDisk& disk, const std::string& log_dir, const TopicPartition& partition) {
-  ReplicaFiles replica;
+std::vector<BatchId> read_replica(const SimDisk& disk, const std::string& log_dir, const TopicPartition& partition) {
+  std::vector<BatchId> batches;
   // Sorted, and the names of segments sort by their base offset.
   for (const std::string& path : disk.files_under(log_dir + "/" + partition.to_string())) {
     if (!path.ends_with(".log")) continue;
-    replica.exists = true;
     const Bytes* content = disk.peek(path);
     std::size_t at = 0;
     BatchId batch;
-    while (at < content->size() && read_batch(*content, at, batch)) replica.batches.push_back(batch);
-    if (at < content->size() && !all_zero(ByteView(*content).subspan(at))) break;
+    while (at < content->size() && read_batch(*content, at, batch)) batches.push_back(batch);
+    if (std::ranges::any_of(ByteView(*content).subspan(at), [](std::uint8_t byte) { return byte != 0; })) break;
   }
-  return replica;
+  return batches;
 }
 
 }  // namespace ordeal::sim

@@ -27,15 +27,11 @@ struct BatchId {
   std::string to_string() const;
 };
 
-struct ReplicaFiles {
-  bool exists = false;
-  std::vector<BatchId> batches;  // in file order, up to the first bytes that are no batch
-};
-
 // The batch at byte `at`, which moves past it; false at the first bytes that are no whole batch.
 bool read_batch(ByteView bytes, std::size_t& at, BatchId& out);
 
 // `log_dir`/<topic>-<partition>/*.log as the running process sees them (the cache), a torn or zero tail included.
-ReplicaFiles read_replica(const SimDisk& disk, const std::string& log_dir, const TopicPartition& partition);
+// In file order, up to the first bytes that are no batch.
+std::vector<BatchId> read_replica(const SimDisk& disk, const std::string& log_dir, const TopicPartition& partition);
 
 }  // namespace ordeal::sim

@@ -75,12 +75,9 @@ std::vector<TopicPartition> ReplicaModels::on(NodeId node) const {
   return all;
 }
 
-std::map<NodeId, ReplicaFiles> ReplicaModels::read(const TopicPartition& at) const {
-  std::map<NodeId, ReplicaFiles> all;
-  for (const auto& [node, replicas] : nodes_) {
-    ReplicaFiles files = read_replica(world_.disk(node), log_dir_, at);
-    if (files.exists) all.emplace(node, std::move(files));
-  }
+std::map<NodeId, std::vector<BatchId>> ReplicaModels::read(const TopicPartition& at) const {
+  std::map<NodeId, std::vector<BatchId>> all;
+  for (const auto& [node, replicas] : nodes_) all.emplace(node, read_replica(world_.disk(node), log_dir_, at));
   return all;
 }
 

@@ -67,7 +67,7 @@ class ReplicaModels {
   ReplicaModel* find(NodeId node, const TopicPartition& at);
   std::map<NodeId, const ReplicaModel*> of(const TopicPartition& at) const;
   std::vector<TopicPartition> on(NodeId node) const;
-  std::map<NodeId, ReplicaFiles> read(const TopicPartition& at) const;  // the files themselves
+  std::map<NodeId, std::vector<BatchId>> read(const TopicPartition& at) const;  // the files themselves
 
  private:
   using OfNode = std::map<TopicPartition, ReplicaModel>;
