@@ -11,8 +11,6 @@ using namespace wire;
 
 namespace {
 
-std::string words_of(ErrorCode code) { return error_words(static_cast<std::int16_t>(code)); }
-
 std::string which_offset(std::int64_t timestamp) {
   switch (timestamp) {
     case kLatestTimestamp:
@@ -40,7 +38,7 @@ MessageText words(const ListOffsetsResponse& body, TopicNames&) {
   for (const auto& topic : body.topics) {
     for (const auto& part : topic.partitions) {
       std::string text = fmt::format("{} in epoch {}", part.offset, part.leader_epoch);
-      if (part.error_code != ErrorCode::none) text = "refused: " + words_of(part.error_code);
+      if (part.error_code != ErrorCode::none) text = "refused: " + error_words(part.error_code);
       told.parts.push_back({partition_name(topic.name, part.partition_index), std::move(text)});
     }
   }
@@ -60,7 +58,7 @@ MessageText words(const OffsetForLeaderEpochResponse& body, TopicNames&) {
   for (const auto& topic : body.topics) {
     for (const auto& part : topic.partitions) {
       std::string text = fmt::format("epoch {} at {}", part.leader_epoch, part.end_offset);
-      if (part.error_code != ErrorCode::none) text = "refused: " + words_of(part.error_code);
+      if (part.error_code != ErrorCode::none) text = "refused: " + error_words(part.error_code);
       told.parts.push_back({partition_name(topic.topic, part.partition), std::move(text)});
     }
   }
@@ -75,14 +73,14 @@ MessageText words(const FindCoordinatorRequest& body) {
 MessageText words(const FindCoordinatorResponse& body, TopicNames&) {
   const bool listed = !body.coordinators.empty();
   const ErrorCode code = listed ? body.coordinators[0].error_code : body.error_code;
-  if (code != ErrorCode::none) return {"refused: " + words_of(code), {}};
+  if (code != ErrorCode::none) return {"refused: " + error_words(code), {}};
   return {fmt::format("coordinator is n{}", listed ? body.coordinators[0].node_id : body.node_id), {}};
 }
 
 MessageText words(const ApiVersionsRequest&) { return {"ask which versions it speaks", {}}; }
 
 MessageText words(const ApiVersionsResponse& body, TopicNames&) {
-  if (body.error_code != ErrorCode::none) return {"refused: " + words_of(body.error_code), {}};
+  if (body.error_code != ErrorCode::none) return {"refused: " + error_words(body.error_code), {}};
   return {fmt::format("speaks {} APIs", body.api_keys.size()), {}};
 }
 
@@ -100,7 +98,7 @@ MessageText words(const CreateTopicsResponse& body, TopicNames& names) {
     names.learn(topic.topic_id, topic.name);
     const bool good = topic.error_code == ErrorCode::none;
     said += fmt::format("{}{} {}", said.empty() ? "" : ", ", printable(topic.name),
-                        good ? "created" : "refused: " + words_of(topic.error_code));
+                        good ? "created" : "refused: " + error_words(topic.error_code));
   }
   return {said, {}};
 }
@@ -119,7 +117,7 @@ MessageText words(const DeleteTopicsResponse& body, TopicNames& names) {
     const std::string name = topic.name ? printable(*topic.name) : names.of(topic.topic_id);
     const bool good = topic.error_code == ErrorCode::none;
     said += fmt::format("{}{} {}", said.empty() ? "" : ", ", name,
-                        good ? "deleted" : "refused: " + words_of(topic.error_code));
+                        good ? "deleted" : "refused: " + error_words(topic.error_code));
   }
   return {said, {}};
 }
@@ -131,7 +129,7 @@ MessageText words(const InitProducerIdRequest& body) {
 }
 
 MessageText words(const InitProducerIdResponse& body, TopicNames&) {
-  if (body.error_code != ErrorCode::none) return {"refused: " + words_of(body.error_code), {}};
+  if (body.error_code != ErrorCode::none) return {"refused: " + error_words(body.error_code), {}};
   return {fmt::format("you are producer {} epoch {}", body.producer_id, body.producer_epoch), {}};
 }
 
@@ -144,14 +142,14 @@ MessageText words(const DescribeConfigsRequest& body) {
 MessageText words(const DescribeConfigsResponse& body, TopicNames&) {
   for (const auto& result : body.results)
     if (result.error_code != ErrorCode::none)
-      return {fmt::format("{}: {}", printable(result.resource_name), words_of(result.error_code)), {}};
+      return {fmt::format("{}: {}", printable(result.resource_name), error_words(result.error_code)), {}};
   return {"its settings", {}};
 }
 
 MessageText words(const DescribeClusterRequest&) { return {"describe the cluster", {}}; }
 
 MessageText words(const DescribeClusterResponse& body, TopicNames&) {
-  if (body.error_code != ErrorCode::none) return {"refused: " + words_of(body.error_code), {}};
+  if (body.error_code != ErrorCode::none) return {"refused: " + error_words(body.error_code), {}};
   return {fmt::format("{} brokers, controller n{}", body.brokers.size(), body.controller_id), {}};
 }
 

@@ -51,7 +51,7 @@ std::string records_words(ByteView records, std::int64_t& count) {
 }
 
 std::string fetched_words(const FetchResponse::PartitionData& part) {
-  if (part.error_code != ErrorCode::none) return "refused: " + error_words(static_cast<std::int16_t>(part.error_code));
+  if (part.error_code != ErrorCode::none) return "refused: " + error_words(part.error_code);
   if (part.diverging_epoch.epoch >= 0)
     return fmt::format("diverges: epoch {} ends at {}", part.diverging_epoch.epoch, part.diverging_epoch.end_offset);
   std::int64_t first = -1;
@@ -154,7 +154,7 @@ MessageText KafkaWords::produced(const Asked& asked, const Slice& frame) {
       const auto count = asked.counts.find(name);
       const std::int64_t more = count == asked.counts.end() ? 0 : std::max<std::int64_t>(count->second - 1, 0);
       if (part.error_code != ErrorCode::none) {
-        told.parts.push_back({name, error_words(static_cast<std::int16_t>(part.error_code))});
+        told.parts.push_back({name, error_words(part.error_code)});
       } else {
         told.say = "appended";
         told.parts.push_back({name, "at " + range(part.base_offset, plus(part.base_offset, more))});
@@ -189,8 +189,7 @@ MessageText KafkaWords::fetch(std::uint64_t connection, const DecodedHeader& hea
 MessageText KafkaWords::fetched(const Asked& asked, const Slice& frame) {
   const auto got = decode_response<FetchResponse>(frame, asked.version);
   if (!got) return {kDamaged, {}};
-  if (got->body.error_code != ErrorCode::none)
-    return {"refused: " + error_words(static_cast<std::int16_t>(got->body.error_code)), {}};
+  if (got->body.error_code != ErrorCode::none) return {"refused: " + error_words(got->body.error_code), {}};
   MessageText told{"fetched", {}};
   Parts listed;
   for (const auto& response : got->body.responses) {
@@ -225,7 +224,7 @@ MessageText KafkaWords::described(const Asked& asked, const Slice& frame) {
     const std::string name = found.name.value_or(names_.of(found.topic_id));
     if (found.name) names_.learn(found.topic_id, *found.name);
     if (found.error_code != ErrorCode::none)
-      told.say += fmt::format("; {}: {}", printable(name), error_words(static_cast<std::int16_t>(found.error_code)));
+      told.say += fmt::format("; {}: {}", printable(name), error_words(found.error_code));
     for (const auto& part : found.partitions) {
       std::string leader = part.leader_id < 0 ? "no leader" : fmt::format("leader n{}", part.leader_id);
       told.parts.push_back(

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "broker/wire/error_codes.h"
+#include "broker/meta/image_builder.h"
 
 namespace ordeal::sim {
 
@@ -42,12 +42,7 @@ void TopicNames::learn(const Uuid& id, std::string_view name) {
   if (!id.is_zero() && !name.empty() && names_.size() < kNamesMax) names_[id] = printable(name);
 }
 
-void TopicNames::learn(std::string_view id, std::string_view name) {
-  Uuid uuid;
-  if (id.size() != uuid.bytes.size()) return;
-  std::copy_n(id.begin(), id.size(), uuid.bytes.begin());
-  learn(uuid, name);
-}
+void TopicNames::learn(std::string_view id, std::string_view name) { learn(meta::uuid_from_bytes(id), name); }
 
 std::string TopicNames::of(const Uuid& id) const {
   const auto found = names_.find(id);
@@ -55,10 +50,7 @@ std::string TopicNames::of(const Uuid& id) const {
 }
 
 std::string TopicNames::of(std::string_view id) const {
-  Uuid uuid;
-  if (id.size() != uuid.bytes.size()) return "?";
-  std::copy_n(id.begin(), id.size(), uuid.bytes.begin());
-  return of(uuid);
+  return id.size() == Uuid().bytes.size() ? of(meta::uuid_from_bytes(id)) : "?";
 }
 
 std::string partition_name(std::string_view topic, std::int32_t partition) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "broker/base/types.h"
+#include "broker/wire/error_codes.h"
 
 namespace ordeal::sim {
 
@@ -26,6 +27,7 @@ std::string sentence(const MessageText& told);  // "fetch t/0 from 57 in epoch 3
 
 std::string printable(std::string_view text);  // at most 60 characters; others than printable ASCII become '?'
 std::string error_words(std::int64_t code);    // Kafka's name of it, or "error 999"
+inline std::string error_words(wire::ErrorCode code) { return error_words(static_cast<std::int64_t>(code)); }
 
 // Ids and names of topics, learnt from whatever shows both.
 class TopicNames {
