@@ -12,18 +12,9 @@
 namespace ordeal::sim {
 namespace {
 
-constexpr std::pair<FileOp, const char*> kOps[] = {{FileOp::open, "open"},
-                                                   {FileOp::read, "read"},
-                                                   {FileOp::write, "write"},
-                                                   {FileOp::sync, "sync"},
-                                                   {FileOp::truncate, "truncate"},
-                                                   {FileOp::rename, "rename"},
-                                                   {FileOp::remove, "remove"},
-                                                   {FileOp::create_directory, "create_directory"},
-                                                   {FileOp::sync_directory, "sync_directory"},
-                                                   {FileOp::list, "list"},
-                                                   {FileOp::exists, "exists"},
-                                                   {FileOp::any, "any"}};
+// In the order of FileOp.
+constexpr const char* kOps[] = {"open", "read", "write", "sync", "truncate", "rename",
+                                "remove", "create_directory", "sync_directory", "list", "exists", "any"};
 
 bool can_strike(DiskFault::Kind kind, FileOp op) {
   switch (kind) {
@@ -42,11 +33,11 @@ bool can_strike(DiskFault::Kind kind, FileOp op) {
 
 }  // namespace
 
-const char* file_op_name(FileOp op) { return kOps[static_cast<std::size_t>(op)].second; }
+const char* file_op_name(FileOp op) { return kOps[static_cast<std::size_t>(op)]; }
 
 std::optional<FileOp> parse_file_op(std::string_view name) {
-  for (const auto& [op, known] : kOps) {
-    if (known == name) return op;
+  for (std::size_t op = 0; op < std::size(kOps); ++op) {
+    if (kOps[op] == name) return static_cast<FileOp>(op);
   }
   return std::nullopt;
 }

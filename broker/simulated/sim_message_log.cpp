@@ -30,8 +30,10 @@ std::string refusal(Gone gone, bool host_up) {
   return "the receiver had closed the connection";
 }
 
-std::string fault_words(const char* did, const std::string& name) {
-  return fmt::format("{} by {}", did, name.empty() ? "a fault" : "fault " + name);
+std::string fault_words(const MessageFault& fault) {
+  constexpr const char* kDid[] = {"delayed", "dropped", "doubled", "held", "damaged"};  // in the order of Action
+  const char* did = kDid[static_cast<std::size_t>(fault.action)];
+  return fmt::format("{} by {}", did, fault.name.empty() ? "a fault" : "fault " + fault.name);
 }
 
 }  // namespace
@@ -49,25 +51,10 @@ void MessageLog::began(Connection& connection, int side, const MessageId& messag
   seen.bytes = message.bytes;
   seen.connection = connection.id;
   std::string remark;
-  if (fault) {
-    switch (fault->action) {
-      case MessageFault::Action::drop:
-        seen.lost = fault_words("dropped", fault->name);
-        break;
-      case MessageFault::Action::hold:
-        remark = fault_words("held", fault->name);
-        break;
-      case MessageFault::Action::delay:
-        remark = fault_words("delayed", fault->name);
-        break;
-      case MessageFault::Action::duplicate:
-        remark = fault_words("doubled", fault->name);
-        break;
-      case MessageFault::Action::damage:
-        remark = fault_words("damaged", fault->name);
-        break;
-    }
-  }
+  if (fault && fault->action == MessageFault::Action::drop)
+    seen.lost = fault_words(*fault);
+  else if (fault)
+    remark = fault_words(*fault);
   messages.open = true;
   messages.body.assign(already.begin(), already.end());
   messages.current = seen;

@@ -22,6 +22,12 @@ std::unexpected<Error> is_reset(const Connection& connection, int side) {
   return fail(Errc::unreachable, describe(connection, side) + ": connection reset by peer");
 }
 
+// Until `waiter` is woken.
+env::Task<> park_as(SimScheduler& scheduler, std::optional<env::ParkingLot::Token>& waiter) {
+  waiter = scheduler.parking().reserve();
+  return scheduler.parking().park(*waiter);
+}
+
 }  // namespace
 
 class SimStream final : public env::Stream {
@@ -53,9 +59,7 @@ class SimStream final : public env::Stream {
       if (mine.reset) co_return is_reset(*connection, side);
       if (mine.readable() > 0) break;
       if (mine.ended) co_return is_closed(*connection, side);
-      const env::ParkingLot::Token token = scheduler.parking().reserve();
-      mine.reader = token;
-      co_await scheduler.parking().park(token);
+      co_await park_as(scheduler, mine.reader);
     }
     const std::size_t count = std::min(buffer.size(), mine.readable());
     std::copy_n(mine.inbox.begin() + static_cast<std::ptrdiff_t>(mine.taken), count, buffer.begin());
@@ -77,9 +81,7 @@ class SimStream final : public env::Stream {
       if (mine.closed || scheduler.doomed()) co_return is_closed(*connection, side);
       if (mine.reset) co_return is_reset(*connection, side);
       if (mine.unacknowledged >= network.profile_.window) {
-        const env::ParkingLot::Token token = scheduler.parking().reserve();
-        mine.writer = token;
-        co_await scheduler.parking().park(token);
+        co_await park_as(scheduler, mine.writer);
         continue;
       }
       std::size_t count = std::min({pending.size() - sent, kSegment, network.profile_.window - mine.unacknowledged});
@@ -120,9 +122,7 @@ class SimListener final : public env::Listener {
     while (true) {
       if (state->closed || scheduler.doomed()) co_return fail(Errc::closed, state->local.to_string() + ": closed");
       if (!state->backlog.empty()) break;
-      const env::ParkingLot::Token token = scheduler.parking().reserve();
-      state->waiter = token;
-      co_await scheduler.parking().park(token);
+      co_await park_as(scheduler, state->waiter);
     }
     ConnectionPtr connection = std::move(state->backlog.front());
     state->backlog.pop_front();
@@ -172,9 +172,7 @@ env::Task<Result<std::unique_ptr<env::Stream>>> HostNetwork::connect(Endpoint to
     });
   }
   while (!mine.established && !mine.reset && !mine.closed && !*expired) {
-    const env::ParkingLot::Token token = scheduler.parking().reserve();
-    mine.writer = token;
-    co_await scheduler.parking().park(token);
+    co_await park_as(scheduler, mine.writer);
   }
   scheduler.cancel(timer);
   if (mine.established && !mine.reset && !mine.closed) {
