@@ -15,6 +15,7 @@ class DrawLog {
   static constexpr std::size_t kEntriesMax = 8'000'000;  // later ones are counted only
 
   void note(std::uint64_t step, std::string_view who, std::uint64_t value);
+  std::size_t size() const { return entries_.size(); }
   // "entry 17, step 5: n2 order drew 3a, then n2 order drew 4b"; empty: the same as far as they were kept.
   static std::string first_difference(const DrawLog& a, const DrawLog& b);
 
