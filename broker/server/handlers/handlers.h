@@ -27,7 +27,7 @@
 
 namespace ordeal::server {
 
-// Without an authorizer everything is allowed: the bits of all operations on a cluster and a topic (AclOperation codes).
+// Without an authorizer everything is allowed: the bits of all operations (AclOperation codes) on a cluster, a topic.
 inline constexpr std::int32_t kClusterOperations = 1 << 5 | 1 << 7 | 1 << 8 | 1 << 9 | 1 << 10 | 1 << 11 | 1 << 12;
 inline constexpr std::int32_t kTopicOperations =
     1 << 3 | 1 << 4 | 1 << 5 | 1 << 6 | 1 << 7 | 1 << 8 | 1 << 10 | 1 << 11;
