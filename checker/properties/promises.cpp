@@ -20,8 +20,9 @@ std::vector<std::string> one_or_many(const Json& in) {
 }
 
 Promise promise_named(const std::string& name) {
-  for (std::size_t i = 0; i < kPromiseNames.size(); ++i)
-    if (name == kPromiseNames[i]) return static_cast<Promise>(i);
+  if (name == "promised") return Promise::promised;
+  if (name == "allowed") return Promise::allowed;
+  if (name == "not-judged") return Promise::not_judged;
   throw std::runtime_error("no such judgement: " + name);
 }
 
@@ -120,8 +121,25 @@ std::vector<Weakness> Promises::weaknesses(std::string_view set, const Facts& fa
   return out;
 }
 
+namespace {
+const char* delivery_name(Delivery delivery) {
+  switch (delivery) {
+    case Delivery::none:
+      return "none";
+    case Delivery::at_most_once:
+      return "at_most_once";
+    case Delivery::at_least_once:
+      return "at_least_once";
+    case Delivery::exactly_once:
+      return "exactly_once";
+    case Delivery::effectively_once:
+      return "effectively_once";
+  }
+  return "?";
+}
+}  // namespace
+
 Facts setting_facts(const Settings& settings) {
-  constexpr std::array kDeliveries{"none", "at_most_once", "at_least_once", "exactly_once", "effectively_once"};
   const auto on = [](bool is) { return is ? "on" : "off"; };
   return {{"acks", settings.acks == Acks::all      ? "all"
                    : settings.acks == Acks::leader ? "1"
@@ -136,7 +154,7 @@ Facts setting_facts(const Settings& settings) {
           {"reset", settings.reset_latest ? "latest" : "earliest"},
           {"compaction", !settings.compaction ? "no" : settings.keys == Keys::unknown ? "yes" : "keyed"},
           {"transaction_protocol", settings.transaction_version >= 2 ? "2" : "1"},
-          {"delivery", kDeliveries[static_cast<std::size_t>(settings.delivery)]},
+          {"delivery", delivery_name(settings.delivery)},
           {"unclean", on(settings.unclean)}};
 }
 

@@ -3,7 +3,6 @@
 // say the same words.
 #pragma once
 
-#include <array>
 #include <map>
 #include <string>
 #include <string_view>
@@ -15,9 +14,6 @@ namespace ordeal::checker {
 
 // fact name -> value, e.g. {"acks","all"}, {"leader_moved","yes"}. A fact that is missing matches no condition.
 using Facts = std::map<std::string, std::string, std::less<>>;
-
-// By Promise, as promises.json and verdict.json have them.
-inline constexpr std::array kPromiseNames{"promised", "allowed", "not-judged"};
 
 struct Judgement {
   Promise promise = Promise::promised;

@@ -134,6 +134,16 @@ Result<Verdict> check(const history::History& history, const Context& given, con
   return judge({*index, journal, context, evidence, book, findings, options.properties}, std::move(begun), std::move(notes));
 }
 
-int exit_code(Outcome outcome) { return static_cast<int>(outcome); }
+int exit_code(Outcome outcome) {
+  switch (outcome) {
+    case Outcome::pass:
+      return 0;
+    case Outcome::fail:
+      return 1;
+    case Outcome::unknown:
+      return 2;
+  }
+  return 3;
+}
 
 }  // namespace ordeal::checker

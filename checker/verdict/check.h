@@ -87,7 +87,7 @@ struct Context {
 
 enum class Promise : std::uint8_t { promised, allowed, not_judged };
 enum class Standing : std::uint8_t { held, violated, allowed, unknown };
-enum class Outcome : std::uint8_t { pass = 0, fail = 1, unknown = 2 };  // the exit codes
+enum class Outcome : std::uint8_t { pass, fail, unknown };
 
 // One operation of a witness, whole: what a reader of the report needs to see.
 struct Operation {

@@ -1,6 +1,5 @@
 // verdict.json, as docs/formats/verdict.md describes it.
-#include <array>
-#include <utility>
+#include <algorithm>
 
 #include "checker/properties/promises.h"
 #include "checker/verdict/check.h"
@@ -10,12 +9,43 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr std::array kStandingNames{"held", "violated", "allowed", "unknown"};
-constexpr std::array kOutcomeNames{"pass", "fail", "unknown"};
+const char* text(Promise promise) {
+  switch (promise) {
+    case Promise::promised:
+      return "promised";
+    case Promise::allowed:
+      return "allowed";
+    case Promise::not_judged:
+      return "not-judged";
+  }
+  return "?";
+}
 
-const char* text(Promise promise) { return kPromiseNames[std::to_underlying(promise)]; }
-const char* text(Standing status) { return kStandingNames[std::to_underlying(status)]; }
-const char* text(Outcome outcome) { return kOutcomeNames[std::to_underlying(outcome)]; }
+const char* text(Standing status) {
+  switch (status) {
+    case Standing::held:
+      return "held";
+    case Standing::violated:
+      return "violated";
+    case Standing::allowed:
+      return "allowed";
+    case Standing::unknown:
+      return "unknown";
+  }
+  return "?";
+}
+
+const char* text(Outcome outcome) {
+  switch (outcome) {
+    case Outcome::pass:
+      return "pass";
+    case Outcome::fail:
+      return "fail";
+    case Outcome::unknown:
+      return "unknown";
+  }
+  return "?";
+}
 
 Json value_of(std::uint64_t value) {
   if (value == history::kNoValue) return nullptr;
