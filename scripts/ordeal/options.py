@@ -66,10 +66,10 @@ def plan_names() -> list[str]:
     return sorted(p.stem for p in paths.PLANS.glob("*.yaml"))
 
 
-def seconds_of(text: str) -> float:
+def seconds_of(text: str, option: str = "--time") -> float:
     found = re.fullmatch(r"(\d+(?:\.\d+)?)\s*(ms|s|m|h|)", text.strip())
     if not found:
-        raise usage(f"--time {text}: not a duration", "write 90s, 2m or 500ms")
+        raise usage(f"{option} {text}: not a duration", "write 90s, 2m or 500ms")
     return float(found[1]) * {"ms": 0.001, "s": 1, "": 1, "m": 60, "h": 3600}[found[2]]
 
 

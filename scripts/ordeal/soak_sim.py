@@ -8,18 +8,20 @@ from ordeal import build, facts, ledger, paths, simulator
 from ordeal.commands import sim
 from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, usage, worst
 from ordeal.errors import OUTCOME_WORDS as WORDS
-from ordeal.reports.model import json_lines
+from ordeal.tail import Tail, append
 from ordeal.terminal import count, seconds
 
 BATCH = 200  # worlds between two looks at --hours, and between two entries of the ledger
 FOREIGN = ("seed", "acks", "idempotence", "min_isr", "rf", "partitions", "producers", "consumers", "clients", "rate", "compression", "client", "client_version", "durability",
-           "promise", "out")
+           "promise", "out", "order", "workers", "librdkafka")
 
 
 def main(arguments, terminal) -> int:
     for name in FOREIGN:
         if getattr(arguments, name, None) is not None:
             raise usage(f"--{name.replace('_', '-')} belongs to trials on real processes", "with --sim each seed draws its own world; --time, --plan, --nodes and --set shape it")
+    if arguments.target not in (None, "ordeal"):
+        raise usage(f"--target {arguments.target}: only our own broker can be simulated", "leave out --sim")
     if arguments.seeds is not None and arguments.seeds < 1:
         raise usage("--seeds must be at least 1")
     words = sim.words_of(arguments)
@@ -49,11 +51,10 @@ def _batch(seeds: list[int], words: list[str], commit: str, folder, counts: Coun
     sweep = simulator.Sweep(words, seeds, arguments.jobs or build.jobs(), out=folder)
     found = sim.play(sweep, terminal)
     counts.update(sweep.counts)
-    with open(folder / "sim-ledger.jsonl", "a") as file:
-        for row in found:
-            row["again"] = sim.replay_of(row, words)
-            file.write(json.dumps({"commit": commit, "words": words, **{k: row.get(k) for k in (
-                "seed", "exit", "digest", "again", "folder", "cpu_ms", "simulated_s", "sentence")}}) + "\n")
+    for row in found:
+        row["again"] = sim.replay_of(row, words)
+        append(folder / "sim-ledger.jsonl", {"commit": commit, "words": words, **{k: row.get(k) for k in (
+            "seed", "exit", "digest", "again", "folder", "cpu_ms", "simulated_s", "sentence")}})
     if arguments.ledger:
         new = ledger.entry(commit, words, found, sweep.counts, time.monotonic() - began, time.strftime("%Y-%m-%d"))
         ledger.write(ledger.add(ledger.read(), new))
@@ -62,7 +63,7 @@ def _batch(seeds: list[int], words: list[str], commit: str, folder, counts: Coun
 
 def _read(path, commit: str, words: list[str]) -> dict[int, dict]:
     """What was played at this commit with these options; a harness failure is played again."""
-    return {row["seed"]: row for row in json_lines(path) if row["commit"] == commit and row["words"] == words and row["exit"] != HARNESS}
+    return {row["seed"]: row for row in Tail(path).read() if row["commit"] == commit and row["words"] == words and row["exit"] != HARNESS}
 
 
 def _finish(rows: list[dict], counts: dict, words: list[str], arguments, terminal, took: float) -> int:

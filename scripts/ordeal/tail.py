@@ -1,4 +1,4 @@
-"""Reads what was added to a growing file of JSON lines. A half-written last line waits for its rest."""
+"""Growing files of JSON lines: reads what was added, and adds. A half-written last line waits for its rest."""
 
 import json
 from pathlib import Path
@@ -28,6 +28,14 @@ class Tail:
             if isinstance(row, dict):
                 rows.append(row)
         return rows
+
+
+def append(path: Path, row: dict) -> None:
+    """On a line of its own, also where an earlier writer ended in the middle of one."""
+    with open(path, "a+b") as file:
+        file.seek(max(0, file.tell() - 1))
+        torn = file.read() not in (b"", b"\n")
+        file.write(b"\n" * torn + json.dumps(row).encode() + b"\n")
 
 
 def last_lines(path: Path) -> str:

@@ -17,6 +17,7 @@ from typing import NamedTuple
 
 from ordeal import facts, paths, verdict
 from ordeal.errors import HARNESS, OUTCOME_WORDS, PASS, UNKNOWN, VERDICT_CODES, VIOLATION, worst
+from ordeal.tail import Tail, append
 
 NONE, FOUND, MAY = "none", "found", "may"
 AGREES, DIFFERS, OPEN = "agrees", "differs", "undecided"
@@ -199,7 +200,7 @@ class Ledger:
 
     def find(self, row: dict) -> dict | None:
         same = ("name", "target", "programs", "config")
-        rows = [r for r in self._rows() if r["code"] != OPEN and all(r.get(k) == row[k] for k in same)]
+        rows = [r for r in Tail(self.path).read() if r["code"] != OPEN and all(r.get(k) == row[k] for k in same)]
         if not rows:
             return None
         found = rows[-1] | {k: row[k] for k in ("name", "plan", "settings", "expected", "why", "strict", "asks")}
@@ -208,17 +209,7 @@ class Ledger:
 
     def add(self, row: dict) -> None:
         self.path.parent.mkdir(parents=True, exist_ok=True)
-        with open(self.path, "a") as file:
-            file.write(json.dumps(row) + "\n")
-
-    def _rows(self) -> list[dict]:
-        rows = []
-        for line in self.path.read_text().splitlines() if self.path.is_file() else []:
-            try:
-                rows.append(json.loads(line))
-            except ValueError:
-                continue  # a torn line: that trial is held again
-        return rows
+        append(self.path, row)
 
 
 def outcome(rows: list[dict]) -> int:

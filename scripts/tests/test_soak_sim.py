@@ -16,7 +16,7 @@ SIM = ("soak", "--sim", "--name", "s")
 @pytest.mark.parametrize("words", [
     ["soak", "--seeds", "5"], ["soak", "--ledger"], ["soak", "--jobs", "2"], ["soak", "--sim", "--seeds", "0"], ["soak", "--sim", "--jobs", "0"],
     ["soak", "--sim", "--acks", "1"], ["soak", "--sim", "--durability", "fsync"], ["soak", "--sim", "--ledger"],
-    ["soak", "--sim", "--ledger", "--mutate", "repl.truncate_to_hw"],
+    ["soak", "--sim", "--ledger", "--mutate", "repl.truncate_to_hw"], ["soak", "--sim", "--target", "kafka"], ["soak", "--sim", "--workers", "2"],
 ], ids=" ".join)
 def test_what_makes_no_sense_is_refused(words, tmp_path):
     done = ordeal(*words, runs=tmp_path)
@@ -30,6 +30,14 @@ def test_a_soak_of_worlds_resumes(tmp_path):
     assert done.returncode == 0 and "29 worlds of 40 are in" in done.stderr, told(done)
     said = json.loads(done.stdout)
     assert said["worlds"] == 40 and said["passed"] == 40 and said["marks"] == 3 and said["reached"] == 2
+
+
+def test_a_torn_line_hides_nothing_that_came_after_it(tmp_path):
+    ordeal(*SIM, "--seeds", "3", runs=tmp_path)
+    path = tmp_path / "soak-s" / "sim-ledger.jsonl"
+    path.write_bytes(path.read_bytes()[:-10])
+    assert "2 worlds of 6 are in" in ordeal(*SIM, "--seeds", "6", runs=tmp_path).stdout
+    assert "6 worlds of 7 are in" in ordeal(*SIM, "--seeds", "7", runs=tmp_path).stdout
 
 
 def test_a_violation_leads_to_its_replay(tmp_path):

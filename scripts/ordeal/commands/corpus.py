@@ -36,7 +36,7 @@ def parser() -> Parser:
 
 
 def main(arguments, terminal) -> int:
-    cap_s, budget_s = seconds_of(arguments.cap), seconds_of(arguments.budget) if arguments.budget else None
+    cap_s, budget_s = seconds_of(arguments.cap, "--cap"), seconds_of(arguments.budget, "--budget") if arguments.budget else None
     if arguments.budget and not arguments.search:
         raise usage("--budget needs --search")
     if cap_s <= 0 or budget_s == 0 or (arguments.jobs is not None and arguments.jobs < 1):

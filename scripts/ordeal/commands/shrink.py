@@ -31,7 +31,7 @@ def parser() -> Parser:
 
 
 def main(arguments, terminal) -> int:
-    budget = seconds_of(arguments.budget)
+    budget = seconds_of(arguments.budget, "--budget")
     if budget <= 0:
         raise usage("--budget must be more than nothing")
     build.ensure(terminal, ("ordeal-sim",))

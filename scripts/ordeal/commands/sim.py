@@ -81,7 +81,7 @@ def main(arguments, terminal) -> int:
         raise usage("--jobs must be at least 1")
     if arguments.scenario and (more := [w for w in ("time", "plan", "workload", "nodes", "plain", "small", "settings") if getattr(arguments, w)]):
         raise usage(f"--{'set' if more[0] == 'settings' else more[0]}: a scenario says that itself", f"edit {arguments.scenario}, or leave --scenario out")
-    limit_s = seconds_of(arguments.limit)
+    limit_s = seconds_of(arguments.limit, "--limit")
     own_seed = arguments.scenario and not (arguments.given or arguments.seeds or arguments.first)
     seeds = [] if own_seed else seeds_of(arguments)
     build.ensure(terminal, ("ordeal-sim",))

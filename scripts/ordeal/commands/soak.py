@@ -16,7 +16,7 @@ from ordeal import build, facts, options, paths, runs
 from ordeal.cli import Parser
 from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, OrdealError, usage, worst
 from ordeal.errors import OUTCOME_WORDS as WORDS
-from ordeal.reports.model import json_lines
+from ordeal.tail import Tail, append
 from ordeal.terminal import count, seconds
 from ordeal.trial import Trial
 
@@ -57,7 +57,7 @@ def trials(arguments, terminal) -> int:
     folder = paths.runs_dir() / f"soak-{arguments.name}"
     folder.mkdir(parents=True, exist_ok=True)
     ledger, commit = folder / "ledger.jsonl", facts.versions().get("commit", "")
-    done = {row["seed"]: row for row in json_lines(ledger) if row.get("commit") == commit and row["exit"] != HARNESS}
+    done = {row["seed"]: row for row in Tail(ledger).read() if row.get("commit") == commit and row["exit"] != HARNESS}
     build.ensure(terminal)
     began, rows = time.monotonic(), []
     for seed in range(arguments.first, arguments.first + arguments.trials):
@@ -68,8 +68,7 @@ def trials(arguments, terminal) -> int:
         if arguments.hours and time.monotonic() - began > arguments.hours * 3600:
             break
         row = one(arguments, seed, folder, commit, terminal)
-        with open(ledger, "a") as file:
-            file.write(json.dumps(row) + "\n")
+        append(ledger, row)
         rows.append(row)
         terminal.line(line_of(row))
     return finish(arguments, terminal, rows, folder)

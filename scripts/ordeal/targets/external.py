@@ -248,7 +248,7 @@ def ask_any(servers: list[tuple[str, int]]) -> dict[int, tuple[str, int]]:
                 return brokers
             said.append(f"{host}:{port}: it knows of no broker")
         except (OSError, struct.error, ValueError) as error:
-            said.append(f"{host}:{port}: {error or type(error).__name__}")
+            said.append(f"{host}:{port}: {str(error) or type(error).__name__}")
     raise OrdealError("no broker of the cluster answers", "is it running, and reachable from here without TLS or a password?", HARNESS, "\n".join(said))
 
 
