@@ -4,7 +4,7 @@
 // node leads it in another epoch, or not at all, every call answers NOT_LEADER_OR_FOLLOWER. So nothing is ever written
 // on behalf of a leadership that is over.
 //
-// A log may be held for a while by a blocking job; then append() nothing may be appended to it: busy() tells,
+// A log may be held for a while by a blocking job; then nothing may be appended to it: busy() tells,
 // when_free() waits.
 #pragma once
 

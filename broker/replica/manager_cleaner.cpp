@@ -80,11 +80,8 @@ env::Task<> ReplicaManager::Impl::clean_logs() {
       if (!go_on) co_return;
       continue;
     }
-    while (std::any_of(replicas.begin(), replicas.end(), [](const auto& entry) { return entry.second->busy(); })) {
-      const bool still_open = co_await context.gate.sleep_for(5ms);  // a log in the hands of a job is not to be read
-      if (!still_open) co_return;
-    }
-    co_await directory_lock.lock();
+    const bool locked = co_await lock_directory_at_rest();
+    if (!locked) co_return;
     log::LogDirectory::Job ends = directory->prepare_cleaned_ends();
     const Status done = co_await run_job(std::move(ends));
     directory_lock.unlock();

@@ -98,6 +98,7 @@ struct ReplicaManager::Impl {
   env::Task<> checkpoint_high_watermarks();
   env::Task<> checkpoint_recovery_points();
   env::Task<> enforce_retention();
+  env::Task<bool> lock_directory_at_rest();  // false: the node is stopping
   env::Task<Status> run_job(log::LogDirectory::Job job);
   std::map<TopicPartition, Offset> high_watermarks() const;
   void fatal(const Error& error);

@@ -44,6 +44,20 @@ env::Task<Status> ReplicaManager::Impl::run_job(log::LogDirectory::Job job) {
   co_return done;
 }
 
+// A log in the hands of a job is not to be read, and a job may begin while the lock is awaited.
+env::Task<bool> ReplicaManager::Impl::lock_directory_at_rest() {
+  const auto at_rest = [this] { return std::ranges::none_of(replicas, [](const auto& one) { return one.second->busy(); }); };
+  while (true) {
+    if (at_rest()) {
+      co_await directory_lock.lock();
+      if (at_rest()) co_return true;
+      directory_lock.unlock();
+    }
+    const bool still_open = co_await context.gate.sleep_for(5ms);
+    if (!still_open) co_return false;
+  }
+}
+
 env::Task<> ReplicaManager::Impl::checkpoint_high_watermarks() {
   std::map<TopicPartition, Offset> written;
   while (true) {
@@ -72,11 +86,8 @@ env::Task<> ReplicaManager::Impl::checkpoint_recovery_points() {
       for (const ReplicaPtr& replica : dirty) replica->kick_flush();
       for (const ReplicaPtr& replica : dirty) co_await replica->wait_flushed();
     }
-    while (std::any_of(replicas.begin(), replicas.end(), [](const auto& entry) { return entry.second->busy(); })) {
-      const bool still_open = co_await context.gate.sleep_for(5ms);  // a log in the hands of a job is not to be read
-      if (!still_open) co_return;
-    }
-    co_await directory_lock.lock();
+    const bool locked = co_await lock_directory_at_rest();
+    if (!locked) co_return;
     log::LogDirectory::Job points = directory->prepare_recovery_points();
     log::LogDirectory::Job starts = directory->prepare_log_starts();
     Status done = co_await run_job(std::move(points));

@@ -202,7 +202,7 @@ class Partition {
   // acks=all: `end` is the last offset + 1 of what was appended in `epoch`.
   Ack ack_all(LeaderEpoch epoch, Offset end) const;
   Ack ack_local(LeaderEpoch epoch, Offset end) const;
-  // The latest offset a consumer may be told; `last_stable` is what read_committed would see.
+  // The latest offset a consumer may be told; `visible` is what its isolation level would see.
   LatestOffset latest(Offset visible) const;
 
   // The lowest log start of the leader and of those of `alive` that have the partition; kNoOffset while one of them has

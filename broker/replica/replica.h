@@ -4,7 +4,7 @@
 //   - The decider hears of every change of the log at once (after_log_change), on the run queue.
 //   - Appends go to memory. What brings them to the disk runs beside the run queue: in fsync mode flushes, in page-cache
 //     mode writes. At most one of either is in flight; appends that arrive meanwhile share the next one (group commit).
-//   - While `exclusive` is held the log belongs to a blocking job: no flush, append, read or role change touches it.
+//   - While it is busy() the log belongs to a blocking job: no flush, append, read or role change touches it.
 //   - Roles, positions and waiters are only touched on the run queue, between awaits.
 #pragma once
 
