@@ -96,7 +96,11 @@ env::Task<wire::ListTransactionsResponse> TxnCoordinator::list(wire::ListTransac
       return std::any(static_cast<const TxnShard&>(from).list(filter, now));
     };
     Runtime::Answer answer = co_await runtime_->read(shard, std::move(look), env_.scheduler.now() + kAnswerWithin);
-    if (!answer) continue;  // another broker's by now, which is asked too
+    if (!answer) {
+      // Whoever leads it now is asked as well.
+      if (answer.error() != ErrorCode::not_coordinator) response.error_code = answer.error();
+      continue;
+    }
     for (const auto& [id, transaction] : std::any_cast<Rows>(std::move(*answer))) {
       if (pattern && !std::regex_match(id, *pattern)) continue;
       response.transaction_states.push_back({id, transaction.producer_id, std::string(state_name(transaction.state))});
