@@ -145,9 +145,11 @@ TEST_CASE("trace events become JSON lines with text escaped") {
     auto trace = real::RealTrace::open({.node = 3, .file = dir + "/t.jsonl", .log_from = Severity::error});
     REQUIRE(trace.has_value());
     (*trace)->info("partition.leader", {{"topic", "a\"b"}, {"leader_epoch", 5}});
+    (*trace)->info("connection.refused", {{"error", "x\xff"}});
   }
   real::RealDisk disk;
   const std::string text(as_text(*disk.read_file(dir + "/t.jsonl")));
   CHECK(text.find(R"("n":3,"s":"info","k":"partition.leader","topic":"a\"b","leader_epoch":5})") != std::string::npos);
+  CHECK(text.contains("\"error\":\"x\uFFFD\""));
   CHECK(disk.remove_tree(dir).has_value());
 }
