@@ -1,8 +1,8 @@
 // RocksDB's file system over env::Disk, so that one crash model rules the metadata store and the logs alike.
 //
 // Every call maps to at most a few Disk calls made in the caller's thread; nothing is buffered or cached here.
-// Errors of the disk come back as plain, non-retryable IOErrors: subcodes such as NoSpace would make RocksDB start
-// recovery threads of its own, which a deterministic world cannot have.
+// Errors of the disk come back as non-retryable IOErrors: others would make RocksDB start recovery threads of its
+// own, which a deterministic world cannot have.
 // Only the other sources of this folder include this: RocksDB's headers are heavy.
 #pragma once
 

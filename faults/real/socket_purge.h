@@ -15,7 +15,7 @@ namespace ordeal::nemesis {
 
 // Connections of `host` to any of `peers` (addresses in network order); with `ports`, only those that have one of them
 // at either end. And those that were dialled to `places`, by whatever address they were. Returns how many were
-// destroyed. Errc::unsupported when the kernel lacks SOCK_DESTROY.
+// destroyed. Errc::io when the kernel lacks SOCK_DESTROY.
 Result<int> destroy_connections(const Host& host, const std::set<std::uint32_t>& peers,
                                 const std::set<std::uint16_t>& ports, const std::set<Place>& places = {});
 
