@@ -30,7 +30,7 @@ def _touch(size: int, huge: bool) -> mmap.mmap:
     memory = mmap.mmap(-1, size, flags=mmap.MAP_PRIVATE)
     if huge and HUGE_PAGES.is_dir():
         memory.madvise(mmap.MADV_HUGEPAGE)
-    memory[::mmap.PAGESIZE] = bytes(size // mmap.PAGESIZE)
+    memory[:: mmap.PAGESIZE] = bytes(size // mmap.PAGESIZE)
     if huge and HUGE_PAGES.is_dir():
         memory.madvise(mmap.MADV_NOHUGEPAGE)  # or the kernel makes them whole again
     for at in range(0, size, REPORTED):
