@@ -46,10 +46,12 @@ def node_properties(spec: Spec, node: int, folder: Path) -> dict:
     return {k: str(v) for k, v in properties.items()} | spec.settings
 
 
-def write_node(folder: Path, properties: dict) -> Path:
+def write_node(spec: Spec, node: int, run: Path) -> Path:
+    folder = run / "nodes" / str(node)
     (folder / "data").mkdir(parents=True)
     path = folder / "server.properties"
-    path.write_text("".join(f"{key}={value}\n" for key, value in properties.items()))
+    rows = [f"{key}={value}" for key, value in node_properties(spec, node, folder.resolve()).items()]
+    path.write_text("\n".join(rows) + "\n")
     return path
 
 

@@ -8,6 +8,7 @@ Whatever goes wrong around the judged cluster ends as HARNESS or UNKNOWN with a 
 import json
 import os
 import shlex
+import subprocess
 import time
 from pathlib import Path
 
@@ -17,7 +18,7 @@ from ordeal.live import Live
 from ordeal.nemesis import Nemesis, Refused
 from ordeal.spec import Spec
 from ordeal.tail import Tail, last_lines
-from ordeal.targets.base import must_accept
+from ordeal.targets.base import refused
 from ordeal.terminal import Terminal, count, seconds
 
 
@@ -79,7 +80,7 @@ class Trial:
         s = self.spec
         (self.folder / "history").mkdir()
         (self.folder / "plan.yaml").write_text(s.plan_text)
-        must_accept(f"plan {s.plan_name}", "ordeal-nemesis", *([] if self.target.traces else ["--watched"]), "--check-plan", str(self.folder / "plan.yaml"))
+        _check_plan(self.folder / "plan.yaml", s.plan_name, watched=not self.target.traces)
         _check_possible(s, self.target)
         self.target.prepare(self.folder)
         for i in range(1, s.clients + len(self.script_hosts) + 1):
@@ -170,6 +171,12 @@ class Trial:
             self.terminal.live(phase, f"{words} · {seconds(time.monotonic() - began)}")
             time.sleep(0.05)
         return pending.wait(1)
+
+
+def _check_plan(path: Path, name: str, watched: bool) -> None:
+    done = subprocess.run([str(paths.binary("ordeal-nemesis")), *(["--watched"] if watched else []), "--check-plan", str(path)], capture_output=True, text=True)
+    if done.returncode != 0:
+        raise refused(f"plan {name}", done.returncode, done.stdout + done.stderr)
 
 
 def _check_possible(spec: Spec, target) -> None:

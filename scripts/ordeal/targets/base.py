@@ -5,7 +5,6 @@ and acts on processes and links through the nemesis. Everything that differs fro
 """
 
 import json
-import subprocess
 from pathlib import Path
 
 from ordeal import layout, paths, runs, workloads
@@ -135,11 +134,9 @@ class Target:
                 "argv": [str(paths.binary("ordeal-workload")), "watch", "--config", str(config), "--out", str(trace), *self.state_words(folder)]}
 
 
-def must_accept(what: str, program: str, *words: str) -> None:
-    """Runs a program that only checks its input. A no is bad usage, unless it could not even run."""
-    done = subprocess.run([str(paths.binary(program)), *words], capture_output=True, text=True)
-    if done.returncode != 0:
-        raise OrdealError(f"{what} refused", "mend it as said above", USAGE if done.returncode in (1, 2, 64) else HARNESS, done.stdout + done.stderr)
+def refused(what: str, code: int, said: str) -> OrdealError:
+    """A program that only checks its input said no: that is bad usage, unless it could not even run."""
+    return OrdealError(f"{what} refused", "mend it as said above", USAGE if code in (1, 2, 64) else HARNESS, said)
 
 
 def no_mutations(spec: Spec, title: str) -> None:

@@ -19,7 +19,7 @@ from pathlib import Path
 from ordeal import layout, paths
 from ordeal.errors import HARNESS, OrdealError
 from ordeal.tail import last_lines
-from ordeal.targets.base import Target, must_accept
+from ordeal.targets.base import Target, refused
 from ordeal.terminal import Terminal, seconds
 
 FILES = paths.ROOT / "compose"
@@ -60,7 +60,9 @@ class ComposeBrokers(Target):
         atexit.register(self.close)
         for node in self.nodes():
             config = self._write(run, node)
-            must_accept("broker settings", "ordeal-broker", "--config", str(config), "--check-config")
+            done = subprocess.run([str(paths.binary("ordeal-broker")), "--config", str(config), "--check-config"], capture_output=True, text=True)
+            if done.returncode != 0:
+                raise refused("broker settings", done.returncode, done.stdout + done.stderr)
         try:
             for node in self.nodes():
                 self._hold(run, node)
@@ -73,7 +75,9 @@ class ComposeBrokers(Target):
 
     def _write(self, run: Path, node: int) -> Path:
         folder = self.folder(run, node)
-        path = layout.write_node(folder, layout.node_properties(self.spec, node, HOME))
+        (folder / "data").mkdir(parents=True)
+        path = folder / "server.properties"
+        path.write_text("".join(f"{key}={value}\n" for key, value in layout.node_properties(self.spec, node, HOME).items()))
         for owned in (folder, folder / "data"):
             os.chown(owned, USER, USER)
         return path

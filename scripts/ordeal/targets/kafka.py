@@ -127,7 +127,10 @@ def properties(spec, node: int, folder: Path) -> dict:
 
 def write_properties(spec, node: int, run: Path) -> Path:
     folder = run / "nodes" / str(node)
-    return layout.write_node(folder, properties(spec, node, folder.resolve()))
+    (folder / "data").mkdir(parents=True)
+    path = folder / "server.properties"
+    path.write_text("\n".join(f"{key}={value}" for key, value in properties(spec, node, folder.resolve()).items()) + "\n")
+    return path
 
 
 TARGET = KafkaBroker

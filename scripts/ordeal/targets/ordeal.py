@@ -1,9 +1,10 @@
 """Our own broker: writes its roles into a trace itself, and has named bugs that can be switched on."""
 
+import subprocess
 from pathlib import Path
 
 from ordeal import layout, paths
-from ordeal.targets.base import Target, must_accept
+from ordeal.targets.base import Target, refused
 
 
 class OrdealBroker(Target):
@@ -16,9 +17,10 @@ class OrdealBroker(Target):
 
     def prepare(self, run: Path) -> None:
         for node in self.nodes():
-            folder = self.folder(run, node)
-            config = layout.write_node(folder, layout.node_properties(self.spec, node, folder.resolve()))
-            must_accept("broker settings", "ordeal-broker", "--config", str(config), "--check-config")
+            config = layout.write_node(self.spec, node, run)
+            done = subprocess.run([str(paths.binary("ordeal-broker")), "--config", str(config), "--check-config"], capture_output=True, text=True)
+            if done.returncode != 0:
+                raise refused("broker settings", done.returncode, done.stdout + done.stderr)
 
     def node(self, run: Path, node: int) -> dict:
         folder, log = self.folder(run, node), str(self.log(run, node))
