@@ -6,6 +6,7 @@ from .model import Run, number, words_of
 def facts(run: Run) -> list[tuple[str, list[tuple[str, str]]]]:
     trial = run.trial
     groups = [("The trial", _trial(run)),
+              ("Your program", _app((trial.get("spec") or {}).get("app"))),
               ("Versions", _flat(trial.get("versions"))),
               ("Protocol versions that clients and brokers share", _protocol(trial.get("protocol_versions"))),
               ("Broker settings that differ from the default", _flat(trial.get("config"))),
@@ -23,6 +24,14 @@ def _flat(value) -> list[tuple[str, str]]:
         else:
             rows.append((key, "yes" if item is True else "no" if item is False else words_of(item)))
     return rows
+
+
+def _app(app: dict | None) -> list[tuple[str, str]]:
+    """Not its environment, which may hold secrets."""
+    if not app:
+        return []
+    topics = {side: [one["topic"] for one in app[side]] for side in ("inputs", "outputs")}
+    return _flat({name: app[name] for name in ("command", "folder", "instances", "spare", "services")} | topics | {"inputs a second": app["rate"]})
 
 
 def _protocol(found) -> list[tuple[str, str]]:

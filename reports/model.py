@@ -24,7 +24,7 @@ VERDICT_SAYS = {"pass": "every promise of this configuration was kept, and all t
 KIND_WORDS = {
     "net.isolate": "cut off", "net.partition": "partitioned", "net.link": "link cut",
     "net.simplex": "cut one way", "net.message": "messages touched", "proc.kill": "killed", "proc.pause": "paused",
-    "proc.restart": "restarted", "proc.stop": "stopped", "net.reset": "connections reset",
+    "proc.restart": "restarted", "proc.stop": "stopped", "net.reset": "connections reset", "proc.start": "added",
 }
 
 
@@ -197,6 +197,9 @@ def configuration(run: Run) -> list[str]:
         parts.append("simulated" if trial.get("world") == "sim" else trial.get("broker") or trial["target"])
     durability = {"fsync": "fsync before acknowledging", "page-cache": "page cache"}
     parts.append(durability.get(trial.get("durability"), trial.get("durability")))
+    if app := (trial.get("spec") or {}).get("app"):
+        parts.append(f"{plural(app['instances'], 'instance')} of {app['command']}")
+        load_ = {}  # of the few records beside it
     if "acks" in load_:
         parts.append(f"acks={'all' if load_['acks'] == -1 else load_['acks']}")
     if "idempotence" in load_:
@@ -226,10 +229,21 @@ def more_tiles(counts: dict) -> list[tuple[str, str, str]]:
     return rows
 
 
+def app_tiles(app: dict, acted: int, planned: int) -> list[tuple[str, str, str]]:
+    recovery = "–" if app["recovery_s"] is None else f"{number(app['recovery_s'])} s"
+    return [(number(app["inputs"]), "inputs", f"{number(app['commits'])} offsets committed"),
+            (number(app["outputs"]), "outputs", f"{number(app['outputs_aborted'])} more were aborted"),
+            (f"{number(app['lost'])} / {number(app['doubled'])}", "lost / doubled", f"{number(app['reordered'])} out of order"),
+            (recovery, "to catch up after the faults", f"ended {plural(app['ends'], 'time')} by itself"),
+            (f"{acted} / {planned}", "faults took hold", f"{number(app['faults_at_work'])} met it at work")]
+
+
 def tiles(run: Run) -> list[tuple[str, str, str]]:
     """(figure, what it counts, a remark) for the row under the sentence."""
     c = run.verdict.get("counts", {})
     acted = [f for f in run.faults() if f.get("status") in ("acted", "healed", "ok", None) and f.get("verified", True)]
+    if app := c.get("app"):
+        return app_tiles(app, len(acted), len(run.faults()))
     landed = f"{number(c.get('info_landed'))} landed, {number(c.get('info_absent'))} did not"
     rows = [(number(c.get("sends_ok")), "writes acknowledged", f"{number(c.get('sends_fail'))} refused"),
             (number(c.get("sends_info")), "writes with unknown outcome", landed),

@@ -40,6 +40,7 @@ enum class Verb : std::uint8_t {
   clients_pause,    // producers send nothing new
   topic_set,        // topic settings, as before at the heal
   disk_wipe,        // a node that is down gets an empty disk
+  proc_start,       // one more instance of a user's program runs
 };
 
 // What a fault acts on, which decides the form of its targets.
@@ -52,6 +53,7 @@ enum class Subject : std::uint8_t {
   host,      // nodes
   request,   // the controller, which may refuse; nobody waits for its answer
   clients,   // every producer
+  spare,     // hosts of a user's program on which it does not run
 };
 
 struct FaultKind {
@@ -239,6 +241,11 @@ inline constexpr auto kFaultKinds = std::to_array<FaultKind>({
      .damages = true,
      .not_real = kSoundDisks,
      .proof = "the node was down"},
+    {.verb = Verb::proc_start,
+     .name = "proc.start",
+     .subject = Subject::spare,
+     .params = "timeout",
+     .proof = "a new process runs"},
 });
 
 const FaultKind& kind_of(Verb verb);

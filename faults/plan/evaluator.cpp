@@ -158,6 +158,9 @@ Result<Set> Evaluator::set(const std::string& word, std::int64_t count) {
   if (word == "one" || word == "random") return sample(running(), static_cast<std::size_t>(count));
   if (word == "minority") return sample(to_set(view_.nodes), std::max<std::size_t>((nodes - 1) / 2, 1));
   if (word == "majority") return sample(to_set(view_.nodes), nodes / 2 + 1);
+  if (word == "app") return view_.app;
+  if (word == "spare") return view_.spare;
+  if (word == "services") return view_.services;
   if (word == "killed") return view_.killed;
   if (word == "paused") return view_.paused;
   if (word == "up") return running();

@@ -34,6 +34,9 @@ struct PartitionRole {
 struct WorldView {
   std::vector<std::string> nodes;    // in order of node id
   std::vector<std::string> clients;  // in order
+  std::set<std::string> app;         // client hosts on which an instance of a user's program runs, and is not paused
+  std::set<std::string> spare;       // those on which one more could
+  std::set<std::string> services;    // hosts that stand for what it needs besides; they are no clients, so faults spare them
   std::set<std::string> killed;      // down on purpose or by themselves
   std::set<std::string> paused;
   std::set<std::string> starting;  // run, but do not serve yet

@@ -11,6 +11,7 @@
 //   txn_coordinator(ID)        likewise of __transaction_state; without an argument one of its partitions is chosen
 //   voters, observers          of the metadata quorum; those who do not vote
 //   controller                 the active controller;  killed, paused, up: by process state
+//   app, spare, services       hosts of a user's program: where it runs; where one more could; what it needs besides
 //   same(STEP)                 the hosts that an earlier step meant;  from(STEP), to(STEP): those of one of its ends
 //   one(X)                     one member of X;  A | B, A - B, A & B, (A): sets; & binds tighter than | and -
 //

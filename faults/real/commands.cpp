@@ -56,8 +56,13 @@ void Nemesis::spawn(const json& command, const json& re) {
   managed.id = command.at("id").get<std::string>();
   managed.host = command.value("host", managed.id);
   const std::string kind = command.value("kind", managed.host.starts_with('n') ? "node" : "client");
-  if (kind != "node" && kind != "client") return journal_.refuse(re, "kind is node or client, not '" + kind + "'");
   managed.node = kind == "node";
+  managed.spare = kind == "spare";
+  managed.supervised = kind == "app";
+  managed.app = managed.supervised || managed.spare;
+  if (!managed.node && !managed.app && kind != "client") {
+    return journal_.refuse(re, "kind is node or client, or app or spare, not '" + kind + "'");
+  }
   if (managed.node &&
       std::find(world_.view.nodes.begin(), world_.view.nodes.end(), managed.host) == world_.view.nodes.end()) {
     return journal_.refuse(re, fmt::format("a node runs on a node's host, not on '{}'", managed.host));
@@ -71,6 +76,7 @@ void Nemesis::spawn(const json& command, const json& re) {
   auto added = world_.add(std::move(managed));
   if (!added) return journal_.refuse(re, added.error().text);
   Managed& process = **added;
+  if (process.spare) return journal_.reply(re, json::object());
   if (const Status started = world_.start(process); !started) return journal_.refuse(re, started.error().text);
   const bool wait = command.value("wait", false);
   const pid_t pid = process.process->pid();
@@ -111,6 +117,7 @@ void Nemesis::stop_process(const json& command, const json& re) {
   const auto signal = signal_number(command.value("signal", "TERM"));
   if (managed == nullptr) return journal_.refuse(re, "no process '" + id + "'");
   if (!signal) return journal_.refuse(re, "unknown signal");
+  world_.set_supervised(*managed, false);
   if (managed->running()) {
     managed->expecting_exit = true;
     if (managed->paused) {

@@ -78,10 +78,13 @@ class Injector {
   void begin_kill(Fault& fault);
   void begin_pause(Fault& fault);
   void begin_restart(Fault& fault);
+  void begin_start(Fault& fault);
   void begin_messages(Fault& fault);
   void restart_stopped(const std::string& id, Managed& managed, const ExitStatus& status);
   void heal_network(Fault& fault);
   void heal_pause(Fault& fault);
+  void heal_start(Fault& fault);
+  void ask_to_leave(Managed& managed, Duration patience);
   void heal_messages(Fault& fault);
   void on_message(const nlohmann::json& told);
   void heal_by_start(Fault& fault);

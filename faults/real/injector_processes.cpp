@@ -92,6 +92,47 @@ void Injector::begin_pause(Fault& fault) {
   failed_to_begin(fault, wrong);
 }
 
+void Injector::ask_to_leave(Managed& managed, Duration patience) {
+  managed.expecting_exit = true;
+  (void)managed.process->signal(SIGTERM);  // fails only if the process is gone, which the waiter then reports
+  loop_.call_at(now() + patience, [this, name = managed.id, incarnation = managed.incarnation] {
+    Managed* late = world_.find(name);
+    if (late != nullptr && late->incarnation == incarnation && late->running()) (void)late->process->signal(SIGKILL);
+  });
+}
+
+void Injector::begin_start(Fault& fault) {
+  std::vector<Managed*> idle;
+  for (const std::string& host : fault.resolution.targets) {
+    if (!world_.view.spare.contains(host)) return missed(fault, host + " has no spare instance that rests");
+    std::ranges::copy_if(world_.on_host(host), std::back_inserter(idle), &Managed::spare);
+  }
+  event("fault.invoke", fault, {{"targets", fault.resolution.targets}});
+  fault.invoked = now();
+  std::string evidence;
+  for (Managed* managed : idle) {
+    if (const Status started = world_.start(*managed); !started) return failed_to_begin(fault, started.error().text);
+    world_.set_supervised(*managed, true);
+    fault.victims[managed->id] = managed->incarnation;
+    add(evidence, fmt::format("{}: new pid {}", managed->id, managed->process->pid()));
+  }
+  begun(fault, evidence);
+}
+
+void Injector::heal_start(Fault& fault) {
+  fault.evidence.clear();
+  fault.pending = static_cast<int>(fault.victims.size());
+  const auto victims = fault.victims;  // a copy: callbacks may run at once
+  for (const auto& victim : victims) {
+    Managed& managed = *world_.find(victim.first);
+    world_.set_supervised(managed, false);
+    if (managed.running()) ask_to_leave(managed, fault.step.params.timeout);
+    world_.when_exited(managed, [this, id = fault.step.id, name = victim.first](const ExitStatus& status) {
+      returned(id, {}, fmt::format("{}: ended, {}", name, status.to_string()));
+    });
+  }
+}
+
 void Injector::begin_restart(Fault& fault) {
   if (!choose_victims(fault, false)) return;
   event("fault.invoke", fault, {{"targets", fault.resolution.targets}});
@@ -103,14 +144,7 @@ void Injector::begin_restart(Fault& fault) {
   const auto victims = fault.victims;  // a copy: callbacks may run at once
   for (const auto& victim : victims) {
     Managed& managed = *world_.find(victim.first);
-    managed.expecting_exit = true;
-    (void)managed.process->signal(SIGTERM);  // fails only if the process is gone, which the waiter then reports
-    loop_.call_at(now() + fault.step.params.timeout, [this, name = victim.first, incarnation = victim.second] {
-      Managed* late = world_.find(name);
-      if (late != nullptr && late->incarnation == incarnation && late->running()) {
-        (void)late->process->signal(SIGKILL);
-      }
-    });
+    ask_to_leave(managed, fault.step.params.timeout);
     world_.when_exited(managed,
                        [this, id, &managed](const ExitStatus& status) { restart_stopped(id, managed, status); });
   }
@@ -121,8 +155,8 @@ void Injector::restart_stopped(const std::string& id, Managed& managed, const Ex
   if (found == faults_.end() || found->second->state != Fault::State::beginning) return;
   Fault& fault = *found->second;
   if (managed.stopped_cleanly(status)) {
-    add(fault.evidence, fmt::format("{}: pid {} left cleanly {:.1f} ms after SIGTERM", managed.id,
-                                    managed.process->pid(), ms(now() - fault.invoked)));
+    add(fault.evidence, fmt::format("{}: pid {} left {} {:.1f} ms after SIGTERM", managed.id, managed.process->pid(),
+                                    managed.app ? "(" + status.to_string() + ")" : "cleanly", ms(now() - fault.invoked)));
   } else {
     add(fault.trouble, fmt::format("{}: no clean stop, {} after {:.1f} ms", managed.id, status.to_string(),
                                    ms(now() - fault.invoked)));

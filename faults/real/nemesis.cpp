@@ -140,11 +140,17 @@ void Nemesis::setup(const json& command, const json& re) {
     return list;
   };
   const World::Hosts nodes = hosts("nodes");
-  const json& given = command.value("nodes", json::array());
-  for (std::size_t i = 0; i < nodes.size(); ++i) {
-    if (given[i].contains("stands_for") && !nodes[i].stands_for) {
-      return journal_.refuse(re, fmt::format("{}: stands_for is an IPv4 address and a port", nodes[i].id));
+  for (const char* key : {"nodes", "clients"}) {
+    for (const json& host : command.value(key, json::array())) {
+      if (!host.contains("stands_for") || place_of(host.value("stands_for", ""))) continue;
+      return journal_.refuse(re, fmt::format("{}: stands_for is an IPv4 address and a port", host.value("id", "")));
     }
+  }
+  std::map<Place, Place> aliases;
+  for (const auto& [dialled, meant] : command.value("aliases", std::map<std::string, std::string>())) {
+    const std::optional<Place> from = place_of(dialled), to = place_of(meant);
+    if (!from || !to) return journal_.refuse(re, "aliases lead from an IPv4 address and a port to another");
+    aliases[*from] = *to;
   }
   if (!own && !nodes.empty()) return journal_.refuse(re, "nodes need a network of ours");
   const bool own_control = command.contains("congestion_control");
@@ -159,7 +165,7 @@ void Nemesis::setup(const json& command, const json& re) {
   if (const std::string path = command.value("faults", ""); !path.empty()) {
     if (const Status opened = journal_.open_file(path); !opened) return journal_.refuse(re, opened.error().text);
   }
-  Status ready = own ? world_.build(nodes, hosts("clients"), profile) : world_.stay_outside(hosts("clients"));
+  Status ready = own ? world_.build(nodes, hosts("clients"), profile, aliases) : world_.stay_outside(hosts("clients"));
   if (ready && own_control) ready = world_.network().use_congestion_control(congestion_control_);
   if (ready) ready = prepare_messages(command);
   if (!ready) return journal_.refuse(re, "setup: " + ready.error().text);

@@ -18,6 +18,11 @@ namespace ordeal::nemesis {
 namespace {
 
 constexpr Duration kPortPoll = 3ms;
+constexpr Duration kSupervisorDelay = 1s;
+
+std::string event_of(const Managed& managed, std::string_view what) {
+  return fmt::format("{}.{}", managed.node ? "node" : managed.app ? "app" : "client", what);
+}
 
 bool is_host_name(const std::string& id, char prefix) {
   return id.size() > 1 && id.size() <= 6 && id[0] == prefix && id[1] != '0' &&
@@ -88,7 +93,7 @@ Status World::stay_outside(const Hosts& clients) {
   return {};
 }
 
-Status World::build(const Hosts& nodes, const Hosts& clients, TcpProfile profile) {
+Status World::build(const Hosts& nodes, const Hosts& clients, TcpProfile profile, std::map<Place, Place> aliases) {
   ORDEAL_TRY(check_names(nodes, 'n'));
   ORDEAL_TRY(check_names(clients, 'c'));
   Hosts all = nodes;
@@ -97,8 +102,9 @@ Status World::build(const Hosts& nodes, const Hosts& clients, TcpProfile profile
   if (!outside) return fail(outside.error());
   outside_ = std::move(*outside);
   const auto elsewhere = std::ranges::count_if(nodes, [](const HostSpec& node) { return node.stands_for.has_value(); });
-  if (elsewhere != 0) {
-    if (elsewhere != std::ssize(nodes)) return fail(Errc::invalid_argument, "nodes are all elsewhere, or all here");
+  brokers_elsewhere_ = elsewhere != 0;
+  if (brokers_elsewhere_ && elsewhere != std::ssize(nodes)) return fail(Errc::invalid_argument, "nodes are all elsewhere, or all here");
+  if (std::ranges::any_of(all, [](const HostSpec& host) { return host.stands_for.has_value(); })) {
     auto relay = Relay::start();  // while this is still the caller's network
     if (!relay) return fail(relay.error());
     relay_ = std::move(*relay);
@@ -118,11 +124,14 @@ Status World::build(const Hosts& nodes, const Hosts& clients, TcpProfile profile
   firewall_ = std::move(*firewall);
   prober_ = std::make_unique<Prober>(std::move(*prober));
   for (const HostSpec& node : nodes) view.nodes.push_back(node.id);
-  for (const HostSpec& client : clients) view.clients.push_back(client.id);
+  for (const HostSpec& client : clients) {
+    if (client.stands_for) view.services.insert(client.id);
+    if (!client.stands_for) view.clients.push_back(client.id);
+  }
   if (owns_brokers()) view.killed.insert(view.nodes.begin(), view.nodes.end());  // until they are started
   const ProbeReport report = probe(2s);
   if (!report.as_expected) return fail(Errc::io, "the new network does not work: " + report.evidence);
-  if (!owns_brokers()) ORDEAL_TRY(lead_outside());
+  if (relay_ || !aliases.empty()) ORDEAL_TRY(lead_outside(std::move(aliases)));
   built_ = true;
   return {};
 }
@@ -155,6 +164,7 @@ Result<Managed*> World::add(Managed managed) {
   const int incarnation = slot ? slot->incarnation : 0;
   slot = std::make_unique<Managed>(std::move(managed));
   slot->incarnation = incarnation;
+  if (slot->spare) update_view(*slot);
   return slot.get();
 }
 
@@ -175,7 +185,7 @@ Status World::start(Managed& managed) {
                            {"incarnation", managed.incarnation},
                            {"host", managed.host}};
   if (managed.node) fields["node"] = std::stoi(managed.host.substr(1));
-  journal_.event(managed.node ? "node.start" : "client.start", std::move(fields));
+  journal_.event(event_of(managed, "start"), std::move(fields));
   Managed* stable = &managed;  // owned by processes_ through a pointer, and unwatched before it goes
   loop_.watch(managed.process->pidfd(), [this, stable] {
     if (stable->process->reap()) ended(*stable);
@@ -187,7 +197,7 @@ void World::ended(Managed& managed) {
   loop_.unwatch(managed.process->pidfd());
   const ExitStatus status = *managed.process->exit();
   // A client that finished its work has every right to leave; a broker has not.
-  const bool expected = managed.expecting_exit || (!managed.node && status.clean());
+  const bool expected = managed.expecting_exit || (!managed.node && !managed.app && status.clean());
   nlohmann::json fields = {{"id", managed.id},
                            {"pid", managed.process->pid()},
                            {"incarnation", managed.incarnation},
@@ -196,10 +206,21 @@ void World::ended(Managed& managed) {
   fields.update(exit_fields(status));
   managed.paused = false;
   update_view(managed);
-  journal_.event(managed.node ? "node.exit" : "client.exit", std::move(fields));
+  journal_.event(event_of(managed, "exit"), std::move(fields));
+  if (!expected && managed.supervised) start_again_later(managed);
   const auto waiters = std::move(managed.exit_waiters);
   managed.exit_waiters.clear();
   for (const auto& waiter : waiters) waiter(status);
+}
+
+void World::start_again_later(const Managed& managed) {
+  loop_.call_at(now() + kSupervisorDelay, [this, id = managed.id, incarnation = managed.incarnation] {
+    Managed& ended = *find(id);
+    if (!ended.supervised || ended.incarnation != incarnation) return;
+    if (const Status started = start(ended); !started) {
+      journal_.event("app.failed", {{"id", id}, {"why", started.error().text}});
+    }
+  });
 }
 
 bool World::reap(Managed& managed, Duration patience) {
@@ -218,6 +239,11 @@ void World::when_exited(Managed& managed, std::function<void(const ExitStatus&)>
   }
 }
 
+void World::set_supervised(Managed& managed, bool supervised) {
+  managed.supervised = supervised;
+  update_view(managed);
+}
+
 void World::set_paused(Managed& managed, bool paused) {
   managed.paused = paused;
   update_view(managed);
@@ -226,11 +252,13 @@ void World::set_paused(Managed& managed, bool paused) {
 // A node counts as killed when its broker does not run, as paused when that is stopped, as starting until its port was
 // seen open.
 void World::update_view(const Managed& managed) {
-  if (!managed.node) return;
   const auto note = [&](std::set<std::string>& hosts, bool is) {
     hosts.erase(managed.host);
     if (is) hosts.insert(managed.host);
   };
+  if (managed.spare) note(view.spare, !managed.running() && !managed.supervised);
+  if (managed.app && !managed.spare) note(view.app, managed.running() && !managed.paused);
+  if (!managed.node) return;
   note(view.killed, !managed.running());
   note(view.starting, managed.running() && !managed.serving);
   note(view.paused, managed.paused);
@@ -286,7 +314,7 @@ void World::poll_port(const std::shared_ptr<PortWait>& wait) {
         managed->serving = true;
         update_view(*managed);
         journal_.event(
-            managed->node ? "node.serving" : "client.serving",
+            event_of(*managed, "serving"),
             {{"id", managed->id}, {"pid", managed->process->pid()}, {"port", managed->port}, {"after_ms", took / 1ms}});
         return wait->done(took);
       }

@@ -27,6 +27,9 @@ struct Managed {
   std::string id;
   std::string host;
   bool node = false;  // a broker; else a client
+  bool app = false;         // an instance of a user's program
+  bool spare = false;       // ... that runs only while a fault says so
+  bool supervised = false;  // started again when it ends by itself
   SpawnSpec spec;
   bool launcher = false;   // its program is started by another one's daemon, in the host's namespace (residents.h)
   std::uint16_t port = 0;  // accepts connections when it serves; 0: serves as soon as it runs
@@ -41,7 +44,7 @@ struct Managed {
 
   bool running() const { return process && process->running(); }
   bool stopped_cleanly(const ExitStatus& status) const {
-    return status.signal == 0 && clean_codes.contains(status.code);
+    return app || (status.signal == 0 && clean_codes.contains(status.code));  // a user's program leaves as it likes
   }
 };
 
@@ -55,7 +58,9 @@ class World {
   // Leaves the caller's network namespace for one that holds the switch.
   using Hosts = std::vector<HostSpec>;
   // Nodes that stand for a broker elsewhere lead there: all or none of them.
-  Status build(const Hosts& nodes, const Hosts& clients, TcpProfile profile);
+  // Clients that stand for something are services of a user's program. `aliases`: addresses that clients may dial in
+  // place of others.
+  Status build(const Hosts& nodes, const Hosts& clients, TcpProfile profile, std::map<Place, Place> aliases = {});
   // Right after build(), for trials with faults on single messages. `controllers`: what their listener speaks.
   Status carry_messages(sim::Protocol controllers);
   // No network of ours: clients run in the caller's, the brokers are somebody else's.
@@ -63,7 +68,7 @@ class World {
   bool built() const { return built_; }
   bool owns_network() const { return firewall_ != nullptr; }  // otherwise firewall() is not there
   std::string_view whose() const;                             // for refusals: the world that cannot do something
-  bool owns_brokers() const { return !relay_; }               // otherwise only links of clients are ours
+  bool owns_brokers() const { return !brokers_elsewhere_; }   // otherwise only links of clients are ours
   bool in_containers() const;                                 // brokers live in namespaces of somebody else's
   std::vector<plan::Verb> verbs() const;                      // what can be done here
   Status can_do(const plan::Plan& plan) const;                // or why it is refused
@@ -83,6 +88,7 @@ class World {
   void when_serving(Managed& managed, Duration timeout, std::function<void(Result<Duration>)> done);
   void when_exited(Managed& managed, std::function<void(const ExitStatus&)> done);
   bool reap(Managed& managed, Duration patience);  // blocks at most that long; true when it has ended
+  void set_supervised(Managed& managed, bool supervised);
   void set_paused(Managed& managed, bool paused);
   Managed* find(const std::string& id);
   std::vector<Managed*> on_host(const std::string& host);
@@ -96,11 +102,13 @@ class World {
   void ended(Managed& managed);
   void update_view(const Managed& managed);
   void poll_port(const std::shared_ptr<PortWait>& wait);
-  Status lead_outside();
+  void start_again_later(const Managed& managed);
+  Status lead_outside(std::map<Place, Place> moved);
 
   Loop& loop_;
   Journal& journal_;
   bool built_ = false;
+  bool brokers_elsewhere_ = false;
   Fd outside_;  // where launchers run: the namespace we were started in
   Switch network_;
   std::unique_ptr<Firewall> firewall_;

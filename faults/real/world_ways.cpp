@@ -2,6 +2,8 @@
 // cluster of somebody else's.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "faults/real/netns.h"
 #include "faults/real/translation.h"
 #include "faults/real/world.h"
@@ -38,11 +40,12 @@ Status World::carry_messages(sim::Protocol controllers) {
   return {};
 }
 
-// Every broker's address, dialled in our namespaces, ends at the host that stands for it, and from there at the broker.
-Status World::lead_outside() {
+// The address of a broker or service elsewhere, dialled by a client, ends at the host that stands for it, and from there
+// where it was meant to.
+Status World::lead_outside(std::map<Place, Place> moved) {
   constexpr std::uint16_t kClientPort =
       9092;  // so that faults on the client's listener mean it, whatever it is outside
-  std::map<Place, Place> moved;
+  const std::map<Place, Place> aliases = moved;  // nobody listens there yet
   for (const Host& host : network_.hosts()) {
     if (!host.stands_for) continue;
     const InNetns inside(host.netns.get());
@@ -50,15 +53,17 @@ Status World::lead_outside() {
     if (!listener) return fail_errno("listening for " + host.id);
     ORDEAL_TRY(relay_->carry(listener, *host.stands_for));
     if (!moved.emplace(*host.stands_for, Place{host.address, kClientPort}).second) {
-      return fail(Errc::invalid_argument, "two nodes stand for one address");
+      return fail(Errc::invalid_argument, "two hosts stand for one address");
     }
   }
   for (const Host& host : network_.hosts()) {
-    if (host.stands_for) continue;
+    if (host.stands_for || std::ranges::count(view.nodes, host.id) != 0) continue;
     auto made = translate_addresses(host, moved);
     if (!made) return fail(made.error());
     translations_.push_back(std::move(*made));
-    for (const auto& [dialled, meant] : moved) ORDEAL_TRY(try_path(host, dialled));
+    for (const auto& [dialled, meant] : moved) {
+      if (!aliases.contains(dialled)) ORDEAL_TRY(try_path(host, dialled));
+    }
   }
   return {};
 }

@@ -42,6 +42,7 @@ const std::vector<Field> kDisk{
 std::vector<std::string_view> fault_names() {
   std::vector<std::string_view> names;
   for (const plan::FaultKind& kind : plan::kFaultKinds) {
+    if (kind.subject == plan::Subject::spare) continue;  // a script has no user's program
     if (kind.subject != plan::Subject::request && kind.subject != plan::Subject::clients) names.push_back(kind.name);
   }
   return names;

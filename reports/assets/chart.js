@@ -3,6 +3,10 @@
 
 const SECOND = 1e9;
 const SERIES = [
+  { key: "app_output", name: "outputs", colour: "var(--ok)", panel: "app", area: true },
+  { key: "app_input", name: "inputs", colour: "var(--read)", panel: "app" },
+  { key: "app_commit", name: "offsets committed", colour: "var(--info)", panel: "app" },
+  { key: "app_aborted", name: "outputs aborted", colour: "var(--fail)", panel: "app" },
   { key: "send_ok", name: "acknowledged", colour: "var(--ok)", panel: "rate", area: true },
   { key: "read", name: "read", colour: "var(--read)", panel: "rate" },
   { key: "send_info", name: "unknown", colour: "var(--info)", panel: "rate" },

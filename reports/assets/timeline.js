@@ -11,7 +11,7 @@ const Timeline = (() => {
   const hidden = new Set(), state = { from: start, to: end, cursor: null, drag: null, all: partitions.length <= FEW };
   let frame = null;
 
-  const valuesOf = (s) => ((s.panel === "rate" ? data.series : data.latency_ms) || {})[s.key] || [];
+  const valuesOf = (s) => ((s.panel !== "latency" ? data.series : data.latency_ms) || {})[s.key] || [];
   const has = (s) => valuesOf(s).some((v) => v);
   const series = SERIES.filter(has);
 
@@ -20,7 +20,7 @@ const Timeline = (() => {
     const last = Math.min(values.length - 1, Math.ceil((state.to - start) / bucket) + 1), points = [];
     for (let i = first; i <= last; i++) {
       const v = values[i] === undefined ? null : values[i];
-      points.push([start + (i + 0.5) * bucket, v === null ? null : s.panel === "rate" ? (v * SECOND) / bucket : v]);
+      points.push([start + (i + 0.5) * bucket, v === null ? null : s.panel !== "latency" ? (v * SECOND) / bucket : v]);
     }
     return points;
   }
@@ -47,6 +47,8 @@ const Timeline = (() => {
   function panels(narrow) {
     const shown = (name) => series.filter((s) => s.panel === name && !hidden.has(s.key)), list = [];
     const lines = (name, title, height, log) => list.push({ title, height, lines: true, draw: (g, f) => drawLines(g, f, shown(name), { points: pointsOf, log }) });
+    if (series.some((s) => s.panel === "app")) lines("app", "Your program, per second", narrow ? 120 : 150, false);
+    (lanes.instances || []).forEach((lane, i) => list.push({ title: i ? "" : "Its instances: up, down, paused or cut off", name: `#${lane.instance}`, height: 22, lane, row: "instance", draw: (g, f) => drawBrokerLane(g, f, lane) }));
     if (series.some((s) => s.panel === "rate")) lines("rate", "Operations per second", narrow ? 120 : 150, false);
     if (series.some((s) => s.panel === "latency")) lines("latency", "Produce latency, milliseconds (log scale)", narrow ? 105 : 130, true);
     packFaults(frame, faults, end).forEach((row, i) => list.push({ title: i ? "" : "Faults: solid until healed, pale until converged", name: "", height: 22, row: "fault", draw: (g, f) => drawFaultLane(g, f, row, end) }));
@@ -166,8 +168,12 @@ const Timeline = (() => {
     if (!row || row.panel.lines) {
       for (const s of series.filter((s) => !hidden.has(s.key))) {
         const v = valuesOf(s)[i];
-        rows.push([s.colour, s.name, s.panel === "rate" ? figure(((v || 0) * SECOND) / bucket) + "/s" : v ? figure(v) + " ms" : "–"]);
+        rows.push([s.colour, s.name, s.panel !== "latency" ? figure(((v || 0) * SECOND) / bucket) + "/s" : v ? figure(v) + " ms" : "–"]);
       }
+    }
+    for (const lane of row && row.panel.row === "instance" ? lanes.instances : []) {
+      const span = spanAt(lane, t);
+      if (span) rows.push(["var(--muted)", `instance ${lane.instance}`, STATES[span.state]]);
     }
     for (const lane of brokers) {
       const span = spanAt(lane, t);

@@ -1,6 +1,7 @@
 """The options of a trial, and what they resolve to. The command line wins over the plan, the plan over the defaults."""
 
 import argparse
+import dataclasses
 import json
 import random
 import re
@@ -9,12 +10,15 @@ import sys
 from pathlib import Path
 
 from ordeal import clients, paths, scenarios, targets, workloads
+from ordeal.app import declaration
 from ordeal.cli import setting
 from ordeal.errors import USAGE, OrdealError, meant, usage
 from ordeal.spec import PAGE_CACHE as PAGE_CACHE, Spec as Spec  # users' targets import both from here
 
 MAX_NODES = 7
-PROMISES = ("declared", "durable", "ordered", "idempotent", "exactly-once", "client")
+PROMISES = ("declared", "durable", "ordered", "idempotent", "exactly-once", "client", *declaration.PROMISES[1:])
+# Beside a user's program a few records show whether the cluster keeps its own promises.
+BESIDE_APP = {"name": "log", "rate": 100, "producers": 1, "consumers": 1, "clients": 1}
 PIPELINES = ("full", *(name for name, work in workloads.SINGLE.items() if "order" in work.fields))  # workloads that have one
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 DEFAULTS = {"nodes": 3, "time": "60s", "plan": "mixed", "acks": "all", "idempotence": True, "min_isr": 2, "rf": 3,
@@ -32,7 +36,7 @@ def add_trial_options(p) -> None:
     targets.add_options(p)
     p.add_argument("--seed", type=int, metavar="N", help="draws the faults and the load (default: a random one, printed)")
     p.add_argument("--time", metavar="T", help="how long to drive and break: 60s, 2m (default 60s)")
-    p.add_argument("--plan", metavar="FILE|NAME", help=f"fault plan: a file, or one of {', '.join(plan_names())} (default mixed)")
+    p.add_argument("--plan", metavar="FILE|NAME", help=f"fault plan: a file, or one of {', '.join(plan_names())} (default mixed; with --app, app)")
     p.add_argument("--nodes", type=int, metavar="N", help=f"brokers, 1 to {MAX_NODES} (default 3)")
     p.add_argument("--acks", choices=("0", "1", "all"), help="what producers wait for (default all)")
     p.add_argument("--idempotence", dest="idempotence", action="store_true", default=None, help="idempotent producers (default)")
@@ -43,7 +47,7 @@ def add_trial_options(p) -> None:
     p.add_argument("--producers", type=int, metavar="N", help="producers over all client hosts (default 4)")
     p.add_argument("--consumers", type=int, metavar="N", help="assigned consumers over all client hosts (default 4)")
     p.add_argument("--clients", type=int, metavar="N", help="client hosts, each with its own network (default 2)")
-    p.add_argument("--rate", type=int, metavar="N", help="records a second over all producers (default 6000; 0: no limit)")
+    p.add_argument("--rate", type=int, metavar="N", help="records a second over all producers (default 6000; 0: no limit); with --app its inputs (default 300)")
     p.add_argument("--compression", choices=CODECS, help="codec of the producers (default none)")
     p.add_argument("--client", choices=clients.CHOICES, help="which Kafka client drives (default librdkafka)")
     p.add_argument("--client-version", metavar="V", help="with --client java: which release of kafka-clients (default the newest known here)")
@@ -53,13 +57,15 @@ def add_trial_options(p) -> None:
     p.add_argument("--order", choices=workloads.ORDERS, help="of a pipeline (full, eos): how fetch, process and commit follow one another (default exactly-once)")
     p.add_argument("--workers", type=int, metavar="N", help="workers, members or clients of every workload but log, over all client hosts (default 4 to 8)")
     p.add_argument("--durability", choices=("fsync", "page-cache"), help="what an acknowledgement waits for (default fsync; Kafka: page-cache)")
-    p.add_argument("--promise", choices=PROMISES, help="judge against this promise set (default: what the configuration declares)")
+    p.add_argument("--promise", choices=PROMISES, help="judge against this promise set (default: what the configuration declares); "
+                   f"with --app {', '.join(declaration.PROMISES)} are the program's (default: the strongest that it keeps is named)")
     p.add_argument("--mutate", action="append", default=[], metavar="NAME", help="switch a known bug on in every broker, or in the clients (cli.*, with --client native)")
     p.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", dest="settings", help="a broker setting, Kafka's name")
     p.add_argument("--fail-fast", action="store_true", help="end the driving as soon as something is certainly broken; the full check judges as ever")
     p.add_argument("--keep", action="store_true", help="keep the brokers' data after a pass")
     p.add_argument("--out", metavar="DIR", help="the run's folder (default runs/<time>-<name>)")
     p.add_argument("--json", action="store_true", help="print the verdict as JSON on stdout; progress goes to stderr")
+    declaration.add_options(p)
 
 
 def plan_names() -> list[str]:
@@ -101,21 +107,26 @@ def resolve(arguments) -> Spec:
         plan = scenario.as_plan(ours=targets.find(target).traces)
         plan_name, plan_text = scenario.read.get("name") or scenario.path.stem, json.dumps(plan, indent=1)
     else:
-        plan_name, plan_text, plan = read_plan(arguments.plan or targets.find(target).defaults.get("plan", DEFAULTS["plan"]))
+        plan_name, plan_text, plan = read_plan(arguments.plan or ("app" if arguments.app is not None else targets.find(target).defaults.get("plan", DEFAULTS["plan"])))
+    app = _app(arguments, plan, targets.find(target)) if declaration.wanted(arguments, plan) else None
     workload, cluster = plan.get("workload") or {}, plan.get("cluster") or {}
     for section, value in (("workload", workload), ("cluster", cluster)):
         if not isinstance(value, dict):
             raise usage(f"plan {plan_name}: {section} must be a mapping")
+    if app:
+        workload = BESIDE_APP | workload
     work = workloads.find(arguments.workload or workload.get("name") or _usual_workload(arguments, workload))
+    if app and work.name != "log":
+        raise usage(f"beside a program of yours only the workload log runs, not {work.name}", "leave out --workload")
     chosen = DEFAULTS | targets.find(target).defaults | {k: v for k, v in work.defaults.items() if k in DEFAULTS and k != "workers"}
     chosen |= {PLAN_WORKLOAD[k]: v for k, v in workload.items() if k in PLAN_WORKLOAD}
     chosen |= {PLAN_CLUSTER[k]: v for k, v in cluster.items() if k in PLAN_CLUSTER}
-    chosen |= {k: v for k, v in vars(arguments).items() if k in DEFAULTS and v is not None}
+    chosen |= {k: v for k, v in vars(arguments).items() if k in DEFAULTS and v is not None and not (app and k == "rate")}
     if "time" in plan and not arguments.time:
         chosen["time"] = str(plan["time"])
     seed = arguments.seed if arguments.seed is not None else plan.get("seed")
     # Brokers that run already keep their settings.
-    settings = (dict(work.brokers) if targets.find(target).controlled else {}) | {k: str(v) for k, v in (cluster.get("config") or {}).items()}
+    settings = (dict(workloads.TRANSACTIONS if app else work.brokers) if targets.find(target).controlled else {}) | {k: str(v) for k, v in (cluster.get("config") or {}).items()}
     settings |= dict(map(setting, arguments.settings))
     nodes, acks = int(chosen["nodes"]), str(chosen["acks"])
     given_rf = arguments.rf is not None or "rf" in cluster or "rf" in workload
@@ -128,7 +139,8 @@ def resolve(arguments) -> Spec:
         partitions=int(chosen["partitions"]), producers=int(chosen["producers"]), consumers=int(chosen["consumers"]),
         clients=int(chosen["clients"]), rate=int(chosen["rate"]), value_size=int(chosen["value_size"]),
         compression=chosen["compression"], client=chosen["client"], client_version=str(chosen["client_version"]), durability=chosen["durability"],
-        promises=arguments.promise or plan.get("promises") or "declared", plan_name=plan_name, plan_text=plan_text,
+        promises=(None if app and arguments.promise == app.promise else arguments.promise) or plan.get("promises") or "declared",
+        app=dataclasses.asdict(app) if app else {}, plan_name=plan_name, plan_text=plan_text,
         min_faults=int(plan.get("min_faults") or 0),
         required=[str(s.get("id", f"s{n}")) for n, s in enumerate(plan.get("steps") or [], 1) if isinstance(s, dict) and s.get("required")],
         target=target, target_options=targets.options_of(target, arguments), mutations=list(arguments.mutate), settings=settings,
@@ -151,6 +163,15 @@ def resolve(arguments) -> Spec:
     _check(spec)
     spec.command = command_line(sys.argv[1:], spec.seed)
     return spec
+
+
+def _app(arguments, plan: dict, target) -> declaration.App:
+    if getattr(arguments, "scenario", None):
+        raise usage("--scenario brings its own clients, and cannot hold a program of yours", "--plan with --app")
+    if not target.controlled:
+        raise usage(f"a program is judged on a cluster that the trial starts, which --target {target.name} is not", "--target ordeal or kafka")
+    beside = Path(arguments.plan).parent if arguments.plan and Path(arguments.plan).is_file() else Path.cwd()
+    return declaration.read(arguments, plan.get("app", {}), beside)
 
 
 def _scenario(arguments, target) -> scenarios.Scenario | None:

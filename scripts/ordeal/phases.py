@@ -137,6 +137,8 @@ def _start_plan(trial) -> None:
         log = trial.folder / "clients" / late[0] / "err.log"
         raise OrdealError(f"no write of {', '.join(late)} was acknowledged within {limit} s{driving}", f"its log: {paths.shown(log)}", detail=last_lines(log))
     _read_back(trial)
+    if trial.app:
+        trial.app.begin()
     try:
         trial.nemesis.call("plan.start", plan=trial.spec.plan_text, seed=trial.spec.seed, time=f"{round(trial.spec.time_s * 1000)}ms",
                            states=_states(trial) if trial.spec.needs_states else [])
@@ -151,13 +153,13 @@ def drive(trial) -> None:
     trial.watch = failfast.Watch(trial.spec, trial.folder) if trial.spec.fail_fast else None
     while (now := time.monotonic() - began) < trial.spec.time_s and not (trial.watch and trial.watch.alarmed()) and not (playing and playing.done()):
         trial.tick()
-        trial.terminal.live("drive", f"{clock(now)}  {trial.live.line(began + now)}", trial.live.below(began + now))
+        trial.terminal.live("drive", f"{clock(now)}  {trial.app.line() if trial.app else trial.live.line(began + now)}", trial.live.below(began + now))
         time.sleep(TICK_S)
     trial.tick()
     drove = time.monotonic() - began
     average = trial.live.total("ok") / max(0.1, drove)
-    trial.terminal.phase("drive", f"{clock(drove)}  {average:,.0f} writes/s · {trial.live.total('ok'):,} ok · "
-                                 f"{trial.live.total('info'):,} unknown · {trial.live.total('fail'):,} failed · {trial.live.fault_words()}")
+    writes = f"{average:,.0f} writes/s · {trial.live.total('ok'):,} ok · {trial.live.total('info'):,} unknown · {trial.live.total('fail'):,} failed"
+    trial.terminal.phase("drive", f"{clock(drove)}  {trial.app.line() if trial.app else writes} · {trial.live.fault_words()}")
     if trial.watch and trial.watch.alarm:
         trial.terminal.phase("alarm", f"{trial.watch.words()}; so the driving ends here")
     if playing:
@@ -173,7 +175,7 @@ def heal(trial) -> None:
     if "mistake" in trial.summary:
         raise OrdealError(trial.summary["mistake"], "docs/formats/scenario.md says what each function takes")
     (trial.folder / "resolved-plan.json").write_text(json.dumps(reply.get("plan") or {}, indent=2) + "\n")
-    left_down = any((step.get("params") or {}).get("restart") is False for step in (reply.get("plan") or {}).get("steps", []))
+    left_down = trial.left_down = any((step.get("params") or {}).get("restart") is False for step in (reply.get("plan") or {}).get("steps", []))
     began = time.monotonic()
     try:
         if not left_down:

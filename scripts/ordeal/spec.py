@@ -45,6 +45,7 @@ class Spec:
     settings: dict[str, Any] = field(default_factory=dict)  # --set, Kafka's names
     workload_extra: dict[str, Any] = field(default_factory=dict)  # fields of the plan's workload that have no option
     script: dict[str, Any] = field(default_factory=dict)  # of a scenario, in place of the plan's steps (scenarios.py)
+    app: dict[str, Any] = field(default_factory=dict)  # a user's program (app/declaration.py)
     conditions: bool = False  # a step of the plan waits for one
     keep: bool = False
     fail_fast: bool = False  # the driving ends with the first thing that is certainly wrong
@@ -67,5 +68,5 @@ class Spec:
 
     @property
     def name(self) -> str:
-        mine = f"{self.workload}-{self.seed}"
+        mine = f"{'app' if self.app else self.workload}-{self.seed}"
         return mine if self.target == "ordeal" else f"{Path(self.target).stem}-{mine}"

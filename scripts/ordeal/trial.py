@@ -13,6 +13,7 @@ import time
 from pathlib import Path
 
 from ordeal import clients, document, layout, librdkafka, paths, phases, runs, scenarios, targets, verdict
+from ordeal.app.phases import AppPhases
 from ordeal.errors import HARNESS, PASS, OrdealError, usage
 from ordeal.live import Live
 from ordeal.nemesis import Nemesis, Refused
@@ -47,6 +48,8 @@ class Trial:
         self._trace_tails = [Tail(path) for path in self.target.trace_files(self.folder)]
         self.ended_clients: dict[str, dict] = {}
         self._reported_ops = -1
+        self.left_down = False  # the plan does not start again what it killed
+        self.app = AppPhases(self) if spec.app else None
 
     def run(self) -> int:
         self._headline()
@@ -56,6 +59,8 @@ class Trial:
             phases.start(self)
             phases.drive(self)
             phases.heal(self)
+            if self.app:
+                self.app.end()
             phases.drain(self)
             phases.stop(self)
         except Refused as refused:
@@ -85,13 +90,16 @@ class Trial:
         self.target.prepare(self.folder)
         for i in range(1, s.clients + len(self.script_hosts) + 1):
             layout.write_workload(s, self.run_id, i, self.folder, self.target.bootstrap())
+        if self.app:
+            self.app.prepare()
         (self.folder / "topology.json").write_text(json.dumps(self.topology(), indent=2) + "\n")
         document.write(self)
 
     def topology(self) -> dict:
         s = self.spec
-        return {"nodes": self.target.hosts(),
-                "clients": [{"id": f"c{c}", "ip": layout.client_address(c)} for c in range(1, s.clients + len(self.script_hosts) + 1)]}
+        hosts = {"nodes": self.target.hosts(),
+                 "clients": [{"id": f"c{c}", "ip": layout.client_address(c)} for c in range(1, s.clients + len(self.script_hosts) + 1)]}
+        return self.app.topology(hosts) if self.app else hosts
 
     def _judge(self) -> int:
         self.terminal.live("check", "reading the history")
@@ -125,6 +133,10 @@ class Trial:
         for event in self.nemesis.events() if self.nemesis else []:
             self.live.fault(event, now)
             self._exit(event)
+            if self.app:
+                self.app.event(event)
+        if self.app:
+            self.app.tick()
         for host, tail in self._client_tails.items():
             for row in tail.read():
                 self.live.client(host, row)

@@ -6,7 +6,9 @@ import textwrap
 from pathlib import Path
 
 from ordeal import paths
-from ordeal.errors import HARNESS, UNKNOWN, USAGE, VERDICT_CODES, OrdealError
+from ordeal.app import declaration, judge as app_judge
+from ordeal.app.evidence import Evidence
+from ordeal.errors import HARNESS, UNKNOWN, USAGE, VERDICT_CODES, OrdealError, usage
 from ordeal.terminal import Terminal, seconds
 
 COLOURS = {"pass": "green", "fail": "red", "unknown": "yellow"}
@@ -18,7 +20,12 @@ TALLY = (("lost-write", "lost"), ("duplicate", "duplicated"), ("nonmonotonic-sen
 def judge(folder: Path, promise: str | None = None) -> int:
     """ordeal-check RUNDIR: writes verdict.json and aggregates.json; returns the exit code that the verdict means."""
     command = [str(paths.binary("ordeal-check")), str(folder)]
-    if promise:
+    has_app = (folder / "app" / "workload.json").is_file()
+    app_promise = promise if has_app and promise in declaration.PROMISES else None
+    if promise in declaration.PROMISES[1:] and not has_app:
+        raise usage(f"--promise {promise} is about a program of yours, and this trial had none", "./ordeal run --app COMMAND")
+    evidence = Evidence.read(folder) if has_app else None
+    if promise and not app_promise:
         command += ["--promise", promise]
     verdict = folder / "verdict.json"
     before = verdict.read_bytes() if verdict.is_file() else None
@@ -32,7 +39,7 @@ def judge(folder: Path, promise: str | None = None) -> int:
     said = VERDICT_CODES.get(json.loads(verdict.read_text()).get("verdict"))
     if said != done.returncode:
         raise OrdealError(f"the checker exited {done.returncode} but wrote a verdict that means {said}", detail=done.stderr)
-    return said
+    return app_judge.judge(folder, evidence, app_promise) if evidence else said
 
 
 def _no_verdict(folder: Path, done) -> OrdealError:
@@ -71,6 +78,8 @@ def load(folder: Path) -> dict:
 def checked_line(verdict: dict) -> str:
     checker, counts = verdict.get("checker") or {}, verdict.get("counts") or {}
     took = (checker.get("load_s") or 0) + (checker.get("check_s") or 0)
+    if app := counts.get("app"):
+        return f"{app['inputs']:,} inputs of the program, {counts.get('operations', 0):,} operations beside it"
     return f"{counts.get('operations', 0):,} operations in {seconds(took)}"
 
 
@@ -99,14 +108,16 @@ def _details(kind: str, verdict: dict) -> list[str]:
     broken = [v for v in verdict.get("violations", []) if v.get("status") == "violated"]
     for violation in broken[:1]:
         lines += [f"first: {violation['story'][0]}"] if violation.get("story") else []
-        lines += violation.get("story", [])[1:3]
-        if violation.get("faults"):
+        lines += violation.get("story", [])[1:None if "inputs" in violation else 3]
+        if violation.get("faults") and "inputs" not in violation:  # the story of a program's has them
             lines.append(f"active then: {', '.join(violation['faults'])}")
     if len(broken) > 1:
         lines.append("also: " + "; ".join(v.get("title", v.get("property", "?")) for v in broken[1:4]))
     allowed = [p for p in verdict.get("properties", []) if p.get("status") == "allowed" and p.get("count")]
     if allowed:
         lines.append("seen, and allowed: " + ", ".join(f"{p['count']} {p['name']}" for p in allowed))
+    if app := (verdict.get("counts") or {}).get("app"):
+        return [*lines, f"{app['inputs']:,} inputs · {app['outputs']:,} outputs · lost {app['lost']:,} · doubled {app['doubled']:,} · reordered {app['reordered']:,}"]
     more = _more(verdict.get("counts") or {})
     return lines + ([_tally(verdict), more] if more else [f"{_tally(verdict)} · {_drained(verdict)}"])
 

@@ -41,9 +41,10 @@ ALLOWED = {
     "workloads/host": MOVER_BASE | {"workloads/audit", "workloads/client", "workloads/config", "workloads/history", "workloads/recording"},
     **{f"workloads/{file.parent.name}": {"broker/base", "workloads/client", *COMMON, "workloads/history"} for file in ROOT.glob("workloads/*/trial.toml")},
     "workloads/log": {"broker/base", "broker/env", "broker/wire", "workloads/client", *COMMON, "workloads/history"},
+    "workloads/app": MOVER_BASE | {"workloads/adapter", "workloads/client", *COMMON},
     "workloads/script": {"broker/base", "broker/env", "broker/wire", "workloads/client", *COMMON, "workloads/history"},
     "workloads/program": {"broker/base", "broker/env", "broker/mutation", "broker/real", "workloads/adapter", "workloads/client", *COMMON, "workloads/history",
-                          "workloads/log", "workloads/script", "workloads/watch"},  # which client a workload gets is decided here, and nowhere below
+                          "workloads/app", "workloads/log", "workloads/script", "workloads/watch"},  # which client a workload gets is decided here, and nowhere below
     "workloads/watch": {"broker/base", "broker/env", "broker/wire", "broker/channel"},
     "workloads/load": {"broker/base", "broker/env", "broker/wire", "workloads/client", "workloads/history"},
     "checker": {"broker/base", "workloads/history"},

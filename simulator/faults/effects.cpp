@@ -197,6 +197,8 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
       return begins ? ask_settings(step) : restore_settings(step);
     case clients_pause:
       return pause_clients(begins);
+    case proc_start:
+      return fail(Errc::unsupported, "no user's program runs in a simulated world");
   }
   std::unreachable();
 }

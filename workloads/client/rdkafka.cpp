@@ -94,8 +94,9 @@ RdProducer::~RdProducer() {
 }
 
 std::optional<Refused> RdProducer::produce(const TopicPartition& to, std::optional<ByteView> key, ByteView value,
-                                           std::uint64_t tag) {
-  rd_kafka_vu_t fields[6];
+                                           std::uint64_t tag, const Properties& headers) {
+  static_assert(kByKey == RD_KAFKA_PARTITION_UA);
+  rd_kafka_vu_t fields[7];
   fields[0].vtype = RD_KAFKA_VTYPE_TOPIC;
   fields[0].u.cstr = to.topic.c_str();
   fields[1].vtype = RD_KAFKA_VTYPE_PARTITION;
@@ -110,8 +111,13 @@ std::optional<Refused> RdProducer::produce(const TopicPartition& to, std::option
   fields[4].u.mem.size = value.size();
   fields[5].vtype = RD_KAFKA_VTYPE_OPAQUE;
   fields[5].u.ptr = reinterpret_cast<void*>(static_cast<std::uintptr_t>(tag));
-  rd_kafka_error_t* error = rd_kafka_produceva(impl_->handle, fields, std::size(fields));
+  fields[6].vtype = RD_KAFKA_VTYPE_HEADERS;
+  fields[6].u.headers = headers.empty() ? nullptr : rd_kafka_headers_new(headers.size());
+  for (const auto& [name, bytes] : headers)
+    rd_kafka_header_add(fields[6].u.headers, name.data(), std::ssize(name), bytes.data(), std::ssize(bytes));
+  rd_kafka_error_t* error = rd_kafka_produceva(impl_->handle, fields, std::size(fields) - (headers.empty() ? 1 : 0));
   if (error == nullptr) return std::nullopt;
+  if (!headers.empty()) rd_kafka_headers_destroy(fields[6].u.headers);
   Refused refused{rd_kafka_error_name(error), rd_kafka_error_string(error)};
   rd_kafka_error_destroy(error);
   return refused;

@@ -22,7 +22,12 @@ class RdProducer final : public TransactionalClient {
   ~RdProducer() override;  // what is queued is reported as _PURGE_QUEUE or _PURGE_INFLIGHT
 
   std::optional<Refused> produce(const TopicPartition& to, std::optional<ByteView> key, ByteView value,
-                                 std::uint64_t tag) override;
+                                 std::uint64_t tag) override {
+    return produce(to, key, value, tag, {});
+  }
+  static constexpr PartitionId kByKey = -1;  // as a partition: the partitioner decides
+  std::optional<Refused> produce(const TopicPartition& to, std::optional<ByteView> key, ByteView value,
+                                 std::uint64_t tag, const Properties& headers);
   int poll(int timeout_ms) override;
   std::size_t queued() const override;
   std::optional<Error> fatal_error() const override;

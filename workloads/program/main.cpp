@@ -22,6 +22,7 @@ void print_usage() {
   fmt::print(stderr,
              "usage: ordeal-workload WORKLOAD|full|settings|audit --config FILE --out DIR [--host NAME]\n"
              "       ordeal-workload watch --config FILE --out FILE\n"
+             "       ordeal-workload feed|follow|transcript --config FILE --out FILE\n"
              "       ordeal-workload probe HOST:PORT,...\n"
              "       ordeal-workload script --config FILE --out DIR --host NAME --orders FILE --state FILE\n"
              "       ordeal-workload scenario JSON\n"
@@ -31,6 +32,8 @@ void print_usage() {
              "  full   several of these beside one another, each with topics of its own\n"
              "  settings  print the effective settings of brokers and topics\n"
              "  watch  write who leads what into a trace file, for brokers that write none, until SIGTERM\n"
+             "  feed   write the inputs of a user's program, which stand in the file, until SIGTERM\n"
+             "  follow, transcript  write down every batch of every topic: until SIGTERM; up to the proven ends\n"
              "  probe  exit 0 if librdkafka can talk to these brokers; else 2, and why not\n"
              "  audit  read every partition to its proven end with the native client\n"
              "example: ordeal-workload log --config workload.json --out runs/latest/history --host c1\n",
@@ -48,7 +51,7 @@ std::optional<Arguments> parse_arguments(int argc, char** argv) {
   }, 1);
   if (!words) return fmt::print(stderr, "ordeal-workload: {}\n", words.error().text), std::nullopt;
   if (!words->empty()) arguments.command = words->front();
-  static const std::set<std::string> others{"audit", "script", "settings", "watch"};
+  static const std::set<std::string> others{"audit", "feed", "follow", "script", "settings", "transcript", "watch"};
   const bool known = workload::is_workload(arguments.command) || others.contains(arguments.command);
   if (!known || arguments.config.empty() || arguments.out.empty()) return std::nullopt;
   return arguments;
@@ -83,6 +86,8 @@ int main(int argc, char** argv) {
   }
   const int signals = block_signals();
   if (arguments->command == "script") return run_script_client(*arguments, *config, signals);
+  if (arguments->command == "feed") return run_feed(*arguments, *config, signals);
+  if (arguments->command == "follow" || arguments->command == "transcript") return run_transcript(*arguments, *config, signals);
   if (arguments->command == "settings") return run_settings(*config);
   return arguments->command == "audit" ? run_audit(*arguments, *config) : run_clients(*arguments, *config, signals);
 }

@@ -10,6 +10,7 @@ from ordeal.trial import Trial
 def parser() -> Parser:
     p = Parser("run", "A trial on real processes: start brokers, drive them with Kafka clients, break things, heal, drain, check, report.",
                "  ./ordeal run --seed 7\n  ./ordeal run --plan acks1-loss --promise durable\n  ./ordeal run --workload eos --order at-least-once\n"
+               "  ./ordeal run --app 'java -jar pipeline.jar' --promise exactly-once\n"
                "  ./ordeal run --scenario repl.ignore_fetch_leader_epoch --target kafka\n"
                "  ./ordeal run --time 2m --nodes 5 --rate 20000 --set log.segment.bytes=1048576")
     options.add_trial_options(p)

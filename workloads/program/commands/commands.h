@@ -31,6 +31,8 @@ int run_scenario(const std::string& scenario);
 int run_probe(const std::string& bootstrap);
 int run_settings(const workload::LogConfig& config);
 int run_audit(const Arguments& arguments, workload::LogConfig config);
+int run_feed(const Arguments& arguments, const workload::LogConfig& config, int signals);
+int run_transcript(const Arguments& arguments, const workload::LogConfig& config, int signals);
 int run_watch(const Arguments& arguments, int signals);
 
 }  // namespace ordeal::program

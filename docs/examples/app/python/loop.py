@@ -1,0 +1,63 @@
+"""A consume-transform-produce loop: at least once, or with `--commit-first` at most once. Needs confluent-kafka."""
+
+import json
+import os
+import sys
+
+from confluent_kafka import Consumer, KafkaError, KafkaException, Message, Producer
+
+common = {"bootstrap.servers": os.environ["ORDEAL_BOOTSTRAP_SERVERS"]}
+producer = Producer(common | {"enable.idempotence": True})
+consumer = Consumer(
+    common
+    | {
+        "group.id": os.environ["ORDEAL_GROUP_ID"],
+        "enable.auto.commit": False,
+        "auto.offset.reset": "earliest",
+        "session.timeout.ms": 6000,
+        "heartbeat.interval.ms": 1000,
+    }
+)
+batch: list[Message] = []
+
+
+def delivered(error: KafkaError | None, _: Message) -> None:
+    if error:
+        raise KafkaException(error)
+
+
+def write() -> None:
+    for message in batch:
+        order = json.loads(message.value() or "{}")
+        bill = {"order": order["id"], "total": order["amount"] * 2}
+        producer.produce(os.environ["ORDEAL_OUTPUT_TOPIC"], json.dumps(bill), message.key(), on_delivery=delivered)
+    producer.flush()
+
+
+def commit() -> bool:
+    try:
+        consumer.commit(asynchronous=False)
+    except KafkaException as error:
+        print("not committed:", error, flush=True)
+        return False
+    return True
+
+
+def finish() -> None:
+    if batch and "--commit-first" in sys.argv:
+        if not commit():
+            sys.exit("these records may be somebody else's by now")
+        write()
+    elif batch:
+        write()
+        commit()  # if it fails, they are read again
+    batch.clear()
+
+
+consumer.subscribe([os.environ["ORDEAL_INPUT_TOPIC"]], on_revoke=lambda *_: finish())
+while True:
+    message = consumer.poll(0.05 if batch else 1)
+    if message and not message.error():
+        batch.append(message)
+    if not message or len(batch) >= 50:
+        finish()

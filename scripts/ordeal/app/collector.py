@@ -1,0 +1,93 @@
+"""Makes evidence of logs and of the sink's rows, by what was declared or proposed."""
+
+from collections import defaultdict
+from collections.abc import Callable
+from pathlib import Path
+
+from ordeal.app import inputs, matching
+from ordeal.app.declaration import SINK, App
+from ordeal.app.evidence import Committed, Evidence, Input, Output, Place
+from ordeal.app.logs import THERE, Batch, Logs, Record
+
+
+class Collector:
+    """Asked again and again while logs grow, so it remembers what the user's code has said."""
+
+    def __init__(self, app: App, instances: dict[str, int], read_sink: Callable[[str], list[bytes]]):
+        self.app, self.instances, self.read_sink = app, instances, read_sink
+        self._matchers: dict[str, matching.Matcher] = {}
+        self._matched: dict[tuple[object, ...], list[int] | None] = {}
+        self._expectations: dict[str, Callable[[inputs.Fields, str], inputs.Bounds]] = {}
+        self._expected: dict[tuple[str, int], inputs.Bounds] = {}
+
+    def groups(self, logs: Logs) -> list[str]:
+        """Those that have committed offsets of the inputs."""
+        topics = {source.topic for source in self.app.inputs}
+        return sorted({commit.group for commit in logs.commits if commit.of[0] in topics and commit.batch.fate in THERE})
+
+    def records(self, logs: Logs) -> list[list[Record]]:
+        """By destination."""
+        sink = Batch(SINK)
+        return [
+            [Record(sink, n, None, row) for n, row in enumerate(self.read_sink(to.command), 1)] if to.command else logs.records[to.topic]
+            for to in self.app.outputs
+        ]
+
+    def collect(self, logs: Logs, records: list[list[Record]]) -> Evidence:
+        topics = {source.topic for source in self.app.inputs}
+        counted = [commit for commit in logs.commits if commit.batch.fate in THERE]
+        return Evidence(
+            destinations=[to.topic for to in self.app.outputs],
+            inputs=self._inputs(logs),
+            outputs=[self._output(to, record) for to, some in enumerate(records) for record in some],
+            commits=[
+                Committed(Place(*c.of, c.offset), c.batch.time_ms, c.batch.producer, self.instances.get(c.owner, 0))
+                for c in counted
+                if c.group == self.app.group and c.of[0] in topics
+            ],
+            stages=any(commit.of[0] not in topics for commit in counted),
+            offsets_in_transactions=any(commit.batch.fate == "committed" for commit in counted),
+            transactional_ids={str(producer): name for producer, name in logs.transactional_ids.items()},
+            session_timeout_ms=max((one.session_timeout_ms for one in logs.generations[self.app.group]), default=0),
+        )
+
+    def _inputs(self, logs: Logs) -> list[Input]:
+        parts: dict[int, list[Record]] = defaultdict(list)
+        for source in self.app.inputs:
+            for record in logs.records[source.topic]:
+                for number in inputs.ids_in(record.headers.get(inputs.HEADER)):
+                    parts[number].append(record)
+        return [self._input(number, parts[number]) for number in sorted(parts)]
+
+    def _input(self, number: int, records: list[Record]) -> Input:
+        fates, first = {record.batch.fate for record in records}, records[0]
+        whole = len(records) == len({record.topic for record in records}) == (len(self.app.inputs) if self.app.joined else 1)
+        state = "aborted" if fates == {"aborted"} else "there" if whole and fates == {"plain"} else "unclear"
+        key = None if first.key is None else first.key.decode(errors="backslashreplace")
+        expected = [self._expect(to.expect, number, first.topic) for to in self.app.outputs]
+        return Input(number, key, first.batch.time_ms, state, [_place(record) for record in records], expected)
+
+    def _expect(self, text: str, number: int, topic: str) -> inputs.Bounds:
+        if not text:
+            return 0, None
+        if text not in self._expectations:
+            self._expectations[text] = inputs.expectation(text)
+        if (text, number) not in self._expected:
+            self._expected[text, number] = self._expectations[text](inputs.Fields.of(number, self.app.keys), topic)
+        return self._expected[text, number]
+
+    def match(self, how: str, record: Record) -> list[int] | None:
+        if how not in self._matchers:
+            self._matchers[how] = matching.matcher(how, Path(self.app.folder))
+        known = (how, record.topic, record.key, record.value, *record.headers.items())
+        if known not in self._matched:
+            self._matched[known] = self._matchers[how](record)
+        return self._matched[known]
+
+    def _output(self, to: int, record: Record) -> Output:
+        batch, ids = record.batch, self.match(self.app.outputs[to].match, record)
+        return Output(to, _place(record), batch.time_ms if batch.append_time else 0, batch.producer, batch.epoch, batch.fate, ids)
+
+
+def _place(record: Record) -> Place:
+    return Place(record.topic, record.batch.partition, record.offset)

@@ -1,0 +1,138 @@
+"""Joins inputs, outputs and committed offsets. What is kept of it holds no code of the user's, so any run can be judged again."""
+
+import bisect
+import itertools
+import json
+from collections import defaultdict
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from ordeal.app.inputs import Bounds
+from ordeal.app.logs import THERE, Partition
+from ordeal.errors import OrdealError
+
+SCHEMA = 1
+FILE = "app/evidence.json"
+
+
+class Place(NamedTuple):
+    topic: str
+    partition: int
+    offset: int
+
+    def __str__(self) -> str:
+        return f"offset {self.offset:,} of {self.topic}/{self.partition}"
+
+
+class Input(NamedTuple):
+    id: int
+    key: str | None
+    time_ms: int
+    state: str  # there; aborted; unclear: its transaction is open, a part of a join is missing, or the log has it twice
+    places: Sequence[Place]  # several for a join
+    expected: Sequence[Bounds]  # by destination
+
+
+class Output(NamedTuple):
+    destination: int
+    place: Place
+    time_ms: int  # when its leader appended it; 0: not known
+    producer: int
+    epoch: int
+    fate: str
+    ids: Sequence[int] | None  # None: it cannot be matched
+
+
+class Committed(NamedTuple):
+    place: Place
+    time_ms: int
+    producer: int  # -1: outside of a transaction
+    instance: int  # that owned the partition; 0: not known
+
+
+@dataclass
+class Evidence:
+    destinations: list[str]
+    inputs: list[Input]
+    outputs: list[Output]
+    commits: list[Committed]  # those that count, in the order of the log
+    stages: bool = False  # offsets of other topics are committed too: the program has more than one step
+    offsets_in_transactions: bool = False  # of any topic
+    transactional_ids: dict[str, str] = field(default_factory=dict)  # by producer id
+    session_timeout_ms: int = 0
+    # The trial adds the rest.
+    promise: str = ""
+    ordered: bool = True
+    settle_s: int = 0
+    wall_to_monotonic_ns: int = 0
+    recovery: str = "recovered"  # or stuck, or undecided
+    recovery_s: float = 0  # from the heal to its last progress
+    waited_s: float = 0  # without progress after that
+    proposed: list[str] = field(default_factory=list)
+    doubts: list[str] = field(default_factory=list)  # no pass
+    cluster_doubts: list[str] = field(default_factory=list)  # neither a pass nor an accusation
+
+    @cached_property
+    def made(self) -> dict[tuple[int, int], list[Output]]:
+        """The outputs that are there, by destination and input."""
+        found = defaultdict(list)
+        for output in self.outputs:
+            for number in (output.ids or ()) if output.fate in THERE else ():
+                found[output.destination, number].append(output)
+        return dict(found)
+
+    @cached_property
+    def commits_of(self) -> dict[Partition, list[Committed]]:
+        found = defaultdict(list)
+        for commit in self.commits:
+            found[commit.place[:2]].append(commit)
+        return dict(found)
+
+    @cached_property
+    def _highest(self) -> dict[Partition, list[int]]:
+        return {of: list(itertools.accumulate((c.place.offset for c in commits), max)) for of, commits in self.commits_of.items()}
+
+    @cached_property
+    def there(self) -> list[Input]:
+        return [one for one in self.inputs if one.state == "there"]
+
+    def first_beyond(self, place: Place) -> Committed | None:
+        """The first commit that passed it."""
+        highest = self._highest.get(place[:2], [])
+        at = bisect.bisect_right(highest, place.offset)
+        return self.commits_of[place[:2]][at] if at < len(highest) else None
+
+    def passed(self, one: Input) -> bool:
+        """Whether the group's last word is that it is done with it."""
+        return all(place[:2] in self.commits_of and self.commits_of[place[:2]][-1].place.offset > place.offset for place in one.places)
+
+    def before_first_commit(self, one: Input) -> bool:
+        """A group without a position may begin at the log's end: nothing before its first commit is owed."""
+        return any(place[:2] in self.commits_of and self.commits_of[place[:2]][0].place.offset > place.offset for place in one.places)
+
+    def count(self, one: Input, destination: int) -> int:
+        return len(self.made.get((destination, one.id), ()))
+
+    def lacking(self, one: Input) -> list[int]:
+        """The destinations that have too few outputs of it."""
+        return [to for to, (least, _) in enumerate(one.expected) if self.count(one, to) < least]
+
+    def write(self, run: Path) -> None:
+        kept = {name: getattr(self, name) for name in self.__dataclass_fields__}
+        (run / FILE).write_text(json.dumps({"schema": SCHEMA} | kept, separators=(",", ":")) + "\n")
+
+    @classmethod
+    def read(cls, run: Path) -> "Evidence":
+        try:
+            kept: dict[str, Any] = json.loads((run / FILE).read_bytes())
+            if (schema := kept.pop("schema")) != SCHEMA:
+                raise ValueError(f"schema {schema} is not known to this version")
+            kept["inputs"] = [Input._make([*row[:4], [Place(*place) for place in row[4]], row[5]]) for row in kept["inputs"]]
+            kept["outputs"] = [Output(row[0], Place(*row[1]), *row[2:]) for row in kept["outputs"]]
+            kept["commits"] = [Committed(Place(*row[0]), *row[1:]) for row in kept["commits"]]
+            return cls(**kept)
+        except (OSError, ValueError, LookupError, TypeError, AttributeError) as error:
+            raise OrdealError(f"{run / FILE} cannot be read, so the program cannot be judged: {error!r}") from error

@@ -1,0 +1,91 @@
+"""Says what was being done to the program and its cluster at a moment, and draws its instances' lanes."""
+
+import itertools
+import re
+from collections import Counter
+from dataclasses import dataclass
+from typing import Any
+
+from ordeal.app.instances import FIRST_SERVICE, instance_on
+from ordeal.terminal import count
+
+Row = dict[str, Any]
+VERBS = {"proc.kill": "killed", "proc.pause": "paused", "proc.restart": "stopped with SIGTERM", "proc.start": "added"}
+NOUNS = {"proc.kill": "kill", "proc.pause": "pause", "proc.restart": "restart", "proc.start": "added instance"}
+
+
+def in_its_terms(text: str) -> str:
+    def name(found: re.Match[str]) -> str:
+        return f"instance {instance_on(found[0])}" if instance_on(found[0]) else f"service {int(found[0][1:]) - FIRST_SERVICE}"
+
+    return re.sub(r"\bc[12]\d\d\b", name, text)
+
+
+@dataclass(frozen=True)
+class Happening:
+    from_ns: int
+    to_ns: int
+    words: str
+    kind: str  # of the fault; empty for a program's own end
+    instances: tuple[int, ...]
+    fault: str = ""
+
+
+class Happenings:
+    def __init__(self, aggregates: Row, events: list[Row]):
+        self.t0, self.t1 = aggregates.get("t0_ns") or 0, aggregates.get("t1_ns") or 0
+        self.lives = [event for event in events if event.get("event") in ("app.start", "app.exit")]
+        self.faults = [self._of_fault(fault) for fault in aggregates.get("faults", []) if fault.get("verified")]
+        self.ends = [_of_end(event) for event in self.lives if event["event"] == "app.exit" and not event.get("expected")]
+
+    def _of_fault(self, fault: Row) -> Happening:
+        hosts, kind = re.findall(r"\b[nc]\d+\b", str(fault.get("targets"))), fault["kind"]
+        who = " and ".join(f"broker {host}" if host.startswith("n") else in_its_terms(host) for host in sorted(hosts))
+        if kind in VERBS:
+            words = f"{who} {VERBS[kind]}"
+        elif kind == "net.partition":
+            words = f"{who} cut off" if len(hosts) == 1 else f"the link between {who} cut"
+        else:
+            words = f"{kind} on {who or 'any host'}"
+        return Happening(
+            fault["begin_ns"], fault.get("heal_ns") or self.t1, words, kind, tuple(filter(None, map(instance_on, hosts))), fault["id"]
+        )
+
+    def moment(self, t_ns: int) -> str:
+        since = max(0, t_ns - self.t0) / 1e9
+        return f"{int(since) // 60:02d}:{since % 60:06.3f}"
+
+    def during(self, from_ns: int, to_ns: int) -> list[Happening]:
+        """Of many those that touched the program; by time."""
+        found = [one for one in (*self.faults, *self.ends) if one.from_ns <= to_ns and one.to_ns >= from_ns]
+        return sorted(sorted(found, key=lambda one: (not one.instances, one.from_ns))[:4], key=lambda one: one.from_ns)
+
+    def words(self) -> str:
+        """All faults, counted."""
+        nouns = Counter(NOUNS.get(fault.kind, "cut") for fault in self.faults if fault.instances)
+        parts = [count(many, noun) for noun, many in nouns.most_common()]
+        own = [f"{', '.join(parts[:-1])}{' and ' * (len(parts) > 1)}{parts[-1]} of the program"] if parts else []
+        others = len(self.faults) - nouns.total()
+        return ", and ".join(own + [f"{count(others, 'fault')} of the cluster"] * bool(others)) or "no fault"
+
+    def lanes(self) -> list[Row]:
+        """As the brokers' lanes in aggregates.json."""
+        return [{"instance": n, "spans": self._spans(n)} for n in sorted({instance_on(event["id"]) for event in self.lives})]
+
+    def _spans(self, instance: int) -> list[Row]:
+        lives = [event for event in self.lives if instance_on(event["id"]) == instance]
+        faults = [fault for fault in self.faults if instance in fault.instances]
+        times = {self.t0, self.t1, *(event["t"] for event in lives), *(t for fault in faults for t in (fault.from_ns, fault.to_ns))}
+        spans = []
+        for begin, end in itertools.pairwise(sorted(t for t in times if self.t0 <= t <= self.t1)):
+            runs = [event["event"] for event in lives if event["t"] <= begin][-1:] == ["app.start"]
+            kinds = {fault.kind for fault in faults if fault.from_ns <= begin < fault.to_ns}
+            cut = any(kind.startswith("net.") for kind in kinds)
+            state = "down" if not runs else "paused" if "proc.pause" in kinds else "cut" if cut else "up"
+            spans.append({"from_ns": begin, "to_ns": end, "state": state, "controller": False})
+        return spans
+
+
+def _of_end(event: Row) -> Happening:
+    how, instance = f"signal {event['signal']}" if event.get("signal") else f"code {event.get('code')}", instance_on(event["id"])
+    return Happening(event["t"], event["t"], f"instance {instance} ended by itself with {how}", "", (instance,))

@@ -1,0 +1,97 @@
+"""Gives each instance of the program its host, folder, environment and command line."""
+
+import os
+import shlex
+import subprocess
+from pathlib import Path
+from typing import Any
+
+from ordeal import layout
+from ordeal.app.declaration import GROUP, SINK, App
+from ordeal.app.inputs import fill
+from ordeal.errors import USAGE, OrdealError
+
+FIRST_INSTANCE, FIRST_SERVICE = 100, 200  # instance 1 is on host c101, the first service stands behind c201
+SINK_S = 60
+VARIABLES = {"bootstrap": "ORDEAL_BOOTSTRAP_SERVERS"}  # the others are ORDEAL_ and their name
+
+
+def host_of(instance: int) -> str:
+    return f"c{FIRST_INSTANCE + instance}"
+
+
+def instance_on(host: str) -> int:
+    """0 for any other host."""
+    number = int(host[1:]) if host.startswith("c") and host[1:].isdecimal() else 0
+    return number - FIRST_INSTANCE if FIRST_INSTANCE < number <= FIRST_SERVICE else 0
+
+
+class Instances:
+    def __init__(self, app: App, folder: Path, bootstrap: str):
+        self.app, self.folder, self.bootstrap = app, folder.resolve(), bootstrap
+        self.group = app.group or GROUP
+        self.numbers = range(1, app.instances + app.spare + 1)
+        self.by_address = {layout.client_address(30 + n): n for n in self.numbers}
+
+    def hosts(self) -> list[dict[str, str]]:
+        services = enumerate(self.app.services.values(), 1)
+        return [
+            *({"id": host_of(n), "ip": address} for address, n in self.by_address.items()),
+            *({"id": f"c{FIRST_SERVICE + n}", "ip": layout.client_address(80 + n), "stands_for": address} for n, address in services),
+        ]
+
+    def log(self, instance: int) -> Path:
+        return self.folder / f"instance-{instance}" / "output.log"
+
+    def values(self, instance: int) -> dict[str, str]:
+        own = self.log(instance).parent
+        inputs, outputs = [source.topic for source in self.app.inputs], [to.topic for to in self.app.outputs if to.topic != SINK]
+        return {
+            "bootstrap": self.bootstrap,
+            "input_topic": inputs[0],
+            "input_topics": ",".join(inputs),
+            "output_topic": next(iter(outputs), ""),
+            "output_topics": ",".join(outputs),
+            "group_id": self.group,
+            "transactional_id": f"{self.group}-{instance}",
+            "instance": str(instance),
+            "state_dir": str(own / "state"),
+            "shared_dir": str(self.folder / "shared"),
+            **({"config": str(own / Path(self.app.config).name)} if self.app.config else {}),
+            **{f"service_{name}": address for name, address in self.app.services.items()},
+        }
+
+    def prepare(self) -> None:
+        for instance in self.numbers:
+            values = self.values(instance)
+            for name in ("state_dir", "shared_dir"):
+                Path(values[name]).mkdir(parents=True, exist_ok=True)
+            if self.app.config:
+                template = Path(self.app.folder, self.app.config).read_bytes().decode(errors="surrogateescape")
+                Path(values["config"]).write_bytes(fill(template, values).encode(errors="surrogateescape"))
+
+    def _shell(self, command: str, instance: int) -> tuple[list[str], dict[str, str]]:
+        values = self.values(instance)
+        given = {VARIABLES.get(name, f"ORDEAL_{name.upper()}"): value for name, value in values.items()}
+        line = fill(command, {name: shlex.quote(value) for name, value in values.items()})
+        return ["/bin/sh", "-c", line], given | {name: fill(value, values) for name, value in self.app.env.items()}
+
+    def spawn(self, instance: int) -> dict[str, Any]:
+        """The words of the nemesis's `spawn`."""
+        argv, env = self._shell(self.app.command, instance)
+        kind = "app" if instance <= self.app.instances else "spare"
+        return {"id": host_of(instance), "kind": kind, "argv": argv, "env": env, "cwd": self.app.folder, "stdout": str(self.log(instance))}
+
+    def read_sink(self, command: str) -> list[bytes]:
+        argv, env = self._shell(command, 1)
+        try:
+            done = subprocess.run(argv, cwd=self.app.folder, env=os.environ | env, input=b"", capture_output=True, timeout=SINK_S)
+        except subprocess.TimeoutExpired as error:
+            raise SinkFailed(f"the sink's command did not end within {SINK_S} s", command, USAGE) from error
+        if done.returncode != 0:
+            raise SinkFailed(f"the sink's command ended with code {done.returncode}", command, USAGE, done.stderr.decode(errors="replace"))
+        return [row for row in done.stdout.splitlines() if row.strip()]
+
+
+class SinkFailed(OrdealError):
+    """Of no account while the program works: its table may not be there yet, or be locked."""

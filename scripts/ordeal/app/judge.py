@@ -1,0 +1,232 @@
+"""Judges a program by its evidence, and puts that before the cluster's verdict in verdict.json and aggregates.json."""
+
+import bisect
+import json
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from ordeal.app import checks, properties
+from ordeal.app.checks import Finding
+from ordeal.app.declaration import PROMISES, SINK
+from ordeal.app.evidence import Evidence
+from ordeal.app.happenings import Happenings, Row, in_its_terms
+from ordeal.app.logs import THERE
+from ordeal.app.properties import AHEAD, DOUBLED, DOUBLED_IN_SINK, LOST, OF_ABORTED, REORDERED, STUCK, WITHOUT_COMMIT, Property
+from ordeal.app.stories import Stories
+from ordeal.errors import VERDICT_CODES
+from ordeal.tail import Tail
+from ordeal.terminal import count
+
+STORIES = 3  # of a property
+APART_MS = 1500  # findings nearer to one another are one episode
+AROUND_NS = (500 * 10**6, 2 * 10**9)  # before and after a finding, for what was done then
+AT_WORK_MS = 6000  # a fault meets a program at work if that has written or committed within this time
+OF_THE_CLUSTER = ("lost-write", "vanished-read", "inconsistent-offsets")  # where these are seen, allowed or not, no program is accused
+HABITS = (WITHOUT_COMMIT, OF_ABORTED, AHEAD)  # they need no fault
+
+
+@dataclass
+class Outcome:
+    of: Property
+    applies: bool
+    findings: list[Finding]
+    doubts: list[str]
+
+    @property
+    def inputs(self) -> int:
+        return len({finding.input.id for finding in self.findings})
+
+    @property
+    def words(self) -> str:
+        return f"{count(self.inputs, 'input')} {self.of.broken}"
+
+
+class Judgement:
+    def __init__(self, evidence: Evidence, happenings: Happenings, wants_faults: bool):
+        self.evidence, self.happenings, self.stories = evidence, happenings, Stories(evidence, happenings)
+        self.outcomes = [self._outcome(one) for one in properties.ALL]
+        self.kept = [promise for promise in PROMISES if self._kept(promise)]
+        self.promise = evidence.promise or next(iter(self.kept), "")
+        self.promised = [outcome for outcome in self.outcomes if self._is_promised(outcome.of)]
+        self.broken = [] if evidence.cluster_doubts else [outcome for outcome in self.promised if outcome.findings]
+        self.at_work = self._faults_at_work()
+        unasked = [] if evidence.promise else [doubt for outcome in self.outcomes for doubt in outcome.doubts]
+        doubts = [*evidence.cluster_doubts, *evidence.doubts, *(d for outcome in self.promised for d in outcome.doubts), *unasked]
+        doubts += checks.doubts_of_matching(evidence)
+        if wants_faults and not self.at_work:
+            doubts.append("no fault met the program at work")
+        self.doubts = list(dict.fromkeys(doubts))
+        self.verdict = "fail" if self.broken else "unknown" if self.doubts or not self.promise else "pass"
+
+    def _outcome(self, of: Property) -> Outcome:
+        if not of.applies(self.evidence):
+            return Outcome(of, False, [], [])
+        return Outcome(of, True, sorted(of.check(self.evidence), key=lambda finding: finding.from_ms), of.doubts(self.evidence))
+
+    def _kept(self, promise: str) -> bool:
+        if promise == "effectively-once" and SINK not in self.evidence.destinations:
+            return False
+        asked = [outcome for outcome in self.outcomes if promise in outcome.of.promises and outcome.of not in (REORDERED, STUCK)]
+        return not any(outcome.findings or outcome.doubts for outcome in asked)
+
+    def _is_promised(self, of: Property) -> bool:
+        if of is REORDERED:
+            return bool(self.evidence.promise) and self.evidence.ordered
+        if self.promise:
+            return self.promise in of.promises
+        found = {outcome.of for outcome in self.outcomes if outcome.findings}  # no promise is left: wrong under any of them?
+        return of is STUCK or (of in (LOST, DOUBLED, DOUBLED_IN_SINK) and LOST in found and bool(found & {DOUBLED, DOUBLED_IN_SINK}))
+
+    def _faults_at_work(self) -> int:
+        times = sorted(self.stories.ns(one.time_ms) for some in (self.evidence.outputs, self.evidence.commits) for one in some)
+        begins = (fault.from_ns for fault in self.happenings.faults)
+        return sum(bisect.bisect(times, t) > bisect.bisect(times, t - AT_WORK_MS * 10**6) for t in begins)
+
+    def sentence(self) -> str:
+        under = f"over {len(self.evidence.there):,} inputs, under {self.happenings.words()}"
+        if self.broken:
+            what = f"is not {self.evidence.promise}" if self.evidence.promise else "keeps no promise"
+            return f"the program {what}: {'; '.join(outcome.words for outcome in self.broken)}"
+        if self.verdict == "unknown":
+            return f"the program cannot be judged: {'; '.join(self.doubts[:2])}"
+        if self.evidence.promise:
+            return f"the program kept {self.promise} {under}"
+        both = self.promise == "at-least-once" and "at-most-once" in self.kept
+        return f"the strongest promise that the program kept is {self.promise}{' (and at-most-once)' * both}, {under}"
+
+    def notes(self) -> list[str]:
+        evidence, notes = self.evidence, []
+        if not evidence.promise:
+            seen = [outcome for outcome in self.outcomes if outcome.findings and outcome not in self.promised and outcome.of.promises]
+            notes += [f"{'order is not kept' if o.of is REORDERED else 'not ' + ' or '.join(o.of.promises)}: {o.words}" for o in seen]
+        if self.happenings.ends:
+            notes.append(f"the program ended {count(len(self.happenings.ends), 'time')} by itself and was started again")
+        notes += self.stories.shared_ids
+        if 2 * self.at_work < len(self.happenings.faults):
+            session = f"; after a kill its group waits for a session of {evidence.session_timeout_ms / 1000:g} s"
+            notes.append(
+                f"only {self.at_work} of {len(self.happenings.faults)} faults met the program at work"
+                + session * (evidence.session_timeout_ms > 15_000)
+            )
+        return notes + [f"proposed, not declared: {words}" for words in evidence.proposed]
+
+    def row(self, outcome: Outcome) -> Row:
+        of, promised = outcome.of, outcome in self.promised
+        why = f"part of {self.promise}" if promised and self.promise else "part of no promise" if not of.promises else "not asked for"
+        status = "violated" if outcome in self.broken else "allowed" if outcome.findings and not promised else "held"
+        if not outcome.applies:
+            why, status = "nothing in this trial could show it", "allowed"
+        elif promised and status == "held" and (doubts := self.evidence.cluster_doubts + outcome.doubts):
+            why, status = doubts[0], "unknown"
+        return {
+            "name": of.name,
+            "title": of.title,
+            "says": of.says,
+            "area": properties.AREA,
+            "promised": "not-judged" if not outcome.applies else "promised" if promised else "allowed",
+            "status": status,
+            "count": outcome.inputs,
+            "violated": outcome.inputs if status == "violated" else 0,
+            "why": why,
+            "first_violation": None,
+        }
+
+    def episodes(self, outcome: Outcome) -> list[Row]:
+        groups: list[list[Finding]] = []
+        for finding in outcome.findings:
+            if not groups or (finding.from_ms - groups[-1][-1].from_ms > APART_MS and outcome.of not in (*HABITS, STUCK)):
+                groups.append([])
+            groups[-1].append(finding)
+        return [self._episode(replace(outcome, findings=group), outcome in self.broken) for group in groups[:STORIES]]
+
+    def _episode(self, part: Outcome, broken: bool) -> Row:
+        # Of a double the last one lies nearest to what interrupted the program.
+        first = part.findings[-1 if part.of in (DOUBLED, DOUBLED_IN_SINK) else 0]
+        from_ns, to_ns = self.stories.ns(first.from_ms), self.stories.ns(max(first.from_ms, first.to_ms))
+        what, *causes = part.of.tell(self.stories, first)
+        then = [] if part.of in HABITS else self.happenings.during(from_ns - AROUND_NS[0], from_ns + AROUND_NS[1])
+        done = "; ".join(f"{one.words} at {self.happenings.moment(one.from_ns)}" for one in then)
+        around = [] if part.of in HABITS else [f"Around then: {done}." if then else "No fault was active then."]
+        return {
+            "property": part.of.name,
+            "status": "violated" if broken else "allowed",
+            "title": f"{part.words}, from {self.happenings.moment(self.stories.ns(part.findings[0].from_ms))}",
+            "story": [what[:1].upper() + what[1:], *around, *causes],
+            "inputs": [finding.input.id for finding in part.findings[:100]],
+            "operations": [],
+            "records": [],
+            "faults": [one.fault for one in then if one.fault],
+            "trace": [],
+            "from_ns": from_ns,
+            "to_ns": to_ns,
+        }
+
+    def counts(self) -> Row:
+        evidence, found = self.evidence, {outcome.of: outcome.inputs for outcome in self.outcomes}
+        return {
+            "inputs": len(evidence.there),
+            "outputs": sum(output.fate in THERE for output in evidence.outputs),
+            "outputs_aborted": sum(output.fate == "aborted" for output in evidence.outputs),
+            "commits": len(evidence.commits),
+            "lost": found[LOST],
+            "doubled": found[DOUBLED] + found[DOUBLED_IN_SINK],
+            "reordered": found[REORDERED],
+            "ends": len(self.happenings.ends),
+            "faults_at_work": self.at_work,
+            "recovery_s": round(evidence.recovery_s, 1) if evidence.recovery == "recovered" else None,
+            "promise": evidence.promise or None,
+            "kept": [] if evidence.cluster_doubts else self.kept,
+        }
+
+
+def judge(run: Path, evidence: Evidence, promise: str | None = None) -> int:
+    """After the checker has written the cluster's verdict there."""
+    evidence.promise = promise or evidence.promise
+    verdict, aggregates, trial = (json.loads((run / f"{name}.json").read_bytes()) for name in ("verdict", "aggregates", "trial"))
+    if promise == "effectively-once" and SINK not in evidence.destinations:
+        evidence.doubts.append("effectively-once is about a sink, and this trial read none")
+    if verdict["verdict"] == "fail":
+        evidence.cluster_doubts.append(f"the cluster broke a promise of its own: {verdict['sentence']}")
+    elif seen := [row["name"] for row in verdict["properties"] if row["name"] in OF_THE_CLUSTER and row["count"]]:
+        evidence.cluster_doubts.append(f"the cluster itself lost records, as its settings allow ({', '.join(seen)})")
+    judgement = Judgement(evidence, Happenings(aggregates, Tail(run / "faults.jsonl").read()), bool(trial.get("min_faults")))
+    _merge(verdict, judgement)
+    _draw(aggregates, judgement)
+    (run / "aggregates.json").write_text(json.dumps(aggregates) + "\n")
+    (run / "verdict.json").write_text(json.dumps(verdict, indent=1) + "\n")
+    return VERDICT_CODES[verdict["verdict"]]
+
+
+def _merge(verdict: Row, judgement: Judgement) -> None:
+    rows = []
+    violations: list[Row] = []
+    for outcome in judgement.outcomes:
+        rows.append(judgement.row(outcome) | {"first_violation": len(violations) if outcome.findings else None})
+        violations += judgement.episodes(outcome)
+    for row in verdict["properties"]:
+        if row["first_violation"] is not None:
+            row["first_violation"] += len(violations)
+    verdict["properties"], verdict["violations"] = rows + verdict["properties"], violations + verdict["violations"]
+    verdict["counts"]["app"] = judgement.counts()
+    verdict["reasons"] = [*judgement.doubts, *judgement.notes(), *verdict["reasons"]]
+    if verdict["verdict"] == "pass" or judgement.verdict == "fail":
+        verdict["verdict"], verdict["sentence"] = judgement.verdict, judgement.sentence()
+
+
+def _draw(aggregates: Row, judgement: Judgement) -> None:
+    evidence, t0, bucket = judgement.evidence, aggregates["t0_ns"], aggregates["bucket_ns"]
+    series = {
+        "app_input": [one.time_ms for one in evidence.there],
+        "app_output": [output.time_ms for output in evidence.outputs if output.fate in THERE],
+        "app_aborted": [output.time_ms for output in evidence.outputs if output.fate == "aborted"],
+        "app_commit": [commit.time_ms for commit in evidence.commits],
+    }
+    for name, times in series.items():
+        counts = aggregates["series"][name] = [0] * len(aggregates["series"]["send_ok"])
+        for at in ((judgement.stories.ns(time_ms) - t0) // bucket for time_ms in times):
+            if 0 <= at < len(counts):
+                counts[at] += 1
+    aggregates["lanes"]["instances"] = judgement.happenings.lanes()
+    for fault in aggregates["faults"]:
+        if isinstance(fault.get("resolved"), str):
+            fault["resolved"] = in_its_terms(fault["resolved"])

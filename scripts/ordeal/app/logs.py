@@ -1,0 +1,144 @@
+"""Reads the lines of `ordeal-workload follow` and `transcript`: records with the fate of their transaction, and committed offsets."""
+
+import base64
+from collections import Counter, defaultdict
+from dataclasses import dataclass, field
+from typing import Any
+
+from ordeal.conform.primitives import Malformed, Reader
+
+OFFSETS, TRANSACTIONS = "__consumer_offsets", "__transaction_state"
+THERE = ("plain", "committed")  # the fates of what a reader of committed records gets; the others are aborted and open
+Partition = tuple[str, int]
+
+
+@dataclass(slots=True)
+class Batch:
+    """What the records of one batch have in common."""
+
+    topic: str
+    partition: int = 0
+    time_ms: int = 0
+    append_time: bool = False  # the time is the leader's, not the producer's
+    producer: int = -1
+    epoch: int = -1
+    fate: str = "plain"
+
+
+@dataclass(slots=True)
+class Record:
+    """What a user's match() gets."""
+
+    batch: Batch
+    offset: int
+    key: bytes | None
+    value: bytes | None
+    headers: dict[str, bytes | None] = field(default_factory=dict)
+
+    @property
+    def topic(self) -> str:
+        return self.batch.topic
+
+
+@dataclass(slots=True)
+class Commit:
+    batch: Batch
+    group: str
+    of: Partition
+    offset: int
+    owner: str  # the address of the member that the group had given the partition to; empty: not known
+
+
+@dataclass
+class Generation:
+    time_ms: int
+    owners: dict[Partition, str]
+    session_timeout_ms: int
+
+
+class Logs:
+    def __init__(self) -> None:
+        self.records: dict[str, list[Record]] = defaultdict(list)  # by topic; those of a partition in their order
+        self.sizes: Counter[str] = Counter()  # records of each topic, also of those that are only counted
+        self.commits: list[Commit] = []
+        self.generations: dict[str, list[Generation]] = defaultdict(list)
+        self.transactional_ids: dict[int, str] = {}
+        self.gaps: dict[Partition, str] = {}  # where the log is not all there, and why
+        self._open: dict[tuple[str, int, int], list[Batch]] = defaultdict(list)
+
+    def open_topics(self) -> set[str]:
+        """Those in which a transaction has not ended."""
+        return {topic for topic, _, _ in self._open}
+
+    def add(self, line: dict[str, Any]) -> None:
+        topic, partition = line["topic"], line["partition"]
+        if "moved_to" in line:
+            self.gaps[topic, partition] = f"it has no offset {line['moved_from']} any more"
+        if "unreadable" in line:
+            self.gaps[topic, partition] = line["unreadable"]
+        if "producer" not in line:
+            return
+        if "marker" in line:
+            for ended in self._open.pop((topic, partition, line["producer"]), []):
+                ended.fate = "committed" if line["marker"] == "commit" else "aborted"
+            return
+        batch = Batch(topic, partition, line["time_ms"], line["append_time"], line["producer"], line["epoch"])
+        if line["transactional"]:
+            batch.fate = "open"
+            self._open[topic, partition, batch.producer].append(batch)
+        self.sizes[topic] += line["count"]
+        for row in line["records"]:
+            record = Record(batch, row["offset"], _bytes(row["key"]), _bytes(row["value"]), {k: _bytes(v) for k, v in row["headers"]})
+            if topic not in (OFFSETS, TRANSACTIONS):
+                self.records[topic].append(record)
+            elif record.key and record.value:  # others delete
+                try:
+                    self._internal(batch, Reader(record.key), Reader(record.value))
+                except Malformed as error:
+                    self.gaps[topic, partition] = f"the record at offset {record.offset} cannot be read: {error}"
+
+    def _internal(self, batch: Batch, key: Reader, value: Reader) -> None:
+        kind, version = key.number("int16"), value.number("int16")
+        if batch.topic == TRANSACTIONS:
+            self.transactional_ids[value.number("int64")] = _text(key)
+        elif kind in (0, 1):
+            group, of = _text(key), (_text(key), key.number("int32"))
+            owners = self.generations[group][-1].owners if self.generations[group] else {}
+            self.commits.append(Commit(batch, group, of, value.number("int64"), owners.get(of, "")))
+        elif kind == 2:  # the records of the newer protocol's groups only add who owned what, and are passed over
+            self.generations[_text(key)].append(_generation(batch.time_ms, version, value))
+
+
+def _bytes(text: str | None) -> bytes | None:
+    return None if text is None else base64.b64decode(text)
+
+
+def _size(reader: Reader, kind: str, compact: bool) -> int:
+    return max(0, reader.uvarint() - 1 if compact else reader.number(kind))
+
+
+def _text(reader: Reader, compact: bool = False) -> str:
+    return reader.take(_size(reader, "int16", compact)).decode(errors="replace")
+
+
+def _generation(time_ms: int, version: int, value: Reader) -> Generation:
+    """Of Kafka's GroupMetadataValue."""
+    compact, found = version >= 4, Generation(time_ms, {}, 0)
+    of_consumers = _text(value, compact) == "consumer"
+    value.take(4)  # generation
+    _text(value, compact), _text(value, compact)  # assignor, leader
+    value.take(8 if version >= 2 else 0)  # time
+    for _ in range(_size(value, "int32", compact) if of_consumers else 0):
+        *_, host = (_text(value, compact) for _ in range(4 if version >= 3 else 3))
+        value.take(4 if version >= 1 else 0)  # rebalance timeout
+        found.session_timeout_ms = max(found.session_timeout_ms, value.number("int32"))
+        _, assignment = (Reader(value.take(_size(value, "int32", compact))) for _ in range(2))
+        for _ in range(value.uvarint() if compact else 0):  # tagged fields
+            value.uvarint()
+            value.take(value.uvarint())
+        if assignment.left:
+            assignment.take(2)  # version
+            for _ in range(assignment.number("int32")):
+                topic = _text(assignment)
+                found.owners |= {(topic, assignment.number("int32")): host.lstrip("/") for _ in range(assignment.number("int32"))}
+    return found

@@ -1,0 +1,82 @@
+"""Finds the inputs that an output names, in the way that was declared; and proposes a way where none was."""
+
+import json
+import re
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+
+from ordeal.app import user_code
+from ordeal.app.inputs import ids_in, is_id
+from ordeal.app.logs import Record
+from ordeal.errors import usage
+
+FORMS = "key, value, header:NAME, json:FIELD, regex:PATTERN or python:FILE"
+Matcher = Callable[[Record], list[int] | None]  # None: it cannot be told; empty: of no input, on purpose
+
+
+def matcher(how: str, folder: Path) -> Matcher:
+    kind, _, argument = how.partition(":")
+    if how in ("key", "value"):
+        return lambda record: ids_in(getattr(record, how)) or None
+    if kind == "header" and argument:
+        return lambda record: ids_in(record.headers.get(argument)) or None
+    if kind == "json" and argument:
+        return lambda record: ids_in(json.dumps(_field(_json(record), argument)).encode()) or None
+    if kind == "regex" and argument:
+        return _by_pattern(argument)
+    if kind == "python" and argument:
+        return _by_function(folder / argument)
+    raise usage(f"match '{how}' is none of {FORMS}", "docs/app.md says what each means")
+
+
+def _json(record: Record) -> object:
+    try:
+        return json.loads(record.value or b"")
+    except (ValueError, RecursionError):
+        return None
+
+
+def _field(value: object, path: str) -> object:
+    if isinstance(value, dict) and path in value:
+        return value[path]
+    first, _, rest = path.partition(".")
+    return _field(value.get(first), rest) if isinstance(value, dict) and rest else None
+
+
+def _by_pattern(text: str) -> Matcher:
+    try:
+        pattern = re.compile(text.encode())
+    except re.error as error:
+        raise usage(f"match 'regex:{text}': {error}", "its first group, or else all that it matches, is the id") from error
+
+    def match(record: Record) -> list[int] | None:
+        parts = (found[min(1, pattern.groups)] or b"" for found in pattern.finditer(record.value or b""))
+        return ids_in(b" ".join(parts)) or None
+
+    return match
+
+
+def _by_function(file: Path) -> Matcher:
+    function = user_code.function(file, "match")
+
+    def match(record: Record) -> list[int] | None:
+        found = function(record)
+        try:
+            numbers = [int(one) for one in (found if isinstance(found, list | tuple | set) else [found])]
+        except (TypeError, ValueError, OverflowError):
+            return None
+        return list(dict.fromkeys(numbers)) if all(map(is_id, numbers)) else None
+
+    return match
+
+
+def _paths(value: object, before: str = "") -> Iterator[str]:
+    for name, inner in value.items() if isinstance(value, dict) else ():
+        yield from _paths(inner, f"{before}{name}.") if isinstance(inner, dict) else [before + name]
+
+
+def propose(records: Sequence[Record]) -> str | None:
+    """The first way that fits them all. Headers come last: frameworks copy them from whichever record set the output off."""
+    first = records[0]
+    ways = [*(f"json:{path}" for path in _paths(_json(first))), "key", "value", *(f"header:{name}" for name in first.headers)]
+    return next((how for how in ways if all(map(matcher(how, Path()), records))), None)

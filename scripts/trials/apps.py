@@ -1,0 +1,83 @@
+"""Starts the example programs of docs/examples/app, and broken copies of them, in trials."""
+
+import functools
+import json
+import os
+import shlex
+import shutil
+import subprocess
+import sys
+
+import pytest
+from harness import ROOT, ordeal, told, verdict
+
+EXAMPLES = ROOT / "docs" / "examples" / "app"
+BUILT = ROOT / "build" / "examples"
+# Whichever broker an instance waits for between output and commit, it dies there once.
+HALFWAY = [
+    step
+    for n in (1, 2, 3)
+    for step in (
+        {
+            "when": f"{10 * n - 9}s",
+            "do": "net.partition",
+            "on": {"from": "app", "to": f"n{n}"},
+            "params": {"shape": "link"},
+            "hold": "1500ms",
+        },
+        {"when": f"{10 * n - 8}s", "do": "proc.kill", "on": "app", "hold": "500ms", "required": True},
+    )
+]
+
+
+def python(name, *words):
+    return shlex.join([sys.executable, str(EXAMPLES / "python" / name), *words])
+
+
+def changed(folder, name, *pairs):
+    """A copy with each first text of a pair replaced by the second."""
+    source = (EXAMPLES / "python" / name).read_text()
+    for old, new in pairs:
+        assert old in source
+        source = source.replace(old, new)
+    (folder / name).write_text(source)
+    return shlex.join([sys.executable, str(folder / name)])
+
+
+@functools.cache
+def _build(language, tool, *words):
+    if not shutil.which(tool):
+        (pytest.fail if os.environ.get("CI") else pytest.skip)(f"no {tool} here")
+    done = subprocess.run([tool, *words], cwd=EXAMPLES / language, capture_output=True, text=True)
+    assert done.returncode == 0, told(done)
+
+
+def java(*words):
+    _build("java", "mvn", "-q", "-B", f"-DbuildDirectory={BUILT}/java", "process-classes")
+    return shlex.join(["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{BUILT}/java/classes:{BUILT}/java/lib/*", *words])
+
+
+def go(*words):
+    _build("go", "go", "build", "-buildvcs=false", "-o", f"{BUILT}/service", ".")
+    return shlex.join([f"{BUILT}/service", *words])
+
+
+def trial(folder, command, *words, steps=HALFWAY, time="24s", **declared):
+    (folder / "plan.yaml").write_text(json.dumps({"app": {"command": command} | declared, "steps": steps}))
+    return ordeal(folder, "run", "--plan", str(folder / "plan.yaml"), "--time", time, *words)
+
+
+def holds(folder, command, promise, *words, **more):
+    done = trial(folder, command, "--promise", promise, *words, **more)
+    assert done.returncode == 0, told(done)
+    found = verdict(folder)["counts"]["app"]
+    assert found["inputs"] > 1000 and promise in found["kept"]
+    return found
+
+
+def fails(folder, command, promise, broken, why, *words, **more):
+    done = trial(folder, command, "--promise", promise, *words, **more)
+    assert done.returncode == 1, told(done)
+    stories = [" ".join(one["story"]) for one in verdict(folder)["violations"] if one["property"] == broken and one["status"] == "violated"]
+    assert stories and why in stories[0], told(done)
+    return stories[0]

@@ -1,0 +1,138 @@
+"""A user's program in trials of our broker: right ones pass, wrong ones are told why, and unusable ones get a sentence."""
+
+import http.server
+import json
+import os
+import sys
+import threading
+from pathlib import Path
+
+import apps
+import pytest
+from harness import events, ordeal, row, told, verdict
+
+EVERY_FAULT = [
+    {"when": when, "do": verb, "on": on, "hold": "1s", "required": True}
+    for when, verb, on in (
+        ("0s", "proc.pause", "one(app)"),
+        ("1500ms", "proc.start", "spare"),
+        ("2s", "net.partition", "one(app)"),
+        ("3s", "proc.kill", "leader(app-out/0)"),
+        ("4s", "proc.restart", "c101"),
+        ("4500ms", "proc.kill", "c102"),
+    )
+]
+QUIETLY = {"steps": [], "time": "2s"}
+
+
+def test_transactions_are_exactly_once_under_every_fault_of_an_instance(tmp_path):
+    apps.holds(tmp_path, apps.python("transactional.py"), "exactly-once", steps=EVERY_FAULT, time="6s")
+    assert {event["id"] for event in events(tmp_path) if event["event"] == "app.start"} == {"c101", "c102", "c103"}
+    assert row(verdict(tmp_path), "app-aborted-input")["status"] == row(verdict(tmp_path), "app-key-order")["status"] == "held"
+    assert "proposed, not declared: an output in app-out names its input by json:order" in verdict(tmp_path)["reasons"]
+    assert "Your program" in (tmp_path / "latest" / "report.html").read_text()
+    assert (tmp_path / "latest" / "app" / "instance-2" / "output.log").is_file()
+
+
+@pytest.mark.slow
+def test_committing_first_loses_and_can_be_judged_again(tmp_path):
+    command = apps.python("loop.py", "--commit-first")
+    story = apps.fails(tmp_path, command, "at-least-once", "app-lost-input", "offsets are committed before the output", settle_s=2)
+    assert "killed at" in story
+    again = ordeal(tmp_path, "check", "latest", "--promise", "at-most-once")
+    assert again.returncode == 0 and "kept at-most-once" in again.stdout, told(again)
+
+
+@pytest.mark.long
+def test_committing_last_doubles_and_loses_nothing(tmp_path):
+    assert apps.holds(tmp_path, apps.python("loop.py"), "at-least-once")["doubled"] > 0
+    again = ordeal(tmp_path, "check", "latest", "--promise", "at-most-once")
+    assert again.returncode == 1 and "no transaction around" in again.stdout, told(again)
+
+
+@pytest.mark.long
+def test_a_loop_that_turns_its_batches_round_breaks_the_order(tmp_path):
+    command = apps.changed(tmp_path, "loop.py", ("in batch:", "in batch[::-1]:"))
+    apps.fails(tmp_path, command, "at-least-once", "app-key-order", "handed them over in this order", keys=5, **QUIETLY)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("key", [True, False])
+def test_a_table_is_effectively_once_only_with_its_key(tmp_path, key):
+    declared = {"outputs": [], "sink": {"command": apps.python("to_table.py", "--rows", *["--no-key"] * (not key))}}
+    if key:
+        apps.holds(tmp_path, apps.python("to_table.py"), "effectively-once", **declared)
+    else:
+        apps.fails(tmp_path, apps.python("to_table.py", "--no-key"), "effectively-once", "app-doubled-in-sink", "of the sink", **declared)
+
+
+@pytest.mark.long
+def test_a_program_that_hangs_after_a_restart_does_not_recover(tmp_path):
+    command = "mkdir {state_dir}/lock || exec sleep 600; exec " + apps.python("loop.py")
+    steps = [{"when": "1s", "do": "proc.kill", "on": "app", "hold": "0s"}]
+    apps.fails(tmp_path, command, "at-least-once", "app-recovery", "no progress for", steps=steps, time="3s", patience_s=3)
+
+
+@pytest.mark.long
+def test_a_shared_transactional_id_is_named_and_ends_are_counted(tmp_path):
+    command = "ORDEAL_TRANSACTIONAL_ID=one exec " + apps.python("transactional.py")
+    done = apps.trial(tmp_path, command, "--app-expect", "1", steps=[], time="30s")
+    assert "share the transactional id one" in done.stdout and verdict(tmp_path)["counts"]["app"]["ends"] > 1, told(done)
+
+
+def test_a_service_a_built_in_address_and_a_template_reach_the_program(tmp_path):
+    asked = []
+
+    class Service(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            asked.append(self.path)
+            self.send_response(204)
+            self.end_headers()
+
+    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Service)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    (tmp_path / "my.conf").write_text("http://{service_prices}/{instance}")
+    ask = '__import__("urllib.request").request.urlopen(open(os.environ["ORDEAL_CONFIG"]).read()).close()\n    producer.flush()'
+    command = apps.changed(tmp_path, "loop.py", ('os.environ["ORDEAL_BOOTSTRAP_SERVERS"]', '"localhost:9092"'), ("producer.flush()", ask))
+    declared = {"services": {"prices": f"localhost:{server.server_port}"}, "bootstrap": "localhost:9092", "config": "my.conf"}
+    steps = [
+        {
+            "when": "0s",
+            "do": "net.partition",
+            "on": {"from": "app", "to": "services"},
+            "params": {"shape": "link"},
+            "hold": "1s",
+            "required": True,
+        }
+    ]
+    try:
+        apps.holds(tmp_path, command, "at-least-once", steps=steps, time="2s", env={"no_proxy": "*"}, **declared)
+    finally:
+        server.shutdown()
+    assert set(asked) == {"/1", "/2"}
+
+
+@pytest.mark.parametrize(
+    ("program", "said"),
+    [
+        ("no-such-program", "the program does not start"),
+        ("echo my last words; exit 7", "ends at once, 3 times in a row, with code 7"),
+        (('{"order": order["id"], ', "{"), "cannot be matched"),
+        pytest.param("sleep 100", "shows no sign of reading app-in and wrote to no topic", marks=pytest.mark.long),
+        pytest.param(("consumer.commit(asynchronous=False)", "pass"), "committed no offset", marks=pytest.mark.long),
+        pytest.param(('os.environ["ORDEAL_OUTPUT_TOPIC"]', '"bills"'), "but to bills", marks=pytest.mark.long),
+    ],
+)
+def test_a_program_that_cannot_be_judged_gets_a_sentence_and_no_verdict(tmp_path, program, said):
+    done = apps.trial(tmp_path, program if isinstance(program, str) else apps.changed(tmp_path, "loop.py", program), start_s=10)
+    assert done.returncode == 64 and said in done.stderr + done.stdout, told(done)
+    assert not (tmp_path / "latest" / "verdict.json").exists()
+
+
+@pytest.mark.long
+def test_the_plan_among_the_examples_passes_and_is_replayed(tmp_path):
+    path = os.pathsep.join([str(Path(sys.executable).parent), os.environ["PATH"]])
+    done = ordeal(tmp_path, "run", "--plan", str(apps.EXAMPLES / "python" / "to_table.yaml"), "--time", "20s", "--seed", "5", PATH=path)
+    assert done.returncode == 0, told(done)
+    again = ordeal(tmp_path, "replay", "latest", "--json", PATH=path)
+    assert json.loads(again.stdout.splitlines()[-1])["outcomes"] == [0] and "app" in verdict(tmp_path)["counts"], told(again)

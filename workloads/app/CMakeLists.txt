@@ -1,0 +1,1 @@
+ordeal_library(ordeal_workload_app ordeal_workload_common ordeal_adapter nlohmann_json::nlohmann_json)

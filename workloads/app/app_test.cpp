@@ -1,0 +1,25 @@
+// Tests the lines that the feed reads.
+#include <doctest/doctest.h>
+
+#include "workloads/app/feed.h"
+
+namespace ordeal::app {
+
+TEST_CASE("an input of the feed has its bytes in Base64, and may lack a key") {
+  const auto input = parse_input(R"({"topic":"in","key":null,"value":"AP8=","headers":{"h":"eA=="},"aborted":true})");
+  REQUIRE(input.has_value());
+  CHECK(input->topic == "in");
+  CHECK_FALSE(input->key.has_value());
+  CHECK(input->value == Bytes{0, 255});
+  CHECK(input->headers == client::Properties{{"h", "x"}});
+  CHECK(input->aborted);
+}
+
+TEST_CASE("a line that is no input of the feed is refused with what is wrong") {
+  CHECK(parse_input("[").error().text == "no object with a topic");
+  CHECK(parse_input(R"({"topic":"in"})").error().text == "the value is no Base64");
+  CHECK(parse_input(R"({"topic":"in","key":7,"value":""})").error().text == "the key is no Base64");
+  CHECK(parse_input(R"({"topic":"in","value":"","headers":{"h":"?"}})").error().text == "the header h is no Base64");
+}
+
+}  // namespace ordeal::app
