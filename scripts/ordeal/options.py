@@ -18,7 +18,7 @@ from ordeal.spec import PAGE_CACHE as PAGE_CACHE, Spec as Spec  # users' targets
 MAX_NODES = 7
 PROMISES = ("declared", "durable", "ordered", "idempotent", "exactly-once", "client", *declaration.PROMISES[1:])
 # Beside a user's program a few records show whether the cluster keeps its own promises.
-BESIDE_APP = {"name": "log", "rate": 100, "producers": 1, "consumers": 1, "clients": 1}
+BESIDE_APP = {"name": "log", "rate": 30, "producers": 1, "consumers": 1, "clients": 1}
 PIPELINES = ("full", *(name for name, work in workloads.SINGLE.items() if "order" in work.fields))  # workloads that have one
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 DEFAULTS = {"nodes": 3, "time": "60s", "plan": "mixed", "acks": "all", "idempotence": True, "min_isr": 2, "rf": 3,

@@ -324,7 +324,7 @@ def test_the_command_line_wins_and_released_promises_stay_the_clusters(tmp_path)
     spec = spec_of(tmp_path, "{command: a, rate: 5, promise: at-most-once}", "--rate", "9", "--app-match", "key", "--promise", "durable")
     app = App.of(spec.app)
     assert (app.rate, app.promise, app.folder, app.inputs[0].key) == (9, "at-most-once", str(tmp_path), "{id}")
-    assert (spec.promises, spec.rate) == ("durable", 100)
+    assert (spec.promises, spec.rate) == ("durable", 30)
     assert spec_of(tmp_path, "{command: a}", "--promise", "exactly-once").promises == "declared"
     assert options.resolve(run.parser().parse_args(["--promise", "exactly-once"])).promises == "exactly-once"
 

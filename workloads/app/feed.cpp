@@ -26,7 +26,7 @@ std::optional<Bytes> bytes_of(const nlohmann::json& text) {
 // Keys are placed as Java's producer places them, which Kafka Streams relies on.
 client::Properties feed_properties(const workload::LogConfig& config) {
   client::Properties all = client::rdkafka_properties(workload::settings_for(config, "ordeal-feed"));
-  all.insert(all.end(), {{"enable.idempotence", "true"}, {"partitioner", "murmur2_random"}, {"linger.ms", "2"}});
+  all.insert(all.end(), {{"enable.idempotence", "true"}, {"partitioner", "murmur2_random"}, {"linger.ms", "40"}});
   return all;
 }
 

@@ -70,7 +70,7 @@ Transcript::Transcript(env::Env& env, const workload::LogConfig& config, Write w
       write_(std::move(write)),
       whole_{"__consumer_offsets", "__transaction_state"},
       cluster_(env, workload::native_cluster_options(config, "ordeal-transcript")),
-      consumer_(cluster_, {.read_committed = false}) {
+      consumer_(cluster_, {.read_committed = false, .max_wait = 100ms, .min_bytes = 1 << 16}) {
   for (const workload::TopicSpec& topic : config.topics) whole_.insert(topic.name);
 }
 

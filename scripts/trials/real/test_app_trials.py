@@ -76,7 +76,7 @@ def test_a_program_that_hangs_after_a_restart_does_not_recover(tmp_path):
 @pytest.mark.long
 def test_a_shared_transactional_id_is_named_and_ends_are_counted(tmp_path):
     command = "ORDEAL_TRANSACTIONAL_ID=one exec " + apps.python("transactional.py")
-    done = apps.trial(tmp_path, command, "--app-expect", "1", steps=[], time="30s")
+    done = apps.trial(tmp_path, command, "--app-expect", "1", "--rate", "10", steps=[], time="30s", start_s=20)
     assert "share the transactional id one" in done.stdout and verdict(tmp_path)["counts"]["app"]["ends"] > 1, told(done)
 
 

@@ -1,8 +1,8 @@
 // The two commands that stand beside a user's program: one writes its inputs, one writes down the logs.
 #include <atomic>
 #include <fstream>
-#include <future>
 #include <nlohmann/json.hpp>
+#include <thread>
 
 #include "workloads/app/feed.h"
 #include "workloads/app/transcript.h"
@@ -12,30 +12,43 @@
 
 namespace ordeal::program {
 
+namespace {
+
+// NOLINTBEGIN(misc-const-correctness,performance-unnecessary-value-param): clang-tidy 19 sees none of the changes here
+Status make_app_topics(workload::LogConfig config) {
+  config.producers = config.consumers = 0;
+  EnvThread world;
+  workload::Progress unused;
+  workload::EnvDriver driver(world.env(), std::move(config), "feed", nullptr, unused);
+  const Instant deadline = world.env().scheduler.now() + 2min;
+  ORDEAL_TRY(world.await([&] { return driver.create_topics(deadline); }));
+  return world.await([&] { return driver.await_leaders(deadline); });
+}
+// NOLINTEND(misc-const-correctness,performance-unnecessary-value-param)
+
+}  // namespace
+
 int run_feed(const Arguments& arguments, const workload::LogConfig& config, int signals) {
-  {
-    EnvThread world;
-    workload::LogConfig topics = config;
-    topics.producers = topics.consumers = 0;
-    workload::Progress unused;
-    workload::EnvDriver driver(world.env(), topics, arguments.host, nullptr, unused);
-    Status ready = world.await([&] { return driver.create_topics(world.env().scheduler.now() + 60s); });
-    if (ready) ready = world.await([&] { return driver.await_leaders(world.env().scheduler.now() + 60s); });
-    if (!ready) return harness_failure(ready.error().at("the program's topics"));
-  }
+  if (const Status made = make_app_topics(config); !made)
+    return harness_failure(made.error().at("the program's topics"));
   say({{"event", "topics_ready"}});
   std::atomic<bool> stop{false};
   app::FeedProgress progress;
-  auto feeding = std::async(std::launch::async, [&] { return app::feed(config, arguments.out, stop, progress); });
-  for (bool over = false; !over;) {
-    over = feeding.wait_for(200ms) == std::future_status::ready;
+  std::atomic<bool> over{false};
+  Status fed;
+  std::thread feeding([&] {
+    fed = app::feed(config, arguments.out, stop, progress);
+    over = true;
+  });
+  while (!over) {
+    std::this_thread::sleep_for(200ms);
     if (signalled(signals)) stop = true;
     say({{"event", "status"},
          {"taken", progress.taken.load()},
          {"ok", progress.acknowledged.load()},
          {"fail", progress.failed.load()}});
   }
-  const Status fed = feeding.get();
+  feeding.join();
   return fed ? 0 : harness_failure(fed.error());
 }
 

@@ -3,6 +3,7 @@
 import json
 import os
 import sys
+import time
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, Message, Producer
 
@@ -56,8 +57,9 @@ def finish() -> None:
 
 consumer.subscribe([os.environ["ORDEAL_INPUT_TOPIC"]], on_revoke=lambda *_: finish())
 while True:
-    message = consumer.poll(0.05 if batch else 1)
-    if message and not message.error():
-        batch.append(message)
-    if not message or len(batch) >= 50:
-        finish()
+    until = time.monotonic() + 0.1
+    while (left := until - time.monotonic()) > 0:
+        message = consumer.poll(left)
+        if message and not message.error():
+            batch.append(message)
+    finish()

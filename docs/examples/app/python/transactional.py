@@ -5,6 +5,7 @@ Whatever goes wrong ends it, and the next start aborts what was open and reads o
 
 import json
 import os
+import time
 
 from confluent_kafka import Consumer, Message, Producer, TopicPartition
 
@@ -47,8 +48,10 @@ def finish() -> None:
 producer.init_transactions(30)
 consumer.subscribe([os.environ["ORDEAL_INPUT_TOPIC"]], on_assign=assigned, on_revoke=lambda *_: batch.clear())
 while True:
-    message = consumer.poll(0.05 if batch else 1)
-    if message and not message.error():
-        batch.append(message)
-    if batch and (not message or len(batch) >= 50):
+    until = time.monotonic() + 0.1
+    while (left := until - time.monotonic()) > 0:
+        message = consumer.poll(left)
+        if message and not message.error():
+            batch.append(message)
+    if batch:
         finish()
