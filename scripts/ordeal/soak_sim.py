@@ -5,6 +5,7 @@ import time
 from collections import Counter
 
 from ordeal import build, facts, ledger, paths, simulator
+from ordeal.app import declaration
 from ordeal.commands import sim
 from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, usage, worst
 from ordeal.errors import OUTCOME_WORDS as WORDS
@@ -13,7 +14,7 @@ from ordeal.terminal import count, seconds
 
 BATCH = 200  # worlds between two looks at --hours, and between two entries of the ledger
 FOREIGN = ("seed", "acks", "idempotence", "min_isr", "rf", "partitions", "producers", "consumers", "clients", "rate", "compression", "client", "client_version", "durability",
-           "promise", "out", "order", "workers", "librdkafka")
+           "promise", "out", "order", "workers", "librdkafka", "app", *(f"app_{name}" for name in declaration.OPTIONS))
 
 
 def main(arguments, terminal) -> int:

@@ -40,13 +40,16 @@ class Happenings:
 
     def _of_fault(self, fault: Row) -> Happening:
         hosts, kind = re.findall(r"\b[nc]\d+\b", str(fault.get("targets"))), fault["kind"]
-        who = " and ".join(f"broker {host}" if host.startswith("n") else in_its_terms(host) for host in sorted(hosts))
+        own = _listed("instance", [str(instance_on(host)) for host in hosts if instance_on(host)])
+        brokers = _listed("broker", [host for host in hosts if host.startswith("n")])
+        others = [in_its_terms(host) for host in hosts if not host.startswith("n") and not instance_on(host)]
+        ends = list(filter(None, [own, brokers, *others]))
         if kind in VERBS:
-            words = f"{who} {VERBS[kind]}"
-        elif kind == "net.partition":
-            words = f"{who} cut off" if len(hosts) == 1 else f"the link between {who} cut"
+            words = f"{' and '.join(ends)} {VERBS[kind]}"
+        elif kind == "net.partition" and (own or len(hosts) == 1):
+            words = f"{ends[0]} cut from {' and '.join(ends[1:])}" if ends[1:] else f"{ends[0]} cut off"
         else:
-            words = f"{kind} on {who or 'any host'}"
+            words = f"{kind} on {' and '.join(ends) or 'any host'}"
         return Happening(
             fault["begin_ns"], fault.get("heal_ns") or self.t1, words, kind, tuple(filter(None, map(instance_on, hosts))), fault["id"]
         )
@@ -84,6 +87,10 @@ class Happenings:
             state = "down" if not runs else "paused" if "proc.pause" in kinds else "cut" if cut else "up"
             spans.append({"from_ns": begin, "to_ns": end, "state": state, "controller": False})
         return spans
+
+
+def _listed(noun: str, names: list[str]) -> str:
+    return f"{noun}{'s' * (len(names) > 1)} {' and '.join(sorted(names))}" if names else ""
 
 
 def _of_end(event: Row) -> Happening:
