@@ -48,6 +48,20 @@ def test_kill_pause_and_restart_are_proven(binary):
     n.close()
 
 
+def test_a_program_is_started_again_until_it_is_stopped_and_a_spare_one_only_by_a_fault(binary):
+    n = Nemesis(binary)
+    n.call("spawn", id="c1", kind="app", argv=["true"])
+    assert n.event("app.exit", id="c1", incarnation=2)["expected"] is False
+    n.call("stop", id="c1")
+    assert n.call("fault.begin", do="proc.kill", on="app")["status"] == "missed"
+    n.call("spawn", id="c1", kind="spare", argv=["sleep", "100"])
+    assert n.call("fault.begin", id="more", do="proc.start", on="spare")["verified"]
+    assert n.call("fault.begin", do="proc.start", on="c1")["status"] == "missed"
+    healed = n.call("fault.heal", id="more")
+    assert healed["verified"] and "signal 15" in healed["evidence"], healed
+    n.close()
+
+
 def test_a_node_that_is_still_starting_is_not_drawn_and_a_second_hit_brings_back_what_the_first_one_took(binary):
     n = Nemesis(binary)
     for i in (1, 2, 3):

@@ -20,7 +20,8 @@ from ordeal.terminal import count
 STORIES = 3  # of a property
 APART_MS = 1500  # findings nearer to one another are one episode
 AROUND_NS = (500 * 10**6, 2 * 10**9)  # before and after a finding, for what was done then
-AT_WORK_MS = 6000  # a fault meets a program at work if that has written or committed within this time
+# A fault meets a program at work if that has written within the first of these; or committed within the second, if it writes no topic.
+AT_WORK_MS = (1500, 6000)
 OF_THE_CLUSTER = ("lost-write", "vanished-read", "inconsistent-offsets")  # where these are seen, allowed or not, no program is accused
 HABITS = (WITHOUT_COMMIT, OF_ABORTED, AHEAD)  # they need no fault
 
@@ -78,9 +79,12 @@ class Judgement:
         return of is STUCK or (of in (LOST, DOUBLED, DOUBLED_IN_SINK) and LOST in found and bool(found & {DOUBLED, DOUBLED_IN_SINK}))
 
     def _faults_at_work(self) -> int:
-        times = sorted(self.stories.ns(one.time_ms) for some in (self.evidence.outputs, self.evidence.commits) for one in some)
-        begins = (fault.from_ns for fault in self.happenings.faults)
-        return sum(bisect.bisect(times, t) > bisect.bisect(times, t - AT_WORK_MS * 10**6) for t in begins)
+        written = [output.time_ms for output in self.evidence.outputs if output.time_ms]
+        times = sorted(map(self.stories.ns, written or [commit.time_ms for commit in self.evidence.commits]))
+        within_ns = AT_WORK_MS[0 if written else 1] * 10**6
+        return sum(
+            bisect.bisect(times, fault.from_ns) > bisect.bisect(times, fault.from_ns - within_ns) for fault in self.happenings.faults
+        )
 
     def sentence(self) -> str:
         under = f"over {len(self.evidence.there):,} inputs, under {self.happenings.words()}"
