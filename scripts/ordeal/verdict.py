@@ -39,7 +39,11 @@ def judge(folder: Path, promise: str | None = None) -> int:
     said = VERDICT_CODES.get(json.loads(verdict.read_text()).get("verdict"))
     if said != done.returncode:
         raise OrdealError(f"the checker exited {done.returncode} but wrote a verdict that means {said}", detail=done.stderr)
-    return app_judge.judge(folder, evidence, app_promise) if evidence else said
+    try:
+        return app_judge.judge(folder, evidence, app_promise) if evidence else said
+    except BaseException:
+        verdict.unlink()  # the cluster's alone must not pass for the program's
+        raise
 
 
 def _no_verdict(folder: Path, done) -> OrdealError:

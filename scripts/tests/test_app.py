@@ -340,6 +340,7 @@ def test_the_command_line_wins_and_released_promises_stay_the_clusters(tmp_path)
         ("{command: a, inputs: 3}", "app.inputs: a list"),
         ("{command: a, inputs: [{value: {id: 1}}]}", r"app.inputs\[0\].value: a text"),
         ("{command: a, inputs: [{python: bad.py}]}", "bad.py:2: KeyError"),
+        ("{command: a, inputs: [{python: pairs.py}]}", "as headers, where a dict belongs"),
         ("{command: a, outputs: [app-in]}", "named twice"),
         ("{command: a, outputs: [{match: body}]}", "match 'body' is none of"),
         ("{command: a, outputs: [{match: 'regex:('}]}", "regex:"),
@@ -352,6 +353,7 @@ def test_the_command_line_wins_and_released_promises_stay_the_clusters(tmp_path)
 )
 def test_a_wrong_declaration_is_refused_by_its_place(tmp_path, section, said):
     (tmp_path / "bad.py").write_text("def make(input):\n    return {}['x']\n")
+    (tmp_path / "pairs.py").write_text("def make(input):\n    return {'value': 'v', 'headers': [('a', 'b')]}\n")
     with pytest.raises(OrdealError, match=said) as refused:
         spec_of(tmp_path, section)
     assert refused.value.code == USAGE

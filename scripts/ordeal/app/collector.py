@@ -48,6 +48,7 @@ class Collector:
             stages=any(commit.of[0] not in topics for commit in counted),
             offsets_in_transactions=any(commit.batch.fate == "committed" for commit in counted),
             transactional_ids={str(producer): name for producer, name in logs.transactional_ids.items()},
+            members=sorted({self.instances.get(host, 0) for one in logs.generations[self.app.group] for host in one.owners.values()} - {0}),
             session_timeout_ms=max((one.session_timeout_ms for one in logs.generations[self.app.group]), default=0),
         )
 

@@ -62,6 +62,7 @@ class Evidence:
     stages: bool = False  # offsets of other topics are committed too: the program has more than one step
     offsets_in_transactions: bool = False  # of any topic
     transactional_ids: dict[str, str] = field(default_factory=dict)  # by producer id
+    members: list[int] = field(default_factory=list)  # the instances that the group gave partitions to
     session_timeout_ms: int = 0
     # The trial adds the rest.
     promise: str = ""

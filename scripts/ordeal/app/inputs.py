@@ -84,6 +84,8 @@ def maker(source: "Source", folder: Path) -> Callable[[Fields], Made]:
         made = make(fields)
         made = made if isinstance(made, dict) else {"value": made}
         key, headers = made.get("key", from_templates(fields)[0]), made.get("headers") or {}
+        if not isinstance(headers, dict):
+            raise usage(f"{source.python}: make() gave {headers!r} as headers, where a dict belongs", "docs/app.md shows an example")
         return None if key is None else as_bytes(key), as_bytes(made.get("value")), {str(k): as_bytes(v) for k, v in headers.items()}
 
     return from_python

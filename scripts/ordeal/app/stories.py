@@ -2,7 +2,6 @@
 
 import itertools
 import statistics
-from collections import defaultdict
 from functools import cached_property
 
 from ordeal.app import checks
@@ -11,6 +10,7 @@ from ordeal.app.evidence import Evidence, Input, Output
 from ordeal.app.happenings import Happenings
 from ordeal.terminal import count, seconds
 
+FEED_ID = "ordeal-feed"  # the transactional id of the aborted inputs
 PERIOD_MIN_MS = 900  # loops commit by their pace, and that is quicker
 
 
@@ -122,18 +122,9 @@ class Stories:
 
     @cached_property
     def shared_ids(self) -> list[str]:
-        """An id of one instance commits for a foreign partition only in a moment of change; an id of one partition moves with it."""
-        instances: dict[int, list[int]] = defaultdict(list)
-        partitions: dict[int, set[tuple[str, int]]] = defaultdict(set)
-        for commit in self.evidence.commits:
-            if commit.producer >= 0 and commit.instance:
-                instances[commit.producer].append(commit.instance)
-                partitions[commit.producer].add(commit.place[:2])
-        if len(instances) != 1:
+        """All instances that were given partitions had one id. With a single partition it may be that partition's own."""
+        evidence, names = self.evidence, set(self.evidence.transactional_ids.values()) - {FEED_ID}
+        if len(names) != 1 or len(evidence.members) < 2 or len(evidence.commits_of) < 2 or not self.happenings.ends:
             return []
-        [(producer, seen)] = instances.items()
-        often = sorted(n for n in set(seen) if seen.count(n) > len(self.evidence.commits_of))
-        name = self.evidence.transactional_ids.get(str(producer))
-        if len(often) < 2 or len(partitions[producer]) < 2 or not name:
-            return []
-        return [f"Instances {' and '.join(map(str, often))} share the transactional id {name}, so each fences the other when it starts."]
+        instances = " and ".join(map(str, evidence.members))
+        return [f"Instances {instances} share the transactional id {names.pop()}, so each fences the other when it starts."]
