@@ -22,6 +22,11 @@ class Refused(Exception):
     """The nemesis answered a command with an error."""
 
 
+def exit_words(event: dict) -> str:
+    """How a process ended, of its exit event or of the reply to `stop` or `wait`."""
+    return f"signal {event['signal']}" if event.get("signal") else f"code {event.get('code')}"
+
+
 class Pending:
     """A command that was sent; its reply may come later than others."""
 

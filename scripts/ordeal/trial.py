@@ -16,7 +16,7 @@ from ordeal import clients, document, layout, librdkafka, paths, phases, runs, s
 from ordeal.app.phases import AppPhases
 from ordeal.errors import HARNESS, PASS, OrdealError, usage
 from ordeal.live import Live
-from ordeal.nemesis import Nemesis, Refused
+from ordeal.nemesis import Nemesis, Refused, exit_words
 from ordeal.spec import Spec
 from ordeal.tail import Tail, last_lines
 from ordeal.targets.base import refused
@@ -150,7 +150,7 @@ class Trial:
 
     def _exit(self, event: dict) -> None:
         kind, name = event.get("event"), event.get("id", "?")
-        how = f"signal {event['signal']}" if event.get("signal") else f"code {event.get('code')}"
+        how = exit_words(event)
         if kind == "node.exit" and not event.get("expected"):
             self.crashes.append(f"broker {name} ended by itself with {how}")
             self.terminal.line(f"  {'crash'.ljust(9)} broker {name} ended by itself with {how}: {paths.shown(self.target.log(self.folder, int(name[1:])))}")
@@ -160,7 +160,7 @@ class Trial:
                 raise self.client_failed(f"client {name}", event, self.folder / "clients" / name / "err.log")
 
     def client_failed(self, who: str, event: dict, log: Path) -> OrdealError:
-        how = f"signal {event['signal']}" if event.get("signal") else f"code {event.get('code')}"
+        how = exit_words(event)
         said = [r.get("text", "") for r in Tail(log.with_name(log.name.replace("err", "out", 1))).read() if r.get("event") == "error"]
         return OrdealError(f"{who} ended with {how}, so the history is incomplete", f"its log: {paths.shown(log)}", HARNESS,
                            "\n".join([last_lines(log), *said]).strip())

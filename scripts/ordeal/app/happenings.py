@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ordeal.app.instances import FIRST_SERVICE, instance_on
+from ordeal.nemesis import exit_words
 from ordeal.terminal import count
 
 Row = dict[str, Any]
@@ -94,5 +95,5 @@ def _listed(noun: str, names: list[str]) -> str:
 
 
 def _of_end(event: Row) -> Happening:
-    how, instance = f"signal {event['signal']}" if event.get("signal") else f"code {event.get('code')}", instance_on(event["id"])
+    how, instance = exit_words(event), instance_on(event["id"])
     return Happening(event["t"], event["t"], f"instance {instance} ended by itself with {how}", "", (instance,))

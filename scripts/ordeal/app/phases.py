@@ -16,7 +16,7 @@ from ordeal.app.instances import Instances, SinkFailed, host_of, instance_on
 from ordeal.app.logs import OFFSETS, Logs
 from ordeal.app.quiet import Quiet
 from ordeal.errors import UNKNOWN, USAGE, OrdealError
-from ordeal.nemesis import Nemesis
+from ordeal.nemesis import Nemesis, exit_words
 from ordeal.tail import Tail, last_lines
 from ordeal.terminal import count, seconds
 
@@ -40,7 +40,7 @@ class AppPhases:
         self.logs = Logs()
         self.ends: Counter[int] = Counter()  # by instance, those that nobody asked for
         self._followed, self._fed = Tail(self.folder / "followed.jsonl"), Tail(self.folder / "feed.log")
-        self._topics_ready = self._faults_began = False
+        self._topics_ready = False
         self._wall_to_monotonic_ns = time.monotonic_ns() - time.time_ns()
 
     @property
@@ -80,12 +80,14 @@ class AppPhases:
             return
         instance = instance_on(name)
         self.ends[instance] += 1
-        if self._faults_began or any(self.logs.sizes[to.topic] for to in self.app.outputs) or self.logs.commits:
+        if any(self.logs.sizes[to.topic] for to in self.app.outputs) or self.logs.commits:
             return
         if event.get("code") in NOT_STARTED:
             raise self._with_log(f"the program does not start: {self.app.command}", instance)
         if self.ends[instance] >= ENDS_MAX:
-            raise self._with_log(f"the program ends at once, {ENDS_MAX} times in a row, with {_how(event)} and before any output", instance)
+            raise self._with_log(
+                f"the program ends at once, {ENDS_MAX} times in a row, with {exit_words(event)} and before any output", instance
+            )
 
     def line(self) -> str:
         read, written = (sum(self.logs.sizes[one.topic] for one in some) for some in (self.app.inputs, self.app.outputs))
@@ -114,7 +116,6 @@ class AppPhases:
                 raise
 
         self._until(works, "program", "without faults")
-        self._faults_began = True
         took = seconds(time.monotonic() - began)
         self.trial.terminal.phase("program", f"{count(self.app.instances, 'instance')} at work after {took}, as group {self.app.group}")
         for words in self.quiet.proposed:
@@ -158,8 +159,8 @@ class AppPhases:
         evidence.cluster_doubts += _losses(self.logs, final, [*self.app.topics, OFFSETS])
         evidence.promise, evidence.ordered, evidence.settle_s = self.app.promise, self.app.ordered, self.app.settle_s
         evidence.proposed, evidence.wall_to_monotonic_ns = self.quiet.proposed, self._wall_to_monotonic_ns
-        for name in ("inputs.jsonl", "followed.jsonl"):  # the transcript has all of it
-            if not evidence.cluster_doubts:
+        if not evidence.cluster_doubts:
+            for name in ("inputs.jsonl", "followed.jsonl"):  # the transcript has all of it
                 (self.folder / name).unlink()
         return evidence
 
@@ -187,15 +188,11 @@ class AppPhases:
 
     def _helper_failed(self, name: str, event: dict[str, Any]) -> OrdealError:
         log = self.folder / f"{name}.log"
-        return OrdealError(f"ordeal-workload {name} ended with {_how(event)}", f"its log: {paths.shown(log)}", detail=last_lines(log))
+        return OrdealError(f"ordeal-workload {name} ended with {exit_words(event)}", f"its log: {paths.shown(log)}", detail=last_lines(log))
 
     def _with_log(self, message: str, instance: int) -> OrdealError:
         log = self.instances.log(instance)
         return OrdealError(message, f"its output: {paths.shown(log)}", USAGE, last_lines(log))
-
-
-def _how(event: dict[str, Any]) -> str:
-    return f"signal {event['signal']}" if event.get("signal") else f"code {event.get('code')}"
 
 
 def _losses(followed: Logs, final: Logs, topics: list[str]) -> list[str]:
