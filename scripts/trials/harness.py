@@ -20,8 +20,8 @@ def command(*words: str) -> list[str]:
     return [sys.executable, "-m", "ordeal", *words]
 
 
-def ordeal(runs: Path, *words: str, **more: str) -> subprocess.CompletedProcess:
-    return subprocess.run(command(*words), capture_output=True, text=True, env=environment(runs, **more), timeout=TRIAL_TIMEOUT_S)
+def ordeal(runs: Path, *words: str, timeout_s: float = TRIAL_TIMEOUT_S, **more: str) -> subprocess.CompletedProcess:
+    return subprocess.run(command(*words), capture_output=True, text=True, env=environment(runs, **more), timeout=timeout_s)
 
 
 def verdict(runs: Path) -> dict:
