@@ -1,5 +1,6 @@
 #include "workloads/client/rdkafka.h"
 
+#include "workloads/client/rdkafka_destroy.h"
 #include "workloads/client/rdkafka_internal.h"
 
 #include <dlfcn.h>
@@ -90,7 +91,8 @@ Result<std::unique_ptr<RdProducer>> RdProducer::create(const Properties& propert
 RdProducer::~RdProducer() {
   if (impl_->stuck) return;
   purge_all();
-  rd_kafka_destroy(impl_->handle);
+  impl_->on_delivery = nullptr;
+  destroy_rd_producer(impl_->handle, impl_);
 }
 
 std::optional<Refused> RdProducer::produce(const TopicPartition& to, std::optional<ByteView> key, ByteView value,
