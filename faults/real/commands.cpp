@@ -107,7 +107,7 @@ void Nemesis::reply_on_exit(const std::string& id, const json& re, Duration time
       return journal_.refuse(re, id + " still runs");
     }
     state->second = true;
-    if (late->incarnation == incarnation && late->running()) (void)late->process->signal(SIGKILL);
+    if (late->incarnation == incarnation && late->running()) (void)world_.signal(*late, SIGKILL);
   });
 }
 
@@ -124,7 +124,7 @@ void Nemesis::stop_process(const json& command, const json& re) {
       (void)managed->process->signal(SIGCONT);  // a stopped process would not see the signal
       world_.set_paused(*managed, false);
     }
-    if (const Status sent = managed->process->signal(*signal); !sent) return journal_.refuse(re, sent.error().text);
+    if (const Status sent = world_.signal(*managed, *signal); !sent) return journal_.refuse(re, sent.error().text);
   }
   reply_on_exit(id, re, std::chrono::milliseconds(command.value("timeout_ms", 10'000)), true);
 }

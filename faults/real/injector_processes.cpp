@@ -94,10 +94,10 @@ void Injector::begin_pause(Fault& fault) {
 
 void Injector::ask_to_leave(Managed& managed, Duration patience) {
   managed.expecting_exit = true;
-  (void)managed.process->signal(SIGTERM);  // fails only if the process is gone, which the waiter then reports
+  (void)world_.signal(managed, SIGTERM);  // fails only if the process is gone, which the waiter then reports
   loop_.call_at(now() + patience, [this, name = managed.id, incarnation = managed.incarnation] {
     Managed* late = world_.find(name);
-    if (late != nullptr && late->incarnation == incarnation && late->running()) (void)late->process->signal(SIGKILL);
+    if (late != nullptr && late->incarnation == incarnation && late->running()) (void)world_.signal(*late, SIGKILL);
   });
 }
 

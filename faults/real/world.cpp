@@ -18,6 +18,7 @@ namespace ordeal::nemesis {
 namespace {
 
 constexpr Duration kPortPoll = 3ms;
+constexpr Duration kLauncherPoll = 50ms;
 constexpr Duration kSupervisorDelay = 1s;
 
 std::string event_of(const Managed& managed, std::string_view what) {
@@ -59,7 +60,7 @@ std::vector<plan::Verb> World::verbs() const {
 }
 
 bool World::in_containers() const {
-  return std::ranges::any_of(network_.hosts(), [](const Host& host) { return host.residents.has_value(); });
+  return std::ranges::any_of(view.nodes, [this](const std::string& id) { return network_.find(id)->residents.has_value(); });
 }
 
 Status World::can_do(const plan::Plan& plan) const {
@@ -221,6 +222,17 @@ void World::start_again_later(const Managed& managed) {
       journal_.event("app.failed", {{"id", id}, {"why", started.error().text}});
     }
   });
+}
+
+Status World::signal(Managed& managed, int number) {
+  Status sent = managed.process->signal(number);
+  if (sent || sent.error().code != Errc::not_found || !managed.running()) return sent;
+  loop_.call_at(now() + kLauncherPoll, [this, id = managed.id, incarnation = managed.incarnation, number] {
+    Managed& later = *find(id);
+    // It fails only for a process that has ended meanwhile, which is told as an event.
+    if (later.incarnation == incarnation) (void)signal(later, number);
+  });
+  return {};
 }
 
 bool World::reap(Managed& managed, Duration patience) {

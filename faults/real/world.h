@@ -87,6 +87,7 @@ class World {
   // Calls back once the port accepts a connection from the harness's host, the process ends, or the time is over.
   void when_serving(Managed& managed, Duration timeout, std::function<void(Result<Duration>)> done);
   void when_exited(Managed& managed, std::function<void(const ExitStatus&)> done);
+  Status signal(Managed& managed, int number);     // what a launcher has not started yet gets it when it is there
   bool reap(Managed& managed, Duration patience);  // blocks at most that long; true when it has ended
   void set_supervised(Managed& managed, bool supervised);
   void set_paused(Managed& managed, bool paused);

@@ -107,7 +107,7 @@ def resolve(arguments) -> Spec:
         plan = scenario.as_plan(ours=targets.find(target).traces)
         plan_name, plan_text = scenario.read.get("name") or scenario.path.stem, json.dumps(plan, indent=1)
     else:
-        plan_name, plan_text, plan = read_plan(arguments.plan or ("app" if arguments.app is not None else targets.find(target).defaults.get("plan", DEFAULTS["plan"])))
+        plan_name, plan_text, plan = read_plan(arguments.plan or ("app" if declaration.named(arguments) else targets.find(target).defaults.get("plan", DEFAULTS["plan"])))
     app = _app(arguments, plan, targets.find(target)) if declaration.wanted(arguments, plan) else None
     workload, cluster = plan.get("workload") or {}, plan.get("cluster") or {}
     for section, value in (("workload", workload), ("cluster", cluster)):

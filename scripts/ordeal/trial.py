@@ -70,6 +70,8 @@ class Trial:
                 self.watch.close()
             if self.nemesis:
                 self.nemesis.close()
+            if self.app:
+                self.app.close()
             self.target.close()
             runs.point_latest(self.folder)
         return self._judge()

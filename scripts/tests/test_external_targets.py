@@ -16,7 +16,8 @@ from ordeal import build, options
 from ordeal.cli import Parser
 from ordeal.conform import codec, schema
 from ordeal.errors import HARNESS, USAGE, OrdealError
-from ordeal.targets import compose, external
+from ordeal import containers
+from ordeal.targets import external
 from ordeal.terminal import Terminal
 from ordeal.trial import Trial
 
@@ -285,15 +286,15 @@ def test_containers_are_taken_away_when_the_trial_fails(docker, monkeypatch):
 
 
 def test_only_the_containers_of_dead_trials_are_swept_away(docker):
-    (docker / "ps").write_text(f"aaa {compose.owner(os.getpid())}\nbbb {os.getpid()}-1\nccc 4194305-77\n")
-    compose.sweep(compose.Docker())
+    (docker / "ps").write_text(f"aaa {containers.owner(os.getpid())}\nbbb {os.getpid()}-1\nccc 4194305-77\n")
+    containers.sweep(containers.Docker())
     assert [line for line in (docker / "log").read_text().splitlines() if line.startswith("rm")] == ["rm --force --volumes bbb", "rm --force --volumes ccc"]
 
 
 def test_without_docker_its_package_is_named(tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path))
     with pytest.raises(OrdealError) as caught:
-        compose.Docker().engine()
+        containers.Docker().engine("--target compose")
     assert "docker.io" in caught.value.hint
 
 

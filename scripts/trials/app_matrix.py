@@ -42,7 +42,7 @@ NO_KEY = (" primary key", "")
 class Program:
     promise: str
     wrong: str  # the count of the verdict that is to show it; empty for a right one
-    file: str
+    file: str  # empty: the trials of the right effectively-once program are judged again
     changes: tuple = ()
     words: str = ""
 
@@ -61,7 +61,7 @@ PROGRAMS = (
     Program("effectively-once", "lost", "loop.py", (KEEPING,), "--commit-first"),
     Program("effectively-once", "doubled", "loop.py", (KEEPING, NO_KEY)),
     Program("effectively-once", "reordered", "loop.py", (BACKWARDS, KEEPING)),
-    Program("at-least-once", "", "loop.py"),
+    Program("at-least-once", "", ""),
     Program("at-least-once", "lost", "loop.py", (), "--commit-first"),
     Program("at-least-once", "reordered", "loop.py", (BACKWARDS,)),
     Program("at-most-once", "", "loop.py", (), "--commit-first"),
@@ -92,7 +92,12 @@ class Matrix:
         plan = (ROOT / "faults" / "plan" / "plans" / "app.yaml").read_text().replace("app: {}", f"app: {json.dumps(app)}")
         (folder / "plan.yaml").write_text(plan)
         done = ordeal(folder, "run", "--plan", str(folder / "plan.yaml"), "--target", self.target, "--seed", str(seed), timeout_s=1200)
-        (folder / "said.log").write_text(told(done))
+        self._note(program, seed, folder, done)
+        if program.name == "effectively-once-right":
+            self._note(Program("at-least-once", "", ""), seed, folder, ordeal(folder, "check", "latest", "--promise", "at-least-once"))
+
+    def _note(self, program, seed, folder, done):
+        (folder / f"{program.promise}.log").write_text(told(done))
         file = folder / "latest" / "verdict.json"
         found = json.loads(file.read_text()) if file.exists() else {"properties": [], "sentence": done.stderr.strip()}
         broken = [one["name"] for one in found["properties"] if one["status"] == "violated"]
@@ -130,7 +135,7 @@ def main():
     p.add_argument("--jobs", type=int, default=3, help="trials at once")
     arguments = p.parse_args()
     matrix = Matrix(arguments.folder.resolve(), arguments.target)
-    right = [one for n in range(arguments.seeds) for one in PROGRAMS if not one.wrong and n >= len(matrix.rows(one))]
+    right = [one for n in range(arguments.seeds) for one in PROGRAMS if one.file and not one.wrong and n >= len(matrix.rows(one))]
     with ThreadPoolExecutor(arguments.jobs) as pool:
         for job in [pool.submit(matrix.hunt, one) for one in PROGRAMS if one.wrong] + [pool.submit(matrix.trial, one) for one in right]:
             job.result()

@@ -28,6 +28,17 @@ HALFWAY = [
         {"when": f"{10 * n - 8}s", "do": "proc.kill", "on": "app", "hold": "500ms", "required": True},
     )
 ]
+EVERY_FAULT = [
+    {"when": when, "do": verb, "on": on, "hold": "1s", "required": True}
+    for when, verb, on in (
+        ("0s", "proc.pause", "one(app)"),
+        ("1500ms", "proc.start", "spare"),
+        ("2s", "net.partition", "one(app)"),
+        ("3s", "proc.kill", "leader(app-out/0)"),
+        ("4s", "proc.restart", "c101"),
+        ("4500ms", "proc.kill", "c102"),
+    )
+]
 
 
 def python(name, *words):
@@ -48,7 +59,7 @@ def changed(folder, name, *pairs):
 def _build(language, tool, *words):
     if not shutil.which(tool):
         (pytest.fail if os.environ.get("CI") else pytest.skip)(f"no {tool} here")
-    done = subprocess.run([tool, *words], cwd=EXAMPLES / language, capture_output=True, text=True)
+    done = subprocess.run([tool, *words], cwd=EXAMPLES / language, capture_output=True, text=True, env=os.environ | {"CGO_ENABLED": "0"})
     assert done.returncode == 0, told(done)
 
 

@@ -2,6 +2,7 @@
 
 import argparse
 import re
+import shlex
 import socket
 from dataclasses import dataclass, field, fields
 from pathlib import Path
@@ -16,6 +17,7 @@ SINK = "the sink"  # as a destination's name, which no topic can have
 GROUP = "ordeal-app"
 TOPIC = re.compile(r"(?!__)[A-Za-z0-9._-]{1,249}")
 OPTIONS = {
+    "image": ("IMAGE", "run it from this Docker image; --app then has its arguments, if any"),
     "input": ("TOPIC", "the topic that it reads (default app-in)"),
     "output": ("TOPIC", "the topic that it writes (default app-out)"),
     "match": ("HOW", f"how an output names its input: {matching.FORMS} (default: found out)"),
@@ -48,8 +50,9 @@ class Destination:
 @dataclass
 class App:
     command: str = ""
+    image: str = ""
     folder: str = "."
-    env: dict[str, str] = field(default_factory=dict)
+    env: dict[str, str | None] = field(default_factory=dict)  # None: as in our own environment
     config: str = ""
     instances: int = 2
     spare: int = 1
@@ -87,8 +90,13 @@ def add_options(p: argparse.ArgumentParser) -> None:
         group.add_argument(f"--app-{name}", metavar=metavar, type=int if name == "instances" else str, help=text)
 
 
+def named(arguments: argparse.Namespace) -> bool:
+    """Whether the command line names a program."""
+    return any(getattr(arguments, name, None) is not None for name in ("app", "app_image"))
+
+
 def wanted(arguments: argparse.Namespace, plan: dict[str, Any]) -> bool:
-    if getattr(arguments, "app", None) is not None or "app" in plan:
+    if named(arguments) or "app" in plan:
         return True
     given = [f"--app-{name}" for name in OPTIONS if getattr(arguments, f"app_{name}", None) is not None]
     if arguments.promise in PROMISES[1:]:
@@ -110,7 +118,7 @@ def read(arguments: argparse.Namespace, section: object, beside: Path) -> App:
         app.outputs = [Destination(**one) for one in _topics(Destination, lists["outputs"], "app.outputs")]
     if any(to.command for to in app.outputs):
         raise _refused("app.outputs: a command belongs to app.sink")
-    app.folder = str((beside / app.folder).resolve() if "folder" in given or not arguments.app else Path.cwd())
+    app.folder = str((beside / app.folder).resolve() if "folder" in given or not named(arguments) else Path.cwd())
     _override(app, arguments)
     if sink is not None:
         app.outputs.append(Destination(**_fields(Destination, _mapping(sink, "app.sink"), "app.sink") | {"topic": SINK}))
@@ -130,6 +138,7 @@ def _override(app: App, arguments: argparse.Namespace) -> None:
             setattr(into, name, value)
 
     take(app, "command", arguments.app)
+    take(app, "image", arguments.app_image)
     take(app, "instances", arguments.app_instances)
     take(app, "bootstrap", arguments.app_bootstrap)
     take(app, "rate", arguments.rate)
@@ -169,7 +178,7 @@ def _fields(kind: type, given: dict[str, Any], where: str) -> dict[str, Any]:
             raise _refused(f"{where}: there is no field '{name}'{meant(str(name), [*known, 'sink'])}")
         form = type(getattr(defaults, name))
         if form is dict:
-            value = {str(k): str(v).lower() if isinstance(v, bool) else str(v) for k, v in _mapping(value, f"{where}.{name}").items()}
+            value = {str(k): None if (name, v) == ("env", None) else _text(v) for k, v in _mapping(value, f"{where}.{name}").items()}
         elif form is str and type(value) is int:
             value = str(value)
         elif type(value) is not form and (name, value) != ("key", None):
@@ -177,6 +186,10 @@ def _fields(kind: type, given: dict[str, Any], where: str) -> dict[str, Any]:
             raise _refused(f"{where}.{name}: {expected} is expected, not {value!r}")
         found[name] = value
     return found
+
+
+def _text(value: object) -> str:
+    return str(value).lower() if isinstance(value, bool) else str(value)
 
 
 def _address(text: str, where: str) -> str:
@@ -194,7 +207,7 @@ def _check(app: App) -> None:
     wrong = next((name for name in app.topics if not TOPIC.fullmatch(name) or name == "t"), None)
     addresses = [*app.services.values(), app.bootstrap]
     rules = (
-        (app.command.strip(), "which program? --app COMMAND names it, or app.command in the plan"),
+        (app.command.strip() or app.image, "which program? --app COMMAND names it, or app.command in the plan"),
         (Path(app.folder).is_dir(), f"app.folder: {app.folder} is no folder"),
         (not app.config or Path(app.folder, app.config).is_file(), f"app.config: there is no file {Path(app.folder, app.config)}"),
         (1 <= app.instances <= INSTANCES_MAX, f"a program has 1 to {INSTANCES_MAX} instances, not {app.instances}"),
@@ -217,6 +230,11 @@ def _check(app: App) -> None:
     for holds, message in rules:
         if not holds:
             raise _refused(message)
+    if app.image:
+        try:
+            shlex.split(app.command)
+        except ValueError as error:
+            raise _refused(f"the image's arguments cannot be read, {app.command}: {error}") from error
     for source in app.inputs:  # the user's own code fails now, if it does
         inputs.maker(source, Path(app.folder))(inputs.Fields.of(inputs.make_id(0), app.keys))
     for to in app.outputs:

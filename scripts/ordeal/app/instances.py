@@ -70,11 +70,16 @@ class Instances:
                 template = Path(self.app.folder, self.app.config).read_bytes().decode(errors="surrogateescape")
                 Path(values["config"]).write_bytes(fill(template, values).encode(errors="surrogateescape"))
 
-    def _shell(self, command: str, instance: int) -> tuple[list[str], dict[str, str]]:
+    def environment(self, instance: int) -> dict[str, str]:
         values = self.values(instance)
         given = {VARIABLES.get(name, f"ORDEAL_{name.upper()}"): value for name, value in values.items()}
-        line = fill(command, {name: shlex.quote(value) for name, value in values.items()})
-        return ["/bin/sh", "-c", line], given | {name: fill(value, values) for name, value in self.app.env.items()}
+        return given | {name: fill(value, values) for name, value in self.app.env.items() if value is not None}
+
+    def line(self, command: str, instance: int) -> str:
+        return fill(command, {name: shlex.quote(value) for name, value in self.values(instance).items()})
+
+    def _shell(self, command: str, instance: int) -> tuple[list[str], dict[str, str]]:
+        return ["/bin/sh", "-c", self.line(command, instance)], self.environment(instance)
 
     def spawn(self, instance: int) -> dict[str, Any]:
         """The words of the nemesis's `spawn`."""

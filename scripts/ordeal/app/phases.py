@@ -12,6 +12,7 @@ from ordeal.app.collector import Collector
 from ordeal.app.declaration import App
 from ordeal.app.drain import Drain
 from ordeal.app.evidence import Evidence
+from ordeal.app.image import Image
 from ordeal.app.instances import Instances, SinkFailed, host_of, instance_on
 from ordeal.app.logs import OFFSETS, Logs
 from ordeal.app.quiet import Quiet
@@ -33,6 +34,7 @@ READ_S = 120
 class AppPhases:
     def __init__(self, trial: "Trial"):
         self.trial, self.app, self.folder = trial, App.of(trial.spec.app), trial.folder / "app"
+        self.image = Image(self.app, trial.terminal) if self.app.image else None
         self.instances = Instances(self.app, self.folder, trial.target.bootstrap())
         self.collector = Collector(self.app, self.instances.by_address, self.instances.read_sink)
         self.quiet = Quiet(self.collector)
@@ -50,17 +52,24 @@ class AppPhases:
 
     def topology(self, of_trial: dict[str, Any]) -> dict[str, Any]:
         aliases = {"aliases": {self.app.bootstrap: self.instances.bootstrap.split(",")[0]}} if self.app.bootstrap else {}
-        return of_trial | {"clients": [*of_trial["clients"], *self.instances.hosts()]} | aliases
+        hosts = self.image.hosts(self.instances) if self.image else self.instances.hosts()
+        return of_trial | {"clients": [*of_trial["clients"], *hosts]} | aliases
 
     def prepare(self) -> None:
         s = self.trial.spec
         self.instances.prepare()
+        if self.image:
+            self.image.prepare(self.instances)
         self.feed.keep_ahead(0)
         stamped = {to.topic: {"message.timestamp.type": "LogAppendTime"} for to in self.app.outputs}
         configs = {name: {"min.insync.replicas": str(s.min_isr)} | stamped.get(name, {}) for name in self.app.topics}
         topics = [{"name": name, "partitions": s.partitions, "replication": s.rf, "configs": own} for name, own in configs.items()]
         config = {"run_id": self.trial.run_id, "bootstrap": self.instances.bootstrap, "topics": topics, "rate": self.feed.lines_a_second}
         (self.folder / "workload.json").write_text(json.dumps(config | {"audit_budget_s": READ_S}, indent=2) + "\n")
+
+    def close(self) -> None:
+        if self.image:
+            self.image.containers.close()
 
     def tick(self) -> None:
         for line in self._followed.read():
@@ -83,7 +92,7 @@ class AppPhases:
         if any(self.logs.sizes[to.topic] for to in self.app.outputs) or self.logs.commits:
             return
         if event.get("code") in NOT_STARTED:
-            raise self._with_log(f"the program does not start: {self.app.command}", instance)
+            raise self._with_log(f"the program does not start: {self.app.image or self.app.command}", instance)
         if self.ends[instance] >= ENDS_MAX:
             raise self._with_log(
                 f"the program ends at once, {ENDS_MAX} times in a row, with {exit_words(event)} and before any output", instance
@@ -100,7 +109,7 @@ class AppPhases:
         self.trial.wait_for(lambda: self._topics_ready, 2 * READ_S, "program", "making its topics")
         self._spawn("follow", "followed.jsonl")
         for instance in self.instances.numbers:
-            self.nemesis.call("spawn", **self.instances.spawn(instance))
+            self.nemesis.call("spawn", **(self.image.spawn(self.instances, instance) if self.image else self.instances.spawn(instance)))
         began = time.monotonic()
 
         def works() -> bool:

@@ -11,22 +11,11 @@ import apps
 import pytest
 from harness import events, ordeal, row, told, verdict
 
-EVERY_FAULT = [
-    {"when": when, "do": verb, "on": on, "hold": "1s", "required": True}
-    for when, verb, on in (
-        ("0s", "proc.pause", "one(app)"),
-        ("1500ms", "proc.start", "spare"),
-        ("2s", "net.partition", "one(app)"),
-        ("3s", "proc.kill", "leader(app-out/0)"),
-        ("4s", "proc.restart", "c101"),
-        ("4500ms", "proc.kill", "c102"),
-    )
-]
 QUIETLY = {"steps": [], "time": "2s"}
 
 
 def test_transactions_are_exactly_once_under_every_fault_of_an_instance(tmp_path):
-    apps.holds(tmp_path, apps.python("transactional.py"), "exactly-once", steps=EVERY_FAULT, time="6s")
+    apps.holds(tmp_path, apps.python("transactional.py"), "exactly-once", steps=apps.EVERY_FAULT, time="6s")
     assert {event["id"] for event in events(tmp_path) if event["event"] == "app.start"} == {"c101", "c102", "c103"}
     assert row(verdict(tmp_path), "app-aborted-input")["status"] == row(verdict(tmp_path), "app-key-order")["status"] == "held"
     assert "proposed, not declared: an output in app-out names its input by json:order" in verdict(tmp_path)["reasons"]

@@ -5,6 +5,7 @@ Whatever goes wrong ends it, and the next start aborts what was open and reads o
 
 import json
 import os
+import signal
 import time
 
 from confluent_kafka import Consumer, Message, Producer, TopicPartition
@@ -48,6 +49,7 @@ def finish() -> None:
 producer.init_transactions(30)
 consumer.subscribe([os.environ["ORDEAL_INPUT_TOPIC"]], on_assign=assigned, on_revoke=lambda *_: batch.clear())
 while True:
+    signal.alarm(40)  # ends it too: when a coordinator dies, librdkafka 2.16 may never return from sending offsets
     until = time.monotonic() + 0.1
     while (left := until - time.monotonic()) > 0:
         message = consumer.poll(left)

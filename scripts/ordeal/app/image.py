@@ -1,0 +1,53 @@
+"""Runs the instances of a program from its image, each in a container that the faults reach as they reach a process."""
+
+import shlex
+from pathlib import Path
+from typing import Any
+
+from ordeal.app.declaration import App
+from ordeal.app.instances import Instances, host_of
+from ordeal.containers import Containers
+from ordeal.errors import USAGE, OrdealError
+from ordeal.terminal import Terminal
+
+OPTION = "--app-image"
+
+
+class Image:
+    def __init__(self, app: App, terminal: Terminal):
+        self.app, self.containers = app, Containers()
+        self.containers.docker.engine(OPTION)
+        found = self.containers.docker.run("image", "inspect", "--format", "{{.Id}}", "--", app.image, check=False)
+        if found.returncode != 0:
+            raise OrdealError(f"Docker has no image {app.image}", "build it or pull it: a trial pulls nothing", USAGE, found.stderr.strip())
+        self.id = found.stdout.strip()
+        self.containers.make_ready(terminal, OPTION)
+
+    def prepare(self, instances: Instances) -> None:
+        with self.containers.making(instances.folder.parent):
+            for address, instance in instances.by_address.items():
+                name = f"instance-{instance}"  # a JVM looks its own name up
+                log = instances.log(instance).with_name("holder.log")
+                self.containers.hold(host_of(instance), log, "--hostname", name, "--add-host", f"{name}:{address}")
+            for instance in instances.numbers:
+                arguments = shlex.split(instances.line(self.app.command, instance))
+                self.containers.create(host_of(instance), *self._options(instances, instance), self.id, *arguments)
+
+    def _options(self, instances: Instances, instance: int) -> list[str]:
+        """Its folders and its configuration are where they are outside, and open to whichever user the image runs as."""
+        values, options = instances.values(instance), []
+        for name, mode in (("state_dir", 0o777), ("shared_dir", 0o777), ("config", 0o644)):
+            if name in values:
+                Path(values[name]).chmod(mode)
+                quoted = values[name].replace('"', '""')
+                options += ["--mount", f'type=bind,"source={quoted}","target={quoted}"']
+        variables = [f"{name}={value}" for name, value in instances.environment(instance).items()]
+        variables += [name for name, value in self.app.env.items() if value is None]
+        return options + [word for variable in variables for word in ("--env", variable)]
+
+    def hosts(self, instances: Instances) -> list[dict[str, str]]:
+        own = set(map(host_of, instances.numbers))
+        return [host | self.containers.place(host["id"]) if host["id"] in own else host for host in instances.hosts()]
+
+    def spawn(self, instances: Instances, instance: int) -> dict[str, Any]:
+        return instances.spawn(instance) | {"env": {}} | self.containers.launcher(host_of(instance))

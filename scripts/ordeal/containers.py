@@ -1,0 +1,195 @@
+"""Runs a trial's hosts as Docker containers, for brokers (`--target compose`) and for a user's image (`--app-image`).
+
+A host is two containers. The first only waits (`cat`) and holds a network namespace without a network (`network: none`), into
+which the nemesis puts a cable of its switch, so that the same firewall table cuts containers and processes alike. The second is
+the program, in the namespaces of the first; kills, pauses and restarts act on what runs there (docs/formats/nemesis.md, launcher).
+Both share a PID namespace, so when we die, however we die, the first one's input ends, and with it every process of the host.
+"""
+
+import atexit
+import contextlib
+import hashlib
+import os
+import shutil
+import subprocess
+import tempfile
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from ordeal import paths
+from ordeal.errors import HARNESS, OrdealError
+from ordeal.tail import last_lines
+from ordeal.terminal import Terminal, seconds
+
+FILES = paths.ROOT / "compose"
+LABEL = "ordeal.trial"
+PACKAGES = "apt-get install -y docker.io"
+ENGINE = "start it: systemctl start docker, or dockerd as root; a trial starts no daemon"
+ANSWER_S = 120  # a busy engine takes seconds for what takes it a tenth of one otherwise
+BUILD_S = 900
+
+
+class Docker:
+    def __init__(self) -> None:
+        self.program = shutil.which("docker") or ""
+
+    def engine(self, option: str) -> str:
+        """The engine's version; refuses what a trial cannot work with. `option` is what asked for containers."""
+        if not self.program:
+            raise OrdealError(f"{option} needs Docker, and there is none here", PACKAGES)
+        if os.geteuid() != 0:
+            raise OrdealError(f"{option} needs root: links are put into the containers' network namespaces", f"sudo ./ordeal run {option}")
+        if not os.environ.get("DOCKER_HOST", "unix://").startswith("unix://"):
+            raise OrdealError(f"DOCKER_HOST is {os.environ['DOCKER_HOST']}: the containers must run on this machine", "unset DOCKER_HOST")
+        done = self.run("version", "--format", "{{.Server.Version}}", check=False)
+        if done.returncode != 0:
+            raise OrdealError("no Docker engine answers", ENGINE, HARNESS, done.stderr.strip())
+        return done.stdout.strip()
+
+    def run(self, *words: str, check: bool = True, timeout: float = ANSWER_S) -> subprocess.CompletedProcess[str]:
+        try:
+            done = subprocess.run([self.program, *words], capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=timeout)
+        except subprocess.TimeoutExpired as error:
+            raise OrdealError(f"docker {words[0]} did not answer within {timeout:.0f} s", ENGINE) from error
+        if check and done.returncode != 0:
+            raise OrdealError(f"docker {words[0]} failed", "mend what it says above", HARNESS, (done.stdout + done.stderr).strip())
+        return done
+
+
+class Holder(NamedTuple):
+    client: subprocess.Popen[bytes]
+    log: Path
+
+
+class Containers:
+    """Those of some hosts of one trial: `hold` each host, then `create` each one's program, within `making`."""
+
+    def __init__(self) -> None:
+        self.docker = Docker()
+        self.engine = self.image = ""
+        self._prefix = ""
+        self._label = f"{LABEL}={owner(os.getpid())}"
+        self._holders: dict[str, Holder] = {}
+        self._pids: dict[str, int] = {}  # by host, of the process that holds its namespaces
+        self._names: list[str] = []
+
+    def make_ready(self, terminal: Terminal, option: str) -> None:
+        self.engine = self.docker.engine(option)
+        self.image = broker_image(self.docker, terminal)  # the holders' too: a user's image may have no `cat`
+
+    @contextlib.contextmanager
+    def making(self, run: Path) -> Iterator[None]:
+        self._prefix = f"ordeal-{run.name}-{os.getpid()}"
+        sweep(self.docker)
+        atexit.register(self.close)
+        try:
+            yield
+        except BaseException:  # an interrupt too: nobody else would take them away before we end
+            self.close()
+            raise
+
+    def hold(self, host: str, log: Path, *options: str) -> None:
+        name = f"{self._prefix}-{host}-net"
+        self._names.append(name)
+        words = ["run", "-i", "--rm", "--name", name, "--label", self._label, "--network", "none", "--log-driver", "none", *options]
+        with log.open("ab") as file:
+            command = [self.docker.program, *words, "--entrypoint", "/usr/bin/cat", self.image]
+            self._holders[host] = Holder(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=file, stderr=file, start_new_session=True), log)
+
+    def create(self, host: str, *words: str) -> None:
+        """`words`: options, the image and its arguments. No restart policy: what is killed comes back when the plan says so."""
+        name = f"{self._prefix}-{host}"
+        self._pids[host] = self._holder_pid(f"{name}-net", self._holders[host])
+        self._names.append(name)
+        inside = ["--network", f"container:{name}-net", "--pid", f"container:{name}-net"]
+        self.docker.run("create", "--name", name, "--label", self._label, *inside, "--log-driver", "none", *words)
+
+    def _holder_pid(self, name: str, holder: Holder) -> int:
+        until, pid = time.monotonic() + ANSWER_S, 0
+        while holder.client.poll() is None and time.monotonic() < until:
+            done = self.docker.run("inspect", "-f", "{{.State.Pid}}", name, check=False)
+            pid = int(done.stdout.strip() or 0) if done.returncode == 0 else 0
+            if pid and program_of(pid) == b"cat":  # before that it is the runtime, on its way to becoming it
+                return pid
+            time.sleep(0.05)
+        if pid and holder.client.poll() is None:
+            raise OrdealError(
+                f"process {pid}, which Docker says holds {name}, is none of this machine",
+                "the engine must run here, not in a container of its own",
+            )
+        raise OrdealError(f"the container {name} did not start", f"why: {paths.shown(holder.log)}", HARNESS, last_lines(holder.log))
+
+    def place(self, host: str) -> dict[str, str]:
+        """Its words in the nemesis's `setup`."""
+        return {"netns": f"/proc/{self._pids[host]}/ns/net"}
+
+    def launcher(self, host: str) -> dict[str, Any]:
+        """Its words in the nemesis's `spawn`."""
+        return {"launcher": True, "argv": [self.docker.program, "start", "--attach", f"{self._prefix}-{host}"]}
+
+    def close(self) -> None:
+        atexit.unregister(self.close)
+        for client, _ in self._holders.values():
+            assert client.stdin
+            client.stdin.close()
+        for client, _ in self._holders.values():
+            try:
+                client.wait(20)
+            except subprocess.TimeoutExpired:
+                client.kill()
+                client.wait()
+        self._holders.clear()
+        names, self._names = self._names, []
+        if names:
+            with contextlib.suppress(OrdealError):  # an engine that hangs: their processes have ended, the next trial sweeps up
+                self.docker.run("rm", "--force", "--volumes", *names, check=False)
+
+
+def broker_image(docker: Docker, terminal: Terminal) -> str:
+    """The image of this broker and these files, built if the engine does not have it; nothing is pulled."""
+    broker = paths.binary("ordeal-broker")
+    digest = hashlib.sha256(broker.read_bytes())
+    for name in ("Dockerfile", "make-base.sh", "start-broker.sh", "broker.properties"):
+        digest.update((FILES / name).read_bytes())
+    tag = f"ordeal-broker:{digest.hexdigest()[:12]}"
+    if docker.run("image", "inspect", tag, check=False).returncode == 0:
+        return tag
+    began = time.monotonic()
+    terminal.live("build", "the broker's container image")
+    with tempfile.TemporaryDirectory(prefix="ordeal-image-") as folder:
+        done = subprocess.run([str(FILES / "make-base.sh"), "--broker-only", folder], capture_output=True, text=True, env={**os.environ, "ORDEAL_BIN": str(broker.parent)})
+        if done.returncode != 0:
+            raise OrdealError("the container's root file system could not be made", "mend what is said above", HARNESS, done.stdout + done.stderr)
+        docker.run("build", "--network", "none", "--label", "ordeal.image=1", "-t", tag, folder, timeout=BUILD_S)
+    # Those of earlier builds of the broker; one that a container uses stays.
+    for old in docker.run("image", "ls", "--filter", "label=ordeal.image", "--format", "{{.Repository}}:{{.Tag}}", check=False).stdout.split():
+        if old != tag and old.startswith("ordeal-broker:"):  # an image that is derived from ours has the label too
+            docker.run("image", "rm", old, check=False)
+    terminal.phase("build", f"image {tag} in {seconds(time.monotonic() - began)}")
+    return tag
+
+
+def owner(pid: int) -> str:
+    """A process for ever: its pid and when it started."""
+    try:
+        return f"{pid}-{Path(f'/proc/{pid}/stat').read_text().rpartition(')')[2].split()[19]}"
+    except (OSError, IndexError):
+        return f"{pid}-gone"
+
+
+def program_of(pid: int) -> bytes:
+    try:
+        return Path(f"/proc/{pid}/cmdline").read_bytes().split(b"\0")[0].split(b"/")[-1]
+    except OSError:
+        return b""
+
+
+def sweep(docker: Docker) -> None:
+    """Containers of trials that were killed: their processes are gone, their entries are not."""
+    rows = docker.run("ps", "--all", "--filter", f"label={LABEL}", "--format", "{{.ID}} {{.Label \"" + LABEL + "\"}}").stdout.splitlines()
+    for row in rows:
+        container, _, whose = row.partition(" ")
+        if owner(int(whose.partition("-")[0] or 0)) != whose:
+            docker.run("rm", "--force", "--volumes", container, check=False)
