@@ -26,7 +26,7 @@ std::optional<Bytes> bytes_of(const nlohmann::json& text) {
 // Keys are placed as Java's producer places them, which Kafka Streams relies on.
 client::Properties feed_properties(const workload::LogConfig& config) {
   client::Properties all = client::rdkafka_properties(workload::settings_for(config, "ordeal-feed"));
-  all.insert(all.end(), {{"enable.idempotence", "true"}, {"partitioner", "murmur2_random"}, {"linger.ms", "40"}});
+  all.insert(all.end(), {{"enable.idempotence", "true"}, {"partitioner", "murmur2_random"}});
   return all;
 }
 
@@ -122,6 +122,9 @@ Status feed(const workload::LogConfig& config, const std::string& file, const st
   if (!lines) return fail(Errc::not_found, file + " cannot be read");
   client::Properties properties = feed_properties(config);
   properties.emplace_back("delivery.timeout.ms", "0");
+  // Sent by flushes: librdkafka spins through the last millisecond of every batch that lingers to its end.
+  constexpr int kTickMs = 50;
+  properties.emplace_back("linger.ms", "1000");
   const auto count = [&progress](const client::Delivery& delivery) {
     ++(delivery.error.empty() ? progress.acknowledged : progress.failed);
   };
@@ -130,7 +133,8 @@ Status feed(const workload::LogConfig& config, const std::string& file, const st
   const client::Time& time = client::kernel_time();
   const Duration gap = Duration(1s) / std::max(1, config.rate);
   std::string begun;
-  for (Instant due = time.now(); !stop; producer->poll(1)) {
+  for (Instant due = time.now(); !stop;) {
+    const Instant next_tick = time.now() + std::chrono::milliseconds(kTickMs);
     if (!producer || producer->fatal_error()) {  // as after an unclean election
       auto made = client::RdProducer::create(properties, count);
       if (!made) return fail(made.error());
@@ -148,9 +152,11 @@ Status feed(const workload::LogConfig& config, const std::string& file, const st
         ++progress.failed;
       }
     }
+    producer->flush(kTickMs);
+    std::this_thread::sleep_for(next_tick - time.now());
   }
   const Instant until = time.in_seconds(config.stop_grace_s);
-  while (producer && producer->queued() > 0 && time.now() < until) producer->poll(10);
+  while (producer && producer->queued() > 0 && time.now() < until) producer->flush(kTickMs);
   return {};
 }
 

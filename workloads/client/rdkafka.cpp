@@ -127,6 +127,8 @@ std::optional<Refused> RdProducer::produce(const TopicPartition& to, std::option
 
 int RdProducer::poll(int timeout_ms) { return rd_kafka_poll(impl_->handle, timeout_ms); }
 
+void RdProducer::flush(int timeout_ms) { rd_kafka_flush(impl_->handle, timeout_ms); }  // queued() says how it went
+
 std::size_t RdProducer::queued() const { return static_cast<std::size_t>(rd_kafka_outq_len(impl_->handle)); }
 
 std::optional<Error> rd_fatal_error(rd_kafka_t* handle) {

@@ -29,6 +29,7 @@ class RdProducer final : public TransactionalClient {
   std::optional<Refused> produce(const TopicPartition& to, std::optional<ByteView> key, ByteView value,
                                  std::uint64_t tag, const Properties& headers);
   int poll(int timeout_ms) override;
+  void flush(int timeout_ms);  // sends what lingers, and polls until nothing is queued
   std::size_t queued() const override;
   std::optional<Error> fatal_error() const override;
   void purge_all() override;
