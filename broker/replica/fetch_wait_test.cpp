@@ -74,3 +74,22 @@ TEST_CASE("a fetch waits for bytes that nobody has written yet") {
   CHECK(rest.records == 2);
   CHECK(rest.after >= 5s);
 }
+
+TEST_CASE("a fetch ends although its partitions have to go to the disk in turns") {
+  Cluster c({.seed = 34});
+  c.start_all();
+  c.controller.create_topic("t", {1}, 2, c.world.now());
+  c.run_for(2s);
+  REQUIRE(c.produce(1, "first").error == wire::ErrorCode::none);
+  c.world.disk(1).inject(
+      {.op = sim::FileOp::read, .count = sim::kUntilHealed, .kind = sim::DiskFault::Kind::slow, .by = 500ms});
+  FetchParams params;
+  params.max_bytes = 1 << 20;
+  for (const PartitionId partition : {0, 1})
+    params.partitions.push_back({.at = {"t", {}, partition}, .fetch_offset = 0, .max_bytes = 1 << 20});
+  const auto answer = c.begin_fetch(1, std::move(params));
+  c.run_for(50ms);
+  REQUIRE(c.produce(1, "while the first is read", -1, 5s, {"t", 1}).error == wire::ErrorCode::none);
+  REQUIRE(c.run_until([&] { return answer->has_value(); }, 2s));
+  CHECK(values_of(answer->value_or(FetchResult()).records.view).size() == 1);
+}

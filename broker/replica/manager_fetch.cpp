@@ -19,6 +19,7 @@ struct Slot {
   bool settled = false;    // error or divergence: nothing will be read
   bool waited = false;     // looked at again after a wait
   ColdReadPtr cold;        // what has to come from the disk
+  ColdReadPtr came;        // what has; kept while others go there, or two could send each other back for ever
   std::int64_t there = 0;  // bytes that count towards what the client waits for
   bool goes_on = false;    // the answer ends with a segment, and the log does not
 };
@@ -132,20 +133,19 @@ Status read(Slot& slot, const FetchPartition& asked, const FetchParams& params, 
   slot.result.records = {};
   slot.there = 0;
   slot.goes_on = false;
-  const ColdReadPtr cold = std::exchange(slot.cold, nullptr);
   const Offset limit = visible_end(slot, params, switches);
   if (asked.fetch_offset >= limit || (left <= 0 && !first)) return {};
   const auto size_max =
       static_cast<std::size_t>(std::max<std::int64_t>(0, std::min<std::int64_t>(asked.max_bytes, left)));
   const log::PartitionLog& log = slot.replica->log();
-  const bool read_already = cold && log.still_valid(cold->plan);
+  const bool read_already = slot.came && log.still_valid(slot.came->plan);
   Result<log::ReadPlan> plan =
-      read_already ? std::move(cold->plan) : log.plan_read(asked.fetch_offset, size_max, limit, first);
+      read_already ? slot.came->plan : log.plan_read(asked.fetch_offset, size_max, limit, first);
   Result<Slice> records;
   if (!plan) {
     records = ordeal::fail(plan.error());
   } else if (read_already) {
-    records = log.told(*plan, std::move(cold->records));
+    records = log.told(*plan, slot.came->records);
   } else {
     auto cached = log.lend_cached(*plan);
     if (cached && !*cached) {
@@ -235,8 +235,10 @@ env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
       settled = settled || slots[i].settled || slots[i].goes_on;
     }
     std::vector<ColdReadPtr> cold;
-    for (const Slot& slot : slots) {
-      if (slot.cold) cold.push_back(slot.cold);
+    for (Slot& slot : slots) {
+      if (!slot.cold) continue;
+      slot.came = std::exchange(slot.cold, nullptr);
+      cold.push_back(slot.came);
     }
     if (!cold.empty()) {
       ORDEAL_MARK("fetch.from_disk");
@@ -250,6 +252,7 @@ env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
       wait = std::make_shared<env::Signal>(impl.env.scheduler);
       for (const Slot& slot : slots) slot.replica->add_fetch_wait(id, wait, is_follower(params));
     }
+    for (Slot& slot : slots) slot.came = nullptr;  // afterwards there may be more
     const bool moved = co_await wait->wait(deadline);
     (void)moved;
     look_again();
