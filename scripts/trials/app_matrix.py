@@ -1,6 +1,6 @@
 """Tries right and wrong programs for every promise in default trials, and prints the table of docs/app-examples.md.
 
-.venv/bin/python scripts/trials/app_matrix.py FOLDER [--target kafka] [--seeds 20] [--jobs 3]
+.venv/bin/python scripts/trials/app_matrix.py FOLDER [--target kafka] [--seeds 20] [--jobs 3] [more options of ordeal run]
 Each trial is noted in FOLDER/ledger.jsonl, so a second start goes on where the first one ended.
 """
 
@@ -72,7 +72,8 @@ SHOWN_BY = {"lost": ("app-lost-input",), "doubled": ("app-doubled-output", "app-
 
 
 class Matrix:
-    def __init__(self, folder, target):
+    def __init__(self, folder, target, options):
+        self.options = ["--target", target, *options]
         self.folder, self.target, self.ledger = folder, target, folder / "ledger.jsonl"
         self.seeds = iter(range(int(time.time()) * 1000, sys.maxsize))
         folder.mkdir(parents=True, exist_ok=True)
@@ -91,7 +92,7 @@ class Matrix:
             app["sink"] = {"command": apps.python("to_table.py", "--rows")}
         plan = (ROOT / "faults" / "plan" / "plans" / "app.yaml").read_text().replace("app: {}", f"app: {json.dumps(app)}")
         (folder / "plan.yaml").write_text(plan)
-        done = ordeal(folder, "run", "--plan", str(folder / "plan.yaml"), "--target", self.target, "--seed", str(seed), timeout_s=1200)
+        done = ordeal(folder, "run", "--plan", str(folder / "plan.yaml"), *self.options, "--seed", str(seed), timeout_s=1200)
         self._note(program, seed, folder, done)
         if program.name == "effectively-once-right":
             self._note(Program("at-least-once", "", ""), seed, folder, ordeal(folder, "check", "latest", "--promise", "at-least-once"))
@@ -103,7 +104,7 @@ class Matrix:
         broken = [one["name"] for one in found["properties"] if one["status"] == "violated"]
         row = {"program": program.name, "target": self.target, "seed": seed, "exit": done.returncode, "broken": broken}
         with self.ledger.open("a") as ledger:
-            ledger.write(json.dumps(row | {"sentence": found["sentence"]}) + "\n")
+            ledger.write(json.dumps(row | {"options": self.options, "sentence": found["sentence"]}) + "\n")
         print(program.name, seed, found["sentence"], file=sys.stderr, flush=True)
 
     def caught_in(self, program):
@@ -128,13 +129,13 @@ class Matrix:
 
 
 def main():
-    p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter, allow_abbrev=False)
     p.add_argument("folder", type=Path)
     p.add_argument("--target", default="ordeal")
     p.add_argument("--seeds", type=int, default=20, help="trials of each right program")
     p.add_argument("--jobs", type=int, default=3, help="trials at once")
-    arguments = p.parse_args()
-    matrix = Matrix(arguments.folder.resolve(), arguments.target)
+    arguments, options = p.parse_known_args()
+    matrix = Matrix(arguments.folder.resolve(), arguments.target, options)
     right = [one for n in range(arguments.seeds) for one in PROGRAMS if one.file and not one.wrong and n >= len(matrix.rows(one))]
     with ThreadPoolExecutor(arguments.jobs) as pool:
         for job in [pool.submit(matrix.hunt, one) for one in PROGRAMS if one.wrong] + [pool.submit(matrix.trial, one) for one in right]:

@@ -152,7 +152,7 @@ Status feed(const workload::LogConfig& config, const std::string& file, const st
         ++progress.failed;
       }
     }
-    producer->flush(kTickMs);
+    producer->flush(kTickMs / 5);  // not for longer: it spins too, while a broker does not answer
     std::this_thread::sleep_for(next_tick - time.now());
   }
   const Instant until = time.in_seconds(config.stop_grace_s);

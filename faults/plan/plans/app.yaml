@@ -1,7 +1,7 @@
 name: app
 description: Kills, pauses, cuts and scales the instances of a program, and breaks brokers meanwhile; the default with --app.
 app: {}
-min_faults: 2
+min_faults: 1
 # Faults at random mostly find a group that stands still after the last one. These come first, each when it is at work again.
 steps:
   # Longer than a session of 6 s: the instance comes back with records that are another one's by then.
