@@ -89,7 +89,7 @@ class Matrix:
         folder.mkdir()
         app = {"command": f"exec {apps.changed(folder, program.file, *program.changes)} {program.words}", "promise": program.promise}
         if program.promise == "effectively-once":
-            app["sink"] = {"command": apps.python("to_table.py", "--rows")}
+            app["sink"] = {"command": apps.python("to_table.py", "--rows", *["--no-key"] * (NO_KEY in program.changes))}
         plan = (ROOT / "faults" / "plan" / "plans" / "app.yaml").read_text().replace("app: {}", f"app: {json.dumps(app)}")
         (folder / "plan.yaml").write_text(plan)
         done = ordeal(folder, "run", "--plan", str(folder / "plan.yaml"), *self.options, "--seed", str(seed), timeout_s=1200)
