@@ -86,7 +86,10 @@ class Quiet:
         if not last and (len(sample) < inputs.AMOUNTS or any(len(seen) > 1 or 0 in seen for seen in counts)):
             return False
         if len(sample) < FEW:
-            raise usage(f"the program was done with only {len(sample)} inputs in a row after {self.app.start_s} s", "declare --app-expect")
+            raise usage(
+                f"the program was done with only {len(sample)} inputs in a row after {self.app.start_s} s",
+                "if it cannot keep up, a lower --rate or a longer app.start_s; else declare --app-expect",
+            )
         for (_, to), seen in zip(open_ones, counts):
             if max(seen) == 0 or (len(seen) > 1 and max(seen) > 1):
                 found = ", ".join(f"{many} have {each}" for each, many in sorted(seen.items()))

@@ -50,7 +50,7 @@ def test_an_image_gets_its_arguments_and_is_told_why_it_fails(image, tmp_path):
 
 def test_a_container_has_its_folders_its_template_and_its_variables(docker, tmp_path, monkeypatch):
     monkeypatch.setenv("SECRET", "sesame")
-    folder = tmp_path / 'a "b", c'
+    folder = tmp_path / 'a "b" c'
     folder.mkdir()
     (folder / "my.conf").write_text("I am {instance}")
     base = containers.broker_image(containers.Docker(), Terminal())  # it has a shell

@@ -2,6 +2,7 @@
 
 import apps
 import pytest
+import yaml
 
 pytestmark = pytest.mark.long
 
@@ -13,6 +14,13 @@ def test_streams_with_exactly_once_v2_is_exactly_once(tmp_path):
 def test_streams_with_at_least_once_loses_nothing_and_doubles(tmp_path):
     found = apps.holds(tmp_path, apps.java("Streams", "at_least_once"), "at-least-once")
     assert found["doubled"] > 0 and found["kept"] == ["at-least-once"]
+
+
+def test_a_join_with_a_filter_and_two_outputs_is_exactly_once(tmp_path):
+    declared = yaml.safe_load((apps.EXAMPLES / "java" / "join.yaml").read_text())["app"]
+    del declared["command"], declared["promise"]
+    found = apps.holds(tmp_path, apps.java("Join", "exactly_once_v2"), "exactly-once", steps=apps.HALFWAY[:2], time="5s", **declared)
+    assert 1.05 < found["outputs"] / found["inputs"] < 1.15
 
 
 def test_the_java_loop_loses_nothing(tmp_path):

@@ -56,6 +56,28 @@ def test_a_table_is_effectively_once_only_with_its_key(tmp_path, key):
 
 
 @pytest.mark.long
+def test_of_several_outputs_the_one_that_is_left_out_is_named(tmp_path):
+    write = """producer.produce(os.environ["ORDEAL_OUTPUT_TOPIC"], json.dumps(bill), message.key(), on_delivery=delivered)"""
+    alert = """if order["amount"] > 901: producer.produce("alerts", "!", headers={"of": str(order["id"])})"""
+    command = apps.changed(tmp_path, "loop.py", (write, "\n        ".join([write, write, alert])))
+    outputs = [{"topic": "app-out", "expect": 2}, {"topic": "alerts", "match": "header:of", "expect": "amount > 900"}]
+    apps.fails(tmp_path, command, "at-least-once", "app-lost-input", "has no output in alerts", outputs=outputs, settle_s=2, steps=[], time="8s")
+    assert verdict(tmp_path)["counts"]["app"]["doubled"] == 0
+
+
+@pytest.mark.long
+def test_faults_of_links_and_messages_reach_a_program(tmp_path):
+    to_brokers = {"from": "app", "to": "all"}
+    steps = [
+        {"when": "0s", "do": "net.message", "on": to_brokers, "params": {"api": "OffsetCommit", "action": "delay", "by": "1s"}},
+        {"when": "3s", "do": "net.simplex", "on": {"from": "n1", "to": "one(app)"}},
+        {"when": "6s", "do": "net.reset", "on": to_brokers},
+    ]
+    steps = [step | {"hold": "2s", "required": True} for step in steps]
+    apps.holds(tmp_path, apps.python("loop.py"), "at-least-once", steps=steps, time="9s")
+
+
+@pytest.mark.long
 def test_a_program_that_hangs_after_a_restart_does_not_recover(tmp_path):
     command = "mkdir {state_dir}/lock || exec sleep 600; exec " + apps.python("loop.py")
     steps = [{"when": "1s", "do": "proc.kill", "on": "app", "hold": "0s"}]
