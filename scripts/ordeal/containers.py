@@ -96,7 +96,9 @@ class Containers:
         words = ["run", "-i", "--rm", "--name", name, "--label", self._label, "--network", "none", "--log-driver", "none", *options]
         with log.open("ab") as file:
             command = [self.docker.program, *words, "--entrypoint", "/usr/bin/cat", self.image]
-            self._holders[host] = Holder(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=file, stderr=file, start_new_session=True), log)
+            self._holders[host] = Holder(
+                subprocess.Popen(command, stdin=subprocess.PIPE, stdout=file, stderr=file, start_new_session=True), log
+            )
 
     def create(self, host: str, *words: str) -> None:
         """`words`: options, the image and its arguments. No restart policy: what is killed comes back when the plan says so."""
@@ -159,12 +161,16 @@ def broker_image(docker: Docker, terminal: Terminal) -> str:
     began = time.monotonic()
     terminal.live("build", "the broker's container image")
     with tempfile.TemporaryDirectory(prefix="ordeal-image-") as folder:
-        done = subprocess.run([str(FILES / "make-base.sh"), "--broker-only", folder], capture_output=True, text=True, env={**os.environ, "ORDEAL_BIN": str(broker.parent)})
+        command = [str(FILES / "make-base.sh"), "--broker-only", folder]
+        done = subprocess.run(command, capture_output=True, text=True, env={**os.environ, "ORDEAL_BIN": str(broker.parent)})
         if done.returncode != 0:
-            raise OrdealError("the container's root file system could not be made", "mend what is said above", HARNESS, done.stdout + done.stderr)
+            raise OrdealError(
+                "the container's root file system could not be made", "mend what is said above", HARNESS, done.stdout + done.stderr
+            )
         docker.run("build", "--network", "none", "--label", "ordeal.image=1", "-t", tag, folder, timeout=BUILD_S)
     # Those of earlier builds of the broker; one that a container uses stays.
-    for old in docker.run("image", "ls", "--filter", "label=ordeal.image", "--format", "{{.Repository}}:{{.Tag}}", check=False).stdout.split():
+    listed = docker.run("image", "ls", "--filter", "label=ordeal.image", "--format", "{{.Repository}}:{{.Tag}}", check=False)
+    for old in listed.stdout.split():
         if old != tag and old.startswith("ordeal-broker:"):  # an image that is derived from ours has the label too
             docker.run("image", "rm", old, check=False)
     terminal.phase("build", f"image {tag} in {seconds(time.monotonic() - began)}")
@@ -188,7 +194,7 @@ def program_of(pid: int) -> bytes:
 
 def sweep(docker: Docker) -> None:
     """Containers of trials that were killed: their processes are gone, their entries are not."""
-    rows = docker.run("ps", "--all", "--filter", f"label={LABEL}", "--format", "{{.ID}} {{.Label \"" + LABEL + "\"}}").stdout.splitlines()
+    rows = docker.run("ps", "--all", "--filter", f"label={LABEL}", "--format", '{{.ID}} {{.Label "' + LABEL + '"}}').stdout.splitlines()
     for row in rows:
         container, _, whose = row.partition(" ")
         if owner(int(whose.partition("-")[0] or 0)) != whose:

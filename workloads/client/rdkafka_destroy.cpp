@@ -40,7 +40,8 @@ extern "C" [[gnu::visibility("default")]] void __assert_fail(const char* asserti
     while (true) ::pause();
   }
   using Usual = void (*)(const char*, const char*, unsigned, const char*);
-  if (void* usual = ::dlsym(RTLD_NEXT, "__assert_fail")) reinterpret_cast<Usual>(usual)(assertion, file, line, function);
+  if (void* usual = ::dlsym(RTLD_NEXT, "__assert_fail"))
+    reinterpret_cast<Usual>(usual)(assertion, file, line, function);
   std::abort();
 }
 // NOLINTEND(bugprone-reserved-identifier,readability-identifier-naming,readability-inconsistent-declaration-parameter-name)

@@ -61,7 +61,9 @@ def test_of_several_outputs_the_one_that_is_left_out_is_named(tmp_path):
     alert = """if order["amount"] > 901: producer.produce("alerts", "!", headers={"of": str(order["id"])})"""
     command = apps.changed(tmp_path, "loop.py", (write, "\n        ".join([write, write, alert])))
     outputs = [{"topic": "app-out", "expect": 2}, {"topic": "alerts", "match": "header:of", "expect": "amount > 900"}]
-    apps.fails(tmp_path, command, "at-least-once", "app-lost-input", "has no output in alerts", outputs=outputs, settle_s=2, steps=[], time="8s")
+    apps.fails(
+        tmp_path, command, "at-least-once", "app-lost-input", "has no output in alerts", outputs=outputs, settle_s=2, steps=[], time="8s"
+    )
     assert verdict(tmp_path)["counts"]["app"]["doubled"] == 0
 
 
