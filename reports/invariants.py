@@ -26,6 +26,9 @@ TITLES = {
     "ProducerFenced": "after a newer producer epoch nothing of an older one is appended", "OneOutcome": "a transaction has one outcome in all of its partitions",
     "MarkerMatch": "a marker ends the transaction that its producer has open", "CoordinatorEpoch": "an older coordinator ends no transaction after a newer one",
     "StableWithinCommitted": "the last stable offset is not above the high watermark", "StableBelowOpen": "the last stable offset is not above a transaction that is open",
+    "MoveKeepsCommitted": "replicas leave only if enough of those that stay hold all that is committed",
+    "HalfMoved": "after the heal every move ends, and no broker keeps a replica that left it",
+    "ReadersInSync": "a leader sends consumers only to replicas in its ISR",
     "MonotonicStable": "the last stable offset never goes back within an epoch",
 }
 EVENTS = 24  # of the brokers, before the moment

@@ -25,6 +25,7 @@ KIND_WORDS = {
     "net.isolate": "cut off", "net.partition": "partitioned", "net.link": "link cut",
     "net.simplex": "cut one way", "net.message": "messages touched", "proc.kill": "killed", "proc.pause": "paused",
     "proc.restart": "restarted", "proc.stop": "stopped", "net.reset": "connections reset", "proc.start": "added",
+    "partition.move": "replica moved",
 }
 
 

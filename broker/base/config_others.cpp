@@ -169,7 +169,6 @@ constexpr auto kWithoutMeaning = std::to_array<Row>({
     {"remote.log.storage.manager.class.path", string, {}},
     {"remote.log.storage.manager.impl.prefix", string, "rsm.config.", 1},
     {"remote.log.storage.system.enable", boolean, "false"},
-    {"replica.selector.class", string, {}},
     {"replica.socket.receive.buffer.bytes", int32, "65536"},
     {"replication.quota.window.num", int32, "11", 1},
     {"replication.quota.window.size.seconds", int32, "1", 1},

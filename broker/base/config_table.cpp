@@ -69,6 +69,9 @@ constexpr auto make_broker_keys() {
             "it is not fenced yet; 0: only fencing moves leadership, as in Kafka."),
       flag("auto.leader.rebalance.enable", "true", "Move leadership back to preferred replicas."),
       int64("leader.imbalance.check.interval.seconds", "300", 1, "How often preferred leadership is restored."),
+      int32("ordeal.auto.balance.interval.ms", "0", 0,
+            "How often the controller's node looks whether replicas and leaders are spread evenly, and moves some; 0: "
+            "never, as in Kafka."),
       flag("controlled.shutdown.enable", "true", "Move leaderships away before stopping."),
       int32("ordeal.controlled.shutdown.timeout.ms", "10000", 0, "The longest wait for that."),
       flag("unclean.leader.election.enable", "false", "Let a replica outside the ISR lead, losing records."),
@@ -81,6 +84,9 @@ constexpr auto make_broker_keys() {
       int32("replica.fetch.backoff.ms", "100", 0, "Pause after a failed follower fetch. Kafka: 1000."),
       int32("replica.socket.timeout.ms", "5000", 1,
             "A follower gives up on an unanswered fetch after this and its wait. Kafka: 30000."),
+      text("replica.selector.class", std::nullopt,
+           "A name that ends in RackAwareReplicaSelector: consumers are sent to an in-sync replica in their rack. With "
+           "any other, to the leader."),
       int32("num.replica.fetchers", "1", 1, "Fetch connections per source broker."),
       int64("replica.high.watermark.checkpoint.interval.ms", "5000", 1, "How often high watermarks are saved."),
       int32("min.insync.replicas", "1", 1, "Replicas that must have a record before acks=all succeeds."),

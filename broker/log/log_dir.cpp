@@ -162,6 +162,7 @@ Result<std::unique_ptr<LogDirectory>> LogDirectory::open(env::Disk& disk, std::s
   }
   ORDEAL_TRY(directory->sweep());
   ORDEAL_TRY(directory->list_partitions());
+  directory->forget_absent();
   return directory;
 }
 
@@ -282,6 +283,7 @@ Result<PartitionLog*> LogDirectory::open_log(const TopicPartition& partition, co
   }
   const std::string dir = path_ + "/" + partition.to_string();
   const bool existed = ids_.contains(partition);
+  if (!existed && checkpoints_name_absent_) ORDEAL_TRY(rewrite_checkpoints());
   if (!existed || ids_.at(partition).is_zero()) {
     // The name is durable before the log exists: a flushed record must never stand in a directory that a crash forgets.
     ORDEAL_TRY(disk_.create_directories(dir));
@@ -317,10 +319,24 @@ Status LogDirectory::remove(const TopicPartition& partition) {
   logs_.erase(partition);
   ORDEAL_TRY(move_aside(partition));
   ids_.erase(partition);
-  recovery_points_.erase(partition);
-  log_starts_.erase(partition);
-  high_watermarks_.erase(partition);
-  cleaned_ends_.erase(partition);
+  for (auto* offsets : {&recovery_points_, &log_starts_, &high_watermarks_, &cleaned_ends_})
+    checkpoints_name_absent_ = offsets->erase(partition) > 0 || checkpoints_name_absent_;
+  return {};
+}
+
+void LogDirectory::forget_absent() {
+  const auto absent = [this](const auto& entry) { return !ids_.contains(entry.first); };
+  for (auto* offsets : {&recovery_points_, &log_starts_, &high_watermarks_, &cleaned_ends_})
+    checkpoints_name_absent_ = std::erase_if(*offsets, absent) > 0 || checkpoints_name_absent_;
+}
+
+// Before a log is made: after a crash it must not be opened by what was true of an earlier one of its name.
+Status LogDirectory::rewrite_checkpoints() {
+  ORDEAL_TRY(offsets_job(disk_, path_ + "/" + kRecoveryPoints, recovery_points_)());
+  ORDEAL_TRY(offsets_job(disk_, path_ + "/" + kLogStarts, log_starts_)());
+  ORDEAL_TRY(offsets_job(disk_, path_ + "/" + kHighWatermarks, high_watermarks_)());
+  ORDEAL_TRY(offsets_job(disk_, path_ + "/" + kCleanedEnds, cleaned_ends_)());
+  checkpoints_name_absent_ = false;
   return {};
 }
 

@@ -110,6 +110,8 @@ class LogDirectory {
   Status take_clean_marker();
   Status drop_left_marker();
   Status list_partitions();
+  void forget_absent();
+  Status rewrite_checkpoints();
   Status move_aside(const TopicPartition& partition);
   Status write_metadata(const std::string& dir, const Uuid& topic_id);
 
@@ -119,6 +121,7 @@ class LogDirectory {
   const mutation::Switches& switches_;
   TraceSink& trace_;
   env::Buggify* const buggify_;
+  bool checkpoints_name_absent_ = false;  // on the disk: partitions that are not here any more
   bool clean_ = false;
   bool marker_left_ = false;  // only by the bug that leaves it
   BrokerEpoch previous_broker_epoch_ = -1;

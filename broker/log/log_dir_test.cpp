@@ -70,6 +70,21 @@ TEST_CASE("a new directory gets its identity, another node's is refused") {
   CHECK(t.directory->directory_id() == uuid(99));
 }
 
+TEST_CASE("a partition that comes back is not opened by the checkpoints of its earlier log") {
+  for (const bool restart : {false, true}) {
+    TestDirectory t;
+    t.open();
+    t.append(t.log());
+    REQUIRE(t.directory->prepare_high_watermarks({{kOrders, 1}})());
+    REQUIRE(t.directory->remove(kOrders));
+    if (restart) t.open();
+    (void)t.log();
+    t.power_cut();
+    t.open();
+    CHECK(t.directory->checkpointed_high_watermark(kOrders) == 0);
+  }
+}
+
 TEST_CASE("a directory with an id of zeros, as 7ce1db7 wrote it, gets one") {
   TestDirectory t;
   REQUIRE(LogDirectory::open(*t.disk, kPath, {"c1", 1, Uuid{}}, t.switches, t.trace));

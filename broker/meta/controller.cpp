@@ -2,16 +2,12 @@
 #include "broker/meta/controller.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "broker/base/check.h"
 #include "broker/meta/error_code.h"
 
 namespace ordeal::meta {
-
-namespace {
-constexpr std::string_view kMetadataVersion = "metadata.version";
-constexpr std::int32_t kMetadataLevel = 1;
-}  // namespace
 
 Controller::Controller(ControllerConfig config, const ClusterImage& image, Random random, Instant now,
                        const mutation::Switches& switches)
@@ -36,6 +32,7 @@ void Controller::replay(const MetadataBatch& records, Offset index) {
   const Status replayed = state_.replay(records, index);
   ORDEAL_CHECK(replayed.has_value(), "the controller's own records do not replay: {}", replayed.error().text);
   (void)state_.take_changes();
+  changed_since_tick_ = true;
   std::erase_if(sessions_, [&](const auto& each) { return image().broker(each.first) == nullptr; });
 }
 
@@ -72,6 +69,12 @@ Decision Controller::handle(const ControllerRequest& request, Instant now) {
     case ControllerRequest::kUnregisterBroker:
       on_unregister(request.unregister_broker(), decision);
       break;
+    case ControllerRequest::kMovePartitions:
+      on_move_partitions(request.move_partitions(), decision);
+      break;
+    case ControllerRequest::kListMoves:
+      on_list_moves(decision);
+      break;
     case ControllerRequest::kAlterVoters:  // the quorum's business, not of the image
     case ControllerRequest::kDescribeQuorum:
     case ControllerRequest::BODY_NOT_SET:
@@ -79,15 +82,6 @@ Decision Controller::handle(const ControllerRequest& request, Instant now) {
       decision.response.set_error_message("a request without a body");
   }
   return decision;
-}
-
-MetadataBatch Controller::bootstrap() const {
-  MetadataBatch records;
-  if (!image().features().empty()) return records;
-  FeatureRecord* feature = records.add_records()->mutable_feature();
-  feature->set_name(std::string(kMetadataVersion));
-  feature->set_level(kMetadataLevel);
-  return records;
 }
 
 MetadataBatch Controller::tick(Instant now) {
@@ -106,6 +100,8 @@ MetadataBatch Controller::tick(Instant now) {
     return records;  // one a turn: the next one's partitions depend on this
   }
   if (relieve_suspects(now, records)) return records;
+  if (std::exchange(changed_since_tick_, false)) end_moves(records);
+  if (!records.records().empty()) return records;
   if (config_.auto_leader_rebalance && now >= next_rebalance_) {
     next_rebalance_ = now + config_.leader_rebalance_interval;
     rebalance(records);

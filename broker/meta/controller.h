@@ -6,7 +6,8 @@
 // throws the whole controller away when leadership is lost. Soft state (sessions, the metadata offsets that brokers
 // report) is not replicated: every new controller starts all timers anew.
 //
-// Sources: KIP-631 (controller), KIP-497 and KIP-841/903 (AlterPartition), KIP-966 (eligible leader replicas).
+// Sources: KIP-631 (controller), KIP-497 and KIP-841/903 (AlterPartition), KIP-966 (eligible leader replicas),
+// KIP-455 (reassignment).
 #pragma once
 
 #include <functional>
@@ -54,8 +55,8 @@ class Controller {
   Decision handle(const ControllerRequest& request, Instant now);
   // What a fresh cluster begins with; empty when it has begun.
   MetadataBatch bootstrap() const;
-  // Fences brokers whose session is over, relieves those that are suspected, rebalances leaders. Call again after
-  // replaying, until it returns nothing.
+  // Fences brokers whose session is over, relieves those that are suspected, ends moves, rebalances leaders. Call again
+  // after replaying, until it returns nothing.
   MetadataBatch tick(Instant now);
   Instant next_deadline() const;
   // A hint that the broker died: it has the grace period to be heard of.
@@ -71,6 +72,7 @@ class Controller {
     Instant deadline{};
     Offset metadata_offset = -1;  // as last reported
     Offset shutdown_offset = -1;  // of the BrokerShuttingDown record; -1: not asked
+    std::optional<std::int32_t> metadata_level;  // once it has told this controller
   };
   // What an election must assume beyond the image: records of the same entry are not replayed yet.
   struct Assume {
@@ -105,6 +107,18 @@ class Controller {
   static bool may_have_lost(const BrokerImage& before, const BrokerRegistrationRequest& now);
   void touch(NodeId broker, Instant now);
   std::optional<std::int32_t> check_epoch(NodeId broker, BrokerEpoch epoch) const;  // an error code
+
+  // controller_levels.cpp
+  void agree_on_level(MetadataBatch& records) const;
+  std::optional<std::string> why_not_newest_level() const;
+  bool holds_newest_level() const;
+
+  // controller_moves.cpp
+  void on_move_partitions(const MovePartitionsRequest& request, Decision& decision) const;
+  void on_list_moves(Decision& decision) const;
+  void end_moves(MetadataBatch& records) const;
+  bool has_arrived(const TopicImage& topic, const PartitionImage& partition) const;
+  void end_move(const TopicImage& topic, PartitionId number, MetadataBatch& records) const;
 
   // controller_partitions.cpp
   void on_alter_partition(const AlterPartitionRequest& request, Decision& decision);
@@ -155,6 +169,7 @@ class Controller {
   std::map<NodeId, Session> sessions_;
   Suspicion suspicion_;
   std::vector<NodeId> to_relieve_;  // suspected since the last tick, and not relieved yet
+  bool changed_since_tick_ = true;
   Instant last_tick_;
   Instant next_rebalance_;
 };

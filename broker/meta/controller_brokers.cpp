@@ -54,6 +54,9 @@ void Controller::on_registration(const BrokerRegistrationRequest& request, Insta
   const Uuid incarnation = uuid_from_bytes(request.incarnation_id());
   if (request.broker_id() < 0 || incarnation.is_zero() || request.listeners().empty())
     return refuse(error_code::kInvalidRequest, "a broker needs an id, an incarnation id and listeners");
+  if (request.metadata_level() < kMetadataLevel && holds_newest_level())
+    return refuse(error_code::kUnsupportedVersion,
+                  "this release cannot read the cluster's moves of replicas, or its settings of brokers and groups");
 
   const BrokerImage* existing = image().broker(request.broker_id());
   if (existing != nullptr && existing->incarnation == incarnation) {
@@ -85,7 +88,8 @@ void Controller::on_registration(const BrokerRegistrationRequest& request, Insta
   for (const ListenerEndpoint& listener : listeners) to_record(listener, record->add_listeners());
   record->set_rack(request.rack());
   record->set_log_durable(request.log_durable());
-  sessions_[request.broker_id()] = Session{};
+  sessions_[request.broker_id()] = Session{.metadata_level = request.metadata_level()};
+  agree_on_level(decision.records);
   touch(request.broker_id(), now);
   response.set_broker_epoch(next_index());
 }
@@ -97,6 +101,8 @@ void Controller::on_heartbeat(const BrokerHeartbeatRequest& request, Instant now
   const BrokerImage& broker = *image().broker(request.broker_id());
   touch(broker.id, now);
   sessions_[broker.id].metadata_offset = request.current_metadata_offset();
+  sessions_[broker.id].metadata_level = request.metadata_level();
+  agree_on_level(decision.records);
   const bool caught_up = request.current_metadata_offset() >= broker.epoch;
   response.set_is_caught_up(caught_up);
   response.set_is_fenced(broker.fenced);

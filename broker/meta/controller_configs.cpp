@@ -115,7 +115,12 @@ void Controller::on_alter_topic_configs(const AlterTopicConfigsRequest& request,
     AlterTopicConfigsResponse::Topic& result = *response.add_topics();
     result.set_name(wanted.name());
     if (wanted.type() != 0) {
-      if (!request.validate_only()) alter_resource(wanted, decision.records);
+      if (const auto why = why_not_newest_level()) {
+        result.set_error_code(error_code::kUnsupportedVersion);
+        result.set_error_message(*why);
+      } else if (!request.validate_only()) {
+        alter_resource(wanted, decision.records);
+      }
       continue;
     }
     const TopicPtr topic = image().topic(wanted.name());

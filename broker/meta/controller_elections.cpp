@@ -16,25 +16,9 @@
 #include "broker/base/check.h"
 #include "broker/base/mark.h"
 #include "broker/meta/controller.h"
+#include "broker/meta/node_lists.h"
 
 namespace ordeal::meta {
-
-namespace {
-
-bool among(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::find(nodes, node) != nodes.end(); }
-
-std::vector<NodeId> in_order_of(const std::vector<NodeId>& replicas, const std::vector<NodeId>& members) {
-  std::vector<NodeId> ordered;
-  for (const NodeId replica : replicas)
-    if (among(members, replica)) ordered.push_back(replica);
-  return ordered;
-}
-
-void set_nodes(PartitionChangeRecord::NodeList& list, const std::vector<NodeId>& nodes) {
-  list.mutable_nodes()->Assign(nodes.begin(), nodes.end());
-}
-
-}  // namespace
 
 bool Controller::active(NodeId node, const Assume& assume) const {
   if (node == assume.gone) return false;
@@ -70,8 +54,7 @@ std::int32_t Controller::parse_min_isr(const std::string& value) {
 // The ELR after the ISR became `isr`; `lost` has stopped uncleanly (none: kNoNode).
 std::vector<NodeId> Controller::eligible(const PartitionImage& partition, const std::vector<NodeId>& isr,
                                          std::int32_t min_isr, NodeId lost) {
-  const auto wanted = std::min<std::size_t>(static_cast<std::size_t>(std::max(min_isr, 1)), partition.replicas.size());
-  if (isr.size() >= wanted) return {};
+  if (std::ssize(isr) >= partition.min_isr(min_isr)) return {};
   std::vector<NodeId> elr;
   for (const NodeId replica : partition.replicas) {
     if (among(isr, replica) || replica == lost) continue;

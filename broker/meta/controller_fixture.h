@@ -38,6 +38,7 @@ struct Fixture {
   MetadataBatch last;  // the records of the last call
   int incarnations = 100;
   bool log_durable = true;  // of the brokers that register
+  std::map<NodeId, std::int32_t> levels;  // of brokers of another release
 
   static ControllerConfig defaults() {
     ControllerConfig config;
@@ -84,6 +85,7 @@ struct Fixture {
     body->set_previous_broker_epoch(stopped.clean_epoch);
     body->set_log_kept(stopped.log_kept);
     body->set_log_durable(log_durable);
+    body->set_metadata_level(levels.contains(id) ? levels[id] : kMetadataLevel);
     to_record({"CLIENT", {"10.0.0.1", 9092}}, body->add_listeners());
     return call(request).broker_registration();
   }
@@ -95,6 +97,7 @@ struct Fixture {
     body->set_broker_epoch(epoch(id));
     body->set_want_fence(want_fence);
     body->set_want_shutdown(want_shutdown);
+    body->set_metadata_level(levels.contains(id) ? levels[id] : kMetadataLevel);
     body->set_current_metadata_offset(offset == -1 ? image().offset() : offset);
     return call(request).broker_heartbeat();
   }

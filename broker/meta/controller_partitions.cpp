@@ -40,7 +40,7 @@ void Controller::on_alter_partition(const AlterPartitionRequest& request, Decisi
     result.set_leader_epoch(partition->leader_epoch + (state.leader != partition->leader ? 1 : 0));
     result.set_partition_epoch(partition->partition_epoch + (changed ? 1 : 0));
     result.mutable_isr()->Assign(state.isr.begin(), state.isr.end());
-    result.set_min_isr(minimum);
+    result.set_min_isr(partition->moving() ? partition->min_isr(minimum) : minimum);
   }
 }
 

@@ -139,7 +139,8 @@ Checked grow(const CreatePartitionsRequest::Topic& wanted, const TopicPtr& topic
     return refuse(error_code::kInvalidPartitions,
                   fmt::format("The topic {} currently has {} partition(s); {} would not be an increase up to {}.",
                               wanted.name(), had, wanted.count(), kPartitionsMax));
-  const std::size_t factor = topic->partitions.front().replicas.size();
+  const PartitionImage& first = topic->partitions.front();
+  const std::size_t factor = (first.moving() ? first.target : first.replicas).size();
   if (wanted.assigned()) {
     if (wanted.assignments_size() != wanted.count() - had)
       return refuse(

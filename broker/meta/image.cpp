@@ -14,6 +14,14 @@ bool PartitionImage::has_replica(NodeId node) const { return std::ranges::find(r
 bool PartitionImage::in_isr(NodeId node) const { return std::ranges::find(isr, node) != isr.end(); }
 bool PartitionImage::in_elr(NodeId node) const { return std::ranges::find(elr, node) != elr.end(); }
 
+bool PartitionImage::is_newcomer(NodeId node) const {
+  return moving() && has_replica(node) && std::ranges::find(origin, node) == origin.end();
+}
+
+std::int32_t PartitionImage::min_isr(std::int32_t set) const {
+  return std::min(std::max(set, 1), static_cast<std::int32_t>((moving() ? origin : replicas).size()));
+}
+
 const PartitionImage* TopicImage::partition(PartitionId number) const {
   if (number < 0 || static_cast<std::size_t>(number) >= partitions.size()) return nullptr;
   return &partitions[static_cast<std::size_t>(number)];

@@ -20,6 +20,9 @@ namespace ordeal::meta {
 inline constexpr std::string_view kReplicationListener = "REPLICATION";
 inline constexpr std::string_view kControllerListener = "CONTROLLER";
 
+// What this release reads and may write: controller_levels.cpp.
+inline constexpr std::int32_t kMetadataLevel = 2;
+
 struct ListenerEndpoint {
   std::string name;
   Endpoint endpoint;
@@ -54,7 +57,15 @@ struct PartitionImage {
   std::vector<NodeId> last_known_elr;  // while there is no leader: who led last
   // KIP-704: an unclean election chose the leader, and nobody has joined the ISR since.
   bool recovering = false;
+  // While it moves (KIP-455): the replicas that it had and those that it is to have. `replicas` is then `target`,
+  // followed by those that leave.
+  std::vector<NodeId> origin;
+  std::vector<NodeId> target;
 
+  bool moving() const { return !target.empty(); }
+  bool is_newcomer(NodeId node) const;
+  // Of min.insync.replicas: never more than there are replicas, and newcomers raise nothing until the move is over.
+  std::int32_t min_isr(std::int32_t set) const;
   bool has_replica(NodeId node) const;
   bool in_isr(NodeId node) const;
   bool in_elr(NodeId node) const;

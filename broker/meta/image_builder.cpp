@@ -181,6 +181,8 @@ Status ImageBuilder::change_partition(const PartitionChangeRecord& record) {
   };
   if (record.has_isr()) assign(partition.isr, record.isr());
   if (record.has_replicas()) assign(partition.replicas, record.replicas());
+  if (record.has_origin()) assign(partition.origin, record.origin());
+  if (record.has_target()) assign(partition.target, record.target());
   if (record.has_elr()) assign(partition.elr, record.elr());
   if (record.has_last_known_elr()) assign(partition.last_known_elr, record.last_known_elr());
   if (record.has_leader()) {

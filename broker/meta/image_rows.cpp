@@ -88,6 +88,8 @@ std::string partition_value(const Uuid& topic, PartitionId number, const Partiti
   record.mutable_elr()->Assign(partition.elr.begin(), partition.elr.end());
   record.mutable_last_known_elr()->Assign(partition.last_known_elr.begin(), partition.last_known_elr.end());
   record.set_recovering(partition.recovering);
+  record.mutable_origin()->Assign(partition.origin.begin(), partition.origin.end());
+  record.mutable_target()->Assign(partition.target.begin(), partition.target.end());
   return record.SerializeAsString();
 }
 
@@ -123,6 +125,8 @@ PartitionImage partition_from(const PartitionRecord& record) {
   partition.elr = nodes(record.elr());
   partition.last_known_elr = nodes(record.last_known_elr());
   partition.recovering = record.recovering();
+  partition.origin = nodes(record.origin());
+  partition.target = nodes(record.target());
   return partition;
 }
 

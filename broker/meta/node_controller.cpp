@@ -158,6 +158,7 @@ void Node::Impl::report_partition(const TopicImage& topic, PartitionId number, O
   const PartitionImage& partition = topic.partitions[static_cast<std::size_t>(number)];
   const std::string isr = fmt::format("{}", fmt::join(partition.isr, ","));
   const std::string elr = fmt::format("{}", fmt::join(partition.elr, ","));
+  const std::string replicas = fmt::format("{}", fmt::join(partition.replicas, ","));
   env_.trace.debug("controller.partition", {{"topic", std::string_view(topic.name)},
                                             {"partition", number},
                                             {"leader", partition.leader},
@@ -165,6 +166,7 @@ void Node::Impl::report_partition(const TopicImage& topic, PartitionId number, O
                                             {"partition_epoch", partition.partition_epoch},
                                             {"isr", std::string_view(isr)},
                                             {"elr", std::string_view(elr)},
+                                            {"replicas", std::string_view(replicas)},
                                             {"index", index}});
 }
 

@@ -57,6 +57,7 @@ env::Task<bool> Node::Impl::register_broker() {
   body->set_previous_broker_epoch(config_.previous_broker_epoch);
   body->set_log_kept(config_.log_kept);
   body->set_log_durable(config_.log_durable);
+  body->set_metadata_level(kMetadataLevel);
   const Instant deadline = env_.scheduler.now() + config_.session_timeout;
   const Result<ControllerResponse> response = co_await call_controller(std::move(request), deadline);
   if (!response) co_return false;
@@ -80,6 +81,7 @@ env::Task<bool> Node::Impl::heartbeat() {
   body->set_current_metadata_offset(image_->offset());
   body->set_want_fence(!ready_);
   body->set_want_shutdown(want_shutdown_);
+  body->set_metadata_level(kMetadataLevel);
   // The answer waits for what the controller has decided before, and that for disks. Its session goes on with the next
   // heartbeat, so that must not wait as long; only the answer to a wish to stop is worth it.
   const Duration patience = want_shutdown_ ? config_.session_timeout : config_.session_timeout / 3;

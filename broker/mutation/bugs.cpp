@@ -52,15 +52,27 @@ constexpr std::array kBugs{
     BugInfo{Bug::repl_oor_resets_to_start, "A17", "repl.oor_resets_to_start", "KAFKA-2143, KAFKA-9491",
             "a follower that is ahead of its leader throws its log away and starts at the leader's log start",
             "lost-write"},
+    BugInfo{Bug::repl_keep_follower_leo_across_epochs, "A18a", "repl.keep_follower_leo_across_epochs",
+            "Vanlightly CHECK on a new epoch",
+            "a leader remembers how far a replica was before it was removed, and admits it when it comes back empty",
+            "lost-write"},
     BugInfo{Bug::repl_hw_over_empty_replica_map, "A18b", "repl.hw_over_empty_replica_map", "KAFKA-10301",
             "the high watermark is computed while the progress of the followers is forgotten, so over nobody",
             "lost-write"},
+    BugInfo{Bug::fetch_prefer_any_replica, "A20", "fetch.prefer_any_replica", "KIP-392, KAFKA-14372",
+            "a leader sends consumers to the replica in their rack although it is not in sync", "ReadersInSync"},
     BugInfo{Bug::isr_hw_leaves_joiner_behind, "A21", "isr.hw_leaves_joiner_behind", "KAFKA-4485",
             "the high watermark of a leader that is alone goes on with its own end: under steady writes no follower "
             "reaches it, and none joins again",
             "NotWhole"},
     BugInfo{Bug::repl_followers_queue_with_clients, "A22", "repl.followers_queue_with_clients", "KIP-402, KAFKA-7730",
             "once clients have used up max.connections, followers wait for a place like any client", "NotWhole"},
+    BugInfo{Bug::move_ends_without_target, "A23", "move.ends_without_target", "KAFKA-15665",
+            "a move takes replicas away although too few of those that stay are in sync", "MoveKeepsCommitted"},
+    BugInfo{Bug::move_cancel_leaves_replica, "A24", "move.cancel_leaves_replica", "KAFKA-13972",
+            "the new replica of a cancelled move stays on its broker", "HalfMoved"},
+    BugInfo{Bug::fetch_follower_above_hw, "A25", "fetch.follower_above_hw", "KIP-392",
+            "a follower shows consumers all that it has, not only what is committed", "inconsistent-offsets"},
     // ---- B: idempotent producer
     BugInfo{Bug::idem_dup_is_out_of_order, "B1", "idem.dup_is_out_of_order", "KAFKA-5494",
             "a retried batch that was already appended is refused as out of order instead of answered as a duplicate",
@@ -263,10 +275,6 @@ constexpr std::array kBugs{
 };
 
 constexpr std::array kAbsent{
-    AbsentBug{"A18a", "repl.keep_follower_leo_across_epochs", "Vanlightly CHECK on a new epoch", Absence::needs_feature,
-              "replicas cannot be reassigned yet"},
-    AbsentBug{"A20", "fetch.prefer_any_replica", "KIP-392, KAFKA-14372", Absence::needs_feature,
-              "consumers cannot fetch from followers yet"},
     AbsentBug{"C8", "txn.double_complete", "KAFKA-10080, KAFKA-9777", Absence::not_applicable,
               "a coordinator counts the markers of a transaction on one run queue: no two threads can finish it"},
     AbsentBug{"E6", "disk.leo_after_index", "KAFKA-7866", Absence::not_applicable,

@@ -12,6 +12,7 @@ namespace {
 
 constexpr Duration kFirstPause = 10ms;
 constexpr Duration kConnectTimeout = 1s;
+constexpr Duration kThrottleLook = 500ms;  // the rate may be raised meanwhile
 
 std::int32_t to_ms(Duration duration) {
   return static_cast<std::int32_t>(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
@@ -118,6 +119,11 @@ ReplicaFetcher::Round ReplicaFetcher::prepare() {
       round.next_ready = std::min(round.next_ready, replica.busy() ? now + kFirstPause : entry.not_before);
       continue;
     }
+    if (const Instant open = context_.follower_throttle.open_at(); replica.copies_throttled() && open > now) {
+      ORDEAL_MARK("fetcher.throttled");
+      round.next_ready = std::min({round.next_ready, open, now + kThrottleLook});
+      continue;
+    }
     const LogEnds& ends = replica.ends();
     if (replica.kept() < ends.end) {
       round.keep_first.push_back(entry.replica);
@@ -204,14 +210,21 @@ env::Task<> ReplicaFetcher::finish(RepairsPtr repairs) {
 
 env::Task<> ReplicaFetcher::settle(Round round, wire::FetchResponse response) {
   auto repairs = std::make_shared<Repairs>(context_.env.scheduler);
+  const Instant now = context_.env.scheduler.now();
   std::vector<ReplicaPtr> grown;
   for (const auto& topic : response.responses) {
     for (const auto& data : topic.partitions) {
       const auto found = round.asked.find({topic.topic_id, data.partition_index});
       if (found == round.asked.end()) continue;  // nothing we asked for
-      const Asked& asked = found->second;
+      Asked& asked = found->second;
+      asked.fits = data.error_code == wire::ErrorCode::none && data.diverging_epoch.epoch == kNoEpoch;
+      if (data.records && asked.replica->copies_throttled())
+        context_.follower_throttle.spend(static_cast<std::int64_t>(data.records->size()), now);
       if (take(asked, data, repairs)) grown.push_back(asked.replica);
     }
+  }
+  for (const auto& [key, asked] : round.asked) {
+    if (asked.fits) asked.replica->partition().on_log_fits(asked.epoch, now);
   }
   for (const ReplicaPtr& replica : grown) replica->keep();
   for (const ReplicaPtr& replica : grown) co_await replica->wait_kept();

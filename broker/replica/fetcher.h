@@ -50,6 +50,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
     ReplicaPtr replica;
     LeaderEpoch epoch = kNoEpoch;
     Offset offset = 0;
+    bool fits = true;  // unless the answer says otherwise: a session leaves out what has no news
   };
   using PartitionKey = std::pair<Uuid, PartitionId>;
   struct Round {

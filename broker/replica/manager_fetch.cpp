@@ -3,11 +3,15 @@
 //
 // A follower's positions are taken once, when the request arrives. When it is looked at again after a wait only
 // leadership and epochs are checked: time spent parked must not make a follower look more caught up than it was.
+//
+// Consumers may read from followers (KIP-392). What is not plainly there, a follower leaves to the leader: only that
+// one tells a consumer that its position is out of range, or was cut away.
 #include <algorithm>
 #include <utility>
 
 #include "broker/base/mark.h"
 #include "broker/replica/manager_impl.h"
+#include "broker/replica/node_sets.h"
 #include "broker/wire/record_batch.h"
 
 namespace ordeal::replica {
@@ -22,6 +26,7 @@ struct Slot {
   ColdReadPtr came;        // what has; kept while others go there, or two could send each other back for ever
   std::int64_t there = 0;  // bytes that count towards what the client waits for
   bool goes_on = false;    // the answer ends with a segment, and the log does not
+  bool throttled = false;  // for a follower that is not in sync
 };
 
 bool is_follower(const FetchParams& params) { return params.replica_id >= 0; }
@@ -75,9 +80,23 @@ void admit_follower(Slot& slot, const FetchPartition& asked, const FetchParams& 
   }
 }
 
-void admit_consumer(Slot& slot, const FetchPartition& asked, const FetchParams& params, const CurrentLeader& leader) {
+ErrorCode check_role(const Replica& replica, const FetchPartition& asked, const FetchParams& params, Instant now) {
+  const Partition& partition = replica.partition();
+  return params.from_any_replica ? partition.check_reader(asked.current_leader_epoch, params.in_session, now)
+                                 : partition.check_leader(asked.current_leader_epoch, params.in_session);
+}
+
+void leave_doubts_to_leader(Slot& slot, const CurrentLeader& leader) {
+  const bool doubt = slot.result.diverging || slot.result.error == ErrorCode::offset_out_of_range;
+  if (!doubt || slot.replica->partition().leading()) return;
+  slot.result = {};
+  refuse(slot, ErrorCode::not_leader_or_follower, leader);
+}
+
+void admit_consumer(Slot& slot, const FetchPartition& asked, const FetchParams& params, const CurrentLeader& leader,
+                    Instant now) {
   Replica& replica = *slot.replica;
-  const ErrorCode error = replica.partition().check_leader(asked.current_leader_epoch, params.in_session);
+  const ErrorCode error = check_role(replica, asked, params, now);
   if (error != ErrorCode::none) return refuse(slot, error, leader);
   if (asked.last_fetched_epoch != kNoEpoch) {
     const EpochEnd end = replica.log().end_offset_for_epoch(asked.last_fetched_epoch);
@@ -110,6 +129,10 @@ Offset visible_end(const Slot& slot, const FetchParams& params, const mutation::
   if (is_follower(params)) return slot.replica->ends().end;
   const Offset high_watermark = slot.result.high_watermark;
   const Offset stable = slot.result.last_stable_offset;
+  const Offset end = slot.replica->ends().end;
+  if (slot.replica->partition().following() && end > high_watermark &&
+      switches.active(mutation::Bug::fetch_follower_above_hw))
+    return end;
   if (params.isolation != Isolation::read_committed || stable >= high_watermark) return high_watermark;
   return switches.active(mutation::Bug::fetch_lso_inclusive) ? stable + 1 : stable;
 }
@@ -171,11 +194,47 @@ Status read(Slot& slot, const FetchPartition& asked, const FetchParams& params, 
   return {};
 }
 
+// The same within a throttle: a batch at least, if anything is left of `allowed`.
+Status read_throttled(Slot& slot, FetchPartition asked, const FetchParams& params, const mutation::Switches& switches,
+                      std::int64_t& left, std::int64_t& allowed) {
+  if (allowed <= 0 || left <= 0) {
+    ORDEAL_MARK("fetch.throttled");
+    slot.result.records = {};
+    slot.there = 0;
+    slot.goes_on = false;
+    return {};
+  }
+  asked.max_bytes = static_cast<std::int32_t>(std::min<std::int64_t>(asked.max_bytes, allowed));
+  const Status done = read(slot, asked, params, switches, left, true);
+  allowed = slot.cold ? 0 : allowed - static_cast<std::int64_t>(slot.result.records.size());
+  return done;
+}
+
 }  // namespace
+
+NodeId ReplicaManager::Impl::replica_near(const std::string& rack, const Replica& replica, Offset offset) const {
+  if (!options.rack_aware_reads || rack.empty() || !replica.partition().leading()) return kNoNode;
+  std::vector<NodeId> nearby;
+  for (const NodeId id : replica.partition().replicas()) {
+    const meta::BrokerImage* broker = image->broker(id);
+    if (broker == nullptr || broker->rack != rack) continue;
+    if (id == options.node_id) return kNoNode;
+    if (broker->active()) nearby.push_back(id);
+  }
+  const NodeId near = replica.partition().replica_to_read(nearby, offset, env.scheduler.now());
+  if (near != kNoNode) {
+    env.trace.debug("partition.reader_sent",
+                    {{"topic", replica.at().topic}, {"partition", replica.at().partition}, {"to", near}});
+  }
+  return near;
+}
 
 env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
   Impl& impl = *impl_;
-  const Instant deadline = impl.env.scheduler.now() + params.max_wait;
+  const Instant came = impl.env.scheduler.now();
+  const Instant deadline = came + params.max_wait;
+  Throttle& throttle = impl.context.leader_throttle;
+  const bool tells_at_once = impl.options.rack_aware_reads && is_follower(params);  // of the high watermark
   bool may_join = false;
   if (is_follower(params)) {
     const meta::BrokerImage* broker = impl.image->broker(params.replica_id);
@@ -194,9 +253,15 @@ env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
     slots[i].replica = std::move(found.replica);
     if (is_follower(params)) {
       admit_follower(slots[i], asked, params, may_join, found.leader);
-    } else {
-      admit_consumer(slots[i], asked, params, found.leader);
+      const Replica& replica = *slots[i].replica;
+      slots[i].throttled = throttle.limits() && replica.standing().throttled_as_leader &&
+                           !contains(replica.partition().isr(), params.replica_id);
+      continue;
     }
+    admit_consumer(slots[i], asked, params, found.leader, came);
+    if (slots[i].settled) continue;
+    slots[i].result.preferred_read_replica = impl.replica_near(params.rack, *slots[i].replica, asked.fetch_offset);
+    slots[i].settled = slots[i].result.preferred_read_replica != kNoNode;
   }
 
   const auto look_again = [&] {
@@ -207,7 +272,7 @@ env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
       const ErrorCode error =
           slot.replica->retired() || slot.replica->busy()
               ? ErrorCode::not_leader_or_follower
-              : slot.replica->partition().check_leader(asked.current_leader_epoch, params.in_session);
+              : check_role(*slot.replica, asked, params, impl.env.scheduler.now());
       if (error != ErrorCode::none) {
         refuse(slot, error, impl.current_leader(asked.at));
       } else {
@@ -225,11 +290,20 @@ env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
     std::int64_t bytes = 0;
     std::int64_t there = 0;
     bool settled = slots.empty();
+    const bool shut = throttle.limits() && throttle.open_at() > impl.env.scheduler.now();
+    std::int64_t allowed = shut ? 0 : throttle.portion();
+    Instant wake = deadline;
     for (std::size_t i = 0; i < slots.size(); ++i) {
       if (!slots[i].settled) {
-        const Status done = read(slots[i], params.partitions[i], params, impl.switches, left, bytes == 0);
+        const FetchPartition& asked = params.partitions[i];
+        const Status done = slots[i].throttled ? read_throttled(slots[i], asked, params, impl.switches, left, allowed)
+                                               : read(slots[i], asked, params, impl.switches, left, bytes == 0);
         if (!done) impl.fatal(done.error());
+        if (slots[i].throttled && shut) wake = std::min(wake, throttle.open_at());
+        settled = settled || (tells_at_once && slots[i].replica->partition().owes_high_watermark(params.replica_id));
       }
+      if (params.from_any_replica && slots[i].settled && slots[i].replica)
+        leave_doubts_to_leader(slots[i], impl.current_leader(params.partitions[i].at));
       bytes += static_cast<std::int64_t>(slots[i].result.records.size());
       there += slots[i].there;
       settled = settled || slots[i].settled || slots[i].goes_on;
@@ -253,7 +327,7 @@ env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
       for (const Slot& slot : slots) slot.replica->add_fetch_wait(id, wait, is_follower(params));
     }
     for (Slot& slot : slots) slot.came = nullptr;  // afterwards there may be more
-    const bool moved = co_await wait->wait(deadline);
+    const bool moved = co_await wait->wait(wake);
     (void)moved;
     look_again();
   }
@@ -264,7 +338,12 @@ env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
   }
   std::vector<FetchResult> results;
   results.reserve(slots.size());
-  for (Slot& slot : slots) results.push_back(std::move(slot.result));
+  for (Slot& slot : slots) {
+    if (slot.throttled) throttle.spend(static_cast<std::int64_t>(slot.result.records.size()), impl.env.scheduler.now());
+    if (tells_at_once && !slot.settled)
+      slot.replica->partition().told_high_watermark(params.replica_id, slot.result.high_watermark);
+    results.push_back(std::move(slot.result));
+  }
   co_return results;
 }
 

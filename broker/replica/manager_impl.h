@@ -69,6 +69,8 @@ struct ReplicaManager::Impl {
   env::Task<> remove_strays();
   env::Task<> remove_logs(std::vector<TopicPartition> names);
   void refresh_fetchers();
+  void refresh_throttles();
+  bool stays(const Replica& replica) const;
   bool assigned_here(const meta::ClusterImage& in, const TopicPartition& at, const Uuid& id) const;
   TopicSettings settings_for(const TopicPartition& at) const;
   TopicSettings default_settings() const {
@@ -76,6 +78,9 @@ struct ReplicaManager::Impl {
   }
   Resolved resolve(const PartitionRef& ref) const;
   CurrentLeader current_leader(const PartitionRef& ref) const;
+
+  // manager_fetch.cpp
+  NodeId replica_near(const std::string& rack, const Replica& replica, Offset offset) const;
 
   // manager_records.cpp
   env::Task<DeleteRecordsResult> delete_here(Resolved found, Offset offset);

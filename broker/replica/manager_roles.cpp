@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/base/config_text.h"
 #include "broker/replica/manager_impl.h"
 
 namespace ordeal::replica {
@@ -14,12 +15,37 @@ Assignment assignment_of(const meta::PartitionImage& partition, std::int32_t min
   to.partition_epoch = partition.partition_epoch;
   to.replicas = partition.replicas;
   to.isr = partition.isr;
-  to.min_isr = min_isr;
+  to.min_isr = partition.moving() ? partition.min_isr(min_isr) : min_isr;
   to.recovering = partition.recovering;
   return to;
 }
 
+Standing standing_of(const meta::TopicImage& topic, PartitionId number, NodeId self) {
+  const auto named_in = [&](std::string_view key) {
+    const std::string* list = topic.config(key);
+    return list != nullptr && names_replica(*list, number, self);
+  };
+  return {.newcomer = topic.partition(number)->is_newcomer(self),
+          .throttled_as_leader = named_in("leader.replication.throttled.replicas"),
+          .throttled_as_follower = named_in("follower.replication.throttled.replicas")};
+}
+
 }  // namespace
+
+bool ReplicaManager::Impl::stays(const Replica& replica) const {
+  if (assigned_here(*image, replica.at(), replica.topic_id())) return true;
+  return replica.standing().newcomer && image->topic(replica.topic_id()) &&
+         switches.active(mutation::Bug::move_cancel_leaves_replica);
+}
+
+void ReplicaManager::Impl::refresh_throttles() {
+  const auto rate = [this](std::string_view key) {
+    const std::string* value = image->changed_broker_config(options.node_id, key);
+    return value == nullptr ? std::nullopt : config_text::to_integer(*value);
+  };
+  context.leader_throttle.set_rate(rate("leader.replication.throttled.rate"));
+  context.follower_throttle.set_rate(rate("follower.replication.throttled.rate"));
+}
 
 bool ReplicaManager::Impl::assigned_here(const meta::ClusterImage& in, const TopicPartition& at, const Uuid& id) const {
   const meta::PartitionImage* partition = in.partition(id, at.partition);
@@ -43,8 +69,9 @@ env::Task<> ReplicaManager::Impl::apply(meta::ImagePtr next, bool first) {
   std::vector<ReplicaPtr> known;
   std::vector<std::pair<TopicPartition, Uuid>> missing;
   for (const auto& [at, replica] : replicas) {
-    if (!assigned_here(*image, at, replica->topic_id())) gone.push_back(replica);
+    if (!stays(*replica)) gone.push_back(replica);
   }
+  refresh_throttles();
   const bool same_defaults = !first && before->resource_configs() == image->resource_configs();
   for (const auto& [name, topic] : image->topics()) {
     if (same_defaults && before->topic(name) == topic) continue;
@@ -89,6 +116,7 @@ env::Task<> ReplicaManager::Impl::assign_all(std::vector<ReplicaPtr> some) {
   for (const ReplicaPtr& replica : some) {
     const meta::PartitionImage* partition = image->partition(replica->topic_id(), replica->at().partition);
     if (partition == nullptr) continue;
+    replica->set_standing(standing_of(*image->topic(replica->topic_id()), replica->at().partition, options.node_id));
     TopicSettings settings = settings_for(replica->at());
     Assignment to = assignment_of(*partition, settings.min_isr);
     co_await replica->assign(std::move(to), std::move(settings.log), image->next_producer_id());
@@ -110,6 +138,12 @@ env::Task<> ReplicaManager::Impl::remove_all(std::vector<ReplicaPtr> some) {
 }
 
 env::Task<> ReplicaManager::Impl::remove_logs(std::vector<TopicPartition> names) {
+  for (const TopicPartition& at : names) {
+    const meta::PartitionImage* elsewhere = image->partition(at.topic, at.partition);
+    if (elsewhere == nullptr || elsewhere->has_replica(options.node_id)) continue;
+    env.trace.info("partition.left",
+                   {{"topic", at.topic}, {"partition", at.partition}, {"leader_epoch", elsewhere->leader_epoch}});
+  }
   co_await directory_lock.lock();
   std::function<Status()> work = [this, names]() -> Status {
     for (const TopicPartition& at : names) ORDEAL_TRY(directory->remove(at));

@@ -37,6 +37,7 @@ RoleChange Partition::assign(const Assignment& to, const LogEnds& ends, Instant 
   now_ = now;
   replicas_ = sorted(to.replicas);
   min_isr_ = to.min_isr;
+  in_sync_ = contains(to.isr, self_);
   if (to.leader_epoch > leader_epoch_) return to.leader == self_ ? lead(to, ends, now) : follow(to, ends);
   if (role_ == Role::leader) return commit_isr(to.partition_epoch, to.isr);
   partition_epoch_ = to.partition_epoch;
@@ -64,6 +65,9 @@ RoleChange Partition::lead(const Assignment& to, const LogEnds& ends, Instant no
   epoch_start_ = ends.end;
   high_watermark_ = std::clamp(high_watermark_, ends.start, ends.end);
   RoleChange change;
+  for (const auto& [id, progress] : progress_) {
+    if (!assigned(id) && switches_.active(Bug::repl_keep_follower_leo_across_epochs)) remembered_[id] = progress.position;
+  }
   progress_.clear();
   // Over nobody but this replica the high watermark would be its own end: it is not looked at before all are back.
   if (own_position_ > high_watermark_ && isr_.size() > 1 && switches_.active(Bug::repl_hw_over_empty_replica_map)) {
@@ -97,6 +101,8 @@ RoleChange Partition::follow(const Assignment& to, const LogEnds& ends) {
   pending_.reset();
   unsettled_.clear();
   progress_.clear();
+  remembered_.clear();
+  fitted_at_ = ends.end == ends.start ? std::optional(now_) : std::nullopt;  // an empty log fits any
   log_end_ = ends.end;
   own_position_ = position_of(ends);
   high_watermark_ = std::clamp(high_watermark_, ends.start, ends.end);
@@ -184,6 +190,7 @@ std::optional<EpochEnd> Partition::divergence_of(const FollowerFetch& fetch, Epo
 void Partition::count(const FollowerFetch& fetch, const LogEnds& ends, Instant now) {
   ReplicaProgress& progress = progress_[fetch.replica];
   progress.position = fetch.fetch_offset;
+  if (const auto before = remembered_.extract(fetch.replica)) progress.position = before.mapped();
   progress.broker_epoch = std::max(progress.broker_epoch, fetch.broker_epoch);
   if (fetch.fetch_offset >= ends.end) {
     progress.caught_up = now;

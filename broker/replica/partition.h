@@ -13,6 +13,8 @@
 //   - A follower's log end is taken for progress only once the leader has placed the epoch of its last record (A2, A3);
 //   a
 //     new epoch has it placed again, whoever leads (A6). What parts from the leader is cut, never more (A4, A17).
+//   - A follower answers consumers only while it is in sync and its log is known to fit this leader's; whatever it
+//     cannot answer from what is committed is the leader's to decide (KIP-392).
 //   - "Position" is the flushed end of a replica in fsync mode and its written end in page-cache mode.
 #pragma once
 
@@ -68,6 +70,7 @@ struct ReplicaProgress {
   Offset log_start = kNoOffset;  // of the replica's log, as its last fetch had it
   bool may_join = false;         // so said the last fetch, or on_time() since
   Instant left_isr{};            // when it was last taken out of the ISR
+  Offset high_watermark_told = kNoOffset;
 };
 
 struct FollowerFetch {
@@ -194,7 +197,17 @@ class Partition {
   bool on_leader_high_watermark(Offset leader_hw, const LogEnds& ends);
   void on_truncated(const LogEnds& ends);  // the high watermark never lies past the end
 
+  void on_log_fits(LeaderEpoch epoch, Instant now);  // the leader of that epoch answered, and had no objection
+  bool in_sync() const { return in_sync_; }         // as the image has it
+
+  // Leader: of `nearby` the one that a consumer at `offset` should read from; none: the leader itself.
+  NodeId replica_to_read(const std::vector<NodeId>& nearby, Offset offset, Instant now) const;
+  // Leader: consumers of that follower wait for a high watermark that it has not been told.
+  bool owes_high_watermark(NodeId follower) const;
+  void told_high_watermark(NodeId follower, Offset high_watermark);
+
   // Requests. current_leader_epoch none is not checked.
+  ErrorCode check_reader(LeaderEpoch current_leader_epoch, bool in_session, Instant now) const;  // leader or follower
   ErrorCode check_epoch(LeaderEpoch current_leader_epoch, bool in_session = false) const;  // FENCED_, UNKNOWN_
   ErrorCode check_leader(LeaderEpoch current_leader_epoch,
                          bool in_session = false) const;  // also NOT_LEADER_OR_FOLLOWER
@@ -218,6 +231,7 @@ class Partition {
   Offset epoch_start() const { return epoch_start_; }  // LESO
   Offset own_position() const { return own_position_; }
   std::int32_t min_isr() const;  // as set, but never more than there are replicas
+  const std::vector<NodeId>& replicas() const { return replicas_; }  // sorted
   const std::vector<NodeId>& isr() const { return isr_; }  // committed, sorted
   std::vector<NodeId> maximal_isr() const;                 // committed and proposed, sorted
   const std::map<NodeId, ReplicaProgress>& progress() const { return progress_; }
@@ -265,6 +279,9 @@ class Partition {
   std::int32_t min_isr_ = 1;
   std::optional<Pending> pending_;
   std::map<NodeId, ReplicaProgress> progress_;
+  std::map<NodeId, Offset> remembered_;  // positions of earlier epochs: never by the fixed rule
+  std::optional<Instant> fitted_at_;     // of a follower, in this epoch
+  bool in_sync_ = false;
   Instant now_{};  // the latest that it was told
   Offset own_position_ = 0;
   Offset log_end_ = 0;

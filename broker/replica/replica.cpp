@@ -259,7 +259,8 @@ void Replica::on_high_watermark() {
   const Offset high_watermark = partition_.high_watermark();
   if (!busy_ && !retired_) log_->on_high_watermark(high_watermark);
   if (partition_.leading()) settle(acks_all_, high_watermark);
-  wake_fetches(false, true);  // the last stable offset moves with it, or not at all
+  // The last stable offset moves with it, or not at all. Followers that have consumers are told at once.
+  wake_fetches(context_.options.rack_aware_reads, true);
   trace_high_watermark(false);
 }
 

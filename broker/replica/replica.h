@@ -19,6 +19,7 @@
 #include "broker/log/partition_log.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replica_manager.h"
+#include "broker/replica/throttle.h"
 
 namespace ordeal::replica {
 
@@ -38,6 +39,15 @@ struct ReplicaContext {
   std::function<void(const Error&)> fatal;              // the disk failed: the node must end
   std::function<void(const ReplicaPtr&)> isr_proposed;  // its proposal() is to be sent
   bool stopping = false;
+  Throttle leader_throttle = {};
+  Throttle follower_throttle = {};
+};
+
+// What the image says of a replica beside its role.
+struct Standing {
+  bool newcomer = false;  // a move that is not over brought it here
+  bool throttled_as_leader = false;
+  bool throttled_as_follower = false;
 };
 
 // A produce request that waits for acknowledgement of several partitions. Errors are by request index.
@@ -77,6 +87,8 @@ class Replica : public std::enable_shared_from_this<Replica> {
   // ---- Roles
   // Takes the role the image gives, and the topic's settings, as soon as the log is free.
   env::Task<> assign(Assignment to, log::LogConfig config, ProducerId next_producer_id);
+  const Standing& standing() const { return standing_; }
+  void set_standing(const Standing& standing) { standing_ = standing; }
   // Fails all waiters, waits for the log to come to rest and lets go of it. The caller may then close or remove it.
   env::Task<> retire();
 
@@ -101,6 +113,9 @@ class Replica : public std::enable_shared_from_this<Replica> {
   bool may_propose_now() const;
 
   // ---- Follower
+  bool copies_throttled() const {
+    return standing_.throttled_as_follower && !partition_.in_sync() && context_.follower_throttle.limits();
+  }
   LeaderEpoch last_record_epoch() const;
   // A leadership of this node in which nothing was written leaves its epoch at the log's end. A follower must drop it
   // before it copies: the leader may hold records of older epochs there (KAFKA-10706).
@@ -172,6 +187,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   log::PartitionLog* log_;
   Partition partition_;
   LogEnds ends_;
+  Standing standing_;
   mutable Offset seen_stable_ = 0;
   mutable std::int64_t seen_bytes_ = 0;  // the log's size when it was last looked at: a busy log may not be
   AckMap acks_all_;

@@ -99,6 +99,8 @@ struct FetchParams {
       50 << 20;  // the first non-empty partition may exceed it by one batch, so progress is possible
   Isolation isolation = Isolation::read_uncommitted;
   bool in_session = false;  // an incremental fetch: epochs and offsets are what the session holds
+  bool from_any_replica = false;  // of a consumer that knows of followers (v11+)
+  std::string rack;               // of the consumer; empty: none
   std::vector<FetchPartition> partitions;
 };
 
@@ -115,6 +117,7 @@ struct FetchResult {
   std::optional<EpochEnd> diverging;                 // then there are no records
   CurrentLeader current_leader;                            // set with NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH
   std::optional<std::vector<AbortedTransaction>> aborted;  // read_committed only; null otherwise
+  NodeId preferred_read_replica = kNoNode;                 // then there are no records
   Slice records;                                           // whole batches; the first may begin before fetch_offset
 };
 
@@ -220,6 +223,7 @@ struct Options {
   log::LogConfig log;                    // defaults of every topic; topic configs from the image override
   std::int32_t min_insync_replicas = 1;  // default of every topic
   Duration replica_lag_time_max{};  // replica.lag.time.max.ms
+  bool rack_aware_reads = false;    // replica.selector.class
   Duration replica_fetch_wait_max = 500ms;
   Duration replica_fetch_backoff = 100ms;
   Duration replica_request_timeout = 30s;

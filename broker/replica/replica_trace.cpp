@@ -9,11 +9,13 @@ void Replica::trace_role() {
   TraceSink& trace = context_.env.trace;
   if (partition_.leading()) {
     const std::string isr = fmt::format("{}", fmt::join(partition_.isr(), ","));
+    const std::string replicas = fmt::format("{}", fmt::join(partition_.replicas(), ","));
     trace.info("partition.leader", {{"topic", at_.topic},
                                     {"partition", at_.partition},
                                     {"leader_epoch", partition_.leader_epoch()},
                                     {"partition_epoch", partition_.partition_epoch()},
                                     {"isr", isr},
+                                    {"replicas", replicas},
                                     {"min_isr", partition_.min_isr()},
                                     {"start_offset", partition_.epoch_start()}});
     hw_traced_ = kNoOffset;
@@ -28,11 +30,13 @@ void Replica::trace_role() {
 
 void Replica::trace_isr() {
   const std::string isr = fmt::format("{}", fmt::join(partition_.isr(), ","));
+  const std::string replicas = fmt::format("{}", fmt::join(partition_.replicas(), ","));
   context_.env.trace.info("partition.isr", {{"topic", at_.topic},
                                             {"partition", at_.partition},
                                             {"leader_epoch", partition_.leader_epoch()},
                                             {"partition_epoch", partition_.partition_epoch()},
-                                            {"isr", isr}});
+                                            {"isr", isr},
+                                            {"replicas", replicas}});
 }
 
 void Replica::trace_high_watermark(bool force) {

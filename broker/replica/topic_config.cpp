@@ -45,6 +45,7 @@ void take(std::string_view key, const std::string& value, TopicSettings& into) {
 TopicSettings settings_of(const meta::TopicImage& topic, const TopicSettings& defaults) {
   TopicSettings out = defaults;
   for (const auto& [key, value] : topic.configs) {
+    if (key.ends_with(".throttled.replicas")) continue;  // long lists, and of single partitions
     const bool hidden = key == "segment.bytes" && topic.config("internal.segment.bytes") != nullptr;
     if (const Result<std::string> plain = plain_topic_value(key, value); plain && !hidden) take(key, *plain, out);
   }

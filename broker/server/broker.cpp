@@ -8,6 +8,7 @@
 #include "broker/base/sample.h"
 #include "broker/log/log_dir.h"
 #include "broker/meta/control.pb.h"
+#include "broker/server/balancer.h"
 #include "broker/server/coordinators.h"
 
 namespace ordeal::server {
@@ -116,6 +117,8 @@ replica::Options Broker::replica_options() const {
   options.log = log_config(config_);
   options.min_insync_replicas = config_.topic_defaults.min_insync_replicas;
   options.replica_lag_time_max = config_.replica_lag_time_max;
+  const auto selector = config_.given.find("replica.selector.class");
+  options.rack_aware_reads = selector != config_.given.end() && selector->second.ends_with("RackAwareReplicaSelector");
   options.hw_trace_interval = config_.hw_trace_interval;
   options.replica_fetch_wait_max = config_.replica_fetch_wait_max;
   options.replica_fetch_backoff = config_.replica_fetch_backoff;
@@ -198,6 +201,8 @@ env::Task<Status> Broker::bring_up() {
   co_await replicas_->start(node_->image());
   if (stopping_) co_return fail(Errc::closed, "stopping");
   gate_.spawn(follow_image(), "broker.image");
+  if (const auto every = config_text::number_in_force(config_.given, "ordeal.auto.balance.interval.ms"); every > 0)
+    gate_.spawn(keep_balanced(&env_, node_.get(), &gate_, std::chrono::milliseconds(every)), "broker.balance");
   for (const ListenerAddress& listener : config_.listeners) {
     if (listener.name == meta::kControllerListener) continue;  // the metadata node has it
     ORDEAL_CO_TRY(server_->listen(listener.name, listener.endpoint));

@@ -82,12 +82,6 @@ TEST_CASE("what a request names comes back, each with the error") {
   expected.push_back(0);
   CHECK(groups == expected);
 
-  // AlterReplicaLogDirs 1, of before flexible versions: directory d has partitions 1 and 2 of topic t.
-  const auto dirs = ask(
-      world, request(34, 1, {0, 0, 0, 1, 0, 1, 'd', 0, 0, 0, 1, 0, 1, 't', 0, 0, 0, 2, 0, 0, 0, 1, 0, 0, 0, 2}, false));
-  REQUIRE_FALSE(dirs.empty());
-  CHECK(dirs == Bytes{0, 0, 0, 0, 0, 0, 0, 1, 0, 1, 't', 0, 0, 0, 2, 0, 0, 0, 1, 0, 35, 0, 0, 0, 2, 0, 35});
-
   // AlterUserScramCredentials: a deletion and an upsertion.
   const auto users = ask(world, request(51, 0, {2, 2, 'a', 1, 0, 2, 2, 'b', 1, 0, 0, 16, 0, 2, 9, 2, 9, 0, 0}));
   REQUIRE_FALSE(users.empty());

@@ -307,8 +307,10 @@ Status DiskHandle::rename(const std::string& from, const std::string& to) {
   const auto target = disk_.find(to);
   if (target != nullptr && target->is_directory && !target->names.empty())
     return fail(Errc::already_exists, to + ": a directory that is not empty");
-  return change(FileOp::rename, to,
-                [&, old = from_name, name = to_name] { parent->apply(Inode::NameChange{old, name, inode}); });
+  return change(FileOp::rename, to, [&, old = from_name, name = to_name] {
+    parent->apply(Inode::NameChange{old, name, inode});
+    if (inode->is_directory) disk_.tell(DiskChange::names, from);  // all that was in it is gone from there
+  });
 }
 
 Status DiskHandle::remove(const std::string& path) {

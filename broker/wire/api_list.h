@@ -15,26 +15,29 @@
   X(InitProducerId, init_producer_id, 22, 0, 5, 0, 6, 2) \
   X(OffsetForLeaderEpoch, offset_for_leader_epoch, 23, 2, 4, 2, 4, 4)
 
-#define ORDEAL_ADMIN_APIS(X)                                               \
-  X(Metadata, metadata, 3, 0, 13, 0, 13, 9)                                \
-  X(FindCoordinator, find_coordinator, 10, 0, 6, 0, 6, 3)                  \
-  X(ApiVersions, api_versions, 18, 0, 4, 0, 5, 3)                          \
-  X(CreateTopics, create_topics, 19, 2, 7, 2, 7, 5)                        \
-  X(DeleteTopics, delete_topics, 20, 1, 6, 1, 6, 4)                        \
-  X(DeleteRecords, delete_records, 21, 0, 2, 0, 2, 2)                      \
-  X(DescribeConfigs, describe_configs, 32, 1, 4, 1, 4, 4)                  \
-  X(AlterConfigs, alter_configs, 33, 0, 2, 0, 2, 2)                        \
-  X(DescribeLogDirs, describe_log_dirs, 35, 1, 5, 1, 5, 2)                 \
-  X(CreatePartitions, create_partitions, 37, 0, 3, 0, 3, 2)                \
-  X(ElectLeaders, elect_leaders, 43, 0, 2, 0, 2, 2)                        \
-  X(IncrementalAlterConfigs, incremental_alter_configs, 44, 0, 1, 0, 1, 1) \
-  X(DescribeQuorum, describe_quorum, 55, 0, 2, 0, 2, 0)                    \
-  X(UpdateFeatures, update_features, 57, 0, 2, 0, 2, 0)                    \
-  X(DescribeCluster, describe_cluster, 60, 0, 2, 0, 2, 0)                  \
-  X(UnregisterBroker, unregister_broker, 64, 0, 0, 0, 0, 0)                \
-  X(ListConfigResources, list_config_resources, 74, 0, 1, 0, 1, 0)         \
-  X(DescribeTopicPartitions, describe_topic_partitions, 75, 0, 0, 0, 0, 0) \
-  X(AddRaftVoter, add_raft_voter, 80, 0, 1, 0, 1, 0)                       \
+#define ORDEAL_ADMIN_APIS(X)                                                       \
+  X(Metadata, metadata, 3, 0, 13, 0, 13, 9)                                        \
+  X(FindCoordinator, find_coordinator, 10, 0, 6, 0, 6, 3)                          \
+  X(ApiVersions, api_versions, 18, 0, 4, 0, 5, 3)                                  \
+  X(CreateTopics, create_topics, 19, 2, 7, 2, 7, 5)                                \
+  X(DeleteTopics, delete_topics, 20, 1, 6, 1, 6, 4)                                \
+  X(DeleteRecords, delete_records, 21, 0, 2, 0, 2, 2)                              \
+  X(DescribeConfigs, describe_configs, 32, 1, 4, 1, 4, 4)                          \
+  X(AlterConfigs, alter_configs, 33, 0, 2, 0, 2, 2)                                \
+  X(AlterReplicaLogDirs, alter_replica_log_dirs, 34, 1, 2, 1, 2, 2)                \
+  X(DescribeLogDirs, describe_log_dirs, 35, 1, 5, 1, 5, 2)                         \
+  X(CreatePartitions, create_partitions, 37, 0, 3, 0, 3, 2)                        \
+  X(ElectLeaders, elect_leaders, 43, 0, 2, 0, 2, 2)                                \
+  X(IncrementalAlterConfigs, incremental_alter_configs, 44, 0, 1, 0, 1, 1)         \
+  X(AlterPartitionReassignments, alter_partition_reassignments, 45, 0, 1, 0, 1, 0) \
+  X(ListPartitionReassignments, list_partition_reassignments, 46, 0, 0, 0, 0, 0)   \
+  X(DescribeQuorum, describe_quorum, 55, 0, 2, 0, 2, 0)                            \
+  X(UpdateFeatures, update_features, 57, 0, 2, 0, 2, 0)                            \
+  X(DescribeCluster, describe_cluster, 60, 0, 2, 0, 2, 0)                          \
+  X(UnregisterBroker, unregister_broker, 64, 0, 0, 0, 0, 0)                        \
+  X(ListConfigResources, list_config_resources, 74, 0, 1, 0, 1, 0)                 \
+  X(DescribeTopicPartitions, describe_topic_partitions, 75, 0, 0, 0, 0, 0)         \
+  X(AddRaftVoter, add_raft_voter, 80, 0, 1, 0, 1, 0)                               \
   X(RemoveRaftVoter, remove_raft_voter, 81, 0, 0, 0, 0, 0)
 
 #define ORDEAL_GROUP_APIS(X)                               \

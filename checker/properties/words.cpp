@@ -26,6 +26,7 @@ std::string_view family(std::string_view kind) {
   if (kind == "proc.restart" || kind == "proc.term") return "restart";
   if (kind == "net.message") return "message fault";
   if (kind == "net.reset") return "connection reset";
+  if (kind == "partition.move") return "move";
   if (kind.starts_with("net.")) return "partition";
   if (kind == "node.power_cut" || kind == "node.crash") return "power cut";
   if (kind.starts_with("disk.")) return "disk fault";
@@ -40,6 +41,7 @@ std::string_view did(std::string_view kind) {
   if (of == "restart") return "restarted";
   if (of == "message fault") return "had single messages touched";
   if (of == "partition") return "cut off";
+  if (of == "move") return "had a replica moved away";
   if (of == "power cut") return "lost power";
   return kind;
 }

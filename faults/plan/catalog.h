@@ -41,6 +41,7 @@ enum class Verb : std::uint8_t {
   topic_set,        // topic settings, as before at the heal
   disk_wipe,        // a node that is down gets an empty disk
   proc_start,       // one more instance of a user's program runs
+  partition_move,   // a replica goes to another node, and back at the heal
 };
 
 // What a fault acts on, which decides the form of its targets.
@@ -54,6 +55,7 @@ enum class Subject : std::uint8_t {
   request,   // the controller, which may refuse; nobody waits for its answer
   clients,   // every producer
   spare,     // hosts of a user's program on which it does not run
+  replica,   // the node that has it, of one partition
 };
 
 struct FaultKind {
@@ -246,6 +248,11 @@ inline constexpr auto kFaultKinds = std::to_array<FaultKind>({
      .subject = Subject::spare,
      .params = "timeout",
      .proof = "a new process runs"},
+    {.verb = Verb::partition_move,
+     .name = "partition.move",
+     .subject = Subject::replica,
+     .params = "back timeout",
+     .proof = "the controller took the request; simulated: it was sent"},
 });
 
 const FaultKind& kind_of(Verb verb);

@@ -142,6 +142,7 @@ const Param& param_named(std::string_view name) {
       {"ppm", number_param(&Params::ppm, -kPpmMax, kPpmMax)},
       {"timers", truth_param(&Params::timers)},
       {"unclean", truth_param(&Params::unclean)},
+      {"back", truth_param(&Params::back)},
       {"change", choice_param(&Params::remove, {"add", "remove"}, true)},
       {"topic", text_param(&Params::topic)},
       {"set", {read_settings, print_settings}},

@@ -86,6 +86,7 @@ struct Params {
   bool timers = false;                 // and of the node's timeouts too
   bool unclean = false;                // partition.elect: any live replica when there is no leader
   bool remove = false;                 // quorum.voters
+  bool back = true;                    // partition.move: at the heal
   std::string topic;                   // topic.set; empty: the topic of the step's partition
   std::vector<std::pair<std::string, std::string>> set;  // topic.set
 };

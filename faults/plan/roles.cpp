@@ -73,7 +73,7 @@ std::optional<RoleChange> observe_partition(const TraceEvent& event, WorldView& 
   if (topic.empty() || index < 0) return std::nullopt;
   PartitionRole& role = view.partitions[{topic, index}];
   const std::string node = node_name(event.node);
-  role.replicas.insert(node);
+  if (!role.replicas_told) role.replicas.insert(node);
   const auto epoch = static_cast<LeaderEpoch>(number(event, "leader_epoch", kNoEpoch));
   if (epoch < role.leader_epoch) return std::nullopt;
   const std::string before = role.leader;
@@ -88,6 +88,10 @@ std::optional<RoleChange> observe_partition(const TraceEvent& event, WorldView& 
     role.leader_epoch = epoch;
     role.partition_epoch = partition_epoch;
     role.isr = node_set(event.word("isr"));
+    if (std::set<std::string> told = node_set(event.word("replicas")); !told.empty()) {
+      role.replicas = std::move(told);
+      role.replicas_told = true;
+    }
     role.replicas.insert(role.isr.begin(), role.isr.end());
   }
   if (role.leader == before) return std::nullopt;

@@ -27,7 +27,8 @@ struct PartitionRole {
   LeaderEpoch leader_epoch = kNoEpoch;
   PartitionEpoch partition_epoch = -1;
   std::set<std::string> isr;
-  std::set<std::string> replicas;  // every node seen leading, following or in an ISR
+  std::set<std::string> replicas;  // as a leader told them; until one has: every node seen leading, following or in an ISR
+  bool replicas_told = false;
 };
 
 // All that targets are resolved against. Worlds fill hosts and process states; RoleTracker fills the roles.

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "faults/plan/evaluator.h"
+#include "faults/plan/text.h"
 
 namespace ordeal::plan {
 
@@ -148,7 +149,40 @@ Result<Resolution> resolve_request(const Step& step, Evaluator& evaluator) {
   return resolution;
 }
 
+// The one target gives its replica to a node that has none, if there is such a one.
+Result<Resolution> resolve_move(const Step& step, const WorldView& view, Evaluator& evaluator) {
+  const auto targets = evaluator.evaluate(step.on.nodes);
+  if (!targets) return fail(targets.error());
+  const auto at = evaluator.any_partition();
+  if (!at) return fail(at.error());
+  if (!view.partitions.contains(*at)) return fail(Errc::not_found, at->to_string() + " is not known");
+  const Set& replicas = view.partitions.at(*at).replicas;
+  const Set others = minus(to_set(view.nodes), replicas);
+  const Set from = evaluator.sample(minus(*targets, minus(*targets, replicas)), 1);
+  if (from.empty()) return fail(Errc::not_found, "no target has a replica of " + at->to_string());
+  const Set to = evaluator.sample(others, 1);
+  Resolution resolution = evaluator.resolution();
+  resolution.targets.assign(from.begin(), from.end());
+  resolution.to.assign(to.begin(), to.end());
+  return resolution;
+}
+
 }  // namespace
+
+Result<ReplicaMove> move_of(const Resolution& resolution) {
+  const auto only_node = [](const std::vector<std::string>& hosts) {
+    const bool one = hosts.size() == 1 && hosts.front().starts_with('n');
+    return one ? parse_int<NodeId>(std::string_view(hosts.front()).substr(1)).value_or(kNoNode) : kNoNode;
+  };
+  if (!resolution.partition || only_node(resolution.targets) == kNoNode)
+    return fail(Errc::not_found, "a move is resolved to a partition and one node");
+  return ReplicaMove{*resolution.partition, only_node(resolution.targets), only_node(resolution.to)};
+}
+
+std::string describe(const ReplicaMove& move) {
+  return fmt::format("the replica of {}/{} on {} {}", move.at.topic, move.at.partition, node_name(move.from),
+                     move.to == kNoNode ? "is dropped" : "goes to " + node_name(move.to));
+}
 
 std::vector<std::string> steps_needed(const Step& step) {
   std::vector<std::string> ids;
@@ -165,6 +199,7 @@ Result<Resolution> resolve(const Step& step, const WorldView& view, const std::v
   if (step.resolved) return *step.resolved;
   Evaluator evaluator(step, view, plan);
   if (is_request(step.verb)) return resolve_request(step, evaluator);
+  if (step.verb == Verb::partition_move) return resolve_move(step, view, evaluator);
   if (step.verb == Verb::clients_pause) {
     Resolution resolution = evaluator.resolution();
     resolution.targets = view.clients;

@@ -39,4 +39,13 @@ std::vector<std::string> steps_needed(const Step& step);
 // After the begin was verified: has the role that the resolution rests on moved meanwhile? Empty when it has not.
 std::string why_moved(const Resolution& resolution, const WorldView& view);
 
+// What a partition.move was resolved to.
+struct ReplicaMove {
+  TopicPartition at;
+  NodeId from = kNoNode;
+  NodeId to = kNoNode;  // none is free: the replica is dropped
+};
+Result<ReplicaMove> move_of(const Resolution& resolution);
+std::string describe(const ReplicaMove& move);
+
 }  // namespace ordeal::plan

@@ -1,7 +1,6 @@
 // The commands of the control loop that act on processes, plans and faults.
 #include <fmt/format.h>
 #include <signal.h>
-#include <sys/mman.h>
 
 #include <algorithm>
 
@@ -18,8 +17,6 @@ using nlohmann::json;
 
 namespace {
 
-constexpr std::size_t kOutputMax = 1 << 20;
-
 SpawnSpec spec_of(const json& command) {
   SpawnSpec spec;
   spec.argv = command.at("argv").get<std::vector<std::string>>();
@@ -29,13 +26,6 @@ SpawnSpec spec_of(const json& command) {
   spec.stdout_path = command.value("stdout", "");
   spec.stderr_path = command.value("stderr", "");
   return spec;
-}
-
-std::string read_back(int memory) {
-  std::string text(kOutputMax, '\0');
-  const ssize_t got = ::pread(memory, text.data(), text.size(), 0);
-  text.resize(got > 0 ? static_cast<std::size_t>(got) : 0);
-  return text;
 }
 
 }  // namespace
@@ -147,39 +137,14 @@ void Nemesis::signal_process(const json& command, const json& re) {
 }
 
 void Nemesis::exec(const json& command, const json& re) {
-  const Host* host = world_.network().find(command.at("host").get<std::string>());
-  if (host == nullptr) return journal_.refuse(re, "there is no such host");
-  SpawnSpec spec = spec_of(command);
-  const auto output = std::make_shared<Fd>(::memfd_create("stdout", MFD_CLOEXEC));
-  const auto error = std::make_shared<Fd>(::memfd_create("stderr", MFD_CLOEXEC));
-  const Fd input(::memfd_create("stdin", MFD_CLOEXEC));
-  const std::string text = command.value("input", "");
-  if (!*output || !*error || !input ||
-      ::pwrite(input.get(), text.data(), text.size(), 0) != static_cast<ssize_t>(text.size())) {
-    return journal_.refuse(re, "exec: no memory file");
-  }
-  spec.stdin_fd = input.get();
-  spec.stdout_fd = output->get();
-  spec.stderr_fd = error->get();
-  auto spawned = Process::spawn(spec, host->netns.get());
-  if (!spawned) return journal_.refuse(re, spawned.error().text);
-  const auto process = std::make_shared<Process>(std::move(*spawned));
-  const auto late = std::make_shared<bool>(false);
-  loop_.watch(process->pidfd(), [this, re, process, output, error, late] {
-    if (!process->reap()) return;
-    json fields = exit_fields(*process->exit());
-    fields["stdout"] = read_back(output->get());
-    fields["stderr"] = read_back(error->get());
-    fields["timed_out"] = *late;
-    const int pidfd = process->pidfd();
+  const auto reply = [this, re](const World::Ran& ran) {
+    json fields = exit_fields(ran.status);
+    fields.update({{"stdout", ran.output}, {"stderr", ran.errors}, {"timed_out", ran.timed_out}});
     journal_.reply(re, std::move(fields));
-    loop_.unwatch(pidfd);
-  });
-  loop_.call_at(now() + std::chrono::milliseconds(command.value("timeout_ms", 10'000)), [process, late] {
-    if (!process->running()) return;
-    *late = true;
-    (void)process->signal(SIGKILL);
-  });
+  };
+  const Status begun = world_.run(spec_of(command), command.at("host").get<std::string>(), command.value("input", ""),
+                                  std::chrono::milliseconds(command.value("timeout_ms", 10'000)), reply);
+  if (!begun) journal_.refuse(re, begun.error().text);
 }
 
 // ---- plans and faults ----

@@ -86,6 +86,7 @@ Injector::Effect Injector::effect_of(Verb verb) {
                                               {Verb::proc_kill, {&Injector::begin_kill, &Injector::heal_by_start}},
                                               {Verb::proc_pause, {&Injector::begin_pause, &Injector::heal_pause}},
                                               {Verb::proc_start, {&Injector::begin_start, &Injector::heal_start}},
+                                              {Verb::partition_move, {&Injector::begin_move, &Injector::heal_move}},
                                               {Verb::proc_restart, {&Injector::begin_restart, &Injector::heal_by_start}}};
   ORDEAL_CHECK(effects.contains(verb), "{} has no real effect, and no reason for that", plan::verb_name(verb));
   return effects.at(verb);

@@ -38,6 +38,7 @@ struct Fault {
   std::map<std::string, int> victims;  // process id -> incarnation that was hit
   std::set<PortCut> cuts;
   std::int64_t touched = 0;  // messages, as far as they are told one by one
+  std::vector<NodeId> replicas_before;  // of a move, until it is taken back
   int pending = 0;  // restarts under way
   std::string trouble;
   std::vector<std::function<void(bool verified)>> inherited;  // heals of earlier faults that end with this one's
@@ -80,6 +81,9 @@ class Injector {
   void begin_restart(Fault& fault);
   void begin_start(Fault& fault);
   void begin_messages(Fault& fault);
+  void begin_move(Fault& fault);
+  void heal_move(Fault& fault);
+  void ask_mover(const nlohmann::json& wanted, Duration within, std::function<void(Result<nlohmann::json>)> done);
   void restart_stopped(const std::string& id, Managed& managed, const ExitStatus& status);
   void heal_network(Fault& fault);
   void heal_pause(Fault& fault);

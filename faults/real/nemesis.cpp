@@ -157,6 +157,7 @@ void Nemesis::setup(const json& command, const json& re) {
   if (!own && own_control) return journal_.refuse(re, "congestion_control needs a network of ours");
   congestion_control_ = command.value("congestion_control", read_sysctl("net.ipv4.tcp_congestion_control"));
   world_.quorum = command.value("quorum", true);
+  world_.mover = command.value("mover", std::vector<std::string>());
   tcp_profile_ = command.value("tcp", "fast-heal");
   if (tcp_profile_ != "fast-heal" && tcp_profile_ != "default") {
     return journal_.refuse(re, "tcp is fast-heal or default, not '" + tcp_profile_ + "'");

@@ -67,6 +67,8 @@ Status World::can_do(const plan::Plan& plan) const {
   ORDEAL_TRY(plan::check_verbs(plan, verbs(), whose()));
   ORDEAL_TRY(plan::check_real(plan));
   const std::vector<plan::Verb> needed = plan::verbs_of(plan);
+  if (mover.empty() && std::ranges::count(needed, plan::Verb::partition_move) > 0)
+    return fail(Errc::unsupported, "partition.move needs a program that asks for it: give `setup` a mover");
   if (messages_ || std::ranges::find(needed, plan::Verb::net_message) == needed.end()) return {};
   return fail(Errc::unsupported, in_containers()
                                      ? "net.message does not reach brokers in containers"

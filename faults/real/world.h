@@ -75,12 +75,23 @@ class World {
   // As plan::why_not_converged; without `quorum` nobody is expected to tell who the controller is.
   std::string why_not_whole() const;
   bool quorum = true;
+  std::vector<std::string> mover;  // the program that asks for moves, but for its last word; empty: none
   const Switch& network() const { return network_; }
   Firewall& firewall() { return *firewall_; }
   MessageFaults* messages() { return messages_.get(); }  // nullptr unless carry_messages() was called
   std::function<void(const nlohmann::json&)> on_message;  // what that tells
   // Probes every link against the cuts that are in force.
   ProbeReport probe(Duration patience = 500ms);
+
+  // Runs a program to its end in a host's network, and kills it after `timeout`.
+  struct Ran {
+    ExitStatus status;
+    std::string output;
+    std::string errors;
+    bool timed_out = false;
+  };
+  Status run(SpawnSpec spec, const std::string& host, const std::string& input, Duration timeout,
+             std::function<void(const Ran&)> done);
 
   Result<Managed*> add(Managed managed);  // Errc::already_exists while the old one of that id runs
   Status start(Managed& managed);         // the first or the next incarnation

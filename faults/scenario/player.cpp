@@ -102,8 +102,11 @@ void Player::order(const Step& step, const Given& given) {
       order["paused"] = text == "off";
     } else if (key == "within" || key == "timeout" || key == "session" || key == "max_poll") {
       order[key] = duration_in(given, key).count();
-    } else if (key == "via" || key == "add" || key == "remove") {
+    } else if (key == "via" || key == "add" || key == "remove" || key == "first") {
       order[key] = node(text);
+    } else if (key == "to") {
+      order[key] = nodes(text);
+      if (order[key].empty()) stop(Errc::invalid_argument, text.get<std::string>() + " is empty");
     } else if (key == "generation") {
       order[key] = number(text);
     } else if (key == "partition" && text.is_string()) {
@@ -121,6 +124,12 @@ void Player::order(const Step& step, const Given& given) {
     } else {
       order[key] = text;
     }
+  }
+  if (order.contains("first")) {
+    auto to = order.value("to", std::vector<NodeId>());
+    if (std::erase(to, order["first"].get<NodeId>()) == 0) stop(Errc::invalid_argument, "`first` is none of `to`");
+    to.insert(to.begin(), order["first"].get<NodeId>());
+    order["to"] = to;
   }
   if (!order.contains("client")) return must(stage_.order(order));
   const std::string name = order["client"];

@@ -43,6 +43,7 @@ std::vector<std::string_view> fault_names() {
   std::vector<std::string_view> names;
   for (const plan::FaultKind& kind : plan::kFaultKinds) {
     if (kind.subject == plan::Subject::spare) continue;  // a script has no user's program
+    if (kind.subject == plan::Subject::replica) continue;
     if (kind.subject != plan::Subject::request && kind.subject != plan::Subject::clients) names.push_back(kind.name);
   }
   return names;
@@ -157,6 +158,11 @@ const std::vector<VerbSpec>& verbs() {
       {"elect",
        Kind::mapping,
        {{"partition", Kind::expression, true, {}}, {"unclean", Kind::truth, false, {}}},
+       {},
+       {}},
+      {"move",
+       Kind::mapping,
+       {{"partition", Kind::expression, true, {}}, {"to", Kind::expression, false, {}}, {"first", Kind::expression, false, {}}},
        {},
        {}},
       {"alter", Kind::mapping, {{"topic", Kind::text, true, {}}, {"set", Kind::config, true, {}}}, {}, {}},

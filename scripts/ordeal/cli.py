@@ -17,6 +17,7 @@ from ordeal.terminal import Terminal
 COMMANDS = {
     "run": "a trial on real processes: start, drive, break, heal, drain, check, report",
     "broker": "a throwaway broker on loopback, for your own tests",
+    "balance": "spread a running cluster's replicas and leaders evenly; empty a broker",
     "sim": "simulated worlds by seed",
     "replay": "a simulated world again, exactly; a real trial again with the same plan",
     "shrink": "a failing simulated world, cut down to a small scenario",

@@ -29,7 +29,8 @@ def start(trial) -> None:
     trial.nemesis = Nemesis(paths.binary("ordeal-nemesis"), trial.folder / "nemesis.log")
     try:
         trial.nemesis.call("setup", 60, faults=str(trial.folder / "faults.jsonl"), network=trial.target.network, quorum=trial.target.quorum,
-                           plan=s.plan_text, messages="net.message" in s.script.get("faults", ()), controllers=trial.target.controllers, **trial.topology())
+                           plan=s.plan_text, messages="net.message" in s.script.get("faults", ()), controllers=trial.target.controllers,
+                           mover=[str(paths.binary("ordeal-workload")), "move", trial.target.bootstrap()], **trial.topology())
     except Refused as refused:
         raise OrdealError(f"the trial's network could not be built: {refused}", "./ordeal doctor") from refused
     began_nodes, target = time.monotonic(), trial.target

@@ -51,9 +51,9 @@ class Cluster:
     def log(self, node: int) -> Path:
         return self.folder / f"n{node}.log"
 
-    def start_node(self, node: int) -> None:
+    def start_node(self, node: int, program: Path | None = None) -> None:
         # Fixtures that nobody tears down stop no broker: the kernel does, when the process that runs the tests is gone.
-        command = ["setpriv", "--pdeathsig", "KILL", str(paths.binary("ordeal-broker")), "--config", str(self.folder / f"n{node}.properties")]
+        command = ["setpriv", "--pdeathsig", "KILL", str(program or paths.binary("ordeal-broker")), "--config", str(self.folder / f"n{node}.properties")]
         with open(self.log(node), "ab") as log:
             self._children[node] = subprocess.Popen(command, stdout=log, stderr=log, start_new_session=True)
 

@@ -191,6 +191,8 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
       return clocks([&](NodeId id) { world_.set_clock_drift(id, begins ? params.ppm : 0, begins && params.timers); });
     case partition_elect:
       return begins ? ask_election(step) : "over";
+    case partition_move:
+      return begins ? ask_move(step) : ask_move_back(step);
     case quorum_voters:
       return begins ? ask_voters(step) : "over";
     case topic_set:

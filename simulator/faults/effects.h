@@ -24,9 +24,12 @@ struct PlanHands {
   std::function<std::vector<NodeId>()> voters;
   // What a topic overrides of the settings named; one it does not override is not in the answer.
   std::function<std::map<std::string, std::string>(const std::string& topic)> topic_settings;
+  // Of a partition that is there and does not move, else empty; and its min.insync.replicas.
+  std::function<std::pair<std::vector<NodeId>, std::int32_t>(const TopicPartition& at)> replicas;
 };
 
 meta::ControllerRequest election_request(const TopicPartition& at, bool unclean);
+meta::ControllerRequest move_request(const TopicPartition& at, const std::vector<NodeId>& replicas);  // none: cancel
 meta::ControllerRequest voters_request(NodeId node, const std::string& host, bool remove);
 // A setting without a value goes back to its default.
 meta::ControllerRequest settings_request(const std::string& topic,
@@ -61,6 +64,8 @@ class Effects {
   Result<std::string> ask_voters(const plan::Step& step);
   Result<std::string> ask_settings(const plan::Step& step);
   std::string restore_settings(const plan::Step& step);
+  Result<std::string> ask_move(const plan::Step& step);
+  std::string ask_move_back(const plan::Step& step);
 
   World& world_;
   std::function<void(NodeId)> stop_;
@@ -68,6 +73,7 @@ class Effects {
   Random draw_;
   std::map<std::string, std::string> addresses_;                               // n1, c1 -> host
   std::map<std::string, std::map<std::string, std::string>> settings_before_;  // by step: what its topic overrode
+  std::map<TopicPartition, std::vector<NodeId>> replicas_before_;              // of moves that hold
   int pauses_ = 0;                                                             // of the clients, that hold
 };
 

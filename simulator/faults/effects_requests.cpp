@@ -1,4 +1,4 @@
-// The effects of faults that ask instead of break: elections, voters, topic settings, and producers that rest.
+// The effects of faults that ask instead of break: elections, moves, voters, topic settings, and producers that rest.
 //
 // A request is sent and not waited for: under the faults around it, it may be refused, be late or get lost, and a plan
 // is to go on meanwhile. What would leave the metadata to fewer than three voters is not asked for: then one lost disk
@@ -7,7 +7,9 @@
 
 #include <algorithm>
 
+#include "broker/balance/balance.h"
 #include "broker/meta/control.pb.h"
+#include "faults/plan/targets.h"
 #include "simulator/faults/effects.h"
 
 namespace ordeal::sim {
@@ -45,6 +47,16 @@ meta::ControllerRequest election_request(const TopicPartition& at, bool unclean)
   return request;
 }
 
+meta::ControllerRequest move_request(const TopicPartition& at, const std::vector<NodeId>& replicas) {
+  meta::ControllerRequest request;
+  auto* one = request.mutable_move_partitions()->add_partitions();
+  one->set_topic(at.topic);
+  one->set_partition(at.partition);
+  one->set_cancel(replicas.empty());
+  one->mutable_replicas()->Assign(replicas.begin(), replicas.end());
+  return request;
+}
+
 meta::ControllerRequest voters_request(NodeId node, const std::string& host, bool remove) {
   meta::ControllerRequest request;
   auto* body = request.mutable_alter_voters();
@@ -75,6 +87,27 @@ Result<std::string> Effects::ask_election(const plan::Step& step) {
   const TopicPartition& at = *step.resolved->partition;
   ORDEAL_TRY(ask(step, election_request(at, step.params.unclean)));
   return fmt::format("asked for an election of {}/{}", at.topic, at.partition);
+}
+
+Result<std::string> Effects::ask_move(const plan::Step& step) {
+  if (!hands_.replicas) return fail(Errc::unsupported, "this world has no brokers");
+  const Result<plan::ReplicaMove> move = plan::move_of(*step.resolved);
+  if (!move) return fail(move.error());
+  const auto [before, min_isr] = hands_.replicas(move->at);
+  if (before.empty() || replicas_before_.contains(move->at))
+    return fail(Errc::not_found, move->at.to_string() + " is being moved already, or is gone");
+  const auto after = balance::with_one_moved(before, move->from, move->to, min_isr);
+  if (!after) return fail(after.error());
+  ORDEAL_TRY(ask(step, move_request(move->at, *after)));
+  replicas_before_[move->at] = before;
+  return "asked that " + plan::describe(*move);
+}
+
+std::string Effects::ask_move_back(const plan::Step& step) {
+  const auto before = replicas_before_.extract(step.resolved->partition.value_or(TopicPartition{}));
+  if (!before || !step.params.back) return "over";
+  const Status asked = hands_.ask(move_request(before.key(), before.mapped()), kNoNode);
+  return asked ? "asked for the replicas from before" : "not moved back: " + asked.error().text;
 }
 
 Result<std::string> Effects::ask_voters(const plan::Step& step) {

@@ -40,6 +40,11 @@ void PartitionInvariants::observe(const TraceEvent& event) {
   if (event.kind == "partition.hw") observe_high_watermark(event, at, epoch);
   if (event.kind == "partition.truncate") committed_stays(event, at);
   if (event.kind == "controller.partition") observe_controller(event, at);
+  if (event.kind == "partition.reader_sent") readers_in_sync(event, at);
+  if (event.kind == "partition.left") {
+    partitions_[at].left_in = std::max(partitions_[at].left_in, epoch);
+    nodes_[event.node].own_high_watermark.erase(at);
+  }
   if (event.kind == "log.cleaned") partitions_[at].compacted = true;
   if (event.kind == "log.retention") partitions_[at].begins[event.node] = event.number("to").value_or(0);
 }
@@ -65,7 +70,11 @@ void PartitionInvariants::observe_controller(const TraceEvent& event, const Topi
   view.committed_epoch = epoch;
   view.committed_index = index;
   const std::set<NodeId> isr = parse_nodes(event.text("isr").value_or(""));
-  joiners_complete(at, view.committed_isr, isr, "the controller");
+  const bool outdated = event.number("leader_epoch").value_or(kNoEpoch) < view.left_in;
+  const std::set<NodeId> replicas = parse_nodes(event.text("replicas").value_or(""));
+  if (!outdated) move_keeps_committed(at, replicas);
+  if (!outdated) joiners_complete(at, view.committed_isr, isr, "the controller");
+  view.committed_replicas = replicas;
   // Admitted again with all that is committed: what it once lost no longer counts. Before that a leader may still build
   // on what the replica had told it before the loss, and after that too while nobody has heard of the loss.
   for (const NodeId id : isr) {
@@ -75,7 +84,7 @@ void PartitionInvariants::observe_controller(const TraceEvent& event, const Topi
     view.behind.erase(id);
   }
   view.committed_isr = isr;
-  isr_complete(at, isr, Whose::controllers);
+  if (!outdated) isr_complete(at, isr, Whose::controllers);
 }
 
 void PartitionInvariants::observe_leader(const TraceEvent& event, const TopicPartition& at, LeaderEpoch epoch) {
@@ -107,7 +116,7 @@ void PartitionInvariants::observe_high_watermark(const TraceEvent& event, const 
   if (raised_from) high_watermark_needs_min_isr(at, event.node, *raised_from, hw);
   view.high_watermark = std::max(view.high_watermark, hw);
   extend_truth(view, at, event.node, hw);
-  if (view.leaders.rbegin()->first != epoch) return;  // deposed: its ISR is nobody's any more
+  if (view.leaders.rbegin()->first != epoch || epoch < view.left_in) return;  // deposed: its ISR is nobody's any more
   isr_complete(at, nodes_[event.node].isr[at], Whose::leaders);
   isr_complete(at, view.committed_isr, Whose::controllers);
 }
@@ -171,6 +180,15 @@ void PartitionInvariants::one_isr_per_epoch(const TraceEvent& event, const Topic
   if (!first && known->second != isr)
     breaches_.report("OneIsrPerEpoch", fmt::format("{}: two ISRs in partition epoch {}: {} and {}", at.to_string(),
                                                    epoch, joined(known->second), joined(isr)));
+}
+
+// KAFKA-14372: consumers are sent to no replica that may lag for ever.
+void PartitionInvariants::readers_in_sync(const TraceEvent& event, const TopicPartition& at) {
+  const std::set<NodeId>& isr = nodes_[event.node].isr[at];
+  const auto to = static_cast<NodeId>(event.number("to").value_or(kNoNode));
+  if (!isr.contains(to))
+    breaches_.report("ReadersInSync", fmt::format("{}: leader {} sent a consumer to node {}, outside its ISR {}",
+                                                  at.to_string(), event.node, to, joined(isr)));
 }
 
 // ---- High watermarks

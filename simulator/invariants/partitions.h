@@ -53,6 +53,8 @@ class PartitionInvariants {
     std::set<NodeId> lossy;   // replicas that lost unsynced or all bytes, or may believe so, and did not rejoin since
     std::set<NodeId> behind;  // of those, the ones whose loss may still be unknown to their leader
     std::set<NodeId> committed_isr;       // the controller's
+    std::set<NodeId> committed_replicas;
+    LeaderEpoch left_in = kNoEpoch;  // a replica was deleted by this epoch: ISRs of earlier ones may still name it
     PartitionEpoch committed_epoch = -1;  // and as of when
     std::int64_t committed_index = -1;    // in the metadata log, as the controller told it last
     int min_isr = 1;                                     // as the newest leader has it
@@ -82,6 +84,8 @@ class PartitionInvariants {
   void isr_complete(const TopicPartition& at, const std::set<NodeId>& isr, Whose whose);
   void joiners_complete(const TopicPartition& at, const std::set<NodeId>& before, const std::set<NodeId>& now,
                         std::string_view who);
+  void move_keeps_committed(const TopicPartition& at, const std::set<NodeId>& replicas);
+  void readers_in_sync(const TraceEvent& event, const TopicPartition& at);
   void high_watermark_needs_min_isr(const TopicPartition& at, NodeId node, Offset from, Offset to);
 
   void extend_truth(PartitionView& view, const TopicPartition& at, NodeId node, Offset hw);

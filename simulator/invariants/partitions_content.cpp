@@ -121,6 +121,20 @@ void PartitionInvariants::joiners_complete(const TopicPartition& at, const std::
   }
 }
 
+// Replicas leave only if as many of those that stay hold all that is committed as the minimum asks, or as there are.
+// A loss that nobody has heard of yet is not the move's doing.
+void PartitionInvariants::move_keeps_committed(const TopicPartition& at, const std::set<NodeId>& replicas) {
+  PartitionView& view = partitions_[at];
+  if (std::ranges::includes(replicas, view.committed_replicas) || forgiven(view)) return;
+  const auto holds = [&](NodeId id) { return compare(view, at, id) == Agreement::holds; };
+  const auto before = std::ranges::count_if(view.committed_isr, holds);
+  const auto after = std::ranges::count_if(replicas, [&](NodeId id) { return view.lossy.contains(id) || holds(id); });
+  if (after < std::min<std::ptrdiff_t>({before, view.least_min_isr, std::ssize(replicas)}))
+    breaches_.report("MoveKeepsCommitted",
+                     fmt::format("{}: moved from {} to {}, of which {} hold what is committed; {} did before",
+                                 at.to_string(), joined(view.committed_replicas), joined(replicas), after, before));
+}
+
 // ---- Over whole files
 
 // LogMatching: (epoch, base offset) names one batch on every replica; within a replica offsets rise without

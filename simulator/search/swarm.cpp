@@ -99,6 +99,7 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& overrides) {
     draw_compaction(root.fork("compaction"), workload, set);
     forget_topic_settings(overrides, workload.topics);
   }
+  draw_racks(root.fork("racks"), nodes, overrides.focus, workload, set);
   fit_segments(workload, name != "log", set, workload.topics);
   world.cluster.network = draw_network(root.fork("network"));
   fit_fetches(world.cluster.network, workload, set);

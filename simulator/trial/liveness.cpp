@@ -60,6 +60,10 @@ std::optional<Violation> missing_member(SimCluster& cluster) {
           return violation(cluster, "NotWhole",
                            fmt::format("{}: the ISR has {} of {} replicas", at.to_string(),
                                        std::min(partition.isr.size(), leads->isr.size()), partition.replicas.size()));
+        if (partition.moving()) return violation(cluster, "HalfMoved", at.to_string() + " is still being moved");
+        for (const NodeId id : cluster.world().nodes())
+          if (!partition.has_replica(id) && cluster.status(id, at))
+            return violation(cluster, "HalfMoved", fmt::format("{}: node {} keeps a replica", at.to_string(), id));
         return std::nullopt;
       });
 }

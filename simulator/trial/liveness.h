@@ -4,6 +4,7 @@
 //   NoLeader         a partition with a replica that may lead has no leader
 //   NotWhole         an ISR does not fill up again although nothing new is written, or although the replica that it
 //                    lacks keeps up with what is written
+//   HalfMoved        a move does not end although all are in sync, or a node keeps a replica that has left it
 //   AlterPartitionStuck  a leader's proposed ISR is never answered
 //   NoProgress       writes to a whole cluster are not answered
 //   ClientsStuck     the clients' tasks do not end

@@ -26,6 +26,7 @@ Result<BrokerConfig> cluster_config(NodeId node, int nodes, const ConfigMap& set
   const std::string host = node_host(node);
   ConfigMap config{{"node.id", std::to_string(node)},
           {"cluster.id", "ordeal-sim"},
+          {"broker.rack", fmt::format("r{}", node)},
           {"listeners", fmt::format("CLIENT://{}:{},REPLICATION://{}:{},CONTROLLER://{}:{}", host, kClientPort, host,
                                     kReplicationPort, host, kControllerPort)},
           {"controller.quorum.voters", voters_setting(std::min(nodes, static_cast<int>(kVotersMax)))},

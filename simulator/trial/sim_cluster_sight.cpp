@@ -83,6 +83,7 @@ std::string SimCluster::why_not_whole() {
       const meta::PartitionImage& found = topic->partitions[i];
       const TopicPartition at{name, static_cast<PartitionId>(i)};
       if (found.leader == kNoNode) return at.to_string() + " has no leader";
+      if (found.moving()) return at.to_string() + " is being moved";
       if (found.isr.size() != found.replicas.size())
         return fmt::format("{}: the ISR has {} of {} replicas", at.to_string(), found.isr.size(),
                            found.replicas.size());

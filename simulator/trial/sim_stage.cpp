@@ -14,6 +14,7 @@ Result<meta::ControllerRequest> request_of(const nlohmann::json& order) {
   const std::string verb = order["verb"];
   const auto set = order.value("set", std::map<std::string, std::string>());
   if (verb == "elect") return election_request({order["topic"], order["partition"]}, order.value("unclean", false));
+  if (verb == "move") return move_request({order["topic"], order["partition"]}, order.value("to", std::vector<NodeId>()));
   if (verb == "alter") return settings_request(order["topic"], {set.begin(), set.end()});
   if (verb == "voters") {
     const bool remove = order.contains("remove");
@@ -49,6 +50,8 @@ Status accepted(const meta::ControllerResponse& answer) {
   for (const auto& item : answer.alter_topic_configs().topics()) look(item);
   for (const auto& item : answer.create_topics().topics()) look(item);
   for (const auto& item : answer.delete_topics().topics()) look(item);
+  for (const auto& item : answer.move_partitions().partitions())
+    if (item.error_code() != std::to_underlying(wire::ErrorCode::no_reassignment_in_progress)) look(item);
   look(answer.alter_voters());
   return status;
 }

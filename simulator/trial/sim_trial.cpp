@@ -214,6 +214,15 @@ PlanHands Trial::hands() {
     if (const auto topic = image ? image->topic(name) : nullptr) set.insert(topic->configs.begin(), topic->configs.end());
     return set;
   };
+  hands.replicas = [this, settings = hands.topic_settings](const TopicPartition& at) {
+    const auto own = settings(at.topic);
+    const auto set = own.find("min.insync.replicas");
+    const auto broker = cluster_config(1, options_.cluster.nodes, options_.cluster.config);
+    const meta::ImagePtr image = cluster_->newest_image();
+    const meta::PartitionImage* partition = image ? image->partition(at.topic, at.partition) : nullptr;
+    return std::pair(partition == nullptr || partition->moving() ? std::vector<NodeId>() : partition->replicas,
+                     set == own.end() ? broker->topic_defaults.min_insync_replicas : std::stoi(set->second));
+  };
   return hands;
 }
 

@@ -55,6 +55,7 @@ client::Properties kafka_properties(const client::ConsumerSettings& settings) {
   // A position the log no longer has is an error to be seen, not a silent jump.
   all.emplace_back("auto.offset.reset", "none");
   all.emplace_back("isolation.level", settings.isolation);
+  if (!settings.rack.empty()) all.emplace_back("client.rack", settings.rack);
   all.emplace_back("check.crcs", "true");
   all.emplace_back("allow.auto.create.topics", "false");
   all.emplace_back("fetch.max.wait.ms", std::to_string(settings.poll_interval_ms));

@@ -198,6 +198,7 @@ struct ProducerSettings : ClientSettings {
 
 struct ConsumerSettings : ClientSettings {
   std::string isolation = "read_committed";
+  std::string rack;  // client.rack; empty: none
   std::int32_t poll_interval_ms = 100;
   std::size_t poll_max = 2000;  // records of one poll
   bool shows_damage = false;    // the native client hands out batches whose checksum is wrong

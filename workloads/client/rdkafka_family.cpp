@@ -44,6 +44,7 @@ Properties consumer_properties(const ConsumerSettings& settings) {
   Properties all = rdkafka_properties(settings);
   all.emplace_back("enable.auto.commit", "false");
   all.emplace_back("isolation.level", settings.isolation);
+  if (!settings.rack.empty()) all.emplace_back("client.rack", settings.rack);
   all.emplace_back("check.crcs", "true");
   all.emplace_back("fetch.wait.max.ms", std::to_string(settings.poll_interval_ms));
   all.emplace_back("fetch.error.backoff.ms", "100");

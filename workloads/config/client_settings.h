@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/base/bytes.h"
 #include "workloads/client/client.h"
 #include "workloads/config/config.h"
 
@@ -26,12 +27,17 @@ Settings settings_for(const LogConfig& config, const std::string& client_id) {
   return settings;
 }
 
+inline std::string rack_of(const LogConfig& config, const std::string& client_id) {
+  return config.racks.empty() ? "" : config.racks[fnv1a(as_bytes(client_id)) % config.racks.size()];
+}
+
 // `Workload` is the configuration of a workload with a group: eos, group, txn.
 template <class Workload>
 client::GroupSettings member_settings(const LogConfig& config, const Workload& workload, const std::string& name,
                                       std::int32_t poll_max) {
   auto settings = settings_for<client::GroupSettings>(config, name);
   settings.isolation = config.isolation;
+  settings.rack = rack_of(config, name);
   settings.poll_interval_ms = config.poll_interval_ms;
   settings.poll_max = static_cast<std::size_t>(poll_max);
   settings.group = workload.group;

@@ -142,6 +142,7 @@ fields::Table<LogConfig> config_fields(const std::vector<std::string>& sections)
       {"delivery_timeout_ms", number(&C::delivery_timeout_ms, 1, 3600000)},
       {"request_timeout_ms", number(&C::request_timeout_ms, 1, 900000)},
       {"isolation", choice(&C::isolation, {"read_committed", "read_uncommitted"})},
+      {"racks", [](C& config, const json& value) { config.racks = string_list(value); }},
       {"poll_interval_ms", number(&C::poll_interval_ms, 1, 60000)},
       {"list_end_interval_ms", number(&C::list_end_interval_ms, 0, 3600000)},
       {"duration_s", number(&C::duration_s, 0, 1e7)},

@@ -57,6 +57,7 @@ struct LogConfig {
   std::int32_t delivery_timeout_ms = 15000;
   std::int32_t request_timeout_ms = 5000;
   std::string isolation = "read_committed";
+  std::vector<std::string> racks;  // each consumer is in one of them, by its name
   std::int32_t poll_interval_ms = 100;
   std::int32_t list_end_interval_ms = 250;  // how often the watcher asks for end offsets; 0: never
   double duration_s = 60;

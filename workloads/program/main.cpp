@@ -26,6 +26,9 @@ void print_usage() {
              "       ordeal-workload probe HOST:PORT,...\n"
              "       ordeal-workload script --config FILE --out DIR --host NAME --orders FILE --state FILE\n"
              "       ordeal-workload scenario JSON\n"
+             "       ordeal-workload move HOST:PORT,... JSON\n"
+             "       ordeal-workload balance < JSON\n"
+             "  move, balance  move one replica for a fault; plan the moves of `ordeal balance`\n"
              "  script  one client that does what a script orders; workloads take --orders and --state too\n"
              "  scenario  print the workload and broker settings of a scenario, with their defaults\n"
              "{}"
@@ -66,6 +69,8 @@ int main(int argc, char** argv) {
   }
   if (argc == 3 && std::string(argv[1]) == "probe") return run_probe(argv[2]);
   if (argc == 3 && std::string(argv[1]) == "scenario") return run_scenario(argv[2]);
+  if (argc == 4 && std::string(argv[1]) == "move") return run_move(argv[2], argv[3]);
+  if (argc == 2 && std::string(argv[1]) == "balance") return run_balance();
   const auto arguments = parse_arguments(argc, argv);
   if (!arguments) {
     print_usage();

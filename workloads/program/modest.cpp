@@ -75,6 +75,7 @@ nlohmann::ordered_json workload_json(const LogConfig& config) {
                               {"stop_grace_s", config.stop_grace_s},
                               {"audit_budget_s", config.audit_budget_s}};
   if (config.first_sequence != 0) json["first_sequence"] = config.first_sequence;
+  if (!config.racks.empty()) json["racks"] = config.racks;
   if (config.sections.empty()) return json;
   json["audit_stable_s"] = config.audit_stable_s;
   json["transaction_version"] = config.transaction_version;

@@ -10,6 +10,7 @@ namespace {
 client::ConsumerSettings consumer_settings(const LogConfig& config, const std::string& client_id) {
   auto settings = settings_for<client::ConsumerSettings>(config, client_id);
   settings.isolation = config.isolation;
+  settings.rack = rack_of(config, client_id);
   settings.poll_interval_ms = config.poll_interval_ms;
   settings.shows_damage = true;  // that a broker serves damaged batches is to be seen
   return settings;

@@ -1,4 +1,4 @@
-ordeal_library(ordeal_workload_script ordeal_workload_common)
+ordeal_library(ordeal_workload_script ordeal_workload_common ordeal_balance)
 if(TARGET ordeal_workload_script_test)
   target_link_libraries(ordeal_workload_script_test PRIVATE ordeal_sim_driver)
 endif()

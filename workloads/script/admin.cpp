@@ -5,6 +5,7 @@
 
 #include "broker/wire/messages/configs.h"
 #include "broker/wire/messages/elections.h"
+#include "workloads/script/moves.h"
 
 namespace ordeal::workload {
 namespace {
@@ -42,6 +43,10 @@ env::Task<Status> administer(client::NativeCluster* cluster, const nlohmann::jso
     if (!answer) co_return fail(answer.error());
     for (const auto& result : answer->replica_election_results) ORDEAL_CO_TRY(all_granted(result.partition_result));
     co_return granted(answer->error_code);
+  }
+  if (verb == "move") {
+    const TopicPartition at{topic, order->at("partition").get<PartitionId>()};
+    co_return co_await ask_for_replicas(cluster, at, order->value("to", std::vector<NodeId>()), deadline);
   }
   if (verb == "alter") {
     wire::IncrementalAlterConfigsRequest request{.resources = {{kResourceOfTopic, topic, {}}}};

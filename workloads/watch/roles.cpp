@@ -49,6 +49,7 @@ void Roles::observe(const ClusterSeen& seen, const PartitionSeen& row, Instant n
     events.push_back(std::move(event));
   };
   const std::set<NodeId> isr(row.isr.begin(), row.isr.end());
+  const std::set<NodeId> replicas(row.replicas.begin(), row.replicas.end());
   const bool newer = row.leader_epoch > known.leader_epoch;
   // A node whose image has the leader fenced names none, at the leader's own epoch.
   const bool named_late = row.leader_epoch == known.leader_epoch && known.leader == kNoNode && row.leader != kNoNode;
@@ -61,16 +62,20 @@ void Roles::observe(const ClusterSeen& seen, const PartitionSeen& row, Instant n
     known.leader = row.leader;
     known.leader_epoch = row.leader_epoch;
     known.isr = isr;
+    known.replicas = replicas;
     if (row.leader != kNoNode) {
-      place({"partition.leader", row.leader, {{"not_before", nanos(since)}}, {{"isr", joined(isr)}}});
+      place({"partition.leader", row.leader, {{"not_before", nanos(since)}},
+             {{"isr", joined(isr)}, {"replicas", joined(replicas)}}});
     }
     for (const NodeId replica : row.replicas) {
       if (replica != row.leader) place({"partition.follower", replica, {{"leader", row.leader}}, {}});
     }
-  } else if (row.leader_epoch == known.leader_epoch && row.leader == known.leader && isr != known.isr &&
-             known.leader != kNoNode && believed(seen.from, known, now)) {
+  } else if (row.leader_epoch == known.leader_epoch && row.leader == known.leader &&
+             (isr != known.isr || replicas != known.replicas) && known.leader != kNoNode &&
+             believed(seen.from, known, now)) {
     known.isr = isr;
-    place({"partition.isr", known.leader, {}, {{"isr", joined(isr)}}});
+    known.replicas = replicas;
+    place({"partition.isr", known.leader, {}, {{"isr", joined(isr)}, {"replicas", joined(replicas)}}});
   }
   known.told[seen.from] = {row.leader_epoch, seen.asked};
 }

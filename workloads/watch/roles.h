@@ -60,6 +60,7 @@ class Roles {
     NodeId leader = kNoNode;
     LeaderEpoch leader_epoch = kNoEpoch;
     std::set<NodeId> isr;
+    std::set<NodeId> replicas;
     std::map<NodeId, std::pair<LeaderEpoch, Instant>> told;  // per node: what it said last, and when it was asked
   };
   bool believed(NodeId from, const Partition& partition, Instant now) const;

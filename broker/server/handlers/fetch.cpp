@@ -11,10 +11,11 @@ using FetchedPartition = wire::FetchResponse::PartitionData;
 
 namespace {
 
+constexpr std::int16_t kFetchesFromFollowers = 11;  // KIP-392
 constexpr std::int16_t kFetchesById = 13;
 constexpr std::int16_t kFetchNamesLeaders = 16;  // KIP-951
 
-replica::FetchParams to_params(const Services& services, const wire::FetchRequest& request,
+replica::FetchParams to_params(const Services& services, const Call& call, const wire::FetchRequest& request,
                                const FetchSessions::Plan& plan) {
   replica::FetchParams params;
   const wire::FetchRequest::ReplicaState replica = request.replica();
@@ -26,6 +27,8 @@ replica::FetchParams to_params(const Services& services, const wire::FetchReques
   params.isolation =
       request.isolation_level == 1 ? replica::Isolation::read_committed : replica::Isolation::read_uncommitted;
   params.in_session = plan.incremental;
+  params.from_any_replica = replica.replica_id < 0 && call.version >= kFetchesFromFollowers;
+  params.rack = request.rack_id;
   // One batch at a time is always legal: the first batch goes out whatever the limit.
   if (env::buggify(services.env, "fetch.short_reply")) params.max_bytes = std::min(params.max_bytes, 1);
   params.partitions.reserve(plan.partitions.size());
@@ -49,6 +52,7 @@ FetchedPartition to_answer(std::int32_t index, replica::FetchResult result) {
   answer.high_watermark = result.high_watermark;
   answer.last_stable_offset = result.last_stable_offset;
   answer.log_start_offset = result.log_start_offset;
+  answer.preferred_read_replica = result.preferred_read_replica;
   if (result.diverging) answer.diverging_epoch = {result.diverging->epoch, result.diverging->end};
   if (result.current_leader.epoch != kNoEpoch) {
     answer.current_leader = {result.current_leader.leader, result.current_leader.epoch};
@@ -129,7 +133,7 @@ env::Task<wire::FetchResponse> fetch(Services& services, Call call, wire::FetchR
   const FetchSessions::Plan plan =
       services.fetch_sessions.begin(request, call.version, call.from_broker(), services.env.scheduler.now());
   if (plan.error != ErrorCode::none) co_return wire::FetchResponse{.error_code = plan.error};
-  replica::FetchParams params = to_params(services, request, plan);
+  replica::FetchParams params = to_params(services, call, request, plan);
   std::vector<replica::FetchResult> results = co_await services.partitions.fetch(std::move(params));
   ORDEAL_CHECK(results.size() == plan.partitions.size(), "{} answers to {} fetches", results.size(),
                plan.partitions.size());

@@ -18,6 +18,7 @@
 #include "broker/wire/messages/produce.h"
 #include "broker/wire/messages/producer_id.h"
 #include "broker/wire/messages/quorum.h"
+#include "broker/wire/messages/reassignments.h"
 #include "broker/wire/messages/records.h"
 #include "broker/wire/messages/topic_partitions.h"
 #include "broker/wire/messages/topics.h"
@@ -89,6 +90,12 @@ env::Task<wire::DescribeQuorumResponse> describe_quorum(Services& services, wire
 env::Task<wire::AddRaftVoterResponse> add_raft_voter(Services& services, wire::AddRaftVoterRequest request);
 env::Task<wire::RemoveRaftVoterResponse> remove_raft_voter(Services& services, wire::RemoveRaftVoterRequest request);
 wire::DescribeLogDirsResponse describe_log_dirs(const Services& services, const wire::DescribeLogDirsRequest& request);
+env::Task<wire::AlterPartitionReassignmentsResponse> alter_partition_reassignments(
+    Services& services, wire::AlterPartitionReassignmentsRequest request);
+env::Task<wire::ListPartitionReassignmentsResponse> list_partition_reassignments(
+    Services& services, wire::ListPartitionReassignmentsRequest request);
+wire::AlterReplicaLogDirsResponse alter_replica_log_dirs(const Services& services,
+                                                         const wire::AlterReplicaLogDirsRequest& request);
 
 // ---- Shared by several families.
 

@@ -271,6 +271,16 @@ MessageText ControlWords::request(const ControllerRequest& request) {
       return {"ask about the quorum", {}};
     case ControllerRequest::kUnregisterBroker:
       return {"unregister " + node(request.unregister_broker().broker_id()), {}};
+    case ControllerRequest::kMovePartitions: {
+      MessageText told{"move", {}};
+      for (const auto& part : request.move_partitions().partitions())
+        if (told.parts.size() < kPartsMax)
+          told.parts.push_back({partition_name(part.topic(), part.partition()),
+                                part.cancel() ? "back" : "to " + set_of(part.replicas())});
+      return told;
+    }
+    case ControllerRequest::kListMoves:
+      return {"ask what moves", {}};
     case ControllerRequest::BODY_NOT_SET:
       break;
   }
@@ -351,6 +361,14 @@ MessageText ControlWords::response(const ControllerResponse& response, const Mes
     case ControllerResponse::kUnregisterBroker:
       told.say += ": " + outcome(response.unregister_broker().error_code(), "done");
       return told;
+    case ControllerResponse::kMovePartitions: {
+      const auto& results = response.move_partitions().partitions();
+      for (std::size_t i = 0; i < told.parts.size() && std::cmp_less(i, results.size()); ++i)
+        told.parts[i].words += ": " + outcome(results[static_cast<int>(i)].error_code(), "begun");
+      return told;
+    }
+    case ControllerResponse::kListMoves:
+      return {fmt::format("{} partitions move", response.list_moves().partitions_size()), {}};
     case ControllerResponse::BODY_NOT_SET:
       break;
   }

@@ -17,6 +17,7 @@
 #include "broker/wire/messages/produce.h"
 #include "broker/wire/messages/producer_id.h"
 #include "broker/wire/messages/quorum.h"
+#include "broker/wire/messages/reassignments.h"
 #include "broker/wire/messages/records.h"
 #include "broker/wire/messages/topic_partitions.h"
 #include "broker/wire/messages/topics.h"

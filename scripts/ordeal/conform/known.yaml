@@ -12,10 +12,6 @@
     at: 1.ApiKeys[17]; 1.ApiKeys[29]; 1.ApiKeys[30]; 1.ApiKeys[31]; 1.ApiKeys[36]; 1.ApiKeys[38]; 1.ApiKeys[39];
       1.ApiKeys[40]; 1.ApiKeys[41]; 1.ApiKeys[48]; 1.ApiKeys[49]; 1.ApiKeys[50]; 1.ApiKeys[51]
 
-"Not served: moving replicas between brokers and directories":
-  - in: *apis
-    at: 1.ApiKeys[34]; 1.ApiKeys[45]; 1.ApiKeys[46]
-
 "Not served: groups of the new protocol (KIP-848) and streams groups":
   - in: *apis
     at: 1.ApiKeys[69]; 1.ApiKeys[88]; 1.ApiKeys[89]
@@ -46,11 +42,6 @@
     at: 1.FinalizedFeatures[share.version]
   - in: *ranges
     at: 1.SupportedFeatures[share.version]
-
-"Not served: consumers that read from a follower (KIP-392); they are sent to the leader":
-  - in: cluster/read-from-a-follower@11-12
-    at: 4.Responses[$me].Partitions[0].ErrorCode; 4.Responses[$me].Partitions[0].HighWatermark;
-      4.Responses[$me].Partitions[0].LastStableOffset; 4.Responses[$me].Partitions[0].LogStartOffset
 
 "Released default: `log.flush.interval.messages` is 1":
   - in: settings/every-topic-key@1-4 generated/DescribeConfigs/Resources.ConfigurationKeys=empty@1,4

@@ -15,7 +15,7 @@ TOPIC_ALREADY_EXISTS = 36
 BAD_REQUESTS = (17, 37, 38, 40, 42, 44)  # name, partitions, replicas, settings, request, policy
 
 
-def _ask(at: Endpoint, name: str, version: int, request: codec.Values, patience_s: float = PATIENCE_S) -> codec.Values:
+def ask(at: Endpoint, name: str, version: int, request: codec.Values, patience_s: float = PATIENCE_S) -> codec.Values:
     api = schema.find(name)
     try:
         with contextlib.closing(link.Link(socket.create_connection(at, patience_s))) as broker:
@@ -27,7 +27,7 @@ def _ask(at: Endpoint, name: str, version: int, request: codec.Values, patience_
 
 
 def _metadata(at: Endpoint, patience_s: float = PATIENCE_S) -> codec.Values:
-    return _ask(at, "Metadata", 7, {"Topics": None}, patience_s)
+    return ask(at, "Metadata", 7, {"Topics": None}, patience_s)
 
 
 def create_topics(at: Endpoint, topics: Mapping[str, int]) -> None:
@@ -35,7 +35,7 @@ def create_topics(at: Endpoint, topics: Mapping[str, int]) -> None:
         if not (partitions == -1 or 0 < partitions < 2**31):
             raise usage(f"topic {name}: it cannot have {partitions} partitions")
         wanted = {"Name": name, "NumPartitions": partitions, "ReplicationFactor": -1}
-        (answer,) = _ask(at, "CreateTopics", 5, {"Topics": [wanted]})["Topics"]
+        (answer,) = ask(at, "CreateTopics", 5, {"Topics": [wanted]})["Topics"]
         if answer["ErrorCode"] == TOPIC_ALREADY_EXISTS:
             await_served([at], [name])
             has = next(len(topic["Partitions"]) for topic in _metadata(at)["Topics"] if topic["Name"] == name)

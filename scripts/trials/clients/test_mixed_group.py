@@ -52,14 +52,14 @@ class Member:
 class Adapted(Member):
     """Behind the adapter protocol, as trials drive it."""
 
-    def __init__(self, kind: str, cluster, group: str, topic: str):
+    def __init__(self, kind: str, cluster, group: str, topic: str, more: dict | None = None):
         super().__init__()
         clients.make_ready(kind, "", Terminal())
         self.adapter, self.topic = Adapter(clients.workload(kind, "")["adapter_argv"]), topic
         config = consumer_config(cluster) | {"group.id": group, "group.protocol": "classic", "auto.offset.reset": "earliest", "session.timeout.ms": "6000",
                                              "heartbeat.interval.ms": "500", "max.poll.interval.ms": "60000", "default.api.timeout.ms": "30000",
                                              "partition.assignment.strategy": "org.apache.kafka.clients.consumer.RangeAssignor"}
-        self.adapter.ask("ready", "consumer", id=1, config=config)
+        self.adapter.ask("ready", "consumer", id=1, config=config | (more or {}))
         self.adapter.ask("ready", "subscribe", id=1, topics=[topic])
 
     def run(self) -> None:

@@ -137,10 +137,22 @@ Task<> NativeConsumer::run_leaders() {
       continue;
     }
     assigned.leader = leader;
-    bool& running = node_loops_[leader->node];
-    if (!std::exchange(running, true)) gate_.spawn(run_node(leader->node), "consumer-fetch");
-    work_.notify_all();
+    read_from(leader->node, assigned, kForever);
   }
+}
+
+void NativeConsumer::read_from(NodeId node, Assigned& assigned, Instant until) {
+  assigned.source = node;
+  assigned.source_until = until;
+  if (!std::exchange(node_loops_[node], true)) gate_.spawn(run_node(node), "consumer-fetch");
+  work_.notify_all();
+}
+
+void NativeConsumer::give_up_source(const TopicPartition& tp, Assigned& assigned, NodeId node) {
+  cluster_.mark_stale(tp, assigned.leader ? assigned.leader->node : node);
+  assigned.leader.reset();
+  assigned.moved = true;
+  assigned.not_before = now() + options_.retry_backoff;
 }
 
 // A position in a topic that was deleted says nothing about the one that has its name now.
@@ -213,8 +225,13 @@ wire::FetchRequest NativeConsumer::make_request(NodeId node, std::map<TopicParti
   request.min_bytes = options_.min_bytes;
   request.max_bytes = options_.max_bytes;
   request.isolation_level = options_.read_committed ? 1 : 0;
+  request.rack_id = options_.rack;
   for (auto& [tp, assigned] : assigned_) {
-    if (assigned.busy || !assigned.leader || assigned.leader->node != node || assigned.not_before > now()) continue;
+    if (assigned.busy || !assigned.leader || assigned.source != node || assigned.not_before > now()) continue;
+    if (assigned.source_until <= now()) {
+      read_from(assigned.leader->node, assigned, kForever);
+      continue;
+    }
     if (request.topics.empty() || request.topics.back().topic != tp.topic) {
       auto& topic = request.topics.emplace_back();
       topic.topic = tp.topic;
@@ -242,7 +259,7 @@ Task<> NativeConsumer::run_node(NodeId node) {
     if (asked.empty()) {
       Instant wake_at = kForever;
       for (const auto& [tp, assigned] : assigned_) {
-        if (assigned.leader && assigned.leader->node == node && assigned.not_before > now()) {
+        if (assigned.leader && assigned.source == node && assigned.not_before > now()) {
           wake_at = std::min(wake_at, assigned.not_before);
         }
       }
@@ -267,11 +284,7 @@ void NativeConsumer::release(const std::map<TopicPartition, std::uint64_t>& aske
     if (!current(tp, generation)) continue;
     Assigned& assigned = assigned_[tp];
     assigned.busy = false;
-    if (!stale) continue;
-    cluster_.mark_stale(tp, node);
-    assigned.leader.reset();
-    assigned.moved = true;
-    assigned.not_before = now() + options_.retry_backoff;
+    if (stale) give_up_source(tp, assigned, node);
   }
   work_.notify_all();
 }
@@ -296,6 +309,8 @@ void NativeConsumer::take_partition(NodeId node, const TopicPartition& tp,
                     fmt::format("leader {} says epoch {} ends at {}", node, data.diverging_epoch.epoch,
                                 data.diverging_epoch.end_offset));
   }
+  if (data.preferred_read_replica >= 0 && assigned.leader && data.preferred_read_replica != assigned.leader->node)
+    return read_from(data.preferred_read_replica, assigned, now() + options_.nearby_for);
   Fetched chunk;
   chunk.tp = tp;
   chunk.from = assigned.position;
@@ -338,7 +353,8 @@ void NativeConsumer::take_partition(NodeId node, const TopicPartition& tp,
 
 void NativeConsumer::take_error(NodeId node, const TopicPartition& tp, Assigned& assigned,
                                 const wire::FetchResponse::PartitionData& data) {
-  if (data.error_code != ErrorCode::offset_out_of_range) return back_off(node, tp, assigned, data.error_code);
+  const bool of_follower = assigned.leader && assigned.leader->node != node;  // it may just be behind
+  if (data.error_code != ErrorCode::offset_out_of_range || of_follower) return back_off(node, tp, assigned, data.error_code);
   assigned.busy = true;
   gate_.spawn(find_start(node, tp, assigned.generation), "consumer-start");
 }
@@ -370,10 +386,7 @@ Task<> NativeConsumer::find_start(NodeId node, TopicPartition tp, std::uint64_t 
 
 void NativeConsumer::back_off(NodeId node, const TopicPartition& tp, Assigned& assigned, ErrorCode error) {
   add_event({ConsumerEvent::Kind::error, tp, assigned.position, assigned.position, std::string(wire::error_name(error))});
-  cluster_.mark_stale(tp, node);
-  assigned.leader.reset();
-  assigned.moved = true;
-  assigned.not_before = now() + options_.retry_backoff;
+  give_up_source(tp, assigned, node);
   work_.notify_all();
 }
 

@@ -1,4 +1,4 @@
-// The native consumer: assigned partitions, fetched raw from their leaders, with leader epochs on every request and
+// The native consumer: assigned partitions, fetched raw from their leaders or the replica that those name, with leader epochs on every request and
 // truncation detection (KIP-320). It hands out whole batches as they lie in the log, control batches included: what the
 // auditor needs. unpack() below turns them into records.
 //
@@ -29,6 +29,8 @@ struct ConsumerOptions {
   std::int32_t partition_max_bytes = 1 << 20;
   std::size_t buffered_chunks_max = 64;  // fetching pauses while this many wait to be polled
   Duration retry_backoff = 50ms;
+  std::string rack;          // KIP-392; empty: none
+  Duration nearby_for = 5s;  // then the leader is asked again which replica to read from
   bool check_crcs = true;  // a damaged batch is not handed out but asked for again; false: what lies there is evidence
 };
 
@@ -87,6 +89,8 @@ class NativeConsumer {
     LeaderEpoch last_epoch = kNoEpoch;     // of the last batch read; none right after assign()
     LeaderEpoch checked_epoch = kNoEpoch;  // the position was validated against this leader epoch
     std::optional<LeaderInfo> leader;
+    NodeId source = kNoNode;  // that is fetched from while there is a leader: that one, or whom it named
+    Instant source_until = kForever;
     Uuid topic_id;  // that the position is one of; zero: not known yet
     std::uint64_t generation = 0;  // changes with every assign(): late replies for an earlier one are dropped
     bool moved = false;            // its leader was given up
@@ -95,6 +99,8 @@ class NativeConsumer {
   };
 
   env::Task<> run_leaders();
+  void read_from(NodeId node, Assigned& assigned, Instant until);
+  void give_up_source(const TopicPartition& tp, Assigned& assigned, NodeId node);
   env::Task<> run_node(NodeId node);
   env::Task<> validate(TopicPartition tp, Assigned* assigned, std::uint64_t generation);
   wire::FetchRequest make_request(NodeId node, std::map<TopicPartition, std::uint64_t>* asked);

@@ -16,6 +16,7 @@ ConsumerOptions consumer_options(const GroupSettings& settings) {
   options.read_committed = settings.isolation == "read_committed";
   options.max_wait = std::chrono::milliseconds(settings.poll_interval_ms);
   options.check_crcs = !settings.shows_damage;
+  options.rack = settings.rack;
   return options;
 }
 

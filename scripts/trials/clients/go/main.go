@@ -1,7 +1,7 @@
 // A member of a consumer group by franz-go, which shares no code with the clients of Java and C: joins, says what it is
 // given and what it reads, one JSON object a line, commits after every poll, and leaves when its input ends.
 //
-//	member BOOTSTRAP GROUP TOPIC
+//	member BOOTSTRAP GROUP TOPIC    (RACK in the environment: its rack)
 package main
 
 import (
@@ -51,7 +51,7 @@ func main() {
 	client, err := kgo.NewClient(
 		kgo.SeedBrokers(strings.Split(os.Args[1], ",")...),
 		kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.Balancers(kgo.RangeBalancer()),
-		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
+		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.Rack(os.Getenv("RACK")),
 		kgo.SessionTimeout(6*time.Second), kgo.HeartbeatInterval(500*time.Millisecond),
 		kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(), // nothing is taken away between a poll and its commit
 		kgo.OnPartitionsAssigned(telling("assigned", topic)), kgo.OnPartitionsRevoked(telling("revoked", topic)),

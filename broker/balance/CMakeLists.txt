@@ -1,0 +1,1 @@
+ordeal_library(ordeal_balance ordeal_base)

@@ -1,0 +1,28 @@
+// Lists of nodes as the controller keeps them: in the order of a partition's replicas.
+#pragma once
+
+#include <algorithm>
+#include <vector>
+
+#include "broker/base/types.h"
+#include "broker/meta/records.pb.h"
+
+namespace ordeal::meta {
+
+inline bool among(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::count(nodes, node) > 0; }
+
+inline std::vector<NodeId> in_order_of(std::vector<NodeId> replicas, const std::vector<NodeId>& members) {
+  std::erase_if(replicas, [&](NodeId replica) { return !among(members, replica); });
+  return replicas;
+}
+
+inline std::vector<NodeId> all_but(std::vector<NodeId> nodes, const std::vector<NodeId>& others) {
+  std::erase_if(nodes, [&](NodeId node) { return among(others, node); });
+  return nodes;
+}
+
+inline void set_nodes(PartitionChangeRecord::NodeList& list, const std::vector<NodeId>& nodes) {
+  list.mutable_nodes()->Assign(nodes.begin(), nodes.end());
+}
+
+}  // namespace ordeal::meta

@@ -1,0 +1,115 @@
+// Answers requests to move replicas: between brokers, and between directories, of which a broker has one.
+#include <algorithm>
+#include <map>
+
+#include "broker/meta/control.pb.h"
+#include "broker/server/handlers/handlers.h"
+
+namespace ordeal::server {
+
+using wire::ErrorCode;
+
+namespace {
+
+meta::ControllerRequest moves_asked(const wire::AlterPartitionReassignmentsRequest& request) {
+  meta::ControllerRequest forward;
+  meta::MovePartitionsRequest& moves = *forward.mutable_move_partitions();
+  moves.set_keep_replication_factor(!request.allow_replication_factor_change);
+  for (const auto& topic : request.topics) {
+    const bool valid = valid_topic_name(topic.name);  // else it may be long, and would go with each partition
+    for (const auto& partition : topic.partitions) {
+      meta::MovePartitionsRequest::Partition& move = *moves.add_partitions();
+      if (valid) move.set_topic(topic.name);
+      move.set_partition(partition.partition_index);
+      move.set_cancel(!partition.replicas);
+      if (partition.replicas) move.mutable_replicas()->Assign(partition.replicas->begin(), partition.replicas->end());
+    }
+  }
+  return forward;
+}
+
+bool is_asked_for(const wire::ListPartitionReassignmentsRequest& request,
+                  const meta::ListMovesResponse::Partition& move) {
+  return !request.topics || std::ranges::any_of(*request.topics, [&](const auto& topic) {
+    return topic.name == move.topic() && std::ranges::count(topic.partition_indexes, move.partition()) > 0;
+  });
+}
+
+}  // namespace
+
+// NOLINTBEGIN(cppcoreguidelines-avoid-reference-coroutine-parameters): the services outlive every request
+env::Task<wire::AlterPartitionReassignmentsResponse> alter_partition_reassignments(
+    Services& services, wire::AlterPartitionReassignmentsRequest request) {
+  const Instant deadline = services.in_ms(request.timeout_ms);
+  Result<meta::ControllerResponse> answer = co_await services.metadata.call_controller(moves_asked(request), deadline);
+  wire::AlterPartitionReassignmentsResponse response;
+  response.allow_replication_factor_change = request.allow_replication_factor_change;
+  const std::optional<ControllerFailure> failure = failure_of(answer);
+  if (failure) {
+    response.error_code = failure->code;
+    response.error_message = failure->text;
+  }
+  int next = 0;
+  for (const auto& topic : request.topics) {
+    auto& results = response.responses.emplace_back(topic.name).partitions;
+    for (const auto& partition : topic.partitions) {
+      auto& result = results.emplace_back(partition.partition_index, response.error_code);
+      if (failure || next == answer->move_partitions().partitions_size()) continue;
+      const auto& decided = answer->move_partitions().partitions(next++);
+      result.error_code = static_cast<ErrorCode>(decided.error_code());
+      if (result.error_code != ErrorCode::none) result.error_message = decided.error_message();
+    }
+  }
+  co_return response;
+}
+
+// The controller is asked: to a broker whose image is behind, a move that has just begun would look as if it were over.
+env::Task<wire::ListPartitionReassignmentsResponse> list_partition_reassignments(
+    Services& services, wire::ListPartitionReassignmentsRequest request) {
+  meta::ControllerRequest forward;
+  forward.mutable_list_moves();
+  const Instant deadline = services.in_ms(request.timeout_ms);
+  Result<meta::ControllerResponse> answer = co_await services.metadata.call_controller(std::move(forward), deadline);
+  wire::ListPartitionReassignmentsResponse response;
+  if (const std::optional<ControllerFailure> failure = failure_of(answer)) {
+    response.error_code = failure->code;
+    response.error_message = failure->text;
+    co_return response;
+  }
+  const auto nodes = [](const auto& list) { return std::vector<NodeId>(list.begin(), list.end()); };
+  for (const auto& move : answer->list_moves().partitions()) {
+    if (!is_asked_for(request, move)) continue;
+    if (response.topics.empty() || response.topics.back().name != move.topic())
+      response.topics.emplace_back(move.topic());
+    response.topics.back().partitions.emplace_back(move.partition(), nodes(move.replicas()), nodes(move.adding()),
+                                                   nodes(move.removing()));
+  }
+  co_return response;
+}
+// NOLINTEND(cppcoreguidelines-avoid-reference-coroutine-parameters)
+
+wire::AlterReplicaLogDirsResponse alter_replica_log_dirs(const Services& services,
+                                                         const wire::AlterReplicaLogDirsRequest& request) {
+  const meta::ImagePtr image = services.metadata.image();
+  std::map<std::string, std::map<PartitionId, ErrorCode>> errors;  // of a partition that is named twice the last counts
+  for (const auto& directory : request.dirs) {
+    for (const auto& topic : directory.topics) {
+      if (topic.partitions.empty()) continue;
+      auto& of_topic = errors[topic.name];
+      for (const PartitionId number : topic.partitions) {
+        const meta::PartitionImage* partition = image->partition(topic.name, number);
+        const bool here = partition != nullptr && partition->has_replica(services.config.node_id);
+        of_topic[number] = here ? ErrorCode::none : ErrorCode::replica_not_available;
+        if (directory.path != services.config.log_dir) of_topic[number] = ErrorCode::log_dir_not_found;
+      }
+    }
+  }
+  wire::AlterReplicaLogDirsResponse response;
+  for (const auto& [topic, partitions] : errors) {
+    auto& results = response.results.emplace_back(topic).partitions;
+    for (const auto& [number, error] : partitions) results.emplace_back(number, error);
+  }
+  return response;
+}
+
+}  // namespace ordeal::server

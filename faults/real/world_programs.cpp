@@ -1,0 +1,50 @@
+// Runs short programs in a host's network, and keeps what they print.
+#include <sys/mman.h>
+
+#include <csignal>
+
+#include "faults/real/clock.h"
+#include "faults/real/world.h"
+
+namespace ordeal::nemesis {
+namespace {
+
+constexpr std::size_t kOutputMax = std::size_t{1} << 20U;
+
+std::string read_back(const Fd& memory) {
+  std::string text(kOutputMax, '\0');
+  const ssize_t got = ::pread(memory.get(), text.data(), text.size(), 0);
+  text.resize(got > 0 ? static_cast<std::size_t>(got) : 0);
+  return text;
+}
+
+}  // namespace
+
+Status World::run(SpawnSpec spec, const std::string& host, const std::string& input, Duration timeout,
+                  std::function<void(const Ran&)> done) {
+  const Host* place = network_.find(host);
+  if (place == nullptr) return fail(Errc::not_found, "there is no such host");
+  const auto output = std::make_shared<Fd>(::memfd_create("stdout", MFD_CLOEXEC));
+  const auto errors = std::make_shared<Fd>(::memfd_create("stderr", MFD_CLOEXEC));
+  const Fd given(::memfd_create("stdin", MFD_CLOEXEC));
+  if (!*output || !*errors || !given || ::pwrite(given.get(), input.data(), input.size(), 0) != std::ssize(input))
+    return fail(Errc::io, "exec: no memory file");
+  spec.stdin_fd = given.get();
+  spec.stdout_fd = output->get();
+  spec.stderr_fd = errors->get();
+  auto spawned = Process::spawn(spec, place->netns.get());
+  if (!spawned) return fail(spawned.error());
+  const auto process = std::make_shared<Process>(std::move(*spawned));
+  const auto late = std::make_shared<bool>(false);
+  loop_.watch(process->pidfd(), [this, process, output, errors, late, done = std::move(done)] {
+    if (!process->reap()) return;
+    done({process->exit().value_or(ExitStatus{}), read_back(*output), read_back(*errors), *late});
+    loop_.unwatch(process->pidfd());
+  });
+  loop_.call_at(now() + timeout, [process, late] {
+    if (process->running()) *late = process->signal(SIGKILL).has_value();
+  });
+  return {};
+}
+
+}  // namespace ordeal::nemesis

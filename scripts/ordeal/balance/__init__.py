@@ -1,0 +1,1 @@
+"""Plans and makes the moves of `ordeal balance`, through Kafka's protocol alone."""

@@ -1,0 +1,74 @@
+"""Carries a plan out: throttles, moves, waits, elects."""
+
+import time
+from collections.abc import Collection
+
+from ordeal.balance.cluster import BROKER, TOPIC, Cluster, Layout, Partition, Replicas, by_topic, name_of
+from ordeal.errors import OrdealError
+from ordeal.terminal import Terminal, count, seconds
+
+LOOK_S, SETTLE_S = 0.2, 30
+RATES = ("leader.replication.throttled.rate", "follower.replication.throttled.rate")
+SOURCES, NEWCOMERS = "leader.replication.throttled.replicas", "follower.replication.throttled.replicas"
+
+
+def limit_rates(cluster: Cluster, rate: int | None) -> None:
+    for broker in cluster.layout().racks:
+        cluster.change(BROKER, str(broker), dict.fromkeys(RATES, None if rate is None else str(rate)))
+
+
+def name_throttled(cluster: Cluster, layout: Layout, moves: Replicas) -> None:
+    for topic, numbers in by_topic(moves).items():
+        old = [f"{number}:{broker}" for number in numbers for broker in layout.replicas[topic, number]]
+        new = [f"{number}:{broker}" for number in numbers for broker in moves[topic, number]]
+        cluster.change(TOPIC, topic, {SOURCES: ",".join(old), NEWCOMERS: ",".join(sorted(set(new) - set(old)))})
+
+
+def lift_throttle(cluster: Cluster, partitions: Collection[Partition]) -> None:
+    limit_rates(cluster, None)
+    for topic in by_topic(set(partitions) & set(cluster.layout().replicas)):
+        cluster.change(TOPIC, topic, dict.fromkeys((SOURCES, NEWCOMERS)))
+
+
+def await_moves(cluster: Cluster, terminal: Terminal) -> None:
+    began = time.monotonic()
+    while moving := cluster.moving():
+        first = name_of(min(moving))
+        terminal.live("move", f"{count(len(moving), 'partition')} on the way, such as {first} · {seconds(time.monotonic() - began)}")
+        time.sleep(LOOK_S)
+
+
+def settled(cluster: Cluster, moves: Replicas) -> Layout:
+    """A broker learns a moment later than the controller that a move is over."""
+    until = time.monotonic() + SETTLE_S
+    while True:
+        layout = cluster.layout()
+        other = [partition for partition, brokers in moves.items() if layout.replicas.get(partition, brokers) != brokers]
+        if not other:
+            return layout
+        if time.monotonic() > until:
+            raise OrdealError(
+                f"{name_of(other[0])} is on {layout.replicas[other[0]]}, not on {moves[other[0]]}: its move was cancelled or replaced",
+                "the same command plans anew",
+            )
+        time.sleep(LOOK_S)
+
+
+def elect_preferred(cluster: Cluster, layout: Layout, terminal: Terminal) -> None:
+    others = [partition for partition, brokers in layout.replicas.items() if layout.leaders[partition] != brokers[0]]
+    if not others:
+        return
+    refused = cluster.elect(others)
+    but = f"; not {len(refused)}, such as {refused[0]}" if refused else ""
+    terminal.phase("elect", f"{count(len(others) - len(refused), 'preferred leader')}{but}")
+
+
+def unregister(cluster: Cluster, broker: int, terminal: Terminal) -> None:
+    """One that still runs would register again at once."""
+    while broker in (layout := cluster.layout()).racks:
+        terminal.live("leave", f"broker {broker} is empty: stop it now")
+        time.sleep(LOOK_S)
+    if kept := [partition for partition, brokers in layout.replicas.items() if broker in brokers]:
+        raise OrdealError(f"broker {broker} stays registered: it has a replica of {name_of(kept[0])}", "the same command plans anew")
+    cluster.unregister(broker)
+    terminal.phase("leave", f"broker {broker} is unregistered")

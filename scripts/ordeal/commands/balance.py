@@ -1,0 +1,110 @@
+"""`ordeal balance`: shows the moves that would even a running cluster out, and makes them."""
+
+import argparse
+import dataclasses
+import json
+import re
+import time
+
+from ordeal import build
+from ordeal.balance import execution, plan
+from ordeal.balance.cluster import Cluster, Layout, name_of
+from ordeal.cli import Parser
+from ordeal.errors import INTERRUPTED, OrdealError, meant, usage
+from ordeal.targets.external import endpoints
+from ordeal.terminal import Terminal, count, seconds
+
+UNITS = {"": 1, "k": 10**3, "m": 10**6, "g": 10**9}
+
+
+def parser() -> Parser:
+    p = Parser(
+        "balance",
+        "Spread replicas and leaders evenly over the brokers and racks of a running cluster, by the fewest moves.\n"
+        "It shows the plan, and changes nothing without --execute. Exit: 0 shown or done, 3 the cluster refused, 64 bad usage.",
+        "  ./ordeal balance --bootstrap localhost:9092\n  ./ordeal balance --execute --throttle 50M\n"
+        "  ./ordeal balance --drain 3 --execute --unregister",
+    )
+    p.add_argument("--bootstrap", default="localhost:9092", metavar="HOST:PORT,...", help="brokers to ask (default localhost:9092)")
+    p.add_argument("--drain", type=int, action="append", default=[], metavar="ID", help="empty this broker; it may be down")
+    p.add_argument("--topic", action="append", default=[], metavar="NAME", help="count and move only this topic (default: all)")
+    p.add_argument("--execute", action="store_true", help="make the moves, wait for them, and elect the preferred leaders")
+    p.add_argument("--throttle", metavar="BYTES", help="copy at most so much a second to or from a broker: 500k, 50M")
+    p.add_argument("--unregister", action="store_true", help="then wait until the drained brokers are stopped, and unregister them")
+    p.add_argument("--json", action="store_true", help="print the plan as kafka-reassign-partitions.sh reads it")
+    return p
+
+
+def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
+    rate = _rate(arguments.throttle) if arguments.throttle is not None else None
+    if (rate or arguments.unregister) and not arguments.execute:
+        raise usage(f"--{'throttle' if rate else 'unregister'} needs --execute")
+    if arguments.unregister and (arguments.topic or not arguments.drain):
+        raise usage("--unregister is for brokers that --drain empties of all topics")
+    cluster = Cluster(endpoints(arguments.bootstrap))
+    _check_names(cluster.layout(), arguments)
+    build.ensure(terminal, ("ordeal-workload",))
+    try:
+        _balance(cluster, arguments, rate, terminal)
+    except KeyboardInterrupt:
+        if not arguments.execute:
+            raise
+        raise OrdealError(
+            "interrupted; moves that were begun go on, and a throttle stays", "the same command waits for them and finishes", INTERRUPTED
+        ) from None
+    return 0
+
+
+def _balance(cluster: Cluster, arguments: argparse.Namespace, rate: int | None, terminal: Terminal) -> None:
+    began, earlier = time.monotonic(), cluster.moving()
+    if earlier and not arguments.execute:
+        raise OrdealError(f"moves are under way, such as of {name_of(min(earlier))}", "wait for them; --execute does")
+    if earlier and rate:
+        execution.limit_rates(cluster, rate)
+    execution.await_moves(cluster, terminal)
+    if earlier:
+        time.sleep(1)  # until brokers know that they are over
+    layout = _chosen(cluster.layout(), arguments)
+    moves = plan.moves_for(layout, arguments.drain)
+    terminal.line("\n".join(plan.shown(layout, moves)))
+    if arguments.json:
+        print(json.dumps({"version": 1, "partitions": plan.as_rows(moves)}), flush=True)
+    if not arguments.execute:
+        if moves:
+            terminal.line("next: the same with --execute")
+        return
+    if moves:
+        if rate:
+            execution.name_throttled(cluster, layout, moves)
+            execution.limit_rates(cluster, rate)
+        cluster.move(moves)
+        execution.await_moves(cluster, terminal)
+    if rate:
+        execution.lift_throttle(cluster, {*earlier, *moves})
+    after = _chosen(execution.settled(cluster, moves), arguments)
+    terminal.phase("move", f"{count(plan.copies(layout, moves), 'replica')} copied in {seconds(time.monotonic() - began)}")
+    execution.elect_preferred(cluster, after, terminal)
+    for broker in dict.fromkeys(arguments.drain) if arguments.unregister else ():
+        execution.unregister(cluster, broker, terminal)
+
+
+def _check_names(layout: Layout, arguments: argparse.Namespace) -> None:
+    topics = {topic for topic, _ in layout.replicas}
+    if unknown := [topic for topic in arguments.topic if topic not in topics]:
+        raise usage(f"--topic {unknown[0]}: there is no such topic{meant(unknown[0], topics)}")
+    brokers = {*layout.racks, *(broker for brokers in layout.replicas.values() for broker in brokers)}
+    if (strangers := sorted(set(arguments.drain) - brokers)) and not arguments.unregister:  # that one may be empty and stopped
+        raise usage(f"--drain {strangers[0]}: the brokers are {', '.join(map(str, sorted(brokers)))}")
+
+
+def _chosen(layout: Layout, arguments: argparse.Namespace) -> Layout:
+    replicas = {at: brokers for at, brokers in layout.replicas.items() if at[0] in arguments.topic or not arguments.topic}
+    return dataclasses.replace(layout, replicas=replicas)
+
+
+def _rate(text: str) -> int:
+    found = re.fullmatch(r"(\d{1,12}(?:\.\d+)?)\s*([kmg]?)(?:b(?:/s)?)?", text.strip().lower())
+    rate = round(float(found[1]) * UNITS[found[2]]) if found else 0
+    if not 1 <= rate < 2**63:
+        raise usage(f"--throttle {text}: write bytes a second, such as 500k or 50M")
+    return rate

@@ -1,0 +1,73 @@
+# Replicas that move.
+
+replace-the-leader:
+  about: AlterPartitionReassignments
+  nodes: 3
+  why: The records go with the partition, and the leader epoch grows once.
+  steps:
+    - &make
+      CreateTopics: {timeoutMs: 5000, Topics: [{Name: $me, NumPartitions: -1, ReplicationFactor: -1, Assignments: [{PartitionIndex: 0, BrokerIds: [$n1, $n2]}]}]}
+      version: 7
+      given: true
+    - &served
+      ListOffsets: {ReplicaId: -1, Topics: [{Name: $me, Partitions: [{PartitionIndex: 0, Timestamp: -1}]}]}
+      version: 7
+      patience: 30
+      given: true
+    - Produce: {Acks: -1, TimeoutMs: 10000, TopicData: [{Name: $me, PartitionData: [{Index: 0, Records: {Records: [{Value: a}, {Value: b}]}}]}]}
+      version: 9
+      given: true
+    - AlterPartitionReassignments: {Topics: [{Name: $me, Partitions: [{PartitionIndex: 0, Replicas: [$n3, $n2]}]}]}
+    - Metadata: &described {Topics: [{Name: $me}], AllowAutoTopicCreation: false}
+      version: 9
+      until: {Topics.0.Partitions.0.LeaderId: $n3}
+      patience: 30
+    - &listed
+      ListPartitionReassignments: {Topics: [{Name: $me, PartitionIndexes: [0]}]}
+    - ListOffsets: {ReplicaId: -1, Topics: [{Name: $me, Partitions: [{PartitionIndex: 0, Timestamp: -1}]}]}
+      version: 7
+      via: newcomer
+      to: $n3
+      until: {Topics.0.Partitions.0.Offset: 2}
+      patience: 30
+
+reorder-shrink-and-grow:
+  about: AlterPartitionReassignments
+  versions: 1
+  nodes: 3
+  why: Another order elects nobody, only a replica that leaves costs an epoch, and the number of replicas can be held.
+  steps:
+    - *make
+    - *served
+    - AlterPartitionReassignments: {AllowReplicationFactorChange: false, Topics: [{Name: $me, Partitions: [{PartitionIndex: 0, Replicas: [$n1]}]}]}
+    - AlterPartitionReassignments: {AllowReplicationFactorChange: false, Topics: [{Name: $me, Partitions: [{PartitionIndex: 0, Replicas: [$n2, $n1]}]}]}
+    - Metadata: *described
+      until: {Topics.0.Partitions.0.ReplicaNodes.0: $n2}
+    - AlterPartitionReassignments: {Topics: [{Name: $me, Partitions: [{PartitionIndex: 0, Replicas: [$n1]}]}]}
+    - Metadata: *described
+      until: {Topics.0.Partitions.0.LeaderEpoch: 1}
+    - AlterPartitionReassignments: {Topics: [{Name: $me, Partitions: [{PartitionIndex: 0, Replicas: [$n1, $n3]}]}]}
+    - Metadata: *described
+      until: {Topics.0.Partitions.0.IsrNodes: [$n1, $n3]}
+      patience: 30
+    - *listed
+
+list-and-cancel:
+  about: ListPartitionReassignments
+  nodes: 3
+  why: A move to a broker that is down stays open until it is cancelled.
+  steps:
+    - *make
+    - *served
+    - kill: $n3
+    - AlterPartitionReassignments: {Topics: [{Name: $me, Partitions: [{PartitionIndex: 0, Replicas: [$n1, $n3]}]}]}
+      within: 70
+    - *listed
+    - ListPartitionReassignments: {Topics: [{Name: $me, PartitionIndexes: [1]}]}
+    - &cancel
+      AlterPartitionReassignments: {Topics: [{Name: $me, Partitions: [{PartitionIndex: 0, Replicas: null}]}]}
+    - *listed
+    - *cancel
+    - Metadata: *described
+      until: {Topics.0.Partitions.0.LeaderEpoch: 1}
+    - start: $n3

@@ -1,0 +1,51 @@
+"""Topics with their replicas placed by hand, records in them, and where both are now."""
+
+from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient, NewTopic
+from harness import until
+
+from ordeal.balance.cluster import Cluster as Asked
+from ordeal.targets.external import endpoints
+
+
+def asked(cluster):
+    return Asked(endpoints(cluster.bootstrap))
+
+
+def replicas(cluster, topic):
+    return [brokers for (name, _), brokers in asked(cluster).layout().replicas.items() if name == topic]
+
+
+def create(cluster, topic, layout):
+    admin = AdminClient({"bootstrap.servers": cluster.bootstrap})
+    admin.create_topics([NewTopic(topic, len(layout), replica_assignment=layout)])[topic].result(60)
+    until(lambda: replicas(cluster, topic) == layout, 30, f"{topic} is known")
+
+
+def write(cluster, topic, values, partitions=1):
+    failures = []
+    producer = Producer({"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True, "batch.size": 50_000})
+    for n, value in enumerate(values):
+        producer.produce(topic, value, partition=n % partitions, on_delivery=lambda error, _: failures.append(error))
+    assert producer.flush(90) == 0
+    assert not any(failures)
+
+
+def read(cluster, topic, partitions=1):
+    consumer = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "none", "enable.auto.commit": False})
+    places = [TopicPartition(topic, n, 0) for n in range(partitions)]
+    ends = [consumer.get_watermark_offsets(place, 30)[1] for place in places]
+    consumer.assign(places)
+    values = []
+
+    def all_there():
+        values.extend(record.value().decode() for record in consumer.consume(100_000, 0.1) if not record.error())
+        return len(values) >= sum(ends)
+
+    until(all_there, 60, f"all of {topic} is read")
+    consumer.close()
+    return values
+
+
+def holders(cluster, partition):
+    return [node for node in range(1, cluster.nodes + 1) if (cluster.folder / f"n{node}" / partition).is_dir()]

@@ -1,0 +1,104 @@
+"""`ordeal balance`, and the broker's own balancing, on running clusters."""
+
+import json
+import signal
+import time
+from collections import Counter
+
+import placed
+import pytest
+from cluster import Cluster
+from harness import kill, ordeal, start, told, until
+
+from ordeal.balance.cluster import BROKER, TOPIC
+
+VALUES = [f"{n:01000}" for n in range(4000)]
+ON_THREE = [[1, 2, 3], [2, 3, 1], [3, 1, 2], [1, 3, 2]]
+
+
+@pytest.fixture
+def grown(tmp_path, request):
+    """Four brokers, of which the last has nothing."""
+    cluster = Cluster(tmp_path / "cluster", 4, getattr(request, "param", {}), voters=3).start()
+    placed.create(cluster, "t", ON_THREE)
+    placed.write(cluster, "t", VALUES, 4)
+    yield cluster
+    cluster.stop()
+
+
+def spread(cluster):
+    layout = placed.asked(cluster).layout()
+    return Counter(broker for brokers in layout.replicas.values() for broker in brokers), Counter(layout.leaders.values())
+
+
+EVEN = dict.fromkeys((1, 2, 3, 4), 3), dict.fromkeys((1, 2, 3, 4), 1)
+
+
+def test_a_new_broker_gets_its_share_and_is_emptied_again(grown, tmp_path):
+    balance = ("balance", "--bootstrap", grown.bootstrap)
+    shown = ordeal(tmp_path, *balance, "--json")
+    assert shown.returncode == 0 and "3 replicas to copy" in shown.stderr, told(shown)
+    assert sum(4 in row["replicas"] for row in json.loads(shown.stdout)["partitions"]) == 3
+    assert placed.replicas(grown, "t") == ON_THREE
+
+    stopped = start(tmp_path, *balance, "--execute", "--throttle", "1k")
+    until(lambda: placed.asked(grown).moving(), 30, "the moves have begun")
+    assert "the same command waits for them" in kill(stopped, signal.SIGINT)
+    assert placed.asked(grown).moving()
+    done = ordeal(tmp_path, *balance, "--execute", "--throttle", "100M")
+    assert done.returncode == 0, told(done)
+    until(lambda: spread(grown) == EVEN, 10, "replicas and leaders are even")
+
+    leaving = start(tmp_path, *balance, "--drain", "4", "--execute", "--unregister")
+    until(lambda: not any(4 in placed.holders(grown, f"t-{n}") for n in range(4)), 30, "broker 4 is empty")
+    assert grown.stop_node(4) == 0
+    assert "broker 4 is unregistered" in leaving.communicate(timeout=60)[0]
+    assert sorted(placed.read(grown, "t", 4)) == VALUES
+
+
+def test_what_cannot_be_done_is_said_and_changes_nothing(grown, tmp_path):
+    for words, code, said in (
+        (("--drain", "9"), 64, "--drain 9: the brokers are 1, 2, 3, 4"),
+        (("--drain", "3", "--drain", "4", "--execute"), 64, "t-0 has 3 replicas, and 2 brokers would be left"),
+        (("--topic", "tt"), 64, "there is no such topic; did you mean t?"),
+        (("--throttle", "fast", "--execute"), 64, "--throttle fast: write bytes a second"),
+        (("--unregister",), 64, "--unregister needs --execute"),
+        (("--bootstrap", "127.0.0.1:1"), 3, "no broker answers on port 1"),
+    ):
+        done = ordeal(tmp_path, "balance", "--bootstrap", grown.bootstrap, *words)
+        assert done.returncode == code and said in done.stderr, told(done)
+    assert placed.replicas(grown, "t") == ON_THREE
+
+
+@pytest.mark.long
+def test_a_dead_broker_is_given_up_only_by_name(grown, tmp_path):
+    grown.kill_node(3)
+    until(lambda: 3 not in placed.asked(grown).layout().racks, 30, "broker 3 is fenced")
+    balance = ("balance", "--bootstrap", grown.bootstrap, "--execute")
+    assert "broker 3 has replicas and does not serve" in ordeal(tmp_path, *balance).stderr
+    done = ordeal(tmp_path, *balance, "--drain", "3", "--unregister")
+    assert done.returncode == 0, told(done)
+    assert sorted(placed.read(grown, "t", 4)) == VALUES
+
+
+@pytest.mark.parametrize("grown", [{"ordeal.auto.balance.interval.ms": 100}], indirect=True)
+def test_the_broker_balances_by_itself_and_empties_one_that_is_cordoned(grown):
+    until(lambda: spread(grown) == EVEN, 30, "replicas and leaders are even")
+    asked = placed.asked(grown)
+    asked.layout()
+    asked.change(BROKER, "2", {"cordoned.log.dirs": "*"})
+    until(lambda: spread(grown)[0] == {1: 4, 3: 4, 4: 4}, 30, "broker 2 is empty")
+    assert sorted(placed.read(grown, "t", 4)) == VALUES
+
+
+@pytest.mark.parametrize("side", ["leader", pytest.param("follower", marks=pytest.mark.long)])
+def test_a_throttle_holds_a_move_to_its_rate(grown, side):
+    asked = placed.asked(grown)
+    for broker in asked.layout().racks:
+        asked.change(BROKER, str(broker), {f"{side}.replication.throttled.rate": "1000000"})
+    asked.change(TOPIC, "t", {f"{side}.replication.throttled.replicas": "*"})
+    placed.write(grown, "t", VALUES)  # 5 MB in partition 0 now
+    began = time.monotonic()
+    asked.move({("t", 0): [1, 2, 4]})
+    until(lambda: not asked.moving(), 60, "the move is over")
+    assert time.monotonic() - began > 3  # a lower bound, which no busy machine breaks

@@ -1,0 +1,104 @@
+// Sends the requests that move a replica, and reads their answers.
+#include "workloads/script/moves.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "broker/balance/balance.h"
+#include "broker/base/config_text.h"
+#include "broker/wire/messages/configs.h"
+#include "broker/wire/messages/metadata.h"
+#include "broker/wire/messages/reassignments.h"
+
+namespace ordeal::workload {
+namespace {
+
+constexpr Duration kMoveAttempt = 2s;
+constexpr Duration kMovePause = 200ms;
+
+Status move_granted(wire::ErrorCode error, const std::optional<std::string>& why = {}) {
+  if (error == wire::ErrorCode::none || error == wire::ErrorCode::no_reassignment_in_progress) return {};
+  return fail(Errc::refused, fmt::format("refused with {}{}", wire::error_name(error), why ? ": " + *why : ""));
+}
+
+std::int32_t ms_until(client::NativeCluster& cluster, Instant deadline) {
+  return static_cast<std::int32_t>(std::max<std::int64_t>((deadline - cluster.env().scheduler.now()) / 1ms, 1));
+}
+
+env::Task<Result<std::vector<NodeId>>> replicas_at_rest(client::NativeCluster* cluster, TopicPartition at,
+                                                        Instant deadline) {
+  wire::ListPartitionReassignmentsRequest list{.timeout_ms = ms_until(*cluster, deadline)};
+  list.topics.emplace().push_back({at.topic, {at.partition}});
+  const auto moving = co_await cluster->call_any(std::move(list), deadline);
+  if (!moving) co_return fail(moving.error());
+  ORDEAL_CO_TRY(move_granted(moving->error_code, moving->error_message));
+  if (!moving->topics.empty()) co_return fail(Errc::refused, "it is being moved already");
+  wire::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.topics.emplace().emplace_back().name = at.topic;
+  const auto seen = co_await cluster->call_any(std::move(request), deadline);
+  if (!seen) co_return fail(seen.error());
+  for (const auto& topic : seen->topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.partition_index == at.partition) co_return partition.replica_nodes;
+    }
+  }
+  co_return fail(Errc::not_found, "there is no such partition");
+}
+
+env::Task<Result<std::int64_t>> minimum_of(client::NativeCluster* cluster, std::string topic, Instant deadline) {
+  constexpr std::int8_t kTopicResource = 2;
+  wire::DescribeConfigsRequest request;
+  request.resources.push_back({kTopicResource, std::move(topic), std::vector<std::string>{"min.insync.replicas"}});
+  const auto answer = co_await cluster->call_any(std::move(request), deadline);
+  if (!answer) co_return fail(answer.error());
+  for (const auto& result : answer->results) {
+    for (const auto& config : result.configs) {
+      const auto minimum = config_text::to_integer(config.value.value_or(""));
+      if (config.name == "min.insync.replicas" && minimum) co_return minimum.value();
+    }
+  }
+  co_return fail(Errc::not_found, "its min.insync.replicas is not told");
+}
+
+}  // namespace
+
+env::Task<Status> ask_for_replicas(client::NativeCluster* cluster, TopicPartition at, std::vector<NodeId> replicas,
+                                   Instant deadline) {
+  wire::AlterPartitionReassignmentsRequest request{.timeout_ms = ms_until(*cluster, deadline)};
+  auto& partition = request.topics.emplace_back(at.topic).partitions.emplace_back(at.partition);
+  if (!replicas.empty()) partition.replicas = std::move(replicas);
+  const auto answer = co_await cluster->call_any(std::move(request), deadline);
+  if (!answer) co_return fail(answer.error());
+  for (const auto& topic : answer->responses) {
+    for (const auto& result : topic.partitions) ORDEAL_CO_TRY(move_granted(result.error_code, result.error_message));
+  }
+  co_return move_granted(answer->error_code, answer->error_message);
+}
+
+env::Task<Result<std::vector<NodeId>>> move_replica(client::NativeCluster* cluster, TopicPartition at, NodeId from,
+                                                    NodeId to, Instant deadline) {
+  const Result<std::vector<NodeId>> before = co_await replicas_at_rest(cluster, at, deadline);
+  if (!before) co_return before;
+  const Result<std::int64_t> minimum = co_await minimum_of(cluster, at.topic, deadline);
+  if (!minimum) co_return fail(minimum.error());
+  Result<std::vector<NodeId>> after = balance::with_one_moved(*before, from, to, *minimum);
+  if (!after) co_return after;
+  ORDEAL_CO_TRY(co_await ask_for_replicas(cluster, at, std::move(*after), deadline));
+  co_return before;
+}
+
+// Cancels first: Kafka goes on waiting for the newcomers of a move that another one replaces.
+env::Task<Status> move_back(client::NativeCluster* cluster, TopicPartition at, std::vector<NodeId> replicas,
+                            Instant deadline) {
+  env::Scheduler& scheduler = cluster->env().scheduler;
+  while (true) {
+    Status asked = co_await ask_for_replicas(cluster, at, {}, scheduler.now() + kMoveAttempt);
+    if (asked) asked = co_await ask_for_replicas(cluster, at, replicas, scheduler.now() + kMoveAttempt);
+    if (asked || scheduler.now() >= deadline) co_return asked;
+    co_await scheduler.sleep_for(kMovePause);
+  }
+}
+
+}  // namespace ordeal::workload
