@@ -1,1 +1,1 @@
-ordeal_library(ordeal_sim_faults ordeal_sim_lib ordeal_scenario)
+ordeal_library(ordeal_sim_faults ordeal_balance ordeal_sim_lib ordeal_scenario)

@@ -119,7 +119,7 @@ constexpr FaultClass kClasses[] = {
 )"},
 };
 
-constexpr FaultClass kMoves{"moves", 4, "A", R"(
+constexpr FaultClass kReplicaMoves{"moves", 4, "A", R"(
     - {do: partition.move, on: leader, weight: 3}
     - {do: partition.move, on: followers, weight: 2}
     - {do: partition.move, on: leader, weight: 2, hold: {uniform: [0s, 200ms]}}
@@ -220,7 +220,8 @@ plan::Plan draw_faults(Random random, int nodes, bool small, std::string_view fo
   draw_coordinator_faults(random.fork("coordinators"), workload, drawn);
   draw_rounds(random.fork("rounds"), focus, workload, drawn);
   if (drawn.choices.empty()) drawn.take(kClasses[0]);
-  if (kMoves.suits.contains(focus) && random.fork(kMoves.name).chance(1, kMoves.one_in)) drawn.take(kMoves);
+  if (kReplicaMoves.suits.contains(focus) && random.fork(kReplicaMoves.name).chance(1, kReplicaMoves.one_in))
+    drawn.take(kReplicaMoves);
   Random rates = random.fork("rates");
   const std::int64_t every = small ? rates.between(700, 3'000) : rates.between(1'000, 8'000);
   const std::int64_t hold_min = rates.between(0, 1'000);

@@ -28,6 +28,14 @@ meta::ControllerRequest moves_asked(const wire::AlterPartitionReassignmentsReque
   return forward;
 }
 
+// A controller of the first release finds no body in these requests.
+std::optional<ControllerFailure> failure_of_move(const Result<meta::ControllerResponse>& answer) {
+  std::optional<ControllerFailure> failure = failure_of(answer);
+  if (failure && failure->code == ErrorCode::invalid_request)
+    failure = {ErrorCode::unsupported_version, "the controller runs a release that moves no replicas: upgrade it"};
+  return failure;
+}
+
 bool is_asked_for(const wire::ListPartitionReassignmentsRequest& request,
                   const meta::ListMovesResponse::Partition& move) {
   return !request.topics || std::ranges::any_of(*request.topics, [&](const auto& topic) {
@@ -44,7 +52,7 @@ env::Task<wire::AlterPartitionReassignmentsResponse> alter_partition_reassignmen
   Result<meta::ControllerResponse> answer = co_await services.metadata.call_controller(moves_asked(request), deadline);
   wire::AlterPartitionReassignmentsResponse response;
   response.allow_replication_factor_change = request.allow_replication_factor_change;
-  const std::optional<ControllerFailure> failure = failure_of(answer);
+  const std::optional<ControllerFailure> failure = failure_of_move(answer);
   if (failure) {
     response.error_code = failure->code;
     response.error_message = failure->text;
@@ -71,7 +79,7 @@ env::Task<wire::ListPartitionReassignmentsResponse> list_partition_reassignments
   const Instant deadline = services.in_ms(request.timeout_ms);
   Result<meta::ControllerResponse> answer = co_await services.metadata.call_controller(std::move(forward), deadline);
   wire::ListPartitionReassignmentsResponse response;
-  if (const std::optional<ControllerFailure> failure = failure_of(answer)) {
+  if (const std::optional<ControllerFailure> failure = failure_of_move(answer)) {
     response.error_code = failure->code;
     response.error_message = failure->text;
     co_return response;
