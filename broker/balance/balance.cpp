@@ -1,7 +1,7 @@
 // Balancing as a flow of least cost: from partitions through their racks to brokers.
 //
-// Partitions of one topic that have the same choice are one node. What flows from it is dealt out to them in turn, in the
-// order of the racks: so none gets a broker twice, and each gets its even share of every rack.
+// Partitions of one topic that have the same choice are one node. What flows from it is dealt out to them in turn, in
+// the order of the racks: so none gets a broker twice, and each gets its even share of every rack.
 #include "broker/balance/balance.h"
 
 #include <fmt/format.h>
@@ -83,7 +83,8 @@ class Network {
                                            : Flow::Arc{flow_.add_node(), sink_, kAnyNumber, kLeaving, 1});
     }
     const auto [share, fresh] = shares_.try_emplace({topic, broker});
-    if (fresh) share->second = flow_.add_arc({flow_.add_node(), flow_.arc(loads_[broker]).from, kAnyNumber, kTopics, 0, 1});
+    if (fresh)
+      share->second = flow_.add_arc({flow_.add_node(), flow_.arc(loads_[broker]).from, kAnyNumber, kTopics, 0, 1});
     flow_.arc(loads_[broker]).units += units;
     flow_.arc(share->second).units += units;
     return flow_.arc(share->second).from;
@@ -115,8 +116,8 @@ Result<Replicas> plan_moves(const Layout& layout) {
     if (replicas.empty() || choice.has.size() < replicas.size())
       return fail(Errc::invalid_argument, fmt::format("{} has no replicas, or one twice", at.to_string()));
     if (replicas.size() > layout.racks.size()) {
-      return fail(Errc::invalid_argument, fmt::format("{} has {} replicas, and {} brokers would be left", at.to_string(),
-                                                      replicas.size(), layout.racks.size()));
+      return fail(Errc::invalid_argument, fmt::format("{} has {} replicas, and {} brokers would be left",
+                                                      at.to_string(), replicas.size(), layout.racks.size()));
     }
     for (const auto& [broker, rack] : layout.racks) choice.may_have.insert(broker);
     alike[std::move(choice)].push_back(at);

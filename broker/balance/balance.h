@@ -24,7 +24,8 @@ struct Layout {
   Replicas replicas;
 };
 
-// The partitions that are to change, as they are to be. Errc::invalid_argument: one has more replicas than brokers stay.
+// The partitions that are to change, as they are to be. Errc::invalid_argument: one has more replicas than brokers
+// stay.
 Result<Replicas> plan_moves(const Layout& layout);
 
 // For faults: `to` in the place of `from`. With kNoNode nobody takes it, if two replicas and `min_isr` are left.

@@ -15,7 +15,8 @@ constexpr std::size_t kAnswersMax = 1000;
 
 void identify(ControllerRequest& request, Random& random) {
   const bool changes = request.has_create_topics() || request.has_delete_topics() || request.has_create_partitions() ||
-                       request.has_alter_topic_configs() || request.has_elect_leaders() || request.has_move_partitions();
+                       request.has_alter_topic_configs() || request.has_elect_leaders() ||
+                       request.has_move_partitions();
   if (!changes) return;
   std::array<std::uint8_t, 16> id{};
   store_be<std::uint64_t>(id.data(), random.next());

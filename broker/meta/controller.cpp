@@ -2,7 +2,6 @@
 #include "broker/meta/controller.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "broker/base/check.h"
 #include "broker/meta/error_code.h"
@@ -32,7 +31,6 @@ void Controller::replay(const MetadataBatch& records, Offset index) {
   const Status replayed = state_.replay(records, index);
   ORDEAL_CHECK(replayed.has_value(), "the controller's own records do not replay: {}", replayed.error().text);
   (void)state_.take_changes();
-  changed_since_tick_ = true;
   std::erase_if(sessions_, [&](const auto& each) { return image().broker(each.first) == nullptr; });
 }
 
@@ -100,8 +98,6 @@ MetadataBatch Controller::tick(Instant now) {
     return records;  // one a turn: the next one's partitions depend on this
   }
   if (relieve_suspects(now, records)) return records;
-  if (std::exchange(changed_since_tick_, false)) end_moves(records);
-  if (!records.records().empty()) return records;
   if (config_.auto_leader_rebalance && now >= next_rebalance_) {
     next_rebalance_ = now + config_.leader_rebalance_interval;
     rebalance(records);

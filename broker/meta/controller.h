@@ -55,9 +55,11 @@ class Controller {
   Decision handle(const ControllerRequest& request, Instant now);
   // What a fresh cluster begins with; empty when it has begun.
   MetadataBatch bootstrap() const;
-  // Fences brokers whose session is over, relieves those that are suspected, ends moves, rebalances leaders. Call again
-  // after replaying, until it returns nothing.
+  // Fences brokers whose session is over, relieves those that are suspected, rebalances leaders. Call again after
+  // replaying, until it returns nothing.
   MetadataBatch tick(Instant now);
+  // Of the moves that have arrived. Call after every entry: whatever changes a partition may let its move end.
+  MetadataBatch end_moves() const;
   Instant next_deadline() const;
   // A hint that the broker died: it has the grace period to be heard of.
   void connection_lost(NodeId broker, Instant now);
@@ -116,7 +118,6 @@ class Controller {
   // controller_moves.cpp
   void on_move_partitions(const MovePartitionsRequest& request, Decision& decision) const;
   void on_list_moves(Decision& decision) const;
-  void end_moves(MetadataBatch& records) const;
   bool has_arrived(const TopicImage& topic, const PartitionImage& partition) const;
   void end_move(const TopicImage& topic, PartitionId number, MetadataBatch& records) const;
 
@@ -169,7 +170,6 @@ class Controller {
   std::map<NodeId, Session> sessions_;
   Suspicion suspicion_;
   std::vector<NodeId> to_relieve_;  // suspected since the last tick, and not relieved yet
-  bool changed_since_tick_ = true;
   Instant last_tick_;
   Instant next_rebalance_;
 };

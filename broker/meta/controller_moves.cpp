@@ -109,11 +109,13 @@ void Controller::on_list_moves(Decision& decision) const {
   });
 }
 
-void Controller::end_moves(MetadataBatch& records) const {
+MetadataBatch Controller::end_moves() const {
+  MetadataBatch records;
   for_each_partition([&](const TopicImage& topic, PartitionId number) {
     const PartitionImage& partition = *topic.partition(number);
     if (partition.moving() && has_arrived(topic, partition)) end_move(topic, number, records);
   });
+  return records;
 }
 
 bool Controller::has_arrived(const TopicImage& topic, const PartitionImage& partition) const {

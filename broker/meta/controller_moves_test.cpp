@@ -13,7 +13,7 @@ struct Moves : Fixture {
     REQUIRE(create_on("t", {{1, 2, 3}}).error_code() == 0);
     REQUIRE(alter_config("t", "min.insync.replicas", "2").error_code() == 0);
   }
-  void settle() { pass(1ms, {}); }
+  void settle() { commit(controller.end_moves()); }
   // No replicas: cancel.
   std::int32_t move(const Nodes& to, const std::string& topic = "t") {
     ControllerRequest request;

@@ -45,6 +45,7 @@ void Node::Impl::activate_controller() {
       report_partition(*topic, static_cast<PartitionId>(i), image_->offset());
   for (const NodeId peer : lost_) controller_->connection_lost(peer, now);
   append_records(controller_->bootstrap());
+  append_records(controller_->end_moves());  // its predecessor may have died between two entries
   leader_changed_.notify_all();
 }
 
@@ -88,6 +89,7 @@ void Node::Impl::append_records(const MetadataBatch& records) {
   const std::optional<raft::Index> index = raft_->propose(records.SerializeAsString(), env_.scheduler.now());
   ORDEAL_CHECK(index.has_value() && *index == controller_->next_index());
   controller_->replay(records, *index);
+  append_records(controller_->end_moves());
 }
 
 void Node::Impl::decide(Request request) {

@@ -14,7 +14,8 @@ Result<meta::ControllerRequest> request_of(const nlohmann::json& order) {
   const std::string verb = order["verb"];
   const auto set = order.value("set", std::map<std::string, std::string>());
   if (verb == "elect") return election_request({order["topic"], order["partition"]}, order.value("unclean", false));
-  if (verb == "move") return move_request({order["topic"], order["partition"]}, order.value("to", std::vector<NodeId>()));
+  if (verb == "move")
+    return move_request({order["topic"], order["partition"]}, order.value("to", std::vector<NodeId>()));
   if (verb == "alter") return settings_request(order["topic"], {set.begin(), set.end()});
   if (verb == "voters") {
     const bool remove = order.contains("remove");

@@ -11,6 +11,8 @@ using wire::ErrorCode;
 
 namespace {
 
+constexpr std::size_t kTopicNameMost = 249;
+
 meta::ControllerRequest moves_asked(const wire::AlterPartitionReassignmentsRequest& request) {
   meta::ControllerRequest forward;
   meta::MovePartitionsRequest& moves = *forward.mutable_move_partitions();
@@ -52,6 +54,7 @@ env::Task<wire::AlterPartitionReassignmentsResponse> alter_partition_reassignmen
   Result<meta::ControllerResponse> answer = co_await services.metadata.call_controller(moves_asked(request), deadline);
   wire::AlterPartitionReassignmentsResponse response;
   response.allow_replication_factor_change = request.allow_replication_factor_change;
+  if (request.topics.empty()) response.error_message = "";  // as Kafka's
   const std::optional<ControllerFailure> failure = failure_of_move(answer);
   if (failure) {
     response.error_code = failure->code;
@@ -65,7 +68,8 @@ env::Task<wire::AlterPartitionReassignmentsResponse> alter_partition_reassignmen
       if (failure || next == answer->move_partitions().partitions_size()) continue;
       const auto& decided = answer->move_partitions().partitions(next++);
       result.error_code = static_cast<ErrorCode>(decided.error_code());
-      if (result.error_code != ErrorCode::none) result.error_message = decided.error_message();
+      const bool worded = result.error_code != ErrorCode::no_reassignment_in_progress;  // as by Kafka
+      if (worded && result.error_code != ErrorCode::none) result.error_message = decided.error_message();
     }
   }
   co_return response;
@@ -109,6 +113,7 @@ wire::AlterReplicaLogDirsResponse alter_replica_log_dirs(const Services& service
         const bool here = partition != nullptr && partition->has_replica(services.config.node_id);
         of_topic[number] = here ? ErrorCode::none : ErrorCode::replica_not_available;
         if (directory.path != services.config.log_dir) of_topic[number] = ErrorCode::log_dir_not_found;
+        if (topic.name.size() > kTopicNameMost) of_topic[number] = ErrorCode::invalid_topic_exception;
       }
     }
   }

@@ -55,9 +55,11 @@ int run_move(const std::string& bootstrap, const std::string& wanted) try {
   const std::chrono::milliseconds within(given.at("within_ms").get<std::int64_t>());
   using Before = Result<std::vector<NodeId>>;
   EnvThread world;
-  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines,cppcoreguidelines-avoid-reference-coroutine-parameters): run() waits
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines,cppcoreguidelines-avoid-reference-coroutine-parameters):
+  // run() waits
   const auto act = [&](env::Env& env) -> env::Task<Before> {
-    client::NativeCluster cluster(env, {.bootstrap = config->bootstrap, .client_id = "mover", .connect_timeout = 500ms});
+    client::NativeCluster cluster(env,
+                                  {.bootstrap = config->bootstrap, .client_id = "mover", .connect_timeout = 500ms});
     const Instant deadline = env.scheduler.now() + within;
     Before before;
     if (back_to.empty()) {
