@@ -83,7 +83,7 @@ class Injector {
   void begin_messages(Fault& fault);
   void begin_move(Fault& fault);
   void heal_move(Fault& fault);
-  void ask_mover(const nlohmann::json& wanted, Duration within, std::function<void(Result<nlohmann::json>)> done);
+  void ask_mover(const nlohmann::json& wanted, Duration within, const std::function<void(Result<nlohmann::json>)>& done);
   void restart_stopped(const std::string& id, Managed& managed, const ExitStatus& status);
   void heal_network(Fault& fault);
   void heal_pause(Fault& fault);

@@ -16,7 +16,7 @@ constexpr Duration kMoverGrace = 8s;  // for an attempt that begins at the deadl
 }  // namespace
 
 void Injector::ask_mover(const nlohmann::json& wanted, Duration within,
-                         std::function<void(Result<nlohmann::json>)> done) {
+                         const std::function<void(Result<nlohmann::json>)>& done) {
   nlohmann::json timed = wanted;
   timed["within_ms"] = within / 1ms;
   SpawnSpec spec{.argv = world_.mover};

@@ -24,6 +24,29 @@ int bad_usage(std::string_view why) {
   return kExitUsage;
 }
 
+struct WantedMove {
+  TopicPartition at;
+  NodeId from = kNoNode;
+  NodeId to = kNoNode;
+  std::vector<NodeId> back_to;  // instead of those two
+  Duration within{};
+};
+using ReplicasBefore = Result<std::vector<NodeId>>;
+
+env::Task<ReplicasBefore> make_move(env::Env* env, std::vector<Endpoint> bootstrap, WantedMove move) {
+  client::NativeCluster cluster(*env,
+                                {.bootstrap = std::move(bootstrap), .client_id = "mover", .connect_timeout = 500ms});
+  const Instant deadline = env->scheduler.now() + move.within;
+  ReplicasBefore before;
+  if (move.back_to.empty()) {
+    before = co_await workload::move_replica(&cluster, move.at, move.from, move.to, deadline);
+  } else if (const Status back = co_await workload::move_back(&cluster, move.at, move.back_to, deadline); !back) {
+    before = fail(back.error());
+  }
+  cluster.close();
+  co_return before;
+}
+
 }  // namespace
 
 int run_balance() try {
@@ -49,28 +72,12 @@ int run_move(const std::string& bootstrap, const std::string& wanted) try {
   const nlohmann::json cluster_file{{"run_id", "move"}, {"bootstrap", bootstrap}, {"topics", {{{"name", at.topic}}}}};
   const Result<workload::LogConfig> config = workload::parse_config(cluster_file.dump(), "move");
   if (!config) return bad_usage(config.error().text);
-  const auto back_to = given.value("replicas", std::vector<NodeId>());
-  const NodeId from = given.value("from", kNoNode);
-  const NodeId to = given.value("to", kNoNode);
-  const std::chrono::milliseconds within(given.at("within_ms").get<std::int64_t>());
-  using Before = Result<std::vector<NodeId>>;
+  const WantedMove move{at, given.value("from", kNoNode), given.value("to", kNoNode),
+                        given.value("replicas", std::vector<NodeId>()),
+                        std::chrono::milliseconds(given.at("within_ms").get<std::int64_t>())};
   EnvThread world;
-  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines,cppcoreguidelines-avoid-reference-coroutine-parameters):
-  // run() waits
-  const auto act = [&](env::Env& env) -> env::Task<Before> {
-    client::NativeCluster cluster(env,
-                                  {.bootstrap = config->bootstrap, .client_id = "mover", .connect_timeout = 500ms});
-    const Instant deadline = env.scheduler.now() + within;
-    Before before;
-    if (back_to.empty()) {
-      before = co_await workload::move_replica(&cluster, at, from, to, deadline);
-    } else if (const Status back = co_await workload::move_back(&cluster, at, back_to, deadline); !back) {
-      before = fail(back.error());
-    }
-    cluster.close();
-    co_return before;
-  };
-  const auto before = world.run<Before>(act, [] {});
+  const auto before =
+      world.run<ReplicasBefore>([&](env::Env& env) { return make_move(&env, config->bootstrap, move); }, [] {});
   say(before ? nlohmann::json{{"before", *before}} : nlohmann::json{{"unmet", before.error().text}});
   return before ? 0 : kExitUnproven;
 } catch (const nlohmann::json::exception& error) {
