@@ -112,6 +112,7 @@ wire::AlterReplicaLogDirsResponse alter_replica_log_dirs(const Services& service
         const meta::PartitionImage* partition = image->partition(topic.name, number);
         const bool here = partition != nullptr && partition->has_replica(services.config.node_id);
         of_topic[number] = here ? ErrorCode::none : ErrorCode::replica_not_available;
+        if (partition == nullptr) of_topic[number] = ErrorCode::unknown_topic_or_partition;
         if (directory.path != services.config.log_dir) of_topic[number] = ErrorCode::log_dir_not_found;
         if (topic.name.size() > kTopicNameMost) of_topic[number] = ErrorCode::invalid_topic_exception;
       }

@@ -71,3 +71,14 @@ list-and-cancel:
     - Metadata: *described
       until: {Topics.0.Partitions.0.LeaderEpoch: 1}
     - start: $n3
+
+to-the-one-directory:
+  about: AlterReplicaLogDirs
+  why: A replica is where it is asked to be already; a partition that is nowhere is unknown.
+  steps:
+    - topic: $me
+    - DescribeLogDirs: {Topics: [{Topic: $me, Partitions: [0]}]}
+      keep: {folder: Results.0.LogDir}
+      given: true
+    - AlterReplicaLogDirs: {Dirs: [{Path: $folder, Topics: [{Name: $me, Partitions: [0]}]}]}
+    - AlterReplicaLogDirs: {Dirs: [{Path: $folder, Topics: [{Name: $me, Partitions: [7]}]}]}
