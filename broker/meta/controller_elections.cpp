@@ -129,9 +129,7 @@ bool Controller::record_change(const TopicImage& topic, PartitionId number, cons
   const PartitionImage& from = topic.partitions[static_cast<std::size_t>(number)];
   if (to.leader == from.leader && to.isr == from.isr && to.elr == from.elr && to.last_known == from.last_known_elr)
     return false;
-  PartitionChangeRecord& change = *records.add_records()->mutable_partition_change();
-  change.set_topic_id(uuid_to_bytes(topic.id));
-  change.set_partition(number);
+  PartitionChangeRecord& change = change_of(topic, number, records);
   if (to.leader != from.leader) change.set_leader(to.leader);
   if (to.any) change.set_unclean(true);
   if (to.isr != from.isr) set_nodes(*change.mutable_isr(), to.isr);

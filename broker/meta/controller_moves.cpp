@@ -40,7 +40,7 @@ MoveTarget target_of(const MovePartitionsRequest::Partition& wanted, const Clust
     if (image.broker(id) == nullptr) return invalid(fmt::format("broker {} is not registered", id));
     if (!seen.insert(id).second) return invalid(fmt::format("broker {} is named twice", id));
   }
-  const std::size_t factor = (partition->moving() ? partition->target : partition->replicas).size();
+  const std::size_t factor = partition->replicas_to_be().size();
   if (keep_factor && seen.size() != factor) {
     return no_move(error_code::kInvalidReplicationFactor,
                    fmt::format("the replication factor would change from {} to {}", factor, seen.size()));
@@ -48,17 +48,10 @@ MoveTarget target_of(const MovePartitionsRequest::Partition& wanted, const Clust
   return std::vector<NodeId>(wanted.replicas().begin(), wanted.replicas().end());
 }
 
-PartitionChangeRecord& change_of(const TopicImage& topic, PartitionId number, MetadataBatch& records) {
-  PartitionChangeRecord& change = *records.add_records()->mutable_partition_change();
-  change.set_topic_id(uuid_to_bytes(topic.id));
-  change.set_partition(number);
-  return change;
-}
-
 void begin_move(const TopicImage& topic, PartitionId number, const std::vector<NodeId>& target,
                 MetadataBatch& records) {
   const PartitionImage& partition = *topic.partition(number);
-  if (target == (partition.moving() ? partition.target : partition.replicas)) return;
+  if (target == partition.replicas_to_be()) return;
   std::vector<NodeId> replicas = all_but(partition.replicas, target);
   std::ranges::sort(replicas);
   replicas.insert(replicas.begin(), target.begin(), target.end());

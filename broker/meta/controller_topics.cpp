@@ -140,7 +140,7 @@ Checked grow(const CreatePartitionsRequest::Topic& wanted, const TopicPtr& topic
                   fmt::format("The topic {} currently has {} partition(s); {} would not be an increase up to {}.",
                               wanted.name(), had, wanted.count(), kPartitionsMax));
   const PartitionImage& first = topic->partitions.front();
-  const std::size_t factor = (first.moving() ? first.target : first.replicas).size();
+  const std::size_t factor = first.replicas_to_be().size();
   if (wanted.assigned()) {
     if (wanted.assignments_size() != wanted.count() - had)
       return refuse(

@@ -63,6 +63,7 @@ struct PartitionImage {
   std::vector<NodeId> target;
 
   bool moving() const { return !target.empty(); }
+  const std::vector<NodeId>& replicas_to_be() const { return moving() ? target : replicas; }
   bool is_newcomer(NodeId node) const;
   // Of min.insync.replicas: never more than there are replicas, and newcomers raise nothing until the move is over.
   std::int32_t min_isr(std::int32_t set) const;

@@ -7,6 +7,7 @@
 #include "broker/meta/control_codec.h"
 #include "broker/meta/error_code.h"
 #include "broker/meta/node_impl.h"
+#include "broker/meta/node_lists.h"
 
 namespace ordeal::meta {
 
@@ -161,6 +162,7 @@ void Node::Impl::report_partition(const TopicImage& topic, PartitionId number, O
   const std::string isr = fmt::format("{}", fmt::join(partition.isr, ","));
   const std::string elr = fmt::format("{}", fmt::join(partition.elr, ","));
   const std::string replicas = fmt::format("{}", fmt::join(partition.replicas, ","));
+  const std::string adding = fmt::format("{}", fmt::join(all_but(partition.target, partition.origin), ","));
   env_.trace.debug("controller.partition", {{"topic", std::string_view(topic.name)},
                                             {"partition", number},
                                             {"leader", partition.leader},
@@ -169,6 +171,7 @@ void Node::Impl::report_partition(const TopicImage& topic, PartitionId number, O
                                             {"isr", std::string_view(isr)},
                                             {"elr", std::string_view(elr)},
                                             {"replicas", std::string_view(replicas)},
+                                            {"adding", std::string_view(adding)},
                                             {"index", index}});
 }
 

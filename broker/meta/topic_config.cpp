@@ -7,9 +7,6 @@
 #include "broker/base/config.h"
 
 namespace ordeal::meta {
-namespace {
-constexpr std::size_t kTopicNameMax = 249;
-}  // namespace
 
 std::optional<std::string> check_topic_config(std::string_view name, std::string_view value) {
   Result<std::string> plain = plain_topic_value(name, value);

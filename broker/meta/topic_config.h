@@ -17,6 +17,7 @@ std::optional<std::string> check_topic_configs(const ConfigMap& configs);
 std::vector<std::string_view> topic_config_names();  // sorted
 bool is_list_config(std::string_view name);          // its elements are separated by commas
 
+inline constexpr std::size_t kTopicNameMax = 249;
 // What is wrong with a topic name; nullopt when it is fine.
 std::optional<std::string> check_topic_name(std::string_view name);
 

@@ -27,6 +27,12 @@ struct Slot {
   std::int64_t there = 0;  // bytes that count towards what the client waits for
   bool goes_on = false;    // the answer ends with a segment, and the log does not
   bool throttled = false;  // for a follower that is not in sync
+
+  void forget_read() {
+    result.records = {};
+    there = 0;
+    goes_on = false;
+  }
 };
 
 bool is_follower(const FetchParams& params) { return params.replica_id >= 0; }
@@ -86,11 +92,16 @@ ErrorCode check_role(const Replica& replica, const FetchPartition& asked, const 
                                  : partition.check_leader(asked.current_leader_epoch, params.in_session);
 }
 
-void leave_doubts_to_leader(Slot& slot, const CurrentLeader& leader) {
+bool follower_in_doubt(const Slot& slot) {
   const bool doubt = slot.result.diverging || slot.result.error == ErrorCode::offset_out_of_range;
-  if (!doubt || slot.replica->partition().leading()) return;
-  slot.result = {};
-  refuse(slot, ErrorCode::not_leader_or_follower, leader);
+  return doubt && slot.replica && !slot.replica->partition().leading();
+}
+
+// The error alone makes some clients (franz-go) ask who leads, hear of no change, and stay with the follower.
+void point_back_to_leader(Slot& slot, NodeId self) {
+  FetchResult& result = slot.result;
+  if (slot.replica && result.error == ErrorCode::not_leader_or_follower && result.current_leader.leader != self)
+    result.preferred_read_replica = result.current_leader.leader;
 }
 
 void admit_consumer(Slot& slot, const FetchPartition& asked, const FetchParams& params, const CurrentLeader& leader,
@@ -153,9 +164,7 @@ void describe_again(Slot& slot, const FetchParams& params, const mutation::Switc
 // Bytes that do not make sense are the partition's trouble only.
 Status read(Slot& slot, const FetchPartition& asked, const FetchParams& params, const mutation::Switches& switches,
             std::int64_t& left, bool first) {
-  slot.result.records = {};
-  slot.there = 0;
-  slot.goes_on = false;
+  slot.forget_read();
   const Offset limit = visible_end(slot, params, switches);
   if (asked.fetch_offset >= limit || (left <= 0 && !first)) return {};
   const auto size_max =
@@ -199,9 +208,7 @@ Status read_throttled(Slot& slot, FetchPartition asked, const FetchParams& param
                       std::int64_t& left, std::int64_t& allowed) {
   if (allowed <= 0 || left <= 0) {
     ORDEAL_MARK("fetch.throttled");
-    slot.result.records = {};
-    slot.there = 0;
-    slot.goes_on = false;
+    slot.forget_read();
     return {};
   }
   asked.max_bytes = static_cast<std::int32_t>(std::min<std::int64_t>(asked.max_bytes, allowed));
@@ -235,6 +242,7 @@ env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
   const Instant deadline = came + params.max_wait;
   Throttle& throttle = impl.context.leader_throttle;
   const bool tells_at_once = impl.options.rack_aware_reads && is_follower(params);  // of the high watermark
+  const bool reads_nearby = impl.options.rack_aware_reads && params.from_any_replica && !params.rack.empty();
   bool may_join = false;
   if (is_follower(params)) {
     const meta::BrokerImage* broker = impl.image->broker(params.replica_id);
@@ -302,8 +310,10 @@ env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
         if (slots[i].throttled && shut) wake = std::min(wake, throttle.open_at());
         settled = settled || (tells_at_once && slots[i].replica->partition().owes_high_watermark(params.replica_id));
       }
-      if (params.from_any_replica && slots[i].settled && slots[i].replica)
-        leave_doubts_to_leader(slots[i], impl.current_leader(params.partitions[i].at));
+      if (params.from_any_replica && follower_in_doubt(slots[i])) {
+        slots[i].result = {};
+        refuse(slots[i], ErrorCode::not_leader_or_follower, impl.current_leader(params.partitions[i].at));
+      }
       bytes += static_cast<std::int64_t>(slots[i].result.records.size());
       there += slots[i].there;
       settled = settled || slots[i].settled || slots[i].goes_on;
@@ -342,6 +352,7 @@ env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
     if (slot.throttled) throttle.spend(static_cast<std::int64_t>(slot.result.records.size()), impl.env.scheduler.now());
     if (tells_at_once && !slot.settled)
       slot.replica->partition().told_high_watermark(params.replica_id, slot.result.high_watermark);
+    if (reads_nearby) point_back_to_leader(slot, impl.options.node_id);
     results.push_back(std::move(slot.result));
   }
   co_return results;

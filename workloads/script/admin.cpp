@@ -2,6 +2,7 @@
 #include "workloads/script/admin.h"
 
 #include <nlohmann/json.hpp>
+#include <utility>
 
 #include "broker/wire/messages/configs.h"
 #include "broker/wire/messages/elections.h"
@@ -11,7 +12,6 @@ namespace ordeal::workload {
 namespace {
 
 constexpr std::int32_t kAdminMs = 10'000;
-constexpr std::int8_t kResourceOfTopic = 2;
 
 Status granted(wire::ErrorCode error) {
   if (error == wire::ErrorCode::none || error == wire::ErrorCode::election_not_needed) return {};
@@ -49,7 +49,8 @@ env::Task<Status> administer(client::NativeCluster* cluster, const nlohmann::jso
     co_return co_await ask_for_replicas(cluster, at, order->value("to", std::vector<NodeId>()), deadline);
   }
   if (verb == "alter") {
-    wire::IncrementalAlterConfigsRequest request{.resources = {{kResourceOfTopic, topic, {}}}};
+    wire::IncrementalAlterConfigsRequest request{
+        .resources = {{std::to_underlying(wire::ConfigResourceType::topic), topic, {}}}};
     for (const auto& [key, value] : set) request.resources[0].configs.push_back({.name = key, .value = value});
     const auto answer = co_await cluster->call_any(std::move(request), deadline);
     co_return answer ? all_granted(answer->responses) : fail(answer.error());

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "broker/balance/balance.h"
 #include "broker/base/config_text.h"
@@ -48,9 +49,9 @@ env::Task<Result<std::vector<NodeId>>> replicas_at_rest(client::NativeCluster* c
 }
 
 env::Task<Result<std::int64_t>> minimum_of(client::NativeCluster* cluster, std::string topic, Instant deadline) {
-  constexpr std::int8_t kTopicResource = 2;
   wire::DescribeConfigsRequest request;
-  request.resources.push_back({kTopicResource, std::move(topic), std::vector<std::string>{"min.insync.replicas"}});
+  request.resources.push_back({std::to_underlying(wire::ConfigResourceType::topic), std::move(topic),
+                               std::vector<std::string>{"min.insync.replicas"}});
   const auto answer = co_await cluster->call_any(std::move(request), deadline);
   if (!answer) co_return fail(answer.error());
   for (const auto& result : answer->results) {

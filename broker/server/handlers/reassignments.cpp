@@ -3,6 +3,7 @@
 #include <map>
 
 #include "broker/meta/control.pb.h"
+#include "broker/meta/topic_config.h"
 #include "broker/server/handlers/handlers.h"
 
 namespace ordeal::server {
@@ -10,8 +11,6 @@ namespace ordeal::server {
 using wire::ErrorCode;
 
 namespace {
-
-constexpr std::size_t kTopicNameMost = 249;
 
 meta::ControllerRequest moves_asked(const wire::AlterPartitionReassignmentsRequest& request) {
   meta::ControllerRequest forward;
@@ -114,7 +113,7 @@ wire::AlterReplicaLogDirsResponse alter_replica_log_dirs(const Services& service
         of_topic[number] = here ? ErrorCode::none : ErrorCode::replica_not_available;
         if (partition == nullptr) of_topic[number] = ErrorCode::unknown_topic_or_partition;
         if (directory.path != services.config.log_dir) of_topic[number] = ErrorCode::log_dir_not_found;
-        if (topic.name.size() > kTopicNameMost) of_topic[number] = ErrorCode::invalid_topic_exception;
+        if (topic.name.size() > meta::kTopicNameMax) of_topic[number] = ErrorCode::invalid_topic_exception;
       }
     }
   }
