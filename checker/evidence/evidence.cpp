@@ -174,7 +174,8 @@ Evidence::Evidence(const Context& context, std::uint64_t t0_ns)
       anything_possible_(!context.faults_known),
       t0_ns_(t0_ns),
       faults_(fault_spans(context.faults)),
-      stories_(partition_stories(context.traces)) {
+      stories_(partition_stories(context.traces)),
+      removals_(removals_in(context.traces)) {
   static const std::set<std::string> kPower{"node.power_cut", "node.crash"};
   static const std::set<std::string> kDamage{"node.amnesia", "node.rollback", "disk.wipe",
                                              "disk.bitflip", "disk.torn",     "disk.fsync_lie"};
@@ -236,6 +237,11 @@ std::map<NodeId, LeaderEpoch> Evidence::first_led(const TopicPartition& partitio
   for (const Reign& reign : story->second.reigns)
     first.emplace(reign.leader, reign.epoch);  // by epoch: the first stays
   return first;
+}
+
+std::vector<Removal> Evidence::removals(const TopicPartition& partition) const {
+  const auto [first, last] = std::ranges::equal_range(removals_, partition, {}, &Removal::at);
+  return {first, last};
 }
 
 Facts Evidence::facts(const TopicPartition& partition) const {

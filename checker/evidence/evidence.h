@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "checker/evidence/removals.h"
 #include "checker/properties/promises.h"
 
 namespace ordeal::checker {
@@ -87,6 +88,7 @@ class Evidence {
   std::uint64_t last_heal_ns() const;  // 0: no fault acted; UINT64_MAX: one was never healed
   // By node: the first epoch in which it led. Empty where the traces are missing or have gaps.
   std::map<NodeId, LeaderEpoch> first_led(const TopicPartition& partition) const;
+  std::vector<Removal> removals(const TopicPartition& partition) const;
   std::uint64_t dropped_trace_events() const { return dropped_; }
 
  private:
@@ -99,6 +101,7 @@ class Evidence {
   std::uint64_t t0_ns_ = 0;
   std::vector<FaultSpan> faults_;
   std::map<TopicPartition, PartitionStory> stories_;
+  std::vector<Removal> removals_;
   std::set<std::int32_t> lost_power_, damaged_;
   std::uint64_t dropped_ = 0;
 };

@@ -97,6 +97,7 @@ struct Accepted {
 struct Journal {
   bool has_txns = false, has_groups = false, has_pipeline = false;
   bool has_members = false;  // groups gave partitions to members; else whoever likes commits
+  bool has_moves = false;    // replicas left partitions of the history
   std::vector<Session> sessions;
   std::vector<Txn> txns;
   std::vector<std::uint32_t> txn_of;     // by value; kNone outside of transactions. Empty without transactions

@@ -50,7 +50,7 @@ extern const PropertyKind kLostWrite, kUnseen, kVanishedRead, kInconsistentOffse
     kRealTimeOrder, kEndOffsetRegression, kPollSkip, kIntPollSkip, kNonmonotonicPoll, kIntNonmonotonicPoll,
     kLogEpochOrder, kBrokenSequence, kAbortedTransactionRead, kIntermediateRead, kLostCommit, kTornTransaction,
     kFusedTransactions, kHangingTransaction, kZombieWrite, kDoubleOwnership, kFencedCommit, kCommittedOffsetRegression,
-    kInputSkipped, kInputProcessedTwice, kOutputWithoutCommit, kCommitWithoutOutput;
+    kInputSkipped, kInputProcessedTwice, kOutputWithoutCommit, kCommitWithoutOutput, kUnsafeMove;
 // NOLINTEND(readability-identifier-naming)
 
 // In the order of verdict.json.
@@ -87,7 +87,8 @@ inline constexpr std::array kProperties{&kLostWrite,
                                         &kInputSkipped,
                                         &kInputProcessedTwice,
                                         &kOutputWithoutCommit,
-                                        &kCommitWithoutOutput};
+                                        &kCommitWithoutOutput,
+                                        &kUnsafeMove};
 
 inline Prop find_property(std::string_view name) {
   for (const Prop prop : kProperties)

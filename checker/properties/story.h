@@ -36,6 +36,7 @@ class Story {
   void surroundings();
 
   const Index& index() const { return with_.index; }
+  const Evidence& evidence() const { return with_.evidence; }
   const Ops& operations() const { return everything_; }
   const std::vector<LogRecord>& records() const { return out_.records; }  // found at the offsets in question
   const Send* send_of(std::uint64_t value) const;

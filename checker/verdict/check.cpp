@@ -126,6 +126,8 @@ Result<Verdict> check(const history::History& history, const Context& given, con
   Journal journal = index->has_more_than_log || context.settings.delivery != Delivery::none
                         ? build_journal(*index, context.settings)
                         : Journal{};
+  journal.has_moves = std::ranges::any_of(
+      index->partitions, [&](const Partition& partition) { return !evidence.removals(partition.name).empty(); });
   mark_late(*index, evidence, journal);
   Verdict begun;
   Scope scope{*index, journal, context.settings, evidence, findings, begun.workers};

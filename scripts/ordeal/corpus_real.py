@@ -51,6 +51,7 @@ PLANS = {
     "raft.apply_uncommitted": Real("zombie-controller", "22s", "lost-write"),
     "ctl.accept_stale_epoch": Real("late-proposal", "22s"),
 }
+JUDGED_AS = {"MoveKeepsCommitted": "unsafe-move"}  # invariants that the checker has as properties
 ALONE = "needs one request lost alone: on a real connection those behind it are dropped with it"
 ITSELF = "needs a fault of a message that a node sends to itself, which passes no relay"
 # Scripts that real processes play, without coming to the point.
@@ -69,7 +70,7 @@ def why_not(bug: dict) -> str:
         return "it has no script: only the search of simulated worlds finds it"
     if refusals := scenarios.find(bug["name"]).refusals(watched=False):
         return "needs " + "; ".join(f"`{what}`: {why}" for what, why, _ in refusals)
-    if bug["property"][:1].isupper():
+    if bug["property"][:1].isupper() and bug["property"] not in JUDGED_AS:
         return f"{bug['property']} is asserted by the simulator only"
     return UNSHOWN.get(bug["name"], "")
 
@@ -83,7 +84,7 @@ def play(bug: dict, folder: Path, terminal) -> dict:
     elif why := why_not(bug):
         return {"tried": False, "why": why}
     else:
-        option, plan, words, expected = "--scenario", name, [], bug["property"]
+        option, plan, words, expected = "--scenario", name, [], JUDGED_AS.get(bug["property"], bug["property"])
     row, began = {"tried": True, "option": option, "plan": plan, "caught": False, "seeds": 0, "expected": expected}, time.monotonic()
     for seed in SEEDS if real else SCRIPT_SEEDS:
         row["seeds"] += 1

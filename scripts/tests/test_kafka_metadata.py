@@ -57,12 +57,16 @@ def change(**fields: bytes) -> bytes:
     return frame(metadata.PARTITION_CHANGE, struct.pack(">i", 0) + TOPIC + tags(**fields), 2)
 
 
+def of_brokers(log: bytes) -> list[dict]:
+    return [row for row in metadata.rows_of(log) if row["k"] != "controller.partition"]
+
+
 def told(rows: list[dict], *kinds: str) -> list[tuple]:
     return [(r["k"].split(".")[1], r["n"], r["leader_epoch"], r.get("isr")) for r in rows if not kinds or r["k"] in kinds]
 
 
 def test_a_new_partition_tells_its_leader_and_its_followers():
-    rows = metadata.rows_of(batch(0, 1000, topic(), partition(2)))
+    rows = of_brokers(batch(0, 1000, topic(), partition(2)))
     assert told(rows) == [("leader", 2, 0, "1,2,3"), ("follower", 1, 0, None), ("follower", 3, 0, None)]
     assert rows[0]["topic"] == "t" and rows[0]["w"] == 1000 and rows[0]["partition_epoch"] == 0
 
@@ -70,16 +74,23 @@ def test_a_new_partition_tells_its_leader_and_its_followers():
 def test_each_change_has_its_epochs_and_only_a_leader_raises_the_leaders():
     log = batch(0, 1000, topic(), partition(2)) + batch(2, 2000, change(_0=ints(1, 3), _1=struct.pack(">i", 3)), change(_0=ints(3), _6=ints(1)))
     log += batch(4, 3000, change(_0=ints(), _1=struct.pack(">i", -1)), change(_0=ints(1), _1=struct.pack(">i", 1)))
-    rows = metadata.rows_of(log)
+    rows = of_brokers(log)
     assert told(rows, "partition.leader", "partition.isr") == [("leader", 2, 0, "1,2,3"), ("leader", 3, 1, "1,3"), ("isr", 3, 1, "3"), ("leader", 1, 3, "1")]
     assert [r["partition_epoch"] for r in rows if r["k"] != "partition.follower"] == [0, 1, 2, 4]
     assert next(r for r in rows if r["k"] == "partition.isr")["elr"] == "1"
     assert all(r["leader"] == -1 for r in rows if r["k"] == "partition.follower" and r["leader_epoch"] == 2)
 
 
+def test_every_state_of_a_move_is_told_as_by_our_controller():
+    log = batch(0, 1000, topic(), partition(2)) + batch(2, 2000, change(_2=ints(1, 2, 4, 3), _3=ints(3), _4=ints(4)))
+    log += batch(7, 3000, change(_0=ints(1, 2, 4), _1=struct.pack(">i", 2), _2=ints(1, 2, 4), _3=ints(), _4=ints()))
+    states = [[row[key] for key in ("index", "partition_epoch", "replicas", "isr", "adding")] for row in metadata.rows_of(log) if row["k"] == "controller.partition"]
+    assert states == [[1, 0, "1,2,3", "1,2,3", ""], [2, 1, "1,2,3,4", "1,2,3", "4"], [7, 2, "1,2,4", "1,2,4", ""]]
+
+
 def test_records_of_other_kinds_and_control_batches_are_passed_over_and_a_torn_end_is_left_out():
     log = batch(0, 1, b"\0\0\0\0", attributes=metadata.CONTROL) + batch(1, 2, frame(17, b"whatever"), topic(), partition(1))
-    assert len(metadata.rows_of(log + batch(4, 3, change(_1=struct.pack(">i", 2)))[:-3])) == 3
+    assert len(of_brokers(log + batch(4, 3, change(_1=struct.pack(">i", 2)))[:-3])) == 3
 
 
 @pytest.mark.parametrize("log", [b"\1" * 100, batch(0, 1, topic(), partition(1), attributes=1), batch(0, 1, change(_0=ints(1))), batch(0, 1, b"\2\0\0")],
@@ -100,7 +111,7 @@ def test_a_trace_is_completed_by_the_longest_log_and_what_was_seen_is_kept(tmp_p
     trace.write_text("".join(json.dumps(row) + "\n" for row in seen))
     metadata.complete(trace, folders)
     rows = [json.loads(line) for line in trace.read_text().splitlines()]
-    assert [(r["k"], r["t"]) for r in rows if "follower" not in r["k"]] == [
+    assert [(r["k"], r["t"]) for r in rows if r["k"] not in ("partition.follower", "controller.partition")] == [
         ("partition.leader", 3_999_000_700), ("controller.active", 4_000_000_700), ("partition.leader", 4_099_000_700)]
     assert len((tmp_path / "seen.jsonl").read_text().splitlines()) == 3
 

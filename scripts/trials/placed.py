@@ -2,7 +2,7 @@
 
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
-from harness import until
+from harness import events, row, until, verdict
 
 from ordeal.balance.cluster import Cluster as Asked
 from ordeal.targets.external import endpoints
@@ -45,6 +45,12 @@ def read(cluster, topic, partitions=1):
     until(all_there, 60, f"all of {topic} is read")
     consumer.close()
     return values
+
+
+def moved_safely(runs):
+    """Whether the latest trial moved replicas and back, and its checker saw them leave."""
+    healed = any(e.get("kind") == "partition.move" and e["event"] == "fault.heal" and e["verified"] for e in events(runs))
+    return healed and row(verdict(runs), "unsafe-move")["status"] == "held"
 
 
 def holders(cluster, partition):

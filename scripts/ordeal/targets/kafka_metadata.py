@@ -50,6 +50,7 @@ class Partition:
     leader_epoch: int
     partition_epoch: int
     elr: list = field(default_factory=list)
+    adding: list = field(default_factory=list)
 
 
 @dataclass
@@ -60,7 +61,7 @@ class Image:
     partitions: dict = field(default_factory=dict)
     rows: list = field(default_factory=list)
 
-    def apply(self, key: int, body: Reader, wall_ms: int) -> None:
+    def apply(self, key: int, body: Reader, wall_ms: int, offset: int) -> None:
         if key == TOPIC:
             name = body.text()
             self.names[body.take(16)] = name
@@ -68,11 +69,16 @@ class Image:
             gone = body.take(16)
             self.partitions = {at: p for at, p in self.partitions.items() if at[0] != gone}
         elif key == PARTITION:
-            self._partition(body, wall_ms)
+            self._committed(self._partition(body, wall_ms), wall_ms, offset)
         elif key == PARTITION_CHANGE:
-            self._change(body, wall_ms)
+            self._committed(self._change(body, wall_ms), wall_ms, offset)
 
-    def _partition(self, body: Reader, wall_ms: int) -> None:
+    def _committed(self, p: Partition, wall_ms: int, offset: int) -> None:
+        """As our controller tells it. The record does not name its controller: the row stands with the partition's first replica."""
+        self._row(wall_ms, p.replicas[0] if p.replicas else NO_LEADER, "controller.partition", p, leader=p.leader, isr=_joined(p.isr),
+                  replicas=_joined(p.replicas), adding=_joined(p.adding), index=offset, s="debug")
+
+    def _partition(self, body: Reader, wall_ms: int) -> Partition:
         number, topic = body.number("int32"), body.take(16)
         replicas, isr = body.numbers(), body.numbers()
         body.numbers(), body.numbers()  # being removed, being added
@@ -81,8 +87,9 @@ class Image:
         fresh = Partition(topic, number, replicas, isr, leader, body.number("int32"), body.number("int32"))
         self.partitions[topic, number] = fresh
         self._led(fresh, wall_ms)
+        return fresh
 
-    def _change(self, body: Reader, wall_ms: int) -> None:
+    def _change(self, body: Reader, wall_ms: int) -> Partition:
         number, topic = body.number("int32"), body.take(16)
         known = self.partitions.get((topic, number))
         if known is None:
@@ -91,6 +98,7 @@ class Image:
         before = known.isr
         known.isr = changed[0].numbers() if 0 in changed else known.isr
         known.replicas = changed[2].numbers() if 2 in changed else known.replicas
+        known.adding = changed[4].numbers() if 4 in changed else known.adding
         known.elr = changed[6].numbers() if 6 in changed else known.elr
         known.partition_epoch += 1
         leader = changed[1].number("int32") if 1 in changed else NO_LEADER_CHANGE
@@ -99,6 +107,7 @@ class Image:
             self._led(known, wall_ms)
         elif known.isr != before and known.leader != NO_LEADER:
             self._row(wall_ms, known.leader, "partition.isr", known, isr=_joined(known.isr))
+        return known
 
     def _led(self, p: Partition, wall_ms: int) -> None:
         if p.leader != NO_LEADER:
@@ -140,12 +149,12 @@ def records(log: bytes):
 
 def rows_of(log: bytes) -> list[dict]:
     image = Image()
-    for _, wall_ms, value in records(log):
+    for offset, wall_ms, value in records(log):
         body = Reader(value)
         if body.uvarint() != 1:
             raise Malformed("a frame of another version")
         key, _version = body.uvarint(), body.uvarint()
-        image.apply(key, body, wall_ms)
+        image.apply(key, body, wall_ms, offset)
     return image.rows
 
 

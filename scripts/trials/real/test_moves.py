@@ -1,11 +1,8 @@
 """Trials in which replicas move and consumers read in their racks."""
 
+import placed
 import pytest
-from harness import events, ordeal, told
-
-
-def moved(runs):
-    return [e for e in events(runs) if e.get("kind") == "partition.move" and e["event"] == "fault.heal" and e["verified"]]
+from harness import ordeal, told
 
 
 @pytest.mark.slow
@@ -21,5 +18,11 @@ def moved(runs):
 def test_moves_and_reads_from_followers_lose_nothing(tmp_path, words):
     done = ordeal(tmp_path, "run", "--plan", "moves", "--seed", "3", *words)
     assert done.returncode == 0, told(done)
-    assert moved(tmp_path), told(done)
+    assert placed.moved_safely(tmp_path), told(done)
     assert any("partition.reader_sent" in trace.read_text() for trace in (tmp_path / "latest").glob("nodes/*/trace.jsonl"))
+
+
+@pytest.mark.long
+def test_a_move_that_gives_up_a_replica_in_sync_is_named(tmp_path):
+    done = ordeal(tmp_path, "run", "--scenario", "move.ends_without_target", "--mutate", "move.ends_without_target")
+    assert done.returncode == 1 and "unsafe-move" in done.stdout, told(done)

@@ -1,0 +1,57 @@
+// The property of replicas that move, unsafe-move: its check, story and record.
+//
+// Members of the ISR are the copies of what is committed. A change that takes replicas away has to leave as many as
+// min.insync.replicas asks, unless there were fewer before or there are fewer replicas now. Newcomers do not count as
+// having been there: a cancelled move may drop them.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "checker/properties/checks/checks_groups.h"
+#include "checker/properties/story.h"
+
+namespace ordeal::checker {
+namespace {
+
+constexpr Area kMovesArea{"Moves", "replicas come and go at no cost to what is committed"};
+
+void check_removals(Scope& scope, std::uint16_t object) {
+  for (const Removal& removal : scope.evidence.removals(scope.index.partitions[object].name)) {
+    scope.findings.looked(&kUnsafeMove);
+    const auto had =
+        std::ranges::count_if(removal.before.isr, [&](NodeId id) { return !removal.before.adding.contains(id); });
+    const auto owed = std::min<std::ptrdiff_t>({had, scope.settings.min_isr, std::ssize(removal.after.replicas)});
+    if (std::ssize(removal.after.isr) >= owed) continue;
+    scope.findings.add({.prop = &kUnsafeMove, .object = object, .from_ns = removal.t_ns, .to_ns = removal.t_ns});
+  }
+}
+
+void tell_unsafe_move(Story& story, const Finding& finding) {
+  const auto placed = [](const Placement& placement) {
+    return fmt::format("replicas {}; in sync {}", fmt::join(placement.replicas, ", "), fmt::join(placement.isr, ", "));
+  };
+  story.title() = fmt::format("a move left too few copies of {} in sync", story.where());
+  for (const Removal& removal : story.evidence().removals(story.index().partitions[finding.object].name)) {
+    if (removal.t_ns != finding.from_ns) continue;
+    story.line("before: " + placed(removal.before));
+    story.line(fmt::format("at {} the controller committed partition epoch {}: {}", story.at(removal.t_ns),
+                           removal.partition_epoch, placed(removal.after)));
+  }
+}
+
+}  // namespace
+
+constexpr PropertyKind kUnsafeMove{
+    .name = "unsafe-move",
+    .title = "replicas leave only when enough others are in sync",
+    .says = "A move does not take the in-sync copies of what is committed below min.insync.replicas.",
+    .broken = "a move left too few replicas in sync",
+    .area = &kMovesArea,
+    .needs = &Journal::has_moves,
+    .rules = "moves",
+    .check_partition = check_removals,
+    .without_witness = [](const Finding& /*finding*/, const Journal& /*journal*/) { return true; },
+    .tell = tell_unsafe_move};
+
+}  // namespace ordeal::checker

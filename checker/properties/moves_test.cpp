@@ -1,0 +1,59 @@
+// Judges moves by the states that a controller told.
+#include <doctest/doctest.h>
+
+#include <optional>
+
+#include "checker/properties/test_history.h"
+
+namespace ordeal::checker {
+namespace {
+
+struct ToldState {
+  std::int64_t epoch = 0;
+  std::string replicas, isr, adding;
+};
+
+Verdict verdict_on_states(const std::vector<ToldState>& states, std::int32_t min_isr = 2) {
+  Context context;
+  context.settings.min_isr = min_isr;
+  for (const ToldState& state : states) {
+    const nlohmann::json body{
+        {"topic", "t"},     {"partition", 0},         {"partition_epoch", state.epoch}, {"index", 10 * state.epoch},
+        {"isr", state.isr}, {"adding", state.adding}, {"replicas", state.replicas}};
+    context.traces.push_back({static_cast<std::uint64_t>(state.epoch + 1), 1, "controller.partition", body});
+  }
+  return testing::Script(1).send(0, 0).audit({{0, 0}}, 1).judge(context);
+}
+
+std::optional<Standing> standing_of_moves(const std::vector<ToldState>& states, std::int32_t min_isr = 2) {
+  const Verdict verdict = verdict_on_states(states, min_isr);
+  const Property* property = verdict.find("unsafe-move");
+  return property == nullptr ? std::nullopt : std::optional(property->status);
+}
+
+TEST_CASE("unsafe-move: a replica in sync is given up for one that is not") {
+  const Verdict verdict = verdict_on_states({{4, "1,2,3", "1,3", ""}, {5, "1,2", "1", ""}});
+  CHECK(verdict.outcome == Outcome::fail);
+  REQUIRE(verdict.violations.size() == 1);
+  CHECK(verdict.violations[0].title == "a move left too few copies of t-0 in sync");
+  CHECK(verdict.violations[0].story[0] == "before: replicas 1, 2, 3; in sync 1, 3");
+  CHECK(verdict.violations[0].story[1].ends_with("partition epoch 5: replicas 1, 2; in sync 1"));
+  // Traces are read node by node, so a later controller's may come first.
+  CHECK(standing_of_moves({{5, "1,2,4", "1", ""}, {4, "1,2,4,3", "1,3", "4"}}) == Standing::violated);
+}
+
+TEST_CASE("unsafe-move: what is no loss") {
+  CHECK(standing_of_moves({{1, "1,2,4,3", "1,3", "4"}, {2, "1,2,4", "1,4", ""}}) == Standing::held);
+  CHECK(standing_of_moves({{1, "1,2,3", "1", ""}, {2, "1,2", "1", ""}}) == Standing::held);
+  CHECK(standing_of_moves({{1, "1,2,3", "1,2,3", ""}, {2, "1", "1", ""}}) == Standing::held);
+  CHECK(standing_of_moves({{1, "1,4,5,2,3", "1,4", "4,5"}, {2, "1,2,3", "1", ""}}) == Standing::held);  // cancelled
+  CHECK(standing_of_moves({{1, "1,2,3", "1,3", ""}, {2, "1,2", "1", ""}}, 1) == Standing::held);
+}
+
+TEST_CASE("unsafe-move: nothing is said across a gap, or where no replica left") {
+  CHECK(standing_of_moves({{1, "1,2,3", "1,2,3", ""}, {3, "1,2", "1", ""}}) == std::nullopt);
+  CHECK(standing_of_moves({{1, "1,2,3", "1,2,3", ""}, {2, "1,2,3,4", "1", "4"}}) == std::nullopt);
+}
+
+}  // namespace
+}  // namespace ordeal::checker
