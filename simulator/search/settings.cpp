@@ -160,8 +160,9 @@ void draw_compaction(Random random, workload::LogConfig& workload, ConfigMap& se
 }
 
 // In some worlds consumers read from the replica in their rack.
-void draw_racks(Random random, int nodes, std::string_view focus, workload::LogConfig& workload, ConfigMap& set) {
-  if ((!focus.empty() && focus != "A") || !random.chance(1, 4)) return;
+void draw_racks(Random random, int nodes, std::string_view focus, bool asked_for, workload::LogConfig& workload,
+                ConfigMap& set) {
+  if (!asked_for && ((!focus.empty() && focus != "A") || !random.chance(1, 4))) return;
   set["replica.selector.class"] = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
   for (int i = 0; i < 3; ++i) workload.racks.push_back("r" + std::to_string(random.between(1, nodes)));
 }

@@ -42,7 +42,8 @@ std::string draw_workload(Random random, std::string_view focus);
 void draw_workers(Random random, const std::string& name, workload::LogConfig& workload, ConfigMap& set,
                   std::string_view focus);
 void draw_compaction(Random random, workload::LogConfig& workload, ConfigMap& set);  // after the clients
-void draw_racks(Random random, int nodes, std::string_view focus, workload::LogConfig& workload, ConfigMap& set);
+void draw_racks(Random random, int nodes, std::string_view focus, bool asked_for, workload::LogConfig& workload,
+                ConfigMap& set);
 scenario::NetworkSpec draw_network(Random random);
 // A plan with a random section, not drawn yet.
 plan::Plan draw_faults(Random random, int nodes, bool small, std::string_view focus, std::string_view workload);

@@ -72,6 +72,11 @@ void fit_fetches(const scenario::NetworkSpec& network, const workload::LogConfig
       given->second = std::to_string(std::max<std::int64_t>(least, std::stoll(given->second)));
 }
 
+bool wants_racks(const Overrides& overrides) {
+  return overrides.set.contains("replica.selector.class") ||
+         (overrides.plan && overrides.plan->workload.contains("racks"));
+}
+
 Duration draw_time(Random random, bool small) {
   return std::chrono::seconds(small ? random.between(20, 30) : random.between(20, 60));
 }
@@ -99,7 +104,7 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& overrides) {
     draw_compaction(root.fork("compaction"), workload, set);
     forget_topic_settings(overrides, workload.topics);
   }
-  draw_racks(root.fork("racks"), nodes, overrides.focus, workload, set);
+  draw_racks(root.fork("racks"), nodes, overrides.focus, wants_racks(overrides), workload, set);
   fit_segments(workload, name != "log", set, workload.topics);
   world.cluster.network = draw_network(root.fork("network"));
   fit_fetches(world.cluster.network, workload, set);

@@ -18,6 +18,16 @@ TEST_CASE("a seed draws the same world again, and another seed another") {
   CHECK(draw_world(6, {}).workload != first.workload);
 }
 
+TEST_CASE("a plan with racks has its consumers read nearby in every world") {
+  Overrides overrides;
+  overrides.plan.emplace().workload = {{"racks", {"r1"}}};
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    const scenario::Scenario world = draw_world(seed, overrides);
+    CHECK(world.cluster.set.contains("replica.selector.class"));
+    CHECK(!world.workload.at("racks").empty());
+  }
+}
+
 TEST_CASE("every drawn world is one that a trial accepts, and the worlds differ in kind") {
   std::set<int> nodes;
   std::set<std::string> acks, durability, unclean;
