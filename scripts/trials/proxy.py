@@ -1,4 +1,4 @@
-"""A TCP proxy on the loopback that changes a broker's answers on their way."""
+"""TCP proxies on the loopback: one changes a broker's answers on their way, one can be cut."""
 
 import contextlib
 import socket
@@ -52,6 +52,34 @@ class Proxy:
             broker.settimeout(None)
             threading.Thread(target=carry, args=(client, broker, request), daemon=True).start()
             carry(broker, client, answer)
+
+
+class Link(Proxy):
+    """To a port. While it is cut, nothing passes; what was on its way then is lost with its connection."""
+
+    def __init__(self, port):
+        self._whole = threading.Event()
+        self._whole.set()
+        super().__init__(lambda: socket.create_connection(("127.0.0.1", port)), None)
+
+    @contextlib.contextmanager
+    def cut(self):
+        self._whole.clear()
+        try:
+            yield
+        finally:
+            self._whole.set()
+
+    def _passed(self, frame):
+        if self._whole.is_set():
+            return frame
+        self._whole.wait()
+        return None
+
+    def _serve(self, client):
+        with contextlib.suppress(ConnectionRefusedError), client, self._connect() as broker:  # refused: it is not up
+            threading.Thread(target=carry, args=(client, broker, self._passed), daemon=True).start()
+            carry(broker, client, self._passed)
 
 
 def carry(source, sink, change):

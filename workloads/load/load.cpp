@@ -120,7 +120,7 @@ Result<std::int64_t> records_stored(const Options& options, std::int64_t before,
   }
 }
 
-Result<ProduceFigures> produce(const Options& options) {
+Result<ProduceFigures> produce(const Options& options, const std::function<bool()>& should_stop) {
   const auto before = log_ends(options);
   if (!before) return fail(before.error());
   const std::int64_t warm_up = std::max(kWarmUpAtLeast, static_cast<std::int64_t>(options.seconds * 0.2e9));
@@ -172,6 +172,10 @@ Result<ProduceFigures> produce(const Options& options) {
     enough = options.mb_max > 0 && figures.records * static_cast<std::uint64_t>(options.size) >=
                                        static_cast<std::uint64_t>(options.mb_max) * 1'000'000;
     if (enough) window.until = now_ns();
+    if (should_stop()) {
+      window.until = std::max(now_ns(), window.from + 1);
+      break;
+    }
     if (paced) ::usleep(200);
   }
   figures.cpu_s = cpu_seconds() - std::max(cpu, 0.0);

@@ -119,7 +119,8 @@ Status make_topic(const Options& options);
 // At `rate` (which must be given), one consumer of every partition beside the producer.
 Result<LatencyFigures> latency(const Options& options);
 Result<ReadyFigures> ready(const Options& options);
-Result<ProduceFigures> produce(const Options& options);
+// The window ends early once `should_stop`.
+Result<ProduceFigures> produce(const Options& options, const std::function<bool()>& should_stop);
 // Reads what the topic holds from the start until nothing arrives for half a second or `seconds` have passed.
 Result<FetchFigures> fetch(const Options& options);
 // Until `seconds` are over or a SIGTERM (should_stop) comes; with `announced` (the time of a SIGUSR1, 0: none yet) also

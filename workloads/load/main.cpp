@@ -16,6 +16,7 @@
 //   ordeal-load limits  --path FILE [--mb-max 1000]
 //   ordeal-load pauses
 //
+// `produce` ends early at a SIGTERM.
 // `ready` waits for a first write; `probe` and `coordinator` end soon after a SIGUSR1, which says that a fault began.
 // `limits` and `pauses` ask no broker: how fast this machine moves bytes between a socket and a new file, and for how
 // long it let nobody run, until a SIGTERM.
@@ -129,7 +130,7 @@ Result<json> measure(const Arguments& arguments) {
     return json{{"topic", arguments.options.topic}};
   }
   if (arguments.command == "produce") {
-    const auto figures = load::produce(arguments.options);
+    const auto figures = load::produce(arguments.options, [] { return stop_requested != 0; });
     if (!figures) return fail(figures.error());
     return json{{"records", figures->records},
                 {"acked", figures->acked},

@@ -1,5 +1,6 @@
 """Asks a running cluster where its replicas are, and orders moves, throttles and elections."""
 
+import socket
 import time
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
@@ -7,7 +8,7 @@ from typing import Any
 
 from ordeal.conform import codec
 from ordeal.errors import OrdealError
-from ordeal.throwaway.admin import Endpoint, ask
+from ordeal.throwaway.admin import Dial, Endpoint, ask
 
 Partition = tuple[str, int]
 Replicas = dict[Partition, list[int]]
@@ -15,7 +16,7 @@ Replicas = dict[Partition, list[int]]
 TOPIC, BROKER = 2, 4  # kinds of things that have settings
 SET, DELETE = 0, 1
 PASSING = (7, 41)  # REQUEST_TIMED_OUT, NOT_CONTROLLER
-ELECTION_NOT_NEEDED = 84
+UNKNOWN_TOPIC, ELECTION_NOT_NEEDED = 3, 84
 CONTROLLER_MS, PATIENCE_S = 10_000, 60
 
 
@@ -42,8 +43,8 @@ def refusal(answer: codec.Values) -> str:
 
 
 class Cluster:
-    def __init__(self, bootstrap: list[Endpoint]):
-        self._bootstrap = bootstrap
+    def __init__(self, bootstrap: list[Endpoint], dial: Dial = socket.create_connection):
+        self._bootstrap, self._dial = bootstrap, dial
         self._brokers: dict[int, Endpoint] = {}
 
     def _ask(self, name: str, version: int, request: codec.Values, broker: int | None = None) -> codec.Values:
@@ -52,7 +53,7 @@ class Cluster:
         while True:
             for at in [*self._brokers.values(), *self._bootstrap] if broker is None else [self._brokers[broker]]:
                 try:
-                    answer = ask(at, name, version, request, 1.5 * CONTROLLER_MS / 1000)
+                    answer = ask(at, name, version, request, 1.5 * CONTROLLER_MS / 1000, self._dial)
                 except OrdealError as error:
                     trouble = error.message
                     continue
@@ -75,11 +76,37 @@ class Cluster:
             {partition: row["LeaderId"] for partition, row in rows.items()},
         )
 
-    def moving(self) -> set[Partition]:
+    def moving(self) -> Replicas:
+        """Where to."""
         topics = self._ask("ListPartitionReassignments", 0, {"TimeoutMs": CONTROLLER_MS, "Topics": None})["Topics"]
-        return {(topic["Name"], row["PartitionIndex"]) for topic in topics for row in topic["Partitions"]}
+        return {
+            (topic["Name"], row["PartitionIndex"]): [broker for broker in row["Replicas"] if broker not in row["RemovingReplicas"]]
+            for topic in topics
+            for row in topic["Partitions"]
+        }
 
-    def move(self, moves: Replicas) -> None:
+    def sizes(self, topic: str) -> dict[tuple[int, int], int]:
+        """Bytes of its replicas, by partition and broker."""
+        return {
+            (row["PartitionIndex"], broker): row["PartitionSize"]
+            for broker in self.layout().racks
+            for folder in self._ask("DescribeLogDirs", 1, {"Topics": None}, broker)["Results"]
+            for held in folder["Topics"]
+            if held["Name"] == topic
+            for row in held["Partitions"]
+        }
+
+    def topics_with(self, keys: Collection[str]) -> set[str]:
+        """Those in which one of these settings is not empty."""
+        topics = by_topic(self.layout().replicas)
+        asked = [{"ResourceType": TOPIC, "ResourceName": topic, "ConfigurationKeys": list(keys)} for topic in topics]
+        results = self._ask("DescribeConfigs", 1, {"Resources": asked})["Results"]
+        if refused := [result for result in results if result["ErrorCode"] not in (0, UNKNOWN_TOPIC)]:
+            raise OrdealError(f"the settings of topic {refused[0]['ResourceName']} are not told: {refusal(refused[0])}")
+        return {result["ResourceName"] for result in results if any(config["Value"] for config in result["Configs"])}
+
+    def move(self, moves: Mapping[Partition, list[int] | None]) -> None:
+        """None cancels."""
         topics = [
             {"Name": topic, "Partitions": [{"PartitionIndex": number, "Replicas": moves[topic, number]} for number in numbers]}
             for topic, numbers in by_topic(moves).items()

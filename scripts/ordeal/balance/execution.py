@@ -25,8 +25,10 @@ def name_throttled(cluster: Cluster, layout: Layout, moves: Replicas) -> None:
 
 
 def lift_throttle(cluster: Cluster, partitions: Collection[Partition]) -> None:
+    """Also of topics whose moves ended after an earlier command was interrupted."""
     limit_rates(cluster, None)
-    for topic in by_topic(set(partitions) & set(cluster.layout().replicas)):
+    moved = by_topic(set(partitions) & set(cluster.layout().replicas))
+    for topic in sorted({*moved, *cluster.topics_with((SOURCES, NEWCOMERS))}):
         cluster.change(TOPIC, topic, dict.fromkeys((SOURCES, NEWCOMERS)))
 
 

@@ -62,9 +62,7 @@ def _balance(cluster: Cluster, arguments: argparse.Namespace, rate: int | None, 
     if earlier and rate:
         execution.limit_rates(cluster, rate)
     execution.await_moves(cluster, terminal)
-    if earlier:
-        time.sleep(1)  # until brokers know that they are over
-    layout = _chosen(cluster.layout(), arguments)
+    layout = _chosen(execution.settled(cluster, earlier), arguments)
     moves = plan.moves_for(layout, arguments.drain)
     terminal.line("\n".join(plan.shown(layout, moves)))
     if arguments.json:

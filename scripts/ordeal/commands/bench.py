@@ -16,7 +16,9 @@ from ordeal.errors import OrdealError, usage
 from ordeal.terminal import seconds
 
 TARGETS = {"broker": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "versus": ("ordeal-broker", "ordeal-nemesis", "ordeal-load", "ordeal-workload"), "check": ("ordeal-check", "ordeal-judge"), "sim": ("ordeal-sim",),
-           "coordinator": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "throwaway": ("ordeal-broker",)}
+           "coordinator": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "throwaway": ("ordeal-broker",),
+           "moves": ("ordeal-broker", "ordeal-nemesis", "ordeal-load")}
+BESIDE_ANOTHER = ("versus", "moves")
 FULL_LOAD = "full-load"  # the section of `bench broker` that can be had alone
 VERSUS_ONLY = ("target", "full", "kafka_version", "kafka_home")
 CHECK_SIZES = (1_000_000, 10_000_000)
@@ -26,10 +28,10 @@ SIM_TURNS = 3
 
 def parser() -> Parser:
     p = Parser("bench", "Figures, never verdicts. The brokers of `bench broker` are a release build without bug switches.",
-               "  ./ordeal bench broker\n  ./ordeal bench broker --only full-load --rounds 20\n  ./ordeal bench versus --target kafka\n  ./ordeal bench check --json\n  ./ordeal bench check --versus porcupine\n  ./ordeal bench broker --quick --out figures.json")
+               "  ./ordeal bench broker\n  ./ordeal bench broker --only full-load --rounds 20\n  ./ordeal bench versus --target kafka\n  ./ordeal bench moves --target kafka\n  ./ordeal bench check --json\n  ./ordeal bench check --versus porcupine\n  ./ordeal bench broker --quick --out figures.json")
     p.add_argument("what", choices=sorted(TARGETS), help="what is measured")
     p.add_argument("--quick", action="store_true", help="fewer and shorter repetitions: a look, not a record")
-    versus = p.add_argument_group("versus", "our broker and another, turn by turn, under the same load and faults: ratios (15 minutes)")
+    versus = p.add_argument_group("versus and moves", "our broker and another, turn by turn, under the same load and faults or moving the same replicas: ratios (20 minutes)")
     targets.add_options(versus)
     versus.add_argument("--full", action="store_true", help="every combination, longer and more often (over an hour)")
     versus.add_argument("--rounds", type=int, metavar="N", help="turns of each side (default 3; with --full 5); of `bench broker`, how often the section full-load runs (default 1)")
@@ -49,7 +51,7 @@ def main(arguments, terminal) -> int:
     folder = paths.runs_dir() / f"bench-{time.strftime('%Y%m%dT%H%M%S')}"
     folder.mkdir(parents=True)
     began, preset = time.monotonic(), "prebuilt" if paths.prebuilt() else arguments.preset
-    figures = {"broker": _broker, "check": _check, "coordinator": _coordinator, "sim": _sim, "throwaway": _throwaway, "versus": _versus}[arguments.what](arguments, folder, terminal)
+    figures = {"broker": _broker, "check": _check, "coordinator": _coordinator, "moves": _moves, "sim": _sim, "throwaway": _throwaway, "versus": _versus}[arguments.what](arguments, folder, terminal)
     terminal.clear()
     document = {"schema": 1, "bench": arguments.what, "quick": arguments.quick, "preset": preset,
                 "machine": facts.machine(folder), "versions": facts.versions() | figures.pop("versions", {}), "command": f"{paths.COMMAND} " + shlex.join(sys.argv[1:]), "took_s": round(time.monotonic() - began, 1),
@@ -83,11 +85,13 @@ def _refuse(arguments) -> None:
         raise usage("--log must be at least 1 and less than 2^32")
     if arguments.only and arguments.what != "broker":
         raise usage("--only is an option of `bench broker`")
-    if arguments.rounds is not None and arguments.what not in ("broker", "versus"):
+    if arguments.rounds is not None and arguments.what not in ("broker", *BESIDE_ANOTHER):
         raise usage("--rounds is an option of `bench versus` and of `bench broker`")
     if arguments.rounds is not None and arguments.rounds < 1:
         raise usage("--rounds must be at least 1")
-    if arguments.what != "versus":
+    if arguments.what == "moves" and arguments.full:
+        raise usage("--full is an option of `bench versus`")
+    if arguments.what not in BESIDE_ANOTHER:
         given = next((name for name in VERSUS_ONLY if getattr(arguments, name, None)), None)
         if given:
             raise usage(f"--{given.replace('_', '-')} is an option of `bench versus`")
@@ -103,11 +107,25 @@ def _refuse(arguments) -> None:
     targets.options_of(arguments.target, arguments)
 
 
+def _name_programs(preset: str) -> None:
+    if not paths.prebuilt():  # targets name their programs without a preset
+        os.environ["ORDEAL_BIN"] = str(paths.build_dir(preset) / "bin")
+
+
+def _moves(arguments, folder, terminal) -> dict:
+    from ordeal.bench import moves
+
+    _name_programs(arguments.preset)
+    figures = moves.measure(folder, arguments, terminal)
+    terminal.clear()
+    moves.show(terminal, figures)
+    return figures
+
+
 def _versus(arguments, folder, terminal) -> dict:
     from ordeal.bench import versus
 
-    if not paths.prebuilt():  # targets name their programs without a preset
-        os.environ["ORDEAL_BIN"] = str(paths.build_dir(arguments.preset) / "bin")
+    _name_programs(arguments.preset)
     figures, versions = versus.measure(folder, arguments, terminal)
     terminal.clear()
     versus.show(terminal, figures)

@@ -3,15 +3,13 @@
 import contextlib
 import shutil
 import socket
-import sys
-import tempfile
 from dataclasses import replace
 from pathlib import Path
 from types import TracebackType
 
 from ordeal import layout, paths, targets
 from ordeal.bench import field
-from ordeal.conform import door
+from ordeal.conform import door, doorway
 from ordeal.conform.dynamic_quorum import DynamicQuorum
 from ordeal.errors import OrdealError
 from ordeal.nemesis import Nemesis, Refused
@@ -27,6 +25,7 @@ SETTINGS = {
     "group.initial.rebalance.delay.ms": "0",
     "auto.create.topics.enable": "false",
     "transaction.abort.timed.out.transaction.cleanup.interval.ms": "200",
+    "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector",
 }
 
 
@@ -77,7 +76,7 @@ class Started(Cluster):
     def __init__(self, name: str, nodes: int, options: dict[str, str], folder: Path, terminal: Terminal):
         self.target: Target = (DynamicQuorum if name == DynamicQuorum.name else targets.find(name))(spec_of(name, nodes, options))
         self.folder, self.terminal = folder.resolve(), terminal
-        self._scratch = Path(tempfile.mkdtemp(prefix="ordeal-door-"))  # a Unix socket's path has to be short
+        self._opened = contextlib.ExitStack()
 
     def __enter__(self) -> "Started":
         shutil.rmtree(self.folder, ignore_errors=True)
@@ -92,7 +91,7 @@ class Started(Cluster):
             self.nemesis.call(
                 "setup", 60, nodes=target.hosts(), clients=[], quorum=target.quorum, controllers=target.controllers, faults=faults
             )
-            self._open_door()
+            self.door = self._opened.enter_context(doorway.opened(self.nemesis, self.folder))
             for pending in [self.nemesis.send("spawn", **self.target.node(self.folder, n)) for n in self.target.nodes()]:
                 pending.wait(self.target.start_s + 10)
         except Refused as refused:
@@ -104,18 +103,8 @@ class Started(Cluster):
         self.brokers = {n: (self.target.address(n), layout.CLIENT_PORT) for n in self.target.nodes()}
         return self
 
-    def _open_door(self) -> None:
-        path, log = self._scratch / "door", str(self.folder / "door.log")
-        self._door = door.Door(path)
-        self.nemesis.call("spawn", id="door", kind="client", host="harness", argv=[sys.executable, door.__file__, str(path)],
-                          cwd=str(self.folder), stdout=log, stderr=log)  # fmt: skip
-        try:
-            self._door.wait(30)
-        except TimeoutError as error:
-            raise OrdealError("the process that dials into the trial's network did not start", f"its log: {log}") from error
-
     def connect(self, node: int) -> socket.socket:
-        return self._door.connect(*self.brokers[node])
+        return self.door.connect(*self.brokers[node])
 
     def kill(self, node: int) -> None:
         self.nemesis.call("stop", 60, id=f"n{node}", signal="KILL")
@@ -126,9 +115,7 @@ class Started(Cluster):
     def _close(self) -> None:
         self.nemesis.close()
         self.target.close()
-        if hasattr(self, "_door"):
-            self._door.close()
-        shutil.rmtree(self._scratch, ignore_errors=True)
+        self._opened.close()
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
         self._close()

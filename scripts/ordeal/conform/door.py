@@ -37,6 +37,12 @@ class Door:
             raise ConnectionError(f"{host}:{port}: {said.decode() or 'the door is shut'}")
         return socket.socket(fileno=handles[0])
 
+    def dial(self, at: tuple[str, int], patience_s: float) -> socket.socket:
+        """As socket.create_connection."""
+        found = self.connect(*at)
+        found.settimeout(patience_s)
+        return found
+
     def close(self) -> None:
         if self._link:
             self._link.close()

@@ -3,22 +3,25 @@
 import contextlib
 import socket
 import time
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping
 
 from ordeal.conform import codec, link, schema
 from ordeal.conform.primitives import Malformed
 from ordeal.errors import OrdealError, usage
 
 Endpoint = tuple[str, int]
+Dial = Callable[[Endpoint, float], socket.socket]
 PATIENCE_S, HEALTH_S = 30, 3
 TOPIC_ALREADY_EXISTS = 36
 BAD_REQUESTS = (17, 37, 38, 40, 42, 44)  # name, partitions, replicas, settings, request, policy
 
 
-def ask(at: Endpoint, name: str, version: int, request: codec.Values, patience_s: float = PATIENCE_S) -> codec.Values:
+def ask(
+    at: Endpoint, name: str, version: int, request: codec.Values, patience_s: float = PATIENCE_S, dial: Dial = socket.create_connection
+) -> codec.Values:
     api = schema.find(name)
     try:
-        with contextlib.closing(link.Link(socket.create_connection(at, patience_s))) as broker:
+        with contextlib.closing(link.Link(dial(at, patience_s))) as broker:
             broker.send(api, version, codec.encode(api.request, version, request))
             return broker.receive(patience_s)
     except (OSError, link.Closed, link.Silent, Malformed) as error:

@@ -1,67 +1,129 @@
-"""The Java client, librdkafka and franz-go read from the replica in their rack, and go on when it leaves or dies (KIP-392)."""
+"""The Java client, librdkafka and franz-go read from the replica in their rack, and go on when it lags, leaves or dies (KIP-392)."""
+
+import re
+import time
 
 import placed
 import pytest
 from cluster import Cluster
 from harness import until
+from proxy import Link
 from test_mixed_group import Adapted, Franz, franz  # noqa: F401  a fixture
 
 from ordeal.tail import Tail
 
+TOPICS = ("java", "python", "franz")
+SETTINGS = {
+    "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector",
+    "offsets.topic.num.partitions": 1,
+    "group.initial.rebalance.delay.ms": 0,
+}
+
+
+def add_setting(cluster, node, line):
+    with (cluster.folder / f"n{node}.properties").open("a") as properties:
+        properties.write(line + "\n")
+
+
+def behind_a_link(cluster, node, listener):
+    listeners = re.search(r"^listeners=(.*)$", (cluster.folder / f"n{node}.properties").read_text(), re.M)[1]
+    port = re.search(rf"{listener}://127.0.0.1:(\d+)", listeners)[1]
+    link = Link(int(port))
+    advertised = [one.replace(f":{port}", f":{link.address[1]}") for one in listeners.split(",") if not one.startswith("CONTROLLER")]
+    add_setting(cluster, node, "advertised.listeners=" + ",".join(advertised))
+    return link
+
 
 @pytest.fixture
-def racked(tmp_path):
-    settings = {"replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector", "offsets.topic.num.partitions": 1}
-    cluster = Cluster(tmp_path, 4, settings | {"group.initial.rebalance.delay.ms": 0}, voters=3)
-    with (tmp_path / "n1.properties").open("a") as properties:
-        properties.write(f"ordeal.trace.file={tmp_path}/trace.jsonl\n")
-    yield cluster.start()
+def racked(tmp_path, request, monkeypatch):
+    """Not started yet."""
+    monkeypatch.setenv("RACK", "r4")
+    cluster = Cluster(tmp_path, 4, SETTINGS | getattr(request, "param", {}), voters=3)
+    add_setting(cluster, 1, f"ordeal.trace.file={tmp_path}/trace.jsonl")
+    yield cluster
     cluster.stop()
 
 
-@pytest.mark.slow
-def test_readers_lose_and_repeat_nothing_when_their_follower_leaves_or_dies(racked, franz, monkeypatch):  # noqa: F811
-    monkeypatch.setenv("RACK", "r4")
-    topics, written = ("java", "python", "franz"), []
-    for topic in topics:
-        placed.create(racked, topic, [[1, 2, 4]])
-    near = {"client.rack": "r4", "metadata.max.age.ms": "1000"}
-    members = [Franz(franz, racked, kind, kind) if kind == "franz" else Adapted(kind, racked, kind, kind, near) for kind in topics]
-    trace = Tail(racked.folder / "trace.jsonl")
+class Readers:
+    """One of each client in rack r4, each with a topic that broker 1 leads."""
 
-    def all_read_more(readers=members):
-        more = [str(len(written) + n) for n in range(200)]
-        written.extend(more)
-        for topic in topics:
-            placed.write(racked, topic, more)
-        until(lambda: all(len(member.values) >= len(written) or member.trouble for member in readers), 60, "all have read all")
-        assert [member.values for member in readers] == [written] * len(readers), [member.trouble for member in readers]
+    def __init__(self, cluster, program, replicas):
+        self.cluster, self.written = cluster, []
+        for topic in TOPICS:
+            placed.create(cluster, topic, [replicas])
+        near = {"client.rack": "r4", "metadata.max.age.ms": "1000"}
+        self.members = [
+            Franz(program, cluster, kind, kind) if kind == "franz" else Adapted(kind, cluster, kind, kind, near) for kind in TOPICS
+        ]
+        self.trace = Tail(cluster.folder / "trace.jsonl")
+        for member in self.members:
+            member.start()
 
-    def all_are_sent_there():
+    def write_more(self):
+        more = [str(len(self.written) + n) for n in range(200)]
+        self.written.extend(more)
+        for topic in TOPICS:
+            placed.write(self.cluster, topic, more)
+
+    def read_more(self, first=None):
+        self.write_more()
+        readers = self.members[:first]
+        until(lambda: all(len(member.values) >= len(self.written) or member.trouble for member in readers), 60, "all have read all")
+        assert [member.values for member in readers] == [self.written] * len(readers), [member.trouble for member in readers]
+
+    def are_sent_there(self):
         sent = set()
         until(
-            lambda: sent.update(e["topic"] for e in trace.read() if e["k"] == "partition.reader_sent") or sent == set(topics),
+            lambda: sent.update(e["topic"] for e in self.trace.read() if e["k"] == "partition.reader_sent") or sent == set(TOPICS),
             60,
             "the leader sends each client to broker 4",
         )
 
-    def move_to(brokers):
-        placed.asked(racked).move({(topic, 0): brokers for topic in topics})
-        until(lambda: not placed.asked(racked).moving(), 30, "the moves are over")
+    def leave(self):
+        for member in self.members:
+            member.leave()
 
-    for member in members:
-        member.start()
-    all_are_sent_there()
-    all_read_more()
-    move_to([1, 2, 3])
-    all_read_more()
-    trace.read()
-    move_to([1, 2, 4])
-    all_are_sent_there()
-    all_read_more()
+
+def move(cluster, topics, brokers):
+    placed.asked(cluster).move({(topic, 0): brokers for topic in topics})
+    until(lambda: not placed.asked(cluster).moving(), 30, "the moves are over")
+
+
+@pytest.mark.slow
+def test_readers_lose_and_repeat_nothing_when_their_follower_leaves_or_dies(racked, franz):  # noqa: F811
+    readers = Readers(racked.start(), franz, [1, 2, 4])
+    readers.are_sent_there()
+    readers.read_more()
+    move(racked, TOPICS, [1, 2, 3])
+    readers.read_more()
+    readers.trace.read()
+    move(racked, TOPICS, [1, 2, 4])
+    readers.are_sent_there()
+    readers.read_more()
     racked.kill_node(4)
-    all_read_more(members[:2])  # franz-go 1.16 waits for a dead follower, and asks no other broker
+    readers.read_more(first=2)  # franz-go 1.16 waits for a dead follower, and asks no other broker
     racked.start_node(4)
-    all_read_more()
-    for member in members:
-        member.leave()
+    readers.read_more()
+    readers.leave()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("racked", [{"min.insync.replicas": 1, "replica.lag.time.max.ms": 2000}], indirect=True, ids=["short lag"])
+def test_readers_lose_and_repeat_nothing_when_links_of_their_follower_are_cut(racked, franz):  # noqa: F811
+    to_leader, to_follower = behind_a_link(racked, 1, "REPLICATION"), behind_a_link(racked, 4, "CLIENT")
+    readers = Readers(racked.start(), franz, [1, 4])
+    readers.are_sent_there()
+    move(racked, ["__consumer_offsets"], [2, 3])  # out of the way of both cuts
+    readers.read_more()
+    with to_follower.cut():
+        readers.write_more()
+        time.sleep(2)
+    readers.read_more()
+    with to_leader.cut():
+        readers.read_more()  # which the follower does not have
+        readers.trace.read()
+    readers.are_sent_there()
+    readers.read_more()
+    readers.leave()
+    to_leader.close()
+    to_follower.close()

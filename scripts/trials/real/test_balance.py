@@ -11,6 +11,7 @@ from cluster import Cluster
 from harness import kill, ordeal, start, told, until
 
 from ordeal.balance.cluster import BROKER, TOPIC
+from ordeal.balance.execution import NEWCOMERS, SOURCES, limit_rates
 
 VALUES = [f"{n:01000}" for n in range(4000)]
 ON_THREE = [[1, 2, 3], [2, 3, 1], [3, 1, 2], [1, 3, 2]]
@@ -54,6 +55,20 @@ def test_a_new_broker_gets_its_share_and_is_emptied_again(grown, tmp_path):
     assert grown.stop_node(4) == 0
     assert "broker 4 is unregistered" in leaving.communicate(timeout=60)[0]
     assert sorted(placed.read(grown, "t", 4)) == VALUES
+
+
+@pytest.mark.long
+def test_a_throttle_is_lifted_although_its_moves_ended_after_an_interrupt(grown, tmp_path):
+    asked, balance = placed.asked(grown), ("balance", "--bootstrap", grown.bootstrap, "--execute", "--throttle", "1k")
+    stopped = start(tmp_path, *balance)
+    until(asked.moving, 30, "the moves have begun")
+    kill(stopped, signal.SIGINT)
+    limit_rates(asked, 10**8)
+    until(lambda: spread(grown)[0] == EVEN[0], 30, "the moves are over")
+    assert asked.topics_with((SOURCES, NEWCOMERS)) == {"t"}
+    done = ordeal(tmp_path, *balance)
+    assert done.returncode == 0, told(done)
+    until(lambda: not asked.topics_with((SOURCES, NEWCOMERS)), 10, "the throttle is lifted")
 
 
 def test_what_cannot_be_done_is_said_and_changes_nothing(grown, tmp_path):

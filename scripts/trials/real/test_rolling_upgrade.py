@@ -49,10 +49,10 @@ def test_nothing_new_is_written_until_every_broker_is_new(released, tmp_path):
     def starts(node):
         return cluster.log(node).read_text().count("ordeal-broker ready")
 
-    def restart(node, program=None):
+    def restart(node):
         before, had = starts(node), len(written)
         assert cluster.stop_node(node) == 0
-        cluster.start_node(node, program)
+        cluster.start_node(node)
         until(lambda: starts(node) > before, 30, f"broker {node} serves again")
         until(lambda: len(written) > had + 200 or failures, 60, "writes go on")
 

@@ -1,4 +1,4 @@
-# Replicas that move.
+# Replicas that move, and readers nearby.
 
 replace-the-leader:
   about: AlterPartitionReassignments
@@ -82,3 +82,29 @@ to-the-one-directory:
       given: true
     - AlterReplicaLogDirs: {Dirs: [{Path: $folder, Topics: [{Name: $me, Partitions: [0]}]}]}
     - AlterReplicaLogDirs: {Dirs: [{Path: $folder, Topics: [{Name: $me, Partitions: [7]}]}]}
+
+sent-to-the-rack:
+  about: Fetch
+  versions: 11-
+  nodes: 3
+  own: true
+  why: The leader names the follower in the consumer's rack, and no records; it serves its own rack, one without a replica, and what no follower has.
+  steps:
+    - CreateTopics: {timeoutMs: 5000, Topics: [{Name: $me, NumPartitions: -1, ReplicationFactor: -1, Assignments: [{PartitionIndex: 0, BrokerIds: [$n1, $n2]}]}]}
+      version: 7
+      keep: {id: Topics.0.TopicId}
+      given: true
+    - *served
+    - Produce: {Acks: -1, TimeoutMs: 10000, TopicData: [{Name: $me, PartitionData: [{Index: 0, Records: {Records: [{Value: a, Timestamp: 5}]}}]}]}
+      version: 9
+      given: true
+    - Fetch: &nearby {RackId: r2, MaxWaitMs: 50, MinBytes: 1, MaxBytes: 100000, Topics: &all [{Topic: $me, TopicId: $id, Partitions: [{Partition: 0, FetchOffset: 0, PartitionMaxBytes: 100000}]}]}
+    - Fetch: *nearby
+      via: follower
+      to: $n2
+      until: {Responses.0.Partitions.0.HighWatermark: 1}
+    - Fetch: {RackId: r1, MaxWaitMs: 50, MinBytes: 1, MaxBytes: 100000, Topics: *all}
+    - Fetch: {RackId: r3, MaxWaitMs: 50, MinBytes: 1, MaxBytes: 100000, Topics: *all}
+    - Fetch: {RackId: r2, MaxWaitMs: 50, MinBytes: 1, MaxBytes: 100000, Topics: [{Topic: $me, TopicId: $id, Partitions: [{Partition: 0, FetchOffset: 9, PartitionMaxBytes: 100000}]}]}
+    - Fetch: {RackId: r2, MaxWaitMs: 50, MinBytes: 1, MaxBytes: 100000, Topics: [{Topic: $me, TopicId: $id, Partitions: [{Partition: 0, CurrentLeaderEpoch: 7, FetchOffset: 0, PartitionMaxBytes: 100000}]}]}
+      via: follower

@@ -1,0 +1,183 @@
+"""`ordeal bench moves`: how long our broker and another take to move replicas, and what a throttled move costs producers.
+
+Three nodes hold a topic with two replicas. Each partition gives one of them, half of the time its leader, to the node that has none.
+"""
+
+import argparse
+import shutil
+import time
+from collections.abc import Callable
+from dataclasses import asdict, dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from ordeal import targets
+from ordeal.balance import execution
+from ordeal.balance.cluster import Cluster, Layout, Replicas
+from ordeal.bench import ratios
+from ordeal.bench.field import Field
+from ordeal.bench.readiness import await_calm, prepare_machine
+from ordeal.bench.versus import OURS, PAGE, SIZE, Samples
+from ordeal.conform import doorway
+from ordeal.errors import OrdealError
+from ordeal.targets.external import endpoints
+from ordeal.terminal import Terminal
+
+TOPIC, PARTITIONS, REPLICAS = "moved", 12, 2
+FILL_SIZE = 16 * SIZE
+LOOK_S, PATIENCE_S = 0.25, 1800
+PROBE_RATE, LOAD_RATE, LOAD_LINGER_MS = 100, 5000, 50  # records a second
+WARM_S = 2  # a load generator has connected by then
+
+
+@dataclass(frozen=True)
+class Plan:
+    rounds: int = 3
+    megabytes: int = 10_000
+    throttle: int = 20_000_000  # bytes a second, to and from each broker
+    window_s: float = 20
+
+
+QUICK = Plan(rounds=1, megabytes=300, throttle=2_000_000, window_s=2)
+
+
+def one_replica_each(layout: Layout) -> Replicas:
+    moves = {}
+    for (topic, number), brokers in layout.replicas.items():
+        if topic == TOPIC:
+            (stranger,) = set(layout.racks) - set(brokers)
+            moves[topic, number] = [stranger if place == number % REPLICAS else broker for place, broker in enumerate(brokers)]
+    return moves
+
+
+class Turn:
+    """One side, on a fresh cluster."""
+
+    def __init__(self, field: Field, asked: Cluster, side: str, plan: Plan, samples: Samples):
+        self.field, self.asked, self.side, self.plan, self.samples = field, asked, side, plan, samples
+
+    def fill(self) -> None:
+        self.field.load("topic", "--topic", TOPIC, "--partitions", PARTITIONS, "--replication", REPLICAS)
+        self._writing(lambda: self._until(lambda: self._held_mb() >= self.plan.megabytes, "the topic is full"), "--size", FILL_SIZE)
+        self.field.settle()
+
+    def at_rest(self) -> None:
+        warm_up = ("--size", SIZE, "--rate", 10 * PROBE_RATE, "--linger-ms", 0, "--seconds", self.plan.window_s / 2)  # for a JVM
+        self.field.load("latency", "--topic", TOPIC, "--partitions", PARTITIONS, *warm_up)
+        await_calm(self.field.folder, self.plan.window_s)
+        self._latency("rest")
+
+    def throttled(self) -> None:
+        layout = self.asked.layout()
+        moves = one_replica_each(layout)
+        execution.name_throttled(self.asked, layout, moves)
+        execution.limit_rates(self.asked, self.plan.throttle)
+        prepare_machine(round(self.plan.throttle * len(layout.racks) * 2 * self.plan.window_s / 1e6))
+        self.asked.move(moves)
+        began, before = time.monotonic(), self._held_mb()
+        self._latency("throttled")
+        self.samples.add("throttled.rate", self.side, (self._held_mb() - before) * REPLICAS / (time.monotonic() - began))
+        if self.asked.moving().keys() != moves.keys():
+            raise OrdealError(f"{self.field.target.title} ended a throttled move before its latencies were taken")
+        self.asked.move(dict.fromkeys(moves))
+        execution.lift_throttle(self.asked, moves)
+        self._until(lambda: all(len(self.asked.layout().replicas[partition]) == REPLICAS for partition in moves), "they are cancelled")
+        self.field.settle()
+
+    def unthrottled(self) -> None:
+        layout = self.asked.layout()
+        moves, sizes = one_replica_each(layout), self.asked.sizes(TOPIC)
+        megabytes = sum(sizes[partition[1], layout.leaders[partition]] for partition in moves) / 1e6
+
+        def move() -> None:
+            time.sleep(WARM_S)
+            began, used = time.monotonic(), self.field.cpu_seconds()
+            self.asked.move(moves)
+            self._until(lambda: not self.asked.moving(), "the moves are over")
+            self.samples.add("move", self.side, (time.monotonic() - began) * self.plan.megabytes / megabytes)
+            self.samples.add("cpu", self.side, (self.field.cpu_seconds() - used) * 1000 / megabytes)
+
+        prepare_machine(self.plan.megabytes)
+        self._writing(move, "--size", SIZE, "--rate", LOAD_RATE, "--linger-ms", LOAD_LINGER_MS)
+        execution.settled(self.asked, moves)
+
+    def _held_mb(self) -> float:
+        """Of one replica of each partition, as their mean."""
+        return sum(self.asked.sizes(TOPIC).values()) / REPLICAS / 1e6
+
+    def _until(self, holds: Callable[[], bool], what: str) -> None:
+        until = time.monotonic() + PATIENCE_S
+        while not holds():
+            if time.monotonic() > until:
+                raise OrdealError(f"{self.field.target.title}: waited {PATIENCE_S} s in vain until {what}")
+            time.sleep(LOOK_S)
+
+    def _writing(self, meanwhile: Callable[[], None], *words: str | int) -> None:
+        name, out = self.field.start_load("produce", "--topic", TOPIC, "--partitions", PARTITIONS, "--seconds", 2 * PATIENCE_S, *words)
+        meanwhile()
+        self.field.nemesis.call("signal", id=name, signal="TERM")
+        done = self.field.wait_load(name, out, self.field.load_s)
+        if done["errors"]:
+            self.samples.remark("move", f"{self.side}: {done['errors']:,} writes failed")
+        if done["stored"] < done["acked"]:
+            self.samples.remark("move", f"{self.side}: {done['acked'] - done['stored']:,} acknowledged records are not in the log")
+
+    def _latency(self, when: str) -> None:
+        load = ("--size", SIZE, "--rate", PROBE_RATE, "--linger-ms", 0, "--seconds", self.plan.window_s)
+        done = self.field.load("latency", "--topic", TOPIC, "--partitions", PARTITIONS, *load)
+        if done["errors"] or not done["acked"]:
+            self.samples.remark(f"{when}.p99", f"{self.side}: {done['errors']:,} errors, {done['acked']:,} records acknowledged")
+        for quantile in ("p50", "p99") if done["acked"] else ():
+            self.samples.add(f"{when}.{quantile}", self.side, done["ack_us"][quantile] / 1e3)
+
+
+def measure(folder: Path, arguments: argparse.Namespace, terminal: Terminal) -> dict[str, Any]:
+    plan = QUICK if arguments.quick else Plan()
+    plan = replace(plan, rounds=arguments.rounds or plan.rounds)
+    needed, free = (REPLICAS + 2) * plan.megabytes * 10**6, shutil.disk_usage(folder).free
+    if free < needed:
+        raise OrdealError(f"{folder.parent} has {free / 1e9:.0f} GB free, and {needed / 1e9:.0f} are needed", "make room, or --quick")
+    samples, titles = Samples(), {}
+    versions: dict[str, str] = {}
+    for number in range(plan.rounds):
+        for side, options in ((arguments.target, targets.options_of(arguments.target, arguments)), (OURS, {})):
+            with (
+                Field(folder / f"{number}-{side}", side, PAGE, {}, options, terminal) as field,
+                doorway.opened(field.nemesis, field.folder) as door,
+            ):
+                titles[side] = field.target.title
+                versions |= field.target.versions()
+                turn = Turn(field, Cluster(endpoints(field.bootstrap()), door.dial), side, plan, samples)
+                for step in (turn.fill, turn.at_rest, turn.throttled, turn.unthrottled):
+                    terminal.live("moves", f"turn {number + 1}/{plan.rounds} · {side} · {step.__name__.replace('_', ' ')}")
+                    step()
+    rows = _rows(samples, plan, arguments.target)
+    return {"ours": OURS, "theirs": arguments.target, "titles": titles, **asdict(plan), "rows": rows, "versions": versions}
+
+
+def _rows(samples: Samples, plan: Plan, theirs: str) -> list[dict[str, Any]]:
+    throttle = f"a throttle of {plan.throttle / 1e6:g} MB/s a broker"
+    described = (
+        ("move", f"moving {plan.megabytes / 1000:g} GB while {LOAD_RATE:,} records a second are written", "s", ratios.LESS),
+        ("cpu", "processor time of the brokers for that", "s/GB", ratios.LESS),
+        ("throttled.rate", f"copied by all brokers under {throttle}", "MB/s", ratios.MORE),
+        ("throttled.p50", "p50 of producers meanwhile", "ms", ratios.LESS),
+        ("throttled.p99", "p99 of producers meanwhile", "ms", ratios.LESS),
+        ("rest.p50", "p50 of producers while nothing moves", "ms", ratios.LESS),
+        ("rest.p99", "p99 of producers while nothing moves", "ms", ratios.LESS),
+    )
+    rows = [
+        ratios.row(key, "moves", title, unit, better, samples.of(key, OURS), samples.of(key, theirs), samples.remarks.get(key, ()))
+        for key, title, unit, better in described
+    ]
+    return [row | {"shown": ratios.shown(row)} for row in rows]
+
+
+def show(terminal: Terminal, figures: dict[str, Any]) -> None:
+    heading = f"median of {figures['rounds']} alternating turns"
+    terminal.line(f"\n{heading:<70}{'ours':>9}{figures['titles'][figures['theirs']]:>21}{'factor':>9}")
+    for row in figures["rows"]:
+        said = row["shown"]
+        terminal.line(f"  {row['title'] + ', ' + row['unit']:<68}{said['ours']:>9}{said['theirs']:>21}{said['times']:>9}")
+        for remark in row["remarks"]:
+            terminal.line(f"      {remark}")
