@@ -11,11 +11,15 @@ constexpr const char* kOffsetsTopic = "__consumer_offsets";
 constexpr const char* kTransactionsTopic = "__transaction_state";
 constexpr std::uint64_t kLearns = 10'000'000'000;  // a deposed broker that nothing cuts off has heard of it by then
 
-// Kafka's choice: String.hashCode() without its sign, modulo the number of partitions.
-PartitionId partition_of(const std::string& group, std::int32_t partitions) {
+// Kafka's choice: the absolute value of String.hashCode(), modulo the number of partitions. Any partition may be that
+// of a name beyond ASCII, which Java hashes as UTF-16.
+bool may_coordinate(PartitionId partition, const std::string& group, std::int32_t partitions) {
+  constexpr std::uint32_t kSign = 0x80000000;
+  if (partitions <= 0 || std::ranges::any_of(group, [](unsigned char c) { return c > 0x7F; })) return true;
   std::uint32_t hash = 0;
   for (const char c : group) hash = 31 * hash + static_cast<unsigned char>(c);
-  return static_cast<PartitionId>((hash & 0x7FFFFFFF) % static_cast<std::uint32_t>(partitions));
+  const std::uint32_t absolute = (hash >= kSign ? 0 - hash : hash) % kSign;
+  return partition == static_cast<PartitionId>(absolute) % partitions;
 }
 
 }  // namespace
@@ -45,7 +49,7 @@ std::vector<Evidence::Span> Evidence::coordinator_doubt(const std::string& group
   for (const auto& [name, story] : stories_) {
     if (name.topic != kOffsetsTopic || story.reigns.empty()) continue;
     traced = true;
-    if (offsets_partitions > 0 && name.partition != partition_of(group, offsets_partitions)) continue;
+    if (!may_coordinate(name.partition, group, offsets_partitions)) continue;
     for (std::size_t i = 1; i < story.reigns.size(); ++i)
       if (story.reigns[i].leader != story.reigns[i - 1].leader)
         spans.push_back({story.reigns[i].not_before_ns, story.reigns[i].from_ns + kLearns});
