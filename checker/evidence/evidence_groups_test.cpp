@@ -20,7 +20,7 @@ TEST_CASE("a group is in doubt when the leader of the partition that Kafka choos
   CHECK(in_doubt("register", 13));  // -690213213
   CHECK(!in_doubt("register", 35));
   CHECK(in_doubt("polygenelubricants", 0));  // the least number, which has no absolute value
-  CHECK(in_doubt("\xC3\xBC", 2));           // 252
+  CHECK(in_doubt("\xC3\xBC", 2));            // 252
 }
 
 }  // namespace

@@ -49,7 +49,7 @@ def topic(name: bytes = b"t") -> bytes:
 
 
 def partition(leader: int, isr=(1, 2, 3)) -> bytes:
-    body = struct.pack(">i", 0) + TOPIC + ints(1, 2, 3) + ints(*isr) + ints() + ints() + struct.pack(">ibii", leader, 0, 0, 0)
+    body = struct.pack(">i", 0) + TOPIC + ints(1, 2, 3) + ints(*isr) + ints() + ints() + struct.pack(">iii", leader, 0, 0)
     return frame(metadata.PARTITION, body + uvarint(1) + tags(), 2)
 
 

@@ -83,7 +83,6 @@ class Image:
         replicas, isr = body.numbers(), body.numbers()
         body.numbers(), body.numbers()  # being removed, being added
         leader = body.number("int32")
-        body.number("int8")  # whether the leader recovers from an unclean election
         fresh = Partition(topic, number, replicas, isr, leader, body.number("int32"), body.number("int32"))
         self.partitions[topic, number] = fresh
         self._led(fresh, wall_ms)
