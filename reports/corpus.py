@@ -20,6 +20,10 @@ KEPT = ("id", "group", "name", "source", "summary", "property", "code", "why", "
         "title")
 
 
+def _caps(searches: list[dict]) -> str:
+    return " or ".join(f"{cap:g}" for cap in sorted({search["cap_s"] for search in searches}))
+
+
 def render(folder: Path, document: dict, scripts: Path) -> Path:
     rows = document["bugs"]
     for row in rows:
@@ -81,7 +85,7 @@ def tiles(rows: list) -> list[tuple[str, str, str]]:
     out = [(f"{codes.count(CAUGHT)} / {codes.count(CAUGHT) + codes.count(MISSED)}", "caught by their scripts", "off: passes; on: runs and is named")]
     searched = [row["search"] for row in rows if row.get("search")]
     if searched:
-        out.append((f"{sum(s['found'] > 0 for s in searched)} / {len(searched)}", "found by seed alone", f"cap {searched[0]['cap_s']:g} s of a processor each"))
+        out.append((f"{sum(s['found'] > 0 for s in searched)} / {len(searched)}", "found by seed alone", f"cap {_caps(searched)} s of a processor each"))
     tried = [row["real"] for row in rows if (row.get("real") or {}).get("tried")]
     if tried:
         out.append((f"{sum(bool(r['caught']) for r in tried)} / {len(tried)}", "caught on real processes", "of those that real faults can show"))
@@ -144,7 +148,7 @@ def markdown(record: dict) -> str:
         out.append("")
     searched = [row["search"] for row in rows if row.get("search")]
     if searched:
-        out += [f"Search: cap {searched[0]['cap_s']:g} s of one core each, worlds drawn by `--small` and, of those in which the switch's branch ran "
+        out += [f"Search: cap {_caps(searched)} s of one core each, worlds drawn by `--small` and, of those in which the switch's branch ran "
                 "without harm, variants to which more happens afterwards: the search sees that the branch runs, it knows neither the script nor what must "
                 "break. \"2 of 3\" says how many of the searches, each with seeds of its own and three in a whole campaign, broke something while the branch "
                 "ran; seeds and seconds are their median.", ""]
