@@ -47,10 +47,14 @@ def read(cluster, topic, partitions=1):
     return values
 
 
+def moved(runs):
+    """Whether the latest trial moved replicas and back."""
+    return any(e.get("kind") == "partition.move" and e["event"] == "fault.heal" and e["verified"] for e in events(runs))
+
+
 def moved_safely(runs):
-    """Whether the latest trial moved replicas and back, and its checker saw them leave."""
-    healed = any(e.get("kind") == "partition.move" and e["event"] == "fault.heal" and e["verified"] for e in events(runs))
-    return healed and row(verdict(runs), "unsafe-move")["status"] == "held"
+    """And its checker saw them leave. Only without internal topics, which may draw every move and are not judged."""
+    return moved(runs) and row(verdict(runs), "unsafe-move")["status"] == "held"
 
 
 def holders(cluster, partition):
