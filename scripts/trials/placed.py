@@ -1,5 +1,7 @@
 """Topics with their replicas placed by hand, records in them, and where both are now."""
 
+from collections import Counter
+
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 from harness import events, row, until, verdict
@@ -59,3 +61,8 @@ def moved_safely(runs):
 
 def holders(cluster, partition):
     return [node for node in range(1, cluster.nodes + 1) if (cluster.folder / f"n{node}" / partition).is_dir()]
+
+
+def spread(layout):
+    """Replicas and leaders, each counted by broker."""
+    return Counter(broker for brokers in layout.replicas.values() for broker in brokers), Counter(layout.leaders.values())

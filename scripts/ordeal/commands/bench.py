@@ -86,7 +86,7 @@ def _refuse(arguments) -> None:
     if arguments.only and arguments.what != "broker":
         raise usage("--only is an option of `bench broker`")
     if arguments.rounds is not None and arguments.what not in ("broker", *BESIDE_ANOTHER):
-        raise usage("--rounds is an option of `bench versus` and of `bench broker`")
+        raise usage("--rounds is an option of `bench versus`, `bench moves` and `bench broker`")
     if arguments.rounds is not None and arguments.rounds < 1:
         raise usage("--rounds must be at least 1")
     if arguments.what == "moves" and arguments.full:
@@ -94,7 +94,7 @@ def _refuse(arguments) -> None:
     if arguments.what not in BESIDE_ANOTHER:
         given = next((name for name in VERSUS_ONLY if getattr(arguments, name, None)), None)
         if given:
-            raise usage(f"--{given.replace('_', '-')} is an option of `bench versus`")
+            raise usage(f"--{given.replace('_', '-')} is an option of `bench versus`" + (given != "full") * " and `bench moves`")
         return
     target = targets.find(arguments.target or "kafka")
     arguments.target = target.name

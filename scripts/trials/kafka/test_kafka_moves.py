@@ -2,7 +2,6 @@
 
 import json
 import sys
-from collections import Counter
 
 import placed
 import pytest
@@ -41,15 +40,11 @@ def test_balance_evens_out_a_kafka_cluster_and_empties_a_broker(tmp_path):
             kafka.nemesis.call("spawn", id=name, kind="client", host="harness", argv=argv, env=env, stdout=log, stderr=log)
             assert kafka.nemesis.call("wait", 190, id=name, timeout_ms=180_000).get("code") == 0, (tmp_path / f"{name}.log").read_text()
 
-        def spread():
-            layout = asked.layout()
-            return Counter(broker for brokers in layout.replicas.values() for broker in brokers), Counter(layout.leaders.values())
-
         balance("even", "--throttle", "10M")
-        until(lambda: spread() == ({1: 4, 2: 4, 3: 4}, {1: 2, 2: 2, 3: 2}), 30, "replicas and leaders are even")
+        until(lambda: placed.spread(asked.layout()) == ({1: 4, 2: 4, 3: 4}, {1: 2, 2: 2, 3: 2}), 30, "replicas and leaders are even")
         until(lambda: not asked.topics_with((execution.SOURCES, execution.NEWCOMERS)), 30, "the throttle is lifted")
         balance("drain", "--drain", "1")
-        until(lambda: spread() == ({2: 6, 3: 6}, {2: 3, 3: 3}), 30, "broker 1 is empty")
+        until(lambda: placed.spread(asked.layout()) == ({2: 6, 3: 6}, {2: 3, 3: 3}), 30, "broker 1 is empty")
 
 
 @pytest.mark.long

@@ -3,7 +3,6 @@
 import json
 import signal
 import time
-from collections import Counter
 
 import placed
 import pytest
@@ -28,8 +27,7 @@ def grown(tmp_path, request):
 
 
 def spread(cluster):
-    layout = placed.asked(cluster).layout()
-    return Counter(broker for brokers in layout.replicas.values() for broker in brokers), Counter(layout.leaders.values())
+    return placed.spread(placed.asked(cluster).layout())
 
 
 EVEN = dict.fromkeys((1, 2, 3, 4), 3), dict.fromkeys((1, 2, 3, 4), 1)
