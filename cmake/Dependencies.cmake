@@ -17,6 +17,7 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(PC_lz4 REQUIRED IMPORTED_TARGET liblz4)
 pkg_check_modules(PC_zstd REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(PC_snappy REQUIRED IMPORTED_TARGET snappy)
+pkg_check_modules(PC_re2 REQUIRED re2)  # only its libraries: its -pthread does not go with the precompiled headers
 pkg_check_modules(PC_rdkafka REQUIRED IMPORTED_TARGET rdkafka)
 pkg_check_modules(PC_nftables REQUIRED IMPORTED_TARGET libnftables)
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "broker/base/check.h"
+#include "broker/base/config_groups.h"
 #include "broker/base/config_keys.h"
 #include "broker/base/config_text.h"
 #include "broker/base/java_number.h"
@@ -230,6 +231,7 @@ Result<BrokerConfig> make_broker_config(ConfigMap given) {
   if (config.groups.min_session_timeout > config.groups.max_session_timeout) {
     return wrong("group.min.session.timeout.ms must not exceed group.max.session.timeout.ms");
   }
+  ORDEAL_TRY(check_consumer_groups(config));
   return config;
 }
 

@@ -1,5 +1,7 @@
-// Settings of groups and of subscriptions to client metrics, as Apache Kafka 4.3 has them. They are kept and shown; the
-// protocols that they are for are not served yet.
+// Settings of groups and of subscriptions to client metrics, as Apache Kafka 4.3 has them. Those of consumer groups
+// are in force; the others are kept and shown.
+#include "broker/base/config_groups.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -84,6 +86,26 @@ std::optional<std::string> out_of_bounds(const BrokerConfig& broker, std::string
   return std::nullopt;
 }
 
+std::string text_of(const BrokerConfig& broker, std::string_view key) {
+  return config_keys::said_by(broker, {key}).front().value;
+}
+
+// Of consumer.NAME, which has bounds.
+Duration bounded(const BrokerConfig& broker, const ConfigMap& own, const std::string& name) {
+  const auto of_broker = [&](const char* kind) { return number_of(broker, kind + name).value_or(0); };
+  const auto set = own.find("consumer." + name);
+  if (set == own.end()) return std::chrono::milliseconds(of_broker("group.consumer."));
+  const std::int64_t wanted = config_text::to_integer(config_text::trim(set->second)).value_or(0);
+  return std::chrono::milliseconds(
+      std::min(std::max(wanted, of_broker("group.consumer.min.")), of_broker("group.consumer.max.")));
+}
+
+// Kafka's two go by the names of their classes too.
+std::string assignor_name(const std::string& written) {
+  if (written == "org.apache.kafka.coordinator.group.assignor.UniformAssignor") return "uniform";
+  return written == "org.apache.kafka.coordinator.group.assignor.RangeAssignor" ? "range" : written;
+}
+
 DescribedConfig described(const ConfigKey& key, const ConfigMap& own, std::vector<ConfigSynonym> synonyms) {
   DescribedConfig out;
   out.name = key.name;
@@ -113,6 +135,42 @@ Result<std::string> plain_group_value(const BrokerConfig& broker, std::string_vi
   if (auto beyond = resource_keys::out_of_bounds(broker, name, config_text::to_integer(*plain).value_or(0)))
     return wrong(std::move(*beyond));
   return plain;
+}
+
+Status check_consumer_groups(const BrokerConfig& broker) {
+  for (const char* name :
+       {"consumer.assignment.interval.ms", "consumer.heartbeat.interval.ms", "consumer.session.timeout.ms"}) {
+    const std::int64_t number = resource_keys::number_of(broker, fmt::format("group.{}", name)).value_or(0);
+    if (const auto beyond = resource_keys::out_of_bounds(broker, name, number)) return wrong("group." + *beyond);
+  }
+  const ConsumerGroupConfig config = consumer_group_config(broker, {});
+  if (config.heartbeat_interval >= config.session_timeout)
+    return wrong("group.consumer.heartbeat.interval.ms must be below group.consumer.session.timeout.ms");
+  if (config.assignors.empty()) return wrong("group.consumer.assignors is empty: there are uniform and range");
+  for (const std::string& name : config.assignors) {
+    if (name != "uniform" && name != "range")
+      return wrong(fmt::format("group.consumer.assignors: there is no {} here, only uniform and range", name));
+  }
+  return {};
+}
+
+ConsumerGroupConfig consumer_group_config(const BrokerConfig& broker, const ConfigMap& own) {
+  const auto list = [&](std::string_view key) { return config_text::split(resource_keys::text_of(broker, key), ','); };
+  const auto policy = [&](std::initializer_list<std::string_view> names) {
+    return std::ranges::count(names, resource_keys::text_of(broker, "group.consumer.migration.policy")) > 0;
+  };
+  ConsumerGroupConfig config;
+  config.served = std::ranges::count(list("group.coordinator.rebalance.protocols"), "consumer") > 0;
+  config.session_timeout = resource_keys::bounded(broker, own, "session.timeout.ms");
+  config.heartbeat_interval = resource_keys::bounded(broker, own, "heartbeat.interval.ms");
+  config.assignment_interval = resource_keys::bounded(broker, own, "assignment.interval.ms");
+  config.max_size = static_cast<std::int32_t>(resource_keys::number_of(broker, "group.consumer.max.size").value_or(1));
+  for (const std::string& written : list("group.consumer.assignors"))
+    config.assignors.push_back(resource_keys::assignor_name(written));
+  const bool both = policy({"bidirectional", "BIDIRECTIONAL"});
+  config.upgrade = both || policy({"upgrade", "UPGRADE"});
+  config.downgrade = both || policy({"downgrade", "DOWNGRADE"});
+  return config;
 }
 
 Result<std::string> plain_metrics_value(std::string_view name, std::string_view value) {

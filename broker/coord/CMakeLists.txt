@@ -1,4 +1,4 @@
-ordeal_library(ordeal_coord ordeal_replica ordeal_meta ordeal_log ordeal_kv ordeal_wire ordeal_env ordeal_mutation ordeal_base)
+ordeal_library(ordeal_coord ordeal_replica ordeal_meta ordeal_log ordeal_kv ordeal_wire ordeal_env ordeal_mutation ordeal_base ${PC_re2_LINK_LIBRARIES})
 # The runtime is tested over whole clusters of replicas in the simulated world.
 if(TARGET ordeal_coord_test)
   target_sources(ordeal_coord_test PRIVATE ${CMAKE_SOURCE_DIR}/broker/replica/replica_cluster_test.cpp)

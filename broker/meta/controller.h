@@ -112,8 +112,8 @@ class Controller {
 
   // controller_levels.cpp
   void agree_on_level(MetadataBatch& records) const;
-  std::optional<std::string> why_not_newest_level() const;
-  bool holds_newest_level() const;
+  std::optional<std::string> why_not_moves_level() const;
+  bool holds_moves_level() const;
 
   // controller_moves.cpp
   void on_move_partitions(const MovePartitionsRequest& request, Decision& decision) const;

@@ -54,7 +54,7 @@ void Controller::on_registration(const BrokerRegistrationRequest& request, Insta
   const Uuid incarnation = uuid_from_bytes(request.incarnation_id());
   if (request.broker_id() < 0 || incarnation.is_zero() || request.listeners().empty())
     return refuse(error_code::kInvalidRequest, "a broker needs an id, an incarnation id and listeners");
-  if (request.metadata_level() < kMetadataLevel && holds_newest_level())
+  if (request.metadata_level() < kMovesLevel && holds_moves_level())
     return refuse(error_code::kUnsupportedVersion,
                   "this release cannot read the cluster's moves of replicas, or its settings of brokers and groups");
 

@@ -115,7 +115,7 @@ void Controller::on_alter_topic_configs(const AlterTopicConfigsRequest& request,
     AlterTopicConfigsResponse::Topic& result = *response.add_topics();
     result.set_name(wanted.name());
     if (wanted.type() != 0) {
-      if (const auto why = why_not_newest_level()) {
+      if (const auto why = why_not_moves_level()) {
         result.set_error_code(error_code::kUnsupportedVersion);
         result.set_error_message(*why);
       } else if (!request.validate_only()) {

@@ -67,7 +67,7 @@ void begin_move(const TopicImage& topic, PartitionId number, const std::vector<N
 
 void Controller::on_move_partitions(const MovePartitionsRequest& request, Decision& decision) const {
   MovePartitionsResponse& response = *decision.response.mutable_move_partitions();
-  const std::optional<std::string> too_old = why_not_newest_level();
+  const std::optional<std::string> too_old = why_not_moves_level();
   std::map<TopicPartition, std::vector<NodeId>> targets;  // of a partition that is named twice the last counts
   for (const MovePartitionsRequest::Partition& wanted : request.partitions()) {
     MovePartitionsResponse::Partition& result = *response.add_partitions();

@@ -206,7 +206,7 @@ TEST_CASE("leaderships go back to preferred replicas, on request and after the i
 TEST_CASE("a fresh cluster begins with its feature level, once") {
   Fixture fixture;
   fixture.commit(fixture.controller.bootstrap());
-  CHECK(fixture.image().features().at("metadata.version") == 2);
+  CHECK(fixture.image().features().at("metadata.version") == kMetadataLevel);
   CHECK(fixture.controller.bootstrap().records().empty());
 }
 

@@ -21,7 +21,10 @@ inline constexpr std::string_view kReplicationListener = "REPLICATION";
 inline constexpr std::string_view kControllerListener = "CONTROLLER";
 
 // What this release reads and may write: controller_levels.cpp.
-inline constexpr std::int32_t kMetadataLevel = 2;
+inline constexpr std::int32_t kMovesLevel = 2;
+inline constexpr std::int32_t kConsumerGroupsLevel = 3;
+inline constexpr std::int32_t kMetadataLevel = kConsumerGroupsLevel;
+inline constexpr std::string_view kMetadataVersion = "metadata.version";
 
 struct ListenerEndpoint {
   std::string name;
@@ -108,6 +111,11 @@ class ClusterImage {
   const std::map<std::string, TopicPtr, std::less<>>& topics() const { return topics_; }
   const std::map<Uuid, TopicPtr>& topics_by_id() const { return topics_by_id_; }
   const std::map<std::string, std::int32_t, std::less<>>& features() const { return features_; }
+  // What every broker is known to read.
+  std::int32_t level() const {
+    const auto found = features_.find(kMetadataVersion);
+    return found == features_.end() ? kMetadataLevel : found->second;
+  }
   ProducerId next_producer_id() const { return next_producer_id_; }
   const ConfigsOf& resource_configs() const { return resource_configs_; }
 

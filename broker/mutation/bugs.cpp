@@ -272,6 +272,27 @@ constexpr std::array kBugs{
             "nonmonotonic-poll"},
     BugInfo{Bug::cli_skip_corrupt, "G9", "cli.skip_corrupt", "KAFKA-5211, KAFKA-5630, KAFKA-6502",
             "a consumer steps over a damaged batch instead of asking for it again", "poll-skip"},
+    // ---- H: consumer groups (KIP-848)
+    BugInfo{Bug::cgrp_regained_is_nobodys, "H1", "cgrp.regained_is_nobodys", "KAFKA-16147",
+            "a partition that comes back to the member that was giving it up counts as nobody's", "fenced-commit"},
+    BugInfo{Bug::cgrp_fence_rejoin, "H2", "cgrp.fence_rejoin", "KAFKA-19233",
+            "a member that the group still knows is fenced when it joins again with epoch 0", "NoProgress"},
+    BugInfo{Bug::cgrp_classic_instance_unreleased, "H3", "cgrp.classic_instance_unreleased", "KAFKA-17228",
+            "a static member of the classic protocol is not replaced by one of the consumer protocol", "NoProgress"},
+    BugInfo{Bug::cgrp_full_refuses_successor, "H4", "cgrp.full_refuses_successor", "KAFKA-20601",
+            "a full group refuses the successor of one of its static members", "NoProgress"},
+    BugInfo{Bug::cgrp_downgrade_unsettled, "H5", "cgrp.downgrade_unsettled", "KAFKA-19546, KAFKA-20273",
+            "a group goes back to the classic protocol with assignments that are out of date, and no round follows", "NoProgress"},
+    BugInfo{Bug::cli_target_survives_fencing, "H6", "cli.target_survives_fencing", "KAFKA-16375, librdkafka 4634",
+            "a member that joins again takes up an assignment from before it was fenced", "double-ownership"},
+    BugInfo{Bug::cli_rejoin_before_loss, "H7", "cli.rejoin_before_loss", "KAFKA-16251",
+            "a fenced member joins again before it has given up its partitions", "double-ownership"},
+    BugInfo{Bug::cli_mute_after_error, "H8", "cli.mute_after_error", "KAFKA-16215, KAFKA-16178",
+            "a member sends no more heartbeats once one was answered with an error", "NoProgress"},
+    BugInfo{Bug::cli_partial_rejoin, "H9", "cli.partial_rejoin", "KAFKA-16190",
+            "a member that joins again leaves out what it had told before", "NoProgress"},
+    BugInfo{Bug::cli_no_leave_without_partitions, "H10", "cli.no_leave_without_partitions", "librdkafka 4634",
+            "a member without partitions goes without a word, and is given some", "NoProgress"},
 };
 
 constexpr std::array kAbsent{

@@ -133,6 +133,17 @@ enum class Bug : std::uint8_t {
   cli_reinit_mid_txn,
   cli_switch_uses_request_offset,
   cli_skip_corrupt,
+  // H: consumer groups (KIP-848)
+  cgrp_regained_is_nobodys,
+  cgrp_fence_rejoin,
+  cgrp_classic_instance_unreleased,
+  cgrp_full_refuses_successor,
+  cgrp_downgrade_unsettled,
+  cli_target_survives_fencing,
+  cli_rejoin_before_loss,
+  cli_mute_after_error,
+  cli_partial_rejoin,
+  cli_no_leave_without_partitions,
   count_
 };
 

@@ -82,6 +82,11 @@ env::Task<wire::JoinGroupResponse> join_group(Services& services, Call call, wir
   return services.groups->join(std::move(request), {call.version, call.client_id, "/" + call.peer.host});
 }
 
+env::Task<wire::ConsumerGroupHeartbeatResponse> consumer_group_heartbeat(Services& services, Call call,
+                                                                         wire::ConsumerGroupHeartbeatRequest request) {
+  return services.groups->consumer_heartbeat(std::move(request), {call.version, call.client_id, "/" + call.peer.host});
+}
+
 env::Task<wire::SyncGroupResponse> sync_group(Services& services, Call call, wire::SyncGroupRequest request) {
   if (call.version >= 5 && !(request.protocol_type && request.protocol_name))  // KIP-559
     co_return wire::SyncGroupResponse{.error_code = wire::ErrorCode::inconsistent_group_protocol};
@@ -119,6 +124,8 @@ constexpr Route kCoordinatorRoutes[] = {
     route<wire::SyncGroupRequest, sync_group>(),
     route<wire::HeartbeatRequest, &GroupCoordinator::heartbeat>(),
     route<wire::LeaveGroupRequest, &GroupCoordinator::leave>(),
+    route<wire::ConsumerGroupHeartbeatRequest, consumer_group_heartbeat>(),
+    route<wire::ConsumerGroupDescribeRequest, &GroupCoordinator::describe_consumers>(),
     route<wire::OffsetCommitRequest, &GroupCoordinator::commit>(),
     route<wire::TxnOffsetCommitRequest, &GroupCoordinator::commit_in_transaction>(),
     route<wire::OffsetFetchRequest, &GroupCoordinator::fetch>(),

@@ -40,18 +40,20 @@
   X(AddRaftVoter, add_raft_voter, 80, 0, 1, 0, 1, 0)                               \
   X(RemoveRaftVoter, remove_raft_voter, 81, 0, 0, 0, 0, 0)
 
-#define ORDEAL_GROUP_APIS(X)                               \
-  X(OffsetCommit, offset_commit, 8, 2, 10, 2, 10, 8)       \
-  X(OffsetFetch, offset_fetch, 9, 1, 10, 1, 10, 6)         \
-  X(JoinGroup, join_group, 11, 0, 9, 0, 9, 6)              \
-  X(Heartbeat, heartbeat, 12, 0, 4, 0, 4, 4)               \
-  X(LeaveGroup, leave_group, 13, 0, 5, 0, 5, 4)            \
-  X(SyncGroup, sync_group, 14, 0, 5, 0, 5, 4)              \
-  X(DescribeGroups, describe_groups, 15, 0, 6, 0, 6, 5)    \
-  X(ListGroups, list_groups, 16, 0, 5, 0, 5, 3)            \
-  X(TxnOffsetCommit, txn_offset_commit, 28, 0, 5, 0, 5, 3) \
-  X(DeleteGroups, delete_groups, 42, 0, 2, 0, 2, 2)        \
-  X(OffsetDelete, offset_delete, 47, 0, 0, 0, 0, kNeverFlexible)
+#define ORDEAL_GROUP_APIS(X)                                             \
+  X(OffsetCommit, offset_commit, 8, 2, 10, 2, 10, 8)                     \
+  X(OffsetFetch, offset_fetch, 9, 1, 10, 1, 10, 6)                       \
+  X(JoinGroup, join_group, 11, 0, 9, 0, 9, 6)                            \
+  X(Heartbeat, heartbeat, 12, 0, 4, 0, 4, 4)                             \
+  X(LeaveGroup, leave_group, 13, 0, 5, 0, 5, 4)                          \
+  X(SyncGroup, sync_group, 14, 0, 5, 0, 5, 4)                            \
+  X(DescribeGroups, describe_groups, 15, 0, 6, 0, 6, 5)                  \
+  X(ListGroups, list_groups, 16, 0, 5, 0, 5, 3)                          \
+  X(TxnOffsetCommit, txn_offset_commit, 28, 0, 5, 0, 5, 3)               \
+  X(DeleteGroups, delete_groups, 42, 0, 2, 0, 2, 2)                      \
+  X(OffsetDelete, offset_delete, 47, 0, 0, 0, 0, kNeverFlexible)         \
+  X(ConsumerGroupHeartbeat, consumer_group_heartbeat, 68, 0, 1, 0, 1, 0) \
+  X(ConsumerGroupDescribe, consumer_group_describe, 69, 0, 1, 0, 1, 0)
 
 #define ORDEAL_TXN_APIS(X)                                          \
   X(AddPartitionsToTxn, add_partitions_to_txn, 24, 0, 5, 0, 5, 3)   \

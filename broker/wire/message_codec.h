@@ -1,5 +1,5 @@
-// The two visitors behind api.h. Only the messages_*.cpp files include this: they instantiate the coding of each
-// message once, so that users of a message compile its struct and nothing more.
+// The two visitors behind api.h. The messages_*.cpp files instantiate the coding of each message once, so that
+// users of a message compile its struct and nothing more. Else only codecs of records in Kafka's schemas include this.
 #pragma once
 
 #include <fmt/format.h>

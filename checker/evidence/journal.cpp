@@ -74,6 +74,8 @@ class JournalBuilder {
         return r.type == Type::invoke ? fetch_begins(r, ref) : fetch_ends(r, ref);
       case Function::join:
         journal_.has_groups = journal_.has_members = true;
+        if (const history::Membership* member = who(r); member != nullptr && member->consumer_protocol)
+          journal_.consumer_groups.insert(group_of(r));
         return;
       case Function::gain:
         return gain(r, ref);
@@ -116,6 +118,7 @@ class JournalBuilder {
     journal_.has_groups = true;
     const auto [known, fresh] = groups_.emplace(member->group, static_cast<std::uint32_t>(journal_.groups.size()));
     if (fresh) journal_.groups.push_back(member->group);
+    if (member->consumer_protocol) journal_.consumer_groups.insert(known->second);
     return known->second;
   }
 

@@ -104,6 +104,7 @@ struct Journal {
   std::vector<std::int64_t> audited_at;  // by value: offset in its own partition, -1
   std::vector<std::vector<Fate>> fate;   // by partition and slot; empty where no batch is transactional
   std::vector<std::string> groups;
+  std::set<std::uint32_t> consumer_groups;  // those of them with a member of the consumer protocol (KIP-848)
   std::vector<OffsetCommit> commits;  // in the order of files
   std::vector<OffsetAnswer> answers;
   std::vector<Gain> gains;

@@ -136,6 +136,8 @@ const std::vector<VerbSpec>& verbs() {
        {{"client", Kind::client, true, {}},
         {"group", Kind::text, false, {}},
         {"topics", Kind::texts, false, {}},
+        {"protocol", Kind::choice, false, {"classic", "consumer"}},
+        {"owed", Kind::integer, false, {}},
         {"assignor", Kind::choice, false, {"range", "roundrobin", "cooperative-sticky"}},
         {"static", Kind::text, false, {}},
         {"session", Kind::duration, false, {}},

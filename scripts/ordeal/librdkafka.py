@@ -4,6 +4,7 @@ The file takes the place of the usual one. Preloaded, it would leave the functio
 """
 
 import atexit
+import importlib.metadata
 import os
 import shutil
 import subprocess
@@ -12,10 +13,19 @@ from functools import cache
 from pathlib import Path
 
 from ordeal import paths
-from ordeal.errors import usage
+from ordeal.errors import OrdealError, usage
 
 SONAME = "librdkafka.so.1"
 ADVICE = "name a shared librdkafka for this machine, 1.6 or later"
+
+
+def of_confluent_kafka() -> Path:
+    """A current one: its makers' own build, which needs no other library."""
+    wheel = importlib.metadata.distribution("confluent-kafka")
+    for file in wheel.files or ():
+        if file.name.startswith("librdkafka"):
+            return Path(str(file.locate()))
+    raise OrdealError(f"confluent-kafka {wheel.version} brings no librdkafka here", "install it from a wheel, not from source")
 
 
 @cache

@@ -9,7 +9,7 @@ import shlex
 import sys
 from pathlib import Path
 
-from ordeal import clients, paths, scenarios, targets, workloads
+from ordeal import clients, group_protocol, paths, scenarios, targets, workloads
 from ordeal.app import declaration
 from ordeal.cli import setting
 from ordeal.errors import USAGE, OrdealError, meant, usage
@@ -55,6 +55,7 @@ def add_trial_options(p) -> None:
     p.add_argument("--workload", choices=workloads.CHOICES, help="what the clients do: full is log, eos and register beside one another (default, unless the plan or weak producers are about plain records); log writes and reads, eos carries records from topic to topic, "
                    "group commits in a group, txn mixes sends and polls in transactions, register commits and fetches offsets")
     p.add_argument("--order", choices=workloads.ORDERS, help="of a pipeline (full, eos): how fetch, process and commit follow one another (default exactly-once)")
+    p.add_argument("--group-protocol", choices=group_protocol.CHOICES, help="what the members of full, eos and group speak: classic (default), consumer (KIP-848), or either by chance")
     p.add_argument("--workers", type=int, metavar="N", help="workers, members or clients of every workload but log, over all client hosts (default 4 to 8)")
     p.add_argument("--durability", choices=("fsync", "page-cache"), help="what an acknowledgement waits for (default fsync; Kafka: page-cache)")
     p.add_argument("--promise", choices=PROMISES, help="judge against this promise set (default: what the configuration declares); "
@@ -116,6 +117,8 @@ def resolve(arguments) -> Spec:
     if app:
         workload = BESIDE_APP | workload
     work = workloads.find(arguments.workload or workload.get("name") or _usual_workload(arguments, workload))
+    if arguments.group_protocol:
+        workload = workload | {group_protocol.FIELD: arguments.group_protocol}
     if app and work.name != "log":
         raise usage(f"beside a program of yours only the workload log runs, not {work.name}", "leave out --workload")
     chosen = DEFAULTS | targets.find(target).defaults | {k: v for k, v in work.defaults.items() if k in DEFAULTS and k != "workers"}
@@ -126,7 +129,7 @@ def resolve(arguments) -> Spec:
         chosen["time"] = str(plan["time"])
     seed = arguments.seed if arguments.seed is not None else plan.get("seed")
     # Brokers that run already keep their settings.
-    settings = (dict(workloads.TRANSACTIONS if app else work.brokers) if targets.find(target).controlled else {}) | {k: str(v) for k, v in (cluster.get("config") or {}).items()}
+    settings = (dict(workloads.TRANSACTIONS if app else work.brokers) | group_protocol.broker_settings(workload) if targets.find(target).controlled else {}) | {k: str(v) for k, v in (cluster.get("config") or {}).items()}
     settings |= dict(map(setting, arguments.settings))
     nodes, acks = int(chosen["nodes"]), str(chosen["acks"])
     given_rf = arguments.rf is not None or "rf" in cluster or "rf" in workload
@@ -161,6 +164,7 @@ def resolve(arguments) -> Spec:
     if spec.acks != -1 and spec.idempotence and arguments.idempotence is None and "idempotence" not in workload:
         spec.idempotence = False  # as Kafka's own clients do: idempotence needs acks=all and yields when only acks is given
     _check(spec)
+    group_protocol.check(spec)
     spec.command = command_line(sys.argv[1:], spec.seed)
     return spec
 
@@ -177,7 +181,7 @@ def _app(arguments, plan: dict, target) -> declaration.App:
 def _scenario(arguments, target) -> scenarios.Scenario | None:
     if not getattr(arguments, "scenario", None):
         return None
-    for option in ("plan", "nodes", "rf", "min_isr", "partitions", "clients", "workload", "order", "workers"):
+    for option in ("plan", "nodes", "rf", "min_isr", "partitions", "clients", "workload", "order", "workers", "group_protocol"):
         if getattr(arguments, option) is not None:
             raise usage(f"--{option.replace('_', '-')}: the scenario decides that", "change it in a copy of its file")
     if not target.plays_scenarios():
@@ -198,6 +202,8 @@ def _usual_workload(arguments, workload: dict) -> str:
     is the native one."""
     client = arguments.client or workload.get("client") or DEFAULTS["client"]
     plain = workload or arguments.acks in ("0", "1") or arguments.idempotence is False or client == "native"
+    if plain and not declaration.named(arguments) and (arguments.group_protocol or group_protocol.FIELD in workload):
+        return "group"
     return "log" if plain else DEFAULTS["workload"]
 
 

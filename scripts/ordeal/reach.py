@@ -10,7 +10,7 @@ import shlex
 import subprocess
 from collections.abc import Collection, Iterable
 
-from ordeal import librdkafka, paths, workloads
+from ordeal import group_protocol, librdkafka, paths, workloads
 from ordeal.errors import HARNESS, UNKNOWN, OrdealError
 from ordeal.spec import Spec
 
@@ -49,6 +49,8 @@ def fit(spec: Spec, served: Collection[str], client_trouble: str) -> list[str]:
 
     if why := lacking(RECORDS):
         raise OrdealError(f"no trial can be held: {why}", "./ordeal conform with the same --target shows what it serves", HARNESS)
+    if group_protocol.of(spec) != "classic" and (why := lacking(["ConsumerGroupHeartbeat"])):
+        raise OrdealError(f"the consumer protocol cannot be tried: {why}", "--group-protocol classic", HARNESS)
     why = lacking(NEEDS[workloads.find(spec.workload).needs] if spec.order in ("", "exactly-once") else GROUPS)
     if client_trouble:
         give_up("the client librdkafka", client_trouble, {"client", "librdkafka"}, "--client native, java or python")

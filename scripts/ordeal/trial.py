@@ -12,7 +12,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from ordeal import clients, document, layout, librdkafka, paths, phases, runs, scenarios, targets, verdict
+from ordeal import clients, document, group_protocol, layout, librdkafka, paths, phases, runs, scenarios, targets, verdict
 from ordeal.app.phases import AppPhases
 from ordeal.errors import HARNESS, PASS, OrdealError, usage
 from ordeal.live import Live
@@ -26,7 +26,7 @@ from ordeal.terminal import Terminal, count, seconds
 class Trial:
     def __init__(self, spec: Spec, terminal: Terminal):
         self.spec, self.terminal = spec, terminal
-        self.client_environment = librdkafka.environment(spec.librdkafka)  # of those that drive: the audit stays with the usual one
+        self.client_environment = librdkafka.environment(group_protocol.librdkafka_for(spec, terminal))  # of those that drive: the audit stays with the usual one
         self.target = targets.find(spec.target)(spec)
         self.target.make_ready(terminal)
         clients.make_ready(spec.client, spec.client_version, terminal)

@@ -80,7 +80,19 @@ def test_every_workload_says_what_it_does_not_cover_and_has_its_share_of_clients
         assert one["rate"] > 0 and (name in ("log", "full") or one[name]["workers"] > 0)
 
 
-@pytest.mark.parametrize("words", [("--workload", "log", "--order", "exactly-once"), ("--workload", "eos", "--workers", "-1")])
+def test_the_group_protocol_reaches_the_members_and_their_session_the_brokers(tmp_path):
+    path = tmp_path / "plan.yaml"
+    path.write_text("workload: {name: group, session_timeout_ms: 8000}")
+    chosen = spec("--plan", str(path), "--group-protocol", "consumer")
+    assert hosts(chosen)[0]["group"]["protocol"] == "consumer"
+    assert chosen.settings["group.consumer.session.timeout.ms"] == "8000"
+    assert spec("--group-protocol", "consumer").workload == "full"
+    assert spec("--group-protocol", "consumer", "--client", "native").workload == "group"
+
+
+@pytest.mark.parametrize("words", [("--workload", "log", "--order", "exactly-once"), ("--workload", "eos", "--workers", "-1"),
+                                   ("--workload", "txn", "--group-protocol", "consumer"), ("--target", "kafka", "--group-protocol", "mixed"),
+                                   ("--client", "java", "--client-version", "3.9.0", "--group-protocol", "consumer")])
 def test_what_does_not_fit_is_bad_usage(words):
     with pytest.raises(OrdealError) as error:
         spec("--plan", "none", *words)

@@ -11,6 +11,7 @@
 #include "broker/base/command_line.h"
 #include "simulator/trial/sim_cluster.h"
 #include "simulator/trial/sim_trial.h"
+#include "simulator/search/group_protocol.h"
 #include "workloads/program/kinds.h"
 
 namespace ordeal::sim {
@@ -70,14 +71,27 @@ std::string take_nodes(Arguments& into, const std::string& value) {
 
 std::string take_focus(Arguments& into, const std::string& value) {
   into.world.focus = value;
-  return value.size() == 1 && value.find_first_of("ABCDEFG") == 0 ? "" : complain("--focus", value) + ": A to G";
+  return value.size() == 1 && value.find_first_of("ABCDEFGH") == 0 ? "" : complain("--focus", value) + ": A to H";
 }
 
 std::string workload_names() { return fmt::format("log, {}", fmt::join(workload::section_names(), ", ")); }
 
+std::string protocol_without_members(const Overrides& world) {
+  if (!world.group_protocol || has_group_protocol(world.workload_name.value_or("group"))) return "";
+  return "--group-protocol is for --workload group and eos, not " + *world.workload_name;
+}
+
 std::string take_workload(Arguments& into, const std::string& value) {
   into.world.workload_name = value;
-  return workload::find_workload(value) ? "" : complain("--workload", value) + ": it is one of " + workload_names();
+  if (!workload::find_workload(value)) return complain("--workload", value) + ": it is one of " + workload_names();
+  return protocol_without_members(into.world);
+}
+
+std::string take_group_protocol(Arguments& into, const std::string& value) {
+  into.world.group_protocol = value;
+  if (value != "classic" && value != "consumer" && value != "mixed")
+    return complain("--group-protocol", value) + ": it is one of classic, consumer, mixed";
+  return protocol_without_members(into.world);
 }
 
 // `option`, which also sets `target`.
@@ -99,6 +113,7 @@ std::vector<cli::Option> options_into(Arguments& into) {
       {"--mutate", by(take_mutation), optional},
       {"--focus", by(take_focus)},
       {"--workload", by(take_workload)},
+      {"--group-protocol", by(take_group_protocol)},
       cli::flag("--plain", into.plain),
       cli::flag("--small", into.world.small)};
   for (cli::Option& option : options) {
@@ -158,13 +173,14 @@ void print_usage(std::FILE* to) {
       "  --time D        simulated length of the driven phase, as 60s or 2m (default: drawn)\n"
       "  --plan P        a fault plan: a file, or one of: sim {} (default: drawn)\n"
       "  --workload W    what clients do: {} (default: drawn)\n"
+      "  --group-protocol P  of the members of group and eos: classic, consumer (KIP-848) or mixed (default: drawn)\n"
       "  --nodes N       brokers (default: drawn)\n"
       "  --set key=value a broker setting under Kafka's name; may be repeated\n"
       "  --mutate NAME   switches a known bug on in every broker; may be repeated\n"
       "  --plain         three nodes and default settings instead of a drawn world\n"
       "  --small         short worlds with strong faults\n"
       "  --variant V     with --mutate: the world of the seed, to which more happens once the bug's branch ran\n"
-      "  --focus GROUP   odds of faults and settings that suit a group of known bugs, A to G\n"
+      "  --focus GROUP   odds of faults and settings that suit a group of known bugs, A to H\n"
       "  --twice         runs every world twice and compares (default: one in twenty)\n"
       "  --trace         prints a line an event\n"
       "  --json          prints one JSON line a world\n"

@@ -1,6 +1,6 @@
 // The parts of a drawn world, one function an aspect. Each gets a random stream of its own.
 //
-// `focus` is a group of known bugs (A to G) that is looked for, or empty: it shifts the odds, it never changes what
+// `focus` is a group of known bugs (A to G; H draws as D does) that is looked for, or empty: it shifts the odds, it never changes what
 // a world may be.
 #pragma once
 

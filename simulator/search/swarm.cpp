@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "faults/plan/draw.h"
+#include "simulator/search/group_protocol.h"
 #include "simulator/search/settings.h"
 #include "simulator/trial/sim_setup.h"
 
@@ -83,8 +84,9 @@ Duration draw_time(Random random, bool small) {
 
 }  // namespace
 
-scenario::Scenario draw_world(std::uint64_t seed, const Overrides& overrides) {
+scenario::Scenario draw_world(std::uint64_t seed, const Overrides& given) {
   const Random root = Random(seed).fork("swarm");
+  const Overrides overrides = with_protocol_settled(root.fork("members"), given);
   scenario::Scenario world = world_named(seed, overrides);
   world.cluster.nodes = overrides.nodes.value_or(draw_nodes(root.fork("nodes"), overrides.small, overrides.focus));
   const int nodes = world.cluster.nodes;
@@ -104,6 +106,7 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& overrides) {
     draw_compaction(root.fork("compaction"), workload, set);
     forget_topic_settings(overrides, workload.topics);
   }
+  const std::string protocol = draw_group_protocol(root.fork("protocol"), overrides, name, workload, set);
   draw_racks(root.fork("racks"), nodes, overrides.focus, wants_racks(overrides), workload, set);
   fit_segments(workload, name != "log", set, workload.topics);
   world.cluster.network = draw_network(root.fork("network"));
@@ -114,11 +117,11 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& overrides) {
   world.time = overrides.time.value_or(draw_time(root.fork("time"), overrides.small));
   world.workload = workload::workload_json(workload);
   world.workload.update(overrides.workload);
-  const plan::Plan mix = overrides.plan
-                             ? *overrides.plan
-                             : draw_faults(root.fork("faults"), nodes, overrides.small, overrides.focus, name);
+  plan::Plan mix = overrides.plan ? *overrides.plan
+                                  : draw_faults(root.fork("faults"), nodes, overrides.small, overrides.focus, name);
+  if (!overrides.plan) aim_at_protocol(protocol, mix);
   world.plan = plan::draw(mix, seed, world.time);
-  world.title = title_of(world, workload, name);
+  world.title = title_of(world, workload, protocol == "classic" ? name : fmt::format("{} ({} protocol)", name, protocol));
   return world;
 }
 
@@ -128,8 +131,9 @@ scenario::Scenario plain_world(std::uint64_t seed, const Overrides& overrides) {
   world.cluster.nodes = overrides.nodes.value_or(3);
   world.cluster.set = overrides.set;
   world.cluster.buggify = overrides.buggify.value_or(false);
-  const std::string name = overrides.workload_name.value_or("log");
+  const std::string name = overrides.workload_name.value_or(overrides.group_protocol ? "group" : "log");
   if (name != "log") world.workload[name] = nlohmann::ordered_json::object();
+  if (overrides.group_protocol) world.workload[name]["protocol"] = *overrides.group_protocol;
   world.workload.update(overrides.workload);
   world.time = overrides.time.value_or(60s);
   world.plan = plan::draw(overrides.plan ? *overrides.plan : default_plan(), seed, world.time);

@@ -24,13 +24,14 @@ struct Overrides {
   ConfigMap set;
   nlohmann::json workload = nlohmann::json::object();
   std::optional<std::string> workload_name;
+  std::optional<std::string> group_protocol;  // classic, consumer or mixed
   std::string bug;
   std::vector<std::string> with;  // further bugs, without which that one harms nobody
-  std::string focus;   // a group of known bugs, "A" to "G": odds that suit it; empty: none
+  std::string focus;   // a group of known bugs, "A" to "H": odds that suit it; empty: none
   bool small = false;  // short, busy worlds for searches: strong faults, 20 to 30 simulated seconds
 };
 
-scenario::Scenario draw_world(std::uint64_t seed, const Overrides& overrides);
+scenario::Scenario draw_world(std::uint64_t seed, const Overrides& given);
 
 // The world of one fixed shape (three nodes, defaults) under `plan`, or the simulator's own plan.
 scenario::Scenario plain_world(std::uint64_t seed, const Overrides& overrides);

@@ -18,6 +18,19 @@ TEST_CASE("a seed draws the same world again, and another seed another") {
   CHECK(draw_world(6, {}).workload != first.workload);
 }
 
+TEST_CASE("a group protocol that is asked for is spoken in every world, and its requests are what faults wait for") {
+  Overrides overrides;
+  overrides.group_protocol = "consumer";
+  std::string faults;
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    const scenario::Scenario world = draw_world(seed, overrides);
+    CHECK(world.workload.at(world.workload.contains("eos") ? "eos" : "group").at("protocol") == "consumer");
+    faults += plan::to_json(*world.plan).dump();
+  }
+  CHECK(faults.contains("ConsumerGroupHeartbeat"));
+  CHECK_FALSE(faults.contains("JoinGroup"));
+}
+
 TEST_CASE("a plan with racks has its consumers read nearby in every world") {
   Overrides overrides;
   overrides.plan.emplace().workload = {{"racks", {"r1"}}};

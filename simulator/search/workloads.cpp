@@ -115,7 +115,7 @@ void draw_workers(Random random, const std::string& name, workload::LogConfig& w
   }
   workload.audit_stable_s = static_cast<double>(timeout + scan) / 1000 + 20;
 
-  for (const auto& [key, value] : workload::quick_coordinators()) set.try_emplace(key, value);
+  for (const auto& [key, value] : workload::quick_coordinators(workload)) set.try_emplace(key, value);
   set["offsets.topic.num.partitions"] = std::to_string(random.between(1, 4));
   set["transaction.state.log.num.partitions"] = std::to_string(random.between(1, 4));
   set["group.initial.rebalance.delay.ms"] = std::to_string(one_of(random, {0, 0, 500}));

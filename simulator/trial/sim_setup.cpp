@@ -64,7 +64,7 @@ Result<TrialOptions> trial_options(const scenario::Scenario& scenario, bool with
   const auto chosen = workload::choose_workload(workload::workload_name(*workload), *workload, "workload");
   if (!chosen) return fail(chosen.error());
   if ((*chosen)->name != "log") {
-    for (const auto& [key, value] : workload::quick_coordinators()) cluster.config.try_emplace(key, value);
+    for (const auto& [key, value] : workload::quick_coordinators(*workload)) cluster.config.try_emplace(key, value);
   }
   const auto broker = cluster_config(1, cluster.nodes, cluster.config);
   if (!broker) return fail(broker.error());

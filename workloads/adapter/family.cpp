@@ -66,15 +66,19 @@ client::Properties kafka_properties(const client::ConsumerSettings& settings) {
 client::Properties kafka_properties(const client::GroupSettings& settings) {
   client::Properties all = kafka_properties(static_cast<const client::ConsumerSettings&>(settings));
   all.emplace_back("group.id", settings.group);
-  all.emplace_back("group.protocol", "classic");
+  all.emplace_back("group.protocol", settings.consumer_protocol ? "consumer" : "classic");
   if (!settings.instance.empty()) all.emplace_back("group.instance.id", settings.instance);
-  const std::string assignors = "org.apache.kafka.clients.consumer.";
-  all.emplace_back("partition.assignment.strategy",
-                   assignors + (settings.assignor == "cooperative-sticky" ? "CooperativeStickyAssignor"
-                                : settings.assignor == "roundrobin"       ? "RoundRobinAssignor"
-                                                                          : "RangeAssignor"));
-  all.emplace_back("session.timeout.ms", std::to_string(settings.session_timeout_ms));
-  all.emplace_back("heartbeat.interval.ms", std::to_string(std::max(300, settings.session_timeout_ms / 10)));
+  if (settings.consumer_protocol) {
+    all.emplace_back("group.remote.assignor", settings.remote_assignor());
+  } else {
+    const std::string assignors = "org.apache.kafka.clients.consumer.";
+    all.emplace_back("partition.assignment.strategy",
+                     assignors + (settings.assignor == "cooperative-sticky" ? "CooperativeStickyAssignor"
+                                  : settings.assignor == "roundrobin"       ? "RoundRobinAssignor"
+                                                                            : "RangeAssignor"));
+    all.emplace_back("session.timeout.ms", std::to_string(settings.session_timeout_ms));
+    all.emplace_back("heartbeat.interval.ms", std::to_string(std::max(300, settings.session_timeout_ms / 10)));
+  }
   all.emplace_back("max.poll.interval.ms", std::to_string(settings.max_poll_interval_ms));
   all.emplace_back("default.api.timeout.ms", std::to_string(settings.request_timeout_ms));
   return all;

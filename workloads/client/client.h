@@ -210,6 +210,9 @@ struct GroupSettings : ConsumerSettings {
   std::string assignor = "range";
   std::int32_t session_timeout_ms = 6000;
   std::int32_t max_poll_interval_ms = 30000;
+  bool consumer_protocol = false;  // KIP-848: the brokers set the session, and assign
+
+  const char* remote_assignor() const { return assignor == "range" ? "range" : "uniform"; }
 };
 
 struct TxnSettings : ProducerSettings {

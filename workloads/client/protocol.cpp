@@ -49,6 +49,7 @@ Speaks native_speaks() {
       Row{wire::ApiKey::sync_group, 5},
       Row{wire::ApiKey::heartbeat, kAll},
       Row{wire::ApiKey::leave_group, kAll},
+      Row{wire::ApiKey::consumer_group_heartbeat, kAll},
       Row{wire::ApiKey::offset_commit, 9},
       Row{wire::ApiKey::offset_fetch, 7},
       Row{wire::ApiKey::add_partitions_to_txn, 3},

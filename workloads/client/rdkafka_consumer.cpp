@@ -175,7 +175,8 @@ Result<std::unique_ptr<RdConsumer>> RdConsumer::create(const Properties& propert
   auto impl = std::make_shared<Impl>();
   impl->group = property(properties, "group.id");
   impl->instance = property(properties, "group.instance.id");
-  impl->cooperative = property(properties, "partition.assignment.strategy").starts_with("cooperative");
+  impl->cooperative = property(properties, "partition.assignment.strategy").starts_with("cooperative") ||
+                      property(properties, "group.protocol") == "consumer";
   impl->on_rebalance = std::move(on_rebalance);
   rd_kafka_conf_set_opaque(*conf, impl.get());
   rd_kafka_conf_set_rebalance_cb(*conf, &Impl::rebalanced);

@@ -86,9 +86,14 @@ Result<std::unique_ptr<GroupClient>> RdFamily::member(const GroupSettings& setti
   Properties all = consumer_properties(settings);
   all.emplace_back("group.id", settings.group);
   if (!settings.instance.empty()) all.emplace_back("group.instance.id", settings.instance);
-  all.emplace_back("partition.assignment.strategy", settings.assignor);
-  all.emplace_back("session.timeout.ms", std::to_string(settings.session_timeout_ms));
-  all.emplace_back("heartbeat.interval.ms", std::to_string(std::max(300, settings.session_timeout_ms / 10)));
+  if (settings.consumer_protocol) {
+    all.emplace_back("group.protocol", "consumer");
+    all.emplace_back("group.remote.assignor", settings.remote_assignor());
+  } else {
+    all.emplace_back("partition.assignment.strategy", settings.assignor);
+    all.emplace_back("session.timeout.ms", std::to_string(settings.session_timeout_ms));
+    all.emplace_back("heartbeat.interval.ms", std::to_string(std::max(300, settings.session_timeout_ms / 10)));
+  }
   all.emplace_back("max.poll.interval.ms",
                    std::to_string(std::max(settings.max_poll_interval_ms, settings.session_timeout_ms)));
   all.emplace_back("enable.auto.offset.store", "false");

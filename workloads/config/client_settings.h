@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/base/bytes.h"
+#include "broker/base/random.h"
 #include "workloads/client/client.h"
 #include "workloads/config/config.h"
 
@@ -45,6 +46,11 @@ client::GroupSettings member_settings(const LogConfig& config, const Workload& w
   settings.session_timeout_ms = workload.session_timeout_ms;
   settings.max_poll_interval_ms = workload.session_timeout_ms;
   return settings;
+}
+
+// Of one life of a member, by the workload's `protocol`.
+inline bool draws_consumer_protocol(const std::string& protocol, Random& random) {
+  return protocol == "consumer" || (protocol == "mixed" && random.chance(1, 2));
 }
 
 // The transactional id is the client's name: who comes back under it fences who had it.

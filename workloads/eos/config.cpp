@@ -23,6 +23,7 @@ const fields::Table<EosConfig>& eos_table() {
       {"group", text(&C::group)},
       {"workers", number(&C::workers, 0, 100)},
       {"batch_max", number(&C::batch_max, 1, 10000)},
+      {"protocol", choice(&C::protocol, {"classic", "consumer", "mixed"})},
       {"assignor", choice(&C::assignor, {"range", "roundrobin", "cooperative-sticky"})},
       {"static_members", flag(&C::static_members)},
       {"session_timeout_ms", number(&C::session_timeout_ms, 1000, 1800000)},

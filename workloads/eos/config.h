@@ -18,6 +18,7 @@ struct EosConfig {
   std::string group = "pipeline";
   std::int32_t workers = 2;      // of this host
   std::int32_t batch_max = 200;  // records of one round of fetch, process and commit
+  std::string protocol = "classic";  // or consumer (KIP-848); mixed: each life of a member draws one
   std::string assignor = "range";
   bool static_members = false;
   std::int32_t session_timeout_ms = 6000;

@@ -44,7 +44,9 @@ Status Worker::come_up() {
     return {};
   }
   member_ = std::make_unique<GroupMember>(*context_.recorder, context_.progress, lives_.process(), objects_);
-  ORDEAL_TRY(member_->open(context_.family, worker_settings(context_.config, eos_, name)));
+  client::GroupSettings membership = worker_settings(context_.config, eos_, name);
+  membership.consumer_protocol = draws_consumer_protocol(eos_.protocol, random_);
+  ORDEAL_TRY(member_->open(context_.family, membership));
   return member_->subscribe({eos_.source});
 }
 

@@ -16,6 +16,7 @@ Result<GroupConfig> read_group_config(const LogConfig& config, const std::string
       {"static_share", number(&C::static_share, 0, 1)},
       {"commit_share", number(&C::commit_share, 0, 1)},
       {"fetch_share", number(&C::fetch_share, 0, 1)},
+      {"protocol", choice(&C::protocol, {"classic", "consumer", "mixed"})},
       {"assignor", choice(&C::assignor, {"range", "roundrobin", "cooperative-sticky"})},
       {"session_timeout_ms", number(&C::session_timeout_ms, 1000, 1800000)},
       {"leave_every_s", number(&C::leave_every_s, 0, 1e6)},

@@ -16,6 +16,7 @@ struct GroupConfig {
   double static_share = 0.3;  // of the members have a group.instance.id
   double commit_share = 0.5;  // of the polls with records are followed by a commit
   double fetch_share = 0.05;  // of the polls are followed by a look at what is committed
+  std::string protocol = "classic";  // or consumer (KIP-848); mixed: each life of a member draws one
   std::string assignor = "range";
   std::int32_t session_timeout_ms = 6000;
   double leave_every_s = 45;  // a member leaves in order, on average; 0: never

@@ -21,6 +21,7 @@ Status MemberLoop::come_up() {
   const std::string name = context_.name(group_.group);
   client::GroupSettings settings = member_settings(context_.config, group_, name, group_.poll_max);
   if (static_) settings.instance = name;
+  settings.consumer_protocol = draws_consumer_protocol(group_.protocol, random_);
   member_ =
       std::make_unique<GroupMember>(*context_.recorder, context_.progress, lives_.process(), context_.config.objects());
   ORDEAL_TRY(member_->open(context_.family, settings));

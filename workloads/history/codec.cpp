@@ -224,6 +224,7 @@ Bytes encode_side(const Side& side) {
     membership->set_member(who.member);
     membership->set_instance(who.instance);
     membership->set_generation(who.generation);
+    membership->set_consumer_protocol(who.consumer_protocol);
   }
   for (const auto& [id, name] : side.txn_ids) {
     pb::SideEntry* entry = out.add_entries();
@@ -263,7 +264,7 @@ Status decode_side(ByteView bytes, Side& into) {
         break;
       case pb::SideEntry::kMembership: {
         const pb::Membership& who = entry.membership();
-        into.memberships[id] = {who.group(), who.member(), who.instance(), who.generation()};
+        into.memberships[id] = {who.group(), who.member(), who.instance(), who.generation(), who.consumer_protocol()};
         break;
       }
       case pb::SideEntry::kTxnId:

@@ -64,11 +64,13 @@ Json record_line(const FileView& file, const Record& record) {
                      {"text", error->second.text},
                      {"retriable", error->second.retriable},
                      {"status", error->second.message_status}};
-  if (const auto who = file.side.memberships.find(record.detail); who != file.side.memberships.end())
+  if (const auto who = file.side.memberships.find(record.detail); who != file.side.memberships.end()) {
     line["group"] = {{"id", who->second.group},
                      {"member", who->second.member},
                      {"instance", who->second.instance},
                      {"generation", who->second.generation}};
+    if (who->second.consumer_protocol) line["group"]["protocol"] = "consumer";
+  }
   if (const auto name = file.side.txn_ids.find(record.detail); name != file.side.txn_ids.end())
     line["transactional_id"] = name->second;
   if (const auto foreign = file.side.foreign.find(record.detail); foreign != file.side.foreign.end())

@@ -57,6 +57,7 @@ struct Membership {
   std::string member;            // empty: outside of any generation
   std::string instance;          // group.instance.id of a static member
   std::int32_t generation = -1;  // -1: none
+  bool consumer_protocol = false;  // KIP-848: the generation is the member's own epoch
   auto operator<=>(const Membership&) const = default;
 };
 

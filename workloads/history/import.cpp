@@ -120,7 +120,8 @@ struct Importer {
       const ParsedJson& who = line.at("group");
       if (id != kDetailOverflow)  // one that stands for several would charge the wrong member
         file().side.memberships[id] = {who.at("id").get<std::string>(), who.value("member", ""),
-                                       who.value("instance", ""), who.value("generation", -1)};
+                                       who.value("instance", ""), who.value("generation", -1),
+                                       who.value("protocol", "") == "consumer"};
     } else if (line.contains("transactional_id")) {
       file().side.txn_ids[id] = line.at("transactional_id").get<std::string>();
     } else {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "broker/base/json.h"
 #include "workloads/program/kinds.h"
 
 namespace ordeal::workload {
@@ -113,12 +114,25 @@ ConfigMap modest_brokers(int nodes) {
           {"log.segment.bytes", "65536"}};
 }
 
-ConfigMap quick_coordinators() {
-  return {{"offsets.topic.num.partitions", "3"},
-          {"transaction.state.log.num.partitions", "3"},
-          {"group.min.session.timeout.ms", "1000"},
-          {"group.initial.rebalance.delay.ms", "0"},
-          {"transaction.abort.timed.out.transaction.cleanup.interval.ms", "1000"}};
+ConfigMap quick_coordinators(const LogConfig& config) {
+  ConfigMap set{{"offsets.topic.num.partitions", "3"},
+                {"transaction.state.log.num.partitions", "3"},
+                {"group.min.session.timeout.ms", "1000"},
+                {"group.initial.rebalance.delay.ms", "0"},
+                {"transaction.abort.timed.out.transaction.cleanup.interval.ms", "1000"}};
+  for (const auto& [name, text] : config.sections) {
+    const nlohmann::json section = parse_json(text);
+    if (section.value("protocol", "classic") == "classic") continue;
+    const int session = section.value("session_timeout_ms", 6000);
+    const std::string heartbeat = std::to_string(std::max(300, session / 10));
+    set.insert({{"group.consumer.session.timeout.ms", std::to_string(session)},
+                {"group.consumer.min.session.timeout.ms", "1000"},
+                {"group.consumer.max.session.timeout.ms", "1800000"},
+                {"group.consumer.heartbeat.interval.ms", heartbeat},
+                {"group.consumer.min.heartbeat.interval.ms", "100"},
+                {"group.consumer.max.heartbeat.interval.ms", "180000"}});
+  }
+  return set;
 }
 
 }  // namespace ordeal::workload

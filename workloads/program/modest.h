@@ -19,7 +19,8 @@ nlohmann::ordered_json workload_json(const LogConfig& config);
 ConfigMap modest_brokers(int nodes);
 // Broker settings of worlds with groups or transactions, unless a scenario has its own: few internal partitions, so that
 // faults strike coordinators often, and nobody is waited for long.
-ConfigMap quick_coordinators();
+// With the consumer protocol they also give members the session that the workload names.
+ConfigMap quick_coordinators(const LogConfig& config);
 
 // The modest defaults with `given` over them; its section chooses the workload. invalid_argument names the field.
 Result<LogConfig> workload_of(const nlohmann::json& given, int nodes);

@@ -23,7 +23,9 @@ GroupMember::GroupMember(history::Recorder& recorder, Progress& progress, std::u
 GroupMember::~GroupMember() = default;
 
 history::Membership GroupMember::recorded(const client::Membership& who) const {
-  return membership_of(who, settings_.group, settings_.instance);
+  history::Membership membership = membership_of(who, settings_.group, settings_.instance);
+  membership.consumer_protocol = settings_.consumer_protocol;
+  return membership;
 }
 
 Status GroupMember::open(client::ClientFamily& family, const client::GroupSettings& settings) {
@@ -64,7 +66,7 @@ void GroupMember::on_rebalance(const Rebalance& rebalance) {
       recorder_.gain(now, process_, static_cast<std::uint16_t>(object), who);
     }
     // A cooperative member keeps what it has while it joins again, which it does not tell beforehand.
-    if (settings_.assignor != "cooperative-sticky") return;
+    if (settings_.assignor != "cooperative-sticky" && !settings_.consumer_protocol) return;
   } else {
     for (const std::size_t object : rebalance.objects) {
       owned_.erase(object);

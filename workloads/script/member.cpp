@@ -34,6 +34,7 @@ ScriptedMember::ScriptedMember(Place place, Habits habits)
   own.group = habits_.client.group.group_id;
   own.instance = habits_.client.group.instance_id.value_or("");
   own.assignor = client::assignor_name(habits_.client.group.assignors.front());
+  own.consumer_protocol = habits_.client.group.consumer_protocol;
   ORDEAL_CHECK(member_.open(family_, own).has_value());
   native_ = &dynamic_cast<client::WaitingMember&>(member_.client());
   native_->subscribe(habits_.client, [this](client::GroupEvent event) { return before_rebalance(std::move(event)); });
@@ -116,10 +117,13 @@ Status ScriptedMember::close() {
   const Duration bound = options.max_poll_interval + options.session_timeout + 10s;
   const Instant until = in(bound);
   const bool takes_part = polls_ && options.syncs && !ended_;
-  while (takes_part && !group.settled() && !group.failure()) {
+  // A successor with its instance id is the one reason for which a member of a consumer group may be finished.
+  const auto excused = [&] { return group.failure() && (!options.consumer_protocol || group.failure()->text == "FENCED_INSTANCE_ID"); };
+  while (takes_part && !(group.settled() && group.owned().size() >= owed_) && !excused()) {
     if (env_.scheduler.now() >= until) {
-      served = fail(Errc::timed_out, fmt::format("{} s after the heal {} polls and has no part in a generation of {}",
-                                                 bound / 1s, place_.name, options.group_id));
+      const std::string has = group.settled() ? fmt::format("{} partitions, not {}, in", group.owned().size(), owed_) : "no part in a generation of";
+      served = fail(Errc::timed_out, fmt::format("{} s after the heal {} polls and has {} {}{}", bound / 1s, place_.name, has, options.group_id,
+                                                 group.failure() ? ": " + group.failure()->text : ""));
       break;
     }
     fibers_.sleep_for(kPoll);
@@ -156,6 +160,7 @@ ScriptedMember::Habits habits_of(const nlohmann::json& given) {
   group.topics = given["topics"].get<std::vector<std::string>>();
   if (given.contains("static")) group.instance_id = given["static"].get<std::string>();
   group.assignors = {client::find_assignor(given.value("assignor", "range")).value_or(client::Assignor::range)};
+  group.consumer_protocol = given.value("protocol", "") == "consumer";
   group.session_timeout = duration_in(given, "session", 6s);
   group.max_poll_interval = duration_in(given, "max_poll", 10s);
   group.heartbeat_interval = std::min<Duration>(group.session_timeout / 6, 1s);
@@ -181,6 +186,7 @@ Status ScriptedMember::obey(const nlohmann::json& order) {
   if (std::exchange(obeyed_, true) && order.contains("group"))
     return fail(Errc::invalid_argument, place_.name + " has a group already");
   polls_ = order.value("polls", polls_);
+  owed_ = order.value("owed", owed_);
   if (order.contains("commit")) {
     const auto counts = objects(order["commit"]);
     if (!counts) return fail(counts.error());

@@ -36,6 +36,7 @@ class ScriptedMember final : public ScriptedClient {
   const Habits habits_;
   bool obeyed_ = false;
   bool polls_ = true;  // off: the application stands still, heartbeats go on
+  std::size_t owed_ = 0;  // partitions that it must have in the end
   bool ended_ = false;
   std::uint64_t received_ = 0;
   client::GroupIdentity last_name_;  // in the last generation that gave it something; also after it was thrown out

@@ -51,7 +51,7 @@ const std::string* Group::static_member(const std::string& instance_id) const {
 
 bool Group::blank() const {
   return !durable && offsets.empty() && staged.empty() && members.empty() && invited.empty() && is(State::empty) &&
-         generation == 0;  // else its record is under way
+         !consumer.exists() && generation == 0 && watch.deadlines.empty();  // else its records are under way
 }
 
 std::set<PartitionId> Group::partitions_with_offsets(const std::string& topic) const {
@@ -221,6 +221,19 @@ void Group::restore(Instant now) {
   subscribe();
 }
 
+void Group::forget_classic() {
+  state = State::empty;
+  generation = 0;
+  protocol_type.clear();
+  members.clear();
+  static_members.clear();
+  invited.clear();
+  protocol = leader = std::nullopt;
+  round_ends = sync_ends = std::nullopt;
+  subscription.reset();
+  initial_delay_left.reset();
+}
+
 std::optional<Instant> Group::next_deadline() const {
   std::optional<Instant> next;
   const auto consider = [&](const std::optional<Instant>& at) {
@@ -228,6 +241,7 @@ std::optional<Instant> Group::next_deadline() const {
   };
   consider(round_ends);
   consider(sync_ends);
+  for (const auto& [name, deadlines] : watch.deadlines) consider(deadlines.next());
   for (const auto& [name, until] : invited) consider(until);
   for (const auto& [name, member] : members) {
     const bool waits = (member.join != 0 && !member.never_synced) || member.sync != 0;

@@ -1,7 +1,8 @@
-// One classic group: its members and where the rebalance protocol stands with them; and, beside it, what the log says.
+// One group: its classic members and where the rebalance protocol stands with them; and, beside it, what the log says.
+// Or it is a consumer group (KIP-848), and has no classic members but those in `consumer`.
 //
-// `durable`, `offsets` and `staged` are what replaying records makes of them, and change in no other way. The rest is
-// the protocol's own: it begins anew, from `durable`, when a coordinator takes the group over.
+// `durable`, `consumer`, `offsets` and `staged` are what replaying records makes of them, and change in no other way.
+// The rest is the protocol's own: it begins anew, from those, when a coordinator takes the group over.
 //
 // States (as Kafka names them): Empty (no members) -> PreparingRebalance (members are joining) -> CompletingRebalance
 // (everybody has the new generation, the leader's assignment is awaited) -> Stable. A group that does not exist is
@@ -21,6 +22,7 @@
 #include <vector>
 
 #include "broker/base/types.h"
+#include "broker/coord/group/consumer/change.h"
 #include "broker/coord/group/records.h"
 #include "broker/coord/shard.h"
 
@@ -69,6 +71,7 @@ struct Group {
 
   // ---- What the log says.
   std::optional<GroupValue> durable;
+  ConsumerGroup consumer;
   std::map<TopicPartition, OffsetValue> offsets;
   std::map<TopicPartition, std::map<ProducerId, Staged>> staged;
 
@@ -88,8 +91,12 @@ struct Group {
   bool joined_in_delay = false;                       // somebody new came while a first round was put off
   std::optional<Instant> sync_ends;                   // CompletingRebalance: not waiting for SyncGroups any longer
   std::optional<Instant> scheduled;                   // its place among the shard's timers
+  ConsumerWatch watch;
 
   bool is(State wanted) const { return state == wanted; }
+  // With both, a release that passes over consumer groups has made a classic one of it since.
+  bool is_consumer() const { return consumer.exists() && !durable; }
+  bool has_consumers() const { return is_consumer() && !consumer.members().empty(); }
   bool is_leader(const std::string& member) const { return leader && *leader == member; }
   Member* member(const std::string& member_id);
   const Member* member(const std::string& member_id) const;
@@ -117,6 +124,7 @@ struct Group {
 
   GroupValue value() const;   // what is to be written about it
   void restore(Instant now);  // from `durable`, when a coordinator takes over
+  void forget_classic();      // it is a consumer group now
   std::optional<Instant> next_deadline() const;
 };
 

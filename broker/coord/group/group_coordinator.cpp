@@ -13,19 +13,17 @@ namespace {
 // Rounds end by the shard's own timers; this is for answers that nobody can wait for any longer.
 constexpr Duration kRoundSlack = 10min;
 
-// Without an authorizer everything is allowed: READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS and ALTER_CONFIGS of a group.
-constexpr std::int32_t kGroupOperations = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;
 constexpr std::int16_t kUnknownGroupIsAnError = 6;  // of DescribeGroups
 
 }  // namespace
 
 GroupCoordinator::GroupCoordinator(env::Env& env, replica::LocalLog& log, const BrokerConfig& config,
                                    const mutation::Switches& switches, Wiring wiring)
-    : env_(env), wiring_(std::move(wiring)) {
+    : env_(env), wiring_(std::move(wiring)), catalog_(config) {
   Runtime::Options options;
   options.topic = kOffsetsTopic;
-  options.make_shard = [groups = config.groups, &switches](PartitionId) {
-    return std::make_unique<GroupShard>(groups, switches);
+  options.make_shard = [this, groups = config.groups, &switches](PartitionId) {
+    return std::make_unique<GroupShard>(groups, switches, catalog_);
   };
   options.perform = [](PartitionId, LeaderEpoch, const std::any&) {};
   options.view = wiring_.view;
@@ -44,6 +42,8 @@ void GroupCoordinator::on_image(meta::ImagePtr image) {
     }
   }
   image_ = image;
+  catalog_.follow(image);
+  catalog_.reread_settings();
   runtime_->on_image(std::move(image));
   if (gone.empty()) return;
   for (const PartitionId partition : runtime_->active()) {
@@ -142,7 +142,7 @@ env::Task<wire::DescribeGroupsResponse> GroupCoordinator::describe(wire::Describ
     const bool unknown = described.error_code == Code::none && described.group_state == state_name(State::dead);
     if (unknown && version >= kUnknownGroupIsAnError) {
       described.error_code = Code::group_id_not_found;
-      described.error_message = "there is no such group";
+      described.error_message = "there is no classic group of that name";
     }
     if (request.include_authorized_operations && described.error_code == Code::none)
       described.authorized_operations = kGroupOperations;

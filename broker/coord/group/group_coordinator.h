@@ -15,6 +15,7 @@
 
 #include "broker/base/config.h"
 #include "broker/coord/group/group_shard.h"
+#include "broker/coord/group/image_catalog.h"
 #include "broker/coord/runtime.h"
 #include "broker/env/env.h"
 #include "broker/env/task.h"
@@ -48,7 +49,7 @@ class GroupCoordinator {
     std::string host;  // "/10.0.0.1", as Kafka shows it
   };
 
-  // `env`, `log` and `switches` must outlive it; destroy it after stop() has returned.
+  // `env`, `log`, `config` and `switches` must outlive it; destroy it after stop() has returned.
   GroupCoordinator(env::Env& env, replica::LocalLog& log, const BrokerConfig& config,
                    const mutation::Switches& switches, Wiring wiring);
   ~GroupCoordinator();
@@ -65,6 +66,10 @@ class GroupCoordinator {
   env::Task<wire::HeartbeatResponse> heartbeat(wire::HeartbeatRequest request);
   env::Task<wire::LeaveGroupResponse> leave(wire::LeaveGroupRequest request, std::int16_t version);
 
+  env::Task<wire::ConsumerGroupHeartbeatResponse> consumer_heartbeat(wire::ConsumerGroupHeartbeatRequest request,
+                                                                     Client client);
+  env::Task<wire::ConsumerGroupDescribeResponse> describe_consumers(wire::ConsumerGroupDescribeRequest request);
+
   env::Task<wire::OffsetCommitResponse> commit(wire::OffsetCommitRequest request, std::int16_t version);
   env::Task<wire::TxnOffsetCommitResponse> commit_in_transaction(
       wire::TxnOffsetCommitRequest request, std::int16_t version);
@@ -80,6 +85,10 @@ class GroupCoordinator {
   using FetchGroup = wire::OffsetFetchRequest::OffsetFetchRequestGroup;
   using FetchedGroup = wire::OffsetFetchResponse::OffsetFetchResponseGroup;
 
+  // Without an authorizer everything is allowed: READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS and ALTER_CONFIGS of a group.
+  static constexpr std::int32_t kGroupOperations = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;
+
+  const char* why_no_consumer_groups();  // nullptr: they are served
   env::Task<FetchedGroup> fetch_group(FetchGroup request, bool require_stable, bool by_id);
   // Topics that a client may have seen: partitions take a while to follow an image.
   meta::ImagePtr known_image() const { return image_ && wiring_.image ? wiring_.image() : image_; }
@@ -87,6 +96,7 @@ class GroupCoordinator {
   env::Env& env_;
   const Wiring wiring_;
   meta::ImagePtr image_;
+  ImageCatalog catalog_;
   std::unique_ptr<Runtime> runtime_;
 };
 

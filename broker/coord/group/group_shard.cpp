@@ -8,8 +8,8 @@
 
 namespace ordeal::coord::group {
 
-GroupShard::GroupShard(GroupConfig config, const mutation::Switches& switches)
-    : config_(std::move(config)), switches_(switches) {}
+GroupShard::GroupShard(GroupConfig config, const mutation::Switches& switches, const Catalog& catalog)
+    : config_(std::move(config)), switches_(switches), catalog_(catalog) {}
 
 Group* GroupShard::find(const std::string& group_id) {
   const auto at = groups_.find(group_id);
@@ -62,6 +62,8 @@ Status GroupShard::replay(const Record& record, const At& at) {
       value = std::move(*read);
     }
     replay_group(group->group, std::move(value));
+  } else if (const auto* of_consumers = std::get_if<ConsumerKey>(&*key)) {
+    return replay_consumer(*of_consumers, record.value);
   }
   return {};
 }
@@ -146,13 +148,16 @@ Effects GroupShard::on_loaded(const Now& now) {
   ORDEAL_CHECK(!loaded_);
   loaded_ = true;
   next_expiry_ = now.now + config_.offsets_retention_check_interval;
+  Effects out;
   std::vector<std::string> ids;
   for (auto& [id, group] : groups_) {
-    group.restore(now.now);
     ids.push_back(id);
+    group.restore(now.now);
+    if (group.is_consumer()) watch_consumers(group, now);
+    if (!group.members.empty() && !group.durable->leader) prepare_rebalance(out, group, now);
   }
   for (const std::string& id : ids) settle(id);
-  return {};
+  return out;
 }
 
 std::optional<Instant> GroupShard::next_timer() const {
@@ -166,7 +171,12 @@ Effects GroupShard::on_timer(const Now& now) {
   if (!timers_.empty() && timers_.begin()->first <= now.now) {
     // By itself: if the log refuses its record, no other group's members hear of it.
     const std::string group_id = timers_.begin()->second;
-    run_timers_of(out, groups_.at(group_id), now);
+    Group& group = groups_.at(group_id);
+    if (group.watch.deadlines.empty()) {
+      run_timers_of(out, group, now);
+    } else {
+      run_consumer_timers(out, group, now);
+    }
     settle(group_id);
     return out;
   }
@@ -187,11 +197,19 @@ Effects GroupShard::refused(const Batch& batch, bool too_large, const Now& now) 
     next_expiry_ = forget_from_;
     expire_after_.clear();
   }
+  std::set<std::string> consumer_groups;
   for (const Record& record : batch.records) {
     const Result<group::Key> key = read_key(record.key);
+    if (const auto* of_consumers = key ? std::get_if<ConsumerKey>(&*key) : nullptr) {
+      Group* group = find(of_consumers->group);
+      if (group == nullptr || !consumer_groups.insert(group->id).second) continue;
+      consumers_not_written(out, *group, now);
+      settle(of_consumers->group);
+      continue;
+    }
     const auto* of_group = key ? std::get_if<GroupKey>(&*key) : nullptr;
     Group* group = of_group != nullptr && record.value ? find(of_group->group) : nullptr;
-    if (group == nullptr) continue;
+    if (group == nullptr || group->is_consumer()) continue;
     not_written(out, *group, now);
     settle(of_group->group);
   }

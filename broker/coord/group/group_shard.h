@@ -5,9 +5,11 @@
 // assignment, a timer.
 //
 // Invariants
-//   - What is in Group::durable, offsets and staged is replay's doing alone: a shard rebuilt from its records has the
-//     same. An assignment leaves only together with the record that has it, so a generation handed out is in the log.
-//   - An offset commit is taken from a member of the present generation, or while nobody is in the group.
+//   - What is in Group::durable, consumer, offsets and staged is replay's doing alone: a shard rebuilt from its records
+//     has the same. An assignment leaves only together with the record that has it, so a generation handed out is in
+//     the log.
+//   - An offset commit is taken from a member of the present generation, or while nobody is in the group. In a consumer
+//     group: from a member in its epoch, or in an earlier one for what it has held ever since (KIP-1251).
 //   - Offsets of a transaction count from its marker on, unless a record that stands behind them counts already
 //     (KAFKA-5247): compaction keeps the last record of a key, and must not change what is committed.
 #pragma once
@@ -24,6 +26,7 @@
 #include "broker/coord/shard.h"
 #include "broker/mutation/mutation.h"
 #include "broker/wire/error_codes.h"
+#include "broker/wire/messages/consumer_groups.h"
 #include "broker/wire/messages/group_admin.h"
 #include "broker/wire/messages/group_offsets.h"
 #include "broker/wire/messages/groups.h"
@@ -41,7 +44,8 @@ struct Caller {
 
 class GroupShard final : public Shard {
  public:
-  GroupShard(GroupConfig config, const mutation::Switches& switches);
+  // `switches` and `catalog` outlive it.
+  GroupShard(GroupConfig config, const mutation::Switches& switches, const Catalog& catalog);
 
   Status replay(const Record& record, const At& at) override;
   void replay_marker(const Marker& marker, Offset offset) override;
@@ -57,6 +61,11 @@ class GroupShard final : public Shard {
   Effects heartbeat(const wire::HeartbeatRequest& request, Token token, const Now& now);
   // Of version 3 and later; what earlier ones say is put into `members`.
   Effects leave(const wire::LeaveGroupRequest& request, Token token, const Now& now);
+
+  // ---- Consumer groups (shard_consumer.cpp). The request is well-formed: the coordinator has seen to that.
+  Effects consumer_heartbeat(const wire::ConsumerGroupHeartbeatRequest& request, const Caller& caller, Token token,
+                             const Now& now);
+  wire::ConsumerGroupDescribeResponse::DescribedGroup describe_consumers(const std::string& group_id) const;
 
   // ---- Offsets (shard_offsets.cpp). Topics come with their names, ids where they are known.
   Effects commit(const wire::OffsetCommitRequest& request, Token token, const Now& now, std::int16_t version);
@@ -127,9 +136,40 @@ class GroupShard final : public Shard {
                            const std::optional<std::string>& instance_id);
   static Code check_sync(const Group& group, const wire::SyncGroupRequest& request);
 
+  // ---- Consumer groups
+  ConsumerChange change_of(Group& group, const Now& now) const;
+  wire::ConsumerGroupHeartbeatResponse consumer_stays(Effects& out, Group& group,
+                                                      const wire::ConsumerGroupHeartbeatRequest& request,
+                                                      const Caller& caller, const Now& now);
+  wire::ConsumerGroupHeartbeatResponse consumer_leaves(Effects& out, Group& group,
+                                                       const wire::ConsumerGroupHeartbeatRequest& request,
+                                                       const Now& now);
+  void remove_consumers(Effects& out, Group& group, const std::set<std::string>& member_ids, const Now& now);
+  void watch_consumers(Group& group, const Now& now) const;
+  void run_consumer_timers(Effects& out, Group& group, const Now& now);
+  void consumers_not_written(Effects& out, Group& group, const Now& now) const;
+  std::set<std::string> consumed_by(const Group* group) const;  // topics that the members of a consumer group want
+  Status replay_consumer(const ConsumerKey& key, const std::optional<Bytes>& value);
+
+  // ---- From one protocol to the other (shard_migration.cpp)
+  Status upgrade(ConsumerChange& change, const Group& group) const;
+  static void send_waiting_back(Effects& out, Group& group, const Now& now);
+  bool may_downgrade(const ConsumerChange& change, const Group& group) const;
+  void downgrade(Effects& out, ConsumerChange& change, Group& group, bool round_due, const Now& now);
+  wire::JoinGroupResponse join_consumers(Effects& out, Group& group, const wire::JoinGroupRequest& request,
+                                         const Caller& caller, const Now& now);
+  wire::SyncGroupResponse sync_consumers(Group& group, const wire::SyncGroupRequest& request, const Now& now) const;
+  wire::HeartbeatResponse heartbeat_consumers(Effects& out, Group& group, const wire::HeartbeatRequest& request,
+                                              const Now& now);
+  wire::LeaveGroupResponse leave_consumers(Effects& out, Group& group, const wire::LeaveGroupRequest& request,
+                                           const Now& now);
+
   // ---- Offsets
-  Code check_commit(const Group* group, std::int32_t generation, const std::string& member_id,
-                    const std::optional<std::string>& instance_id, bool transactional) const;
+  template <class Request>
+  Code check_commit(const Request& request, std::int32_t generation, bool transactional) const;
+  template <class Request>
+  Code fence_consumer_commit(const ConsumerGroup& group, const Request& request, std::int32_t epoch,
+                             bool transactional) const;
   static Code fence_commit(const Group* group, std::int32_t generation, const std::string& member_id,
                            const std::optional<std::string>& instance_id, bool transactional);
   template <class Response, class Request>
@@ -145,9 +185,11 @@ class GroupShard final : public Shard {
   bool expired(const Group& group, const TopicPartition& key, const OffsetValue& value, const Now& now) const;
   bool unused(const Group& group, const TopicPartition& key, const OffsetValue& value, const Now& now) const;
   void forget_topics(Effects& out);
+  static void forget_group(Effects& out, const Group& group);
 
   const GroupConfig config_;
   const mutation::Switches& switches_;
+  const Catalog& catalog_;
   std::map<std::string, Group> groups_;
   std::map<ProducerId, std::set<std::string>> open_;  // in which groups a producer's open transaction has offsets
   std::set<Key> timers_;

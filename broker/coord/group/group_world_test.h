@@ -34,6 +34,44 @@ inline Bytes subscription(const std::vector<std::string>& topics) {
   return out;
 }
 
+// Topics "t" of four partitions and "u" of two, until a test says otherwise.
+struct TestCatalog final : Catalog {
+  TestCatalog() {
+    put("t", 4);
+    put("u", 2);
+  }
+  Uuid put(const std::string& name, std::int32_t partitions) {
+    Topic& topic = topics[name];
+    if (topic.id.is_zero()) topic.id.bytes[15] = static_cast<std::uint8_t>(changes);
+    topic.name = name;
+    topic.partitions = partitions;
+    ++changes;
+    return topic.id;
+  }
+  void remove(const std::string& name) {
+    topics.erase(name);
+    ++changes;
+  }
+  std::optional<Topic> topic(std::string_view name) const override {
+    const auto found = topics.find(name);
+    return found == topics.end() ? std::nullopt : std::optional(found->second);
+  }
+  std::optional<Topic> topic(const Uuid& id) const override {
+    for (const auto& [name, topic] : topics)
+      if (topic.id == id) return topic;
+    return std::nullopt;
+  }
+  void each_topic(const std::function<void(const std::string&, const Uuid&)>& visit) const override {
+    for (const auto& [name, topic] : topics) visit(name, topic.id);
+  }
+  std::uint64_t version() const override { return changes; }
+  ConsumerGroupConfig config_of(const std::string&) const override { return config; }
+
+  std::map<std::string, Topic, std::less<>> topics;
+  std::uint64_t changes = 1;
+  ConsumerGroupConfig config{.session_timeout = 45s, .heartbeat_interval = 5s, .assignors = {"uniform", "range"}};
+};
+
 struct Joining {
   std::string member_id;
   std::optional<std::string> instance;
@@ -47,7 +85,7 @@ struct Joining {
 struct GroupWorld {
   using Entry = std::variant<std::pair<Record, At>, Marker>;
 
-  explicit GroupWorld(GroupConfig with = group_config()) : config(with), shard(with, mutation::no_switches()) {
+  explicit GroupWorld(GroupConfig with = group_config()) : config(with), shard(with, mutation::no_switches(), *catalog) {
     now.now = Instant(1h);
     now.wall = 1'700'000'000'000;
     perform(shard.on_loaded(now));
@@ -80,7 +118,7 @@ struct GroupWorld {
 
   // What a coordinator that takes over makes of the log.
   GroupShard rebuilt() const {
-    GroupShard other(config, mutation::no_switches());
+    GroupShard other(config, mutation::no_switches(), *catalog);
     Offset offset = 0;
     for (const Entry& entry : log) {
       if (const auto* record = std::get_if<std::pair<Record, At>>(&entry)) {
@@ -258,6 +296,7 @@ struct GroupWorld {
   }
 
   GroupConfig config;
+  std::shared_ptr<TestCatalog> catalog = std::make_shared<TestCatalog>();
   GroupShard shard;
   Now now;
   std::vector<Entry> log;
@@ -272,6 +311,7 @@ struct GroupWorld {
  private:
   GroupWorld(const GroupWorld& before, GroupShard loaded)
       : config(before.config),
+        catalog(before.catalog),
         shard(std::move(loaded)),
         now(before.now),
         log(before.log),

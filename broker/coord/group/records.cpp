@@ -150,6 +150,12 @@ Result<Key> read_key(ByteView bytes) {
   Reader reader(bytes);
   const auto version = reader.integer<std::int16_t>();
   if (!reader.ok()) return fail(Errc::corrupt, "offsets key: no version");
+  if (const auto kind = ConsumerKey::kind_of(version)) {
+    ConsumerKey key{*kind, read_text(reader, Style::old), ""};
+    if (key.names_member()) key.member = read_text(reader, Style::old);
+    ORDEAL_TRY(whole(reader, "consumer group key"));
+    return key;
+  }
   if (version < 0 || version > kGroupKeyVersion) return UnknownKey{version};
   std::string group = read_text(reader, Style::old);
   if (version == kGroupKeyVersion) {

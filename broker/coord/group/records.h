@@ -1,9 +1,9 @@
 // Keys and values of __consumer_offsets, in Kafka's own schemas, so that Kafka's tools read our logs and we could read
 // Kafka's.
 //
-// A key begins with its version, which also says what it is: 0 and 1 a committed offset, 2 a group. Others are of
-// Kafka's newer kinds of groups: whoever replays passes over them. Values begin with their version; every version Kafka
-// has ever written is read (a field a version lacks means "none"), the newest is written.
+// A key begins with its version, which also says what it is: 0 and 1 a committed offset, 2 a classic group; those
+// of consumer groups are in consumer/consumer_records.h. Whoever replays passes over the others. Values begin with their
+// version; every version Kafka has ever written is read (a field a version lacks means "none"), the newest is written.
 #pragma once
 
 #include <optional>
@@ -14,6 +14,7 @@
 #include "broker/base/bytes.h"
 #include "broker/base/result.h"
 #include "broker/base/types.h"
+#include "broker/coord/group/consumer/consumer_records.h"
 #include "broker/coord/shard.h"
 
 namespace ordeal::coord::group {
@@ -51,7 +52,7 @@ struct GroupValue {
   std::string protocol_type;
   std::int32_t generation = 0;
   std::optional<std::string> protocol;
-  std::optional<std::string> leader;
+  std::optional<std::string> leader;  // none although there are members: a round is due
   WallMs state_timestamp = kNoTimestamp;
   std::vector<MemberValue> members;  // by member id
   bool operator==(const GroupValue&) const = default;
@@ -68,7 +69,7 @@ struct GroupKey {
 struct UnknownKey {
   std::int16_t version = 0;
 };
-using Key = std::variant<OffsetKey, GroupKey, UnknownKey>;
+using Key = std::variant<OffsetKey, GroupKey, ConsumerKey, UnknownKey>;
 
 // Errc::corrupt: damaged; Errc::unsupported: a version of a value that came after this broker.
 Result<Key> read_key(ByteView bytes);

@@ -151,7 +151,7 @@ TEST_CASE("random clients: what the view keeps of each key makes the same shard,
           view[change.key] = std::move(change.records);
         }
       }
-      GroupShard made(world.config, mutation::no_switches());
+      GroupShard made(world.config, mutation::no_switches(), *world.catalog);
       for (const auto& [key, records] : view) {
         for (const auto& [value, at] : records) REQUIRE(made.replay({key, value}, at).has_value());
       }

@@ -8,8 +8,6 @@
 namespace ordeal::coord::group {
 namespace {
 
-constexpr std::string_view kGroupType = "classic";
-
 bool same_word(std::string_view a, std::string_view b) {
   return std::ranges::equal(a, b, [](unsigned char x, unsigned char y) { return std::tolower(x) == std::tolower(y); });
 }
@@ -24,7 +22,7 @@ wire::DescribeGroupsResponse::DescribedGroup GroupShard::describe(const std::str
   wire::DescribeGroupsResponse::DescribedGroup described;
   described.group_id = group_id;
   const Group* group = find(group_id);
-  if (group == nullptr) {
+  if (group == nullptr || group->is_consumer()) {
     described.group_state = state_name(State::dead);
     return described;
   }
@@ -48,11 +46,12 @@ wire::DescribeGroupsResponse::DescribedGroup GroupShard::describe(const std::str
 
 std::vector<wire::ListGroupsResponse::ListedGroup> GroupShard::list(const wire::ListGroupsRequest& request) const {
   std::vector<wire::ListGroupsResponse::ListedGroup> listed;
-  if (!asked_for(request.types_filter, kGroupType)) return listed;
   for (const auto& [id, group] : groups_) {
-    const std::string_view state = state_name(group.state);
-    if (!asked_for(request.states_filter, state)) continue;
-    listed.push_back({id, group.protocol_type, std::string(state), std::string(kGroupType)});
+    const bool classic = !group.is_consumer();
+    const std::string type = classic ? "classic" : "consumer";
+    const std::string_view state = classic ? state_name(group.state) : group.consumer.state_name();
+    if (!asked_for(request.types_filter, type) || !asked_for(request.states_filter, state)) continue;
+    listed.push_back({id, classic ? group.protocol_type : std::string(kConsumerProtocol), std::string(state), type});
   }
   return listed;
 }
@@ -69,7 +68,7 @@ Effects GroupShard::delete_groups(const std::vector<std::string>& group_ids, Tok
       continue;
     }
     // Offsets of an open transaction are somebody's work, too; its marker would bring the group back.
-    if (!group->is(State::empty) || !group->staged.empty()) {
+    if (!group->is(State::empty) || group->has_consumers() || !group->staged.empty()) {
       ORDEAL_MARK("group.delete_refused");
       result.error_code = Code::non_empty_group;
       continue;
@@ -78,7 +77,7 @@ Effects GroupShard::delete_groups(const std::vector<std::string>& group_ids, Tok
     for (const auto& [key, value] : group->offsets) {
       out.batch.records.push_back(offset_tombstone({group_id, key.topic, key.partition}));
     }
-    if (group->durable) out.batch.records.push_back(group_tombstone(group_id));
+    forget_group(out, *group);
     settle(group_id);
   }
   answer(out, token, std::move(response));

@@ -32,19 +32,26 @@ bool GroupShard::unused(const Group& group, const TopicPartition& key, const Off
 // False: there was no room for all of it.
 bool GroupShard::expire_in(Effects& out, const Group& group, const Now& now, std::size_t records_max) const {
   std::size_t gone = 0;
+  const std::set<std::string> consumed = consumed_by(&group);
   for (const auto& [key, value] : group.offsets) {
-    if (!expired(group, key, value, now)) continue;
+    if (consumed.contains(key.topic) || !expired(group, key, value, now)) continue;
     if (out.batch.records.size() >= records_max) return false;
     ORDEAL_MARK("group.offset_expired");
     out.batch.records.push_back(offset_tombstone({group.id, key.topic, key.partition}));
     ++gone;
   }
   const bool nothing_left = gone == group.offsets.size() && group.staged.empty();
-  if (group.is(State::empty) && group.invited.empty() && nothing_left && group.durable) {
+  const bool nobody = group.is(State::empty) && group.invited.empty() && !group.has_consumers();
+  if (nobody && nothing_left && (group.durable || group.consumer.exists())) {
     ORDEAL_MARK("group.empty_group_forgotten");
-    out.batch.records.push_back(group_tombstone(group.id));
+    forget_group(out, group);
   }
   return true;
+}
+
+void GroupShard::forget_group(Effects& out, const Group& group) {
+  if (group.durable) out.batch.records.push_back(group_tombstone(group.id));
+  for (const ConsumerKey& key : group.consumer.keys(group.id)) out.batch.records.push_back({key.bytes(), std::nullopt});
 }
 
 void GroupShard::expire_offsets(Effects& out, const Now& now) {

@@ -41,8 +41,14 @@ Effects GroupShard::join(const wire::JoinGroupRequest& request, const Caller& ca
     refuse(Code::invalid_session_timeout);
   } else if (find(request.group_id) == nullptr && !request.member_id.empty()) {
     refuse(Code::unknown_member_id);
+  } else if (Group& group = find_or_create(request.group_id); group.has_consumers()) {
+    answer(out, token, join_consumers(out, group, request, caller, now));
+    settle(request.group_id);
   } else {
-    Group& group = find_or_create(request.group_id);
+    if (group.is_consumer()) {
+      ConsumerChange change = change_of(group, now);
+      downgrade(out, change, group, false, now);
+    }
     const std::string* replaces = request.member_id.empty() && request.group_instance_id
                                       ? group.static_member(*request.group_instance_id)
                                       : nullptr;

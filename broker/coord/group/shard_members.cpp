@@ -33,6 +33,11 @@ wire::ErrorCode GroupShard::check_sync(const Group& group, const wire::SyncGroup
 Effects GroupShard::sync(const wire::SyncGroupRequest& request, Token token, const Now& now) {
   Effects out;
   Group* group = find(request.group_id);
+  if (group != nullptr && group->is_consumer()) {
+    answer(out, token, sync_consumers(*group, request, now));
+    settle(request.group_id);
+    return out;
+  }
   const Code refusal = group == nullptr ? Code::unknown_member_id : check_sync(*group, request);
   if (refusal != Code::none) {
     answer_sync(out, token, request.group_id.empty() ? Code::invalid_group_id : refusal);
@@ -83,6 +88,9 @@ Effects GroupShard::heartbeat(const wire::HeartbeatRequest& request, Token token
   Group* group = find(request.group_id);
   if (request.group_id.empty()) {
     response.error_code = Code::invalid_group_id;
+  } else if (group != nullptr && group->is_consumer()) {
+    response = heartbeat_consumers(out, *group, request, now);
+    settle(request.group_id);
   } else if (group == nullptr || group->is(State::empty)) {
     response.error_code = Code::unknown_member_id;
   } else {
@@ -104,6 +112,11 @@ Effects GroupShard::leave(const wire::LeaveGroupRequest& request, Token token, c
   Effects out;
   wire::LeaveGroupResponse response;
   Group* group = find(request.group_id);
+  if (group != nullptr && group->is_consumer()) {
+    answer(out, token, leave_consumers(out, *group, request, now));
+    settle(request.group_id);
+    return out;
+  }
   if (request.group_id.empty()) response.error_code = Code::invalid_group_id;
   bool removed = false;
   bool invitation_gone = false;

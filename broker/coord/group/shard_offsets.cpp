@@ -9,10 +9,46 @@ namespace ordeal::coord::group {
 using wire::OffsetFetchRequest;
 using wire::OffsetFetchResponse;
 
+namespace {
+
+wire::ErrorCode in_another_epoch(const ConsumerMember& member) {
+  return member.classic ? wire::ErrorCode::illegal_generation : wire::ErrorCode::stale_member_epoch;
+}
+
+}  // namespace
+
+template <class Request>
+wire::ErrorCode GroupShard::fence_consumer_commit(const ConsumerGroup& group, const Request& request,
+                                                  std::int32_t epoch, bool transactional) const {
+  if (epoch < 0 && group.members().empty()) return Code::none;
+  if (transactional && epoch == -1 && request.member_id.empty() && !request.group_instance_id) return Code::none;
+  const ConsumerMember* member = group.member(request.member_id);
+  if (member == nullptr) return Code::unknown_member_id;
+  const CurrentAssignment& current = group.assignment_of(request.member_id);
+  const Code stale = transactional ? Code::illegal_generation : in_another_epoch(*member);
+  if (epoch > current.epoch) return stale;
+  if (epoch == current.epoch && !member->classic) return Code::none;
+  for (const auto& topic : request.topics) {
+    // A classic member that was removed is taken in again by its JoinGroup, and believes that it has kept its partitions.
+    if (epoch == current.epoch && !std::ranges::binary_search(member->topics, topic.name)) continue;
+    const auto known = catalog_.topic(topic.name);
+    for (const auto& partition : topic.partitions) {
+      const auto given = known ? current.given_in({known->id, partition.partition_index}) : std::nullopt;
+      if (given && *given <= epoch) continue;
+      ORDEAL_MARK("consumer_group.stale_commit_refused");
+      return stale;
+    }
+  }
+  return Code::none;
+}
+
 // A member that missed a round commits nothing, in a transaction or out of one.
-wire::ErrorCode GroupShard::check_commit(const Group* group, std::int32_t generation, const std::string& member_id,
-                                         const std::optional<std::string>& instance_id, bool transactional) const {
-  const Code refusal = fence_commit(group, generation, member_id, instance_id, transactional);
+template <class Request>
+wire::ErrorCode GroupShard::check_commit(const Request& request, std::int32_t generation, bool transactional) const {
+  const Group* group = find(request.group_id);
+  const Code refusal = group != nullptr && group->is_consumer()
+                           ? fence_consumer_commit(group->consumer, request, generation, transactional)
+                           : fence_commit(group, generation, request.member_id, request.group_instance_id, transactional);
   const bool fenced = refusal == Code::illegal_generation || refusal == Code::unknown_member_id ||
                       refusal == Code::fenced_instance_id;
   if (transactional && fenced && switches_.active(mutation::Bug::grp_txn_commit_unfenced)) return Code::none;
@@ -79,12 +115,13 @@ Response GroupShard::take_offsets(Effects& out, const Request& request, Code ref
 
 Effects GroupShard::commit(const wire::OffsetCommitRequest& request, Token token, const Now& now,
                            std::int16_t version) {
-  constexpr std::int16_t kKnowsMissingGroups = 9;
+  constexpr std::int16_t kKnowsConsumerGroups = 9;
   Effects out;
   Group* group = find(request.group_id);
-  Code refusal =
-      check_commit(group, request.generation_id_or_member_epoch, request.member_id, request.group_instance_id, false);
-  if (group == nullptr && refusal != Code::none && version >= kKnowsMissingGroups) refusal = Code::group_id_not_found;
+  Code refusal = check_commit(request, request.generation_id_or_member_epoch, false);
+  const ConsumerMember* consumer = group != nullptr && group->is_consumer() ? group->consumer.member(request.member_id) : nullptr;
+  if (consumer != nullptr && !consumer->classic && version < kKnowsConsumerGroups) refusal = Code::unsupported_version;
+  if (group == nullptr && refusal != Code::none && version >= kKnowsConsumerGroups) refusal = Code::group_id_not_found;
   std::optional<WallMs> expires;
   if (request.retention_time_ms >= 0) expires = now.wall + request.retention_time_ms;
   auto response = take_offsets<wire::OffsetCommitResponse>(out, request, refusal, expires, now);
@@ -97,8 +134,7 @@ Effects GroupShard::commit(const wire::OffsetCommitRequest& request, Token token
 
 Effects GroupShard::commit(const wire::TxnOffsetCommitRequest& request, Token token, const Now& now) {
   Effects out;
-  const Code refusal =
-      check_commit(find(request.group_id), request.generation_id, request.member_id, request.group_instance_id, true);
+  const Code refusal = check_commit(request, request.generation_id, true);
   out.batch.producer_id = request.producer_id;
   out.batch.producer_epoch = request.producer_epoch;
   auto response = take_offsets<wire::TxnOffsetCommitResponse>(out, request, refusal, std::nullopt, now);
@@ -145,6 +181,16 @@ OffsetFetchResponse::OffsetFetchResponseGroup GroupShard::fetch(
   OffsetFetchResponse::OffsetFetchResponseGroup response;
   response.group_id = request.group_id;
   const Group* group = find(request.group_id);
+  if (group != nullptr && group->is_consumer() && (request.member_id || request.member_epoch >= 0)) {
+    const std::string member_id = request.member_id.value_or("");
+    const ConsumerMember* member = group->consumer.member(member_id);
+    if (member == nullptr) {
+      response.error_code = Code::unknown_member_id;
+    } else if (request.member_epoch != group->consumer.assignment_of(member_id).epoch) {
+      response.error_code = in_another_epoch(*member);
+    }
+    if (response.error_code != Code::none) return response;
+  }
   if (request.topics) {
     for (const auto& topic : *request.topics) {
       auto& result = response.topics.emplace_back();
@@ -180,11 +226,12 @@ Effects GroupShard::delete_offsets(const wire::OffsetDeleteRequest& request, Tok
   } else if (!group->is(State::empty) && group->protocol_type != kConsumerProtocol) {
     response.error_code = Code::non_empty_group;  // what such members read is not known
   }
+  const std::set<std::string> consumed = consumed_by(group);
   for (const auto& topic : request.topics) {
     if (response.error_code != Code::none) break;
     auto& topic_result = response.topics.emplace_back();
     topic_result.name = topic.name;
-    const bool in_use = !group->members.empty() && group->subscribed_to(topic.name);
+    const bool in_use = consumed.contains(topic.name) || (!group->members.empty() && group->subscribed_to(topic.name));
     for (const auto& partition : topic.partitions) {
       auto& result = topic_result.partitions.emplace_back();
       result.partition_index = partition.partition_index;

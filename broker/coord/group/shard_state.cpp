@@ -15,6 +15,10 @@ std::vector<std::string> GroupShard::durable() const {
       const std::string what = fmt::format("{}: generation {} of {}", id, group.durable->generation, group.durable->members.size());
       lines.push_back(line(what, group_record(id, *group.durable)));
     }
+    for (const ConsumerKey& key : group.consumer.keys(id)) {
+      const std::string what = fmt::format("{}: key {} of {}", id, static_cast<int>(key.kind), key.names_member() ? key.member : "the group");
+      lines.push_back(line(what, {{}, group.consumer.value_of(key)}));
+    }
     for (const auto& [key, value] : group.offsets) {
       const std::string what = fmt::format("{}: {}-{} at {}", id, key.topic, key.partition, value.offset);
       lines.push_back(line(what, offset_record({id, key.topic, key.partition}, value)));
@@ -38,6 +42,12 @@ std::vector<KeyState::Kept> GroupShard::state_of(ByteView bytes) const {
     const Group* group = find(of_group->group);
     if (group == nullptr || !group->durable) return {};
     return {{group_record(group->id, *group->durable).value, {}}};
+  }
+  if (const auto* of_consumers = std::get_if<ConsumerKey>(&*key)) {
+    const Group* group = find(of_consumers->group);
+    std::optional<Bytes> value = group == nullptr ? std::nullopt : group->consumer.value_of(*of_consumers);
+    if (!value) return {};
+    return {{std::move(value), {}}};
   }
   const auto& of_offset = std::get<OffsetKey>(*key);
   const Group* group = find(of_offset.group);

@@ -1,6 +1,6 @@
 // What operators ask the coordinator.
-#include <regex>
 
+#include "broker/coord/pattern.h"
 #include "broker/coord/txn/txn_coordinator.h"
 
 namespace ordeal::coord::txn {
@@ -8,18 +8,6 @@ namespace ordeal::coord::txn {
 using wire::ErrorCode;
 
 namespace {
-
-constexpr std::size_t kPatternMax = 1000;
-
-// In time proportional to both lengths, whatever the pattern: it comes from a client.
-std::optional<std::regex> compiled(const std::string& pattern) {
-  if (pattern.size() > kPatternMax) return std::nullopt;
-  try {
-    return std::regex(pattern, std::regex::ECMAScript | std::regex_constants::__polynomial);
-  } catch (const std::regex_error&) {
-    return std::nullopt;
-  }
-}
 
 wire::DescribeTransactionsResponse::TransactionState described(const std::string& id, const Transaction& from) {
   wire::DescribeTransactionsResponse::TransactionState state;
@@ -76,9 +64,9 @@ env::Task<wire::ListTransactionsResponse> TxnCoordinator::list(wire::ListTransac
   }
   filter.producer_ids.insert(request.producer_id_filters.begin(), request.producer_id_filters.end());
   filter.longer_than_ms = request.duration_filter;
-  std::optional<std::regex> pattern;
+  std::optional<Pattern> pattern;
   if (request.transactional_id_pattern && !request.transactional_id_pattern->empty()) {
-    pattern = compiled(*request.transactional_id_pattern);
+    if (Result<Pattern> compiled = Pattern::compile(*request.transactional_id_pattern)) pattern = std::move(*compiled);
     if (!pattern) {
       response.error_code = ErrorCode::invalid_regular_expression;
       co_return response;
@@ -102,7 +90,7 @@ env::Task<wire::ListTransactionsResponse> TxnCoordinator::list(wire::ListTransac
       continue;
     }
     for (const auto& [id, transaction] : std::any_cast<Rows>(std::move(*answer))) {
-      if (pattern && !std::regex_match(id, *pattern)) continue;
+      if (pattern && !pattern->matches(id)) continue;
       response.transaction_states.push_back({id, transaction.producer_id, std::string(state_name(transaction.state))});
     }
   }

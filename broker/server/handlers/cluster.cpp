@@ -5,7 +5,6 @@
 
 #include "broker/meta/topic_config.h"
 #include "broker/server/handlers/handlers.h"
-#include "broker/server/handlers/unserved.h"
 #include "broker/wire/api.h"
 
 namespace ordeal::server {
@@ -41,9 +40,6 @@ wire::ApiVersionsResponse api_versions(const Services& services, std::int16_t ve
   if (elsewhere) response.error_code = ErrorCode::rebootstrap_required;
   for (const wire::ApiVersionRange& api : wire::all_apis()) {
     if (api.advertised.to >= api.advertised.from) response.api_keys.push_back(advertised(api));
-  }
-  for (const UnservedApi& api : unserved_apis()) {
-    if (api.advertised) response.api_keys.push_back({api.key, api.versions.from, api.versions.to});
   }
   describe_features(services.config, version, response);
   return response;

@@ -53,8 +53,6 @@ constexpr std::array kUnserved = {
     UnservedApi{49, "AlterClientQuotas", versions(0, 1), 1, "[[ss][s81]]", "t[0:em[0:$0$1]]"},
     UnservedApi{50, "DescribeUserScramCredentials", versions(0, 0), 0, "", "tema"},
     UnservedApi{51, "AlterUserScramCredentials", versions(0, 0), 0, "[s1][s14bb]", "t[0+1:$0em]"},
-    UnservedApi{68, "ConsumerGroupHeartbeat", versions(0, 1), 0, "", "temn44x", ErrorCode::unsupported_version, true},
-    UnservedApi{69, "ConsumerGroupDescribe", versions(0, 1), 0, "(s)", kGroupRefused},
     UnservedApi{71, "GetTelemetrySubscriptions", versions(0, 0), 0, "", "teu4a441a"},
     UnservedApi{72, "PushTelemetry", versions(0, 0), 0, "", "te"},
     UnservedApi{76, "ShareGroupHeartbeat", versions(1, 1), 0, "", "temn44x"},

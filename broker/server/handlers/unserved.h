@@ -22,7 +22,6 @@ struct UnservedApi {
   std::string_view request;     // patterns: see unserved.cpp
   std::string_view response;
   wire::ErrorCode code = wire::ErrorCode::unsupported_version;
-  bool advertised = false;  // its clients ask for ever unless they may send it and be refused
 };
 
 std::span<const UnservedApi> unserved_apis();                              // by key

@@ -4,6 +4,7 @@
 #include "broker/wire/messages/alter_configs.h"
 #include "broker/wire/messages/api_versions.h"
 #include "broker/wire/messages/configs.h"
+#include "broker/wire/messages/consumer_groups.h"
 #include "broker/wire/messages/elections.h"
 #include "broker/wire/messages/features.h"
 #include "broker/wire/messages/fetch.h"

@@ -64,6 +64,19 @@ TEST_CASE("double-ownership: two members, one generation, both accepted") {
   expect_only(judged(came_back), {});
 }
 
+TEST_CASE("fenced-commit: in a consumer group members may be in different epochs, but not for one partition") {
+  const auto broken = [](bool consumer_group, const std::string& late, std::uint16_t object) {
+    TxnScript s = filled();
+    s.recorder().join_invoke(s.now(), 3, {"g", "", "", -1, consumer_group});  // it never gets anything
+    s.commit(5, member("b", 3), 2).commit(0, member(late, 2), late == "b" ? 2 : 1, -1, Type::ok, object);
+    return violated(judged(s.committed_in_the_end(object == 0 ? 0 : 5)));
+  };
+  CHECK(broken(false, "a", 1) == Names{"fenced-commit"});
+  CHECK(broken(true, "a", 1) == Names{});
+  CHECK(broken(true, "a", 0) == Names{"fenced-commit"});
+  CHECK(broken(true, "b", 0) == Names{});  // its own earlier epoch (KIP-1251)
+}
+
 TEST_CASE("double-ownership: a group without offsets is forgotten, and its generations begin anew") {
   const auto played = [](bool kept) {
     TxnScript s = filled();

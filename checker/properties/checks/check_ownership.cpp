@@ -6,6 +6,9 @@
 // was asked for. Generations only rise, and one that accepted a commit is replicated. Or accepted from a static member
 // that another one with its name had replaced: ids are never given twice, so whoever was served before its successor
 // and again after it was the one that is gone.
+// In a consumer group (KIP-848) each member has its own epoch, and some are behind. But a partition changes hands only into a
+// later epoch, so the first rule holds, and the second for each partition between different members. The third does not: a
+// member that was replaced may join again under its id.
 // A group with neither members nor offsets is forgotten, and the next one of its name begins at generation 1 again: what was
 // accepted before any offset was there to stay proves nothing about what came after.
 // Commits without a generation (nobody's, or of a client that does not tell) prove nothing.
@@ -48,9 +51,13 @@ void owners(Scope& scope, const std::vector<const OffsetCommit*>& accepted) {
 
 // In the order of their requests, with the highest generation acknowledged before each.
 void fenced(Scope& scope, const std::vector<const OffsetCommit*>& accepted) {
-  std::map<std::uint32_t, std::vector<const OffsetCommit*>> of_group;
-  for (const OffsetCommit* commit : accepted) of_group[commit->group].push_back(commit);
-  for (auto& [group, commits] : of_group) {
+  constexpr int kAllPartitions = -1;
+  std::map<std::pair<std::uint32_t, int>, std::vector<const OffsetCommit*>> of_group;
+  for (const OffsetCommit* commit : accepted) {
+    const bool own_epochs = scope.journal.consumer_groups.contains(commit->group);
+    of_group[{commit->group, own_epochs ? commit->object : kAllPartitions}].push_back(commit);
+  }
+  for (auto& [of, commits] : of_group) {
     std::vector<const OffsetCommit*> by_end = commits;
     std::ranges::sort(by_end, {}, &OffsetCommit::end_ns);
     std::ranges::sort(commits, {}, &OffsetCommit::invoke_ns);
@@ -60,7 +67,8 @@ void fenced(Scope& scope, const std::vector<const OffsetCommit*>& accepted) {
       for (; done != by_end.end() && (*done)->end_ns < commit->invoke_ns; ++done)
         if (newest == nullptr || (*done)->who->generation > newest->who->generation) newest = *done;
       scope.findings.looked(&kFencedCommit);
-      if (newest != nullptr && commit->who->generation < newest->who->generation)
+      if (newest == nullptr || (of.second != kAllPartitions && newest->who->member == commit->who->member)) continue;
+      if (commit->who->generation < newest->who->generation)
         add(scope, &kFencedCommit, *newest, *commit);
     }
   }
@@ -75,7 +83,8 @@ struct MemberLife {
 void replaced(Scope& scope, const std::vector<const OffsetCommit*>& accepted) {
   std::map<std::pair<std::uint32_t, std::string>, std::vector<const OffsetCommit*>> of_name;
   for (const OffsetCommit* commit : accepted)
-    if (!commit->who->instance.empty()) of_name[{commit->group, commit->who->instance}].push_back(commit);
+    if (!commit->who->instance.empty() && !scope.journal.consumer_groups.contains(commit->group))
+      of_name[{commit->group, commit->who->instance}].push_back(commit);
   for (auto& [name, commits] : of_name) {
     std::vector<const OffsetCommit*> by_end = commits;
     std::ranges::sort(by_end, {}, &OffsetCommit::end_ns);

@@ -6,7 +6,7 @@ import shutil
 import time
 from pathlib import Path
 
-from ordeal import build, facts, marks, paths, runs, simulator, verdict, workloads
+from ordeal import build, facts, group_protocol, marks, paths, runs, simulator, verdict, workloads
 from ordeal.cli import Parser
 from ordeal.errors import OUTCOME_WORDS as WORDS
 from ordeal.errors import PASS, usage, worst
@@ -46,6 +46,7 @@ def add_world_options(p) -> None:
     p.add_argument("--time", metavar="T", help="simulated time of each world (default: drawn)")
     p.add_argument("--plan", metavar="FILE|NAME", help="fault plan: a file or a built-in name (default: each seed draws its own)")
     p.add_argument("--workload", choices=[c for c in workloads.CHOICES if c != "full"], help="what clients do (default: drawn)")
+    p.add_argument("--group-protocol", choices=group_protocol.CHOICES, help="what the members of group and eos speak (default: drawn)")
     p.add_argument("--nodes", type=int, metavar="N", help="brokers (default: drawn)")
     p.add_argument("--plain", action="store_true", help="three nodes and default settings instead of a drawn world")
     p.add_argument("--small", action="store_true", help="short worlds with strong faults")
@@ -55,9 +56,9 @@ def add_world_options(p) -> None:
 
 def words_of(arguments) -> list[str]:
     words = []
-    for name in ("scenario", "time", "plan", "workload", "nodes"):
+    for name in ("scenario", "time", "plan", "workload", "group_protocol", "nodes"):
         if getattr(arguments, name, None) is not None:
-            words += [f"--{name}", str(getattr(arguments, name))]
+            words += [f"--{name.replace('_', '-')}", str(getattr(arguments, name))]
     words += [f"--{name}" for name in ("plain", "small") if getattr(arguments, name, False)]
     for option, values in (("--set", arguments.settings), ("--mutate", arguments.mutate)):
         for value in values:
@@ -79,8 +80,8 @@ def seeds_of(arguments) -> list[int]:
 def main(arguments, terminal) -> int:
     if arguments.jobs is not None and arguments.jobs < 1:
         raise usage("--jobs must be at least 1")
-    if arguments.scenario and (more := [w for w in ("time", "plan", "workload", "nodes", "plain", "small", "settings") if getattr(arguments, w)]):
-        raise usage(f"--{'set' if more[0] == 'settings' else more[0]}: a scenario says that itself", f"edit {arguments.scenario}, or leave --scenario out")
+    if arguments.scenario and (more := [w for w in ("time", "plan", "workload", "group_protocol", "nodes", "plain", "small", "settings") if getattr(arguments, w)]):
+        raise usage(f"--{'set' if more[0] == 'settings' else more[0].replace('_', '-')}: a scenario says that itself", f"edit {arguments.scenario}, or leave --scenario out")
     limit_s = seconds_of(arguments.limit, "--limit")
     own_seed = arguments.scenario and not (arguments.given or arguments.seeds or arguments.first)
     seeds = [] if own_seed else seeds_of(arguments)

@@ -12,9 +12,9 @@
     at: 1.ApiKeys[17]; 1.ApiKeys[29]; 1.ApiKeys[30]; 1.ApiKeys[31]; 1.ApiKeys[36]; 1.ApiKeys[38]; 1.ApiKeys[39];
       1.ApiKeys[40]; 1.ApiKeys[41]; 1.ApiKeys[48]; 1.ApiKeys[49]; 1.ApiKeys[50]; 1.ApiKeys[51]
 
-"Not served: groups of the new protocol (KIP-848) and streams groups":
+"Not served: streams groups (KIP-1071)":
   - in: *apis
-    at: 1.ApiKeys[69]; 1.ApiKeys[88]; 1.ApiKeys[89]
+    at: 1.ApiKeys[88]; 1.ApiKeys[89]
   - in: &levels
       generated/ApiVersions/plain@3-4
       generated/ApiVersions/tagged@3-4
@@ -23,7 +23,7 @@
       generated/ApiVersions/ClientSoftwareName=unknown@3-4
       generated/ApiVersions/ClientSoftwareVersion=long@3-4
       generated/ApiVersions/ClientSoftwareVersion=unknown@3-4
-    at: 1.FinalizedFeatures[group.version]; 1.FinalizedFeatures[streams.version]
+    at: 1.FinalizedFeatures[streams.version]
   - in: &ranges
       generated/ApiVersions/plain@4
       generated/ApiVersions/tagged@4
@@ -32,7 +32,7 @@
       generated/ApiVersions/ClientSoftwareName=unknown@4
       generated/ApiVersions/ClientSoftwareVersion=long@4
       generated/ApiVersions/ClientSoftwareVersion=unknown@4
-    at: 1.SupportedFeatures[group.version]; 1.SupportedFeatures[streams.version]
+    at: 1.SupportedFeatures[streams.version]
 
 "Not served: share groups (KIP-932)":
   - in: *apis
@@ -60,3 +60,7 @@
     at: 2.Responses[$me].PartitionResponses[0].ErrorCode; 2.Responses[$me].PartitionResponses[0].BaseOffset
   - in: produce/unknown-producer-begins-late@13
     at: 2.Responses[id 1].PartitionResponses[0].ErrorCode; 2.Responses[id 1].PartitionResponses[0].BaseOffset
+
+"An empty group that changes its protocol counts its epochs on; Kafka begins anew, so that an old member's epoch may be valid again":
+  - in: consumers/an-empty-group-changes-its-protocol@1
+    at: 4.GenerationId

@@ -353,9 +353,11 @@ ListTransactions:
   values: {StateFilters: [[Empty], [Ongoing], [Nonsense]], ProducerIdFilters: [[$pid], [999999]], TransactionalIdPattern: ["c.*", "(", nonsense]}
 
 ConsumerGroupHeartbeat:
-  with: {GroupId: $me, MemberId: AAAAAAAAAAAAAAAAAAAAAQ, MemberEpoch: 0, RebalanceTimeoutMs: 5000, SubscribedTopicNames: [$stage], TopicPartitions: []}
+  with: &consumer {GroupId: $me, MemberId: AAAAAAAAAAAAAAAAAAAAAQ, MemberEpoch: 0, RebalanceTimeoutMs: 5000, SubscribedTopicNames: [$stage], TopicPartitions: []}
+  values: {ServerAssignor: [range, uniform, Range], SubscribedTopicRegex: ["(", "(?=a)", 'a\1'], MemberEpoch: [-3], RackId: [" "]}
 
 ConsumerGroupDescribe:
+  before: [{ConsumerGroupHeartbeat: *consumer, given: true}]
   with: {GroupIds: [$me]}
 
 GetTelemetrySubscriptions:

@@ -48,13 +48,9 @@ def libraries(program: Path) -> dict[str, Path]:
 
 
 def _current_librdkafka(home: Path) -> None:
-    """Its makers' own build, which needs no other library."""
     wheel = importlib.metadata.distribution("confluent-kafka")
     files = {file.name: Path(str(file.locate())) for file in wheel.files or ()}
-    found = [file for name, file in files.items() if name.startswith("librdkafka")]
-    if not found:
-        raise OrdealError(f"confluent-kafka {wheel.version} brings no librdkafka here", "install it from a wheel, not from source")
-    _copy(found[0], home / "lib" / librdkafka.SONAME)
+    _copy(librdkafka.of_confluent_kafka(), home / "lib" / librdkafka.SONAME)
     _copy(files["LICENSE"], home / "licenses" / f"confluent-kafka_{wheel.version}")
 
 

@@ -153,13 +153,3 @@ def test_sigterm_moves_leaders_away_and_the_broker_comes_back(cluster):
     cluster.start_node(1)
     assert len(kcat(cluster, "-C", "-t", "moving", "-o", "beginning", "-e", "-q").split()) == 100
     until(lambda: len(json.loads(kcat(cluster, "-L", "-J"))["brokers"]) == 3, 30, "three brokers again")
-
-
-def test_a_consumer_of_the_new_group_protocol_is_told_that_it_is_not_served(cluster):
-    from confluent_kafka import Consumer
-
-    consumer = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "new-protocol", "group.protocol": "consumer"})
-    consumer.subscribe(["anything"])
-    said = consumer.poll(60)
-    assert said is not None and "not supported" in said.error().str()
-    consumer.close()

@@ -59,7 +59,8 @@ class Adapted(Member):
         config = consumer_config(cluster) | {"group.id": group, "group.protocol": "classic", "auto.offset.reset": "earliest", "session.timeout.ms": "6000",
                                              "heartbeat.interval.ms": "500", "max.poll.interval.ms": "60000", "default.api.timeout.ms": "30000",
                                              "partition.assignment.strategy": "org.apache.kafka.clients.consumer.RangeAssignor"}
-        self.adapter.ask("ready", "consumer", id=1, config=config | (more or {}))
+        config = {key: value for key, value in (config | (more or {})).items() if value is not None}
+        self.adapter.ask("ready", "consumer", id=1, config=config)
         self.adapter.ask("ready", "subscribe", id=1, topics=[topic])
 
     def run(self) -> None:
@@ -97,15 +98,19 @@ class Franz(Member):
         super().leave()
 
 
-@pytest.fixture(scope="module")
-def franz() -> Path:
+def built_with_go(name: str, *words: str) -> Path:
     """Go's own client fetches the module once, by go.sum."""
-    program = paths.BUILD / "adapters" / "franz-member"
+    program = paths.BUILD / "adapters" / name
     go = shutil.which("go")
     assert go, "there is no Go here: apt-get install -y golang-go"
-    done = subprocess.run([go, "build", "-buildvcs=false", "-o", str(program), "."], cwd=GO, capture_output=True, text=True, timeout=BUILD_S, env={**os.environ, "GOFLAGS": "-mod=readonly"})
+    done = subprocess.run([go, "build", "-buildvcs=false", *words, "-o", str(program), "."], cwd=GO, capture_output=True, text=True, timeout=BUILD_S, env={**os.environ, "GOFLAGS": "-mod=readonly"})
     assert done.returncode == 0, done.stdout + done.stderr
     return program
+
+
+@pytest.fixture(scope="module")
+def franz() -> Path:
+    return built_with_go("franz-member")
 
 
 def write(cluster, topic: str, numbers: range) -> None:

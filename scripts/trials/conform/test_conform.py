@@ -47,7 +47,6 @@ def place(tmp_path_factory):
         offered = stage.offered(cluster)
         there = stage.Stage(cluster, offered)
         there.furnish()
-        del offered[schema.find("ConsumerGroupHeartbeat").key]  # listed to be refused
         yield cluster, there, offered
 
 

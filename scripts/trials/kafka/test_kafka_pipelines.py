@@ -2,7 +2,7 @@
 
 import pipelines
 import pytest
-from harness import ordeal, told, verdict
+from harness import ordeal, told
 
 KAFKA = ("--target", "kafka", "--set", "broker.session.timeout.ms=3000", "--set", "broker.heartbeat.interval.ms=500", "--rate", "300")
 
@@ -32,4 +32,9 @@ def test_a_broken_order_is_named_on_kafka(tmp_path):
 def test_groups_and_transactions_at_will_pass_on_kafka(tmp_path, workload, plan):
     done = ordeal(tmp_path, "run", *KAFKA[:-2], "--workload", workload, "--plan", plan, "--seed", "25", "--time", "25s")
     assert done.returncode == 0, told(done)
-    assert verdict(tmp_path)["counts"]["sends_ok"] > 300
+    assert pipelines.status(tmp_path, {"group": "fenced-commit", "txn": "torn-transaction"}[workload]) == ("held", 0), told(done)
+
+
+@pytest.mark.long
+def test_members_of_the_consumer_protocol_are_judged_on_kafka(tmp_path):
+    pipelines.consumer_protocol_holds(tmp_path, *KAFKA, "--group-protocol", "consumer", "--seed", "26", "--time", "30s")

@@ -44,3 +44,9 @@ def test_the_native_client_drives_every_workload(tmp_path, workload):
     done = ordeal(tmp_path, "run", "--client", "native", "--workload", workload, "--plan", str(plan), "--seed", "37", "--time", "8s", *QUICK)
     assert done.returncode == 0, told(done)
     assert row(verdict(tmp_path), "committed-offset-regression")["status"] == "held"
+
+
+@pytest.mark.parametrize(("client", "protocol"), [("librdkafka", "consumer"), *(pytest.param(*one, marks=pytest.mark.long) for one in (
+    ("java", "consumer"), ("python", "consumer"), ("native", "mixed")))])
+def test_members_of_the_consumer_protocol_are_judged_while_their_coordinator_dies(tmp_path, client, protocol):
+    pipelines.consumer_protocol_holds(tmp_path, *QUICK, "--client", client, "--group-protocol", protocol, "--seed", "38")

@@ -11,8 +11,15 @@ from harness import ROOT, until
 from ordeal import paths
 from ordeal.balance.cluster import BROKER
 from ordeal.errors import OrdealError
+from ordeal.throwaway.admin import ask
 
 RELEASED = "7ce1db7"
+UNSUPPORTED_VERSION = 35
+
+
+def joins(cluster):
+    member = {"GroupId": "g", "MemberId": "m", "RebalanceTimeoutMs": 1000, "SubscribedTopicNames": ["t"], "TopicPartitions": []}
+    return ask(("127.0.0.1", cluster.client_ports[0]), "ConsumerGroupHeartbeat", 1, member)
 
 
 @pytest.fixture(scope="module")
@@ -71,6 +78,7 @@ def test_nothing_new_is_written_until_every_broker_is_new(released, tmp_path):
         asked.layout()
         with pytest.raises(OrdealError, match=r"upgrade and start, or unregister: 4$"):
             asked.change(BROKER, "1", {"leader.replication.throttled.rate": "1"})
+        assert "once every broker has been upgraded" in joins(cluster)["ErrorMessage"]
         assert cluster.stop_node(4) == 0
         for n in range(12):  # so that the released broker is sent a snapshot of the metadata
             placed.create(cluster, f"u{n}", [[1, 2]])
@@ -80,6 +88,7 @@ def test_nothing_new_is_written_until_every_broker_is_new(released, tmp_path):
         restart(4)
         asked.move({("t", 0): [4, 2, 3]})
         until(lambda: placed.holders(cluster, "t-0") == [2, 3, 4], 30, "the replica has moved")
+        until(lambda: joins(cluster)["ErrorCode"] != UNSUPPORTED_VERSION, 30, "the consumer protocol is served")
         stop.set()
         writer.join()
         assert not failures

@@ -79,3 +79,27 @@ def test_the_log_of_offsets_is_read_by_kafka(tools, grouped):
     commits = [key["data"] for key in keys if "topic" in key["data"]]
     assert {"group": "g", "topic": "read", "partition": 0} in commits
     assert '"offset":50' in text and '"protocolType":"consumer"' in text and '"generation":1' in text
+
+
+@pytest.mark.long
+def test_a_consumer_group_is_described_and_its_records_are_read_by_kafka(tools, grouped):
+    from confluent_kafka import Consumer
+
+    at = ("--bootstrap-server", grouped.bootstrap)
+    read(grouped, "new", 100)
+    member = {"bootstrap.servers": grouped.bootstrap, "group.id": "new"}
+    old, new = Consumer(member), Consumer(member | {"group.protocol": "consumer", "group.remote.assignor": "range"})
+    old.subscribe(["read"])
+    until(lambda: old.poll(0.1) or old.assignment(), 60, "the classic member has partitions")
+    new.subscribe(["read"])
+    until(lambda: old.poll(0.1) or new.poll(0.1) or len(old.assignment()) == len(new.assignment()) == 1, 60, "they share")
+    assert re.search(r"^new\s+Consumer", tools.says(GROUP, *at, "--list", "--type"), re.MULTILINE)
+    assert re.search(r"^new\s.*range\s+Stable\s+2", tools.says(GROUP, *at, "--describe", "--group", "new", "--state"), re.MULTILINE)
+    assert rows(tools.says(GROUP, *at, "--describe", "--group", "new")) == {0: (50, 50, 0), 1: (50, 50, 0)}
+    log = next((grouped.folder / "n1").glob("__consumer_offsets-0/*.log"))
+    text = tools.says("DumpLogSegments", "--files", log, "--offsets-decoder")
+    for field in ('"serverAssignor":"range"', '"supportedProtocols":[{"name":"range"', '"assignmentEpochs":[', '"assignmentTimestamp":', '"metadataHash":'):
+        assert field in text
+    assert "Error" not in text
+    old.close()
+    new.close()

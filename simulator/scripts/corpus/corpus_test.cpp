@@ -62,6 +62,8 @@ TEST_CASE("F off: the schedules of metadata bugs pass without the bug") { pass_w
 TEST_CASE("F on: metadata bugs are caught") { caught_with('F'); }
 TEST_CASE("G off: the schedules of client bugs pass without the bug") { pass_without('G'); }
 TEST_CASE("G on: client bugs are caught") { caught_with('G'); }
+TEST_CASE("H off: the schedules of bugs of consumer groups pass without the bug") { pass_without('H'); }
+TEST_CASE("H on: bugs of consumer groups are caught") { caught_with('H'); }
 TEST_CASE("other: scenarios of no switch pass") { pass_without('\0'); }
 
 TEST_CASE("complete: every registered bug has a scenario of its name") {

@@ -27,7 +27,7 @@ class ConsumerHost(Host):
         self.member = {"member": "", "generation": -1}
         self.fatal = ""
         self.metadata: bytes | None = None  # as it was after the last call: in this name that call's positions are committed
-        self.cooperative = "Cooperative" in config.get("partition.assignment.strategy", "")
+        self.cooperative = "Cooperative" in config.get("partition.assignment.strategy", "") or config.get("group.protocol") == "consumer"
         self.consumer = Consumer(properties(config, consumer=True) | {"error_cb": self.on_error})
 
     def perform(self, command: dict) -> None:

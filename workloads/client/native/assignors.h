@@ -15,9 +15,13 @@
 #include <vector>
 
 #include "broker/mutation/mutation.h"
-#include "workloads/client/native/subscription.h"
+#include "broker/wire/consumer_protocol.h"
 
 namespace ordeal::client {
+
+using wire::Assignment;
+using wire::kNoGeneration;
+using wire::Subscription;
 
 enum class Assignor : std::uint8_t { range, round_robin, cooperative_sticky };
 

@@ -59,7 +59,7 @@ class FakeGroup {
       response.member_id = fmt::format("m{}", ++members_);
     }
     if (response.error_code != wire::ErrorCode::none) return response;
-    const auto read = decode_subscription(request.protocols.at(0).metadata.view);
+    const auto read = wire::decode_subscription(request.protocols.at(0).metadata.view);
     REQUIRE(read.has_value());
     subscription = *read;
     response.generation_id = ++generation;

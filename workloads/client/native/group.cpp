@@ -25,7 +25,7 @@ NativeGroup::NativeGroup(NativeCluster& cluster, GroupOptions options, Rebalance
   identity_.instance_id = options_.instance_id;
   for (const std::string& topic : options_.topics) cluster_.want_topic(topic);
   called_at_ = now();
-  gate_.spawn(run_heartbeats(), "group-heartbeats");
+  gate_.spawn(options_.consumer_protocol ? run_consumer_heartbeats() : run_heartbeats(), "group-heartbeats");
 }
 
 NativeGroup::~NativeGroup() = default;
@@ -85,14 +85,17 @@ Task<bool> NativeGroup::settle(Instant deadline) {
     }
     if (failure_) break;
     if (stage_ == Stage::synced) {
-      co_await take_assignment();
+      co_await (options_.consumer_protocol ? reconcile() : take_assignment());
       continue;
     }
     if (stage_ == Stage::stable && !rejoin_) {
       settled = true;
       break;
     }
-    if (stage_ != Stage::joining) {
+    if (stage_ != Stage::joining && options_.consumer_protocol) {
+      begin_consumer_join();
+      tell(event(GroupEvent::Kind::joining));
+    } else if (stage_ != Stage::joining) {
       if (!cooperative_ && !owned_.empty()) {
         std::set<TopicPartition> all = owned_;
         co_await give_up(GroupEvent::Kind::revoked, std::move(all));
@@ -137,10 +140,14 @@ Task<> NativeGroup::take_assignment() {
     rejoin_ = true;
   }
   if (stage_ != Stage::stable || identity_.generation != generation) co_return;  // put out during the hook
+  co_await take_up(target);
+}
+
+Task<> NativeGroup::take_up(std::set<TopicPartition> target) {
   std::vector<TopicPartition> fresh;
   std::ranges::set_difference(target, owned_, std::back_inserter(fresh));
   owned_.insert(fresh.begin(), fresh.end());
-  owned_generation_ = generation;
+  owned_generation_ = identity_.generation;
   GroupEvent given = event(GroupEvent::Kind::assigned, std::move(fresh));
   tell(given);
   co_await call_hook(std::move(given));
@@ -155,11 +162,15 @@ Task<> NativeGroup::send_leave(GroupIdentity who, std::string reason, Instant de
   member.group_instance_id = options_.instance_id;
   member.reason = std::move(reason);
   auto answer = co_await coordinator_.call(std::move(request), until(deadline));
+  tell_left(std::move(who), answer.body ? std::optional(answer.body->error_code) : std::nullopt, answer.error);
+}
+
+void NativeGroup::tell_left(GroupIdentity who, std::optional<ErrorCode> answered, const Error& unanswered) const {
   std::string error;
-  if (!answer.body) {
-    error = errc_name(answer.error.code);
-  } else if (answer.body->error_code != ErrorCode::none) {
-    error = wire::error_name(answer.body->error_code);
+  if (!answered) {
+    error = errc_name(unanswered.code);
+  } else if (*answered != ErrorCode::none) {
+    error = wire::error_name(*answered);
   }
   GroupEvent gone = event(GroupEvent::Kind::left, {}, std::move(error));
   gone.who = std::move(who);
@@ -167,13 +178,18 @@ Task<> NativeGroup::send_leave(GroupIdentity who, std::string reason, Instant de
 }
 
 Task<> NativeGroup::leave(Instant deadline, bool even_static) {
-  if (lost_ || (stage_ == Stage::stable && !owned_.empty())) {
+  const bool had_nothing = owned_.empty();
+  if (lost_ || (may_commit() && !owned_.empty())) {
     std::set<TopicPartition> all = owned_;
     const auto kind = lost_ ? GroupEvent::Kind::lost : GroupEvent::Kind::revoked;
     co_await give_up(kind, std::move(all));
   }
   const bool silent = identity_.member_id.empty() || (options_.instance_id && !even_static);
-  if (!silent) {
+  if (options_.consumer_protocol) {
+    stage_ = Stage::outside;
+    if (!identity_.member_id.empty() && !(had_nothing && cluster_.switches().active(mutation::Bug::cli_no_leave_without_partitions)))
+      co_await send_consumer_leave(identity_, even_static, deadline);
+  } else if (!silent) {
     stage_ = Stage::outside;  // a join under way is given up: its answer finds nobody
     cluster_.disconnect(coordinator_.known(), Lane::joining);
     GroupIdentity who = identity_;

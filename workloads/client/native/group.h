@@ -1,4 +1,5 @@
-// Membership of a classic consumer group: join, sync, heartbeat, leave, and the offsets committed in its name.
+// Membership of a group: join, sync, heartbeat, leave, and the offsets committed in its name. By the classic protocol, or
+// by the consumer protocol (KIP-848, group_consumer.cpp), where its generation is its member epoch.
 //
 // As Kafka's own consumers do it: heartbeats go by themselves, but a rebalance moves on only while somebody calls
 // settle(). A member that is not called for max_poll_interval leaves its group; one whose heartbeats are refused learns
@@ -18,6 +19,7 @@
 #include <vector>
 
 #include "broker/env/sync.h"
+#include "broker/wire/messages/consumer_groups.h"
 #include "broker/wire/messages/groups.h"
 #include "workloads/client/native/assignors.h"
 #include "workloads/client/native/coordinator.h"
@@ -29,6 +31,8 @@ struct GroupOptions {
   std::optional<std::string> instance_id;  // a static member
   std::vector<std::string> topics;
   std::vector<Assignor> assignors{Assignor::range};  // what is liked best comes first; cooperative only if all are
+  // The coordinator assigns, by `range` if that is the first above and else by `uniform`, and sets session and heartbeats.
+  bool consumer_protocol = false;
   Duration session_timeout = 10s;
   Duration heartbeat_interval = 3s;
   Duration max_poll_interval = 30s;  // the rebalance timeout too
@@ -141,7 +145,22 @@ class NativeGroup {
   env::Task<> beat();
   env::Task<> look_at_topics();
   env::Task<> send_leave(GroupIdentity who, std::string reason, Instant deadline);
+  void tell_left(GroupIdentity who, std::optional<wire::ErrorCode> answered, const Error& unanswered) const;
   env::Task<> take_assignment();
+  env::Task<> take_up(std::set<TopicPartition> target);
+
+  // ---- The consumer protocol
+  env::Task<> run_consumer_heartbeats();
+  void beat_now();
+  void begin_consumer_join();
+  std::set<TopicPartition> claimed() const;
+  wire::ConsumerGroupHeartbeatRequest make_consumer_beat(const std::set<TopicPartition>& claims) const;
+  env::Task<Duration> consumer_beat();
+  void take_consumer_answer(const wire::ConsumerGroupHeartbeatResponse& response);
+  void on_consumer_error(wire::ErrorCode error, NodeId used);
+  env::Task<> reconcile();
+  env::Task<> send_consumer_leave(GroupIdentity who, bool for_good, Instant deadline);
+
   env::Task<> give_up(GroupEvent::Kind kind, std::set<TopicPartition> what);
   env::Task<> call_hook(GroupEvent event);
   void put_out(wire::ErrorCode error, bool forget_member);
@@ -150,6 +169,8 @@ class NativeGroup {
                    std::string text = {}) const;
   void tell(const GroupEvent& event) const;
   void note_change();
+  // With the consumer protocol also while a new assignment waits: it keeps what it has until it gives it up.
+  bool may_commit() const { return stage_ == Stage::stable || (options_.consumer_protocol && stage_ == Stage::synced); }
   Instant now() const { return cluster_.env().scheduler.now(); }
   Instant until(Instant deadline) const { return std::min(deadline, now() + cluster_.options().request_timeout); }
 
@@ -169,12 +190,17 @@ class NativeGroup {
   bool syncing_ = false;  // in a generation already, its part of it is awaited
   std::set<TopicPartition> owned_;
   std::int32_t owned_generation_ = kNoGeneration;  // in which owned_ was last given
-  std::set<TopicPartition> target_;                // stage synced: what the new generation gives
+  std::set<TopicPartition> target_;                // stage synced: what the new generation gives; a consumer keeps it
   PartitionCounts seen_counts_;                    // the leader's, at its last assignment
   std::optional<Error> failure_;
   Instant called_at_{};  // the last settle()
   bool being_called_ = false;
   Instant looked_at_{};  // at the topics' sizes
+  std::optional<std::set<TopicPartition>> reported_;  // what the coordinator is known to have heard that it claims
+  std::uint64_t joins_ = 0;
+  bool beat_due_ = false;
+  bool mute_ = false;                  // these two only by known bugs
+  std::set<TopicPartition> leftover_;
   env::Gate gate_;
   env::Signal changed_;
 };

@@ -43,7 +43,7 @@ wire::JoinGroupRequest NativeGroup::make_join() const {
     if (is_cooperative(assignor)) {
       subscription.owned.assign(owned_.begin(), owned_.end());
       subscription.generation = owned_generation_;
-      subscription.user_data = encode_generation(owned_generation_);
+      subscription.user_data = wire::encode_generation(owned_generation_);
     }
     auto& protocol = request.protocols.emplace_back();
     protocol.name = assignor_name(assignor);
@@ -108,7 +108,7 @@ Task<Result<wire::SyncGroupRequest>> NativeGroup::make_sync(const wire::JoinGrou
   std::vector<JoinedMember> members;
   std::set<std::string> topics;
   for (const auto& row : joined->members) {
-    Result<Subscription> subscription = decode_subscription(row.metadata.view);
+    Result<Subscription> subscription = wire::decode_subscription(row.metadata.view);
     if (!subscription) co_return fail(subscription.error().at(row.member_id));
     topics.insert(subscription->topics.begin(), subscription->topics.end());
     members.push_back({row.member_id, row.group_instance_id, std::move(*subscription)});
@@ -150,7 +150,7 @@ Task<bool> NativeGroup::sync_once(wire::JoinGroupResponse joined, std::string pr
     on_join_error(answer.body->error_code, answer.node);
     co_return false;
   }
-  Result<Assignment> assignment = decode_assignment(answer.body->assignment.view);
+  Result<Assignment> assignment = wire::decode_assignment(answer.body->assignment.view);
   if (!assignment) {
     fail_for_ever(ErrorCode::inconsistent_group_protocol);
     co_return true;
@@ -184,6 +184,10 @@ Task<> NativeGroup::expel() {
   identity_.generation = kNoGeneration;
   leads_ = false;
   rejoin_ = false;
+  if (options_.consumer_protocol) {
+    note_change();
+    co_return co_await send_consumer_leave(std::move(who), false, now() + 1s);
+  }
   if (!options_.instance_id) identity_.member_id.clear();
   note_change();
   if (!options_.instance_id) co_await send_leave(std::move(who), std::string("not polled for too long"), now() + 1s);

@@ -20,6 +20,7 @@ namespace {
 bool surely_without_effect(ErrorCode error) {
   switch (error) {
     case ErrorCode::illegal_generation:
+    case ErrorCode::stale_member_epoch:
     case ErrorCode::unknown_member_id:
     case ErrorCode::fenced_instance_id:
     case ErrorCode::rebalance_in_progress:
@@ -101,7 +102,7 @@ void judge(CommitReport& report, const Attempted& attempted) {
 }  // namespace
 
 Task<CommitReport> NativeGroup::commit(Offsets offsets, Instant deadline) {
-  if (stage_ != Stage::stable || lost_) {
+  if (!may_commit() || lost_) {
     CommitReport refused;
     refused.outcome = CommitReport::Outcome::fail;
     refused.who = identity_;
@@ -111,7 +112,8 @@ Task<CommitReport> NativeGroup::commit(Offsets offsets, Instant deadline) {
   }
   CommitReport report = co_await commit_as(identity_, std::move(offsets), deadline);
   // The refusal is about this generation only if it is still ours (KAFKA-9823).
-  if (report.who == identity_ && stage_ == Stage::stable) {
+  // With the consumer protocol the next heartbeat tells what became of the member.
+  if (report.who == identity_ && stage_ == Stage::stable && !options_.consumer_protocol) {
     if (report.error == "UNKNOWN_MEMBER_ID" || report.error == "ILLEGAL_GENERATION") {
       put_out(report.error == "UNKNOWN_MEMBER_ID" ? ErrorCode::unknown_member_id : ErrorCode::illegal_generation,
               report.error == "UNKNOWN_MEMBER_ID");

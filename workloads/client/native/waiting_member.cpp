@@ -28,6 +28,7 @@ SubscriberOptions subscriber_options(const GroupSettings& settings, const std::v
   if (!settings.instance.empty()) options.group.instance_id = settings.instance;
   options.group.topics = topics;
   options.group.assignors = {*find_assignor(settings.assignor)};
+  options.group.consumer_protocol = settings.consumer_protocol;
   options.group.session_timeout = std::chrono::milliseconds(settings.session_timeout_ms);
   options.group.heartbeat_interval = std::chrono::milliseconds(std::max(300, settings.session_timeout_ms / 10));
   options.group.max_poll_interval =

@@ -141,7 +141,7 @@ int run_scenario(const std::string& scenario) try {
       config ? workload::choose_workload(workload::workload_name(*config), *config, "workload") : fail(config.error());
   if (!chosen) throw std::invalid_argument(chosen.error().text);
   ConfigMap brokers = workload::modest_brokers(nodes);
-  if (!config->sections.empty()) brokers.merge(workload::quick_coordinators());
+  if (!config->sections.empty()) brokers.merge(workload::quick_coordinators(*config));
   say({{"name", (*chosen)->name},
        {"workload", parse_json(workload::workload_json(*config).dump())},
        {"brokers", brokers}});

@@ -24,6 +24,8 @@ type said struct {
 	Text       string   `json:"text,omitempty"`
 }
 
+var protocol []kgo.Opt // none: the classic one
+
 var voice sync.Mutex // rebalances are told by another goroutine than records
 
 func say(what said) {
@@ -48,7 +50,7 @@ func main() {
 		os.Exit(64)
 	}
 	group, topic := os.Args[2], os.Args[3]
-	client, err := kgo.NewClient(
+	client, err := kgo.NewClient(append(protocol,
 		kgo.SeedBrokers(strings.Split(os.Args[1], ",")...),
 		kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.Balancers(kgo.RangeBalancer()),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.Rack(os.Getenv("RACK")),
@@ -56,7 +58,7 @@ func main() {
 		kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(), // nothing is taken away between a poll and its commit
 		kgo.OnPartitionsAssigned(telling("assigned", topic)), kgo.OnPartitionsRevoked(telling("revoked", topic)),
 		kgo.OnPartitionsLost(telling("lost", topic)),
-	)
+	)...)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)

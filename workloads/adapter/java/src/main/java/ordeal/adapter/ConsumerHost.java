@@ -194,7 +194,7 @@ final class ConsumerHost extends Host {
             lost(errors, error.partitions(), error);
             pause();
         } catch (KafkaException error) {
-            if (error instanceof FencedInstanceIdException) {
+            if (error instanceof FencedInstanceIdException || Errors.name(error).equals("UNRELEASED_INSTANCE_ID")) {
                 fatal = Errors.text(error);
             }
             errors.addObject().put("error", Errors.name(error)).put("text", Errors.text(error));

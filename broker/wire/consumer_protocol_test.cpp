@@ -1,8 +1,8 @@
-#include "workloads/client/native/subscription.h"
+#include "broker/wire/consumer_protocol.h"
 
 #include <doctest/doctest.h>
 
-namespace ordeal::client {
+namespace ordeal::wire {
 namespace {
 
 // Written out by hand from Kafka's ConsumerProtocolSubscription and ConsumerProtocolAssignment.
@@ -87,4 +87,4 @@ TEST_CASE("assignments are written and read as Kafka's; none at all is an empty 
 }
 
 }  // namespace
-}  // namespace ordeal::client
+}  // namespace ordeal::wire

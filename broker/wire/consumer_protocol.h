@@ -14,7 +14,7 @@
 #include "broker/base/result.h"
 #include "broker/base/types.h"
 
-namespace ordeal::client {
+namespace ordeal::wire {
 
 inline constexpr std::int16_t kConsumerProtocolVersion = 3;
 inline constexpr std::int32_t kNoGeneration = -1;
@@ -45,4 +45,4 @@ Bytes encode_generation(std::int32_t generation);
 // The generation in which a subscription's partitions were owned, wherever its version keeps it.
 std::int32_t claimed_generation(const Subscription& subscription);
 
-}  // namespace ordeal::client
+}  // namespace ordeal::wire

@@ -1,15 +1,11 @@
-#include "workloads/client/native/subscription.h"
+#include "broker/wire/consumer_protocol.h"
 
 #include <algorithm>
 #include <map>
 
 #include "broker/wire/codec.h"
 
-namespace ordeal::client {
-
-using wire::Reader;
-using wire::Style;
-using wire::Writer;
+namespace ordeal::wire {
 
 namespace {
 
@@ -129,4 +125,4 @@ std::int32_t claimed_generation(const Subscription& subscription) {
   return load_be<std::int32_t>(subscription.user_data->data());
 }
 
-}  // namespace ordeal::client
+}  // namespace ordeal::wire

@@ -1,0 +1,32 @@
+// What consumer groups need to know of the cluster's metadata: its topics, and their own settings.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "broker/base/config_groups.h"
+#include "broker/base/types.h"
+
+namespace ordeal::coord::group {
+
+class Catalog {
+ public:
+  struct Topic {
+    std::string name;
+    Uuid id;
+    std::int32_t partitions = 0;
+  };
+
+  virtual ~Catalog() = default;
+  [[nodiscard]] virtual std::optional<Topic> topic(std::string_view name) const = 0;
+  [[nodiscard]] virtual std::optional<Topic> topic(const Uuid& id) const = 0;
+  virtual void each_topic(const std::function<void(const std::string& name, const Uuid& id)>& visit) const = 0;
+  // Above 0, and another one whenever a topic has come, gone or grown.
+  [[nodiscard]] virtual std::uint64_t version() const = 0;
+  [[nodiscard]] virtual ConsumerGroupConfig config_of(const std::string& group_id) const = 0;
+};
+
+}  // namespace ordeal::coord::group

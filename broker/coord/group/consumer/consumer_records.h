@@ -1,0 +1,139 @@
+// The records of consumer groups (KIP-848) in __consumer_offsets, in Kafka's schemas.
+//
+// What a pattern matches (Kafka's key 16) is not written: it follows from the metadata.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "broker/base/bytes.h"
+#include "broker/base/result.h"
+#include "broker/base/types.h"
+#include "broker/wire/messages/consumer_groups.h"
+
+namespace ordeal::coord::group {
+
+struct TopicIdPartition {
+  Uuid topic;
+  PartitionId partition = 0;
+  auto operator<=>(const TopicIdPartition&) const = default;
+};
+using Partitions = std::set<TopicIdPartition>;
+using HeldPartitions = std::map<TopicIdPartition, std::int32_t>;  // with the member epoch in which each was given
+
+Partitions partitions_of(const HeldPartitions& held);
+Partitions partitions_of(const std::vector<wire::PartitionsOfTopic>& topics);
+std::vector<wire::PartitionsOfTopic> by_topic(const Partitions& partitions);
+
+struct ConsumerKey {
+  enum class Kind : std::uint8_t { group_epoch = 3, member = 5, target_epoch = 6, target = 7, assignment = 8 };
+  Kind kind = Kind::group_epoch;
+  std::string group;
+  std::string member;  // empty: of the whole group
+
+  // By the version that a key begins with; nullopt: none of these.
+  static std::optional<Kind> kind_of(std::int16_t version);
+  [[nodiscard]] bool names_member() const { return kind != Kind::group_epoch && kind != Kind::target_epoch; }
+  [[nodiscard]] Bytes bytes() const;
+  auto operator<=>(const ConsumerKey&) const = default;
+};
+
+// Rises with every change of who wants what.
+struct GroupEpoch {
+  std::int32_t epoch = 1;
+  std::int64_t topics_hash = 0;  // of the subscribed topics and their sizes
+};
+
+// The group epoch that the targets were made for.
+struct TargetEpoch {
+  std::int32_t epoch = 1;
+  WallMs made_at = 0;  // 0: never
+};
+
+// Of a member that speaks the classic protocol.
+struct ClassicMetadata {
+  struct Offer {
+    std::string name;
+    Slice metadata;
+    bool operator==(const Offer& other) const {
+      return name == other.name && std::ranges::equal(metadata.view, other.metadata.view);
+    }
+    template <class V>
+    void visit(V& v) {
+      v("name", name);
+      v("metadata", metadata);
+    }
+  };
+  std::int32_t session_timeout_ms = 0;
+  std::vector<Offer> protocols;  // one at least
+  bool operator==(const ClassicMetadata&) const = default;
+  template <class V>
+  void visit(V& v) {
+    v("session_timeout_ms", session_timeout_ms);
+    v("protocols", protocols);
+  }
+};
+
+struct ConsumerMember {
+  std::optional<std::string> instance_id;
+  std::optional<std::string> rack_id;
+  std::string client_id;
+  std::string client_host;
+  std::vector<std::string> topics;          // sorted, each once
+  std::optional<std::string> pattern = "";  // null or empty: none
+  std::int32_t rebalance_timeout_ms = -1;
+  std::optional<std::string> assignor;
+  std::optional<ClassicMetadata> classic;
+
+  void subscribe(std::vector<std::string> names);
+  bool operator==(const ConsumerMember&) const = default;
+  template <class V>
+  void visit(V& v) {
+    v("instance_id", instance_id);
+    v("rack_id", rack_id);
+    v("client_id", client_id);
+    v("client_host", client_host);
+    v("topics", topics);
+    v("pattern", pattern);
+    v("rebalance_timeout_ms", rebalance_timeout_ms);
+    v("assignor", assignor);
+    v.tagged(0, "classic", classic, wire::kAllVersions);
+  }
+};
+
+// How far a member has come towards its target.
+struct CurrentAssignment {
+  enum class Progress : std::uint8_t {
+    stable = 0,
+    unrevoked = 1,  // it has yet to give up `revoking`, and stays in its epoch until then
+    unreleased = 2  // others hold a part of its target
+  };
+  std::int32_t epoch = 0;
+  std::int32_t previous_epoch = -1;  // what it still says if the last answer to it was lost
+  Progress progress = Progress::stable;
+  HeldPartitions assigned;
+  HeldPartitions revoking;
+
+  [[nodiscard]] std::optional<std::int32_t> given_in(const TopicIdPartition& partition) const;  // nullopt: not held
+  bool operator==(const CurrentAssignment&) const = default;
+};
+
+Bytes value_bytes(const GroupEpoch& value);
+Bytes value_bytes(const TargetEpoch& value);
+Bytes value_bytes(const ConsumerMember& value);
+Bytes value_bytes(const Partitions& value);
+Bytes value_bytes(const CurrentAssignment& value);
+
+// Errc::corrupt: damaged; Errc::unsupported: of a version that came after this broker.
+Status read_value(ByteView bytes, GroupEpoch& value);
+Status read_value(ByteView bytes, TargetEpoch& value);
+Status read_value(ByteView bytes, ConsumerMember& value);
+Status read_value(ByteView bytes, Partitions& value);
+Status read_value(ByteView bytes, CurrentAssignment& value);
+
+}  // namespace ordeal::coord::group

@@ -1,0 +1,69 @@
+// Names and patterns of subscriptions, looked up in the catalog.
+#include "broker/coord/group/consumer/subscriptions.h"
+
+#include "broker/coord/pattern.h"
+#include "broker/wire/codec.h"
+
+namespace ordeal::coord::group {
+
+const std::set<Uuid>& Subscriptions::matching(const std::string& pattern, const Catalog& catalog) {
+  if (version_ != catalog.version()) matches_.clear();
+  version_ = catalog.version();
+  const auto [entry, fresh] = matches_.try_emplace(pattern);
+  if (!fresh || pattern.empty()) return entry->second;
+  // Members are refused with a pattern that does not compile: one in the log is another broker's, and matches nothing.
+  if (const Result<Pattern> compiled = Pattern::compile(pattern)) {
+    catalog.each_topic([&, &matches = entry->second](const std::string& name, const Uuid& id) {
+      if (compiled->matches(name)) matches.insert(id);
+    });
+  }
+  return entry->second;
+}
+
+std::set<Uuid> Subscriptions::of(const ConsumerMember& member, const Catalog& catalog) {
+  std::set<Uuid> topics = matching(member.pattern.value_or(""), catalog);
+  for (const std::string& name : member.topics) {
+    if (const auto topic = catalog.topic(name)) topics.insert(topic->id);
+  }
+  return topics;
+}
+
+TopicSizes Subscriptions::of(const ConsumerGroup& group, const Catalog& catalog) {
+  std::set<std::string_view> names;
+  std::set<std::string> patterns;
+  for (const auto& [id, member] : group.members()) {
+    names.insert(member.topics.begin(), member.topics.end());
+    patterns.insert(member.pattern.value_or(""));
+  }
+  std::erase_if(matches_, [&](const auto& entry) { return !patterns.contains(entry.first); });
+  TopicSizes sizes;
+  const auto add = [&](const std::optional<Catalog::Topic>& topic) {
+    if (topic) sizes[topic->id] = topic->partitions;
+  };
+  for (const std::string_view name : names) add(catalog.topic(name));
+  for (const std::string& pattern : patterns) {
+    for (const Uuid& id : matching(pattern, catalog)) add(catalog.topic(id));
+  }
+  return sizes;
+}
+
+std::set<std::string> subscribed_names(const ConsumerGroup& group, const Catalog& catalog) {
+  std::set<std::string> names;
+  for (const auto& [id, member] : group.members()) names.insert(member.topics.begin(), member.topics.end());
+  for (const auto& [id, size] : Subscriptions().of(group, catalog)) {
+    if (const auto topic = catalog.topic(id)) names.insert(topic->name);
+  }
+  return names;
+}
+
+std::int64_t hash_of(const TopicSizes& topics) {
+  Bytes all;
+  wire::Writer writer(all);
+  for (const auto& [id, size] : topics) {
+    writer.uuid(id);
+    writer.integer(size);
+  }
+  return topics.empty() ? 0 : static_cast<std::int64_t>(fnv1a(all));
+}
+
+}  // namespace ordeal::coord::group

@@ -1,0 +1,92 @@
+// ConsumerGroupHeartbeat and ConsumerGroupDescribe: what is refused before a shard is asked.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "broker/base/config_text.h"
+#include "broker/base/sample.h"
+#include "broker/coord/group/group_coordinator.h"
+
+namespace ordeal::coord::group {
+namespace {
+
+bool is_blank(const std::optional<std::string>& text) { return text && config_text::trim(*text).empty(); }
+
+// Nullptr: nothing.
+const char* malformed_in(const wire::ConsumerGroupHeartbeatRequest& request, std::int16_t version) {
+  const std::int32_t epoch = request.member_epoch;
+  const bool needs_id = version >= 1 || epoch > wire::kJoinEpoch || epoch == wire::kLeaveEpoch;
+  if (needs_id && is_blank(request.member_id)) return "MemberId is empty";
+  if (is_blank(request.group_id)) return "GroupId is empty";
+  if (is_blank(request.instance_id)) return "InstanceId is empty";
+  if (is_blank(request.rack_id)) return "RackId is empty";
+  if (epoch < wire::kStaticLeaveEpoch) return "MemberEpoch is below -2";
+  if (epoch == wire::kStaticLeaveEpoch && !request.instance_id) return "only a static member leaves with epoch -2";
+  if (epoch != wire::kJoinEpoch) return nullptr;
+  if (request.rebalance_timeout_ms == -1) return "a member that joins has to give RebalanceTimeoutMs";
+  if (!request.topic_partitions || !request.topic_partitions->empty())
+    return "a member that joins has to give TopicPartitions, empty";
+  if (!request.subscribed_topic_names && !request.subscribed_topic_regex)
+    return "a member that joins has to give SubscribedTopicNames or SubscribedTopicRegex";
+  return nullptr;
+}
+
+}  // namespace
+
+const char* GroupCoordinator::why_no_consumer_groups() {
+  catalog_.follow(known_image());
+  if (!catalog_.config_of("").served) return "group.coordinator.rebalance.protocols leaves the consumer protocol out";
+  return catalog_.readable_by_all() ? nullptr : "the consumer protocol is served once every broker has been upgraded";
+}
+
+env::Task<wire::ConsumerGroupHeartbeatResponse> GroupCoordinator::consumer_heartbeat(
+    wire::ConsumerGroupHeartbeatRequest request, Client client) {
+  using Response = wire::ConsumerGroupHeartbeatResponse;
+  if (const char* why = why_no_consumer_groups())
+    co_return Response{.error_code = Code::unsupported_version, .error_message = why};
+  if (const char* why = malformed_in(request, client.version))
+    co_return Response{.error_code = Code::invalid_request, .error_message = why};
+  const std::string group_id = request.group_id;
+  if (request.server_assignor) {
+    const std::vector<std::string> offered = catalog_.config_of(group_id).assignors;
+    if (std::ranges::count(offered, *request.server_assignor) == 0) {
+      co_return Response{.error_code = Code::unsupported_assignor,
+                         .error_message = fmt::format("there is no assignor {}, only {}", *request.server_assignor,
+                                                      fmt::join(offered, ", "))};
+    }
+  }
+  Caller caller{client.version, std::move(client.id), std::move(client.host), {}};
+  if (request.member_id.empty()) caller.fresh = draw_uuid(env_.random);
+  Runtime::Decide decide = [request = std::move(request), caller = std::move(caller)](Shard& shard, Token token,
+                                                                                      const Now& now) {
+    return dynamic_cast<GroupShard&>(shard).consumer_heartbeat(request, caller, token, now);
+  };
+  auto answer = co_await runtime_->submit_for<Response>(group_id, std::move(decide));
+  co_return answer ? std::move(*answer) : Response{.error_code = answer.error()};
+}
+
+env::Task<wire::ConsumerGroupDescribeResponse> GroupCoordinator::describe_consumers(
+    wire::ConsumerGroupDescribeRequest request) {
+  using Described = wire::ConsumerGroupDescribeResponse::DescribedGroup;
+  wire::ConsumerGroupDescribeResponse response;
+  // Tools ask DescribeGroups when they hear this.
+  const bool served = why_no_consumer_groups() == nullptr;
+  std::ranges::stable_partition(request.group_ids, [](const std::string& id) { return id.empty(); });  // as Kafka
+  for (const std::string& group_id : request.group_ids) {
+    Described described{.error_code = served ? Code::invalid_group_id : Code::unsupported_version,
+                        .group_id = group_id};
+    if (served && !group_id.empty()) {
+      Runtime::Look look = [group_id](const Shard& shard, const Now&) {
+        return std::any(dynamic_cast<const GroupShard&>(shard).describe_consumers(group_id));
+      };
+      auto answer = co_await runtime_->read_for<Described>(group_id, std::move(look));
+      described = answer ? std::move(*answer) : Described{.error_code = answer.error(), .group_id = group_id};
+    }
+    if (request.include_authorized_operations && described.error_code == Code::none)
+      described.authorized_operations = kGroupOperations;
+    response.groups.push_back(std::move(described));
+  }
+  co_return response;
+}
+
+}  // namespace ordeal::coord::group

@@ -1,0 +1,300 @@
+// ConsumerGroupHeartbeat (KIP-848): how members of a consumer group join, stay, leave and are removed.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "broker/base/mark.h"
+#include "broker/coord/group/group_shard.h"
+#include "broker/coord/pattern.h"
+
+namespace ordeal::coord::group {
+namespace {
+
+using ConsumerBeat = wire::ConsumerGroupHeartbeatRequest;
+using ConsumerAnswer = wire::ConsumerGroupHeartbeatResponse;
+
+ConsumerAnswer turned_down(wire::ErrorCode code, std::string why) {
+  return {.error_code = code, .error_message = std::move(why)};
+}
+
+ConsumerAnswer no_member(wire::ErrorCode code, const ConsumerBeat& request) {
+  if (code == wire::ErrorCode::fenced_instance_id)
+    return turned_down(code, fmt::format("another member has the instance id {}", request.instance_id.value_or("")));
+  return turned_down(
+      code, fmt::format("{} is no member of {}", request.instance_id.value_or(request.member_id), request.group_id));
+}
+
+std::optional<Partitions> owned_by(const ConsumerBeat& request) {
+  return request.topic_partitions ? std::optional(partitions_of(*request.topic_partitions)) : std::nullopt;
+}
+
+// A member that missed the answer with its new epoch may go on, if it has nothing that was taken from it.
+bool in_its_epoch(const ConsumerBeat& request, const CurrentAssignment& current) {
+  if (request.member_epoch == current.epoch) return true;
+  const std::optional<Partitions> owned = owned_by(request);
+  if (request.member_epoch > current.epoch || request.member_epoch != current.previous_epoch || !owned) return false;
+  ORDEAL_MARK("consumer_group.epoch_missed");
+  return std::ranges::all_of(*owned, [&](const TopicIdPartition& at) { return current.assigned.contains(at); });
+}
+
+ConsumerAnswer fenced_in(const ConsumerBeat& request, const CurrentAssignment& current) {
+  ORDEAL_MARK("consumer_group.member_fenced");
+  return turned_down(wire::ErrorCode::fenced_member_epoch,
+                     fmt::format("the member is in epoch {}, not {}: it has to give everything up and join again",
+                                 current.epoch, request.member_epoch));
+}
+
+// Nullopt: it may go on.
+std::optional<ConsumerAnswer> why_not_stay(const ConsumerBeat& request, const ConsumerGroup& group) {
+  const wire::ErrorCode known = group.check_member(request.member_id, request.instance_id);
+  if (known != wire::ErrorCode::none) return no_member(known, request);
+  const CurrentAssignment& current = group.assignment_of(request.member_id);
+  return in_its_epoch(request, current) ? std::nullopt : std::optional(fenced_in(request, current));
+}
+
+// Nullopt: it may join.
+std::optional<ConsumerAnswer> why_not_join(const ConsumerBeat& request, const ConsumerGroup& group,
+                                           const ConsumerGroupConfig& config, const mutation::Switches& switches) {
+  const bool known = group.member(request.member_id) != nullptr;
+  const std::string* owner = request.instance_id ? group.static_member(*request.instance_id) : nullptr;
+  if (!known && std::cmp_greater_equal(group.members().size(), config.max_size) &&
+      (owner == nullptr || switches.active(mutation::Bug::cgrp_full_refuses_successor))) {
+    return turned_down(wire::ErrorCode::group_max_size_reached,
+                       fmt::format("the group is full: group.consumer.max.size={}", config.max_size));
+  }
+  if (owner == nullptr) {
+    const CurrentAssignment& current = group.assignment_of(request.member_id);
+    if (known && !in_its_epoch(request, current) && switches.active(mutation::Bug::cgrp_fence_rejoin))
+      return fenced_in(request, current);
+    return std::nullopt;
+  }
+  if (group.assignment_of(*owner).epoch == wire::kStaticLeaveEpoch) return std::nullopt;
+  // Static members of the classic protocol do not say that they go.
+  if (group.member(*owner)->classic && !switches.active(mutation::Bug::cgrp_classic_instance_unreleased))
+    return std::nullopt;
+  ORDEAL_MARK("consumer_group.instance_unreleased");
+  return turned_down(wire::ErrorCode::unreleased_instance_id,
+                     fmt::format("member {} has the instance id, and has not left", *owner));
+}
+
+ConsumerMember as_it_says(ConsumerMember member, const ConsumerBeat& request, const Caller& caller) {
+  if (request.instance_id) member.instance_id = request.instance_id;
+  if (request.rack_id) member.rack_id = request.rack_id;
+  if (request.rebalance_timeout_ms != -1) member.rebalance_timeout_ms = request.rebalance_timeout_ms;
+  if (request.subscribed_topic_names) member.subscribe(*request.subscribed_topic_names);
+  if (request.subscribed_topic_regex) member.pattern = request.subscribed_topic_regex;
+  if (request.server_assignor) member.assignor = request.server_assignor;
+  member.client_id = caller.client_id;
+  member.client_host = caller.client_host;
+  member.classic.reset();
+  return member;
+}
+
+// It says everything when it joins, and after an error: it may have missed an assignment then.
+bool says_everything(const ConsumerBeat& request) {
+  return request.rebalance_timeout_ms != -1 && request.topic_partitions &&
+         (request.subscribed_topic_names || request.subscribed_topic_regex);
+}
+
+}  // namespace
+
+Effects GroupShard::consumer_heartbeat(const ConsumerBeat& request, const Caller& caller, Token token, const Now& now) {
+  Effects out;
+  Group* group = request.member_epoch == wire::kJoinEpoch ? &find_or_create(request.group_id) : find(request.group_id);
+  if (group == nullptr || (request.member_epoch != wire::kJoinEpoch && !group->is_consumer())) {
+    answer(out, token, turned_down(Code::group_id_not_found, "there is no consumer group " + request.group_id));
+    return out;
+  }
+  answer(out, token,
+         request.member_epoch < 0 ? consumer_leaves(out, *group, request, now)
+                                  : consumer_stays(out, *group, request, caller, now));
+  settle(request.group_id);
+  return out;
+}
+
+ConsumerAnswer GroupShard::consumer_stays(Effects& out, Group& group, const ConsumerBeat& request, const Caller& caller,
+                                          const Now& now) {
+  const ConsumerGroup& state = group.consumer;
+  const bool upgrades = !group.is_consumer();
+  ConsumerChange change = change_of(group, now);
+  if (upgrades) {
+    if (const Status taken = upgrade(change, group); !taken)
+      return turned_down(Code::group_id_not_found,
+                         fmt::format("{} stays a classic group: {}", group.id, taken.error().text));
+  }
+  const std::string member_id = request.member_id.empty() ? caller.fresh.to_string() : request.member_id;
+  const bool joins = request.member_epoch == wire::kJoinEpoch;
+  if (auto refusal = joins ? why_not_join(request, state, change.config(), switches_) : why_not_stay(request, state))
+    return std::move(*refusal);
+  if (joins && request.instance_id) {
+    if (const std::string* before = state.static_member(*request.instance_id))
+      change.replace(std::string(*before), member_id);
+  }
+  const ConsumerMember* known = state.member(member_id);
+  const ConsumerMember member = as_it_says(known != nullptr ? *known : ConsumerMember{}, request, caller);
+  if (request.subscribed_topic_regex && (known == nullptr || known->pattern != member.pattern)) {
+    if (const Result<Pattern> pattern = Pattern::compile(*request.subscribed_topic_regex); !pattern)
+      return turned_down(Code::invalid_regular_expression, "SubscribedTopicRegex: " + pattern.error().text);
+  }
+
+  const CurrentAssignment before = state.assignment_of(member_id);
+  const bool resubscribed = change.update(member_id, member);
+  change.assign();
+  change.reconcile(member_id, owned_by(request), resubscribed);
+  if (upgrades) {
+    // The rest of the classic group is forgotten when the log has taken this.
+    send_waiting_back(out, group, now);
+    if (group.durable) out.batch.records.push_back(group_tombstone(group.id));
+    watch_consumers(group, now);
+  }
+  change.write(out);
+
+  const CurrentAssignment& current = state.assignment_of(member_id);
+  ConsumerWatch::Deadlines& deadlines = group.watch.deadlines[member_id];
+  deadlines.session = now.now + change.config().session_timeout;
+  deadlines.sync = kForever;
+  if (current.progress != CurrentAssignment::Progress::unrevoked) {
+    deadlines.rebalance = kForever;
+  } else if (current != before || deadlines.rebalance == kForever) {
+    deadlines.rebalance = now.now + std::chrono::milliseconds(member.rebalance_timeout_ms);
+  }
+  ConsumerAnswer response{.member_id = member_id,
+                          .member_epoch = current.epoch,
+                          .heartbeat_interval_ms = static_cast<std::int32_t>(change.config().heartbeat_interval / 1ms)};
+  if (says_everything(request) || current.assigned != before.assigned)
+    response.assignment = ConsumerAnswer::Assignment{by_topic(partitions_of(current.assigned))};
+  return response;
+}
+
+ConsumerAnswer GroupShard::consumer_leaves(Effects& out, Group& group, const ConsumerBeat& request, const Now& now) {
+  const Code known = group.consumer.check_member(request.member_id, request.instance_id);
+  if (known != Code::none) return no_member(known, request);
+  if (request.member_epoch == wire::kLeaveEpoch) {
+    remove_consumers(out, group, {request.member_id}, now);
+  } else {
+    // What it has waits for its successor, as long as its session lasts.
+    ConsumerChange change = change_of(group, now);
+    CurrentAssignment kept = group.consumer.assignment_of(request.member_id);
+    kept.epoch = wire::kStaticLeaveEpoch;
+    kept.revoking.clear();
+    for (auto& [partition, epoch] : kept.assigned) epoch = 0;
+    change.put(request.member_id, kept);
+    change.write(out);
+    group.watch.deadlines[request.member_id].rebalance = kForever;
+  }
+  return {.member_id = request.member_id, .member_epoch = request.member_epoch};
+}
+
+void GroupShard::remove_consumers(Effects& out, Group& group, const std::set<std::string>& member_ids, const Now& now) {
+  if (member_ids.empty()) return;
+  ConsumerChange change = change_of(group, now);
+  for (const std::string& member_id : member_ids) change.remove(member_id);
+  if (may_downgrade(change, group)) {
+    downgrade(out, change, group, true, now);
+  } else {
+    change.refresh();
+    change.write(out);
+  }
+}
+
+std::set<std::string> GroupShard::consumed_by(const Group* group) const {
+  if (group == nullptr || !group->is_consumer()) return {};
+  return subscribed_names(group->consumer, catalog_);
+}
+
+ConsumerChange GroupShard::change_of(Group& group, const Now& now) const {
+  return {group.id, group.consumer, group.watch, catalog_, switches_, now.wall};
+}
+
+// Whoever has no deadline gets all the time there is; deadlines of nobody go.
+void GroupShard::watch_consumers(Group& group, const Now& now) const {
+  std::erase_if(group.watch.deadlines,
+                [&](const auto& entry) { return group.consumer.member(entry.first) == nullptr; });
+  const Duration session = catalog_.config_of(group.id).session_timeout;
+  for (const auto& [id, member] : group.consumer.members()) {
+    const auto [entry, fresh] = group.watch.deadlines.try_emplace(id);
+    if (!fresh) continue;
+    entry->second.session =
+        now.now + (member.classic ? std::chrono::milliseconds(member.classic->session_timeout_ms) : session);
+    const CurrentAssignment& current = group.consumer.assignment_of(id);
+    if (!member.classic && !current.revoking.empty())
+      entry->second.rebalance = now.now + std::chrono::milliseconds(member.rebalance_timeout_ms);
+  }
+}
+
+void GroupShard::run_consumer_timers(Effects& out, Group& group, const Now& now) {
+  constexpr Duration kIfRefused = 1s;
+  watch_consumers(group, now);
+  std::set<std::string> late;
+  for (auto& [id, deadlines] : group.watch.deadlines) {
+    if (deadlines.next() > now.now) continue;
+    if (deadlines.session <= now.now) {
+      ORDEAL_MARK("consumer_group.session_expired");
+    } else {
+      ORDEAL_MARK("consumer_group.rebalance_timed_out");
+    }
+    late.insert(id);
+    for (Instant* deadline : {&deadlines.session, &deadlines.rebalance, &deadlines.sync})
+      *deadline = std::max(*deadline, now.now + kIfRefused);
+  }
+  remove_consumers(out, group, late, now);
+}
+
+void GroupShard::consumers_not_written(Effects& out, Group& group, const Now& now) const {
+  if (!group.is_consumer()) {
+    group.watch = {};
+    return;
+  }
+  send_waiting_back(out, group, now);  // it may have been about to be downgraded
+  group.forget_classic();
+  group.watch.topics_seen = 0;
+  watch_consumers(group, now);
+}
+
+Status GroupShard::replay_consumer(const ConsumerKey& key, const std::optional<Bytes>& value) {
+  if (follows_changes()) changed(key.bytes());
+  Group& group = find_or_create(key.group);
+  ORDEAL_TRY(group.consumer.replay(key, value));
+  if (value && loaded_) group.forget_classic();
+  if (!value && key.kind == ConsumerKey::Kind::member) group.watch.deadlines.erase(key.member);
+  if (!group.consumer.exists()) {
+    group.watch = {};
+    settle(key.group);
+  }
+  return {};
+}
+
+wire::ConsumerGroupDescribeResponse::DescribedGroup GroupShard::describe_consumers(const std::string& group_id) const {
+  using Response = wire::ConsumerGroupDescribeResponse;
+  const Group* group = find(group_id);
+  if (group == nullptr || !group->is_consumer()) {
+    return {.error_code = Code::group_id_not_found,
+            .error_message = "there is no consumer group " + group_id,
+            .group_id = group_id};
+  }
+  const auto named = [this](const Partitions& partitions) {
+    Response::Assignment assignment;
+    for (wire::PartitionsOfTopic& topic : by_topic(partitions)) {
+      if (const auto known = catalog_.topic(topic.topic_id))
+        assignment.topic_partitions.push_back({known->id, known->name, std::move(topic.partitions)});
+    }
+    return assignment;
+  };
+  const ConsumerGroup& state = group->consumer;
+  Response::DescribedGroup described{.group_id = group_id,
+                                     .group_state = std::string(state.state_name()),
+                                     .group_epoch = state.epoch().epoch,
+                                     .assignment_epoch = state.target_epoch().epoch,
+                                     .assignor_name = state.assignor(catalog_.config_of(group_id).assignors)};
+  for (const auto& [id, member] : state.members()) {
+    const CurrentAssignment& current = state.assignment_of(id);
+    Partitions held = partitions_of(current.assigned);
+    held.merge(partitions_of(current.revoking));
+    described.members.push_back({id, member.instance_id, member.rack_id, current.epoch, member.client_id,
+                                 member.client_host, member.topics, member.pattern, named(held),
+                                 named(state.target_of(id)), static_cast<std::int8_t>(member.classic ? 0 : 1)});
+  }
+  return described;
+}
+
+}  // namespace ordeal::coord::group

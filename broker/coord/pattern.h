@@ -1,0 +1,28 @@
+// A regular expression of Kafka's protocol, in RE2's syntax: it takes linear time, whatever a client wrote.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "broker/base/result.h"
+
+namespace re2 {
+class RE2;
+}
+
+namespace ordeal::coord {
+
+class Pattern {
+ public:
+  // Errc::invalid_argument says what is wrong with it.
+  static Result<Pattern> compile(const std::string& text);
+  [[nodiscard]] bool matches(std::string_view whole) const;
+
+ private:
+  explicit Pattern(std::shared_ptr<const re2::RE2> compiled) : compiled_(std::move(compiled)) {}
+  std::shared_ptr<const re2::RE2> compiled_;
+};
+
+}  // namespace ordeal::coord
