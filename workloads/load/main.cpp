@@ -13,6 +13,8 @@
 //
 //   ordeal-load coordinator --bootstrap H:P --topic T --partitions N [--seconds 30]
 //
+//   ordeal-load rebalance --bootstrap H:P --topic T --partitions N --members M
+//
 //   ordeal-load limits  --path FILE [--mb-max 1000]
 //   ordeal-load pauses
 //
@@ -35,6 +37,7 @@
 #include "broker/base/command_line.h"
 #include "workloads/load/load.h"
 #include "workloads/load/machine.h"
+#include "workloads/load/rebalance.h"
 
 using namespace ordeal;
 using nlohmann::json;
@@ -50,6 +53,7 @@ struct Arguments {
   std::int32_t partition = 0;
   std::int32_t interval_us = 2000;
   std::int32_t groups = 1;
+  std::int32_t members = 1;
   std::string path;
 
   bool asks_brokers() const { return command != "limits" && command != "pauses"; }
@@ -76,6 +80,7 @@ std::optional<Arguments> parse_arguments(int argc, char** argv) {
       cli::pairs("--property", options.properties),
       cli::number("--partition", arguments.partition),
       cli::number("--groups", arguments.groups),
+      cli::number("--members", arguments.members),
       cli::number("--interval-us", arguments.interval_us),
       cli::text("--path", arguments.path),
   }, 1);
@@ -125,6 +130,11 @@ Result<json> measure(const Arguments& arguments) {
   if (!arguments.asks_brokers()) return measure_machine(arguments);
   if (arguments.command == "offsets") return measure_offsets(arguments);
   if (arguments.command == "coordinator") return measure_coordinator(arguments);
+  if (arguments.command == "rebalance") {
+    const auto seconds = load::rebalance(arguments.options, arguments.members);
+    if (!seconds) return fail(seconds.error());
+    return json{{"seconds", *seconds}};
+  }
   if (arguments.command == "topic") {
     ORDEAL_TRY(load::make_topic(arguments.options));
     return json{{"topic", arguments.options.topic}};
@@ -179,13 +189,13 @@ Result<json> measure(const Arguments& arguments) {
 
 int main(int argc, char** argv) {
   const auto arguments = parse_arguments(argc, argv);
-  static constexpr std::array<std::string_view, 10> kCommands{"topic", "produce", "fetch",       "latency", "probe",
-                                                              "ready", "offsets", "coordinator", "limits",  "pauses"};
+  static constexpr std::array<std::string_view, 11> kCommands{"topic", "produce", "fetch",       "latency", "probe",
+                                                              "ready", "offsets", "coordinator", "limits",  "pauses", "rebalance"};
   const bool known = arguments && std::ranges::find(kCommands, arguments->command) != kCommands.end();
   if (!known) {
     fmt::print(
         stderr,
-        "usage: ordeal-load topic|produce|fetch|latency|probe|ready|offsets|coordinator --bootstrap HOST:PORT[,..] "
+        "usage: ordeal-load topic|produce|fetch|latency|probe|ready|offsets|coordinator|rebalance --bootstrap HOST:PORT[,..] "
         "--topic NAME --partitions N ...\n"
         "       ordeal-load limits --path FILE [--mb-max N]\n"
         "       ordeal-load pauses\n"

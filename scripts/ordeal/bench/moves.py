@@ -116,11 +116,7 @@ class Turn:
         name, out = self.field.start_load("produce", "--topic", TOPIC, "--partitions", PARTITIONS, "--seconds", 2 * PATIENCE_S, *words)
         meanwhile()
         self.field.nemesis.call("signal", id=name, signal="TERM")
-        done = self.field.wait_load(name, out, self.field.load_s)
-        if done["errors"]:
-            self.samples.remark("move", f"{self.side}: {done['errors']:,} writes failed")
-        if done["stored"] < done["acked"]:
-            self.samples.remark("move", f"{self.side}: {done['acked'] - done['stored']:,} acknowledged records are not in the log")
+        self.samples.check_acks("move", self.side, self.field.wait_load(name, out, self.field.load_s))
 
     def _latency(self, when: str) -> None:
         load = ("--size", SIZE, "--rate", PROBE_RATE, "--linger-ms", 0, "--seconds", self.plan.window_s)

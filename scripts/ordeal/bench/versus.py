@@ -20,6 +20,7 @@ from ordeal.terminal import Terminal
 
 OURS = "ordeal"
 SIZE = 1024
+MEMBERS = 100  # of a consumer group, with two partitions each
 MB_MAX = 1000  # of one throughput measurement: three replicas of it are still fewer bytes than may be dirty at once
 NOTHING = "no record that was due in the window got through"
 RATE_SHARE_MAX = 0.3  # of their own maximum without linger: the latency of a side that is driven to its limit says nothing
@@ -91,6 +92,15 @@ class Samples:
         if text not in said:
             said.append(text)
 
+    def check_acks(self, key: str, side: str, done: dict) -> None:
+        """An acknowledgement counts only if the record is there afterwards."""
+        if done["errors"]:
+            self.remark(key, f"{side}: {done['errors']:,} writes failed")
+        if done["stored"] < done["acked"]:
+            self.remark(key, f"{side}: {done['acked'] - done['stored']:,} acknowledged records are not in the log half a minute later")
+        elif done["stored"] > done["acked"] + done["errors"]:
+            self.remark(key, f"{side}: {done['stored'] - done['acked']:,} records more than were acknowledged (sent again by the client)")
+
 
 class Versus:
     def __init__(self, folder: Path, theirs: str, options: dict, plan: Plan, terminal: Terminal):
@@ -142,6 +152,9 @@ class Versus:
             if durability == PAGE:
                 self.samples.add("memory.loaded", side, statistics.mean(cluster.resident_mb()))
             self._faults(cluster, side, durability, live)
+            if durability == PAGE:  # last: it leaves many partitions behind
+                live("a consumer group")
+                self._rebalance(cluster, side)
 
     def _throughput(self, cluster: Field, side: str, durability: str, row: Row) -> None:
         topic, key = f"p-{row.acks}-{row.partitions}-{row.codec}", row.key(durability)
@@ -154,7 +167,7 @@ class Versus:
         # Followers copy what acks=1 did not wait for: their work belongs to it.
         cluster.settle()
         used = cluster.cpu_seconds() - before
-        self._check_acks(f"produce.{key}", side, done)
+        self.samples.check_acks(f"produce.{key}", side, done)
         self.samples.add(f"produce.{key}", side, done["mb_per_s"])
         self.samples.add(f"client.{key}", side, done["cpu_s"] / done["seconds"])
         if done["acked"]:
@@ -171,15 +184,6 @@ class Versus:
             if side == self.theirs:
                 self.load_rates.setdefault(durability, ratios.fixed_rate(done["records_per_s"]))
 
-    def _check_acks(self, key: str, side: str, done: dict) -> None:
-        """An acknowledgement counts only if the record is there afterwards."""
-        if done["errors"]:
-            self.samples.remark(key, f"{side}: {done['errors']:,} writes failed")
-        if done["stored"] < done["acked"]:
-            self.samples.remark(key, f"{side}: {done['acked'] - done['stored']:,} acknowledged records are not in the log half a minute later")
-        elif done["stored"] > done["acked"] + done["errors"]:
-            self.samples.remark(key, f"{side}: {done['stored'] - done['acked']:,} records more than were acknowledged (sent again by the client)")
-
     def _single(self, cluster: Field, side: str, durability: str) -> None:
         """What a side can keep up with when nothing is batched: without linger, and with no more records under way than there are partitions.
         Far less than with batches, and so the only maximum that says which rate is a fair one for latencies."""
@@ -188,7 +192,7 @@ class Versus:
         cluster.settle()
         done = cluster.load("produce", "--topic", topic, "--partitions", MAIN.partitions, "--acks", MAIN.acks, "--size", SIZE, "--linger-ms", 0,
                             "--property", f"queue.buffering.max.messages={MAIN.partitions}", "--seconds", self.plan.single_s)
-        self._check_acks(f"single.{durability}", side, done)
+        self.samples.check_acks(f"single.{durability}", side, done)
         self.samples.add(f"single.{durability}", side, done["records_per_s"])
         if side == self.theirs:
             self.rates.setdefault(durability, ratios.fixed_rate(done["records_per_s"]))
@@ -233,6 +237,14 @@ class Versus:
                 elif kind == "cut":
                     self.samples.add(f"catchup.cut.{durability}", side, done["whole_ms"])
 
+    def _rebalance(self, cluster: Field, side: str) -> None:
+        cluster.topic("shared", 2 * MEMBERS)
+        rounds = cluster.load("rebalance", "--topic", "shared", "--partitions", 2 * MEMBERS, "--members", MEMBERS)["seconds"]
+        if rounds:
+            self.samples.add("rebalance", side, statistics.median(rounds) * 1e3)
+        else:
+            self.samples.remark("rebalance", f"{side}: has no consumer.assignment.interval.ms")
+
     def _load_meanwhile(self, cluster: Field, durability: str) -> None:
         """The same records on both sides for the node that is away to copy later."""
         if durability not in self.load_rates:
@@ -276,6 +288,7 @@ class Versus:
                      for kind, words in (("kill", "SIGKILL of a leader"), ("cut", "a leader cut off")) if kind in kinds]
         made.append(row("catchup.kill", "catchup", "killed node started again, to all in sync", "ms", ratios.LESS, *self._held()))
         made += [row(f"catchup.cut.{d}", "catchup", f"cut healed, to all in sync, {timeouts[d]}", "ms", ratios.LESS) for d, kinds in self.plan.faults.items() if "cut" in kinds]
+        made.append(row("rebalance", "rebalance", f"{MEMBERS} members join at once, to each with its share", "ms", ratios.LESS))
         return [r | {"shown": ratios.shown(r)} for r in made if r["ours"] or r["theirs"]]
 
     def _client_words(self, key: str) -> list[str]:

@@ -1,0 +1,130 @@
+// Members of a consumer group that do nothing but follow their assignments, a thread and a connection each.
+#include "workloads/load/rebalance.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <thread>
+
+#include "broker/wire/messages/configs.h"
+#include "broker/wire/messages/consumer_groups.h"
+#include "broker/wire/messages/metadata.h"
+#include "workloads/load/connection.h"
+
+namespace ordeal::load {
+namespace crowd {
+namespace {
+
+constexpr auto kInterval = std::chrono::milliseconds(100);
+constexpr int kPatienceMs = 30'000;
+constexpr std::int64_t kLongest = 60 * kSecond;  // of one round
+constexpr int kRounds = 3;
+constexpr std::int8_t kGroupResource = 32;
+constexpr const char* kGroup = "rebalance";
+
+// False: the broker has no such setting.
+Result<bool> assign_at_once(const std::string& address) {
+  wire::IncrementalAlterConfigsRequest request;
+  request.resources.push_back({kGroupResource, kGroup, {{"consumer.assignment.interval.ms", 0, "0"}}});
+  const auto answer = Connection(address, kPatienceMs).ask(request, 1);
+  if (!answer) return fail(answer.error());
+  return answer->responses.size() == 1 && answer->responses.front().error_code == wire::ErrorCode::none;
+}
+
+Result<std::string> find_coordinator(const std::string& address) {
+  wire::FindCoordinatorRequest request;
+  request.key = kGroup;
+  Connection line(address, kPatienceMs);
+  for (const std::int64_t until = now_ns() + kLongest; now_ns() < until; std::this_thread::sleep_for(kInterval)) {
+    const auto answer = line.ask(request, 1);
+    if (answer && answer->error_code == wire::ErrorCode::none) return fmt::format("{}:{}", answer->host, answer->port);
+  }
+  return fail(Errc::timed_out, fmt::format("no coordinator was named for {}", kGroup));
+}
+
+struct Round {
+  const Options* options;
+  std::string coordinator;
+  std::int32_t members;
+  std::int64_t began = now_ns();
+  std::atomic<std::int32_t> content = 0;  // members that hold exactly their share
+  std::atomic<std::int64_t> ended = 0;
+
+  [[nodiscard]] bool over() const { return ended != 0 || now_ns() - began > kLongest; }
+
+  void count(bool was_content, bool is_content) {
+    if (was_content == is_content || content.fetch_add(is_content ? 1 : -1) + 1 != members || !is_content) return;
+    std::int64_t never = 0;
+    ended.compare_exchange_strong(never, now_ns());
+  }
+
+  Status take_part(std::int32_t number) {
+    Connection line(coordinator, kPatienceMs);
+    wire::ConsumerGroupHeartbeatRequest beat{.group_id = kGroup,
+                                             .member_id = fmt::format("m{}-{}", began, number),
+                                             .rebalance_timeout_ms = kPatienceMs,
+                                             .subscribed_topic_names = std::vector{options->topic}};
+    beat.topic_partitions.emplace();
+    std::vector<std::int32_t> held;
+    const auto share = static_cast<std::size_t>(options->partitions / members);
+    while (!over()) {
+      auto answer = line.ask(beat, 1);
+      if (!answer) return fail(answer.error());
+      if (answer->error_code != wire::ErrorCode::none && !wire::is_retriable(answer->error_code))
+        return fail(Errc::refused, fmt::format("heartbeat: {}", wire::error_name(answer->error_code)));
+      if (answer->error_code == wire::ErrorCode::none)
+        beat = {.group_id = kGroup, .member_id = beat.member_id, .member_epoch = answer->member_epoch};
+      const auto& assignment = answer->assignment;
+      if (!assignment) {
+        std::this_thread::sleep_for(kInterval);
+        continue;
+      }
+      const std::vector<wire::PartitionsOfTopic>& topics = assignment->topic_partitions;
+      const bool was_content = held.size() == share;
+      held = topics.empty() ? std::vector<std::int32_t>() : topics.front().partitions;
+      count(was_content, held.size() == share);
+      beat.topic_partitions = topics;
+    }
+    beat.member_epoch = wire::kLeaveEpoch;
+    const auto left = line.ask(beat, 1);
+    return left ? Status() : fail(left.error());
+  }
+
+  Result<double> play() {
+    std::vector<Status> done(static_cast<std::size_t>(members));
+    {
+      std::vector<std::jthread> threads;
+      threads.reserve(done.size());
+      for (std::int32_t i = 0; i < members; ++i)
+        threads.emplace_back([&, i] { done[static_cast<std::size_t>(i)] = take_part(i); });
+    }
+    for (const Status& one : done) ORDEAL_TRY(one);
+    if (ended == 0)
+      return fail(Errc::timed_out, fmt::format("{} of {} members got their share", content.load(), members));
+    return static_cast<double>(ended - began) / static_cast<double>(kSecond);
+  }
+};
+
+}  // namespace
+}  // namespace crowd
+
+Result<std::vector<double>> rebalance(const Options& options, std::int32_t members) {
+  if (members < 1 || options.partitions % members != 0)
+    return fail(Errc::invalid_argument, "--partitions must be a multiple of --members");
+  const std::string first = addresses(options.bootstrap).front();
+  std::vector<double> seconds;
+  const Result<bool> able = crowd::assign_at_once(first);
+  if (!able) return fail(able.error());
+  for (int number = 0; *able && number <= crowd::kRounds; ++number) {
+    const Result<std::string> coordinator = crowd::find_coordinator(first);
+    if (!coordinator) return fail(coordinator.error());
+    const Result<double> took = crowd::Round{&options, *coordinator, members}.play();
+    if (!took) return fail(took.error());
+    if (number > 0) seconds.push_back(*took);
+  }
+  return seconds;
+}
+
+}  // namespace ordeal::load
