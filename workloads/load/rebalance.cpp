@@ -6,8 +6,10 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <deque>
 #include <thread>
 
+#include "broker/wire/messages/api_versions.h"
 #include "broker/wire/messages/configs.h"
 #include "broker/wire/messages/consumer_groups.h"
 #include "broker/wire/messages/metadata.h"
@@ -48,7 +50,7 @@ struct Round {
   const Options* options;
   std::string coordinator;
   std::int32_t members;
-  std::int64_t began = now_ns();
+  std::int64_t began = 0;
   std::atomic<std::int32_t> content = 0;  // members that hold exactly their share
   std::atomic<std::int64_t> ended = 0;
 
@@ -60,8 +62,7 @@ struct Round {
     ended.compare_exchange_strong(never, now_ns());
   }
 
-  Status take_part(std::int32_t number) {
-    Connection line(coordinator, kPatienceMs);
+  Status take_part(Connection& line, std::size_t number) {
     wire::ConsumerGroupHeartbeatRequest beat{.group_id = kGroup,
                                              .member_id = fmt::format("m{}-{}", began, number),
                                              .rebalance_timeout_ms = kPatienceMs,
@@ -94,11 +95,17 @@ struct Round {
 
   Result<double> play() {
     std::vector<Status> done(static_cast<std::size_t>(members));
+    // Before the clock starts: a connection that finds the listener's queue full is tried again only after a second.
+    std::deque<Connection> lines;
+    for (std::int32_t i = 0; i < members; ++i) {
+      const auto greeted = lines.emplace_back(coordinator, kPatienceMs).ask(wire::ApiVersionsRequest{}, 0);
+      if (!greeted) return fail(greeted.error());
+    }
+    began = now_ns();
     {
       std::vector<std::jthread> threads;
       threads.reserve(done.size());
-      for (std::int32_t i = 0; i < members; ++i)
-        threads.emplace_back([&, i] { done[static_cast<std::size_t>(i)] = take_part(i); });
+      for (std::size_t i = 0; i < done.size(); ++i) threads.emplace_back([&, i] { done[i] = take_part(lines[i], i); });
     }
     for (const Status& one : done) ORDEAL_TRY(one);
     if (ended == 0)

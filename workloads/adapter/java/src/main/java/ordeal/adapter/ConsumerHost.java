@@ -110,7 +110,8 @@ final class ConsumerHost extends Host {
 
     private void note(String kind, Collection<TopicPartition> partitions) {
         ObjectNode row = Main.JSON.createObjectNode().put("kind", kind);
-        partitions.forEach(one -> row.withArray("partitions").addObject().put("topic", one.topic()).put("partition", one.partition()));
+        ArrayNode named = row.putArray("partitions"); // also when there are none
+        partitions.forEach(one -> named.addObject().put("topic", one.topic()).put("partition", one.partition()));
         putMembership(row);
         rebalances.add(row);
     }
