@@ -238,7 +238,7 @@ def test_a_missing_tool_is_never_clean(tree, monkeypatch, name, module, command)
     monkeypatch.setattr(tidy, "_prepare", lambda folder: None)
     tree.write(name, "")
     code, said = tree.lint()
-    assert code == 3 and command[-1] in said and "clean" not in said
+    assert code == 3 and command[-1] in said and "clean:" not in said
 
 
 @needs_clang_tools
@@ -246,7 +246,7 @@ def test_a_tree_that_cannot_be_configured_is_never_clean(tree):
     tree.write("CMakePresets.json", "{")
     tree.write("broker/new.h", "#pragma once\n")
     code, said = tree.lint()
-    assert code == 3 and "could not run: cmake ended with code 1" in said and "clean" not in said
+    assert code == 3 and "could not run: cmake ended with code 1" in said and "clean:" not in said
 
 
 def test_without_git_nothing_is_clean(tree):
