@@ -63,9 +63,9 @@ def a_broken_order_is_named(runs: Path, *words: str) -> None:
     assert kind == "violated" and count > 0 and "FAIL" in done.stdout, told(done)
 
 
-def consumer_protocol_holds(runs: Path, *words: str) -> None:
+def consumer_protocol_holds(runs: Path, *words: str, killed: str = "group_coordinator") -> None:
     plan = runs / "plan.yaml"
-    plan.write_text("{time: 10s, workload: {name: group, leave_every_s: 6}, steps: [{when: 4s, do: proc.kill, on: group_coordinator, hold: 1s, required: true}]}")
+    plan.write_text("{time: 10s, workload: {name: group, leave_every_s: 6}, steps: [{when: 4s, do: proc.kill, on: ROLE, hold: 1s, required: true}]}".replace("ROLE", killed))
     done = ordeal(runs, "run", "--plan", str(plan), *words)
     assert done.returncode == 0, told(done)
     assert status(runs, "double-ownership") == status(runs, "fenced-commit") == ("held", 0), told(done)

@@ -37,4 +37,5 @@ def test_groups_and_transactions_at_will_pass_on_kafka(tmp_path, workload, plan)
 
 @pytest.mark.long
 def test_members_of_the_consumer_protocol_are_judged_on_kafka(tmp_path):
-    pipelines.consumer_protocol_holds(tmp_path, *KAFKA, "--group-protocol", "consumer", "--seed", "26", "--time", "30s")
+    # Who coordinates a group is not known of brokers that are only watched.
+    pipelines.consumer_protocol_holds(tmp_path, *KAFKA, "--group-protocol", "consumer", "--seed", "26", "--time", "30s", killed="leader(t/0)")
