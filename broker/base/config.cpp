@@ -232,6 +232,7 @@ Result<BrokerConfig> make_broker_config(ConfigMap given) {
     return wrong("group.min.session.timeout.ms must not exceed group.max.session.timeout.ms");
   }
   ORDEAL_TRY(check_consumer_groups(config));
+  ORDEAL_TRY(check_share_groups(config));
   return config;
 }
 

@@ -1,11 +1,13 @@
 // Settings of groups and of subscriptions to client metrics, as Apache Kafka 4.3 has them. Those of consumer groups
-// are in force; the others are kept and shown.
+// and share groups are in force; the others are kept and shown.
 #include "broker/base/config_groups.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
+#include <cctype>
+#include <charconv>
 
 #include "broker/base/config_keys.h"
 #include "broker/base/config_text.h"
@@ -60,10 +62,40 @@ const ConfigKey* find(const std::array<ConfigKey, Size>& keys, std::string_view 
   return at == keys.end() ? nullptr : &*at;
 }
 
-// "latest", "earliest", or "by_duration:" and a duration as ISO 8601 writes it.
+// Takes a number and its unit from the front, if they are there.
+double take_part(std::string_view& text, char unit, int& parts) {
+  const std::size_t digits = text.find_first_not_of(unit == 'S' ? "0123456789." : "0123456789");
+  if (digits == 0 || digits == std::string_view::npos || std::toupper(static_cast<unsigned char>(text[digits])) != unit)
+    return 0;
+  double number = 0;
+  const std::string_view figures = text.substr(0, digits);
+  const char* end = figures.data() + figures.size();
+  if (std::from_chars(figures.data(), figures.data() + figures.size(), number).ptr != end) return 0;
+  text.remove_prefix(digits + 1);
+  ++parts;
+  return number;
+}
+
+// Of "by_duration:" and a duration as ISO 8601 writes it, in days at most: PnDTnHnMn.nS.
+std::optional<std::chrono::milliseconds> reset_duration(std::string_view text) {
+  constexpr std::string_view kBegins = "by_duration:P";
+  constexpr double kLongestS = 1e12;  // before every record
+  if (!text.starts_with(kBegins)) return std::nullopt;
+  text.remove_prefix(kBegins.size());
+  int parts = 0;
+  double seconds = 86'400 * take_part(text, 'D', parts);
+  if (text.starts_with('T') || text.starts_with('t')) {
+    text.remove_prefix(1);
+    parts = 0;
+    for (const auto& [unit, size] : {std::pair{'H', 3600}, {'M', 60}, {'S', 1}})
+      seconds += size * take_part(text, unit, parts);
+  }
+  if (parts == 0 || !text.empty()) return std::nullopt;
+  return std::chrono::milliseconds(static_cast<std::int64_t>(std::min(seconds, kLongestS) * 1000));
+}
+
 bool is_offset_reset(std::string_view value) {
-  constexpr std::string_view kDuration = "by_duration:P";
-  return value == "latest" || value == "earliest" || (value.starts_with(kDuration) && value.size() > kDuration.size());
+  return value == "latest" || value == "earliest" || reset_duration(value);
 }
 
 std::optional<std::int64_t> number_of(const BrokerConfig& broker, const std::string& key) {
@@ -90,14 +122,27 @@ std::string text_of(const BrokerConfig& broker, std::string_view key) {
   return config_keys::said_by(broker, {key}).front().value;
 }
 
-// Of consumer.NAME, which has bounds.
-Duration bounded(const BrokerConfig& broker, const ConfigMap& own, const std::string& name) {
-  const auto of_broker = [&](const char* kind) { return number_of(broker, kind + name).value_or(0); };
-  const auto set = own.find("consumer." + name);
-  if (set == own.end()) return std::chrono::milliseconds(of_broker("group.consumer."));
+// Of KIND.NAME, which has bounds.
+std::int32_t bounded(const BrokerConfig& broker, const ConfigMap& own, std::string_view kind, std::string_view name) {
+  const auto of_broker = [&](const char* bound) {
+    return number_of(broker, fmt::format("group.{}.{}{}", kind, bound, name)).value_or(0);
+  };
+  const auto set = own.find(fmt::format("{}.{}", kind, name));
+  if (set == own.end()) return static_cast<std::int32_t>(of_broker(""));
   const std::int64_t wanted = config_text::to_integer(config_text::trim(set->second)).value_or(0);
-  return std::chrono::milliseconds(
-      std::min(std::max(wanted, of_broker("group.consumer.min.")), of_broker("group.consumer.max.")));
+  return static_cast<std::int32_t>(std::min(std::max(wanted, of_broker("min.")), of_broker("max.")));
+}
+
+// The broker's own values lie within the bounds that it sets for groups of that kind.
+Status check_kind(const BrokerConfig& broker, std::string_view kind) {
+  for (const ConfigKey& key : kGroupKeys) {
+    const auto number = number_of(broker, fmt::format("group.{}", key.name));
+    if (!number || !key.name.starts_with(kind)) continue;
+    if (const auto beyond = out_of_bounds(broker, key.name, *number)) return config_text::wrong("group." + *beyond);
+  }
+  if (bounded(broker, {}, kind, "heartbeat.interval.ms") < bounded(broker, {}, kind, "session.timeout.ms")) return {};
+  return config_text::wrong(
+      fmt::format("group.{0}.heartbeat.interval.ms must be below group.{0}.session.timeout.ms", kind));
 }
 
 // Kafka's two go by the names of their classes too.
@@ -138,14 +183,8 @@ Result<std::string> plain_group_value(const BrokerConfig& broker, std::string_vi
 }
 
 Status check_consumer_groups(const BrokerConfig& broker) {
-  for (const char* name :
-       {"consumer.assignment.interval.ms", "consumer.heartbeat.interval.ms", "consumer.session.timeout.ms"}) {
-    const std::int64_t number = resource_keys::number_of(broker, fmt::format("group.{}", name)).value_or(0);
-    if (const auto beyond = resource_keys::out_of_bounds(broker, name, number)) return wrong("group." + *beyond);
-  }
+  ORDEAL_TRY(resource_keys::check_kind(broker, "consumer"));
   const ConsumerGroupConfig config = consumer_group_config(broker, {});
-  if (config.heartbeat_interval >= config.session_timeout)
-    return wrong("group.consumer.heartbeat.interval.ms must be below group.consumer.session.timeout.ms");
   if (config.assignors.empty()) return wrong("group.consumer.assignors is empty: there are uniform and range");
   for (const std::string& name : config.assignors) {
     if (name != "uniform" && name != "range")
@@ -161,9 +200,9 @@ ConsumerGroupConfig consumer_group_config(const BrokerConfig& broker, const Conf
   };
   ConsumerGroupConfig config;
   config.served = std::ranges::count(list("group.coordinator.rebalance.protocols"), "consumer") > 0;
-  config.session_timeout = resource_keys::bounded(broker, own, "session.timeout.ms");
-  config.heartbeat_interval = resource_keys::bounded(broker, own, "heartbeat.interval.ms");
-  config.assignment_interval = resource_keys::bounded(broker, own, "assignment.interval.ms");
+  config.session_timeout = 1ms * resource_keys::bounded(broker, own, "consumer", "session.timeout.ms");
+  config.heartbeat_interval = 1ms * resource_keys::bounded(broker, own, "consumer", "heartbeat.interval.ms");
+  config.assignment_interval = 1ms * resource_keys::bounded(broker, own, "consumer", "assignment.interval.ms");
   config.max_size = static_cast<std::int32_t>(resource_keys::number_of(broker, "group.consumer.max.size").value_or(1));
   for (const std::string& written : list("group.consumer.assignors"))
     config.assignors.push_back(resource_keys::assignor_name(written));
@@ -171,6 +210,29 @@ ConsumerGroupConfig consumer_group_config(const BrokerConfig& broker, const Conf
   config.upgrade = both || policy({"upgrade", "UPGRADE"});
   config.downgrade = both || policy({"downgrade", "DOWNGRADE"});
   return config;
+}
+
+Status check_share_groups(const BrokerConfig& broker) { return resource_keys::check_kind(broker, "share"); }
+
+ShareGroupConfig share_group_config(const BrokerConfig& broker, const ConfigMap& own) {
+  const auto number = [&](std::string_view name) { return resource_keys::bounded(broker, own, "share", name); };
+  const auto text = [&](const char* name) {
+    const auto set = own.find(name);
+    return set == own.end() ? "" : plain_group_value(broker, name, set->second).value_or("");
+  };
+  const std::string reset = text("share.auto.offset.reset");
+  return {.session_timeout = 1ms * number("session.timeout.ms"),
+          .heartbeat_interval = 1ms * number("heartbeat.interval.ms"),
+          .assignment_interval = 1ms * number("assignment.interval.ms"),
+          .lock_duration = 1ms * number("record.lock.duration.ms"),
+          .max_size = number("max.size"),
+          .max_sessions = number("max.share.sessions"),
+          .delivery_limit = number("delivery.count.limit"),
+          .max_locks = number("partition.max.record.locks"),
+          .read_committed = text("share.isolation.level") == "read_committed",
+          .renews = text("share.renew.acknowledge.enable") != "false",
+          .from_start = reset == "earliest",
+          .from_ago = resource_keys::reset_duration(reset)};
 }
 
 Result<std::string> plain_metrics_value(std::string_view name, std::string_view value) {

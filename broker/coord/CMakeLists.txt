@@ -5,7 +5,7 @@ if(TARGET ordeal_coord_test)
   target_link_libraries(ordeal_coord_test PRIVATE ordeal_sim_lib)
 endif()
 # The coordinators themselves, on the runtime that stands here.
-foreach(folder IN ITEMS group txn)
+foreach(folder IN ITEMS group share txn)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

@@ -10,7 +10,7 @@
 namespace ordeal::coord {
 namespace {
 
-constexpr std::int8_t kVersion = 3;  // 1 had offsets of transactions in the order of their markers, 2 no consumer groups
+constexpr std::int8_t kVersion = 4;  // 1 had offsets of transactions in the order of their markers, 2 and 3 lacked kinds of groups
 constexpr std::size_t kRowsAtOnce = 10'000;
 constexpr Duration kBehind = 1s;  // so much, but for no more changes than these
 constexpr std::size_t kChangesMost = 10'000;

@@ -23,7 +23,8 @@ inline constexpr std::string_view kControllerListener = "CONTROLLER";
 // What this release reads and may write: controller_levels.cpp.
 inline constexpr std::int32_t kMovesLevel = 2;
 inline constexpr std::int32_t kConsumerGroupsLevel = 3;
-inline constexpr std::int32_t kMetadataLevel = kConsumerGroupsLevel;
+inline constexpr std::int32_t kShareGroupsLevel = 4;
+inline constexpr std::int32_t kMetadataLevel = kShareGroupsLevel;
 inline constexpr std::string_view kMetadataVersion = "metadata.version";
 
 struct ListenerEndpoint {

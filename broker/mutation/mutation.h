@@ -144,6 +144,19 @@ enum class Bug : std::uint8_t {
   cli_mute_after_error,
   cli_partial_rejoin,
   cli_no_leave_without_partitions,
+  // I: share groups (KIP-932)
+  share_gap_skipped,
+  share_start_regresses,
+  share_read_keeps_epoch,
+  share_timer_after_ack,
+  share_lock_without_timer,
+  share_leaked_timer,
+  share_no_limit_on_expiry,
+  share_acquires_below_start,
+  share_release_overlooked,
+  share_state_survives_epoch,
+  cli_share_acks_lost_silently,
+  cli_share_stuck_on_reset,
   count_
 };
 

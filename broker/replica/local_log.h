@@ -14,6 +14,7 @@
 
 #include "broker/base/bytes.h"
 #include "broker/base/types.h"
+#include "broker/env/sync.h"
 #include "broker/env/task.h"
 #include "broker/log/verification.h"
 #include "broker/wire/error_codes.h"
@@ -57,6 +58,10 @@ class LocalLog {
   // the end. The first batch may begin before `from`.
   virtual env::Task<std::expected<Slice, wire::ErrorCode>> read(TopicPartition at, LeaderEpoch epoch, Offset from,
                                                                 std::size_t max_bytes) = 0;
+
+  // `moved` is notified whenever the high watermark or the role of the replica changes, until unwatch().
+  virtual std::uint64_t watch(const TopicPartition& at, std::shared_ptr<env::Signal> moved) = 0;
+  virtual void unwatch(const TopicPartition& at, std::uint64_t watch) = 0;
 
   // ---- Copies: any replica on this node, whoever leads. nullopt, kNoEpoch: there is none.
   virtual std::optional<Ends> copy_ends(const TopicPartition& at) const = 0;

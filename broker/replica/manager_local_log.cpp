@@ -86,6 +86,16 @@ class ReplicaManager::Local final : public LocalLog {
     }
   }
 
+  std::uint64_t watch(const TopicPartition& at, FetchWaitPtr moved) override {
+    const std::uint64_t id = impl_.next_fetch_id++;
+    if (const ReplicaPtr replica = find(at)) replica->add_fetch_wait(id, std::move(moved), false);
+    return id;
+  }
+
+  void unwatch(const TopicPartition& at, std::uint64_t watch) override {
+    if (const ReplicaPtr replica = find(at)) replica->remove_fetch_wait(watch);
+  }
+
   std::optional<Ends> copy_ends(const TopicPartition& at) const override {
     const ReplicaPtr replica = find(at);
     if (!replica) return std::nullopt;

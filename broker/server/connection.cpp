@@ -6,6 +6,7 @@
 
 #include <utility>
 
+#include "broker/coord/share/share_sessions.h"
 #include "broker/server/handlers/unserved.h"
 
 namespace ordeal::server {
@@ -14,6 +15,7 @@ Connection::Connection(Services& services, std::unique_ptr<env::Stream> stream, 
                        ConnectionLimits limits)
     : services_(services),
       stream_(std::move(stream)),
+      number_(++services.connections),
       listener_(std::move(listener)),
       limits_(limits),
       frames_(limits.frame_max),
@@ -56,7 +58,9 @@ env::Task<> Connection::run() {
   report(why);
   close();
   services_.env.scheduler.cancel(idle_timer_);
+  if (services_.shares != nullptr) services_.shares->disconnected(number_);
   co_await gate_.close();
+  if (services_.shares != nullptr) services_.shares->disconnected(number_);  // a request may have begun only meanwhile
 }
 
 env::Task<Error> Connection::read_loop() {
@@ -104,7 +108,7 @@ env::Task<Status> Connection::start_request(Slice frame) {
     changed_.notify_all();
     co_return Status{};
   }
-  Request request{std::move(decoded->header), decoded->api, std::move(decoded->body), listener_, stream_->peer()};
+  Request request{std::move(decoded->header), decoded->api, std::move(decoded->body), listener_, stream_->peer(), number_};
   auto slot = std::make_shared<Slot>();
   slot->bytes = frame.size();
   slot_bytes_ += slot->bytes;

@@ -55,6 +55,7 @@ class Connection {
 
   Services& services_;
   std::unique_ptr<env::Stream> stream_;
+  const std::uint64_t number_;
   const std::string listener_;
   const ConnectionLimits limits_;
   wire::FrameReader frames_;

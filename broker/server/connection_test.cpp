@@ -148,9 +148,9 @@ env::Task<> ask_version(ServerWorld* world, std::int16_t version, std::int16_t l
   named.client_software_name = named.client_software_version = "1";
   const auto known = co_await wire->call(3, std::move(named));
   CHECK(known.error_code == ErrorCode::none);
-  CHECK(known.api_keys.size() == wire::all_apis().size());
+  CHECK(known.api_keys.size() == wire::all_apis().size() - 2);  // not those by which brokers keep the states of queues
   CHECK(known.api_keys.at(0).min_version == 0);  // Produce, for old librdkafka
-  REQUIRE(known.finalized_features.size() == 5);
+  REQUIRE(known.finalized_features.size() == 6);
   CHECK(known.finalized_features[0].name == "transaction.version");
   CHECK(known.finalized_features[0].max_version_level == level);
   CHECK(known.finalized_features_epoch == 1);

@@ -77,10 +77,18 @@ Coordinators::Coordinators(Services& services, replica::LocalLog& log, const mut
   };
   groups_ = std::make_unique<GroupCoordinator>(services.env, log, services.config, switches, std::move(about_groups));
   services.groups = groups_.get();
+
+  coord::share::Wiring of_queues{&services.env, &services.config, &switches, &services.partitions, &log};
+  of_queues.image = [&services] { return services.metadata.image(); };
+  of_queues.read = [this](wire::ReadShareGroupStateRequest request) { return groups_->read_share_state(std::move(request)); };
+  of_queues.write = [this](wire::WriteShareGroupStateRequest request) { return groups_->write_share_state(std::move(request)); };
+  shares_ = std::make_unique<coord::share::ShareSessions>(std::move(of_queues));
+  services.shares = shares_.get();
 }
 
 void Coordinators::on_image(const meta::ImagePtr& image) {
   groups_->on_image(image);
+  shares_->on_image(image);
   transactions_->on_image(image);
 }
 
@@ -100,6 +108,7 @@ env::Task<std::vector<std::string>> Coordinators::differ_from_logs() {
 env::Task<> Coordinators::stop() {
   co_await verifier_->stop();
   co_await groups_->stop();
+  co_await shares_->stop();
   co_await transactions_->stop();
 }
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/coord/group/group_coordinator.h"
+#include "broker/coord/share/share_sessions.h"
 #include "broker/coord/txn/txn_coordinator.h"
 #include "broker/coord/txn/verifier.h"
 #include "broker/mutation/mutation.h"
@@ -32,6 +33,7 @@ class Coordinators {
   std::unique_ptr<coord::group::GroupCoordinator> groups_;
   std::unique_ptr<coord::txn::TxnCoordinator> transactions_;
   std::unique_ptr<coord::txn::Verifier> verifier_;
+  std::unique_ptr<coord::share::ShareSessions> shares_;
 };
 
 }  // namespace ordeal::server

@@ -11,12 +11,13 @@
 #include "broker/coord/txn/txn_coordinator.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/repeats.h"
+#include "broker/server/handlers/shares.h"
 
 namespace ordeal::server {
 namespace {
 
 Call call_of(const Request& request) {
-  return {request.header.api_version, request.listener, request.header.client_id.value_or(""), request.peer};
+  return {request.header.api_version, request.listener, request.header.client_id.value_or(""), request.peer, request.connection};
 }
 
 using coord::group::GroupCoordinator;
@@ -117,7 +118,6 @@ constexpr Route kRoutes[] = {
     route<wire::WriteTxnMarkersRequest, write_txn_markers>(),
     route<wire::DescribeProducersRequest, describe_producers>(),
     ORDEAL_DATA_APIS(ORDEAL_ROUTE) ORDEAL_ADMIN_APIS(ORDEAL_ROUTE)};
-#undef ORDEAL_ROUTE
 // Only where coordinators run.
 constexpr Route kCoordinatorRoutes[] = {
     route<wire::JoinGroupRequest, join_group>(),
@@ -138,7 +138,8 @@ constexpr Route kCoordinatorRoutes[] = {
     route<wire::EndTxnRequest, &TxnCoordinator::end>(),
     route<wire::DescribeTransactionsRequest, &TxnCoordinator::describe>(),
     route<wire::ListTransactionsRequest, &TxnCoordinator::list>(),
-};
+    ORDEAL_SHARE_APIS(ORDEAL_ROUTE)};
+#undef ORDEAL_ROUTE
 
 }  // namespace
 

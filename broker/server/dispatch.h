@@ -17,6 +17,7 @@ struct Request {
   Slice body;
   std::string listener;  // which one it came in on: CLIENT or REPLICATION
   Endpoint peer;
+  std::uint64_t connection = 0;
 };
 
 // A frame to send; nullopt: nothing is to be sent (acks=0). An error closes the connection: bytes that are no request,

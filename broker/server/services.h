@@ -19,6 +19,9 @@
 namespace ordeal::coord::group {
 class GroupCoordinator;
 }
+namespace ordeal::coord::share {
+class ShareSessions;
+}
 namespace ordeal::coord::txn {
 class TxnCoordinator;
 class Verifier;
@@ -45,10 +48,12 @@ struct Services {
   FetchSessions fetch_sessions{fetch_session_limits(config)};
   // Null where no coordinators run (tests of single connections): their requests are refused then.
   coord::group::GroupCoordinator* groups = nullptr;
+  coord::share::ShareSessions* shares = nullptr;
   coord::txn::TxnCoordinator* transactions = nullptr;
   coord::txn::Verifier* verifier = nullptr;
   std::unique_ptr<ProducerTurns> producer_turns = std::make_unique<ProducerTurns>(env.scheduler);
   const mutation::Switches* switches = &mutation::no_switches();
+  std::uint64_t connections = 0;  // so far: each has its number
   Slice shared_buffer;  // records of the newest produce request that waits; only Bug::txn_shared_scratch_buffer keeps any
 
   Instant in(Duration duration) const { return env.scheduler.now() + duration; }

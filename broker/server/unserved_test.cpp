@@ -59,25 +59,28 @@ Bytes with_error(std::int16_t code, std::string_view text, const Bytes& before, 
 
 }  // namespace
 
-TEST_CASE("a consumer that asks for a share group is told that it is not served") {
+TEST_CASE("a consumer that asks for a streams group is told that it is not served") {
   ServerWorld world;
-  const auto answer = ask(world, request(76, 1, {2, 'g', 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0}));
+  const auto answer = ask(world, request(88, 0, {2, 'g', 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0}));
   REQUIRE_FALSE(answer.empty());
-  // Header tags and throttle time; member id null, epoch, interval, no assignment, tags.
-  CHECK(answer == with_error(35, "ShareGroupHeartbeat is not served by this broker", Bytes(5),
-                             {0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0}));
+  // Header tags and throttle time; member id, four numbers, no status and tasks, an epoch, no endpoints, tags.
+  CHECK(answer == with_error(35, "StreamsGroupHeartbeat is not served by this broker", Bytes(5), [] {
+          Bytes rest(27);
+          rest[0] = 1;
+          return rest;
+        }()));
   CHECK(lines(world, "request.unserved") == 1);
 }
 
 TEST_CASE("what a request names comes back, each with the error") {
   ServerWorld world;
-  const auto groups = ask(world, request(77, 1, {3, 2, 'a', 2, 'b', 0, 0}));
+  const auto groups = ask(world, request(89, 0, {3, 2, 'a', 2, 'b', 0, 0}));
   REQUIRE_FALSE(groups.empty());
-  const std::string_view text = "ShareGroupDescribe is not served by this broker";
+  const std::string_view text = "StreamsGroupDescribe is not served by this broker";
   Bytes expected = {0, 0, 0, 0, 0, 3};
   for (const std::uint8_t name : {std::uint8_t{'a'}, std::uint8_t{'b'}}) {
-    // Id, state, epochs, assignor, no members, no operations asked for, tags.
-    expected = with_error(35, text, expected, {2, name, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1, 1, 0x80, 0, 0, 0, 0});
+    // Id, state, epochs, no topology, no members, no operations asked for, tags.
+    expected = with_error(35, text, expected, {2, name, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 1, 0x80, 0, 0, 0, 0});
   }
   expected.push_back(0);
   CHECK(groups == expected);
@@ -115,7 +118,7 @@ TEST_CASE("every API that Kafka serves gets an answer, whatever of it this broke
 
 TEST_CASE("what is none of the API, and versions that Kafka does not have, end the connection with a line") {
   ServerWorld world;
-  CHECK(ask(world, request(77, 1, {0xff, 0xff})).empty());
+  CHECK(ask(world, request(89, 0, {0xff, 0xff})).empty());
   CHECK(ask(world, request(69, 9, {1, 0, 0})).empty());
   CHECK(ask(world, request(52, 0, {1, 0, 0})).empty());  // Vote: not for clients
   CHECK(ask(world, request(99, 0, {})).empty());

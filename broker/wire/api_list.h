@@ -5,7 +5,7 @@
 //
 // Produce is advertised from 0 though 0 to 2 are refused: librdkafka before 2.15 looks for 0 to decide whether it may
 // compress (KAFKA-18659). InitProducerId 6 and ApiVersions 5 are readable but not yet stable in Kafka 4.3, hence not
-// advertised.
+// advertised. Nor are ReadShareGroupState and WriteShareGroupState, which only brokers may send.
 #pragma once
 
 #define ORDEAL_DATA_APIS(X)                              \
@@ -64,4 +64,16 @@
   X(DescribeTransactions, describe_transactions, 65, 0, 0, 0, 0, 0) \
   X(ListTransactions, list_transactions, 66, 0, 2, 0, 2, 0)
 
-#define ORDEAL_APIS(X) ORDEAL_DATA_APIS(X) ORDEAL_ADMIN_APIS(X) ORDEAL_GROUP_APIS(X) ORDEAL_TXN_APIS(X)
+#define ORDEAL_SHARE_APIS(X)                                                    \
+  X(ShareGroupHeartbeat, share_group_heartbeat, 76, 1, 1, 1, 1, 0)              \
+  X(ShareGroupDescribe, share_group_describe, 77, 1, 1, 1, 1, 0)                \
+  X(ShareFetch, share_fetch, 78, 1, 2, 1, 2, 0)                                 \
+  X(ShareAcknowledge, share_acknowledge, 79, 1, 2, 1, 2, 0)                     \
+  X(ReadShareGroupState, read_share_group_state, 84, 0, -1, 0, 0, 0)            \
+  X(WriteShareGroupState, write_share_group_state, 85, 0, -1, 0, 1, 0)          \
+  X(DescribeShareGroupOffsets, describe_share_group_offsets, 90, 0, 1, 0, 1, 0) \
+  X(AlterShareGroupOffsets, alter_share_group_offsets, 91, 0, 0, 0, 0, 0)       \
+  X(DeleteShareGroupOffsets, delete_share_group_offsets, 92, 0, 0, 0, 0, 0)
+
+#define ORDEAL_APIS(X) \
+  ORDEAL_DATA_APIS(X) ORDEAL_ADMIN_APIS(X) ORDEAL_GROUP_APIS(X) ORDEAL_TXN_APIS(X) ORDEAL_SHARE_APIS(X)

@@ -70,6 +70,15 @@ class GroupCoordinator {
                                                                      Client client);
   env::Task<wire::ConsumerGroupDescribeResponse> describe_consumers(wire::ConsumerGroupDescribeRequest request);
 
+  env::Task<wire::ShareGroupHeartbeatResponse> share_heartbeat(wire::ShareGroupHeartbeatRequest request, Client client);
+  env::Task<wire::ShareGroupDescribeResponse> describe_shares(wire::ShareGroupDescribeRequest request);
+  env::Task<wire::ReadShareGroupStateResponse> read_share_state(wire::ReadShareGroupStateRequest request);
+  env::Task<wire::WriteShareGroupStateResponse> write_share_state(wire::WriteShareGroupStateRequest request);
+  // As ShareGroups::offsets() has them.
+  env::Task<wire::DescribeShareGroupOffsetsResponse::Group> share_offsets(wire::DescribeShareGroupOffsetsRequest::Group request);
+  env::Task<wire::AlterShareGroupOffsetsResponse> alter_share_offsets(wire::AlterShareGroupOffsetsRequest request);
+  env::Task<wire::DeleteShareGroupOffsetsResponse> delete_share_offsets(wire::DeleteShareGroupOffsetsRequest request);
+
   env::Task<wire::OffsetCommitResponse> commit(wire::OffsetCommitRequest request, std::int16_t version);
   env::Task<wire::TxnOffsetCommitResponse> commit_in_transaction(
       wire::TxnOffsetCommitRequest request, std::int16_t version);
@@ -89,6 +98,10 @@ class GroupCoordinator {
   static constexpr std::int32_t kGroupOperations = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;
 
   const char* why_no_consumer_groups();  // nullptr: they are served
+  template <class Response>
+  using ShareDecision = std::function<Response(ShareGroups&, Batch&, const Now&)>;
+  template <class Response>
+  env::Task<std::expected<Response, Code>> decide_share(std::string group_id, ShareDecision<Response> decision);
   env::Task<FetchedGroup> fetch_group(FetchGroup request, bool require_stable, bool by_id);
   // Topics that a client may have seen: partitions take a while to follow an image.
   meta::ImagePtr known_image() const { return image_ && wiring_.image ? wiring_.image() : image_; }

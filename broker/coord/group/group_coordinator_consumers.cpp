@@ -36,7 +36,9 @@ const char* malformed_in(const wire::ConsumerGroupHeartbeatRequest& request, std
 const char* GroupCoordinator::why_no_consumer_groups() {
   catalog_.follow(known_image());
   if (!catalog_.config_of("").served) return "group.coordinator.rebalance.protocols leaves the consumer protocol out";
-  return catalog_.readable_by_all() ? nullptr : "the consumer protocol is served once every broker has been upgraded";
+  return catalog_.readable_by_all(meta::kConsumerGroupsLevel)
+             ? nullptr
+             : "the consumer protocol is served once every broker has been upgraded";
 }
 
 env::Task<wire::ConsumerGroupHeartbeatResponse> GroupCoordinator::consumer_heartbeat(

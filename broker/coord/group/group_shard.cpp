@@ -9,7 +9,7 @@
 namespace ordeal::coord::group {
 
 GroupShard::GroupShard(GroupConfig config, const mutation::Switches& switches, const Catalog& catalog)
-    : config_(std::move(config)), switches_(switches), catalog_(catalog) {}
+    : config_(std::move(config)), switches_(switches), catalog_(catalog), shares_(catalog, switches) {}
 
 Group* GroupShard::find(const std::string& group_id) {
   const auto at = groups_.find(group_id);
@@ -64,6 +64,9 @@ Status GroupShard::replay(const Record& record, const At& at) {
     replay_group(group->group, std::move(value));
   } else if (const auto* of_consumers = std::get_if<ConsumerKey>(&*key)) {
     return replay_consumer(*of_consumers, record.value);
+  } else if (const auto* of_shares = std::get_if<ShareKey>(&*key)) {
+    if (follows_changes()) changed(record.key);
+    return shares_.replay(*of_shares, record.value);
   }
   return {};
 }
@@ -157,13 +160,14 @@ Effects GroupShard::on_loaded(const Now& now) {
     if (!group.members.empty() && !group.durable->leader) prepare_rebalance(out, group, now);
   }
   for (const std::string& id : ids) settle(id);
+  shares_.begin_sessions(now);
   return out;
 }
 
 std::optional<Instant> GroupShard::next_timer() const {
   if (!loaded_) return std::nullopt;
   const Instant sweep = gone_topics_.empty() ? next_expiry_ : std::min(next_expiry_, forget_from_);
-  return timers_.empty() ? sweep : std::min(sweep, timers_.begin()->first);
+  return std::min({sweep, shares_.next_timer(), timers_.empty() ? kForever : timers_.begin()->first});
 }
 
 Effects GroupShard::on_timer(const Now& now) {
@@ -180,6 +184,10 @@ Effects GroupShard::on_timer(const Now& now) {
     settle(group_id);
     return out;
   }
+  if (shares_.next_timer() <= now.now) {
+    shares_.on_timer(out.batch, now);
+    return out;
+  }
   if (forget_from_ <= now.now) forget_topics(out);
   if (out.batch.empty() && next_expiry_ <= now.now) expire_offsets(out, now);
   return out;
@@ -189,10 +197,8 @@ Effects GroupShard::on_timer(const Now& now) {
 Effects GroupShard::refused(const Batch& batch, bool too_large, const Now& now) {
   constexpr Duration kTryAgain = 1s;
   Effects out;
-  const auto swept = static_cast<std::size_t>(
-      std::ranges::count_if(batch.records, [](const Record& record) { return !record.value.has_value(); }));
-  if (swept > 0) {
-    if (too_large) tombstones_max_ = std::max<std::size_t>(1, swept / 2);
+  if (std::ranges::none_of(batch.records, [](const Record& record) { return record.value.has_value(); })) {
+    if (too_large) tombstones_max_ = std::max<std::size_t>(1, batch.records.size() / 2);
     forget_from_ = now.now + kTryAgain;
     next_expiry_ = forget_from_;
     expire_after_.clear();
@@ -200,6 +206,10 @@ Effects GroupShard::refused(const Batch& batch, bool too_large, const Now& now) 
   std::set<std::string> consumer_groups;
   for (const Record& record : batch.records) {
     const Result<group::Key> key = read_key(record.key);
+    if (const auto* of_shares = key ? std::get_if<ShareKey>(&*key) : nullptr) {
+      if (of_shares->kind != ShareKey::Kind::state) shares_.not_written(of_shares->group);
+      continue;
+    }
     if (const auto* of_consumers = key ? std::get_if<ConsumerKey>(&*key) : nullptr) {
       Group* group = find(of_consumers->group);
       if (group == nullptr || !consumer_groups.insert(group->id).second) continue;

@@ -23,6 +23,7 @@
 
 #include "broker/base/config.h"
 #include "broker/coord/group/group.h"
+#include "broker/coord/group/share/share_groups.h"
 #include "broker/coord/shard.h"
 #include "broker/mutation/mutation.h"
 #include "broker/wire/error_codes.h"
@@ -66,6 +67,11 @@ class GroupShard final : public Shard {
   Effects consumer_heartbeat(const wire::ConsumerGroupHeartbeatRequest& request, const Caller& caller, Token token,
                              const Now& now);
   wire::ConsumerGroupDescribeResponse::DescribedGroup describe_consumers(const std::string& group_id) const;
+
+  // ---- Share groups. An id is that of one kind of group.
+  ShareGroups& shares() { return shares_; }
+  const ShareGroups& shares() const { return shares_; }
+  bool is_share_group(const std::string& group_id) const { return find(group_id) == nullptr && shares_.find(group_id) != nullptr; }
 
   // ---- Offsets (shard_offsets.cpp). Topics come with their names, ids where they are known.
   Effects commit(const wire::OffsetCommitRequest& request, Token token, const Now& now, std::int16_t version);
@@ -191,6 +197,7 @@ class GroupShard final : public Shard {
   const mutation::Switches& switches_;
   const Catalog& catalog_;
   std::map<std::string, Group> groups_;
+  ShareGroups shares_;
   std::map<ProducerId, std::set<std::string>> open_;  // in which groups a producer's open transaction has offsets
   std::set<Key> timers_;
   bool loaded_ = false;

@@ -66,10 +66,12 @@ struct TestCatalog final : Catalog {
   }
   std::uint64_t version() const override { return changes; }
   ConsumerGroupConfig config_of(const std::string&) const override { return config; }
+  ShareGroupConfig share_config_of(const std::string&) const override { return share_config; }
 
   std::map<std::string, Topic, std::less<>> topics;
   std::uint64_t changes = 1;
   ConsumerGroupConfig config{.session_timeout = 45s, .heartbeat_interval = 5s, .assignors = {"uniform", "range"}};
+  ShareGroupConfig share_config{.session_timeout = 45s, .heartbeat_interval = 5s, .max_size = 200};
 };
 
 struct Joining {

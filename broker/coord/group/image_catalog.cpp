@@ -14,7 +14,20 @@ std::optional<Catalog::Topic> catalogued(const meta::TopicPtr& topic) {
 }  // namespace
 
 ImageCatalog::ImageCatalog(const BrokerConfig& broker)
-    : broker_(&broker), defaults_(consumer_group_config(broker, {})), image_(std::make_shared<meta::ClusterImage>()) {}
+    : broker_(&broker),
+      changed_here_(broker.changed_here),
+      changed_for_all_(broker.changed_for_all),
+      defaults_(consumer_group_config(broker, {})),
+      share_defaults_(share_group_config(broker, {})),
+      image_(std::make_shared<meta::ClusterImage>()) {}
+
+void ImageCatalog::reread_settings() {
+  if (changed_here_ == broker_->changed_here && changed_for_all_ == broker_->changed_for_all) return;
+  changed_here_ = broker_->changed_here;
+  changed_for_all_ = broker_->changed_for_all;
+  defaults_ = consumer_group_config(*broker_, {});
+  share_defaults_ = share_group_config(*broker_, {});
+}
 
 void ImageCatalog::follow(const meta::ImagePtr& image) {
   if (!image || image == image_ || image->offset() < image_->offset()) return;
@@ -38,6 +51,11 @@ void ImageCatalog::each_topic(const std::function<void(const std::string&, const
 ConsumerGroupConfig ImageCatalog::config_of(const std::string& group_id) const {
   const auto own = image_->resource_configs().find({meta::kGroupResource, group_id});
   return own == image_->resource_configs().end() ? defaults_ : consumer_group_config(*broker_, own->second);
+}
+
+ShareGroupConfig ImageCatalog::share_config_of(const std::string& group_id) const {
+  const auto own = image_->resource_configs().find({meta::kGroupResource, group_id});
+  return own == image_->resource_configs().end() ? share_defaults_ : share_group_config(*broker_, own->second);
 }
 
 }  // namespace ordeal::coord::group

@@ -1,4 +1,4 @@
-// The catalog of consumer groups, read from the broker's image of the cluster.
+// The catalog of groups, read from the broker's image of the cluster.
 #pragma once
 
 #include "broker/coord/group/consumer/catalog.h"
@@ -12,19 +12,22 @@ class ImageCatalog final : public Catalog {
   explicit ImageCatalog(const BrokerConfig& broker);
   // Between the decisions of shards. An image that is not newer is passed over.
   void follow(const meta::ImagePtr& image);
-  void reread_settings() { defaults_ = consumer_group_config(*broker_, {}); }
+  void reread_settings();  // of the broker, if they have changed
 
   [[nodiscard]] std::optional<Topic> topic(std::string_view name) const override;
   [[nodiscard]] std::optional<Topic> topic(const Uuid& id) const override;
   void each_topic(const std::function<void(const std::string&, const Uuid&)>& visit) const override;
   [[nodiscard]] std::uint64_t version() const override { return version_; }
   [[nodiscard]] ConsumerGroupConfig config_of(const std::string& group_id) const override;
-  // Whether every broker is known to read what consumer groups write.
-  [[nodiscard]] bool readable_by_all() const { return image_->level() >= meta::kConsumerGroupsLevel; }
+  [[nodiscard]] ShareGroupConfig share_config_of(const std::string& group_id) const override;
+  // Whether every broker is known to read what came with that level.
+  [[nodiscard]] bool readable_by_all(std::int32_t level) const { return image_->level() >= level; }
 
  private:
   const BrokerConfig* broker_;
+  ConfigMap changed_here_, changed_for_all_;  // as the defaults know them
   ConsumerGroupConfig defaults_;
+  ShareGroupConfig share_defaults_;
   meta::ImagePtr image_;
   std::uint64_t version_ = 1;
 };

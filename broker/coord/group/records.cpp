@@ -156,7 +156,11 @@ Result<Key> read_key(ByteView bytes) {
     ORDEAL_TRY(whole(reader, "consumer group key"));
     return key;
   }
-  if (version < 0 || version > kGroupKeyVersion) return UnknownKey{version};
+  if (version < 0 || version > kGroupKeyVersion) {
+    Result<std::optional<ShareKey>> of_shares = ShareKey::read(bytes);
+    if (!of_shares) return fail(of_shares.error());
+    return *of_shares ? Key(std::move(**of_shares)) : UnknownKey{version};
+  }
   std::string group = read_text(reader, Style::old);
   if (version == kGroupKeyVersion) {
     ORDEAL_TRY(whole(reader, "group key"));

@@ -2,7 +2,7 @@
 // Kafka's.
 //
 // A key begins with its version, which also says what it is: 0 and 1 a committed offset, 2 a classic group; those
-// of consumer groups are in consumer/consumer_records.h. Whoever replays passes over the others. Values begin with their
+// of the newer groups are in consumer/ and share/. Whoever replays passes over the others. Values begin with their
 // version; every version Kafka has ever written is read (a field a version lacks means "none"), the newest is written.
 #pragma once
 
@@ -15,6 +15,7 @@
 #include "broker/base/result.h"
 #include "broker/base/types.h"
 #include "broker/coord/group/consumer/consumer_records.h"
+#include "broker/coord/group/share/share_records.h"
 #include "broker/coord/shard.h"
 
 namespace ordeal::coord::group {
@@ -69,7 +70,7 @@ struct GroupKey {
 struct UnknownKey {
   std::int16_t version = 0;
 };
-using Key = std::variant<OffsetKey, GroupKey, ConsumerKey, UnknownKey>;
+using Key = std::variant<OffsetKey, GroupKey, ConsumerKey, ShareKey, UnknownKey>;
 
 // Errc::corrupt: damaged; Errc::unsupported: a version of a value that came after this broker.
 Result<Key> read_key(ByteView bytes);

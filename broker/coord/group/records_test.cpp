@@ -61,7 +61,7 @@ TEST_CASE("golden bytes: a group") {
 TEST_CASE("keys say what they are; unknown ones are no error, damaged ones are") {
   CHECK(std::get<OffsetKey>(*read_key(offset_tombstone({"g", "t", 3}).key)) == OffsetKey{"g", "t", 3});
   CHECK(std::get<GroupKey>(*read_key(group_tombstone("g").key)).group == "g");
-  CHECK(std::get<UnknownKey>(*read_key(Bytes{0, 11, 0, 1, 'g'})).version == 11);
+  CHECK(std::get<UnknownKey>(*read_key(Bytes{0, 17, 0, 1, 'g'})).version == 17);
   CHECK_FALSE(read_key(Bytes{0}).has_value());
   CHECK_FALSE(read_key(Bytes{0, 1, 0, 9, 'g'}).has_value());
   CHECK_FALSE(read_key(Bytes{0, 2, 0, 1, 'g', 0}).has_value());

@@ -53,6 +53,10 @@ std::vector<wire::ListGroupsResponse::ListedGroup> GroupShard::list(const wire::
     if (!asked_for(request.types_filter, type) || !asked_for(request.states_filter, state)) continue;
     listed.push_back({id, classic ? group.protocol_type : std::string(kConsumerProtocol), std::string(state), type});
   }
+  for (const auto& [id, group] : shares_.all()) {
+    if (is_share_group(id) && asked_for(request.types_filter, "share") && asked_for(request.states_filter, group.state_name()))
+      listed.push_back({id, "share", std::string(group.state_name()), "share"});
+  }
   return listed;
 }
 
@@ -62,6 +66,14 @@ Effects GroupShard::delete_groups(const std::vector<std::string>& group_ids, Tok
   for (const std::string& group_id : group_ids) {
     auto& result = response.results.emplace_back();
     result.group_id = group_id;
+    if (is_share_group(group_id)) {
+      if (shares_.find(group_id)->members.empty()) {
+        for (const ShareKey& key : shares_.keys_of(group_id)) out.batch.records.push_back({key.bytes(), std::nullopt});
+      } else {
+        result.error_code = Code::non_empty_group;
+      }
+      continue;
+    }
     Group* group = find(group_id);
     if (group == nullptr) {
       result.error_code = Code::group_id_not_found;

@@ -100,7 +100,8 @@ bool says_everything(const ConsumerBeat& request) {
 
 Effects GroupShard::consumer_heartbeat(const ConsumerBeat& request, const Caller& caller, Token token, const Now& now) {
   Effects out;
-  Group* group = request.member_epoch == wire::kJoinEpoch ? &find_or_create(request.group_id) : find(request.group_id);
+  const bool may_create = request.member_epoch == wire::kJoinEpoch && !is_share_group(request.group_id);
+  Group* group = may_create ? &find_or_create(request.group_id) : find(request.group_id);
   if (group == nullptr || (request.member_epoch != wire::kJoinEpoch && !group->is_consumer())) {
     answer(out, token, turned_down(Code::group_id_not_found, "there is no consumer group " + request.group_id));
     return out;
@@ -272,14 +273,6 @@ wire::ConsumerGroupDescribeResponse::DescribedGroup GroupShard::describe_consume
             .error_message = "there is no consumer group " + group_id,
             .group_id = group_id};
   }
-  const auto named = [this](const Partitions& partitions) {
-    Response::Assignment assignment;
-    for (wire::PartitionsOfTopic& topic : by_topic(partitions)) {
-      if (const auto known = catalog_.topic(topic.topic_id))
-        assignment.topic_partitions.push_back({known->id, known->name, std::move(topic.partitions)});
-    }
-    return assignment;
-  };
   const ConsumerGroup& state = group->consumer;
   Response::DescribedGroup described{.group_id = group_id,
                                      .group_state = std::string(state.state_name()),
@@ -291,8 +284,9 @@ wire::ConsumerGroupDescribeResponse::DescribedGroup GroupShard::describe_consume
     Partitions held = partitions_of(current.assigned);
     held.merge(partitions_of(current.revoking));
     described.members.push_back({id, member.instance_id, member.rack_id, current.epoch, member.client_id,
-                                 member.client_host, member.topics, member.pattern, named(held),
-                                 named(state.target_of(id)), static_cast<std::int8_t>(member.classic ? 0 : 1)});
+                                 member.client_host, member.topics, member.pattern, named(held, catalog_),
+                                 named(state.target_of(id), catalog_),
+                                 static_cast<std::int8_t>(member.classic ? 0 : 1)});
   }
   return described;
 }

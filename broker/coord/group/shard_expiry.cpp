@@ -82,6 +82,8 @@ void GroupShard::forget_topics(Effects& out) {
         out.batch.records.push_back(offset_tombstone({id, *topic, partition}));
       }
     }
+    shares_.forget_topic(out.batch, *topic, tombstones_max_);
+    if (out.batch.records.size() >= tombstones_max_) return;
     // Those with offsets left are looked at once more: the log may refuse the tombstones.
     topic = out.batch.records.size() == before ? gone_topics_.erase(topic) : std::next(topic);
   }

@@ -39,6 +39,8 @@ Effects GroupShard::join(const wire::JoinGroupRequest& request, const Caller& ca
   } else if (session < config_.min_session_timeout || session > config_.max_session_timeout) {
     ORDEAL_MARK("group.session_timeout_refused");
     refuse(Code::invalid_session_timeout);
+  } else if (is_share_group(request.group_id)) {
+    refuse(Code::inconsistent_group_protocol);
   } else if (find(request.group_id) == nullptr && !request.member_id.empty()) {
     refuse(Code::unknown_member_id);
   } else if (Group& group = find_or_create(request.group_id); group.has_consumers()) {

@@ -45,6 +45,7 @@ wire::ErrorCode GroupShard::fence_consumer_commit(const ConsumerGroup& group, co
 // A member that missed a round commits nothing, in a transaction or out of one.
 template <class Request>
 wire::ErrorCode GroupShard::check_commit(const Request& request, std::int32_t generation, bool transactional) const {
+  if (is_share_group(request.group_id)) return transactional ? Code::illegal_generation : Code::group_id_not_found;
   const Group* group = find(request.group_id);
   const Code refusal = group != nullptr && group->is_consumer()
                            ? fence_consumer_commit(group->consumer, request, generation, transactional)

@@ -33,6 +33,12 @@ std::vector<std::string> GroupShard::durable() const {
       }
     }
   }
+  for (const auto& [id, group] : shares_.all()) {
+    for (const ShareKey& key : shares_.keys_of(id)) {
+      const std::string of = key.kind == ShareKey::Kind::state ? fmt::format("{}-{}", key.at.topic.to_string(), key.at.partition) : key.member;
+      lines.push_back(line(fmt::format("{}: key {} {}", id, static_cast<int>(key.kind), of), {{}, shares_.value_of(key)}));
+    }
+  }
   return lines;
 }
 
@@ -46,6 +52,11 @@ std::vector<KeyState::Kept> GroupShard::state_of(ByteView bytes) const {
   if (const auto* of_consumers = std::get_if<ConsumerKey>(&*key)) {
     const Group* group = find(of_consumers->group);
     std::optional<Bytes> value = group == nullptr ? std::nullopt : group->consumer.value_of(*of_consumers);
+    if (!value) return {};
+    return {{std::move(value), {}}};
+  }
+  if (const auto* of_shares = std::get_if<ShareKey>(&*key)) {
+    std::optional<Bytes> value = shares_.value_of(*of_shares);
     if (!value) return {};
     return {{std::move(value), {}}};
   }

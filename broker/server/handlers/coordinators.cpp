@@ -48,7 +48,7 @@ env::Task<std::vector<Coordinator>> find_all(Services& services, Call call, std:
     const bool known = key_type == kGroup || key_type == kTransaction;
     const ErrorCode error = known ? ErrorCode::coordinator_not_available : ErrorCode::invalid_request;
     std::string why = known                ? "there is no such coordinator here"
-                      : key_type == kShare ? "share groups are not supported"
+                      : key_type == kShare ? "the coordinator of a share group keeps its state here"
                                            : fmt::format("key type {} is unknown", int{key_type});
     if (key_type == kShare && call.version >= 4) why.clear();  // Kafka has a text there only for types it does not know
     for (const std::string& key : keys) found.push_back(nobody(key, error, why));

@@ -26,14 +26,15 @@ struct Feature {
 
 // Kafka 4.3's features that have a counterpart here. Its clusters agree on their levels by records; ours have them from
 // the start, so that a trial begins at the level of transaction.version (KIP-890) that it is about.
-std::array<Feature, 5> features_of(const BrokerConfig& config) {
+std::array<Feature, 6> features_of(const BrokerConfig& config) {
   const auto transactions =
       static_cast<std::int16_t>(config_text::number_in_force(config.given, "ordeal.transaction.version"));
   return {{{"transaction.version", 0, 2, transactions},
            {"eligible.leader.replicas.version", 0, 1, 1},
            {"group.version", 0, 1, 1},
            {"kraft.version", 0, 1, 1},
-           {"metadata.version", 7, 30, 30}}};
+           {"metadata.version", 7, 30, 30},
+           {"share.version", 0, 1, 1}}};
 }
 
 // What is wrong with it; nullopt: the feature has that level.

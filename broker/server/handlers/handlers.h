@@ -39,6 +39,7 @@ struct Call {
   std::string listener;
   std::string client_id = {};  // empty: none was given
   Endpoint peer = {};
+  std::uint64_t connection = 0;
   bool from_broker() const { return listener == meta::kReplicationListener; }
 };
 

@@ -29,7 +29,6 @@ using wire::versions;
 
 constexpr std::int16_t kNeverFlexible = std::numeric_limits<std::int16_t>::max();
 constexpr std::size_t kFieldsMax = 100'000;  // of one request: each takes more memory here than on the wire
-constexpr std::string_view kGroupRefused = "t[0:em$0s44sao]";
 
 // Security answers as in a Kafka that has none either: there is nobody to log in, no rule and no token.
 constexpr std::array kUnserved = {
@@ -55,23 +54,12 @@ constexpr std::array kUnserved = {
     UnservedApi{51, "AlterUserScramCredentials", versions(0, 0), 0, "[s1][s14bb]", "t[0+1:$0em]"},
     UnservedApi{71, "GetTelemetrySubscriptions", versions(0, 0), 0, "", "teu4a441a"},
     UnservedApi{72, "PushTelemetry", versions(0, 0), 0, "", "te"},
-    UnservedApi{76, "ShareGroupHeartbeat", versions(1, 1), 0, "", "temn44x"},
-    UnservedApi{77, "ShareGroupDescribe", versions(1, 1), 0, "(s)", kGroupRefused},
-    UnservedApi{78, "ShareFetch", versions(1, 2), 0, "", "tem4aa"},
-    UnservedApi{79, "ShareAcknowledge", versions(1, 1), 0, "", "temaa"},
-    UnservedApi{79, "ShareAcknowledge", versions(2, 2), 0, "", "tem4aa"},
     UnservedApi{83, "InitializeShareGroupState", versions(0, 0), 0, "s[u[448]]", "[1:$0[1:$0em]]"},
-    UnservedApi{84, "ReadShareGroupState", versions(0, 0), 0, "s[u[44]]", "[1:$0[1:$0em48a]]"},
-    UnservedApi{85, "WriteShareGroupState", versions(0, 0), 0, "s[u[4448[8812]]]", "[1:$0[1:$0em]]"},
-    UnservedApi{85, "WriteShareGroupState", versions(1, 1), 0, "s[u[44484[8812]]]", "[1:$0[1:$0em]]"},
     UnservedApi{86, "DeleteShareGroupState", versions(0, 0), 0, "s[u[4]]", "[1:$0[1:$0em]]"},
     UnservedApi{87, "ReadShareGroupStateSummary", versions(0, 0), 0, "s[u[44]]", "[1:$0[1:$0em448]]"},
     UnservedApi{87, "ReadShareGroupStateSummary", versions(1, 1), 0, "s[u[44]]", "[1:$0[1:$0em4484]]"},
     UnservedApi{88, "StreamsGroupHeartbeat", versions(0, 0), 0, "", "tems4444NNNN4N"},
     UnservedApi{89, "StreamsGroupDescribe", versions(0, 0), 0, "(s)", "t[0:em$0s44xao]"},
-    UnservedApi{90, "DescribeShareGroupOffsets", versions(0, 1), 0, "[s[s(4)]]", "t[0:$0aem]"},
-    UnservedApi{91, "AlterShareGroupOffsets", versions(0, 0), 0, "", "tema"},
-    UnservedApi{92, "DeleteShareGroupOffsets", versions(0, 0), 0, "", "tema"},
 };
 
 // A field of a request, or an element of an array.

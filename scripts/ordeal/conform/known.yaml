@@ -34,14 +34,9 @@
       generated/ApiVersions/ClientSoftwareVersion=unknown@4
     at: 1.SupportedFeatures[streams.version]
 
-"Not served: share groups (KIP-932)":
+"Not served: the APIs of the share coordinator; a queue's state is kept by its group's coordinator":
   - in: *apis
-    at: 1.ApiKeys[76]; 1.ApiKeys[77]; 1.ApiKeys[78]; 1.ApiKeys[79]; 1.ApiKeys[83]; 1.ApiKeys[84];
-      1.ApiKeys[85]; 1.ApiKeys[86]; 1.ApiKeys[87]; 1.ApiKeys[90]; 1.ApiKeys[91]; 1.ApiKeys[92]
-  - in: *levels
-    at: 1.FinalizedFeatures[share.version]
-  - in: *ranges
-    at: 1.SupportedFeatures[share.version]
+    at: 1.ApiKeys[83]; 1.ApiKeys[84]; 1.ApiKeys[85]; 1.ApiKeys[86]; 1.ApiKeys[87]
 
 "Released default: `log.flush.interval.messages` is 1":
   - in: settings/every-topic-key@1-4 generated/DescribeConfigs/Resources.ConfigurationKeys=empty@1,4
@@ -64,3 +59,35 @@
 "An empty group that changes its protocol counts its epochs on; Kafka begins anew, so that an old member's epoch may be valid again":
   - in: consumers/an-empty-group-changes-its-protocol@1
     at: 4.GenerationId
+
+"The start offset of a share group includes the last acknowledgement; Kafka tells the one before it":
+  - in: shares/accepted-released-and-rejected@1,2
+    at: 9.Groups[$me].Topics[$stage].Partitions[0].StartOffset; 12.Groups[$me].Topics[$stage].Partitions[0].StartOffset
+  - in: shares/to-the-delivery-limit@1,2
+    at: 13.Groups[$me].Topics[$stage].Partitions[0].StartOffset
+
+"A share fetch with a negative `MaxBytes` is refused with a message":
+  - in: generated/ShareFetch/MaxBytes=-2@1,2
+      generated/ShareFetch/MaxBytes=-1@1,2
+    at: 3.Responses[id 1].Partitions[0].ErrorMessage
+
+"A `BatchSize` below 1 gets no empty range of acquired records":
+  - in: generated/ShareFetch/BatchSize=-2@1,2
+      generated/ShareFetch/BatchSize=-1@1,2
+      generated/ShareFetch/BatchSize=0@1,2
+    at: 3.Responses[id 1].Partitions[0].AcquiredRecords[0].LastOffset; 3.Responses[id 1].Partitions[0].AcquiredRecords[1]
+
+"A share group's request that names no group, no partition or an impossible one is answered; Kafka fails with UNKNOWN_SERVER_ERROR":
+  - in: generated/ShareFetch/Topics.TopicId=zero@1,2
+    at: 3.ErrorCode; 3.AcquisitionLockTimeoutMs; 3.Responses[id 1]; 3.Responses[AAAAAAAAAAAAAAAAAAAAAA]
+  - in: generated/ShareFetch/Topics.TopicId=unknown@1,2
+    at: 3.ErrorCode; 3.AcquisitionLockTimeoutMs; 3.Responses[id 1]; 3.Responses[AAAAAAAAAAAAAAAAAAAAZw]
+  - in: generated/DescribeShareGroupOffsets/Groups.GroupId=empty@0,1
+    at: 2.Groups[0].Topics[$stage]; 2.Groups[0].ErrorCode; 2.Groups[0].ErrorMessage
+  - in: generated/DescribeShareGroupOffsets/Groups.Topics.Partitions=empty@0,1
+      generated/DescribeShareGroupOffsets/Groups.Topics.Partitions=[-2]@0,1
+      generated/DescribeShareGroupOffsets/Groups.Topics.Partitions=[-1]@0,1
+    at: 2.Groups[$me].Topics[$stage]; 2.Groups[$me].ErrorCode; 2.Groups[$me].ErrorMessage
+  - in: generated/AlterShareGroupOffsets/Topics.Partitions.PartitionIndex=-2@0
+      generated/AlterShareGroupOffsets/Topics.Partitions.PartitionIndex=-1@0
+    at: 1.ErrorCode; 1.ErrorMessage; 1.Responses[$stage]

@@ -383,3 +383,37 @@ RemoveRaftVoter:
   own: true
   with: {ClusterId: nonsense, VoterId: 99, VoterDirectoryId: AAAAAAAAAAAAAAAAAAAAAQ}
   leave: [ClusterId]
+
+ShareGroupHeartbeat:
+  with: &sharer {GroupId: $me, MemberId: AAAAAAAAAAAAAAAAAAAAAQ, MemberEpoch: 0, SubscribedTopicNames: [$stage]}
+  values: {RackId: [" "]}
+
+ShareGroupDescribe:
+  before: [{ShareGroupHeartbeat: *sharer, given: true}]
+  with: {GroupIds: [$me]}
+
+AlterShareGroupOffsets:
+  with: &from_start {GroupId: $me, Topics: [{TopicName: $stage, Partitions: [{PartitionIndex: 0, StartOffset: 0}]}]}
+
+DescribeShareGroupOffsets:
+  before: [&started {AlterShareGroupOffsets: *from_start, given: true}]
+  with: {Groups: [{GroupId: $me, Topics: [{TopicName: $stage, Partitions: [0]}]}]}
+  leave: ["Groups.Topics.Partitions=[2147483647]"]
+
+DeleteShareGroupOffsets:
+  before: [*started]
+  with: {GroupId: $me, Topics: [{TopicName: $stage}]}
+
+ShareFetch:
+  before: &holding
+    - *started
+    - ShareFetch: {GroupId: $me, MemberId: a, ShareSessionEpoch: 0, MaxWaitMs: 5000, MinBytes: 1, MaxBytes: 1000000, MaxRecords: 5, BatchSize: 5,
+                   Topics: [{TopicId: $stage_id, Partitions: [{PartitionIndex: 0}]}]}
+      given: true
+  with: {GroupId: $me, MemberId: a, ShareSessionEpoch: 1, MaxWaitMs: 100, MinBytes: 1, MaxBytes: 1000000, MaxRecords: 5, BatchSize: 5,
+         Topics: &accepted [{TopicId: $stage_id, Partitions: [{PartitionIndex: 0, AcknowledgementBatches: [{FirstOffset: 0, LastOffset: 4, AcknowledgeTypes: [1]}]}]}]}
+
+ShareAcknowledge:
+  before: *holding
+  with: {GroupId: $me, MemberId: a, ShareSessionEpoch: 1, Topics: *accepted}
+  values: {Topics.Partitions.AcknowledgementBatches.AcknowledgeTypes: [[2], [3], [4], [5], [1, 2, 3, 0, 1]]}

@@ -14,7 +14,7 @@ from ordeal.conform.cluster import Started
 from ordeal.conform.primitives import Malformed
 from ordeal.terminal import Terminal
 
-SERVED = 48  # APIs
+SERVED = 55  # APIs
 
 
 def unexcused(told):

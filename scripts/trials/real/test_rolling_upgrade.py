@@ -22,6 +22,11 @@ def joins(cluster):
     return ask(("127.0.0.1", cluster.client_ports[0]), "ConsumerGroupHeartbeat", 1, member)
 
 
+def shares(cluster):
+    member = {"GroupId": "s", "MemberId": "m", "SubscribedTopicNames": ["t"]}
+    return ask(("127.0.0.1", cluster.client_ports[0]), "ShareGroupHeartbeat", 1, member)
+
+
 @pytest.fixture(scope="module")
 def released():
     """Its broker, built from the history of this clone."""
@@ -79,6 +84,7 @@ def test_nothing_new_is_written_until_every_broker_is_new(released, tmp_path):
         with pytest.raises(OrdealError, match=r"upgrade and start, or unregister: 4$"):
             asked.change(BROKER, "1", {"leader.replication.throttled.rate": "1"})
         assert "once every broker has been upgraded" in joins(cluster)["ErrorMessage"]
+        assert "once every broker has been upgraded" in shares(cluster)["ErrorMessage"]
         assert cluster.stop_node(4) == 0
         for n in range(12):  # so that the released broker is sent a snapshot of the metadata
             placed.create(cluster, f"u{n}", [[1, 2]])
@@ -89,6 +95,7 @@ def test_nothing_new_is_written_until_every_broker_is_new(released, tmp_path):
         asked.move({("t", 0): [4, 2, 3]})
         until(lambda: placed.holders(cluster, "t-0") == [2, 3, 4], 30, "the replica has moved")
         until(lambda: joins(cluster)["ErrorCode"] != UNSUPPORTED_VERSION, 30, "the consumer protocol is served")
+        assert shares(cluster)["ErrorCode"] != UNSUPPORTED_VERSION
         stop.set()
         writer.join()
         assert not failures

@@ -1,4 +1,4 @@
-// What consumer groups need to know of the cluster's metadata: its topics, and their own settings.
+// What consumer groups and share groups need to know of the cluster's metadata: its topics, and their own settings.
 #pragma once
 
 #include <cstdint>
@@ -27,6 +27,7 @@ class Catalog {
   // Above 0, and another one whenever a topic has come, gone or grown.
   [[nodiscard]] virtual std::uint64_t version() const = 0;
   [[nodiscard]] virtual ConsumerGroupConfig config_of(const std::string& group_id) const = 0;
+  [[nodiscard]] virtual ShareGroupConfig share_config_of(const std::string& group_id) const = 0;
 };
 
 }  // namespace ordeal::coord::group

@@ -1,9 +1,9 @@
-// Keys and values of consumer groups, to and from bytes. Every value has version 0, which is flexible.
+// Keys and values of consumer groups, to and from bytes.
 #include "broker/coord/group/consumer/consumer_records.h"
 
 #include <fmt/format.h>
 
-#include "broker/wire/message_codec.h"
+#include "broker/coord/group/stored_value.h"
 
 namespace ordeal::coord::group {
 namespace stored {
@@ -73,23 +73,6 @@ HeldPartitions held(const std::vector<HeldOfTopic>& topics, std::int32_t member_
       all[{topic.topic_id, topic.partitions[i]}] = i < topic.epochs.size() ? topic.epochs[i] : member_epoch;
   }
   return all;
-}
-
-template <class Value>
-Bytes write(const Value& value) {
-  Bytes out(sizeof(std::int16_t));
-  wire::Encoder(out, 0, true).message(value);
-  return out;
-}
-
-template <class Value>
-Status read(ByteView bytes, Value& value, const char* what) {
-  if (bytes.size() < sizeof(std::int16_t)) return fail(Errc::corrupt, fmt::format("{}: no version", what));
-  const auto version = load_be<std::int16_t>(bytes.data());
-  if (version != 0)
-    return fail(version < 0 ? Errc::corrupt : Errc::unsupported, fmt::format("{} version {}", what, version));
-  const ByteView rest = bytes.subspan(sizeof(std::int16_t));
-  return wire::Decoder(Slice::own(Bytes(rest.begin(), rest.end())), 0, true, what).message(value);
 }
 
 }  // namespace

@@ -56,6 +56,15 @@ std::set<std::string> subscribed_names(const ConsumerGroup& group, const Catalog
   return names;
 }
 
+wire::ConsumerGroupDescribeResponse::Assignment named(const Partitions& partitions, const Catalog& catalog) {
+  wire::ConsumerGroupDescribeResponse::Assignment assignment;
+  for (wire::PartitionsOfTopic& topic : by_topic(partitions)) {
+    if (const auto known = catalog.topic(topic.topic_id))
+      assignment.topic_partitions.push_back({known->id, known->name, std::move(topic.partitions)});
+  }
+  return assignment;
+}
+
 std::int64_t hash_of(const TopicSizes& topics) {
   Bytes all;
   wire::Writer writer(all);

@@ -28,6 +28,8 @@ class Subscriptions {
 
 // With those that are named and do not exist.
 std::set<std::string> subscribed_names(const ConsumerGroup& group, const Catalog& catalog);
+// As tools are told them: without those of topics that are gone.
+wire::ConsumerGroupDescribeResponse::Assignment named(const Partitions& partitions, const Catalog& catalog);
 // 0 if there are none.
 std::int64_t hash_of(const TopicSizes& topics);
 

@@ -1,0 +1,1 @@
+ordeal_library(ordeal_coord_share ordeal_coord ordeal_channel ordeal_replica ordeal_meta ordeal_wire ordeal_env ordeal_mutation ordeal_base)

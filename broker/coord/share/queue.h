@@ -1,0 +1,99 @@
+// The mover of one share group (KIP-932) on one broker: the partitions that it leads as that group's queues.
+//
+// One task has their states read and written by the group's coordinator, one request at a time: what changes meanwhile
+// goes into the next. A write that fails is repeated until it is kept or fenced, so an acknowledgement that was
+// answered with an error may take effect all the same.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "broker/coord/share/share_partition.h"
+#include "broker/coord/txn/broker_link.h"
+#include "broker/env/sync.h"
+#include "broker/replica/replica_manager.h"
+
+namespace ordeal::coord::share {
+
+// What queues need of their broker. All of it outlives them.
+struct Wiring {
+  env::Env* env = nullptr;
+  const BrokerConfig* config = nullptr;
+  const mutation::Switches* switches = nullptr;
+  replica::Partitions* partitions = nullptr;
+  replica::LocalLog* log = nullptr;
+  std::function<meta::ImagePtr()> image;
+  // This broker's own coordinator.
+  std::function<env::Task<wire::ReadShareGroupStateResponse>(wire::ReadShareGroupStateRequest)> read;
+  std::function<env::Task<wire::WriteShareGroupStateResponse>(wire::WriteShareGroupStateRequest)> write;
+
+  [[nodiscard]] Instant now() const { return env->scheduler.now(); }
+};
+
+using PartitionKey = std::pair<Uuid, PartitionId>;
+
+// A partition within one leader epoch.
+struct Led {
+  PartitionKey key;
+  TopicPartition at;
+  LeaderEpoch epoch = kNoEpoch;
+  std::uint64_t watch = 0;
+  std::optional<SharePartition> queue;  // none: its state is being read
+  std::int32_t state_epoch = 0;
+  wire::ErrorCode dropped = wire::ErrorCode::none;  // why it is served no more
+  std::int64_t record_bytes = 0;                    // as the last read found them
+  std::uint64_t written_in = 0;                     // the request; those that have waited longest go first
+};
+using LedPtr = std::shared_ptr<Led>;
+
+class Queue {
+ public:
+  Queue(const Wiring& wiring, std::string group_id);
+
+  [[nodiscard]] const ShareGroupConfig& config() const { return config_; }
+  // Notified when there may be something to acquire.
+  env::Signal& offers() { return *offers_; }
+
+  // Begins to serve it if need be. An error: there is no such partition, or this broker does not lead it.
+  std::expected<LedPtr, wire::ErrorCode> lead(const PartitionKey& key);
+  [[nodiscard]] LedPtr find(const PartitionKey& key) const;  // null: it is not served, or not yet
+  // After anything that may have raised a version, or set a lock.
+  void changed(bool offers);
+  void release_all(Holder holder);
+  void follow(const meta::ClusterImage& image);
+  // None: that version is kept.
+  env::Task<wire::ErrorCode> kept(LedPtr led, std::uint64_t version, Instant deadline);
+
+  // Returns when it has no sessions and nothing to write, or was stopped.
+  env::Task<> run();
+  void count_sessions(int more);
+  void stop();
+
+ private:
+  void drop(const LedPtr& led, wire::ErrorCode why);
+  bool refused(const LedPtr& led, wire::ErrorCode answer);
+  Instant expire();
+  // False: something is to be tried again.
+  env::Task<bool> read_states();
+  env::Task<bool> begin(LedPtr led, wire::ReadShareGroupStateResponse::Partition read);
+  env::Task<bool> write_states();
+  template <class Request>
+  env::Task<typename Request::Response> ask(Request request);
+
+  const Wiring* wiring_;
+  std::string group_id_;
+  ShareGroupConfig config_;
+  std::map<PartitionKey, LedPtr> led_;
+  std::shared_ptr<env::Signal> offers_;
+  env::Signal work_;
+  env::Signal written_;
+  std::optional<txn::BrokerLink> link_;
+  NodeId linked_ = kNoNode;
+  std::uint64_t writes_ = 0;
+  int sessions_ = 0;
+  bool work_due_ = false;
+  bool stopped_ = false;
+};
+
+}  // namespace ordeal::coord::share

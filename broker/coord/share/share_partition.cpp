@@ -1,0 +1,291 @@
+// Locks, acknowledgements and delivery counts of one queue, kept as runs of offsets with the same fate.
+#include "broker/coord/share/share_partition.h"
+
+#include <algorithm>
+
+#include "broker/base/mark.h"
+
+namespace ordeal::coord::share {
+
+using mutation::Bug;
+using wire::AcknowledgeType;
+using wire::DeliveryState;
+using wire::ErrorCode;
+
+struct SharePartition::Taking {
+  Wish wish;
+  Instant now{};
+  std::int64_t left = 0;
+  Offset fresh_from = 0;  // a range ends there, as in Kafka
+  std::vector<wire::AcquiredRecords> taken;
+
+  void add(Offset first, Offset last, std::int16_t deliveries) {
+    left -= last - first + 1;
+    wire::AcquiredRecords* before = taken.empty() ? nullptr : &taken.back();
+    if (before != nullptr && before->last_offset + 1 == first && before->delivery_count == deliveries &&
+        first != fresh_from && (wish.exact || first - before->first_offset < wish.batch_size)) {
+      before->last_offset = last;
+    } else {
+      taken.push_back({first, last, deliveries});
+    }
+  }
+};
+
+SharePartition::SharePartition(const State& kept, bool chosen, const ShareGroupConfig& config,
+                               const mutation::Switches& switches)
+    : config_(&config),
+      switches_(&switches),
+      start_(kept.start),
+      end_(kept.start),
+      kept_start_(kept.start),
+      version_(chosen ? 1 : 0),
+      start_known_(!chosen) {
+  for (const wire::ShareStateBatch& batch : kept.batches) {
+    if (batch.first_offset > end_) {
+      // They were locked when the last leader went, or waited for it.
+      const bool skipped = switches.active(Bug::share_gap_skipped);
+      extend(batch.first_offset - 1, {skipped ? DeliveryState::archived : DeliveryState::available});
+    }
+    extend(batch.last_offset, {batch.delivery_state, batch.delivery_count});
+  }
+  advance();
+}
+
+void SharePartition::extend(Offset last, const Fate& fate) {
+  runs_.emplace_hint(runs_.end(), end_, Run{last, fate});
+  end_ = last + 1;
+}
+
+// The run that begins there, which is cut off another if need be.
+SharePartition::Runs::iterator SharePartition::split(Offset first) {
+  if (first >= end_) return runs_.end();
+  const auto holding = std::prev(runs_.upper_bound(first));
+  if (holding->first == first) return holding;
+  const auto rest = runs_.emplace_hint(std::next(holding), first, holding->second);
+  holding->second.last = first - 1;
+  return rest;
+}
+
+template <class Change>
+void SharePartition::change(Offset first, Offset last, const Change& to) {
+  first = std::max(first, start_);
+  last = std::min(last, end_ - 1);
+  if (first > last) return;
+  auto run = split(first);
+  const auto behind = split(last + 1);
+  for (auto each = run; each != behind; ++each) to(each->second.fate);
+  if (run != runs_.begin()) --run;
+  for (auto next = std::next(run); next != runs_.end() && next->first <= last + 1; next = std::next(run)) {
+    if (next->second.fate == run->second.fate) {
+      run->second.last = next->second.last;
+      runs_.erase(next);
+    } else {
+      run = next;
+    }
+  }
+}
+
+void SharePartition::advance() {
+  while (!runs_.empty() && runs_.begin()->second.fate.state > DeliveryState::acquired) {
+    start_ = runs_.begin()->second.last + 1;
+    runs_.erase(runs_.begin());
+  }
+}
+
+std::optional<Offset> SharePartition::next_offset() {
+  if (!start_known_) return std::nullopt;
+  for (const auto& [first, run] : runs_) {
+    if (run.fate.state != DeliveryState::available || run.last < overlooked_below_) continue;
+    if (run.fate.released_in <= kept_version_ || !switches_->active(Bug::share_release_overlooked)) return first;
+    overlooked_below_ = run.last + 1;
+  }
+  if (has_room()) return end_;
+  ORDEAL_MARK("share.all_locks_taken");
+  return std::nullopt;
+}
+
+std::vector<wire::AcquiredRecords> SharePartition::acquire(Offset from, std::span<const Batch> batches,
+                                                           const Wish& wish, Instant now) {
+  Taking taking{wish, now, wish.max_records, end_, {}};
+  for (const Batch& batch : batches) {
+    if (taking.left <= 0 || (batch.first >= end_ && !has_room())) break;
+    if (batch.last >= end_ && has_room()) extend(batch.last, {});
+    archive_available(from, batch.first - 1);  // compaction has taken them
+    from = batch.last + 1;
+    if (batch.aborted) {
+      archive_available(batch.first, batch.last);
+      continue;
+    }
+    const bool cut = !std::exchange(delivered_, true) && batch.first < start_ && start_ <= batch.last;
+    if (cut && switches_->active(Bug::share_acquires_below_start)) taking.add(batch.first, start_ - 1, 1);
+    take(std::max(batch.first, start_), std::min(batch.last, end_ - 1), taking);
+  }
+  advance();
+  return std::move(taking.taken);
+}
+
+void SharePartition::archive_available(Offset first, Offset last) {
+  change(first, last, [this](Fate& fate) {
+    if (fate.state != DeliveryState::available) return;
+    fate = {DeliveryState::archived};
+    ++version_;
+  });
+}
+
+// Of one batch. Records that have come back often go out in ever smaller parts, and alone the last time, as in Kafka:
+// so one that kills its consumers does not take its neighbours with it.
+void SharePartition::take(Offset first, Offset last, Taking& taking) {
+  const std::int32_t limit = config_->delivery_limit;
+  const std::int32_t suspect_from = std::max(2, (limit + 1) / 2);
+  const std::int64_t size = last - first + 1;
+  while (first <= last && (taking.left > 0 || !taking.wish.exact)) {
+    const Run run = std::prev(runs_.upper_bound(first))->second;
+    Offset until = std::min(run.last, last);
+    if (run.fate.state == DeliveryState::available) {
+      const std::int32_t deliveries = run.fate.deliveries;
+      const bool suspect = deliveries >= suspect_from;
+      if (suspect && !taking.taken.empty()) {
+        taking.left = 0;
+        return;
+      }
+      if (taking.wish.exact) until = std::min(until, first + taking.left - 1);
+      if (suspect) {
+        ORDEAL_MARK("share.delivery_throttled");
+        const std::int64_t most = deliveries + 1 >= limit ? 1 : size >> (deliveries - suspect_from + 1);
+        until = std::min(until, first + std::max<std::int64_t>(most, 1) - 1);
+      }
+      change(first, until, [&](Fate& fate) { lock(fate, taking.wish.holder, taking.now); });
+      taking.add(first, until, static_cast<std::int16_t>(deliveries + 1));
+      if (suspect) {
+        taking.left = 0;
+        return;
+      }
+    }
+    first = until + 1;
+  }
+}
+
+void SharePartition::lock(Fate& fate, Holder holder, Instant now) {
+  Instant ends = now + config_->lock_duration;
+  if (fate.released_in > kept_version_) {
+    if (switches_->active(Bug::share_leaked_timer)) ends = fate.lock_ends;
+    if (switches_->active(Bug::share_lock_without_timer)) ends = kForever;
+  }
+  fate = {DeliveryState::acquired, static_cast<std::int16_t>(fate.deliveries + 1), holder, ends};
+  next_expiry_ = std::min(next_expiry_, ends);
+}
+
+// What lies before the start is settled, by whomever: nothing is wrong with acknowledging it.
+ErrorCode SharePartition::check(Holder holder, const wire::AcknowledgementBatch& batch) const {
+  if (batch.last_offset < start_) return ErrorCode::none;
+  if (batch.last_offset >= end_) return runs_.empty() ? ErrorCode::invalid_record_state : ErrorCode::invalid_request;
+  if (!config_->renews && std::ranges::count(batch.acknowledge_types, AcknowledgeType::renew) > 0)
+    return ErrorCode::invalid_record_state;
+  for (auto run = std::prev(runs_.upper_bound(std::max(batch.first_offset, start_)));
+       run != runs_.end() && run->first <= batch.last_offset; ++run) {
+    const Fate& fate = run->second.fate;
+    if (fate.state == DeliveryState::acquired && fate.holder == holder) continue;
+    ORDEAL_MARK("share.acknowledged_without_lock");
+    return ErrorCode::invalid_record_state;
+  }
+  return ErrorCode::none;
+}
+
+ErrorCode SharePartition::acknowledge(Holder holder, std::span<const wire::AcknowledgementBatch> batches, Instant now) {
+  expire(now);
+  Offset before = kNoOffset;
+  for (const wire::AcknowledgementBatch& batch : batches) {
+    if (batch.first_offset == before && before >= start_) return ErrorCode::invalid_record_state;
+    if (const ErrorCode refusal = check(holder, batch); refusal != ErrorCode::none) return refusal;
+    before = batch.last_offset;
+  }
+  for (const wire::AcknowledgementBatch& batch : batches) {
+    const std::vector<AcknowledgeType>& types = batch.acknowledge_types;
+    for (auto type = types.begin(); type != types.end();) {
+      const auto other = std::find_if(type, types.end(), [&](AcknowledgeType next) { return next != *type; });
+      const Offset last = other == types.end() ? batch.last_offset : batch.first_offset + (other - types.begin()) - 1;
+      change(batch.first_offset + (type - types.begin()), last, [&](Fate& fate) { apply(fate, *type, now); });
+      type = other;
+    }
+  }
+  advance();
+  return ErrorCode::none;
+}
+
+void SharePartition::apply(Fate& fate, AcknowledgeType type, Instant now) {
+  if (type == AcknowledgeType::renew) {
+    fate.lock_ends = now + config_->lock_duration;
+    next_expiry_ = std::min(next_expiry_, fate.lock_ends);
+  } else if (type == AcknowledgeType::release) {
+    give_back(fate, true);
+    if (fate.state == DeliveryState::available) fate.released_in = version_;
+  } else {
+    const Instant timer = switches_->active(Bug::share_timer_after_ack) ? fate.lock_ends : kForever;
+    fate = {type == AcknowledgeType::accept ? DeliveryState::acknowledged : DeliveryState::archived, 0, 0, timer};
+    ++version_;
+  }
+}
+
+void SharePartition::give_back(Fate& fate, bool limited) {
+  ++version_;
+  overlooked_below_ = 0;
+  if (limited && fate.deliveries >= config_->delivery_limit) {
+    ORDEAL_MARK("share.delivery_limit_reached");
+    fate = {DeliveryState::archived};
+  } else {
+    fate = {DeliveryState::available, fate.deliveries, 0, fate.lock_ends};
+  }
+}
+
+void SharePartition::release_all(Holder holder) {
+  change(start_, end_ - 1, [&](Fate& fate) {
+    if (fate.state == DeliveryState::acquired && fate.holder == holder) give_back(fate, true);
+  });
+  advance();
+}
+
+void SharePartition::expire(Instant now) {
+  if (now < next_expiry_) return;
+  next_expiry_ = kForever;
+  change(start_, end_ - 1, [&](Fate& fate) {
+    if (fate.state == DeliveryState::available) return;
+    if (fate.lock_ends > now) {
+      next_expiry_ = std::min(next_expiry_, fate.lock_ends);
+      return;
+    }
+    ORDEAL_MARK("share.lock_expired");
+    give_back(fate, fate.deliveries < config_->delivery_limit || !switches_->active(Bug::share_no_limit_on_expiry));
+  });
+  advance();
+}
+
+void SharePartition::log_starts_at(Offset start) {
+  if (start <= start_) return;
+  ORDEAL_MARK("share.log_start_passed");
+  runs_.erase(runs_.begin(), split(start));
+  start_ = start;
+  end_ = std::max(end_, start);
+  ++version_;
+  advance();
+}
+
+SharePartition::State SharePartition::state() const {
+  State state{start_, {}};
+  for (const auto& [first, run] : runs_) {
+    wire::ShareStateBatch batch{first, run.last, run.fate.state, run.fate.deliveries};
+    if (run.fate.state == DeliveryState::acquired) {  // a delivery counts for a successor once it has ended
+      batch.delivery_state = DeliveryState::available;
+      --batch.delivery_count;
+    }
+    if (batch.delivery_state != DeliveryState::available || batch.delivery_count > 0) state.batches.push_back(batch);
+  }
+  return state;
+}
+
+void SharePartition::kept(std::uint64_t version, Offset start) {
+  kept_version_ = version;
+  kept_start_ = start;
+  start_known_ = true;
+}
+
+}  // namespace ordeal::coord::share

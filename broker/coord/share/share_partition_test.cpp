@@ -1,0 +1,158 @@
+// Locks, acknowledgements and delivery counts of a queue, by example and against a model that knows single records.
+#include "broker/coord/share/share_partition.h"
+
+#include <doctest/doctest.h>
+
+#include "broker/base/random.h"
+
+namespace ordeal::coord::share {
+namespace {
+
+using enum wire::AcknowledgeType;
+using Ranges = std::vector<wire::AcquiredRecords>;
+using wire::ErrorCode;
+
+constexpr Holder kAnn = 1;
+constexpr Holder kBob = 2;
+
+// Its log has batches of ten records, without an end.
+struct QueueWorld {
+  explicit QueueWorld(const SharePartition::State& kept = {}, bool chosen = false)
+      : queue(kept, chosen, config, mutation::no_switches()) {}
+
+  Ranges fetch(Holder holder, std::int64_t most = 10, bool exact = false) {
+    queue.expire(now);
+    const std::optional<Offset> from = queue.next_offset();
+    if (!from) return {};
+    std::vector<SharePartition::Batch> batches;
+    for (Offset first = *from / 10 * 10; batches.size() < 30; first += 10) batches.push_back({first, first + 9});
+    return queue.acquire(*from, batches, {holder, most, 500, exact}, now);
+  }
+  ErrorCode say(Holder holder, Offset first, Offset last, std::vector<wire::AcknowledgeType> types) {
+    const std::array batches{wire::AcknowledgementBatch{first, last, std::move(types)}};
+    return queue.acknowledge(holder, batches, now);
+  }
+  void keep() { queue.kept(queue.version(), queue.state().start); }
+
+  ShareGroupConfig config{.lock_duration = 10s, .delivery_limit = 5, .max_locks = 100};
+  Instant now{1h};
+  SharePartition queue;
+};
+
+TEST_CASE("only what was released comes again, with a higher count") {
+  QueueWorld world;
+  CHECK(world.fetch(kAnn) == Ranges{{0, 9, 1}});
+  CHECK(world.fetch(kBob) == Ranges{{10, 19, 1}});
+  CHECK(world.say(kAnn, 0, 4, {accept, reject, release, release, gap}) == ErrorCode::none);
+  CHECK(world.queue.state().start == 2);
+  CHECK(world.fetch(kBob, 2) == Ranges{{2, 3, 2}});
+}
+
+TEST_CASE("an acknowledgement is taken whole or not at all, and from the holder only") {
+  QueueWorld world;
+  world.fetch(kAnn);
+  world.fetch(kBob);
+  CHECK(world.say(kAnn, 5, 12, {accept}) == ErrorCode::invalid_record_state);
+  CHECK(world.say(kBob, 15, 20, {accept}) == ErrorCode::invalid_request);
+  CHECK(world.queue.version() == 0);
+  CHECK(world.say(kAnn, 0, 9, {accept}) == ErrorCode::none);
+  CHECK(world.say(kBob, 0, 9, {release}) == ErrorCode::none);  // before the start
+  CHECK(world.fetch(kAnn) == Ranges{{20, 29, 1}});
+}
+
+TEST_CASE("a lock runs out unless it is renewed, and ends with its session") {
+  QueueWorld world;
+  world.fetch(kAnn);
+  world.now += 9s;
+  CHECK(world.say(kAnn, 0, 4, {renew}) == ErrorCode::none);
+  world.now += 1s;
+  CHECK(world.say(kAnn, 5, 9, {accept}) == ErrorCode::invalid_record_state);
+  CHECK(world.fetch(kBob, 5) == Ranges{{5, 9, 2}});
+  world.config.renews = false;
+  CHECK(world.say(kAnn, 0, 4, {renew}) == ErrorCode::invalid_record_state);
+  world.queue.release_all(kAnn);
+  CHECK(world.fetch(kBob, 5) == Ranges{{0, 4, 2}});
+}
+
+TEST_CASE("what keeps coming back goes out in smaller parts, alone the last time, and then no more") {
+  QueueWorld world;
+  for (const Ranges& expected : {Ranges{{0, 9, 1}}, {{0, 9, 2}}, {{0, 9, 3}}, {{0, 4, 4}}, {{0, 0, 5}}, {{1, 1, 5}}}) {
+    CHECK(world.fetch(kAnn) == expected);
+    world.now += 10s;
+  }
+}
+
+TEST_CASE("after the limit was lowered a record is delivered once more") {
+  QueueWorld world({0, {{0, 0, wire::DeliveryState::available, 3}}});
+  world.config.delivery_limit = 2;
+  CHECK(world.fetch(kAnn) == Ranges{{0, 0, 4}});
+  CHECK(world.say(kAnn, 0, 0, {release}) == ErrorCode::none);
+  CHECK(world.fetch(kAnn, 9) == Ranges{{1, 9, 1}});
+}
+
+TEST_CASE("a leader gets no further ahead of what is kept than its locks allow") {
+  QueueWorld world({40, {}}, true);
+  CHECK(world.fetch(kAnn).empty());
+  world.keep();
+  CHECK(world.fetch(kAnn, 500) == Ranges{{40, 139, 1}});
+  CHECK(world.say(kAnn, 40, 139, {accept}) == ErrorCode::none);
+  CHECK(world.fetch(kAnn).empty());
+  world.keep();
+  CHECK(world.fetch(kAnn, 3, true) == Ranges{{140, 142, 1}});
+}
+
+TEST_CASE("what is aborted, compacted or deleted is passed over") {
+  QueueWorld world;
+  const std::array<SharePartition::Batch, 3> log{{{5, 9}, {10, 14, true}, {30, 34}}};
+  CHECK(world.queue.acquire(0, log, {kAnn, 100, 100}, world.now) == Ranges{{5, 9, 1}, {30, 34, 1}});
+  world.queue.log_starts_at(7);
+  CHECK(world.say(kAnn, 5, 9, {accept}) == ErrorCode::none);
+  CHECK(world.queue.state().start == 30);
+}
+
+TEST_CASE("whatever happens, and across leaders, each record has the fate that a model gives it") {
+  struct Fate {
+    Holder holder = 0;
+    Instant until{};
+    int deliveries = 0;
+    bool settled = false;
+  };
+  Random random(7);
+  auto world = std::make_unique<QueueWorld>();
+  std::map<Offset, Fate> model;
+  const auto give_back = [](Fate& fate) { fate = {0, {}, fate.deliveries, fate.deliveries >= 5}; };
+  for (int step = 0; step < 4000; ++step) {
+    const Holder holder = 1 + random.below(3);
+    world->now += 1s * random.below(3);
+    for (auto& [offset, fate] : model)
+      if (fate.holder != 0 && fate.until <= world->now) give_back(fate);
+    for (const wire::AcquiredRecords& range : world->fetch(holder, random.between(1, 15), random.chance(1, 2))) {
+      for (Offset offset = range.first_offset; offset <= range.last_offset; ++offset) {
+        const Fate before = model[offset];
+        REQUIRE((before.holder == 0 && !before.settled && before.deliveries + 1 == range.delivery_count));
+        model[offset] = {holder, world->now + 10s, range.delivery_count};
+      }
+    }
+    for (auto& [offset, fate] : model) {
+      if (fate.holder != holder || random.chance(1, 3)) continue;
+      const bool settles = random.chance(2, 3);
+      REQUIRE(world->say(holder, offset, offset, {settles ? accept : release}) == ErrorCode::none);
+      give_back(fate);
+      fate.settled |= settles;
+    }
+    world->keep();
+    const SharePartition::State state = world->queue.state();
+    for (; !model.empty() && model.begin()->first < state.start; model.erase(model.begin()))
+      REQUIRE(model.begin()->second.settled);
+    if (!random.chance(1, 40)) continue;
+    const Instant now = world->now;
+    world = std::make_unique<QueueWorld>(state);
+    world->now = now;
+    for (auto& [offset, fate] : model)
+      if (fate.holder != 0) fate = {0, {}, fate.deliveries - 1};
+  }
+  CHECK(world->queue.state().start > 1000);
+}
+
+}  // namespace
+}  // namespace ordeal::coord::share

@@ -1,0 +1,113 @@
+"""librdkafka's share consumer on queues of ours (KIP-932): where they begin, what they hide, and what outlives every broker."""
+
+import time
+
+import pytest
+from cluster import Cluster
+from harness import until
+
+QUICK = {"group.share.min.heartbeat.interval.ms": 100, "group.share.heartbeat.interval.ms": 100, "group.share.assignment.interval.ms": 0,
+         "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}  # fmt: skip
+
+
+@pytest.fixture(scope="module")
+def quick(tmp_path_factory):
+    cluster = Cluster(tmp_path_factory.mktemp("shares"), settings=QUICK).start()
+    yield cluster
+    cluster.stop()
+
+
+class Queue:
+    """A topic of one partition, and a group of the same name."""
+
+    def __init__(self, cluster, name, **settings):
+        from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewTopic
+
+        self.name, self.at = name, {"bootstrap.servers": cluster.bootstrap}
+        self.admin = AdminClient(self.at)
+        entries = [
+            ConfigEntry("share." + key.replace("_", "."), value, incremental_operation=AlterConfigOpType.SET)
+            for key, value in settings.items()
+        ]
+        if entries:
+            next(iter(self.admin.incremental_alter_configs([ConfigResource("group", name, incremental_configs=entries)]).values())).result(
+                60
+            )
+        self.admin.create_topics([NewTopic(name, 1, 3)])[name].result(60)
+
+    def write(self, *values, **more):
+        from confluent_kafka import Producer
+
+        producer = Producer(self.at)
+        for value in values:
+            producer.produce(self.name, value, **more)
+        assert producer.flush(60) == 0
+
+    def consumer(self):
+        from confluent_kafka import ShareConsumer
+
+        consumer = ShareConsumer(self.at | {"group.id": self.name, "share.acknowledgement.mode": "explicit", "fetch.wait.max.ms": 50})
+        consumer.subscribe([self.name])
+        return consumer
+
+    def work_off(self, last, outcomes=None):
+        """Values with their delivery counts, up to that one. A record is accepted unless `outcomes` says otherwise."""
+        from confluent_kafka import AcknowledgeType
+
+        consumer, got = self.consumer(), []
+
+        def done():
+            for message in consumer.poll(0.2):
+                got.append((message.value().decode(), message.delivery_count()))
+                consumer.acknowledge(message, AcknowledgeType[(outcomes or {}).get(got[-1][0], "ACCEPT")])
+            assert not any(consumer.commit_sync(30).values())
+            return last in dict(got)
+
+        until(done, 60, f"{last} is delivered")
+        consumer.close()
+        return got
+
+
+def test_a_queue_begins_at_its_end_and_stays_there_while_nobody_reads(quick):
+    queue = Queue(quick, "latest")
+    queue.write("old")
+    consumer = queue.consumer()
+    assert not any(len(consumer.poll(0.5)) for _ in range(6))
+    consumer.close()
+    queue.write("new")
+    assert queue.work_off("new") == [("new", 1)]
+
+
+def test_a_queue_begins_so_long_ago(quick):
+    queue = Queue(quick, "ago", auto_offset_reset="by_duration:PT1H30M")
+    for value, hours in (("old", 2), ("new", 1)):
+        queue.write(value, timestamp=int(time.time() - 3600 * hours) * 1000)
+    assert queue.work_off("new") == [("new", 1)]
+
+
+@pytest.mark.parametrize(("level", "seen"), [("read_committed", ["kept", "last"]), ("read_uncommitted", ["aborted", "kept", "last"])])
+def test_aborted_records_are_delivered_by_the_isolation_level(quick, level, seen):
+    from confluent_kafka import Producer
+
+    queue = Queue(quick, level, auto_offset_reset="earliest", isolation_level=level)
+    producer = Producer(queue.at | {"transactional.id": level})
+    producer.init_transactions(60)
+    for value, end in (("aborted", producer.abort_transaction), ("kept", producer.commit_transaction)):
+        producer.begin_transaction()
+        producer.produce(level, value)
+        assert producer.flush(60) == 0
+        end(60)
+    queue.write("last")
+    assert [value for value, _ in queue.work_off("last")] == seen
+
+
+def test_acknowledgements_and_delivery_counts_outlive_every_broker(quick):
+    queue = Queue(quick, "kept", auto_offset_reset="earliest", delivery_count_limit="10")
+    queue.write("released", "accepted", "rejected")
+    before = dict(queue.work_off("rejected", {"released": "RELEASE", "rejected": "REJECT"}))
+    quick.stop()
+    quick.start()
+    queue.write("last")
+    after = queue.work_off("last")
+    assert [value for value, _ in after] == ["released", "last"]
+    assert after[0][1] > before["released"]
