@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -83,6 +84,10 @@ class Evidence {
     std::uint64_t from_ns = 0, to_ns = 0;
   };
   std::vector<Span> coordinator_doubt(const std::string& group, std::int32_t offsets_partitions) const;
+  // The same of a deposed leader of that partition.
+  std::vector<Span> leader_doubt(const TopicPartition& partition) const;
+  // Empty where the traces are missing or have gaps.
+  std::span<const Reign> reigns(const TopicPartition& partition) const;
   // Whether any fault, known or not, may have delayed something in that time.
   bool troubled_between(std::uint64_t from_ns, std::uint64_t to_ns) const;
   std::uint64_t last_heal_ns() const;  // 0: no fault acted; UINT64_MAX: one was never healed
@@ -93,6 +98,8 @@ class Evidence {
 
  private:
   bool whole_isr_within(const TopicPartition& partition, const std::set<std::int32_t>& nodes) const;
+  static void add_changes(const PartitionStory& story, std::vector<Span>& spans);
+  std::vector<Span> widened(std::vector<Span> spans, bool traced) const;
   bool unclean_election(const PartitionStory& story) const;
 
   Facts settings_;

@@ -39,6 +39,8 @@ Facts Evidence::worst_facts(const std::vector<TopicPartition>& partitions) const
       if (name.topic == topic) add(name), traced = true;
     if (!traced) add({topic, 0});
   }
+  for (const auto& [name, story] : stories_)
+    if (name.topic == "__share_group_state") add(name);  // Apache Kafka's
   return worst;
 }
 
@@ -49,11 +51,30 @@ std::vector<Evidence::Span> Evidence::coordinator_doubt(const std::string& group
   for (const auto& [name, story] : stories_) {
     if (name.topic != kOffsetsTopic || story.reigns.empty()) continue;
     traced = true;
-    if (!may_coordinate(name.partition, group, offsets_partitions)) continue;
-    for (std::size_t i = 1; i < story.reigns.size(); ++i)
-      if (story.reigns[i].leader != story.reigns[i - 1].leader)
-        spans.push_back({story.reigns[i].not_before_ns, story.reigns[i].from_ns + kLearns});
+    if (may_coordinate(name.partition, group, offsets_partitions)) add_changes(story, spans);
   }
+  return widened(std::move(spans), traced);
+}
+
+std::span<const Reign> Evidence::reigns(const TopicPartition& partition) const {
+  const auto story = stories_.find(partition);
+  return story == stories_.end() || dropped_ > 0 ? std::span<const Reign>() : story->second.reigns;
+}
+
+std::vector<Evidence::Span> Evidence::leader_doubt(const TopicPartition& partition) const {
+  std::vector<Span> spans;
+  const bool traced = !reigns(partition).empty();
+  if (traced) add_changes(stories_.at(partition), spans);
+  return widened(std::move(spans), traced);
+}
+
+void Evidence::add_changes(const PartitionStory& story, std::vector<Span>& spans) {
+  for (std::size_t i = 1; i < story.reigns.size(); ++i)
+    if (story.reigns[i].leader != story.reigns[i - 1].leader)
+      spans.push_back({story.reigns[i].not_before_ns, story.reigns[i].from_ns + kLearns});
+}
+
+std::vector<Evidence::Span> Evidence::widened(std::vector<Span> spans, bool traced) const {
   if (!traced || dropped_ > 0)
     for (const FaultSpan& fault : faults_)
       if (fault.acted()) spans.push_back({fault.begin_ns, fault.begin_ns + kLearns});

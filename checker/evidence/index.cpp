@@ -105,6 +105,7 @@ class IndexBuilder {
         if (record.function != Function::send) {
           all_sends = false;
           index_.has_more_than_log |= record.function > Function::audit_start;
+          index_.has_acquisitions |= record.function == Function::acquire;
           index_.has_gains |= record.function == Function::gain;
           continue;
         }

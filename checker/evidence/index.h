@@ -129,6 +129,7 @@ struct Index {
   Counts counts;
   std::uint64_t t0_ns = 0, t1_ns = 0;
   bool has_more_than_log = false;             // transactions, groups or pipelines
+  bool has_acquisitions = false;              // of share groups
   bool has_gains = false;                     // groups gave partitions to members, and it is recorded
   bool sends_in_value_order = true;           // per process, value ids rise in the order of invocation
   std::vector<std::vector<bool>> only_sends;  // per file, per block: the second pass has nothing to do there

@@ -101,6 +101,9 @@ class JournalBuilder {
       case Function::audit:
       case Function::audit_end:
       case Function::audit_start:
+      case Function::acquire:
+      case Function::acknowledge:
+      case Function::audit_queue:
         return;
     }
   }

@@ -82,6 +82,9 @@ class Scanner {
       case Function::gain:  // what it reads next depends on what the group has committed
         at(r) = {r.offset - 1, r.offset >= 0, false, 0, ref};
         return;
+      case Function::acquire:  // a queue promises no order
+        if (r.type == Type::ok) at(r) = {};
+        return;
       case Function::lose:
         at(r) = {};
         return;

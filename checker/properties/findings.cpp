@@ -11,6 +11,8 @@ Standing Findings::status_of(const Finding& finding) const {
     case Cause::stale_answer:
     case Cause::stale_refusal:
     case Cause::protocol_v1:
+    case Cause::deposed_leader:
+    case Cause::unseen_deliveries:
       return Standing::allowed;
     case Cause::no_batch_evidence:
     case Cause::not_drained:

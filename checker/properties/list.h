@@ -50,7 +50,9 @@ extern const PropertyKind kLostWrite, kUnseen, kVanishedRead, kInconsistentOffse
     kRealTimeOrder, kEndOffsetRegression, kPollSkip, kIntPollSkip, kNonmonotonicPoll, kIntNonmonotonicPoll,
     kLogEpochOrder, kBrokenSequence, kAbortedTransactionRead, kIntermediateRead, kLostCommit, kTornTransaction,
     kFusedTransactions, kHangingTransaction, kZombieWrite, kDoubleOwnership, kFencedCommit, kCommittedOffsetRegression,
-    kInputSkipped, kInputProcessedTwice, kOutputWithoutCommit, kCommitWithoutOutput, kUnsafeMove;
+    kInputSkipped, kInputProcessedTwice, kOutputWithoutCommit, kCommitWithoutOutput, kUnsafeMove, kDoubleLock,
+    kDeliveredAfterAck, kDeliveryLimit, kDeliveryCountRegression, kForgottenRecord, kLockNotReturned, kRedelivery,
+    kDeliveryOrder;
 // NOLINTEND(readability-identifier-naming)
 
 // In the order of verdict.json.
@@ -88,7 +90,15 @@ inline constexpr std::array kProperties{&kLostWrite,
                                         &kInputProcessedTwice,
                                         &kOutputWithoutCommit,
                                         &kCommitWithoutOutput,
-                                        &kUnsafeMove};
+                                        &kUnsafeMove,
+                                        &kDoubleLock,
+                                        &kDeliveredAfterAck,
+                                        &kDeliveryLimit,
+                                        &kDeliveryCountRegression,
+                                        &kForgottenRecord,
+                                        &kLockNotReturned,
+                                        &kRedelivery,
+                                        &kDeliveryOrder};
 
 inline Prop find_property(std::string_view name) {
   for (const Prop prop : kProperties)

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "checker/evidence/sort.h"
+#include "workloads/history/shares.h"
 
 namespace ordeal::checker {
 
@@ -81,6 +82,16 @@ void more_of(const Record& r, const history::FileView& file, Operation& op) {
   const bool in_offset =
       r.function == Function::offset_fetch || r.function == Function::send || r.function == Function::poll;
   if ((in_offset && r.type == Type::invoke) || r.function == Function::txn_init) op.offset = kNoOffset;
+  if (r.function == Function::acquire || r.function == Function::acknowledge) op.leader_epoch = kNoEpoch;
+  if (r.function == Function::acknowledge) op.outcome = history::outcome_name(history::outcome_of(r));
+  if (r.function == Function::acquire) {
+    op.deliveries = history::deliveries_of(r);
+    op.node = history::node_of(r);
+    if (r.type == Type::invoke) {  // the earliest moment at which it can have acquired
+      op.time_ns -= std::min(op.time_ns, static_cast<std::uint64_t>(std::max<std::int64_t>(r.offset, 0)));
+      op.offset = kNoOffset;
+    }
+  }
   if (const auto who = file.side.memberships.find(r.detail); who != file.side.memberships.end()) {
     op.group = who->second.group;
     op.member = who->second.instance.empty() ? who->second.member : who->second.instance;

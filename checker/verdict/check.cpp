@@ -128,6 +128,12 @@ Result<Verdict> check(const history::History& history, const Context& given, con
                         : Journal{};
   journal.has_moves = std::ranges::any_of(
       index->partitions, [&](const Partition& partition) { return !evidence.removals(partition.name).empty(); });
+  if (index->has_acquisitions) {
+    auto queues = build_queues(*index);
+    if (!queues) return fail(queues.error());
+    journal.queues = std::move(*queues);
+    journal.has_queues = true;
+  }
   mark_late(*index, evidence, journal);
   Verdict begun;
   Scope scope{*index, journal, context.settings, evidence, findings, begun.workers};

@@ -110,6 +110,10 @@ struct Operation {
   ProducerEpoch producer_epoch = -1;
   std::string marker;  // "commit", "abort": no operation but a marker that the auditor found
   bool transactional = false;
+  // Only for share groups.
+  std::int32_t deliveries = -1;
+  NodeId node = kNoNode;
+  std::string outcome;
 };
 
 struct LogRecord {  // one side of "what stands there now"

@@ -73,6 +73,9 @@ Json operation(const Operation& op) {
   if (!op.transactional_id.empty()) out["transactional_id"] = op.transactional_id;
   if (!op.group.empty()) out["group"] = {{"id", op.group}, {"member", op.member}, {"generation", op.generation}};
   if (op.producer_id >= 0) out["producer"] = {{"id", op.producer_id}, {"epoch", op.producer_epoch}};
+  if (op.deliveries >= 0) out["deliveries"] = op.deliveries;
+  if (op.node >= 0) out["node"] = op.node;
+  if (!op.outcome.empty()) out["outcome"] = op.outcome;
   if (!op.marker.empty()) out["marker"] = op.marker;
   return out;
 }

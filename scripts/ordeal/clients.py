@@ -41,6 +41,10 @@ JVM = ("-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:+ExitOnOu
        "-Xlog:disable", "-Xlog:all=error:stderr")
 
 
+def java_has_shares(version: str) -> bool:
+    return not re.match(r"[0-3]\.|4\.[01]\.", version)
+
+
 class Java:
     """workloads/adapter/java over Apache Kafka's client, built into build/adapters/java-VERSION."""
 
@@ -65,6 +69,8 @@ class Java:
         for part in ("classes", "lib"):
             shutil.rmtree(folder / part, ignore_errors=True)
         command = [maven, "-q", "-B", "-f", str(SOURCES / "java" / "pom.xml"), f"-DbuildDirectory={folder}", f"-Dkafka.version={version}", "process-classes"]
+        if not java_has_shares(version):
+            command.append("-DleftOut=ShareHost")
         try:
             done = subprocess.run(command, capture_output=True, text=True, timeout=BUILD_S)
         except subprocess.TimeoutExpired as error:

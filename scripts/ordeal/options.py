@@ -165,6 +165,10 @@ def resolve(arguments) -> Spec:
         spec.idempotence = False  # as Kafka's own clients do: idempotence needs acks=all and yields when only acks is given
     _check(spec)
     group_protocol.check(spec)
+    if work.needs == "shares" and spec.client == "librdkafka":
+        raise usage("the librdkafka of --client librdkafka is not used for share groups", "--client python, which brings a current one; or java, native")
+    if work.needs == "shares" and spec.client == "java" and not clients.java_has_shares(spec.client_version):
+        raise usage(f"--client-version {spec.client_version}: share groups need 4.2 or later", "leave it out")
     spec.command = command_line(sys.argv[1:], spec.seed)
     return spec
 

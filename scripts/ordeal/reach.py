@@ -18,7 +18,9 @@ RECORDS = ("CreateTopics", "Produce", "Fetch", "ListOffsets")
 OFFSETS = ("FindCoordinator", "OffsetCommit", "OffsetFetch")
 GROUPS = (*OFFSETS, "JoinGroup", "SyncGroup", "Heartbeat", "LeaveGroup")
 TRANSACTIONS = (*GROUPS, "InitProducerId", "AddPartitionsToTxn", "AddOffsetsToTxn", "TxnOffsetCommit", "EndTxn")
-NEEDS = {"records": (), "offsets": OFFSETS, "groups": GROUPS, "transactions": TRANSACTIONS}  # beside RECORDS
+SHARES = ("FindCoordinator", "ShareGroupHeartbeat", "ShareFetch", "ShareAcknowledge", "IncrementalAlterConfigs")
+# Beside RECORDS.
+NEEDS = {"records": (), "offsets": OFFSETS, "groups": GROUPS, "transactions": TRANSACTIONS, "shares": SHARES}
 
 
 def librdkafka_trouble(bootstrap: str, file: str = "") -> str:

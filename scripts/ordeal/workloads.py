@@ -20,7 +20,7 @@ class Workload:
     defaults: dict = field(default_factory=dict)  # options whose default differs from the general one
     fields: tuple = ()  # of its section
     more_topics: tuple = ()  # suffixes: beside the one that plans know as `t`
-    needs: str = "records"  # of the cluster; or offsets, groups, transactions, each with those before it
+    needs: str = "records"  # of the cluster; or offsets, groups, transactions, each with those before it; or shares
     audit: dict = field(default_factory=dict)  # further fields of workload.json
     finish_s: int = 0  # how much longer its clients may take to end
     not_covered: str = ""
@@ -29,7 +29,7 @@ class Workload:
     @property
     def brokers(self) -> dict:
         """Broker settings that a trial is run with unless others are given."""
-        return {"records": {}, "transactions": TRANSACTIONS}.get(self.needs, GROUPS)
+        return {"records": {}, "transactions": TRANSACTIONS, "shares": SHARES}.get(self.needs, GROUPS)
 
     def topics(self, spec) -> list[str]:
         if spec.script:
@@ -69,6 +69,9 @@ class Part:
 # Quick elections of members and a quick look for transactions that outlived their time: a trial is short.
 GROUPS = {"group.initial.rebalance.delay.ms": "0"}
 TRANSACTIONS = GROUPS | {"transaction.abort.timed.out.transaction.cleanup.interval.ms": "2000"}
+# The group is given its lock, limit and session by the workload, within these bounds.
+SHARES = {"group.share.min.record.lock.duration.ms": "1000", "group.share.min.session.timeout.ms": "1000",
+          "group.share.min.heartbeat.interval.ms": "300", "group.share.heartbeat.interval.ms": "300"}
 
 
 def described_in(folder: Path) -> dict[str, Workload]:

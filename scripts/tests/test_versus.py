@@ -45,6 +45,8 @@ def load(words):
             return {"acked": 0, "received": 0, "errors": 0, "seconds": 1.0, "cpu_s": 0.1, "behind_us": 10, "ack_us": quantiles(0), "end_to_end_us": quantiles(0)}
         return {"acked": 100, "received": received, "errors": 0, "seconds": 1.0, "cpu_s": 0.1, "behind_us": 10, "ack_us": quantiles(300 * slow),
                 "end_to_end_us": quantiles(400 * slow)}
+    if words[1] == "queue":
+        return {"records": 8000 / slow, "errors": 0, "seconds": 2.0, "cpu_s": 0.1}
     if words[1] == "rebalance":
         return {"seconds": [0.2 * slow, 0.25 * slow, 9.0]}
     return {"topic": "made"}
@@ -178,6 +180,7 @@ def test_a_comparison_takes_turns_and_holds_each_row_against_its_aim(compared):
     assert rows["produce.page-cache.acks-all.12.none"]["times"] == 4.0 and not rows["produce.page-cache.acks-all.12.none"]["holds"]
     assert rows["p99.fsync.end-to-end"]["times"] == 4.0
     assert rows["rebalance"]["ours"]["median"] == 250 and rows["rebalance"]["holds"]
+    assert [(rows[f"queue.{n}"]["times"], rows[f"queue.{n}"]["holds"]) for n in (1, 10, 100)] == [(4.0, False)] * 3
     kill = rows["failover.page-cache.kill"]
     assert len(kill["ours"]["samples"]) == 2 and kill["ours"]["median"] == 1000 and kill["theirs"]["median"] == 9000 and kill["holds"]
     assert len(rows["start.first-write"]["ours"]["samples"]) == 4 and not rows["memory.idle"]["holds"]

@@ -69,3 +69,13 @@ def consumer_protocol_holds(runs: Path, *words: str, killed: str = "group_coordi
     done = ordeal(runs, "run", "--plan", str(plan), *words)
     assert done.returncode == 0, told(done)
     assert status(runs, "double-ownership") == status(runs, "fenced-commit") == ("held", 0), told(done)
+
+
+def a_queue_holds(runs: Path, *words: str) -> None:
+    plan = runs / "plan.yaml"
+    plan.write_text("{time: 8s, workload: {name: share, lock_ms: 1500, session_timeout_ms: 2000, crash_every_s: 4, back_after_s: 1, slow_s: 3},"
+                    " steps: [{when: 4s, do: proc.kill, on: leader(t/0), hold: 1s, required: true}]}")
+    done = ordeal(runs, "run", "--plan", str(plan), *words)
+    assert done.returncode == 0, told(done)
+    for name in ("double-lock", "delivered-after-ack", "delivery-limit", "delivery-count-regression", "forgotten-record", "lock-not-returned"):
+        assert status(runs, name)[0] in ("held", "allowed"), told(done)

@@ -71,7 +71,7 @@ std::string take_nodes(Arguments& into, const std::string& value) {
 
 std::string take_focus(Arguments& into, const std::string& value) {
   into.world.focus = value;
-  return value.size() == 1 && value.find_first_of("ABCDEFGH") == 0 ? "" : complain("--focus", value) + ": A to H";
+  return value.size() == 1 && value.find_first_of("ABCDEFGHI") == 0 ? "" : complain("--focus", value) + ": A to I";
 }
 
 std::string workload_names() { return fmt::format("log, {}", fmt::join(workload::section_names(), ", ")); }
@@ -180,7 +180,7 @@ void print_usage(std::FILE* to) {
       "  --plain         three nodes and default settings instead of a drawn world\n"
       "  --small         short worlds with strong faults\n"
       "  --variant V     with --mutate: the world of the seed, to which more happens once the bug's branch ran\n"
-      "  --focus GROUP   odds of faults and settings that suit a group of known bugs, A to H\n"
+      "  --focus GROUP   odds of faults and settings that suit a group of known bugs, A to I\n"
       "  --twice         runs every world twice and compares (default: one in twenty)\n"
       "  --trace         prints a line an event\n"
       "  --json          prints one JSON line a world\n"

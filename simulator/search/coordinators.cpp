@@ -59,6 +59,26 @@ constexpr std::string_view kGroupMessages = R"yaml(
     - {do: net.message, on: {from: group_coordinator}, weight: 1, params: {api: OffsetFetch, reply: true, action: delay, by: 2s}}
 )yaml";
 
+constexpr std::string_view kShareMessages = R"yaml(
+    - {do: net.message, on: {from: client}, weight: 2, params: {api: ShareAcknowledge, action: hold}}
+    - {do: net.message, on: {from: client}, weight: 1, params: {api: ShareAcknowledge, action: duplicate, count: 2}}
+    - {do: net.message, on: {from: leader}, weight: 2, params: {api: ShareAcknowledge, reply: true, action: drop}}
+    - {do: net.message, on: {from: client}, weight: 1, params: {api: ShareFetch, action: hold}}
+    - {do: net.message, on: {from: leader}, weight: 2, params: {api: ShareFetch, reply: true, action: drop}}
+    - {do: net.message, on: {to: group_coordinator}, weight: 3, params: {api: WriteShareGroupState, action: hold}}
+    - {do: net.message, on: {from: group_coordinator}, weight: 1, params: {api: WriteShareGroupState, reply: true, action: drop, count: 2}}
+    - {do: net.message, on: {to: group_coordinator}, weight: 1, params: {api: ShareGroupHeartbeat, action: drop, count: 6}}
+)yaml";
+
+constexpr std::string_view kShareLeaders = R"yaml(
+    - {do: proc.kill, on: leader, weight: 2}
+    - {do: proc.pause, on: leader, weight: 2}
+    - {do: partition.move, on: leader, weight: 1}
+    - {do: net.partition, on: leader, weight: 2, params: {shape: brokers-not-clients}}
+    - {do: net.partition, on: {from: leader, to: controller}, weight: 2, params: {shape: link}}
+    - {do: net.partition, on: {from: leader, to: group_coordinator}, weight: 1, params: {shape: link}}
+)yaml";
+
 constexpr std::string_view kLonely = R"yaml(
     - {do: net.partition, on: {from: client, to: all}, weight: 3, params: {shape: client-broker}}
     - {do: net.simplex, on: {from: all, to: client}, weight: 1}
@@ -73,6 +93,8 @@ constexpr FaultClass kCoordinators[] = {
     {"offsets in transactions", 3, "transactions", kOffsetMessages},
     {"group messages", 2, "groups", kGroupMessages},
     {"lonely clients", 3, "", kLonely},
+    {"share messages", 2, "shares", kShareMessages},
+    {"leaders of queues", 2, "shares", kShareLeaders},
 };
 
 }  // namespace

@@ -19,6 +19,6 @@ Overrides with_protocol_settled(Random random, Overrides given);
 std::string draw_group_protocol(Random random, const Overrides& overrides, const std::string& name,
                                 workload::LogConfig& workload, ConfigMap& set);
 // Faults that wait for requests of the classic protocol meet those that members do send.
-void aim_at_protocol(const std::string& protocol, plan::Plan& drawn);
+void aim_at_protocol(Random random, const std::string& protocol, plan::Plan& drawn);
 
 }  // namespace ordeal::sim

@@ -119,7 +119,7 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& given) {
   world.workload.update(overrides.workload);
   plan::Plan mix = overrides.plan ? *overrides.plan
                                   : draw_faults(root.fork("faults"), nodes, overrides.small, overrides.focus, name);
-  if (!overrides.plan) aim_at_protocol(protocol, mix);
+  if (!overrides.plan) aim_at_protocol(root.fork("unheard"), protocol, mix);
   world.plan = plan::draw(mix, seed, world.time);
   world.title = title_of(world, workload, protocol == "classic" ? name : fmt::format("{} ({} protocol)", name, protocol));
   return world;

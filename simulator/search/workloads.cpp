@@ -20,7 +20,8 @@ void draw_accidents(Random random, nlohmann::json& section) {
 // What all have that are members of a group.
 void draw_membership(Random random, std::int64_t transaction_timeout, nlohmann::json& section) {
   section["session_timeout_ms"] = random.between(1500, 6000);
-  section["assignor"] = one_of<std::string>(random, {"range", "range", "roundrobin", "cooperative-sticky"});
+  if (!section.contains("lock_ms"))  // a share group has one
+    section["assignor"] = one_of<std::string>(random, {"range", "range", "roundrobin", "cooperative-sticky"});
   if (section.contains("transaction_timeout_ms")) section["transaction_timeout_ms"] = transaction_timeout;
   draw_accidents(random.fork("accidents"), section);
 }
@@ -70,6 +71,8 @@ std::string focused_workload(Random& random, char group) {
       return one_of<std::string>(random, {"group", "group", "group", "eos", "eos", "txn"});
     case 'G':
       return one_of<std::string>(random, {"log", "log", "group", "txn", "txn", "eos"});
+    case 'I':
+      return "share";
     default:
       return "log";
   }

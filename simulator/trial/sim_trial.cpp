@@ -100,6 +100,7 @@ Trial::Trial(TrialOptions options)
   ORDEAL_CHECK(chosen.has_value(), "{}", chosen.error().to_string());
   chosen_ = std::move(*chosen);
   workload_ = chosen_->config;
+  progress_.demands = workload::Progress::Demands{};
   evidence_.effective = effective_settings({.cluster = options_.cluster, .workload = workload_});
   cluster_->invariants().promise(promises_of(evidence_.effective));
   client_ = &world().add_client(client_host(1));

@@ -116,6 +116,8 @@ class Trial {
   bool any_wiped() const;
   bool any_disk_damaged() const;
   void compare_coordinators();
+  bool coordinators_kept() const;  // no fault was allowed to cost them what they had committed
+  void demand_served_workers();
   void demand_stable_ends();
   void demand_liveness();
   bool end_guests();

@@ -44,18 +44,26 @@ void Trial::compare_coordinators() {
   }
 }
 
-// The auditor has waited for longer than transactions last, so readers of committed data come to every end by now.
-// What an unclean election took from a partition its leader makes up for (KIP-704); what a coordinator lost nobody does.
-void Trial::demand_stable_ends() {
+bool Trial::coordinators_kept() const {
   const auto set_to = [&](const char* key, const char* value) {
     const auto found = options_.cluster.config.find(key);
     return found != options_.cluster.config.end() && found->second == value;
   };
   const bool flushed = !options_.cluster.config.contains("log.flush.interval.messages") ||
                        set_to("log.flush.interval.messages", "1");
-  const bool coordinators_kept = flushed && !set_to("unclean.leader.election.enable", "true") && !any_disk_damaged();
+  return flushed && !set_to("unclean.leader.election.enable", "true") && !any_disk_damaged();
+}
+
+void Trial::demand_served_workers() {
+  if (progress_.demands && !progress_.demands->unserved.empty() && coordinators_kept())
+    result_.violations.push_back({"NoProgress", progress_.demands->unserved, world().now()});
+}
+
+// The auditor has waited for longer than transactions last, so readers of committed data come to every end by now.
+// What an unclean election took from a partition its leader makes up for (KIP-704); what a coordinator lost nobody does.
+void Trial::demand_stable_ends() {
   const meta::ImagePtr image = cluster_->newest_image();
-  if (workload_.audit_stable_s == 0 || !coordinators_kept || !image) return;
+  if (workload_.audit_stable_s == 0 || !coordinators_kept() || !image) return;
   for (const auto& [name, topic] : image->topics()) {
     for (std::size_t i = 0; i < topic->partitions.size(); ++i) {
       const TopicPartition at{name, static_cast<PartitionId>(i)};

@@ -88,6 +88,7 @@ bool Trial::end_workers() {
   if (!cluster_->wait_until([this] { return workers_->finished(); }, workers_->longest_finish())) return false;
   const Status worked = workers_->failure();
   if (!worked) result_.trouble = worked.error().to_string();
+  demand_served_workers();
   for (history::Recorder* recorder : workers_->recorders()) evidence_.history.files.push_back(recorder->to_memory());
   return true;
 }

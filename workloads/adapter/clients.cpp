@@ -15,8 +15,15 @@ using Steady = std::chrono::steady_clock;
 constexpr std::size_t kBatchRecords = 500;
 constexpr std::size_t kBatchBytes = 256U << 10;
 
-// Makes a client of the adapter, by `command` ("producer", "consumer").
-Result<std::uint64_t> make(Process& process, const char* command, const client::Properties& properties) {
+client::Persistence persistence_of(const Message& message) {
+  const std::string said = text_of(message, "persisted");
+  if (said == "no") return client::Persistence::not_persisted;
+  return said == "yes" ? client::Persistence::persisted : client::Persistence::possibly_persisted;
+}
+
+}  // namespace
+
+Result<std::uint64_t> make_client(Process& process, const char* command, const client::Properties& properties) {
   const std::uint64_t id = process.open_client();
   Message config = Message::object();
   for (const auto& [key, value] : properties) config[key] = value;
@@ -28,14 +35,6 @@ Result<std::uint64_t> make(Process& process, const char* command, const client::
   }
   return id;
 }
-
-client::Persistence persistence_of(const Message& message) {
-  const std::string said = text_of(message, "persisted");
-  if (said == "no") return client::Persistence::not_persisted;
-  return said == "yes" ? client::Persistence::persisted : client::Persistence::possibly_persisted;
-}
-
-}  // namespace
 
 Result<Message> answer(Process& process, std::uint64_t id, const std::string& command, const std::string& expected,
                        std::chrono::milliseconds wait) {
@@ -57,7 +56,7 @@ Result<Message> answer(Process& process, std::uint64_t id, const std::string& co
 Result<std::unique_ptr<AdapterProducer>> AdapterProducer::create(std::shared_ptr<Process> process,
                                                                  const client::Properties& properties,
                                                                  client::OnDelivery on_delivery) {
-  const auto id = make(*process, "producer", properties);
+  const auto id = make_client(*process, "producer", properties);
   if (!id) return fail(id.error());
   return std::unique_ptr<AdapterProducer>(new AdapterProducer(std::move(process), *id, std::move(on_delivery)));
 }
@@ -182,7 +181,7 @@ Result<std::unique_ptr<AdapterConsumer>> AdapterConsumer::create(std::shared_ptr
                                                                  const client::Properties& properties,
                                                                  std::vector<TopicPartition> table,
                                                                  client::OnRebalance on_rebalance) {
-  const auto id = make(*process, "consumer", properties);
+  const auto id = make_client(*process, "consumer", properties);
   if (!id) return fail(id.error());
   auto made = std::unique_ptr<AdapterConsumer>(new AdapterConsumer(std::move(process), *id, std::move(table)));
   made->on_rebalance_ = std::move(on_rebalance);
@@ -228,30 +227,32 @@ client::ConsumedBatch AdapterConsumer::poll(int timeout_ms, std::size_t max) {
   if (polled) {
     take_rebalances(*polled);
     take_membership(*polled);
-    return unpack(*polled);
+    return unpack(*process_, index_, *polled);
   }
   process_->fail_with("cannot poll: " + polled.error().text);
   return {};
 }
 
-std::optional<std::size_t> AdapterConsumer::object_of(const Message& message) const {
+std::optional<std::size_t> AdapterConsumer::object_of(const Message& message) const { return object_in(index_, message); }
+
+std::optional<std::size_t> object_in(const Objects& objects, const Message& message) {
   const auto partition = integer_of(message, "partition");
-  const auto found = index_.find({text_of(message, "topic"), static_cast<PartitionId>(partition.value_or(-1))});
-  if (found == index_.end()) return std::nullopt;
+  const auto found = objects.find({text_of(message, "topic"), static_cast<PartitionId>(partition.value_or(-1))});
+  if (found == objects.end()) return std::nullopt;
   return found->second;
 }
 
-client::ConsumedBatch AdapterConsumer::unpack(const Message& message) const {
+client::ConsumedBatch unpack(Process& process, const Objects& objects, const Message& message) {
   client::ConsumedBatch batch;
   const Message& records = list_of(message, "records");
   auto values = std::make_shared<std::vector<Bytes>>();  // what the values of the batch point into
   values->reserve(2 * records.size());  // with keys; never more, so that nothing moves
   for (const Message& record : records) {
-    const auto object = object_of(record);
+    const auto object = object_in(objects, record);
     const auto offset = integer_of(record, "offset");
     auto value = decode_base64(text_of(record, "value"));  // a null value is an empty one: no value of ours either way
     if (!object || !offset || !value) {
-      process_->fail_with("read what was not assigned, or is no record: " + shown(record.dump()));
+      process.fail_with("read what was not assigned, or is no record: " + shown(record.dump()));
       break;
     }
     values->push_back(std::move(*value));
@@ -264,7 +265,7 @@ client::ConsumedBatch AdapterConsumer::unpack(const Message& message) const {
     batch.records.push_back(received);
   }
   for (const Message& error : list_of(message, "errors"))
-    batch.errors.push_back({object_of(error), text_of(error, "error", "UNKNOWN"), shown(text_of(error, "text"))});
+    batch.errors.push_back({object_in(objects, error), text_of(error, "error", "UNKNOWN"), shown(text_of(error, "text"))});
   batch.memory = std::move(values);
   return batch;
 }

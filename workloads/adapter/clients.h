@@ -93,7 +93,6 @@ class AdapterConsumer final : public client::GroupClient {
   void take_rebalances(const Message& message);
   Message place(const client::Position& position) const;
   std::optional<std::size_t> object_of(const Message& message) const;
-  client::ConsumedBatch unpack(const Message& message) const;
 
   std::shared_ptr<Process> process_;
   const std::uint64_t id_;
@@ -105,6 +104,13 @@ class AdapterConsumer final : public client::GroupClient {
   bool subscribed_ = false;
   bool left_ = false;
 };
+
+// Makes a client of the adapter, by `command` ("producer", "consumer", "share_consumer").
+Result<std::uint64_t> make_client(Process& process, const char* command, const client::Properties& properties);
+
+using Objects = std::map<TopicPartition, std::size_t>;
+std::optional<std::size_t> object_in(const Objects& objects, const Message& message);
+client::ConsumedBatch unpack(Process& process, const Objects& objects, const Message& polled);
 
 // Which of the adapter's consumers that membership is of; 0: none.
 std::uint64_t consumer_of(const client::Membership& who);

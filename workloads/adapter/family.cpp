@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "workloads/adapter/clients.h"
+#include "workloads/adapter/sharer.h"
 
 namespace ordeal::adapter {
 namespace {
@@ -141,6 +142,18 @@ Result<std::unique_ptr<client::GroupClient>> AdapterFamily::member(const client:
   ORDEAL_TRY(need("groups"));
   const client::Properties all = followed_by(kafka_properties(settings), extra_);
   return AdapterConsumer::create(process_, all, std::move(table), std::move(on_rebalance));
+}
+
+Result<std::unique_ptr<client::ShareClient>> AdapterFamily::sharer(const client::ShareSettings& settings,
+                                                                   std::vector<TopicPartition> table) {
+  ORDEAL_TRY(need("shares"));
+  const client::Properties own{{"group.id", settings.group},
+                               {"share.acknowledgement.mode", "explicit"},
+                               {"share.acquire.mode", settings.exact ? "record_limit" : "batch_optimized"},
+                               {"fetch.max.wait.ms", std::to_string(settings.poll_interval_ms)},
+                               {"max.poll.records", std::to_string(settings.poll_max)},
+                               {"max.poll.interval.ms", std::to_string(settings.max_poll_interval_ms)}};
+  return make_sharer(process_, followed_by(followed_by(common(settings), own), extra_), settings, std::move(table));
 }
 
 Result<std::unique_ptr<client::TransactionalClient>> AdapterFamily::transactional(const client::TxnSettings& settings,

@@ -28,6 +28,8 @@ class AdapterFamily final : public client::ClientFamily {
   Result<std::unique_ptr<client::GroupClient>> member(const client::GroupSettings& settings,
                                                       std::vector<TopicPartition> table,
                                                       client::OnRebalance on_rebalance) override;
+  Result<std::unique_ptr<client::ShareClient>> sharer(const client::ShareSettings& settings,
+                                                      std::vector<TopicPartition> table) override;
   Result<std::unique_ptr<client::TransactionalClient>> transactional(const client::TxnSettings& settings,
                                                                      client::OnDelivery on_delivery) override;
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "workloads/audit/share_groups.h"
 #include "workloads/history/payload.h"
 #include "workloads/recording/native.h"
 
@@ -185,6 +186,7 @@ Task<AuditReport> Auditor::run(OnProgress on_progress) {
   for (std::size_t i = 0; config_.audit_stable_s > 0 && i < objects_.size(); ++i) {
     if (drains_[i].proven) co_await ask_stable(static_cast<std::uint16_t>(i), stable_by);
   }
+  co_await audit_share_groups(&cluster_, &config_, process_, &recorder_, env_.scheduler.now() + 20s);
   cluster_.close();
   co_await consumer_.close();
   co_return report_;

@@ -24,6 +24,7 @@
 #include "broker/base/types.h"
 #include "workloads/client/delivery.h"
 #include "workloads/client/time.h"
+#include "workloads/history/record.h"
 
 namespace ordeal::client {
 
@@ -221,6 +222,46 @@ struct TxnSettings : ProducerSettings {
   bool exact_timeouts = false;  // else the native client fits those of records and offsets to the others
 };
 
+struct ShareSettings : ConsumerSettings {
+  std::string group;
+  std::vector<std::string> topics;
+  std::int32_t max_poll_interval_ms = 30000;
+  bool exact = false;  // share.acquire.mode=record_limit
+};
+
+// What one poll of a share group handed over.
+struct SharedBatch : ConsumedBatch {
+  std::vector<std::int32_t> deliveries;  // of each of the records
+  // Only of clients that see single fetches: who was asked, for what, and whether its answer was lost.
+  NodeId node = kNoNode;
+  std::vector<std::size_t> asked;
+  bool lost = false;
+};
+
+struct Acknowledgement {
+  std::size_t object = 0;
+  Offset offset = 0;
+  history::Outcome outcome = history::Outcome::accept;
+};
+
+// A member of a share group (KIP-932). Destroying it without leave() is a crash.
+class ShareClient {
+ public:
+  virtual ~ShareClient() = default;
+
+  // All that it hands over is to be accepted, released or rejected before the next.
+  virtual SharedBatch poll(int timeout_ms) = 0;
+  // How long ago what the next poll hands over may have been acquired: most clients fetch ahead.
+  virtual Duration ahead() const = 0;
+  // Waits for the answers: one for each object.
+  virtual std::map<std::size_t, CallResult> acknowledge(const std::vector<Acknowledgement>& all) = 0;
+  virtual void leave() = 0;
+  virtual bool renews() const { return false; }
+  // How many records the group has yet to settle; nullopt: that is not to be known.
+  virtual std::optional<std::int64_t> lag() { return std::nullopt; }
+  virtual std::optional<Error> broken() const { return std::nullopt; }
+};
+
 // Makes clients of one kind. Outlives them. producer() and consumer() may be called by any thread.
 class ClientFamily {
  public:
@@ -237,6 +278,9 @@ class ClientFamily {
   // A family that has none says so.
   virtual Result<std::unique_ptr<GroupClient>> member(const GroupSettings&, std::vector<TopicPartition>, OnRebalance) {
     return fail(Errc::unsupported, kind() + ": this client has no groups here");
+  }
+  virtual Result<std::unique_ptr<ShareClient>> sharer(const ShareSettings&, std::vector<TopicPartition>) {
+    return fail(Errc::unsupported, kind() + ": this client has no share groups here");
   }
   virtual Result<std::unique_ptr<TransactionalClient>> transactional(const TxnSettings&, OnDelivery) {
     return fail(Errc::unsupported, kind() + ": this client has no transactions here");

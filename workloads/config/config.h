@@ -85,6 +85,8 @@ struct LogConfig {
 
   std::map<std::string, std::string> sections;  // what is one workload's own, as JSON that its folder reads
   std::string produce_to;  // the one topic that plain producers write to; empty: all. Set by the workload
+  // Likewise: share groups, with the settings that they are given before anybody joins.
+  std::map<std::string, std::vector<std::pair<std::string, std::string>>> share_groups;
 
   // Every topic-partition, in table order: its index is the history's `object`.
   std::vector<TopicPartition> objects() const;

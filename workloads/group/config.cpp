@@ -19,6 +19,7 @@ Result<GroupConfig> read_group_config(const LogConfig& config, const std::string
       {"protocol", choice(&C::protocol, {"classic", "consumer", "mixed"})},
       {"assignor", choice(&C::assignor, {"range", "roundrobin", "cooperative-sticky"})},
       {"session_timeout_ms", number(&C::session_timeout_ms, 1000, 1800000)},
+      {"max_poll_ms", number(&C::max_poll_ms, 0, 1800000)},
       {"leave_every_s", number(&C::leave_every_s, 0, 1e6)},
       {"crash_every_s", number(&C::crash_every_s, 0, 1e6)},
       {"back_after_s", number(&C::back_after_s, 0, 3600)},

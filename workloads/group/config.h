@@ -19,6 +19,7 @@ struct GroupConfig {
   std::string protocol = "classic";  // or consumer (KIP-848); mixed: each life of a member draws one
   std::string assignor = "range";
   std::int32_t session_timeout_ms = 6000;
+  std::int32_t max_poll_ms = 0;  // max.poll.interval.ms; 0: as the session
   double leave_every_s = 45;  // a member leaves in order, on average; 0: never
   double crash_every_s = 90;
   double back_after_s = 3;

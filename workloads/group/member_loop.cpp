@@ -20,6 +20,7 @@ Status MemberLoop::come_up() {
   ORDEAL_TRY(lives_.begin());
   const std::string name = context_.name(group_.group);
   client::GroupSettings settings = member_settings(context_.config, group_, name, group_.poll_max);
+  if (group_.max_poll_ms > 0) settings.max_poll_interval_ms = group_.max_poll_ms;
   if (static_) settings.instance = name;
   settings.consumer_protocol = draws_consumer_protocol(group_.protocol, random_);
   member_ =
@@ -61,14 +62,27 @@ Status MemberLoop::round() {
   return {};
 }
 
+// Where it can be demanded: every member is in the group, and every partition has an owner.
+bool MemberLoop::served() {
+  auto& demands = context_.progress.demands;
+  if (!demands || group_.protocol == "classic") return true;
+  demands->owned.erase(context_.index);
+  if (member_ && member_->joined()) demands->owned[context_.index] = member_->owned().size();
+  std::size_t owned = 0;
+  for (const auto& [member, partitions] : demands->owned) owned += partitions;
+  demands->all_owned |= std::cmp_equal(demands->owned.size(), group_.workers) && owned == context_.config.objects().size();
+  return demands->all_owned;
+}
+
 Status MemberLoop::run(const Stage& stage) {
-  while (!stage.draining || (!group_was_heard(context_.progress) && !stage.ended)) {
+  while (!stage.draining || (!(served() && group_was_heard(context_.progress)) && !stage.ended)) {
     if (stage.draining) {
       lives_.calm();
       departures_.calm();
     }
     ORDEAL_TRY(round());
   }
+  if (!served()) context_.progress.was_not_served("long after the heal a member is not in " + group_.group + ", or a partition has no owner");
   if (member_) member_->leave();
   member_.reset();
   return context_.recorder->close();

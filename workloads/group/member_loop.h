@@ -22,6 +22,7 @@ class MemberLoop {
   Status come_up();
   Status round();
   void end(const std::string& why, bool leaving);
+  bool served();
   bool chance(double share);
 
   const ClientContext context_;

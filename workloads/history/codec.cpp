@@ -53,6 +53,12 @@ const char* function_name(Function function) {
       return "audit_offset";
     case Function::audit_stable:
       return "audit_stable";
+    case Function::acquire:
+      return "acquire";
+    case Function::acknowledge:
+      return "acknowledge";
+    case Function::audit_queue:
+      return "audit_queue";
   }
   return "?";
 }
@@ -291,7 +297,9 @@ const char* record_problem(const Record& record, std::size_t objects) {
   if (static_cast<std::uint8_t>(record.function) > static_cast<std::uint8_t>(kLastFunction)) return "unknown function";
   if (static_cast<std::uint8_t>(record.type) > static_cast<std::uint8_t>(Type::info)) return "unknown type";
   if (record.object != kNoObject && record.object >= objects) return "object beyond the header's table";
-  if (record.object == kNoObject && needs_object(record.function)) return "no object";
+  const bool begins_poll = record.function == Function::acquire && record.type == Type::invoke;
+  if (record.object == kNoObject && needs_object(record.function) && !begins_poll) return "no object";
+  if (record.function == Function::acknowledge && (record.leader_epoch() < 1 || record.leader_epoch() > 4)) return "unknown outcome";
   if (record.offset < -1) return "negative offset";
   return nullptr;
 }

@@ -6,6 +6,8 @@
 #include <nlohmann/json.hpp>
 #include <ostream>
 
+#include "workloads/history/shares.h"
+
 namespace ordeal::history {
 namespace {
 
@@ -48,15 +50,20 @@ Json record_line(const FileView& file, const Record& record) {
   const bool begins = record.type == Type::invoke;
   if (record.function == Function::offset_fetch && begins)
     line["stable"] = record.offset == 1;
+  else if (record.function == Function::acquire && begins)
+    line["earlier_ns"] = record.offset;
   else if (record.function == Function::txn_init && record.offset >= 0)
     line["producer_id"] = record.offset;
   else if (record.offset >= 0 && !(begins && (record.function == Function::send || record.function == Function::poll)))
     line["offset"] = record.offset;
-  if (record.function == Function::offset_fetch && record.value() != kNoValue)
+  if ((record.function == Function::offset_fetch || record.function == Function::acquire) && record.value() != kNoValue)
     line["node"] = record.value();
   else if (value_is_sent(record.function) && record.value() < kForeignValue)
     line["value"] = record.value();
-  if (record.leader_epoch() >= 0) line["epoch"] = record.leader_epoch();
+  if (record.function == Function::acknowledge)
+    line["outcome"] = outcome_name(outcome_of(record));
+  else if (record.leader_epoch() >= 0)
+    line[record.function == Function::acquire ? "deliveries" : "epoch"] = record.leader_epoch();
   if (record.detail == 0) return line;
   if (const auto error = file.side.errors.find(record.detail); error != file.side.errors.end())
     line["error"] = {{"class", error->second.class_name},

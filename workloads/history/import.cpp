@@ -12,6 +12,7 @@
 
 #include "broker/base/json.h"
 #include "workloads/history/codec.h"
+#include "workloads/history/shares.h"
 #include "workloads/history/export.h"
 #include "workloads/history/reader.h"
 
@@ -142,7 +143,13 @@ struct Importer {
     else if (txn >= 0)
       record.set_value(static_cast<std::uint64_t>(txn), record.leader_epoch());
     if (record.function == Function::offset_fetch && begins) record.offset = line.value("stable", false) ? 1 : 0;
-    if (record.function == Function::offset_fetch && line.contains("node"))
+    if (record.function == Function::acquire && begins) record.offset = line.value("earlier_ns", std::int64_t{0});
+    if (record.function == Function::acquire) record.set_value(kNoValue, line.value("deliveries", std::int16_t{-1}));
+    if (record.function == Function::acknowledge) {
+      const auto named = std::ranges::find(kOutcomeNames, line.at("outcome").get<std::string>());
+      record.set_value(kNoValue, static_cast<LeaderEpoch>(named - kOutcomeNames.begin()));
+    }
+    if ((record.function == Function::offset_fetch || record.function == Function::acquire) && line.contains("node"))
       record.set_value(line.at("node").get<std::uint64_t>(), record.leader_epoch());
     if (record.function == Function::txn_init && !begins) record.offset = line.value("producer_id", kNoProducerId);
   }

@@ -43,8 +43,14 @@ enum class Function : std::uint8_t {
   // Further evidence of the auditor.
   audit_offset = 19,  // ok: what the group of the detail has committed for `object` (-1: nothing)
   audit_stable = 20,  // ok: last stable offset of `object` when its drain ended
+  // Share groups (shares.h says which field holds what).
+  acquire = 21,      // the process was handed a record of a queue; its `read` follows
+  acknowledge = 22,  // it says what became of one
+  audit_queue = 23,  // ok: the start offset of the group of the detail in `object`, in the end
 };
-inline constexpr Function kLastFunction = Function::audit_stable;
+inline constexpr Function kLastFunction = Function::audit_queue;
+// What a consumer says of a record of a queue; numbered as in Kafka's protocol.
+enum class Outcome : std::uint8_t { accept = 1, release = 2, reject = 3, renew = 4 };
 inline constexpr std::int64_t kNoTxn = -1;
 // Whether the value of such a record is one that somebody sends.
 inline constexpr bool value_is_sent(Function function) {

@@ -9,6 +9,11 @@
 #include <array>
 #include <cstdlib>
 
+#include <chrono>
+#include <thread>
+
+#include "broker/wire/messages/metadata.h"
+
 namespace ordeal::load {
 namespace {
 
@@ -82,6 +87,18 @@ Result<Slice> Connection::exchange(const Bytes& frame) {
   }
   close();  // a late answer would be taken for that to the next question
   return fail(Errc::timed_out, address_ + " did not answer");
+}
+
+Result<std::string> find_coordinator(const std::string& address, const std::string& group) {
+  using namespace std::chrono_literals;
+  wire::FindCoordinatorRequest request;
+  request.key = group;
+  Connection line(address, 30'000);
+  for (const auto until = std::chrono::steady_clock::now() + 1min; std::chrono::steady_clock::now() < until; std::this_thread::sleep_for(100ms)) {
+    const auto answer = line.ask(request, 1);
+    if (answer && answer->error_code == wire::ErrorCode::none) return answer->host + ":" + std::to_string(answer->port);
+  }
+  return fail(Errc::timed_out, "no coordinator was named for " + group);
 }
 
 }  // namespace ordeal::load

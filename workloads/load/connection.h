@@ -12,6 +12,9 @@ namespace ordeal::load {
 
 std::vector<std::string> addresses(const std::string& bootstrap);  // "H:P,H:P"
 
+// The address of a group's coordinator, as that broker tells it; asks for a minute at most.
+Result<std::string> find_coordinator(const std::string& address, const std::string& group);
+
 class Connection {
  public:
   // `address` is numeric, "10.0.0.1:9092"; connecting, sending and receiving each wait for `patience_ms` at most.

@@ -14,6 +14,7 @@
 //   ordeal-load coordinator --bootstrap H:P --topic T --partitions N [--seconds 30]
 //
 //   ordeal-load rebalance --bootstrap H:P --topic T --partitions N --members M
+//   ordeal-load queue --bootstrap H:P --topic T --partitions N --members M [--seconds 5]
 //
 //   ordeal-load limits  --path FILE [--mb-max 1000]
 //   ordeal-load pauses
@@ -37,6 +38,7 @@
 #include "broker/base/command_line.h"
 #include "workloads/load/load.h"
 #include "workloads/load/machine.h"
+#include "workloads/load/queue.h"
 #include "workloads/load/rebalance.h"
 
 using namespace ordeal;
@@ -135,6 +137,11 @@ Result<json> measure(const Arguments& arguments) {
     if (!seconds) return fail(seconds.error());
     return json{{"seconds", *seconds}};
   }
+  if (arguments.command == "queue") {
+    const auto figures = load::work_off(arguments.options, arguments.members);
+    if (!figures) return fail(figures.error());
+    return json{{"records", figures->records}, {"errors", figures->errors}, {"seconds", figures->seconds}, {"cpu_s", figures->cpu_s}};
+  }
   if (arguments.command == "topic") {
     ORDEAL_TRY(load::make_topic(arguments.options));
     return json{{"topic", arguments.options.topic}};
@@ -189,13 +196,13 @@ Result<json> measure(const Arguments& arguments) {
 
 int main(int argc, char** argv) {
   const auto arguments = parse_arguments(argc, argv);
-  static constexpr std::array<std::string_view, 11> kCommands{"topic", "produce", "fetch",       "latency", "probe",
-                                                              "ready", "offsets", "coordinator", "limits",  "pauses", "rebalance"};
+  static constexpr std::array<std::string_view, 12> kCommands{"topic", "produce", "fetch",       "latency", "probe",
+                                                              "ready", "offsets", "coordinator", "limits",  "pauses", "rebalance", "queue"};
   const bool known = arguments && std::ranges::find(kCommands, arguments->command) != kCommands.end();
   if (!known) {
     fmt::print(
         stderr,
-        "usage: ordeal-load topic|produce|fetch|latency|probe|ready|offsets|coordinator|rebalance --bootstrap HOST:PORT[,..] "
+        "usage: ordeal-load topic|produce|fetch|latency|probe|ready|offsets|coordinator|rebalance|queue --bootstrap HOST:PORT[,..] "
         "--topic NAME --partitions N ...\n"
         "       ordeal-load limits --path FILE [--mb-max N]\n"
         "       ordeal-load pauses\n"

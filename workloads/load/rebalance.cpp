@@ -12,7 +12,6 @@
 #include "broker/wire/messages/api_versions.h"
 #include "broker/wire/messages/configs.h"
 #include "broker/wire/messages/consumer_groups.h"
-#include "broker/wire/messages/metadata.h"
 #include "workloads/load/connection.h"
 
 namespace ordeal::load {
@@ -33,17 +32,6 @@ Result<bool> assign_at_once(const std::string& address) {
   const auto answer = Connection(address, kPatienceMs).ask(request, 1);
   if (!answer) return fail(answer.error());
   return answer->responses.size() == 1 && answer->responses.front().error_code == wire::ErrorCode::none;
-}
-
-Result<std::string> find_coordinator(const std::string& address) {
-  wire::FindCoordinatorRequest request;
-  request.key = kGroup;
-  Connection line(address, kPatienceMs);
-  for (const std::int64_t until = now_ns() + kLongest; now_ns() < until; std::this_thread::sleep_for(kInterval)) {
-    const auto answer = line.ask(request, 1);
-    if (answer && answer->error_code == wire::ErrorCode::none) return fmt::format("{}:{}", answer->host, answer->port);
-  }
-  return fail(Errc::timed_out, fmt::format("no coordinator was named for {}", kGroup));
 }
 
 struct Round {
@@ -125,7 +113,7 @@ Result<std::vector<double>> rebalance(const Options& options, std::int32_t membe
   const Result<bool> able = crowd::assign_at_once(first);
   if (!able) return fail(able.error());
   for (int number = 0; *able && number <= crowd::kRounds; ++number) {
-    const Result<std::string> coordinator = crowd::find_coordinator(first);
+    const Result<std::string> coordinator = find_coordinator(first, crowd::kGroup);
     if (!coordinator) return fail(coordinator.error());
     const Result<double> took = crowd::Round{&options, *coordinator, members}.play();
     if (!took) return fail(took.error());

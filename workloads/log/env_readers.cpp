@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "workloads/log/env_clients.h"
+#include "workloads/audit/share_groups.h"
 #include "workloads/recording/header.h"
 
 namespace ordeal::workload {
@@ -131,6 +132,7 @@ Task<Status> EnvDriver::create_topics(Instant deadline) {
     topics.push_back(std::move(wanted));
   }
   Status created = co_await cluster->create_topics(std::move(topics), deadline);
+  if (created) created = co_await configure_share_groups(cluster.get(), &config_, deadline);
   cluster->close();
   co_return created;
 }

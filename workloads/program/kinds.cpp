@@ -12,10 +12,10 @@ constexpr WorkloadKind kLogWorkload{"log", "create the topics, produce and consu
 
 }  // namespace
 
-extern const WorkloadKind kEosWorkload, kTxnWorkload, kGroupWorkload, kRegisterWorkload;
+extern const WorkloadKind kEosWorkload, kTxnWorkload, kGroupWorkload, kRegisterWorkload, kShareWorkload;
 
 std::vector<const WorkloadKind*>& workload_kinds() {
-  static std::vector all{&kLogWorkload, &kEosWorkload, &kTxnWorkload, &kGroupWorkload, &kRegisterWorkload};
+  static std::vector all{&kLogWorkload, &kEosWorkload, &kTxnWorkload, &kGroupWorkload, &kRegisterWorkload, &kShareWorkload};
   return all;
 }
 

@@ -120,6 +120,12 @@ ConfigMap quick_coordinators(const LogConfig& config) {
                 {"group.min.session.timeout.ms", "1000"},
                 {"group.initial.rebalance.delay.ms", "0"},
                 {"transaction.abort.timed.out.transaction.cleanup.interval.ms", "1000"}};
+  if (config.sections.contains("share")) {
+    set.insert({{"group.share.min.record.lock.duration.ms", "1000"},
+                {"group.share.min.session.timeout.ms", "1000"},
+                {"group.share.min.heartbeat.interval.ms", "300"},
+                {"group.share.heartbeat.interval.ms", "300"}});
+  }
   for (const auto& [name, text] : config.sections) {
     const nlohmann::json section = parse_json(text);
     if (section.value("protocol", "classic") == "classic") continue;

@@ -12,6 +12,17 @@ namespace ordeal::workload {
 using client::Rebalance;
 using history::Type;
 
+Taken record_read(history::Recorder& recorder, std::uint64_t run_hash, Instant now, std::uint16_t process, const client::Received& received) {
+  const auto object = static_cast<std::uint16_t>(received.object);
+  const history::Decoded decoded = history::decode_payload(run_hash, received.value);
+  if (const auto* value = std::get_if<history::PayloadValue>(&decoded)) {
+    recorder.read(now, process, object, received.offset, value->id, received.leader_epoch);
+    return {object, received.offset, value->id};
+  }
+  recorder.read_foreign(now, process, object, received.offset, std::get<history::PayloadForeign>(decoded).describe(received.value));
+  return {object, received.offset, history::kForeignValue};
+}
+
 GroupMember::GroupMember(history::Recorder& recorder, Progress& progress, std::uint16_t process,
                          std::vector<TopicPartition> table)
     : recorder_(recorder),
@@ -115,18 +126,12 @@ std::vector<Taken> GroupMember::poll(int timeout_ms, std::size_t max, std::int64
   who_ = consumer_->membership();
   const Instant now = time_->now();
   for (const client::Received& received : batch.records) {
-    const auto object = static_cast<std::uint16_t>(received.object);
-    tried_.erase(object);
-    const history::Decoded decoded = history::decode_payload(run_hash_, received.value);
-    if (const auto* value = std::get_if<history::PayloadValue>(&decoded)) {
-      recorder_.read(now, process_, object, received.offset, value->id, received.leader_epoch);
-      taken.push_back({object, received.offset, value->id});
-    } else {
-      const auto& foreign = std::get<history::PayloadForeign>(decoded);
-      recorder_.read_foreign(now, process_, object, received.offset, foreign.describe(received.value));
-      taken.push_back({object, received.offset, history::kForeignValue});
-    }
+    tried_.erase(received.object);
+    taken.push_back(record_read(recorder_, run_hash_, now, process_, received));
   }
+  // A successor with its instance id is the one reason for which a member of a consumer group may be finished.
+  if (const auto fatal = consumer_->fatal_error(); fatal && settings_.consumer_protocol && fatal->text != "FENCED_INSTANCE_ID")
+    progress_.was_not_served(fmt::format("{} is refused for good: {}", settings_.client_id, fatal->text));
   recorder_.poll_done(time_->now(), process_, Type::ok, static_cast<std::int64_t>(batch.records.size()));
   for (const client::ConsumeError& error : batch.errors) {
     recorder_.note(fmt::format("process {}: {}: {}", process_, error.error, error.text));

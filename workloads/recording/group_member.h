@@ -29,6 +29,8 @@ struct Taken {
   std::uint64_t value = 0;
 };
 
+Taken record_read(history::Recorder& recorder, std::uint64_t run_hash, Instant now, std::uint16_t process, const client::Received& received);
+
 class GroupMember {
  public:
   GroupMember(history::Recorder& recorder, Progress& progress, std::uint16_t process,

@@ -3,6 +3,9 @@
 
 #include <atomic>
 #include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
 
 namespace ordeal::workload {
 
@@ -14,6 +17,17 @@ struct Progress {
   std::atomic<std::uint64_t> reads{0};
   std::atomic<std::uint64_t> member_commits{0};  // offsets accepted in the name of a group's member
   std::atomic<std::uint32_t> connected{0};  // clients that completed at least one operation
+
+  // Only in simulated worlds, where all clients share one thread and these counters, and no machine is slow.
+  struct Demands {
+    std::string unserved;                       // the first thing that a healed cluster owed a worker
+    std::map<std::int32_t, std::size_t> owned;  // by the members that are in their group now
+    bool all_owned = false;                     // all were, with all partitions, at some moment after the heal
+  };
+  std::optional<Demands> demands;
+  void was_not_served(std::string what) {
+    if (demands && demands->unserved.empty()) demands->unserved = std::move(what);
+  }
 };
 
 }  // namespace ordeal::workload

@@ -35,6 +35,7 @@ void check_zombies(Scope& scope);                     // zombie-write
 void check_ownership(Scope& scope);                   // double-ownership, fenced-commit
 void check_offsets(Scope& scope);                     // committed-offset-regression
 void check_rebalances(Scope& scope);                  // poll-skip and nonmonotonic-poll where a group gave the position
+void check_queues(Scope& scope, std::uint16_t object);  // all of share groups
 void check_pipeline(Scope& scope);                    // input-skipped and its like
 
 }  // namespace ordeal::checker

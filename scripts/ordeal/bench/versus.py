@@ -21,6 +21,7 @@ from ordeal.terminal import Terminal
 OURS = "ordeal"
 SIZE = 1024
 MEMBERS = 100  # of a consumer group, with two partitions each
+SHARERS = (1, 10, 100)  # consumers of a share group
 MB_MAX = 1000  # of one throughput measurement: three replicas of it are still fewer bytes than may be dirty at once
 NOTHING = "no record that was due in the window got through"
 RATE_SHARE_MAX = 0.3  # of their own maximum without linger: the latency of a side that is driven to its limit says nothing
@@ -58,6 +59,7 @@ class Plan:
     rounds: int = 3
     produce_s: float = 4
     fetch_s: float = 4
+    queue_s: float = 4
     single_s: float = 2
     latency_s: float = 8
     rows: dict = field(default_factory=lambda: {PAGE: DEFAULT_PAGE, FSYNC: (MAIN,)})
@@ -71,7 +73,7 @@ class Plan:
 
 DEFAULT = Plan()
 FULL = replace(DEFAULT, rounds=5, produce_s=6, latency_s=20, rows={PAGE: ALL, FSYNC: ALL}, repeats=2)
-QUICK = Plan(rounds=1, memory_mb=100, produce_s=1, fetch_s=1, single_s=1, latency_s=1, rows={PAGE: (MAIN,), FSYNC: (MAIN,)}, faults={PAGE: ("kill",), FSYNC: ()}, idle_s=0.5, settle_s=0.5, behind_s=0.5)
+QUICK = Plan(rounds=1, memory_mb=100, produce_s=1, fetch_s=1, queue_s=0.5, single_s=1, latency_s=1, rows={PAGE: (MAIN,), FSYNC: (MAIN,)}, faults={PAGE: ("kill",), FSYNC: ()}, idle_s=0.5, settle_s=0.5, behind_s=0.5)
 
 
 class Samples:
@@ -152,7 +154,9 @@ class Versus:
             if durability == PAGE:
                 self.samples.add("memory.loaded", side, statistics.mean(cluster.resident_mb()))
             self._faults(cluster, side, durability, live)
-            if durability == PAGE:  # last: it leaves many partitions behind
+            if durability == PAGE:  # last: they leave many partitions behind
+                live("a share group")
+                self._queue(cluster, side)
                 live("a consumer group")
                 self._rebalance(cluster, side)
 
@@ -237,6 +241,22 @@ class Versus:
                 elif kind == "cut":
                     self.samples.add(f"catchup.cut.{durability}", side, done["whole_ms"])
 
+    def _queue(self, cluster: Field, side: str) -> None:
+        """Both sides get the same records, in batches of the Java producer's default size."""
+        where = ("--topic", "queue", "--partitions", MAIN.partitions)
+        cluster.topic("queue", MAIN.partitions)
+        cluster.load("produce", *where, "--size", SIZE, "--property", "batch.size=16384", "--rate", 20_000, "--seconds", 2 * self.plan.queue_s)
+        cluster.settle()
+        for consumers in SHARERS:
+            key, done = f"queue.{consumers}", cluster.load("queue", *where, "--members", consumers, "--seconds", self.plan.queue_s)
+            if not done["seconds"]:
+                self.samples.remark(key, f"{side}: has no share groups")
+                continue
+            if done["errors"]:
+                self.samples.remark(key, f"{side}: {done['errors']:,} errors")
+            self.samples.add(key, side, done["records"] / done["seconds"])
+            self.samples.add(f"client.{key}", side, done["cpu_s"] / done["seconds"])
+
     def _rebalance(self, cluster: Field, side: str) -> None:
         cluster.topic("shared", 2 * MEMBERS)
         rounds = cluster.load("rebalance", "--topic", "shared", "--partitions", 2 * MEMBERS, "--members", MEMBERS)["seconds"]
@@ -289,6 +309,8 @@ class Versus:
         made.append(row("catchup.kill", "catchup", "killed node started again, to all in sync", "ms", ratios.LESS, *self._held()))
         made += [row(f"catchup.cut.{d}", "catchup", f"cut healed, to all in sync, {timeouts[d]}", "ms", ratios.LESS) for d, kinds in self.plan.faults.items() if "cut" in kinds]
         made.append(row("rebalance", "rebalance", f"{MEMBERS} members join at once, to each with its share", "ms", ratios.LESS))
+        made += [row(f"queue.{n}", "queue", f"{n} consumer{'s' * (n > 1)}, {MAIN.partitions} partitions, taken and acknowledged", "records/s", ratios.MORE,
+                     *self._client_words(f"queue.{n}")) for n in SHARERS]
         return [r | {"shown": ratios.shown(r)} for r in made if r["ours"] or r["theirs"]]
 
     def _client_words(self, key: str) -> list[str]:

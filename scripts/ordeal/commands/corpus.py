@@ -21,7 +21,7 @@ def parser() -> Parser:
                "faults/scenario/corpus: with the bug off it must pass; with it on its branch must run and the right property must be named. "
                "--search looks for each by seed, without the script; --real plays those that real processes can show.",
                "  ./ordeal corpus\n  ./ordeal corpus --bug A1\n  ./ordeal corpus --group F --search --cap 60s\n  ./ordeal corpus --real --bug B1")
-    p.add_argument("--group", metavar="LETTER", help="only bugs of this group: A (replication), B (idempotence), C (transactions), D (groups), E (disk), F (metadata), G (clients), H (consumer groups)")
+    p.add_argument("--group", metavar="LETTER", help="only bugs of this group: A (replication), B (idempotence), C (transactions), D (groups), E (disk), F (metadata), G (clients), H (consumer groups), I (share groups)")
     p.add_argument("--bug", metavar="NAME", help="only this bug, by id (A1) or name (repl.truncate_to_hw)")
     p.add_argument("--search", action="store_true", help=f"look for each by seed, {corpus.SEARCHES} times; interrupted, it goes on where it stopped")
     p.add_argument("--cap", default="120s", metavar="T", help="processor time of one search (default 120s)")

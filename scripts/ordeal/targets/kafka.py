@@ -120,6 +120,7 @@ def properties(spec, node: int, folder: Path) -> dict:
         "log.dirs": folder / "data", "num.partitions": spec.partitions, "default.replication.factor": spec.rf,
         "min.insync.replicas": spec.min_isr, "log.flush.interval.messages": "1" if spec.durability == "fsync" else PAGE_CACHE,
         "offsets.topic.replication.factor": few, "transaction.state.log.replication.factor": few, "transaction.state.log.min.isr": min(2, spec.nodes),
+        "share.coordinator.state.topic.replication.factor": few, "share.coordinator.state.topic.min.isr": min(2, spec.nodes),
         **DIFFERENT,
     }
     return {key: str(value) for key, value in found.items()} | spec.settings

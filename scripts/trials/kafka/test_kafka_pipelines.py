@@ -39,3 +39,8 @@ def test_groups_and_transactions_at_will_pass_on_kafka(tmp_path, workload, plan)
 def test_members_of_the_consumer_protocol_are_judged_on_kafka(tmp_path):
     # Who coordinates a group is not known of brokers that are only watched.
     pipelines.consumer_protocol_holds(tmp_path, *KAFKA, "--group-protocol", "consumer", "--seed", "26", "--time", "30s", killed="leader(t/0)")
+
+
+@pytest.mark.long
+def test_a_queue_is_judged_on_kafka(tmp_path):
+    pipelines.a_queue_holds(tmp_path, *KAFKA, "--client", "native", "--seed", "27", "--time", "25s")

@@ -19,6 +19,6 @@ def test_both_brokers_are_measured_and_nothing_acknowledged_is_missing(tmp_path)
             continue  # a second of a busy machine may pass without a word; then no figure is made up
         assert row["ours"]["median"] > 0 and row["theirs"]["median"] > 0 and row["times"] > 0, row
         assert not any("not in the log" in text or "writes failed" in text for text in row["remarks"]), row
-    assert {row["kind"] for row in figures["rows"]} >= {"start", "memory", "produce", "fetch", "cpu", "p99", "failover", "catchup", "rebalance"}
+    assert {row["kind"] for row in figures["rows"]} >= {"start", "memory", "produce", "fetch", "cpu", "p99", "failover", "catchup", "rebalance", "queue"}
     page = next(tmp_path.glob("bench-*/report.html")).read_text()
     assert page.count("<rect ") == sum(1 for row in figures["rows"] if row["times"])

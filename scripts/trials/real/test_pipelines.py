@@ -50,3 +50,8 @@ def test_the_native_client_drives_every_workload(tmp_path, workload):
     ("java", "consumer"), ("python", "consumer"), ("native", "mixed")))])
 def test_members_of_the_consumer_protocol_are_judged_while_their_coordinator_dies(tmp_path, client, protocol):
     pipelines.consumer_protocol_holds(tmp_path, *QUICK, "--client", client, "--group-protocol", protocol, "--seed", "38")
+
+
+@pytest.mark.parametrize("client", ["java", *(pytest.param(name, marks=pytest.mark.long) for name in ("python", "native"))])
+def test_a_queue_is_judged_while_its_leader_dies(tmp_path, client):
+    pipelines.a_queue_holds(tmp_path, *QUICK, "--client", client, "--seed", "39")

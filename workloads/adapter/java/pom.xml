@@ -10,6 +10,7 @@
   <properties>
     <kafka.version>4.4.0</kafka.version>
     <buildDirectory>target</buildDirectory>
+    <leftOut>nothing</leftOut>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
@@ -46,6 +47,9 @@
           <compilerArgs>
             <arg>-Xlint:all</arg>
           </compilerArgs>
+          <excludes>
+            <exclude>**/${leftOut}.java</exclude>
+          </excludes>
         </configuration>
       </plugin>
       <plugin>

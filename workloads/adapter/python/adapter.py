@@ -10,16 +10,18 @@ import confluent_kafka
 from consumer import ConsumerHost
 from host import Host
 from producer import ProducerHost
+from share_consumer import ShareHost
 from speech import say
 
 PROTOCOL = 1
 FOR_CLIENTS = ("send", "assign", "seek", "poll", "subscribe", "commit_offsets", "fetch_offsets", "leave", "init", "begin", "send_offsets", "commit",
-               "abort", "close")
+               "abort", "acknowledge", "close")
+HOSTS = {"producer": ProducerHost, "consumer": ConsumerHost, "share_consumer": ShareHost}
 
 
 def hello() -> None:
     core = f"librdkafka {confluent_kafka.libversion()[0]}"
-    say("hello", protocol=PROTOCOL, client="python", library="confluent-kafka", version=confluent_kafka.version(), features=["groups", "transactions"],
+    say("hello", protocol=PROTOCOL, client="python", library="confluent-kafka", version=confluent_kafka.version(), features=["groups", "transactions", "shares"],
         core=core, runtime=f"Python {platform.python_version()}, {core}")
 
 
@@ -29,8 +31,8 @@ def perform(command: dict, hosts: dict[int, Host]) -> None:
         hello()
     elif what == "ping":
         say("pong")
-    elif what in ("producer", "consumer"):
-        hosts[number] = (ProducerHost if what == "producer" else ConsumerHost)(number, command["config"])
+    elif what in HOSTS:
+        hosts[number] = HOSTS[what](number, command["config"])
         hosts[number].start()
         say("ready", id=number)
     elif what in FOR_CLIENTS:

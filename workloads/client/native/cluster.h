@@ -35,7 +35,7 @@ struct ClusterOptions {
 // A client's connections to one broker.
 enum class Lane : std::uint8_t {
   data,         // produce, fetch, metadata
-  joining,      // JoinGroup and SyncGroup: they wait for the other members
+  joining,      // JoinGroup and SyncGroup, which wait for the other members; a share session
   coordinator,  // heartbeats, offsets, transactions
 };
 

@@ -1,5 +1,6 @@
 #include "workloads/client/native/family.h"
 
+#include "workloads/client/native/sharer.h"
 #include "workloads/client/native/waiting_clients.h"
 
 namespace ordeal::client {
@@ -43,6 +44,10 @@ Result<std::unique_ptr<GroupClient>> NativeFamily::member(const GroupSettings& s
     return fail(Errc::invalid_argument, "the native client has no assignor '" + settings.assignor + "'");
   return std::make_unique<WaitingMember>(env_, fibers_, cluster_options(settings), settings, std::move(table),
                                          std::move(on_rebalance));
+}
+
+Result<std::unique_ptr<ShareClient>> NativeFamily::sharer(const ShareSettings& settings, std::vector<TopicPartition> table) {
+  return std::make_unique<NativeSharer>(env_, fibers_, cluster_options(settings), settings, std::move(table));
 }
 
 }  // namespace ordeal::client

@@ -32,6 +32,7 @@ class NativeFamily final : public ClientFamily {
                                                    std::vector<TopicPartition> table) override;
   Result<std::unique_ptr<GroupClient>> member(const GroupSettings& settings, std::vector<TopicPartition> table,
                                               OnRebalance on_rebalance) override;
+  Result<std::unique_ptr<ShareClient>> sharer(const ShareSettings& settings, std::vector<TopicPartition> table) override;
   Result<std::unique_ptr<TransactionalClient>> transactional(const TxnSettings& settings,
                                                              OnDelivery on_delivery) override;
 

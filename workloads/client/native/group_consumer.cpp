@@ -130,8 +130,11 @@ void NativeGroup::on_consumer_error(ErrorCode error, NodeId used) {
     }
     return;
   }
-  // Its predecessor's session will end; a classic group that cannot be taken over may empty.
-  if (!out && error != ErrorCode::unreleased_instance_id && !wire::is_retriable(error)) fail_for_ever(error);
+  // Its predecessor's session will end; a classic group that cannot be taken over may empty. No epoch is too old to
+  // join.
+  if ((!out || error == ErrorCode::fenced_member_epoch) && error != ErrorCode::unreleased_instance_id &&
+      !wire::is_retriable(error))
+    fail_for_ever(error);
 }
 
 // First goes what the assignment takes away, and the coordinator hears of it at once. Then comes what it gives.

@@ -39,6 +39,9 @@ int run_settings(const workload::LogConfig& config) {
 
 int run_audit(const Arguments& arguments, workload::LogConfig config) {
   const std::string writer = arguments.host + "-auditor";
+  const auto chosen = workload::choose_workload(workload::workload_name(config), config, arguments.config);
+  if (!chosen) return harness_failure(chosen.error());
+  config.share_groups = (*chosen)->config.share_groups;
   {
     EnvThread asking;
     learn_versions(asking, config, "native", client::native_speaks());

@@ -53,7 +53,7 @@ bool librdkafka_reaches(const workload::LogConfig& config) {
 Status create_topics(const workload::LogConfig& config, workload::EnvDriver& driver, EnvThread& world) {
   if (!config.create_topics) return {};
   static constexpr Duration kTimeout = 60s;
-  const bool native = config.client == "native" || !librdkafka_reaches(config);
+  const bool native = config.client == "native" || !config.share_groups.empty() || !librdkafka_reaches(config);
   if (!native) ORDEAL_TRY(create_by_librdkafka(config, kTimeout));
   auto make = [&driver, native](env::Env& env) -> env::Task<Status> {
     const Instant deadline = env.scheduler.now() + kTimeout;
@@ -99,6 +99,9 @@ int run_clients(const Arguments& arguments, workload::LogConfig config, int sign
   const auto family = make_family(config);
   if (!family) return harness_failure(family.error());
   learn_versions(world, config, native ? "native" : (*family)->kind(), speaks_of(config, **family));
+  const auto chosen = workload::choose_workload(arguments.command, config, arguments.config);
+  if (!chosen) return harness_failure(chosen.error());
+  config.share_groups = (*chosen)->config.share_groups;
   workload::LogConfig beside = config;  // the watcher of ends, and a script's sends: they take the last value of each round
   beside.producers = beside.consumers = 0;
   beside.value_offset = config.value_stride - 1;
@@ -116,8 +119,6 @@ int run_clients(const Arguments& arguments, workload::LogConfig config, int sign
   if (!created) return harness_failure(created.error().at("no usable cluster"));
   say({{"event", "topics_ready"}});
 
-  const auto chosen = workload::choose_workload(arguments.command, config, arguments.config);
-  if (!chosen) return harness_failure(chosen.error());
   std::vector<std::unique_ptr<workload::Drive>> drives;
   const auto add = [&](const workload::Chosen& one, const std::string& host) {
     if (native) return drives.push_back(std::make_unique<NativeDrive>(world, one, scripted_version, host, make_recorder, progress));

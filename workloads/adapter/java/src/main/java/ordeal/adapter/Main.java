@@ -65,7 +65,8 @@ public final class Main {
             case "ping" -> out.event("pong");
             case "producer" -> add(id, new ProducerHost(id, config(command), out));
             case "consumer" -> add(id, new ConsumerHost(id, config(command), out));
-            case "send", "assign", "seek", "poll", "subscribe", "commit_offsets", "fetch_offsets", "leave", "init", "begin", "send_offsets",
+            case "share_consumer" -> add(id, shareHost(id, config(command)));
+            case "acknowledge", "send", "assign", "seek", "poll", "subscribe", "commit_offsets", "fetch_offsets", "leave", "init", "begin", "send_offsets",
                 "commit", "abort", "close" -> {
                 Host host = name.equals("close") ? hosts.remove(id) : hosts.get(id);
                 if (host == null) {
@@ -85,6 +86,9 @@ public final class Main {
         hello.put("client", "java").put("library", "kafka-clients").put("version", version());
         hello.put("runtime", System.getProperty("java.vm.name") + " " + System.getProperty("java.version"));
         hello.putArray("features").add("groups").add("transactions");
+        if (Main.class.getResource("ShareHost.class") != null) {
+            hello.withArray("features").add("shares");
+        }
         ObjectNode versions = hello.putObject("protocol_versions");
         for (ApiKeys api : ApiKeys.clientApis()) {
             versions.putArray(api.name).add(api.oldestVersion()).add(api.latestVersion());
@@ -101,6 +105,15 @@ public final class Main {
             throw new UncheckedIOException(error);
         }
         return said.getProperty("version");
+    }
+
+    /** It is left out of a build with a client that has no share groups. */
+    private Host shareHost(long id, Map<String, Object> config) {
+        try {
+            return (Host) Class.forName("ordeal.adapter.ShareHost").getDeclaredConstructors()[0].newInstance(id, config, out);
+        } catch (ReflectiveOperationException error) {
+            throw new IllegalArgumentException(Errors.text(error.getCause() != null ? error.getCause() : error), error);
+        }
     }
 
     private void add(long id, Host host) {

@@ -1,0 +1,159 @@
+// Gathers deliveries and acknowledgements in one pass over the history.
+#include "checker/evidence/queues.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+
+#include "workloads/history/shares.h"
+
+namespace ordeal::checker {
+namespace {
+
+class QueueBuilder {
+ public:
+  explicit QueueBuilder(const Index& index) : index_(&index), queues_(index.partitions.size()) {}
+
+  Result<std::vector<std::vector<ShareQueue>>> run() {
+    for (std::uint32_t f = 0; f < index_->history->files.size(); ++f) ORDEAL_TRY(file(f));
+    for (std::vector<ShareQueue>& of_partition : queues_) {
+      std::erase_if(of_partition, [](const ShareQueue& queue) { return queue.limit == 0; });  // nobody was a member
+      for (ShareQueue& queue : of_partition) {
+        std::ranges::stable_sort(queue.acquisitions, {},
+                                 [](const Acquisition& one) { return std::pair(one.offset, one.got_ns); });
+        std::ranges::sort(queue.lost_ns);
+      }
+    }
+    return std::move(queues_);
+  }
+
+ private:
+  [[nodiscard]] std::string setting(const char* key) const {
+    const auto found = view_->header.config.find(key);
+    return found == view_->header.config.end() ? "" : found->second;
+  }
+
+  [[nodiscard]] std::int32_t number(const char* key) const {
+    const std::string text = setting(key);
+    std::int32_t value = 0;
+    return std::from_chars(text.data(), text.data() + text.size(), value).ptr == text.data() + text.size() ? value : 0;
+  }
+
+  ShareQueue& queue_of(std::uint16_t object, const std::string& group) {
+    std::vector<ShareQueue>& all = queues_[index_->object_map[file_][object]];
+    const auto found = std::ranges::find(all, group, &ShareQueue::group);
+    return found == all.end() ? all.emplace_back(group) : *found;
+  }
+
+  Status file(std::uint32_t f) {
+    file_ = f;
+    view_ = &index_->history->files[f];
+    group_ = setting(history::kShareGroup);
+    polls_.clear();
+    held_.clear();
+    const bool described = !group_.empty() && number(history::kShareLock) > 0 && number(history::kShareLimit) > 0;
+    for (std::uint32_t b = 0; b < view_->blocks.size(); ++b) {
+      for (std::uint32_t i = 0; !index_->only_sends[f][b] && i < view_->blocks[b].size(); ++i) {
+        const history::Record& r = view_->blocks[b][i];
+        if (r.function == history::Function::audit_queue) audited(r, {f, b, i});
+        if (r.function != history::Function::acquire && r.function != history::Function::acknowledge) continue;
+        if (!described) {
+          return fail(Errc::corrupt,
+                      fmt::format("{} has records of a share group, but its header lacks {}, {} or {}", view_->name,
+                                  history::kShareGroup, history::kShareLock, history::kShareLimit));
+        }
+        if (r.function == history::Function::acquire)
+          acquire(r, {f, b, i});
+        else
+          acknowledge(r, {f, b, i});
+      }
+    }
+    for (std::size_t object = 0; !polls_.empty() && object < view_->header.objects.size(); ++object) {
+      ShareQueue& queue = queue_of(static_cast<std::uint16_t>(object), group_);
+      queue.lock_ns = static_cast<std::uint64_t>(number(history::kShareLock)) * 1'000'000;
+      queue.limit = std::max(queue.limit, number(history::kShareLimit));
+      queue.losses_told = queue.losses_told && setting(history::kShareTellsLosses) == "true" && view_->closed;
+      queue.ended += static_cast<std::int32_t>(polls_.size()) - 1;
+    }
+    return {};
+  }
+
+  void audited(const history::Record& r, RecordRef ref) {
+    const auto who = view_->side.memberships.find(r.detail);
+    if (who == view_->side.memberships.end()) return;
+    ShareQueue& queue = queue_of(r.object, who->second.group);
+    queue.final_start = r.offset;
+    queue.audited = ref;
+  }
+
+  void acquire(const history::Record& r, RecordRef ref) {
+    auto& [asked_ns, poll] = polls_[r.process];
+    if (r.type == history::Type::invoke) {
+      asked_ns = r.time_ns - std::min(r.time_ns, static_cast<std::uint64_t>(std::max<std::int64_t>(r.offset, 0)));
+      poll = ref;
+      return;
+    }
+    ShareQueue& queue = queue_of(r.object, group_);
+    if (r.type == history::Type::info) queue.lost_ns.push_back(r.time_ns);
+    if (r.type != history::Type::ok) return;
+    if (r.offset >= 0) {
+      held_[{r.process, r.object, r.offset}] = queue.acquisitions.size();
+      queue.acquisitions.push_back({.offset = r.offset,
+                                    .count = history::deliveries_of(r),
+                                    .node = history::node_of(r),
+                                    .process = index_->first_process[file_] + r.process,
+                                    .asked_ns = asked_ns,
+                                    .got_ns = r.time_ns,
+                                    .poll = poll,
+                                    .acquired = ref});
+    } else if (asked_ns > queue.idle_ns) {
+      queue.idle_ns = asked_ns;
+      queue.idle = ref;
+    }
+  }
+
+  void acknowledge(const history::Record& r, RecordRef ref) {
+    const auto held = held_.find({r.process, r.object, r.offset});
+    if (held == held_.end()) return;  // of what it was never handed
+    Acquisition& one = queue_of(r.object, group_).acquisitions[held->second];
+    const bool renews = history::outcome_of(r) == history::Outcome::renew;
+    if (r.type == history::Type::invoke) {
+      one.said_ns = r.time_ns;
+      if (renews) {
+        one.renewal_end_ns = index_->t1_ns;
+        return;
+      }
+      one.outcome = history::outcome_of(r);
+      one.said = Sent::open;
+      one.invoke = ref;
+    } else if (renews) {
+      // One without an answer may yet arrive.
+      if (r.type != history::Type::info) one.renewal_end_ns = r.time_ns;
+      if (r.type == history::Type::ok) one.renewed_ns = one.said_ns;
+    } else {
+      const auto error = view_->side.errors.find(r.detail);
+      one.said = r.type == history::Type::ok ? Sent::ok : r.type == history::Type::fail ? Sent::fail : Sent::open;
+      one.session_held = one.said == Sent::ok ||
+                         (error != view_->side.errors.end() && error->second.class_name == "INVALID_RECORD_STATE");
+      one.answered_ns = r.time_ns;
+      one.done = ref;
+      held_.erase(held);
+    }
+  }
+
+  const Index* index_;
+  std::vector<std::vector<ShareQueue>> queues_;
+  // Of the current file.
+  std::uint32_t file_ = 0;
+  const history::FileView* view_ = nullptr;
+  std::string group_;
+  std::map<std::uint16_t, std::pair<std::uint64_t, RecordRef>> polls_;  // by process: its last
+  std::map<std::tuple<std::uint16_t, std::uint16_t, std::int64_t>, std::size_t> held_;
+};
+
+}  // namespace
+
+Result<std::vector<std::vector<ShareQueue>>> build_queues(const Index& index) { return QueueBuilder(index).run(); }
+
+}  // namespace ordeal::checker

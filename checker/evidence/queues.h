@@ -1,0 +1,50 @@
+// What the history says of share groups (KIP-932): each delivery of a record, and what its consumer made of it.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "checker/evidence/index.h"
+
+namespace ordeal::checker {
+
+// One delivery. The record was acquired between `asked_ns` and `got_ns`.
+struct Acquisition {
+  std::int64_t offset = -1;
+  std::int32_t count = 0;  // as the broker told it
+  NodeId node = kNoNode;
+  std::uint32_t process = 0;  // as the index numbers them
+  std::uint64_t asked_ns = 0, got_ns = 0;
+  // Of its last renewal: when one was asked for that was granted, and when any had its answer.
+  std::uint64_t renewed_ns = 0, renewal_end_ns = 0;
+  // What its consumer said in the end.
+  std::optional<history::Outcome> outcome;
+  Sent said = Sent::never;
+  bool session_held = false;  // the answer to that shows that it came in the session that had the record
+  std::uint64_t said_ns = 0, answered_ns = 0;
+  RecordRef poll, acquired, invoke, done;
+
+  [[nodiscard]] bool settles() const {
+    return outcome == history::Outcome::accept || outcome == history::Outcome::reject;
+  }
+};
+
+// One partition as the queue of one group.
+struct ShareQueue {
+  std::string group;
+  std::uint64_t lock_ns = 0;
+  std::int32_t limit = 0;
+  bool losses_told = true;                // every client says when an answer was lost
+  std::vector<Acquisition> acquisitions;  // by offset, then by when they were got
+  std::vector<std::uint64_t> lost_ns;     // fetches that may have acquired what nobody saw; ascending
+  std::int32_t ended = 0;                 // processes that had a successor
+  std::uint64_t idle_ns = 0;              // the last fetch for which its leader had nothing at all
+  std::int64_t final_start = -1;
+  RecordRef idle, audited;
+};
+
+// By partition. Errors: a file with such records does not say which group they are of, or with what lock and limit.
+Result<std::vector<std::vector<ShareQueue>>> build_queues(const Index& index);
+
+}  // namespace ordeal::checker

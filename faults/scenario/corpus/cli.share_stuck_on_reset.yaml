@@ -1,0 +1,21 @@
+# I12 (KAFKA-18164): the leader restarts while the consumer works on its records.
+name: cli.share_stuck_on_reset
+title: a session is lost before its acknowledgements are sent
+bug: cli.share_stuck_on_reset
+cluster:
+  nodes: 3
+  set: {offsets.topic.num.partitions: 1}
+workload:
+  rate: 100
+  topics: [{name: t, partitions: 1, replication: 3}]
+  share: {workers: 1, crash_every_s: 0, slow_every_s: 0, leave_every_s: 0, linger_share: 0.8, release_share: 0, poison_share: 0, delivery_limit: 10, lock_ms: 1000, poll_max: 200}
+script:
+  - repeat:
+      times: 3
+      do:
+        - run: 3s
+        - let: {old: leader(t/0)}
+        - kill: old
+        - start: old
+        - wait: whole()
+        - elect: {partition: t/0}

@@ -1,0 +1,84 @@
+"""A member of a share group that acknowledges explicitly, as far as librdkafka's preview goes: it does not renew locks."""
+
+import contextlib
+from typing import Any
+
+from confluent_kafka import AcknowledgeType, KafkaException, ShareConsumer
+from host import Host, Stuck
+from settings import properties
+from speech import encoded, say
+
+CLOSE_S = 10
+Fields = dict[str, Any]
+
+
+class ShareHost(Host):
+    def __init__(self, number: int, config: Fields) -> None:
+        super().__init__(number)
+        found = properties(config, consumer=True) | {"max.poll.records": config.get("max.poll.records", 500)}
+        found.pop("share.acquire.mode", None)  # it knows batch_optimized only
+        self.consumer: Any = ShareConsumer(found)
+        self.held: dict[tuple[str, int, int], Any] = {}
+        self.closed = False
+
+    def perform(self, command: Fields) -> None:
+        what = command["cmd"]
+        if what == "subscribe":
+            self.consumer.subscribe(command["topics"])
+            say("ready", id=self.number)
+        elif what == "poll":
+            self.poll(command["timeout_ms"] / 1000)
+        elif what == "acknowledge":
+            self.acknowledge(command["records"], command["timeout_ms"] / 1000)
+        elif what == "leave":
+            self.close(0)
+            say("left", id=self.number)
+        else:
+            raise ValueError(f"a share consumer does not {what}")
+
+    def poll(self, timeout: float) -> None:
+        records, errors = [], []
+        self.held = {}
+        try:
+            messages = self.consumer.poll(timeout)
+        except KafkaException as raised:
+            messages = []
+            errors.append(told(raised.args[0]))
+        for message in messages:
+            where = {"topic": message.topic(), "partition": message.partition()}
+            if message.error() is not None:
+                errors.append(where | told(message.error()))
+                continue
+            self.held[message.topic(), message.partition(), message.offset()] = message
+            records.append(where | {"offset": message.offset(), "value": encoded(message.value()), "deliveries": message.delivery_count()})
+        say("polled", id=self.number, records=records, errors=errors, drained=not records and not errors)
+
+    def acknowledge(self, records: list[Fields], timeout: float) -> None:
+        for one in records:
+            self.consumer.acknowledge(self.held[one["topic"], one["partition"], one["offset"]], AcknowledgeType[one["outcome"].upper()])
+        try:
+            failures = {(at.topic, at.partition): failure for at, failure in self.consumer.commit_sync(timeout).items()}
+        except KafkaException as raised:
+            failures = {(topic, partition): raised for topic, partition, _ in self.held}
+        results = [
+            {"topic": topic, "partition": partition} | ({} if failure is None else told(failure.args[0]))
+            for (topic, partition), failure in failures.items()
+        ]
+        say("acknowledged", id=self.number, results=results)
+
+    def close(self, timeout: float) -> None:
+        if self.closed:
+            return
+        self.closed = True
+        with contextlib.suppress(Stuck, KafkaException):  # then the group learns of it by the session's end
+            self.within(CLOSE_S, self.consumer.close)
+
+    def crash(self) -> None:
+        """It is dropped without close()."""
+
+    def release(self) -> None:
+        self.consumer = None
+
+
+def told(error: Any) -> Fields:
+    return {"error": error.name(), "text": error.str()}

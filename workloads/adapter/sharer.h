@@ -1,0 +1,13 @@
+// A member of a share group that lives in an adapter process (docs/formats/adapter.md).
+#pragma once
+
+#include "workloads/adapter/clients.h"
+
+namespace ordeal::adapter {
+
+Result<std::unique_ptr<client::ShareClient>> make_sharer(std::shared_ptr<Process> process,
+                                                         const client::Properties& properties,
+                                                         const client::ShareSettings& settings,
+                                                         std::vector<TopicPartition> table);
+
+}  // namespace ordeal::adapter

@@ -1,0 +1,50 @@
+// The records of share groups (KIP-932) in a history: what their fields hold, and how they are made.
+//
+//   acquire      invoke  a poll begins. offset: what it hands over was acquired so many nanoseconds earlier at most
+//                ok      object, offset, the delivery count for an epoch, the broker for a value if it is known.
+//                        Without an offset: the leader had nothing at all to give
+//                info    the answer was lost: records of `object` may have been acquired, and nobody saw them
+//   acknowledge  invoke, ok, fail, info: object, offset, the Outcome for an epoch
+#pragma once
+
+#include <array>
+#include <string_view>
+
+#include "workloads/history/codec.h"
+
+namespace ordeal::history {
+
+inline constexpr std::array<std::string_view, 5> kOutcomeNames{"", "accept", "release", "reject", "renew"};
+
+// Keys of a header's config. A file has them if it has such records.
+inline constexpr const char* kShareGroup = "share.group";
+inline constexpr const char* kShareLock = "share.record.lock.duration.ms";
+inline constexpr const char* kShareLimit = "share.delivery.count.limit";
+inline constexpr const char* kShareTellsLosses = "share.client.tells.losses";  // of answers, as `acquire` info
+
+inline std::int32_t deliveries_of(const Record& acquire) { return acquire.leader_epoch(); }
+inline NodeId node_of(const Record& acquire) {
+  return acquire.value() == kNoValue ? kNoNode : static_cast<NodeId>(acquire.value());
+}
+inline Outcome outcome_of(const Record& acknowledge) { return static_cast<Outcome>(acknowledge.leader_epoch()); }
+inline std::string_view outcome_name(Outcome outcome) { return kOutcomeNames.at(static_cast<std::size_t>(outcome)); }
+
+inline Record acquire_begins(Instant now, std::uint16_t process, Duration at_most_earlier) {
+  return codec::make(now, Function::acquire, Type::invoke, process, kNoObject, {.offset = at_most_earlier.count()});
+}
+
+inline Record acquired(Instant now, std::uint16_t process, std::uint16_t object, Offset offset, std::int32_t deliveries,
+                       NodeId node) {
+  return codec::make(
+      now, Function::acquire, Type::ok, process, object,
+      {.offset = offset, .value = node < 0 ? kNoValue : static_cast<std::uint64_t>(node), .epoch = deliveries});
+}
+
+// `error`: an id of the recorder's, or 0.
+inline Record acknowledgement(Instant now, Type type, std::uint16_t process, std::uint16_t object, Offset offset,
+                              Outcome outcome, std::uint16_t error = 0) {
+  return codec::make(now, Function::acknowledge, type, process, object,
+                     {.offset = offset, .epoch = static_cast<LeaderEpoch>(outcome), .detail = error});
+}
+
+}  // namespace ordeal::history

@@ -1,0 +1,173 @@
+// What a member of the `share` workload does, and how each step is recorded.
+#include "workloads/share/sharer_loop.h"
+
+#include <fmt/format.h>
+
+#include "workloads/config/client_settings.h"
+#include "workloads/history/payload.h"
+#include "workloads/history/shares.h"
+#include "workloads/recording/recorded_producer.h"
+
+namespace ordeal::workload {
+
+SharerLoop::SharerLoop(ClientContext context, const ShareConfig& share)
+    : context_(std::move(context)),
+      share_(&share),
+      run_hash_(history::run_hash(context_.config.run_id)),
+      random_(context_.random("sharer")),
+      lives_(context_, share.workers, {share.crash_every_s, share.back_after_s, share.slow_every_s, share.slow_s}),
+      departures_({share.leave_every_s, share.back_after_s, 0, 0}, context_.random("departures"), context_.time()) {}
+
+Status SharerLoop::come_up() {
+  ORDEAL_TRY(lives_.begin());
+  auto settings = settings_for<client::ShareSettings>(context_.config, context_.name(share_->group));
+  settings.group = share_->group;
+  settings.topics = topic_names(context_.config);
+  settings.poll_interval_ms = context_.config.poll_interval_ms;
+  settings.poll_max = static_cast<std::size_t>(share_->poll_max);
+  settings.max_poll_interval_ms = share_->session_timeout_ms;
+  settings.exact = happens(random_, share_->exact_share);
+  auto made = context_.family.sharer(settings, context_.config.objects());
+  if (!made) return fail(made.error());
+  client_ = std::move(*made);
+  return {};
+}
+
+void SharerLoop::end(const std::string& why) {
+  lives_.end(why);
+  client_.reset();
+  lives_.stay_away();
+}
+
+std::vector<Taken> SharerLoop::poll(bool draining) {
+  history::Recorder& recorder = *context_.recorder;
+  const std::uint16_t process = lives_.process();
+  const Instant began = context_.now();
+  recorder.poll_invoke(began, process);
+  recorder.append(history::acquire_begins(began, process, client_->ahead()));
+  const client::SharedBatch batch = client_->poll(context_.config.poll_interval_ms);
+  const Instant now = context_.now();
+  std::vector<Taken> taken;
+  for (std::size_t i = 0; i < batch.records.size(); ++i) {
+    const client::Received& received = batch.records[i];
+    recorder.append(history::acquired(now, process, static_cast<std::uint16_t>(received.object), received.offset,
+                                      batch.deliveries[i], batch.node));
+    taken.push_back(record_read(recorder, run_hash_, now, process, received));
+  }
+  for (const std::size_t asked : batch.asked) {
+    history::Record of_all =
+        history::acquired(now, process, static_cast<std::uint16_t>(asked), kNoOffset, -1, batch.node);
+    if (batch.lost) of_all.type = history::Type::info;
+    if (batch.lost || (draining && taken.empty() && batch.errors.empty())) recorder.append(of_all);
+  }
+  recorder.poll_done(now, process, history::Type::ok, std::ssize(taken));
+  for (const client::ConsumeError& error : batch.errors)
+    recorder.note(fmt::format("process {}: {}: {}", process, error.error, error.text));
+  context_.progress.reads += taken.size();
+  if (!taken.empty() && !std::exchange(seen_record_, true)) ++context_.progress.connected;
+  if (!taken.empty() || !draining) quiet_since_ = now;
+  return taken;
+}
+
+void SharerLoop::acknowledge(const std::vector<client::Acknowledgement>& all) {
+  history::Recorder& recorder = *context_.recorder;
+  const auto record = [&](Instant now, history::Type type, const client::Acknowledgement& one, std::uint16_t error) {
+    recorder.append(history::acknowledgement(now, type, lives_.process(), static_cast<std::uint16_t>(one.object),
+                                             one.offset, one.outcome, error));
+  };
+  const Instant began = context_.now();
+  for (const client::Acknowledgement& one : all) record(began, history::Type::invoke, one, 0);
+  const std::map<std::size_t, client::CallResult> results = client_->acknowledge(all);
+  const Instant now = context_.now();
+  for (const client::Acknowledgement& one : all) {
+    const client::CallResult& result = results.at(one.object);
+    if (result.ok())
+      record(now, history::Type::ok, one, 0);
+    else
+      record(now, result.refused ? history::Type::fail : history::Type::info, one, recorder.error_id(error_of(result)));
+  }
+}
+
+void SharerLoop::linger(const std::vector<Taken>& taken) {
+  const auto work = [this] {
+    context_.time().sleep_for(1ms * random_.below(static_cast<std::uint64_t>(share_->lock_ms)));
+  };
+  work();
+  if (!client_->renews() || !random_.chance(1, 3)) return;
+  std::vector<client::Acknowledgement> all;
+  all.reserve(taken.size());
+  for (const Taken& record : taken) all.push_back({record.object, record.offset, history::Outcome::renew});
+  acknowledge(all);
+  work();
+}
+
+history::Outcome SharerLoop::outcome_for(const Taken& record) {
+  Random of_record(record.value);
+  if (happens(of_record, share_->poison_share) || happens(random_, share_->release_share))
+    return history::Outcome::release;
+  return happens(random_, share_->reject_share) ? history::Outcome::reject : history::Outcome::accept;
+}
+
+Status SharerLoop::round(bool draining) {
+  if (client_ == nullptr) return lives_.is_back() ? come_up() : Status{};
+  const std::vector<Taken> taken = poll(draining);
+  ORDEAL_TRY(context_.recorder->status());
+  if (const auto broken = client_->broken()) return fail(*broken);
+  if (taken.empty()) return {};
+  if (!draining && happens(random_, share_->linger_share)) linger(taken);
+  lives_.stand_still();
+  if (lives_.crash_due()) {
+    const bool hangs = random_.chance(1, 2);
+    if (hangs) hanging_ = std::move(client_);
+    end(hangs ? "hangs for ever" : "crashed");
+    return {};
+  }
+  std::vector<client::Acknowledgement> all;
+  all.reserve(taken.size());
+  for (const Taken& record : taken)
+    all.push_back({record.object, record.offset, draining ? history::Outcome::accept : outcome_for(record)});
+  acknowledge(all);
+  if (departures_.crash_due()) {
+    client_->leave();
+    end("left");
+  }
+  return {};
+}
+
+// Where the group's lag is not to be known: when dead members have lost their partitions and locks, and nothing came.
+bool SharerLoop::drained() {
+  constexpr Duration kLookEvery = 500ms;
+  constexpr Duration kSlack = 4s;
+  constexpr Duration kStuck = 25s;
+  const Instant now = context_.now();
+  if (client_ == nullptr) quiet_since_ = now;
+  if (now < std::max(look_at_, quiet_since_ + kLookEvery)) return false;
+  const std::optional<std::int64_t> lag = client_->lag();
+  look_at_ = context_.now() + kLookEvery;
+  if (lag && lag != std::exchange(lag_, lag)) quiet_since_ = now;  // others are at work
+  if (lag_ == 0) return true;
+  if (now - quiet_since_ < 1ms * (share_->session_timeout_ms + share_->lock_ms) + (lag_ ? kStuck : kSlack))
+    return false;
+  if (lag_)
+    context_.progress.was_not_served(
+        fmt::format("{} records of {} are not settled, and none is delivered", *lag_, share_->group));
+  return true;
+}
+
+Status SharerLoop::run(const Stage& stage) {
+  while (!stage.ended) {
+    const bool draining = stage.draining;
+    if (draining) {
+      lives_.calm();
+      departures_.calm();
+      if (drained()) break;
+    }
+    ORDEAL_TRY(round(draining));
+  }
+  if (client_) client_->leave();
+  client_.reset();
+  hanging_.reset();
+  return context_.recorder->close();
+}
+
+}  // namespace ordeal::workload

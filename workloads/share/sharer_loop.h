@@ -1,0 +1,41 @@
+// One member of the `share` workload: takes records of a queue, accepts most, releases and rejects some. It is
+// unreliable: it lingers, stands still beyond its locks, leaves, and dies with or without its connections.
+#pragma once
+
+#include "workloads/host/host_drive.h"
+#include "workloads/host/lives.h"
+#include "workloads/recording/group_member.h"
+#include "workloads/share/config.h"
+
+namespace ordeal::workload {
+
+class SharerLoop {
+ public:
+  SharerLoop(ClientContext context, const ShareConfig& share);
+  Status run(const Stage& stage);
+
+ private:
+  Status come_up();
+  Status round(bool draining);
+  std::vector<Taken> poll(bool draining);
+  void linger(const std::vector<Taken>& taken);
+  history::Outcome outcome_for(const Taken& record);
+  void acknowledge(const std::vector<client::Acknowledgement>& all);
+  void end(const std::string& why);
+  bool drained();
+
+  ClientContext context_;
+  const ShareConfig* share_;
+  std::uint64_t run_hash_;
+  Random random_;
+  Lives lives_;
+  Accidents departures_;
+  std::unique_ptr<client::ShareClient> client_;
+  std::unique_ptr<client::ShareClient> hanging_;  // dead, but its connections are not
+  bool seen_record_ = false;
+  Instant quiet_since_{};
+  Instant look_at_{};
+  std::optional<std::int64_t> lag_;
+};
+
+}  // namespace ordeal::workload
