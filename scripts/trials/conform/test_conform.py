@@ -112,7 +112,8 @@ def test_a_proxy_that_changes_one_field_is_found_out_each_time_in_every_api(plac
 
         for name, whole in plain.items():
             last = next(n for n, step in enumerate(whole.steps) if step.api and step.api.name == name)
-            one = replace(whole, steps=whole.steps[: last + 1])
+            compared = replace(whole.steps[last], options=whole.steps[last].options | {"given": False})  # even if it only prepares
+            one = replace(whole, steps=[*whole.steps[:last], compared])
             usual = through(one, OneField(None, 0), "usual")
             assert not compare.differences(one, usual, through(one, OneField(None, 0), "again")), name
             for share in (0, 0.3, 0.6, 0.9):
