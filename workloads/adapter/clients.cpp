@@ -233,8 +233,6 @@ client::ConsumedBatch AdapterConsumer::poll(int timeout_ms, std::size_t max) {
   return {};
 }
 
-std::optional<std::size_t> AdapterConsumer::object_of(const Message& message) const { return object_in(index_, message); }
-
 std::optional<std::size_t> object_in(const Objects& objects, const Message& message) {
   const auto partition = integer_of(message, "partition");
   const auto found = objects.find({text_of(message, "topic"), static_cast<PartitionId>(partition.value_or(-1))});

@@ -92,7 +92,6 @@ class AdapterConsumer final : public client::GroupClient {
   void take_membership(const Message& message);
   void take_rebalances(const Message& message);
   Message place(const client::Position& position) const;
-  std::optional<std::size_t> object_of(const Message& message) const;
 
   std::shared_ptr<Process> process_;
   const std::uint64_t id_;

@@ -36,7 +36,7 @@ void AdapterConsumer::take_rebalances(const Message& message) {
                      : kind == "revoked" ? client::Rebalance::Kind::revoked
                                          : client::Rebalance::Kind::lost;
     for (const Message& partition : list_of(told, "partitions")) {
-      if (const auto object = object_of(partition)) rebalance.objects.push_back(*object);
+      if (const auto object = object_in(index_, partition)) rebalance.objects.push_back(*object);
     }
     take_membership(told);
     rebalance.membership = who_;
@@ -73,7 +73,7 @@ Result<std::vector<client::Position>> AdapterConsumer::committed(const std::vect
   if (!error.empty()) return fail(Errc::timed_out, fmt::format("{}: {}", error, shown(text_of(*done, "text"))));
   std::map<std::size_t, Offset> told;
   for (const Message& one : list_of(*done, "offsets")) {
-    const auto object = object_of(one);
+    const auto object = object_in(index_, one);
     if (object) told[*object] = integer_of(one, "offset").value_or(kNoOffset);
   }
   std::vector<client::Position> held;

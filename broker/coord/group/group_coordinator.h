@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -112,5 +113,17 @@ class GroupCoordinator {
   ImageCatalog catalog_;
   std::unique_ptr<Runtime> runtime_;
 };
+
+// The answer to a read or write of share states that has that error for every partition.
+template <class Request>
+Request::Response each_refused(const Request& request, wire::ErrorCode code,
+                               const std::optional<std::string>& why = std::nullopt) {
+  typename Request::Response response;
+  for (const auto& topic : request.topics) {
+    auto& results = response.results.emplace_back(topic.topic_id).partitions;
+    for (const auto& asked : topic.partitions) results.push_back({asked.partition, code, why});
+  }
+  return response;
+}
 
 }  // namespace ordeal::coord::group

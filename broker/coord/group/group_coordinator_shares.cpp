@@ -34,16 +34,6 @@ Response answered(std::expected<Response, wire::ErrorCode> answer) {
   return {.error_code = answer.error(), .error_message = share_error_text(answer.error())};
 }
 
-template <class Request>
-Request::Response each_refused(const Request& request, wire::ErrorCode code) {
-  typename Request::Response response;
-  for (const auto& topic : request.topics) {
-    auto& results = response.results.emplace_back(topic.topic_id).partitions;
-    for (const auto& asked : topic.partitions) results.push_back({asked.partition, code});
-  }
-  return response;
-}
-
 }  // namespace
 
 template <class Response>

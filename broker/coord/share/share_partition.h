@@ -5,12 +5,10 @@
 //
 // Invariants
 //   - The runs cover all offsets from the start to the end. All before the start is settled, nothing from the end on
-//   was
-//     ever delivered.
+//     was ever delivered.
 //   - What is settled stays so. Delivery counts only rise.
-//   - The end stays within `max_locks` records and one batch of the start that is kept: a leader that cannot write, as
-//   a
-//     deposed one, soon has nothing more to give.
+//   - The end stays within `max_locks` records and one batch of the start that is kept: a leader that cannot write,
+//     as a deposed one, soon has nothing more to give.
 #pragma once
 
 #include <map>

@@ -255,8 +255,9 @@ env::Task<wire::ShareAcknowledgeResponse> ShareSessions::acknowledge(wire::Share
   if (request.share_session_epoch == wire::kClosesShareSession) end(*key, true);
   co_await await_kept(session->queue.get(), &acknowledged);
   std::map<PartitionKey, Response::Partition> answers;
+  const bool with_acknowledgements = acknowledges(request.topics);
   for (const Acknowledged& one : acknowledged) {
-    if (one.error == wire::ErrorCode::none && !acknowledges(request.topics)) continue;
+    if (one.error == wire::ErrorCode::none && !with_acknowledgements) continue;
     answers[one.key] = {.error_code = one.error, .error_message = one.explained ? text_of(one.error) : std::nullopt};
   }
   co_return response_of<Response>(std::move(answers), *session->queue);

@@ -33,13 +33,8 @@ env::Task<Response> with_leaders(Services* services, std::string listener, env::
 // What a leader writes says which records are gone for a group.
 template <class Request>
 env::Task<typename Request::Response> only_for_brokers(Request request) {
-  typename Request::Response response;
-  for (const auto& topic : request.topics) {
-    auto& results = response.results.emplace_back(topic.topic_id).partitions;
-    for (const auto& asked : topic.partitions)
-      results.push_back({asked.partition, wire::ErrorCode::cluster_authorization_failed, "only brokers may ask this"});
-  }
-  co_return response;
+  co_return coord::group::each_refused(request, wire::ErrorCode::cluster_authorization_failed,
+                                       "only brokers may ask this");
 }
 
 // A topic that is named twice is answered once.

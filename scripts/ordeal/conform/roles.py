@@ -12,12 +12,8 @@ from typing import Any
 from ordeal.conform import primitives as raw
 from ordeal.conform.schema import Field, Message
 
-TEXTS = {
-    "ErrorMessage",
-    "AcknowledgeErrorMessage",
-    "BatchIndexErrorMessage",
-    "Documentation",
-}  # for people; only whether there is one counts
+# For people; only whether there is one counts.
+TEXTS = {"ErrorMessage", "AcknowledgeErrorMessage", "BatchIndexErrorMessage", "Documentation"}
 NUMBERED = {"ProducerId": "producer", "MemberId": "member", "SessionId": "session", "ClusterId": "cluster", "LogDir": "folder"}
 MEASURED = {"TotalBytes", "UsableBytes", "FinalizedFeaturesEpoch"}
 OF_QUORUM = {"HighWatermark", "LogEndOffset", "LeaderEpoch"}  # of a log that both write as they like

@@ -69,7 +69,7 @@ class ShareGroups {
   [[nodiscard]] TopicSizes assignable(const ShareGroup& group, const Members& members) const;
   [[nodiscard]] std::set<Uuid> topics_of(const ShareMember& member, const TopicSizes& sizes) const;
   wire::ShareGroupHeartbeatResponse stay(Batch& out, const wire::ShareGroupHeartbeatRequest& request, ShareGroup& group,
-                                         const ShareMember& member, const Now& now);
+                                         const ShareMember& member, const ShareGroupConfig& config, const Now& now);
   void make_targets(ShareGroup& group, const Members& members, const TopicSizes& sizes) const;
   void begin_states(Batch& out, const std::string& group_id, const ShareMember& member, std::int32_t epoch) const;
   void remove(Batch& out, const std::string& group_id, const std::set<std::string>& member_ids) const;

@@ -50,9 +50,8 @@ std::optional<ShareAnswer> share_refusal(const wire::ShareGroupHeartbeatRequest&
 
 ShareAnswer ShareGroups::heartbeat(Batch& out, const wire::ShareGroupHeartbeatRequest& request, ShareMember says,
                                    const Now& now) {
-  if (auto refusal =
-          share_refusal(request, find(request.group_id), catalog_->share_config_of(request.group_id).max_size))
-    return std::move(*refusal);
+  const ShareGroupConfig config = catalog_->share_config_of(request.group_id);
+  if (auto refusal = share_refusal(request, find(request.group_id), config.max_size)) return std::move(*refusal);
   if (request.member_epoch == wire::kLeaveEpoch) {
     remove(out, request.group_id, {request.member_id});
     return {.member_id = request.member_id, .member_epoch = request.member_epoch};
@@ -67,16 +66,15 @@ ShareAnswer ShareGroups::heartbeat(Batch& out, const wire::ShareGroupHeartbeatRe
     const std::set<std::string> names(request.subscribed_topic_names->begin(), request.subscribed_topic_names->end());
     says.topics.assign(names.begin(), names.end());
   }
-  return stay(out, request, group, says, now);
+  return stay(out, request, group, says, config, now);
 }
 
 ShareAnswer ShareGroups::stay(Batch& out, const wire::ShareGroupHeartbeatRequest& request, ShareGroup& group,
-                              const ShareMember& member, const Now& now) {
+                              const ShareMember& member, const ShareGroupConfig& config, const Now& now) {
   const std::string& id = request.member_id;
   const auto write = [&](ShareKey::Kind kind, const auto& value) {
     out.records.push_back({ShareKey{kind, request.group_id, id}.bytes(), value_bytes(value)});
   };
-  const ShareGroupConfig config = catalog_->share_config_of(request.group_id);
   Members members;
   for (const auto& [other, known] : group.members) members.emplace_hint(members.end(), other, &known);
   const ShareMember* before = std::exchange(members[id], &member);
