@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "broker/simulated/messages/group_words.h"
 #include "broker/wire/messages/all.h"
 
 namespace ordeal::sim {
@@ -160,7 +161,7 @@ constexpr bool kSmall =
 
 }  // namespace
 
-std::optional<MessageText> small_request(const DecodedHeader& head) {
+std::optional<MessageText> small_request(const DecodedHeader& head, const TopicNames& names) {
   std::optional<MessageText> told;
   for_each_request([&]<class Request>() {
     if constexpr (kSmall<Request>) {
@@ -169,6 +170,8 @@ std::optional<MessageText> small_request(const DecodedHeader& head) {
       if (!body) return;
       if constexpr (requires { words(*body); })
         told = words(*body);
+      else if constexpr (requires { words(*body, names); })
+        told = words(*body, names);
       else
         told = MessageText{};  // its name says enough
     }

@@ -9,7 +9,7 @@
 namespace ordeal::sim {
 
 // nullopt: damaged, or none of these APIs.
-std::optional<MessageText> small_request(const wire::DecodedHeader& head);
+std::optional<MessageText> small_request(const wire::DecodedHeader& head, const TopicNames& names);
 std::optional<MessageText> small_reply(wire::ApiKey key, std::int16_t version, const Slice& frame, TopicNames& names);
 
 }  // namespace ordeal::sim

@@ -105,7 +105,7 @@ MessageText KafkaWords::ask(std::uint64_t connection, const DecodedHeader& head,
     case ApiKey::metadata:
       return metadata(head);
     default:
-      return small_request(head).value_or(MessageText{kDamaged, {}});
+      return small_request(head, names_).value_or(MessageText{kDamaged, {}});
   }
 }
 

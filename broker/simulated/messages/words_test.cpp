@@ -94,6 +94,30 @@ meta::Envelope alter_partition() {
 
 }  // namespace
 
+TEST_CASE("heartbeats say epochs and assignments, and a queue's messages which records they mean") {
+  Talk talk;
+  MetadataResponse known;
+  known.topics.push_back({.name = "t", .topic_id = topic_id()});
+  talk.ask(MetadataRequest{}, 12);
+  talk.answer(known);
+  ConsumerGroupHeartbeatRequest beat{"g", "m", 4};
+  beat.topic_partitions = {{topic_id(), {0, 2}}};
+  CHECK(talk.ask(beat, 1) == "heartbeat in epoch 4, I have t/0, t/2");
+  CHECK(talk.answer(ConsumerGroupHeartbeatResponse{.member_epoch = 5, .assignment = ConsumerGroupHeartbeatResponse::Assignment{}}) == "your epoch is 5, you have nothing");
+  CHECK(talk.ask(ShareGroupHeartbeatRequest{"g", "m"}, 1) == "join");
+  CHECK(talk.answer(ShareGroupHeartbeatResponse{.error_code = ErrorCode::not_coordinator}) == "refused: NOT_COORDINATOR");
+  CHECK(talk.ask(ShareFetchRequest{.topics = {{topic_id(), {{1}}}}}, 2) == "acquire in a new session: t/1");
+  ShareFetchResponse acquired;
+  acquired.responses.push_back({topic_id(), {{.partition_index = 1, .acquired_records = {{3, 3, 2}, {7, 9, 1}}}}});
+  CHECK(talk.answer(acquired) == "acquired: t/1 3 (delivery 2) and 7..9 (delivery 1)");
+  ShareAcknowledgeRequest said{.share_session_epoch = 1};
+  said.topics.push_back({topic_id(), {{1, {{7, 8, {AcknowledgeType::release, AcknowledgeType::accept}}}}}});
+  CHECK(talk.ask(said, 2) == "acknowledge in session epoch 1: t/1 accept/release 7..8");
+  ShareAcknowledgeResponse late;
+  late.responses.push_back({topic_id(), {{1, ErrorCode::invalid_record_state}}});
+  CHECK(talk.answer(late) == "acknowledged: t/1 refused: INVALID_RECORD_STATE");
+}
+
 TEST_CASE("produce says how many records of which sequence numbers, and where they went") {
   Talk talk;
   CHECK(talk.ask(produce(-1), 9) == "produce t/0 4 records seq 12..15 of producer 1000");
