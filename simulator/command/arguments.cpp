@@ -60,8 +60,7 @@ std::string take_set(Arguments& into, const std::string& value) {
   const auto equals = value.find('=');
   if (equals == std::string::npos) return complain("--set", value) + ": it is key=value";
   into.world.set.insert_or_assign(value.substr(0, equals), value.substr(equals + 1));
-  const auto config = cluster_config(1, into.world.nodes.value_or(3), into.world.set);
-  return config ? "" : "--set: " + config.error().text;
+  return "";
 }
 
 std::string take_nodes(Arguments& into, const std::string& value) {
@@ -147,6 +146,9 @@ std::vector<cli::Option> options_into(Arguments& into) {
 }
 
 std::string check(const Arguments& given) {
+  // All at once: one setting may be right only with another that comes after it.
+  if (const auto config = cluster_config(1, given.world.nodes.value_or(3), given.world.set); !config)
+    return "--set: " + config.error().text;
   if (given.mutate_scenario && given.scenario.empty()) return "--mutate needs a name unless --scenario is given";
   if (given.mode == Mode::shrink && given.out.empty()) return "--shrink needs --out FILE";
   if (given.mode == Mode::search && !mutation::find_bug(given.search))
