@@ -119,6 +119,18 @@ constexpr Move kOfClients[] = {
     {"D", "- {id: $a, when: $w, do: net.message, on: {from: client}, params: {api: Heartbeat, action: drop, count: 50}, hold: $l}"},
 };
 
+// The same for members of consumer groups (KIP-848) and share groups.
+constexpr Move kOfMembers[] = {
+    {"HI", "- {id: $a, when: $w, do: proc.kill, on: group_coordinator, hold: $l}"},
+    {"HI", "- {id: $a, when: $w, do: net.partition, on: {from: client, to: all}, params: {shape: client-broker}, hold: $l}"},
+    {"H", "- {id: $a, when: $w, do: net.message, on: {from: client}, params: {api: OffsetCommit, action: hold}, hold: $l}"},
+    {"H", "- {id: $a, when: $w, do: net.message, on: {from: client}, params: {api: ConsumerGroupHeartbeat, action: hold, count: 9}, hold: $l}"},
+    {"I", "- {id: $a, when: $w, do: proc.kill, on: leader, hold: $l}"},
+    {"I", "- {id: $a, when: $w, do: net.partition, on: leader, params: {listeners: [control]}, hold: $l}"},
+    {"I", "- {id: $a, when: $w, do: net.message, on: {from: client}, params: {api: ShareAcknowledge, action: hold}, hold: $l}"},
+    {"I", "- {id: $a, when: $p, do: net.message, params: {api: WriteShareGroupState, action: hold}, hold: $l}"},
+};
+
 // Those that suit the bug's group more often.
 const Move& draw_move(Random& random, mutation::Bug bug) {
   const char group = mutation::info_of(bug).id.front();
@@ -126,6 +138,7 @@ const Move& draw_move(Random& random, mutation::Bug bug) {
   for (const Move& move : kMoves) bag.insert(bag.end(), move.suits.contains(group) ? 3 : 1, &move);
   if (std::string_view("BCDG").contains(group))
     for (const Move& move : kOfClients) bag.insert(bag.end(), move.suits.contains(group) ? 6 : 1, &move);
+  for (const Move& move : kOfMembers) bag.insert(bag.end(), move.suits.contains(group) ? 12 : 0, &move);
   return *bag[random.below(bag.size())];
 }
 

@@ -13,12 +13,33 @@ namespace {
 // For longer than sessions last, and whatever they ask: also to join.
 constexpr std::string_view kUnheard = R"yaml(
 name: unheard
+description: unheard members
 random:
-  every: 1s
+  every: 600ms
+  hold: {uniform: [1500ms, 3s]}
+  overlap: 2
   choose:
-    - {do: net.partition, on: {from: client, to: all}, weight: 8, hold: {uniform: [2s, 5s]}, params: {shape: client-broker}}
-    - {do: net.message, on: {from: group_coordinator}, weight: 8, params: {api: ConsumerGroupHeartbeat, reply: true, action: drop, count: 8}}
+    - {do: net.partition, on: {from: client, to: all}, weight: 12, hold: {uniform: [1500ms, 3s]}, params: {shape: client-broker}}
+    - {do: net.message, on: {from: group_coordinator}, weight: 4, params: {api: ConsumerGroupHeartbeat, reply: true, action: drop, count: 8}}
 )yaml";
+
+// Applications stand still for longer than a session, but not than they may. Only commits show who owns what, so all
+// that is read is committed.
+void make_drowsy(Random random, Temper temper, nlohmann::json& section, workload::LogConfig& workload) {
+  const bool fickle = temper == Temper::fickle;
+  section.update({{"workers", random.between(3, 4)},
+                  {"static_share", 0.0},
+                  {"commit_share", 1.0},
+                  {"poll_max", 200},
+                  {"max_poll_ms", 15'000},
+                  {"session_timeout_ms", 1500},
+                  {"crash_every_s", 0},
+                  {"slow_every_s", fickle ? 3 : 8},
+                  {"slow_s", fickle ? 2 : 6},
+                  {"leave_every_s", fickle ? 1 : one_of(random, {0, 8, 8})},
+                  {"back_after_s", 1}});
+  workload.topics.front().partitions = static_cast<std::int32_t>(random.between(3, 5));
+}
 
 }  // namespace
 
@@ -29,36 +50,32 @@ Overrides with_protocol_settled(Random random, Overrides given) {
     given.focus = "D";
     if (!given.group_protocol) given.group_protocol = random.fork("focus").chance(1, 4) ? "mixed" : "consumer";
   }
-  if (given.group_protocol && !given.workload_name) given.workload_name = random.chance(1, 2) ? "group" : "eos";
+  if (given.group_protocol && !given.workload_name) given.workload_name = random.chance(2, 3) ? "group" : "eos";
   return given;
 }
 
-std::string draw_group_protocol(Random random, const Overrides& overrides, const std::string& name,
-                                workload::LogConfig& workload, ConfigMap& set) {
+Members draw_members(Random random, const Overrides& overrides, const std::string& name, workload::LogConfig& workload,
+                     ConfigMap& set) {
   const auto drawn = one_of<std::string>(random, {"classic", "classic", "classic", "consumer", "consumer", "mixed"});
-  std::string protocol = overrides.group_protocol.value_or(overrides.focus.empty() ? drawn : "classic");
-  if (protocol == "classic" || !has_group_protocol(name)) return "classic";
+  Members members{overrides.group_protocol.value_or(overrides.focus.empty() ? drawn : "classic")};
+  if (members.protocol == "classic" || !has_group_protocol(name)) return {};
   nlohmann::json section = parse_json(workload.sections.at(name));
-  section["protocol"] = protocol;
-  if (name == "group" && protocol == "consumer" && random.fork("full").chance(1, 4)) {  // no room but for successors
+  section["protocol"] = members.protocol;
+  if (name == "group" && members.protocol == "consumer" && random.chance(overrides.focus.empty() ? 4 : 7, 8))
+    members.temper = one_of(random, {Temper::full, Temper::fickle, Temper::fickle, Temper::cut_off, Temper::cut_off});
+  if (members.temper == Temper::full) {
     section["static_share"] = 1.0;
     set["group.consumer.max.size"] = section["workers"].dump();
-  }
-  if (name == "group" && protocol == "consumer" && random.fork("still").chance(overrides.focus.empty() ? 1 : 3, 4)) {
-    // Members whose applications stand still stay in the group, while others come and go.
-    section.update({{"max_poll_ms", 15'000},
-                    {"slow_every_s", 3},
-                    {"slow_s", 8},
-                    {"leave_every_s", 4},
-                    {"back_after_s", 1},
-                    {"session_timeout_ms", 1500}});
+  } else if (members.temper != Temper::plain) {
+    make_drowsy(random.fork("drowsy"), members.temper, section, workload);
   }
   workload.sections[name] = section.dump();
   set["group.consumer.assignment.interval.ms"] = std::to_string(one_of(random, {0, 0, 300, 1000}));
-  return protocol;
+  return members;
 }
 
-void aim_at_protocol(Random random, const std::string& protocol, plan::Plan& drawn) {
+void aim_at_members(Random random, const Members& members, plan::Plan& drawn) {
+  const std::string& protocol = members.protocol;
   if (protocol == "classic" || !drawn.random) return;
   const auto aim = [&](plan::Params& params) {
     const bool of_rounds = params.api == "JoinGroup" || params.api == "SyncGroup";
@@ -68,9 +85,14 @@ void aim_at_protocol(Random random, const std::string& protocol, plan::Plan& dra
     aim(choice.params);
     for (plan::Move& move : choice.moves) aim(move.step.params);
   }
-  if (!random.chance(1, 2)) return;
+  if (members.temper == Temper::fickle) return;
+  if (members.temper != Temper::cut_off && !random.chance(1, 2)) return;
   Result<plan::Plan> unheard = plan::parse_plan(std::string(kUnheard), "members that are not heard");
   ORDEAL_CHECK(unheard.has_value(), "{}", unheard.error().to_string());
+  if (members.temper == Temper::cut_off && random.chance(3, 4)) {  // and nothing else, so that the others go on
+    drawn = std::move(*unheard);
+    return;
+  }
   if (const auto& more = unheard->random) std::ranges::copy(more->choose, std::back_inserter(drawn.random->choose));
   drawn.description += ", unheard members";
 }

@@ -106,7 +106,7 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& given) {
     draw_compaction(root.fork("compaction"), workload, set);
     forget_topic_settings(overrides, workload.topics);
   }
-  const std::string protocol = draw_group_protocol(root.fork("protocol"), overrides, name, workload, set);
+  const Members members = draw_members(root.fork("protocol"), overrides, name, workload, set);
   draw_racks(root.fork("racks"), nodes, overrides.focus, wants_racks(overrides), workload, set);
   fit_segments(workload, name != "log", set, workload.topics);
   world.cluster.network = draw_network(root.fork("network"));
@@ -119,9 +119,10 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& given) {
   world.workload.update(overrides.workload);
   plan::Plan mix = overrides.plan ? *overrides.plan
                                   : draw_faults(root.fork("faults"), nodes, overrides.small, overrides.focus, name);
-  if (!overrides.plan) aim_at_protocol(root.fork("unheard"), protocol, mix);
+  if (!overrides.plan) aim_at_members(root.fork("unheard"), members, mix);
   world.plan = plan::draw(mix, seed, world.time);
-  world.title = title_of(world, workload, protocol == "classic" ? name : fmt::format("{} ({} protocol)", name, protocol));
+  world.title = title_of(world, workload,
+                         members.protocol == "classic" ? name : fmt::format("{} ({} protocol)", name, members.protocol));
   return world;
 }
 
