@@ -34,6 +34,14 @@ def test_a_late_end_changes_nothing_with_version_2(tmp_path):
 
 
 @pytest.mark.long
+@pytest.mark.parametrize(("words", "api"), [(("share",), "Share"), (("group", "--group-protocol", "consumer", "--client", "java"), "ConsumerGroup")])
+def test_members_survive_late_lost_and_doubled_requests(tmp_path, words, api):
+    done = ordeal(tmp_path, "run", "--workload", *words, "--plan", "members", "--rate", "300", "--seed", "41", "--time", "25s")
+    assert done.returncode == 0, told(done)
+    assert any(e["api"].startswith(api) for e in events(tmp_path) if e["event"] == "fault.message.touched"), told(done)
+
+
+@pytest.mark.long
 def test_exactly_once_survives_late_lost_and_doubled_requests(tmp_path):
     done = ordeal(tmp_path, "run", "--workload", "eos", "--plan", "requests", "--rate", "300", "--seed", "41", "--time", "25s")
     assert done.returncode == 0, told(done)
