@@ -104,6 +104,7 @@ class JournalBuilder {
       case Function::acquire:
       case Function::acknowledge:
       case Function::audit_queue:
+      case Function::lower_limit:
         return;
     }
   }

@@ -23,6 +23,7 @@ class QueueBuilder {
         std::ranges::stable_sort(queue.acquisitions, {},
                                  [](const Acquisition& one) { return std::pair(one.offset, one.got_ns); });
         std::ranges::sort(queue.lost_ns);
+        if (const auto found = lowered_.find(queue.group); found != lowered_.end()) queue.lowered = found->second;
       }
     }
     return std::move(queues_);
@@ -57,6 +58,7 @@ class QueueBuilder {
       for (std::uint32_t i = 0; !index_->only_sends[f][b] && i < view_->blocks[b].size(); ++i) {
         const history::Record& r = view_->blocks[b][i];
         if (r.function == history::Function::audit_queue) audited(r, {f, b, i});
+        if (r.function == history::Function::lower_limit) lower_limit(r, {f, b, i});
         if (r.function != history::Function::acquire && r.function != history::Function::acknowledge) continue;
         if (!described) {
           return fail(Errc::corrupt,
@@ -85,6 +87,14 @@ class QueueBuilder {
     ShareQueue& queue = queue_of(r.object, who->second.group);
     queue.final_start = r.offset;
     queue.audited = ref;
+  }
+
+  void lower_limit(const history::Record& r, RecordRef ref) {
+    LoweredLimit& lowest = lowered_[group_];
+    if (lowest.limit == 0 || r.offset < lowest.limit) lowest = {static_cast<std::int32_t>(r.offset)};
+    if (r.type != history::Type::ok || r.offset != lowest.limit || r.time_ns >= lowest.confirmed_ns) return;
+    lowest.confirmed_ns = r.time_ns;
+    lowest.confirmed = ref;
   }
 
   void acquire(const history::Record& r, RecordRef ref) {
@@ -144,6 +154,7 @@ class QueueBuilder {
 
   const Index* index_;
   std::vector<std::vector<ShareQueue>> queues_;
+  std::map<std::string, LoweredLimit> lowered_;  // by group
   // Of the current file.
   std::uint32_t file_ = 0;
   const history::FileView* view_ = nullptr;

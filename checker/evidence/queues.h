@@ -30,11 +30,19 @@ struct Acquisition {
   }
 };
 
+// The lowest delivery limit that anybody has asked for.
+struct LoweredLimit {
+  std::int32_t limit = 0;
+  std::uint64_t confirmed_ns = UINT64_MAX;  // first
+  RecordRef confirmed;
+};
+
 // One partition as the queue of one group.
 struct ShareQueue {
   std::string group;
   std::uint64_t lock_ns = 0;
   std::int32_t limit = 0;
+  std::optional<LoweredLimit> lowered;
   bool losses_told = true;                // every client says when an answer was lost
   std::vector<Acquisition> acquisitions;  // by offset, then by when they were got
   std::vector<std::uint64_t> lost_ns;     // fetches that may have acquired what nobody saw; ascending

@@ -13,6 +13,7 @@ Standing Findings::status_of(const Finding& finding) const {
     case Cause::protocol_v1:
     case Cause::deposed_leader:
     case Cause::unseen_deliveries:
+    case Cause::lowered_limit:
       return Standing::allowed;
     case Cause::no_batch_evidence:
     case Cause::not_drained:

@@ -76,6 +76,8 @@ std::string sentence(const Story& story, const Operation& op) {
   const std::string broker = op.node == kNoNode ? "" : fmt::format(" by n{}", op.node);
   if (op.function == Function::audit_queue)
     return fmt::format("in the end group {} has its start at {}", op.group, number_text(op.offset));
+  if (op.function == Function::lower_limit)
+    return fmt::format("{} was told at {} that the delivery limit is {} now", who, when, op.offset);
   if (handed(op))
     return fmt::format("{} was handed {}{} at {}: delivery {}", who, offset_text(op.offset), broker, when,
                        op.deliveries);
@@ -96,6 +98,8 @@ void tell(Story& story, const Finding& finding) {
     if (std::string line = sentence(story, op); !line.empty()) story.line(std::move(line));
   if (finding.because == Cause::deposed_leader)
     story.line("a deposed leader may have delivered it, which Kafka allows");
+  if (finding.because == Cause::lowered_limit)
+    story.line("allowed: a record that waits when the limit is lowered to its count is delivered once more");
   if (finding.because == Cause::unseen_deliveries)
     story.line("allowed: its deliveries may have been used up by fetches whose records no consumer saw");
 }
@@ -138,7 +142,8 @@ constexpr PropertyKind kDeliveredAfterAck = queues::of_queues(
 constexpr PropertyKind kDeliveryLimit =
     queues::of_queues({.name = "delivery-limit",
                        .title = "no record is delivered beyond its limit",
-                       .says = "No delivery has a count above the group's share.delivery.count.limit.",
+                       .says = "No delivery has a count above the group's share.delivery.count.limit, but one after "
+                               "that was lowered.",
                        .broken = "a record was delivered beyond its limit",
                        .rules = "always"});
 

@@ -43,6 +43,10 @@ struct Queue : testing::Script {
     recorder().append(lost);
     return *this;
   }
+  Queue& lower(Type end = Type::ok) {
+    for (const Type type : {Type::invoke, end}) recorder().append(history::limit_lowered(now(), type, 7, 1));
+    return *this;
+  }
   Queue& wait(std::int64_t seconds) {
     later(seconds);
     return *this;
@@ -113,6 +117,23 @@ TEST_CASE("delivery-limit and delivery-count-regression") {
   CHECK(Queue().get(7, 0, 2).elect(2).get(8, 0, 2, 2).of("delivery-count-regression") == Standing::held);
 }
 
+TEST_CASE("delivery-limit: one delivery over a limit that was lowered, but no second") {
+  std::optional<Queue> queue;
+  const auto over = [&](std::int64_t seconds) -> Queue& {
+    return queue.emplace().get(7, 0, 1).say(7, 0, release).lower().wait(seconds).get(7, 0, 2).say(7, 0, release);
+  };
+  CHECK(over(4).of("delivery-limit") == Standing::allowed);
+  CHECK(over(0).get(7, 0, 3).of("delivery-limit") == Standing::allowed);  // its leader may not have heard of it yet
+  CHECK(over(4).elect(2).get(7, 0, 2, 2).of("delivery-limit") == Standing::allowed);
+  const Verdict verdict = over(4).get(7, 0, 3).verdict();
+  REQUIRE(verdict.find("delivery-limit")->status == Standing::violated);
+  CHECK(std::ranges::count_if(verdict.violations[0].story, [](const std::string& line) {
+          return line.contains("the delivery limit is 1 now");
+        }) == 1);
+  CHECK(Queue().lower(Type::info).wait(4).get(7, 0, 1).get(7, 0, 2).of("delivery-limit") == Standing::held);
+  CHECK(Queue().get(7, 1, 1).say(7, 1, accept).get(7, 0, 1).lower(Type::info).of("forgotten-record") == Standing::held);
+}
+
 TEST_CASE("forgotten-record: unless its deliveries were, or may have been, used up") {
   CHECK(Queue().get(7, 1, 1).say(7, 1, accept).of("forgotten-record") == Standing::violated);
   CHECK(Queue().get(7, 1, 1).say(7, 1, accept).get(7, 0, 3).of("forgotten-record") == Standing::held);
@@ -139,7 +160,7 @@ TEST_CASE("lock-not-returned: a later record goes first, or nothing at all") {
 
 TEST_CASE("queues: a history goes through JSON lines unchanged, and has to say what its group was set to") {
   const history::History written =
-      Queue().get(7, 0, 2, 3, 5s).say(7, 0, renew).say(7, 0, reject, "_TRANSPORT").lose().history();
+      Queue().get(7, 0, 2, 3, 5s).say(7, 0, renew).say(7, 0, reject, "_TRANSPORT").lose().lower().history();
   std::stringstream lines;
   REQUIRE(history::export_jsonl(written, lines).has_value());
   const std::string text = lines.str();

@@ -71,6 +71,16 @@ def consumer_protocol_holds(runs: Path, *words: str, killed: str = "group_coordi
     assert status(runs, "double-ownership") == status(runs, "fenced-commit") == ("held", 0), told(done)
 
 
+def a_lowered_limit_is_exceeded_once(runs: Path, *words: str) -> None:
+    """One member, which releases most: what it has just released waits while it lowers the limit."""
+    plan = runs / "plan.yaml"
+    plan.write_text("{time: 15s, steps: [], workload: {name: share, workers: 1, rate: 50, lock_ms: 1500, session_timeout_ms: 2000, delivery_limit: 10,"
+                    " lowered_limit: 2, lower_after_s: 6, release_share: 0.7, crash_every_s: 0, slow_every_s: 0, leave_every_s: 0}}")
+    done = ordeal(runs, "run", "--plan", str(plan), *words)
+    assert done.returncode == 0, told(done)
+    assert status(runs, "delivery-limit")[0] == "allowed", told(done)
+
+
 def a_queue_holds(runs: Path, *words: str) -> None:
     plan = runs / "plan.yaml"
     plan.write_text("{time: 8s, workload: {name: share, lock_ms: 1500, session_timeout_ms: 2000, crash_every_s: 4, back_after_s: 1, slow_s: 3},"

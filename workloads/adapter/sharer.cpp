@@ -73,6 +73,13 @@ class AdapterSharer final : public client::ShareClient {
     return results;
   }
 
+  client::CallResult configure(const std::string& name, const std::string& value) override {
+    const Message told = call("configure", {{"name", name}, {"value", value}, {"timeout_ms", request_timeout_ / 1ms}},
+                              "configured", request_timeout_);
+    if (broken()) return {"_NOT_ANSWERED", "the adapter is broken"};
+    return {text_of(told, "error"), shown(text_of(told, "text"))};
+  }
+
   void leave() override {
     if (!std::exchange(left_, true)) (void)call("leave", Message::object(), "left", {});
   }

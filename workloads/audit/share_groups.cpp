@@ -12,24 +12,13 @@
 namespace ordeal::workload {
 namespace {
 
-using GroupSettings = std::vector<std::pair<std::string, std::string>>;
-
 constexpr auto kGroupResource = std::to_underlying(wire::ConfigResourceType::group);
 constexpr Duration kAskAgain = 100ms;
 
 // Errc::invalid_argument: they are refused.
-env::Task<Status> set_once(client::NativeCluster* cluster, std::string group, GroupSettings settings,
+env::Task<Status> set_once(client::NativeCluster* cluster, std::string group, client::GroupConfigs settings,
                            Instant deadline) {
-  wire::IncrementalAlterConfigsRequest alter;
-  auto& resource = alter.resources.emplace_back(kGroupResource, group);
-  for (const auto& [name, value] : settings) resource.configs.push_back({name, 0, value});
-  const auto altered = co_await cluster->call_any(std::move(alter), deadline);
-  if (!altered) co_return fail(altered.error());
-  for (const auto& result : altered->responses) {
-    if (result.error_code == wire::ErrorCode::none) continue;
-    co_return fail(wire::is_retriable(result.error_code) ? Errc::timed_out : Errc::invalid_argument,
-                   fmt::format("{}: {}", wire::error_name(result.error_code), result.error_message.value_or("")));
-  }
+  if (const Status set = co_await client::alter_group(cluster, group, settings, deadline); !set) co_return set;
   if (const Status known = co_await cluster->refresh(deadline); !known) co_return known;
   for (const NodeId node : cluster->nodes()) {
     wire::DescribeConfigsRequest describe;

@@ -256,7 +256,11 @@ class ShareClient {
   // Waits for the answers: one for each object.
   virtual std::map<std::size_t, CallResult> acknowledge(const std::vector<Acknowledgement>& all) = 0;
   virtual void leave() = 0;
+  // Changes a setting of its group. One attempt.
+  virtual CallResult configure(const std::string& name, const std::string& value) = 0;
   virtual bool renews() const { return false; }
+  // From now on a poll hands over so many records at least, if they are there and the client can change that.
+  virtual void take_more(std::size_t /*records*/) {}
   // How many records the group has yet to settle; nullopt: that is not to be known.
   virtual std::optional<std::int64_t> lag() { return std::nullopt; }
   virtual std::optional<Error> broken() const { return std::nullopt; }

@@ -59,6 +59,8 @@ const char* function_name(Function function) {
       return "acknowledge";
     case Function::audit_queue:
       return "audit_queue";
+    case Function::lower_limit:
+      return "lower_limit";
   }
   return "?";
 }
@@ -289,7 +291,7 @@ Status decode_side(ByteView bytes, Side& into) {
 namespace {
 bool needs_object(Function function) {
   const bool of_a_transaction = function >= Function::txn_init && function <= Function::txn_abort;
-  return function != Function::poll && function != Function::join && !of_a_transaction;
+  return function != Function::poll && function != Function::join && function != Function::lower_limit && !of_a_transaction;
 }
 }  // namespace
 
@@ -300,6 +302,7 @@ const char* record_problem(const Record& record, std::size_t objects) {
   const bool begins_poll = record.function == Function::acquire && record.type == Type::invoke;
   if (record.object == kNoObject && needs_object(record.function) && !begins_poll) return "no object";
   if (record.function == Function::acknowledge && (record.leader_epoch() < 1 || record.leader_epoch() > 4)) return "unknown outcome";
+  if (record.function == Function::lower_limit && (record.offset < 1 || record.offset > INT16_MAX)) return "impossible limit";
   if (record.offset < -1) return "negative offset";
   return nullptr;
 }

@@ -52,6 +52,8 @@ Json record_line(const FileView& file, const Record& record) {
     line["stable"] = record.offset == 1;
   else if (record.function == Function::acquire && begins)
     line["earlier_ns"] = record.offset;
+  else if (record.function == Function::lower_limit)
+    line["limit"] = record.offset;
   else if (record.function == Function::txn_init && record.offset >= 0)
     line["producer_id"] = record.offset;
   else if (record.offset >= 0 && !(begins && (record.function == Function::send || record.function == Function::poll)))

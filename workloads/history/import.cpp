@@ -145,6 +145,7 @@ struct Importer {
     if (record.function == Function::offset_fetch && begins) record.offset = line.value("stable", false) ? 1 : 0;
     if (record.function == Function::acquire && begins) record.offset = line.value("earlier_ns", std::int64_t{0});
     if (record.function == Function::acquire) record.set_value(kNoValue, line.value("deliveries", std::int16_t{-1}));
+    if (record.function == Function::lower_limit) record.offset = line.at("limit").get<std::int64_t>();
     if (record.function == Function::acknowledge) {
       const auto named = std::ranges::find(kOutcomeNames, line.at("outcome").get<std::string>());
       record.set_value(kNoValue, static_cast<LeaderEpoch>(named - kOutcomeNames.begin()));

@@ -47,8 +47,9 @@ enum class Function : std::uint8_t {
   acquire = 21,      // the process was handed a record of a queue; its `read` follows
   acknowledge = 22,  // it says what became of one
   audit_queue = 23,  // ok: the start offset of the group of the detail in `object`, in the end
+  lower_limit = 24,  // the group's delivery limit is set to `offset`
 };
-inline constexpr Function kLastFunction = Function::audit_queue;
+inline constexpr Function kLastFunction = Function::lower_limit;
 // What a consumer says of a record of a queue; numbered as in Kafka's protocol.
 enum class Outcome : std::uint8_t { accept = 1, release = 2, reject = 3, renew = 4 };
 inline constexpr std::int64_t kNoTxn = -1;

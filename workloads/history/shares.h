@@ -5,6 +5,7 @@
 //                        Without an offset: the leader had nothing at all to give
 //                info    the answer was lost: records of `object` may have been acquired, and nobody saw them
 //   acknowledge  invoke, ok, fail, info: object, offset, the Outcome for an epoch
+//   lower_limit  invoke, ok, info: the group's new delivery limit for an offset
 #pragma once
 
 #include <array>
@@ -45,6 +46,11 @@ inline Record acknowledgement(Instant now, Type type, std::uint16_t process, std
                               Outcome outcome, std::uint16_t error = 0) {
   return codec::make(now, Function::acknowledge, type, process, object,
                      {.offset = offset, .epoch = static_cast<LeaderEpoch>(outcome), .detail = error});
+}
+
+inline Record limit_lowered(Instant now, Type type, std::uint16_t process, std::int32_t limit,
+                            std::uint16_t error = 0) {
+  return codec::make(now, Function::lower_limit, type, process, kNoObject, {.offset = limit, .detail = error});
 }
 
 }  // namespace ordeal::history

@@ -15,6 +15,8 @@ struct ShareConfig {
   std::int32_t session_timeout_ms = 6000;
   std::int32_t lock_ms = 3000;
   std::int32_t delivery_limit = 5;
+  std::int32_t lowered_limit = 0;  // what a member makes of it after `lower_after_s`; 0: it stays
+  double lower_after_s = 10;
   std::int32_t poll_max = 200;
   double exact_share = 0.3;     // of the members take no more than `poll_max`, though that cuts a batch
   double release_share = 0.02;  // of the deliveries

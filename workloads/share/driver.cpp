@@ -46,13 +46,14 @@ void draw_share(const Random& world, LogConfig& /*config*/, nlohmann::json& sect
   Random random = world.fork("sharers");
   section["lock_ms"] = random.between(1000, 4000);
   section["delivery_limit"] = one_of(random, {2, 3, 5, 10, 10});
-  const int least = section["workers"] == 1 ? 20 : 5;  // or a lone member is not done when the drain ends
-  section["poll_max"] = one_of(random, {least, 20, 50, 200});
+  section["poll_max"] = one_of(random, {5, 20, 50, 200});
   section["exact_share"] = one_of(random, {0.0, 0.5, 1.0});
   section["release_share"] = one_of(random, {0.0, 0.02, 0.1, 0.3});
   section["poison_share"] = one_of(random, {0.0, 0.0, 0.01});
   section["linger_share"] = one_of(random, {0.0, 0.02, 0.1, 0.3});
   section["leave_every_s"] = one_of(random, {0, 8, 20, 40});
+  if (section["delivery_limit"] > 3 && random.chance(1, 3))
+    section.update({{"lowered_limit", random.between(2, 3)}, {"lower_after_s", random.between(2, 15)}});
 }
 
 }  // namespace

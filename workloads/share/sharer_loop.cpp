@@ -10,13 +10,17 @@
 
 namespace ordeal::workload {
 
+constexpr std::size_t kDrainRecords = 200;  // of a poll: however small they were, the drain has to come to an end
+
 SharerLoop::SharerLoop(ClientContext context, const ShareConfig& share)
     : context_(std::move(context)),
       share_(&share),
       run_hash_(history::run_hash(context_.config.run_id)),
       random_(context_.random("sharer")),
       lives_(context_, share.workers, {share.crash_every_s, share.back_after_s, share.slow_every_s, share.slow_s}),
-      departures_({share.leave_every_s, share.back_after_s, 0, 0}, context_.random("departures"), context_.time()) {}
+      departures_({share.leave_every_s, share.back_after_s, 0, 0}, context_.random("departures"), context_.time()),
+      lower_at_(share.lowered_limit > 0 && context_.index == 0 ? context_.time().in_seconds(share.lower_after_s)
+                                                               : Instant::max()) {}
 
 Status SharerLoop::come_up() {
   ORDEAL_TRY(lives_.begin());
@@ -65,7 +69,7 @@ std::vector<Taken> SharerLoop::poll(bool draining) {
     recorder.note(fmt::format("process {}: {}: {}", process, error.error, error.text));
   context_.progress.reads += taken.size();
   if (!taken.empty() && !std::exchange(seen_record_, true)) ++context_.progress.connected;
-  if (!taken.empty() || !draining) quiet_since_ = now;
+  deliveries_ = batch.deliveries;
   return taken;
 }
 
@@ -86,6 +90,17 @@ void SharerLoop::acknowledge(const std::vector<client::Acknowledgement>& all) {
     else
       record(now, result.refused ? history::Type::fail : history::Type::info, one, recorder.error_id(error_of(result)));
   }
+}
+
+void SharerLoop::lower_limit() {
+  history::Recorder& recorder = *context_.recorder;
+  const auto record = [&](history::Type type, std::uint16_t error) {
+    recorder.append(history::limit_lowered(context_.now(), type, lives_.process(), share_->lowered_limit, error));
+  };
+  record(history::Type::invoke, 0);
+  const client::CallResult result = client_->configure(history::kShareLimit, std::to_string(share_->lowered_limit));
+  record(result.ok() ? history::Type::ok : history::Type::info, result.ok() ? 0 : recorder.error_id(error_of(result)));
+  lower_at_ = result.ok() ? Instant::max() : context_.time().in_seconds(2);
 }
 
 void SharerLoop::linger(const std::vector<Taken>& taken) {
@@ -110,6 +125,7 @@ history::Outcome SharerLoop::outcome_for(const Taken& record) {
 
 Status SharerLoop::round(bool draining) {
   if (client_ == nullptr) return lives_.is_back() ? come_up() : Status{};
+  if (draining) client_->take_more(kDrainRecords);
   const std::vector<Taken> taken = poll(draining);
   ORDEAL_TRY(context_.recorder->status());
   if (const auto broken = client_->broken()) return fail(*broken);
@@ -124,9 +140,15 @@ Status SharerLoop::round(bool draining) {
   }
   std::vector<client::Acknowledgement> all;
   all.reserve(taken.size());
-  for (const Taken& record : taken)
-    all.push_back({record.object, record.offset, draining ? history::Outcome::accept : outcome_for(record)});
+  bool at_lower_limit = false;  // is a record that it releases: the moment at which lowering the limit matters
+  for (std::size_t i = 0; i < taken.size(); ++i) {
+    const history::Outcome outcome = draining ? history::Outcome::accept : outcome_for(taken[i]);
+    all.push_back({taken[i].object, taken[i].offset, outcome});
+    at_lower_limit |= outcome == history::Outcome::release && deliveries_[i] >= share_->lowered_limit;
+  }
   acknowledge(all);
+  quiet_since_ = context_.now();
+  if (at_lower_limit && context_.now() >= lower_at_) lower_limit();
   if (departures_.crash_due()) {
     client_->leave();
     end("left");
@@ -163,6 +185,7 @@ Status SharerLoop::run(const Stage& stage) {
       if (drained()) break;
     }
     ORDEAL_TRY(round(draining));
+    if (!draining) quiet_since_ = context_.now();  // it may have stood still, while there was much to do
   }
   if (client_) client_->leave();
   client_.reset();

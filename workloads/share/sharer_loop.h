@@ -21,6 +21,7 @@ class SharerLoop {
   void linger(const std::vector<Taken>& taken);
   history::Outcome outcome_for(const Taken& record);
   void acknowledge(const std::vector<client::Acknowledgement>& all);
+  void lower_limit();
   void end(const std::string& why);
   bool drained();
 
@@ -33,6 +34,8 @@ class SharerLoop {
   std::unique_ptr<client::ShareClient> client_;
   std::unique_ptr<client::ShareClient> hanging_;  // dead, but its connections are not
   bool seen_record_ = false;
+  Instant lower_at_;                      // Instant::max(): never, or it is done
+  std::vector<std::int32_t> deliveries_;  // of those of the last poll
   Instant quiet_since_{};
   Instant look_at_{};
   std::optional<std::int64_t> lag_;

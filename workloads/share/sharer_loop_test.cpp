@@ -17,6 +17,7 @@ struct Answers {
   std::vector<client::CallResult> to_acknowledgements;  // a record is delivered for each; then the drain begins
   Stage stage;
   bool left = false;
+  std::vector<std::string> configured;
 };
 
 class GivenSharer final : public client::ShareClient {
@@ -41,6 +42,10 @@ class GivenSharer final : public client::ShareClient {
     return {{0, answers_->to_acknowledgements.at(static_cast<std::size_t>(all.front().offset))}};
   }
   void leave() override { answers_->left = true; }
+  client::CallResult configure(const std::string& name, const std::string& value) override {
+    answers_->configured.push_back(name + "=" + value);
+    return {};
+  }
   std::optional<std::int64_t> lag() override { return 0; }
 
  private:
@@ -111,6 +116,16 @@ TEST_CASE("a sharer records deliveries, lost answers, and acknowledgements as co
     types.push_back(record.type);
   }
   CHECK(types == std::vector{Type::invoke, Type::ok, Type::invoke, Type::info, Type::invoke, Type::fail});
+}
+
+TEST_CASE("a sharer lowers the limit once, when it has released a record that has reached it") {
+  for (const std::int32_t limit : {3, 4}) {
+    Answers answers;
+    answers.to_acknowledgements.resize(2);
+    auto all = recorded(answers, {.lowered_limit = limit, .lower_after_s = 0, .release_share = 1});
+    CHECK(answers.configured == std::vector<std::string>(limit == 3 ? 1 : 0, "share.delivery.count.limit=3"));
+    CHECK(all[Function::lower_limit].size() == 2 * answers.configured.size());
+  }
 }
 
 }  // namespace

@@ -10,8 +10,9 @@
 namespace ordeal::checker {
 namespace {
 
-constexpr std::uint64_t kTimerLate = 3'000'000'000;  // a busy broker ends a lock so much later at most
-constexpr std::uint64_t kIdleFor = 15'000'000'000;   // a healed cluster has delivered by then what it is going to
+constexpr std::uint64_t kTimerLate = 3'000'000'000;    // a busy broker ends a lock so much later at most
+constexpr std::uint64_t kSettingLate = 3'000'000'000;  // a setting is in force on every undisturbed broker by then
+constexpr std::uint64_t kIdleFor = 15'000'000'000;     // a healed cluster has delivered by then what it is going to
 
 class QueueCheck {
  public:
@@ -128,6 +129,22 @@ class QueueCheck {
     }
   }
 
+  // A record that waits when the limit falls to its count is delivered once more. But whichever delivery ends under
+  // that limit, and has reached it, is the last: `before` is the delivery that came before, if any.
+  void beyond_limit(const Acquisition& one, const Acquisition* before) {
+    if (one.count > queue_->limit) return scope_->findings.add(about(&kDeliveryLimit, {&one}));
+    if (!queue_->lowered || one.count <= queue_->lowered->limit || one.got_ns < queue_->lowered->confirmed_ns) return;
+    const LoweredLimit& lowered = *queue_->lowered;
+    const bool was_last = before != nullptr && before->count >= lowered.limit && before->count < one.count &&
+                          before->asked_ns > lowered.confirmed_ns + kSettingLate &&
+                          !troubled(before->asked_ns - kSettingLate, one.got_ns) &&
+                          one_leader(*before, one, one.got_ns);
+    Finding finding =
+        was_last ? about(&kDeliveryLimit, {before, &one}) : about(&kDeliveryLimit, {&one}, Cause::lowered_limit);
+    finding.cite({lowered.confirmed});
+    scope_->findings.add(finding);
+  }
+
   // Of one record.
   void deliveries(std::span<const Acquisition> all) {
     for (std::size_t i = 0; i < all.size(); ++i) {
@@ -136,7 +153,7 @@ class QueueCheck {
            {&kDoubleLock, &kDeliveryLimit, &kDeliveryCountRegression, &kLockNotReturned, &kRedelivery})
         scope_->findings.looked(prop);
       if (one.said == Sent::ok && one.settles()) scope_->findings.looked(&kDeliveredAfterAck);
-      if (one.count > queue_->limit) scope_->findings.add(about(&kDeliveryLimit, {&one}));
+      beyond_limit(one, i == 0 ? nullptr : &all[i - 1]);
       for (std::size_t j = i + 1; j < all.size(); ++j) {
         if (locked_twice(one, all[j])) scope_->findings.add(about(&kDoubleLock, {&one, &all[j]}));
         if (one.said == Sent::ok) after_confirmation(one, all[j]);
@@ -188,8 +205,9 @@ class QueueCheck {
     const bool idle = queue_->idle_ns > calm_ns && queue_->idle_ns - calm_ns > queue_->lock_ns + kIdleFor;
     const bool passed = queue_->final_start > offset;
     const bool holds_up = idle && offset == queue_->final_start;  // so it was not archived
-    if (!holds_up && count >= queue_->limit) return;
-    if (!holds_up && count + unseen_since(all.empty() ? last_ns : all.back().asked_ns) >= queue_->limit) {
+    const std::int32_t limit = std::min(queue_->limit, queue_->lowered ? queue_->lowered->limit : INT32_MAX);
+    if (!holds_up && count >= limit) return;
+    if (!holds_up && count + unseen_since(all.empty() ? last_ns : all.back().asked_ns) >= limit) {
       finding.because = Cause::unseen_deliveries;
     } else if (!passed && !idle) {
       finding.because = Cause::not_drained;

@@ -55,3 +55,9 @@ def test_members_of_the_consumer_protocol_are_judged_while_their_coordinator_die
 @pytest.mark.parametrize("client", ["java", *(pytest.param(name, marks=pytest.mark.long) for name in ("python", "native"))])
 def test_a_queue_is_judged_while_its_leader_dies(tmp_path, client):
     pipelines.a_queue_holds(tmp_path, *QUICK, "--client", client, "--seed", "39")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("client", ["native", "java", "python"])
+def test_one_delivery_over_a_lowered_limit_is_allowed(tmp_path, client):
+    pipelines.a_lowered_limit_is_exceeded_once(tmp_path, *QUICK, "--client", client, "--seed", "40")

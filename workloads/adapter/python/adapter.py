@@ -15,7 +15,7 @@ from speech import say
 
 PROTOCOL = 1
 FOR_CLIENTS = ("send", "assign", "seek", "poll", "subscribe", "commit_offsets", "fetch_offsets", "leave", "init", "begin", "send_offsets", "commit",
-               "abort", "acknowledge", "close")
+               "abort", "acknowledge", "configure", "close")
 HOSTS = {"producer": ProducerHost, "consumer": ConsumerHost, "share_consumer": ShareHost}
 
 

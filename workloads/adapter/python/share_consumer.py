@@ -4,6 +4,7 @@ import contextlib
 from typing import Any
 
 from confluent_kafka import AcknowledgeType, KafkaException, ShareConsumer
+from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, ResourceType
 from host import Host, Stuck
 from settings import properties
 from speech import encoded, say
@@ -18,6 +19,7 @@ class ShareHost(Host):
         found = properties(config, consumer=True) | {"max.poll.records": config.get("max.poll.records", 500)}
         found.pop("share.acquire.mode", None)  # it knows batch_optimized only
         self.consumer: Any = ShareConsumer(found)
+        self.config = config
         self.held: dict[tuple[str, int, int], Any] = {}
         self.closed = False
 
@@ -30,6 +32,8 @@ class ShareHost(Host):
             self.poll(command["timeout_ms"] / 1000)
         elif what == "acknowledge":
             self.acknowledge(command["records"], command["timeout_ms"] / 1000)
+        elif what == "configure":
+            self.configure(command["name"], command["value"], command["timeout_ms"] / 1000)
         elif what == "leave":
             self.close(0)
             say("left", id=self.number)
@@ -65,6 +69,18 @@ class ShareHost(Host):
             for (topic, partition), failure in failures.items()
         ]
         say("acknowledged", id=self.number, results=results)
+
+    def configure(self, name: str, value: str, timeout: float) -> None:
+        reach = {key: one for key, one in self.config.items() if key.startswith(("bootstrap.", "security.", "ssl.", "sasl."))}
+        admin = AdminClient(properties(reach, consumer=False))
+        entry = ConfigEntry(name, value, incremental_operation=AlterConfigOpType.SET)
+        group = ConfigResource(ResourceType.GROUP, self.config["group.id"], incremental_configs=[entry])
+        try:
+            admin.incremental_alter_configs([group], request_timeout=timeout)[group].result()
+        except KafkaException as raised:
+            say("configured", id=self.number, **told(raised.args[0]))
+        else:
+            say("configured", id=self.number)
 
     def close(self, timeout: float) -> None:
         if self.closed:

@@ -8,6 +8,7 @@
 
 #include "broker/base/mark.h"
 #include "broker/base/sample.h"
+#include "broker/wire/messages/configs.h"
 #include "broker/wire/messages/share_groups.h"
 #include "broker/wire/record_batch.h"
 
@@ -64,6 +65,20 @@ env::Task<Result<std::vector<wire::DescribeShareGroupOffsetsResponse::Partition>
     ordered.push_back(told[at]);
   }
   co_return ordered;
+}
+
+env::Task<Status> alter_group(NativeCluster* cluster, std::string group, GroupConfigs configs, Instant deadline) {
+  wire::IncrementalAlterConfigsRequest alter;
+  auto& resource = alter.resources.emplace_back(std::to_underlying(wire::ConfigResourceType::group), std::move(group));
+  for (const auto& [name, value] : configs) resource.configs.push_back({name, 0, value});
+  const auto altered = co_await cluster->call_any(std::move(alter), deadline);
+  if (!altered) co_return fail(altered.error());
+  for (const auto& result : altered->responses) {
+    if (result.error_code == wire::ErrorCode::none) continue;
+    co_return fail(wire::is_retriable(result.error_code) ? Errc::timed_out : Errc::invalid_argument,
+                   fmt::format("{}: {}", wire::error_name(result.error_code), result.error_message.value_or("")));
+  }
+  co_return Status{};
 }
 
 NativeSharer::NativeSharer(env::Env& env, Fibers& fibers, ClusterOptions cluster, ShareSettings settings,
@@ -279,6 +294,12 @@ void NativeSharer::leave() {
   // Else the group learns it by the session's end.
   (void)fibers_->wait(coordinator_.call(request, fibers_->now() + kAsideWithin));
   cluster_.close();
+}
+
+CallResult NativeSharer::configure(const std::string& name, const std::string& value) {
+  const Status set = fibers_->wait(alter_group(&cluster_, settings_.group, {{name, value}}, in_time()));
+  if (set) return {};
+  return {set.error().code == Errc::invalid_argument ? "INVALID_CONFIG" : "_TRANSPORT", set.error().text};
 }
 
 std::optional<std::int64_t> NativeSharer::lag() {

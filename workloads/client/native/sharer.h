@@ -16,6 +16,10 @@ namespace ordeal::client {
 env::Task<Result<std::vector<wire::DescribeShareGroupOffsetsResponse::Partition>>> share_offsets(
     NativeCoordinator* coordinator, std::string group, std::vector<TopicPartition> partitions, Instant deadline);
 
+using GroupConfigs = std::vector<std::pair<std::string, std::string>>;
+// Sets them, in one attempt. Errc::invalid_argument: they are refused.
+env::Task<Status> alter_group(NativeCluster* cluster, std::string group, GroupConfigs configs, Instant deadline);
+
 class NativeSharer final : public ShareClient {
  public:
   NativeSharer(env::Env& env, Fibers& fibers, ClusterOptions cluster, ShareSettings settings,
@@ -28,7 +32,9 @@ class NativeSharer final : public ShareClient {
   [[nodiscard]] Duration ahead() const override { return {}; }
   std::map<std::size_t, CallResult> acknowledge(const std::vector<Acknowledgement>& all) override;
   void leave() override;
+  CallResult configure(const std::string& name, const std::string& value) override;
   [[nodiscard]] bool renews() const override { return true; }
+  void take_more(std::size_t records) override { settings_.poll_max = std::max(settings_.poll_max, records); }
   std::optional<std::int64_t> lag() override;
 
  private:

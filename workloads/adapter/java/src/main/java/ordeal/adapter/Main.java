@@ -66,7 +66,7 @@ public final class Main {
             case "producer" -> add(id, new ProducerHost(id, config(command), out));
             case "consumer" -> add(id, new ConsumerHost(id, config(command), out));
             case "share_consumer" -> add(id, shareHost(id, config(command)));
-            case "acknowledge", "send", "assign", "seek", "poll", "subscribe", "commit_offsets", "fetch_offsets", "leave", "init", "begin", "send_offsets",
+            case "acknowledge", "configure", "send", "assign", "seek", "poll", "subscribe", "commit_offsets", "fetch_offsets", "leave", "init", "begin", "send_offsets",
                 "commit", "abort", "close" -> {
                 Host host = name.equals("close") ? hosts.remove(id) : hosts.get(id);
                 if (host == null) {

@@ -10,10 +10,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.AlterConfigsOptions;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 final class ShareHost extends Host {
@@ -25,11 +31,13 @@ final class ShareHost extends Host {
     private static final List<KafkaShareConsumer<byte[], byte[]>> CRASHED = new ArrayList<>();
 
     private final KafkaShareConsumer<byte[], byte[]> consumer;
+    private final Map<String, Object> config;
     private final int pollMax;
     private final Map<Place, ConsumerRecord<byte[], byte[]>> held = new HashMap<>();
 
     ShareHost(long id, Map<String, Object> config, Out out) {
         super(id, out);
+        this.config = config;
         consumer = new KafkaShareConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
         pollMax = Integer.parseInt(config.getOrDefault("max.poll.records", "500").toString());
     }
@@ -45,6 +53,7 @@ final class ShareHost extends Host {
             }
             case "poll" -> poll(fields.path("timeout_ms").asLong());
             case "acknowledge" -> acknowledge(fields);
+            case "configure" -> configure(fields);
             case "leave" -> {
                 close(CLOSE_MS);
                 out.event("left", id);
@@ -87,6 +96,19 @@ final class ShareHost extends Host {
         } catch (KafkaException error) {
             held.keySet().stream().map(place -> Map.entry(place.topic(), place.partition())).distinct().forEach(at -> results.addObject()
                 .put("topic", at.getKey()).put("partition", at.getValue()).put("error", Errors.name(error)).put("text", Errors.text(error)));
+        }
+        out.put(done);
+    }
+
+    private void configure(JsonNode fields) {
+        ObjectNode done = Main.JSON.createObjectNode().put("event", "configured").put("id", id);
+        ConfigResource group = new ConfigResource(ConfigResource.Type.GROUP, config.get("group.id").toString());
+        ConfigEntry entry = new ConfigEntry(fields.path("name").asText(), fields.path("value").asText());
+        AlterConfigsOptions options = new AlterConfigsOptions().timeoutMs(fields.path("timeout_ms").asInt());
+        try (Admin admin = Admin.create(config)) {
+            admin.incrementalAlterConfigs(Map.of(group, List.of(new AlterConfigOp(entry, AlterConfigOp.OpType.SET))), options).all().get();
+        } catch (ExecutionException | InterruptedException | KafkaException error) {
+            done.put("error", Errors.name(error)).put("text", Errors.text(error));
         }
         out.put(done);
     }
