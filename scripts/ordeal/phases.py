@@ -137,6 +137,10 @@ def _start_plan(trial) -> None:
         driving = "".join(f" ({name} {version})" for name, version in clients.versions([trial.folder / "clients" / late[0] / "out.log"]).items())
         log = trial.folder / "clients" / late[0] / "err.log"
         raise OrdealError(f"no write of {', '.join(late)} was acknowledged within {limit} s{driving}", f"its log: {paths.shown(log)}", detail=last_lines(log))
+    if workloads.find(trial.spec.workload).needs == "shares":
+        # A fault that meets Kafka while it sets a share group up leaves the group idle for 30 s (group.share.initialize.retry.interval.ms).
+        # A queue that never delivers is the checker's to name.
+        trial.wait_for(lambda: trial.live.total("reads"), limit, "drive", "waiting for a first delivery")
     _read_back(trial)
     if trial.app:
         trial.app.begin()
