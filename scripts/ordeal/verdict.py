@@ -40,7 +40,9 @@ def judge(folder: Path, promise: str | None = None) -> int:
     if said != done.returncode:
         raise OrdealError(f"the checker exited {done.returncode} but wrote a verdict that means {said}", detail=done.stderr)
     try:
-        return app_judge.judge(folder, evidence, app_promise) if evidence else said
+        if evidence:
+            verdict.write_text(json.dumps(app_judge.combine(folder, evidence, app_promise, load(folder)), indent=1) + "\n")
+        return VERDICT_CODES[load(folder)["verdict"]]
     except BaseException:
         verdict.unlink()  # the cluster's alone must not pass for the program's
         raise

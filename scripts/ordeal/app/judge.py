@@ -1,6 +1,7 @@
-"""Judges a program by its evidence, and puts that before the cluster's verdict in verdict.json and aggregates.json."""
+"""Checks a program's evidence, and combines the result with the cluster's verdict."""
 
 import bisect
+import copy
 import json
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -13,7 +14,6 @@ from ordeal.app.happenings import Happenings, Row, in_its_terms
 from ordeal.app.logs import THERE
 from ordeal.app.properties import AHEAD, DOUBLED, DOUBLED_IN_SINK, LOST, OF_ABORTED, REORDERED, STUCK, WITHOUT_COMMIT, Property
 from ordeal.app.stories import Stories
-from ordeal.errors import VERDICT_CODES
 from ordeal.tail import Tail
 from ordeal.terminal import count
 
@@ -183,22 +183,22 @@ class Judgement:
         }
 
 
-def judge(run: Path, evidence: Evidence, promise: str | None = None) -> int:
-    """After the checker has written the cluster's verdict there."""
-    evidence.promise = promise or evidence.promise
-    verdict, aggregates, trial = (json.loads((run / f"{name}.json").read_bytes()) for name in ("verdict", "aggregates", "trial"))
+def combine(folder: Path, evidence: Evidence, promise: str | None, cluster: Row) -> Row:
+    """Returns the complete verdict document, given the checker's, and adds the program's series to aggregates.json."""
+    verdict, evidence = copy.deepcopy(cluster), replace(evidence, promise=promise or evidence.promise)
+    evidence.doubts, evidence.cluster_doubts = list(evidence.doubts), list(evidence.cluster_doubts)
+    aggregates, trial = (json.loads((folder / f"{name}.json").read_bytes()) for name in ("aggregates", "trial"))
     if promise == "effectively-once" and SINK not in evidence.destinations:
         evidence.doubts.append("effectively-once is about a sink, and this trial read none")
     if verdict["verdict"] == "fail":
         evidence.cluster_doubts.append(f"the cluster broke a promise of its own: {verdict['sentence']}")
     elif seen := [row["name"] for row in verdict["properties"] if row["name"] in OF_THE_CLUSTER and row["count"]]:
         evidence.cluster_doubts.append(f"the cluster itself lost records, as its settings allow ({', '.join(seen)})")
-    judgement = Judgement(evidence, Happenings(aggregates, Tail(run / "faults.jsonl").read()), bool(trial.get("min_faults")))
+    judgement = Judgement(evidence, Happenings(aggregates, Tail(folder / "faults.jsonl").read()), bool(trial.get("min_faults")))
     _merge(verdict, judgement)
     _draw(aggregates, judgement)
-    (run / "aggregates.json").write_text(json.dumps(aggregates) + "\n")
-    (run / "verdict.json").write_text(json.dumps(verdict, indent=1) + "\n")
-    return VERDICT_CODES[verdict["verdict"]]
+    (folder / "aggregates.json").write_text(json.dumps(aggregates) + "\n")
+    return verdict
 
 
 def _merge(verdict: Row, judgement: Judgement) -> None:
