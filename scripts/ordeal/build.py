@@ -11,7 +11,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from ordeal import apart, paths
+from ordeal import apart, capacity, paths
 from ordeal.errors import OrdealError
 from ordeal.terminal import Terminal, seconds
 
@@ -25,8 +25,7 @@ _STATUS = re.compile(r"^\[(\d+)/(\d+)\] (.*)$")
 
 
 def jobs() -> int:
-    memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
-    return max(1, min(os.cpu_count() or 1, memory // MEMORY_PER_JOB))
+    return max(1, min(capacity.cpus(), capacity.memory() // MEMORY_PER_JOB))
 
 
 def ensure(terminal: Terminal, targets=TRIAL_TARGETS, preset: str = "dev", quiet_when_fresh: bool = True,

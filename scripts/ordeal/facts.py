@@ -1,16 +1,15 @@
 """What is written into trial.json about the machine and the versions, for the last section of the report."""
 
-import os
 import platform
 import subprocess
 from pathlib import Path
 
-from ordeal import __version__, paths
+from ordeal import __version__, capacity, paths
 
 
 def machine(folder: Path) -> dict:
-    memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
-    facts = {"system": _pretty_name(), "kernel": platform.release(), "processors": os.cpu_count(), "processor": _processor(),
+    memory = capacity.memory()
+    facts = {"system": _pretty_name(), "kernel": platform.release(), "processors": capacity.cpus(), "processor": _processor(),
              "memory": f"{memory / 2**30:.1f} GiB", "filesystem": _filesystem(folder)}
     return {k: v for k, v in facts.items() if v}
 

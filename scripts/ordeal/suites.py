@@ -4,7 +4,6 @@ Each yields a Result; `./ordeal test` prints them as they come and adds them up.
 as one failure, never as nothing.
 """
 
-import os
 import re
 import subprocess
 import sys
@@ -16,7 +15,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from xml.etree import ElementTree
 
-from ordeal import build, paths
+from ordeal import build, capacity, paths
 from ordeal.terminal import Terminal, seconds
 
 UNIT_TIMEOUT_S = 600  # one of them plays the script of every known bug, twice
@@ -92,7 +91,7 @@ def _parts(program: Path, sources: tuple[str, ...]) -> list[tuple[str, ...]]:
 
 def _side_by_side(work, items: list) -> list[Result]:
     """At most two at a time, on any machine: some measure time."""
-    with ThreadPoolExecutor(min(2, os.cpu_count() or 1)) as pool:
+    with ThreadPoolExecutor(min(2, capacity.cpus())) as pool:
         return list(pool.map(work, items))
 
 

@@ -10,6 +10,7 @@ import sys
 import pytest
 from tree import ROOT
 
+from ordeal import capacity
 from ordeal.bench import ratios, versus
 from ordeal.targets import kafka_files
 from reports import versus as page
@@ -200,7 +201,7 @@ def test_what_distorts_a_row_is_said_with_it(pretended, tmp_path):
     produced = remarks["produce.page-cache.acks-all.12.none"]
     assert "ordeal: 5 acknowledged records are not in the log half a minute later" in produced and "kafka: 3 writes failed" in produced
     assert "kafka: 0 errors, 99 of 100 records received" in remarks["p99.page-cache.end-to-end"]
-    if (os.cpu_count() or 1) <= 2:
+    if capacity.cpus() <= 2:
         assert any("ordeal: the load generator took 1.5 of" in text for text in produced)
     assert "5 acknowledged records are not in the log half a minute later" in said
 

@@ -33,15 +33,23 @@ runs:
       id: trial
       shell: bash
       env:
-        OPTIONS: ${{ inputs.options }}
-        FOLDER: ${{ inputs.folder }}
+        ORDEAL_ACTION_OPTIONS: ${{ inputs.options }}
+        ORDEAL_ACTION_FOLDER: ${{ inputs.folder }}
       run: |
-        xargs -r printf '%s\0' <<< "$OPTIONS" > "$RUNNER_TEMP/ordeal-options"
+        xargs -r printf '%s\0' <<< "$ORDEAL_ACTION_OPTIONS" > "$RUNNER_TEMP/ordeal-options"
         mapfile -d '' options < "$RUNNER_TEMP/ordeal-options"
+        folder=$ORDEAL_ACTION_FOLDER cache=$RUNNER_TEMP/ordeal-cache
         root=(); ((EUID == 0)) || root=(sudo)  # Ubuntu's runners refuse user namespaces
-        code=0; "${root[@]}" "$RUNNER_TEMP/ordeal/bin/ordeal" run "${options[@]}" --out "$FOLDER" || code=$?
-        if [ -d "$FOLDER" ]; then "${root[@]}" chown -R "$EUID" "$FOLDER"; fi
-        if [ -f "$FOLDER/summary.md" ]; then cat "$FOLDER/summary.md" >> "$GITHUB_STEP_SUMMARY"; fi
+        # A program under --app needs the job's environment. Even `sudo -E` replaces PATH and drops PYTHONPATH and
+        # LD_LIBRARY_PATH, so the variables travel through standard input and are restored after sudo.
+        restore='mapfile -d "" variables; exec env -i -- "${variables[@]}" "$@"'
+        code=0
+        env -0 PATH="$PATH:/usr/sbin:/sbin" ORDEAL_CACHE="${ORDEAL_CACHE:-$cache}" |
+          "${root[@]}" bash -c "$restore" bash "$RUNNER_TEMP/ordeal/bin/ordeal" run "${options[@]}" --out "$folder" || code=$?
+        for made in "$folder" "$cache"; do
+          if [ -d "$made" ]; then "${root[@]}" chown -R -- "$EUID" "$made"; fi
+        done
+        if [ -f "$folder/summary.md" ]; then cat "$folder/summary.md" >> "$GITHUB_STEP_SUMMARY"; fi
         echo "exit-code=$code" >> "$GITHUB_OUTPUT"
         exit "$code"
 

@@ -10,6 +10,8 @@ import tempfile
 import time
 from pathlib import Path
 
+from ordeal import capacity
+
 REPORTED = 2 << 20  # a guest hands free memory back to its host in whole blocks of this size, seconds after they fell free
 CALM_S, STALL_S = 2.5, 0.02  # it does so every two seconds
 HUGE_PAGES = Path("/sys/kernel/mm/transparent_hugepage")
@@ -21,7 +23,7 @@ def prepare_machine(megabytes: int) -> None:
     os.sync()
     while _held:
         _held.pop().close()
-    size = min(megabytes << 20, os.sysconf("SC_PHYS_PAGES") * mmap.PAGESIZE // 3)
+    size = min(megabytes << 20, capacity.memory() // 3)
     _held.extend(_touch(size // REPORTED * REPORTED, huge) for huge in (False, True))
 
 

@@ -5,13 +5,12 @@ durability to the page cache, with timeouts that are equal on both sides; the se
 own default timeouts. Figures, never verdicts: the table says for each aim whether it holds.
 """
 
-import os
 import statistics
 import time
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from ordeal import targets
+from ordeal import capacity, targets
 from ordeal.bench import ratios
 from ordeal.bench.field import NODES, Field
 from ordeal.bench.readiness import await_calm, prepare_machine
@@ -315,7 +314,7 @@ class Versus:
 
     def _client_words(self, key: str) -> list[str]:
         """The load generator shares the processors: where it takes most of one, the brokers could do more than they were asked."""
-        cores = os.cpu_count() or 1
+        cores = capacity.cpus()
         out = []
         for side in (self.theirs, OURS):
             used = self.samples.of(f"client.{key}", side)

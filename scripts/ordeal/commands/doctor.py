@@ -7,7 +7,7 @@ import subprocess
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from ordeal import paths
+from ordeal import capacity, paths
 from ordeal.cli import Parser
 
 NEEDED, WANTED, EXTRA = "needed", "wanted", "extra"
@@ -109,11 +109,11 @@ def _kernel() -> list[Finding]:
 
 
 def _machine() -> list[Finding]:
-    memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / 2**30
+    memory = capacity.memory() / 2**30
     free = shutil.disk_usage(next(p for p in (paths.runs_dir(), *paths.runs_dir().parents) if p.exists())).free / 2**30
     least, needs = (1, "a trial needs") if paths.INSTALLED else (5, "a build and a trial need")
     return [
-        Finding("processors", (os.cpu_count() or 1) >= 2, WANTED, str(os.cpu_count()), "one: trials are slow, pauses look like faults"),
+        Finding("processors", capacity.cpus() >= 2, WANTED, str(capacity.cpus()), "one: trials are slow, pauses look like faults"),
         Finding("memory", memory >= 3.5, WANTED, f"{memory:.0f} GiB", f"{memory:.1f} GiB: the build may run out; 4 GiB are comfortable"),
         Finding("disk", free >= least, NEEDED, f"{free:.0f} GiB free", f"{free:.1f} GiB free: {needs} {least}"),
     ]

@@ -3,14 +3,13 @@
 A header is looked at by itself, with the flags of the source file whose name is most like its own; clang-tidy picks it.
 """
 
-import os
 import re
 import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from ordeal import paths
+from ordeal import capacity, paths
 from ordeal.errors import OrdealError
 from ordeal.lint import tools
 from ordeal.lint.cleared import Cleared
@@ -35,7 +34,7 @@ def check(terminal: Terminal, names: list[str]) -> tools.Outcome:
     command = (*CLANG_TIDY, "-p", str(folder))
     keys = {name: cleared.key(name) for name in names}
     names = [name for name in names if not cleared.knows(keys[name])]
-    with ThreadPoolExecutor(min(ABREAST, os.cpu_count() or 1)) as pool:
+    with ThreadPoolExecutor(min(ABREAST, capacity.cpus())) as pool:
         outcomes = pool.map(lambda name: tools.run("clang-tidy", command, [name]), names)
         for number, name in enumerate(names, 1):
             terminal.live("lint", f"clang-tidy {number}/{len(names)}", name)

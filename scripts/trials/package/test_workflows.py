@@ -23,6 +23,10 @@ def example(name):
     return yaml.safe_load((ROOT / "docs" / "examples" / name).read_text())
 
 
+def variables_of(step, inputs):
+    return {name: inputs[re.fullmatch(r"\$\{\{ inputs\.(\w+) }}", value)[1]] for name, value in step.get("env", {}).items()}
+
+
 @pytest.fixture
 def system(wheel, tmp_path):
     return System(tmp_path, wheel)
@@ -56,9 +60,27 @@ def test_the_action_ends_with_the_verdict(system, acks, code, word):
     inputs = {name: one.get("default") for name, one in action["inputs"].items()}
     inputs |= {"wheel": system.wheel, "options": f"--time '1 s' --plan none --workload log\n--acks {acks} --promise durable"}
     for step in action["runs"]["steps"]:
-        variables = {name: inputs[re.fullmatch(r"\$\{\{ inputs\.(\w+) }}", value)[1]] for name, value in step.get("env", {}).items()}
-        system.run(step.get("run", ""), code if step.get("id") == "trial" else 0, **RUNNER, **variables)
+        system.run(step.get("run", ""), code if step.get("id") == "trial" else 0, **RUNNER, **variables_of(step, inputs))
     assert (system.root / "output").read_text() == f"exit-code={code}\n" and f"Ordeal: {word}" in (system.root / "summary").read_text()
+
+
+@pytest.mark.long
+def test_the_action_keeps_the_environment_through_sudo(wheel, tmp_path):
+    system = System(tmp_path, wheel, package="python3-venv,sudo")
+    system.run("useradd -m -u 1001 runner; echo 'runner ALL=(ALL) NOPASSWD:ALL' > /etc/sudoers.d/runner; mkdir -m 777 /job")
+    (system.root / "job" / "only-on-the-path").write_text("#!/bin/sh\nenv -0 > /job/environment\n")
+    (system.root / "job" / "only-on-the-path").chmod(0o755)
+    job = {"PATH": "/job:/usr/bin", "PYTHONPATH": "/job/src", "LD_LIBRARY_PATH": "/job/lib", "OPTIONS": "two\nlines"}
+    runner = {"RUNNER_TEMP": "/job", "GITHUB_STEP_SUMMARY": "/job/summary", "GITHUB_OUTPUT": "/job/output"}
+    options = "--time 1s --plan none --promise at-least-once --app only-on-the-path"
+    inputs = {"wheel": system.wheel, "options": options, "folder": "/job/run"}
+    for step in example("action/action.yml")["runs"]["steps"][:2]:
+        # The program exits at once, so the verdict is of no interest here.
+        system.run('bash -eo pipefail -c "$STEP" || true', user=1001, STEP=step["run"], **job, **runner, **variables_of(step, inputs))
+    seen = dict(entry.split("=", 1) for entry in (system.root / "job" / "environment").read_text().split("\0")[:-1])
+    assert seen["PATH"].startswith(job["PATH"])
+    assert all(seen[name] == job[name] for name in ("PYTHONPATH", "LD_LIBRARY_PATH", "OPTIONS"))
+    assert (system.root / "job" / "run" / "trial.json").stat().st_uid == 1001
 
 
 @pytest.mark.parametrize(("author", "does"), [("Bot", "update 99"), ("User", "create 7")])
