@@ -23,8 +23,10 @@ def ended(argv):
         if not isinstance(error, BrokenPipeError):  # nobody reads any more: `./ordeal ... | head`
             import traceback
 
-            traceback.print_exc()
-            print(f"ordeal: the harness failed, which says nothing about any cluster: {type(error).__name__}: {error}", file=sys.stderr)
+            message = f"ordeal: the harness failed, which says nothing about any cluster: {type(error).__name__}: {error}"
+            # ordeal.printable may be what cannot be imported, so repr() escapes the control characters here.
+            for line in (*traceback.format_exc().splitlines(), message):
+                print(line if line.isprintable() else repr(line), file=sys.stderr)
         _forget_output()
         return HARNESS
 

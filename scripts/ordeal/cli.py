@@ -12,6 +12,7 @@ import sys
 
 from ordeal import __version__, paths, runs
 from ordeal.errors import HARNESS, INTERRUPTED, USAGE, OrdealError, meant, usage
+from ordeal.printable import error_text
 from ordeal.terminal import Terminal
 
 COMMANDS = {
@@ -69,7 +70,7 @@ class Parser(argparse.ArgumentParser):
             word = message.split(":", 1)[1].split()[0].split("=")[0]
             known = [o for a in self._actions for o in a.option_strings]
             hint = meant(word, known)
-        sys.stderr.write(f"{self.prog}: {message}{hint}\n  next: {self.prog.replace('ordeal', paths.COMMAND, 1)} --help\n")
+        sys.stderr.write(error_text(message + hint, f"{self.prog.replace('ordeal', paths.COMMAND, 1)} --help", program=self.prog))
         raise SystemExit(USAGE)
 
 
@@ -93,7 +94,7 @@ def main(argv: list[str]) -> int:
         print(f"ordeal {__version__}")
         return 0
     if argv[0] not in COMMANDS:
-        sys.stderr.write(f"ordeal: there is no command '{argv[0]}'{meant(argv[0], COMMANDS)}\n  next: {paths.COMMAND} --help\n")
+        sys.stderr.write(error_text(f"there is no command '{argv[0]}'{meant(argv[0], COMMANDS)}", f"{paths.COMMAND} --help"))
         return USAGE
     # A program built with sanitizers would end with 1 over a mistake of its own.
     for sanitizer in ("ASAN_OPTIONS", "UBSAN_OPTIONS"):
@@ -130,11 +131,7 @@ def main(argv: list[str]) -> int:
 
 def _report(error: OrdealError, terminal: Terminal, json_mode: bool) -> int:
     terminal.clear()
-    if error.detail:
-        sys.stderr.write(error.detail.rstrip("\n") + "\n")
-    sys.stderr.write(f"ordeal: {error.message}\n")
-    if error.hint:
-        sys.stderr.write(f"  next: {paths.spelt(error.hint)}\n")
+    sys.stderr.write(error_text(error.message, paths.spelt(error.hint), error.detail))
     if json_mode:
         print(json.dumps({"exit": error.code, "error": error.message, "next": paths.spelt(error.hint)}))
     return error.code

@@ -111,7 +111,7 @@ def show(terminal: Terminal, outcome: Outcome) -> None:
     terminal.line(f"  {outcome.suite.name:<9} {word:<5} {what}  {seconds(outcome.took_s):>9}  {outcome.suite.what}")
     for result in outcome.results:
         if result.failed:
-            terminal.line("\n".join(result.output.splitlines()[-OUTPUT_SHOWN:]))
+            terminal.lines(result.output.splitlines()[-OUTPUT_SHOWN:])
             for name in result.failures:
                 terminal.line(f"            {terminal.paint('failed', 'red')}: {outcome.suite.name}: {result.name}: {name}")
 

@@ -30,7 +30,7 @@ class OrdealError(Exception):
         self.message = message
         self.hint = hint
         self.code = code
-        self.detail = detail  # shown before the message, as it is (compiler output, the end of a log)
+        self.detail = detail  # quoted before the message (compiler output, the end of a log)
 
 
 def usage(message: str, hint: str = "") -> OrdealError:

@@ -13,6 +13,7 @@ from pathlib import Path
 from ordeal import build, paths, runs, simulator, verdict
 from ordeal.commands import sim
 from ordeal.errors import HARNESS, PASS, USAGE, OrdealError
+from ordeal.printable import quoted
 from ordeal.terminal import Terminal
 
 
@@ -69,12 +70,12 @@ def _play(words: list[str], name: str, stored_one: Stored, arguments, terminal: 
     code = row["exit"] if same else HARNESS
     if arguments.json:
         print(json.dumps(row | {"exit": code, "stored_digest": stored_one.digest, "same": same, "report": str(page) if page else None}))
-    terminal.line(sim.line_of({k: v for k, v in row.items() if k != "folder"}))
+    terminal.lines(sim.lines_of({k: v for k, v in row.items() if k != "folder"}))
     if row["exit"] == PASS and row.get("sentence"):
         terminal.line(f"    {row['sentence']}")
     terminal.line(f"  {_compared(row.get('digest'), stored_one, same)}")
     if not same and row.get("said"):
-        terminal.line(f"  {row['said']}")
+        terminal.lines(quoted(row["said"]))
     if not same and stored_one.binding:
         terminal.line("  next: unless the scenario was edited, it is a bug of the simulator")
     if page:

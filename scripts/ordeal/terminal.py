@@ -2,19 +2,32 @@
 
 Without a terminal (a pipe, CI, TERM=dumb) the live line becomes a plain line every few seconds and there are no
 escape sequences at all. All of it goes to stdout, or to stderr when stdout carries JSON for a machine.
+
+Any text may be foreign, so every control character is printed as a visible escape. Only paint() can produce a colour,
+and one call of line() prints one line of text.
 """
 
 import os
+import re
 import shutil
 import sys
 import time
+from collections.abc import Iterable
 
 from ordeal.paths import spelt
+from ordeal.printable import printable
 
 LABEL_WIDTH = 9
 PLAIN_EVERY_S = 10.0
 
 _COLOURS = {"green": "32", "red": "31", "yellow": "33", "blue": "34", "dim": "2", "bold": "1"}
+# paint() marks a colour with a token that foreign text cannot know. It becomes an escape sequence on output.
+_TOKEN = os.urandom(8).hex()
+_PAINTED = re.compile(f"<{_TOKEN}:([0-9;]+)>")
+
+
+def _rendered(text: str) -> str:
+    return _PAINTED.sub("\x1b[\\1m", printable(text))
 
 
 class Terminal:
@@ -28,12 +41,18 @@ class Terminal:
     def paint(self, text: str, *styles: str) -> str:
         if not self.colour:
             return text
-        return f"\x1b[{';'.join(_COLOURS[s] for s in styles)}m{text}\x1b[0m"
+        return f"<{_TOKEN}:{';'.join(_COLOURS[s] for s in styles)}>{text}<{_TOKEN}:0>"
 
     def line(self, text: str = "") -> None:
+        """Prints one line. Newlines at its start give empty lines above it; any other newline is escaped."""
         self._erase_live()
-        self.stream.write(spelt(text) + "\n")
+        body = text.lstrip("\n")
+        self.stream.write("\n" * (len(text) - len(body)) + _rendered(spelt(body)) + "\n")
         self.stream.flush()
+
+    def lines(self, lines: Iterable[str]) -> None:
+        for text in lines:
+            self.line(text)
 
     def phase(self, label: str, text: str) -> None:
         """A finished step: `  start     3/3 brokers up in 0.21 s`."""
@@ -52,7 +71,7 @@ class Terminal:
         rows = [f"  {self.paint(label.ljust(LABEL_WIDTH), 'bold')} {self._fit(text)}"]
         if below:
             rows.append(f"  {' ' * LABEL_WIDTH} {self.paint(self._fit(below), 'dim')}")
-        self.stream.write("\n".join(rows))
+        self.stream.write("\n".join(map(_rendered, rows)))
         self.stream.flush()
         self._live_rows = len(rows)
 
@@ -61,6 +80,7 @@ class Terminal:
         self.stream.flush()
 
     def _fit(self, text: str) -> str:
+        text = printable(text)
         room = shutil.get_terminal_size((100, 24)).columns - LABEL_WIDTH - 4
         return text if len(text) <= room else text[: max(0, room - 1)] + "…"
 

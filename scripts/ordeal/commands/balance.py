@@ -64,7 +64,7 @@ def _balance(cluster: Cluster, arguments: argparse.Namespace, rate: int | None, 
     execution.await_moves(cluster, terminal)
     layout = _chosen(execution.settled(cluster, earlier), arguments)
     moves = plan.moves_for(layout, arguments.drain)
-    terminal.line("\n".join(plan.shown(layout, moves)))
+    terminal.lines(plan.shown(layout, moves))
     if arguments.json:
         print(json.dumps({"version": 1, "partitions": plan.as_rows(moves)}), flush=True)
     if not arguments.execute:

@@ -49,7 +49,7 @@ def parser() -> Parser:
 
 def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     if arguments.fields:
-        terminal.line(schema.shown(schema.find(arguments.fields)))
+        terminal.lines(schema.shown(schema.find(arguments.fields)).split("\n"))
         return PASS
     if arguments.describe:
         jar = next(j for j in kafka_files.from_maven(kafka_files.DEFAULT_VERSION, terminal).jars if j.name.startswith("kafka-clients"))
@@ -62,7 +62,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     chosen = wanted(everything, arguments.what)
     if arguments.list:
         for one in chosen:
-            terminal.line(f"{one.name}\n" + "\n".join("  " + line for line in one.text.splitlines()))
+            terminal.lines([one.name, *("  " + line for line in one.text.splitlines())])
         return PASS
     return compared(arguments, terminal, everything, chosen)
 
@@ -173,12 +173,12 @@ def finished(arguments: argparse.Namespace, terminal: Terminal, cases: list[repo
     differing = [c for c in cases if c.state == report.DIFFERING]
     alike = report.alike(differing)
     for case, versions in alike if arguments.all else alike[:SHOWN]:
-        terminal.line("\n".join(report.told(case, terminal, len(cases) < SHOWN, versions)))
+        terminal.lines(report.told(case, terminal, len(cases) < SHOWN, versions))
     if len(alike) > SHOWN and not arguments.all:
         terminal.line(f"... and {len(alike) - SHOWN} more: --all shows them")
     for excuse in unneeded:
         terminal.line(f"  nothing needs this excuse any more: {excuse}")
-    terminal.line("\n".join(report.table(cases)))
+    terminal.lines(report.table(cases))
     unheld = [c for c in cases if c.state == report.UNHELD]
     for why, times in Counter(c.why for c in unheld).most_common(SHOWN):
         first = next(c.conversation.name for c in unheld if c.why == why)

@@ -61,7 +61,7 @@ def _show(terminal: Terminal, outcome: tools.Outcome) -> None:
         text += f"  could not run: {outcome.broken}"
     terminal.line(text)
     if outcome.output:
-        terminal.line(outcome.output.rstrip("\n"))
+        terminal.lines(outcome.output.rstrip("\n").split("\n"))
 
 
 def _machine(outcome: tools.Outcome) -> dict:

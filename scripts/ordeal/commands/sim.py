@@ -104,7 +104,7 @@ def play(sweep: simulator.Sweep, terminal, as_json: bool = False, until_fail: bo
         bad = sum(row["exit"] != PASS for row in rows)
         left = f" · {seconds((total - len(rows)) * took / len(rows))} left" if rows and len(rows) < total else ""
         terminal.live("sim", f"{len(rows):,}/{total:,} worlds · {len(rows) - bad:,} passed" + (f", {bad} did not" if bad else "")
-                      + f" · {len(rows) / took:.2f} seeds/s{left}" if rows else f"0/{total:,} worlds", line_of(rows[-1]).splitlines()[0].strip() if rows else "")
+                      + f" · {len(rows) / took:.2f} seeds/s{left}" if rows else f"0/{total:,} worlds", lines_of(rows[-1])[0].strip() if rows else "")
 
     found = sweep.run(show)
     for row in found:
@@ -116,7 +116,7 @@ def play(sweep: simulator.Sweep, terminal, as_json: bool = False, until_fail: bo
         if as_json:
             print(json.dumps(row), flush=True)
         elif row["exit"] != PASS:
-            terminal.line(line_of(row))
+            terminal.lines(lines_of(row))
         show()
         if until_fail and row["exit"] != PASS:
             break
@@ -131,7 +131,7 @@ def _one(arguments, words: list[str], folder: Path, limit_s: float, terminal) ->
     row = simulator.world([*words, "--out", str(folder)], limit_s)
     if arguments.json:
         print(json.dumps(row))
-    terminal.line(line_of(row))
+    terminal.lines(lines_of(row))
     return finish(arguments, terminal, [row], {}, folder)
 
 
@@ -154,7 +154,9 @@ def finish(arguments, terminal, rows: list[dict], counts: dict, folder: Path) ->
             marks.show(terminal, counts)
     tally = ", ".join(f"{codes.count(code)} {word}" for code, word in WORDS.items() if codes.count(code))
     bad = next((row for row in rows if row["exit"] == worst(codes)), None) if worst(codes) != PASS else None
-    terminal.line(f"{count(len(codes), 'world')}: {tally} · {paths.shown(page)}" + (f"\n  next: {bad['again']}" if bad else ""))
+    terminal.line(f"{count(len(codes), 'world')}: {tally} · {paths.shown(page)}")
+    if bad:
+        terminal.line(f"  next: {bad['again']}")
     return worst(codes)
 
 
@@ -189,7 +191,7 @@ def _small(row: dict) -> dict:
                                       "said") if row.get(key) not in (None, "", [])}
 
 
-def line_of(row: dict) -> str:
+def lines_of(row: dict) -> list[str]:
     head = f"  seed {row['seed']:<6} {WORDS.get(row['exit'], '?'):<14} "
     if "digest" in row:
         head += (f"{row.get('sends_ok', 0):,} writes · {count(row.get('faults', 0), 'fault')} · digest {row['digest']} · "
@@ -201,4 +203,4 @@ def line_of(row: dict) -> str:
         lines += [f"      {line}" for line in row.get("said", "").splitlines()[-3:] if row["exit"] == 3]
     if row.get("folder"):
         lines.append(f"    stored: {paths.shown(Path(row['folder']))}")
-    return "\n".join(lines)
+    return lines

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 
 from ordeal.commands.broker import serve
 from ordeal.errors import OrdealError, usage
+from ordeal.printable import error_text
 from ordeal.throwaway.cluster import DECIDED, Broker
 
 AWAITED = "Transitioning from RECOVERY to RUNNING"  # Testcontainers looks for these words
@@ -43,5 +44,5 @@ if __name__ == "__main__":
     try:
         serve(broker_of(os.environ), more=f"\n{AWAITED}")
     except OrdealError as error:
-        print(f"{error.detail}\nordeal: {error.message}".strip(), file=sys.stderr)
+        sys.stderr.write(error_text(error.message, detail=error.detail))
         sys.exit(error.code)
