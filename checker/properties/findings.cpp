@@ -1,5 +1,7 @@
 #include "checker/properties/findings.h"
 
+#include <algorithm>
+
 namespace ordeal::checker {
 
 Standing Findings::status_of(const Finding& finding) const {
@@ -30,7 +32,11 @@ Standing Findings::status_of(const Finding& finding) const {
 
 void Findings::add(const Finding& finding) {
   Tally& tally = of(finding.prop);
-  tally.client += finding.because == Cause::client_epoch || finding.because == Cause::client_sequence ? 1 : 0;
+  if (finding.because == Cause::client_epoch || finding.because == Cause::client_sequence) {
+    ++tally.client;
+    tally.client_objects.insert(finding.object);
+    tally.client_value = std::min(tally.client_value, finding.value);
+  }
   switch (status_of(finding)) {
     case Standing::violated:
       ++tally.violated;
@@ -57,6 +63,8 @@ void Findings::merge(Findings&& other) {
     to.allowed += from.allowed;
     to.unknown += from.unknown;
     to.client += from.client;
+    to.client_objects.insert(from.client_objects.begin(), from.client_objects.end());
+    to.client_value = std::min(to.client_value, from.client_value);
     to.stale += from.stale;
     to.version += from.version;
     to.looked += from.looked;

@@ -5,6 +5,7 @@
 #include <array>
 #include <cstdint>
 #include <initializer_list>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -72,6 +73,9 @@ class Findings {
     std::uint64_t client = 0, stale = 0, version = 0;  // parts of `allowed`; `client` may be of `violated`
     std::uint64_t looked = 0;                          // how much there was to judge, where that is counted
     std::vector<Finding> kept_violated, kept_allowed;
+    std::set<std::uint16_t> client_objects;  // where the findings counted in `client` are
+    std::uint64_t client_value = history::kNoValue;  // the value of one of them
+    std::string unchecked;                           // the result of PropertyKind::unchecked
     std::uint64_t total() const { return violated + allowed + unknown; }
   };
 

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -28,7 +29,7 @@ struct PropertyKind {
   const char* broken = "";  // the headline of a violation
   const Area* area = nullptr;
   // What a history must have for it to be judged at all; null: plain records do. With a need it spans partitions, and
-  // is unknown unless its check counts what it looked() at.
+  // is not checked unless its check counts what it looked() at.
   bool Journal::* needs = nullptr;
   const char* rules = "always";  // when it is promised: a list in promises.json
 
@@ -41,6 +42,12 @@ struct PropertyKind {
   bool (*breaks_if_stale)(const Ops&) = nullptr;                      // in its place for Cause::stale_answer
   bool (*without_witness)(const Finding&, const Journal&) = nullptr;  // proved by batches, or by what nobody did
   void (*tell)(Story&, const Finding&) = nullptr;
+
+  // Why this run could not have shown a violation; empty if it could. Called after the checks. With a reason, a property
+  // that was not violated is reported as not checked.
+  std::string (*unchecked)(const Scope&) = nullptr;
+  // It is not the purpose of any workload, so a run may pass without checking it unless the promise set names it.
+  bool secondary = false;
 };
 using Prop = const PropertyKind*;
 

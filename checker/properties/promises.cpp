@@ -90,13 +90,15 @@ bool Promises::charges_clients(std::string_view set) const {
   return named != sets_.end() && named->second.charges_clients;
 }
 
+bool Promises::names(std::string_view set, Prop property) const {
+  const auto named = sets_.find(std::string(set));
+  return named != sets_.end() && std::ranges::count(named->second.properties, property->name) > 0;
+}
+
 Judgement Promises::judge(Prop property, const Facts& facts, std::string_view set) const {
   Facts effective = facts;
-  if (const auto named = sets_.find(std::string(set)); named != sets_.end()) {
-    const auto& in_set = named->second.properties;
-    if (std::ranges::find(in_set, property->name) != in_set.end())
-      for (const auto& [fact, value] : named->second.assume) effective[fact] = value;
-  }
+  if (names(set, property))
+    for (const auto& [fact, value] : sets_.at(std::string(set)).assume) effective[fact] = value;
   const auto rules = rules_.find(property->rules);
   ORDEAL_CHECK(rules != rules_.end(), "no rules for property {}", property->name);
   for (const Rule& rule : rules->second) {

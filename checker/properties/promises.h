@@ -40,6 +40,7 @@ class Promises {
   Judgement judge(Prop property, const Facts& facts, std::string_view set = "declared") const;
   std::vector<Weakness> weaknesses(std::string_view set, const Facts& facts) const;
   bool has_set(std::string_view set) const { return sets_.contains(std::string(set)); }
+  bool names(std::string_view set, Prop property) const;  // whether choosing the set asks for this property
   bool charges_clients(std::string_view set) const;  // whether what a client did wrong breaks a promise of this set
 
  private:

@@ -139,6 +139,8 @@ Result<Verdict> check(const history::History& history, const Context& given, con
   Scope scope{*index, journal, context.settings, evidence, findings, begun.workers};
   check_partitions(scope, options);
   for (const auto check : checks_of(options, journal, &PropertyKind::check)) check(scope);
+  for (const Prop prop : options.properties)
+    if (applies(prop, journal) && prop->unchecked != nullptr) findings.of(prop).unchecked = prop->unchecked(scope);
   return judge({*index, journal, context, evidence, book, findings, options.properties}, std::move(begun), std::move(notes));
 }
 

@@ -83,6 +83,8 @@ struct Context {
   // Why the harness' own records are incomplete ("faults.jsonl ends before nemesis.stop"); each makes the verdict
   // unknown at best.
   std::vector<std::string> harness_gaps;
+  std::string workload;    // its name, if known: the properties that it exists for must be checked
+  std::string live_alarm;  // what the live check reported; without a violation to confirm it the verdict is unknown
 };
 
 enum class Promise : std::uint8_t { promised, allowed, not_judged };
@@ -146,6 +148,8 @@ struct Property {
   std::uint64_t violated = 0;  // of these, how many break a promise
   std::string why;
   std::optional<std::size_t> first_violation;  // index into Verdict::violations
+  bool checked = true;          // false: the run could not have shown a violation; `status` is unknown, `why` the reason
+  std::uint64_t by_client = 0;  // of `count`, how many the client library caused
 };
 
 struct Counts {

@@ -134,7 +134,9 @@ Json to_json(const Verdict& verdict) {
          {"area", area_of(property.kind)},
          {"promised", text(property.promised)},
          {"status", text(property.status)},
+         {"checked", property.checked},
          {"count", property.count},
+         {"by_client", property.by_client},
          {"violated", property.violated},
          {"why", property.why},
          {"first_violation", property.first_violation ? Json(*property.first_violation) : Json(nullptr)}});

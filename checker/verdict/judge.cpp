@@ -4,13 +4,16 @@
 
 #include <algorithm>
 
+#include "checker/verdict/headline.h"
+
 namespace ordeal::checker {
 namespace {
 
 class Judge {
  public:
   Judge(const Judged& of, Verdict begun, std::vector<std::string> notes)
-      : index_(of.index),
+      : of_(of),
+        index_(of.index),
         journal_(of.journal),
         context_(of.context),
         evidence_(of.evidence),
@@ -65,11 +68,37 @@ class Judge {
     }
     const Locator locator(index_, kept);
     for (const Prop prop : properties_)
-      if (applies(prop, journal_)) one_property(prop, locator);
+      if (applies(prop, journal_) || of_workload(prop) || named(prop)) one_property(prop, locator);
   }
 
-  // A property that had nothing to look at is unknown, whatever it is promised.
-  bool nothing_seen(Prop prop) const { return prop->needs != nullptr && findings_.of(prop).looked == 0; }
+  // A workload's own properties stay in the table when it recorded none of their operations.
+  bool of_workload(Prop prop) const {
+    static const std::multimap<std::string, bool Journal::*> kPurpose{
+        {"txn", &Journal::has_txns},        {"group", &Journal::has_members}, {"group", &Journal::has_groups},
+        {"register", &Journal::has_groups}, {"share", &Journal::has_queues},  {"eos", &Journal::has_pipeline}};
+    const auto [first, last] = kPurpose.equal_range(context_.workload);
+    return std::any_of(first, last, [prop](const auto& entry) { return entry.second == prop->needs; });
+  }
+
+  bool named(Prop prop) const { return Promises::standard().names(context_.promise_set, prop); }
+
+  // Whether a pass needs this property to be checked.
+  bool requested(const Property& property) const {
+    return named(property.kind) || (property.promised == Promise::promised && !property.kind->secondary);
+  }
+
+  // The rule for every property: it has held only if the run could have shown it violated. Empty if it could.
+  std::string why_unchecked(const Property& property) const {
+    const Findings::Tally& tally = findings_.of(property.kind);
+    // Exceptions to a promise can hide every violation of it, so a reason counts beside allowed occurrences too.
+    const bool excepted = property.status == Standing::allowed && property.promised == Promise::promised;
+    if (property.status != Standing::held) return excepted ? tally.unchecked : std::string();
+    if (property.promised == Promise::not_judged) return property.why;
+    if (!tally.unchecked.empty()) return tally.unchecked;
+    if (index_.counts.operations == 0) return "the history is empty";
+    if (property.kind->needs != nullptr && tally.looked == 0) return "the history has no operation that could violate it";
+    return {};
+  }
 
   void more_counts() {
     Counts& counts = verdict_.counts;
@@ -102,16 +131,19 @@ class Judge {
     for (const Finding& finding : tally.kept_violated) doubted |= !tell(teller, finding, Standing::violated);
     if (verdict_.violations.size() > first) property.first_violation = first;
     for (const Finding& finding : tally.kept_allowed) doubted |= !tell(teller, finding, Standing::allowed);
-    if (nothing_seen(prop) && property.status == Standing::held && property.promised == Promise::promised) {
+    if (std::string reason = why_unchecked(property); !reason.empty()) {
       property.status = Standing::unknown;
-      property.why = "the history holds nothing to judge it by";
+      property.checked = false;
+      property.why = std::move(reason);
     }
     if (doubted) {
       unknown(fmt::format("the checker's second opinion disagrees about {}: a fault of the checker, please report it",
                           property.name));
       if (!property.first_violation && property.status == Standing::violated) property.status = Standing::unknown;
     }
-    if (tally.client > 0) property.why += fmt::format("; {} charged to the client", grouped(tally.client));
+    property.by_client = tally.client;
+    if (tally.client > 0)
+      property.why += fmt::format("; {} charged to the client: {}", grouped(tally.client), client_anomaly(of_, prop));
     if (tally.version > 0)
       property.why += fmt::format("; {} by late requests of transaction version 1, allowed", grouped(tally.version));
     if (tally.unknown > 0 && prop->needs != nullptr)
@@ -227,54 +259,30 @@ class Judge {
       unknown(fmt::format("{} of at least {} faults acted", evidence_.counted(), context_.min_faults));
   }
 
-  // In words, what the workload was about; empty for plain logs.
-  std::string what_was_kept() const {
-    const Counts& counts = verdict_.counts;
-    static const std::map<Delivery, const char*> kOrders{{Delivery::at_most_once, "at most once"},
-                                                         {Delivery::at_least_once, "at least once"},
-                                                         {Delivery::exactly_once, "exactly once"},
-                                                         {Delivery::effectively_once, "effectively once"}};
-    if (const auto order = kOrders.find(context_.settings.delivery); counts.has_pipeline && order != kOrders.end())
-      return fmt::format("acknowledged writes survived and {} held for {} inputs", order->second,
-                         grouped(counts.inputs));
-    if (counts.has_txns) return fmt::format("{} transactions were all or nothing", grouped(counts.txns));
-    if (counts.has_groups) return fmt::format("{} committed offsets were kept", grouped(counts.offset_commits));
-    return {};
-  }
-
   void outcome() {
-    // An undecided property is already one of these; say it if nothing else did.
-    for (const Property& property : verdict_.properties)
-      if (property.status == Standing::unknown && unknowns_.empty())
+    if (failures_.empty() && !context_.live_alarm.empty())
+      unknown("the live check reported a violation that the full check does not confirm: " + context_.live_alarm);
+    // A gap above usually explains what is undecided or not checked; name the properties if nothing else does.
+    const bool explained = !unknowns_.empty();
+    for (const Property& property : verdict_.properties) {
+      if (explained || property.status != Standing::unknown) continue;
+      if (property.checked)
         unknown(property.name + " could not be decided: " + property.why);
-    verdict_.outcome = !failures_.empty() ? Outcome::fail : !unknowns_.empty() ? Outcome::unknown : Outcome::pass;
-    const std::string faults = faults_in_words(evidence_.faults());
-    if (verdict_.outcome == Outcome::fail) {
-      verdict_.sentence = failures_.front();
-    } else if (verdict_.outcome == Outcome::unknown) {
-      verdict_.sentence = "cannot tell: " + unknowns_.front();
-    } else {
-      bool any_allowed = false;
-      // Stale answers and a client's own copies are no weakness of the settings.
-      for (const Prop prop : properties_) {
-        const Findings::Tally& tally = findings_.of(prop);
-        any_allowed |= tally.allowed > tally.client + tally.stale;
-      }
-      const std::string kept = what_was_kept();
-      verdict_.sentence = evidence_.acted() == 0 ? "every promise was kept; no fault acted"
-                          : kept.empty()         ? "acknowledged writes survived " + faults
-                                                 : kept + " under " + faults;
-      if (any_allowed)
-        verdict_.sentence = fmt::format(
-            "every promise was kept under {}; what these settings do not promise was seen to "
-            "break, and is shown as allowed",
-            faults);
+      else if (requested(property))
+        unknown(property.name + " was not checked: " + property.why);
     }
+    const auto tested = [](const Property& property) { return property.kind != nullptr && property.checked; };
+    if (unknowns_.empty() && std::ranges::none_of(verdict_.properties, tested)) unknown("no property was checked");
+    verdict_.outcome = !failures_.empty() ? Outcome::fail : !unknowns_.empty() ? Outcome::unknown : Outcome::pass;
+    verdict_.sentence = verdict_.outcome == Outcome::fail      ? failures_.front()
+                        : verdict_.outcome == Outcome::unknown ? "cannot tell: " + unknowns_.front()
+                                                               : pass_headline(of_, verdict_);
     verdict_.reasons = failures_;
     verdict_.reasons.insert(verdict_.reasons.end(), unknowns_.begin(), unknowns_.end());
     verdict_.reasons.insert(verdict_.reasons.end(), notes_.begin(), notes_.end());
   }
 
+  const Judged& of_;
   Index& index_;
   const Journal& journal_;
   const Context& context_;

@@ -8,18 +8,38 @@
 namespace ordeal::checker {
 namespace {
 
-std::uint64_t count_of(const Verdict& verdict, std::string_view property) {
-  const Property* found = verdict.find(property);
-  return found == nullptr ? 0 : found->count;
+// "lost 3", "duplicated 12 (12 by the client library)", "reordered: not checked".
+std::string tally_of(const Verdict& verdict, std::string_view word, std::initializer_list<std::string_view> names) {
+  std::uint64_t count = 0, by_client = 0;
+  bool checked = false;
+  for (const std::string_view name : names) {
+    const Property* found = verdict.find(name);
+    if (found == nullptr) continue;
+    count += found->count;
+    by_client += found->by_client;
+    checked |= found->checked;
+  }
+  if (!checked && count == 0) return fmt::format("{}: not checked", word);
+  return fmt::format("{} {}{}", word, grouped(count),
+                     by_client > 0 ? fmt::format(" ({} by the client library)", grouped(by_client)) : "");
+}
+
+// One line per reason.
+std::string not_checked(const Verdict& verdict) {
+  std::map<std::string, std::vector<std::string>> by_reason;
+  for (const Property& property : verdict.properties)
+    if (!property.checked) by_reason[property.why].push_back(property.name);
+  std::string text;
+  for (const auto& [why, names] : by_reason) text += fmt::format("      not checked: {} ({})\n", fmt::join(names, ", "), why);
+  return text;
 }
 
 std::string numbers(const Verdict& verdict) {
   const Counts& counts = verdict.counts;
   std::string text =
-      fmt::format("lost {} · duplicated {} · reordered {} · {} unknown write{}",
-                  grouped(count_of(verdict, "lost-write")), grouped(count_of(verdict, "duplicate")),
-                  grouped(count_of(verdict, "nonmonotonic-send") + count_of(verdict, "int-nonmonotonic-send") +
-                          count_of(verdict, "real-time-order")),
+      fmt::format("{} · {} · {} · {} unknown write{}", tally_of(verdict, "lost", {"lost-write"}),
+                  tally_of(verdict, "duplicated", {"duplicate"}),
+                  tally_of(verdict, "reordered", {"nonmonotonic-send", "int-nonmonotonic-send", "real-time-order"}),
                   grouped(counts.sends_info), counts.sends_info == 1 ? "" : "s");
   if (counts.sends_info > 0)
     text += fmt::format(": {} landed, {} did not", grouped(counts.info_landed), grouped(counts.info_absent));
@@ -80,6 +100,7 @@ std::string summary(const Verdict& verdict) {
   text += "      " + numbers(verdict) + "\n";
   text += "      " + drained(verdict.counts) + "\n";
   text += more_numbers(verdict.counts);
+  text += not_checked(verdict);
   for (const std::string& reason : verdict.reasons) {
     if (verdict.sentence.find(reason) == std::string::npos) text += "      also: " + reason + "\n";
   }

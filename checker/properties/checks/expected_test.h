@@ -42,7 +42,7 @@ inline void expect_pass(const Verdict& verdict) {
   CHECK_MESSAGE(verdict.outcome == Outcome::pass, verdict.sentence);
   for (const Property& property : verdict.properties) {
     CAPTURE(property.name);
-    CHECK(property.status == Standing::held);
+    CHECK(property.status == (property.checked ? Standing::held : Standing::unknown));
   }
 }
 
