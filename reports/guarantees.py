@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from .model import sentence_case
+from .model import NOT_CHECKED, outcome, sentence_case
 
 # For stored verdicts whose rows name no area. It does not grow.
 STORED_AREAS = (
@@ -19,7 +19,7 @@ STORED_AREAS = (
 )
 OTHERS = ("Further", "what this trial was judged by besides")
 LONG = 12  # rows
-WORST_FIRST = ("violated", "unknown", "allowed", "held")
+WORST_FIRST = ("violated", "unknown", "allowed", "held", NOT_CHECKED)  # an area has held if any of its rows was checked
 
 
 @dataclass
@@ -31,15 +31,15 @@ class Area:
     @property
     def status(self) -> str:
         """Of its worst row. What is seen to break without having been promised is no flaw of the area."""
-        return next((s for s in WORST_FIRST if any(row.get("status") == s for row in self.rows)), "held")
+        return next((s for s in WORST_FIRST if any(outcome(row) == s for row in self.rows)), "held")
 
     def folded(self, rows_of_all: int) -> bool:
         """A long table shows the areas where there is something to see; the others are a line each."""
-        return rows_of_all > LONG and self.status == "held"
+        return rows_of_all > LONG and self.status in ("held", NOT_CHECKED)
 
     @property
     def figure(self) -> str:
-        counts = {status: sum(row.get("status") == status for row in self.rows) for status in reversed(WORST_FIRST)}
+        counts = {status: sum(outcome(row) == status for row in self.rows) for status in ("held", "allowed", NOT_CHECKED, "unknown", "violated")}
         return ", ".join(f"{count} {status}" for status, count in counts.items() if count)
 
 

@@ -4,7 +4,7 @@ import re
 from xml.etree import ElementTree
 
 from .escaping import xml_document
-from .model import VERDICT_WORDS, Run
+from .model import NOT_CHECKED, VERDICT_WORDS, Run, outcome
 
 
 def junit(run: Run) -> str:
@@ -14,9 +14,8 @@ def junit(run: Run) -> str:
         ElementTree.SubElement(ElementTree.SubElement(suite, "properties"), "property", name="seed", value=str(run.trial["seed"]))
     for row in run.properties:
         case = ElementTree.SubElement(suite, "testcase", classname=name, name=row.get("name", "?"), time="0")
-        outcome = _outcome(run, row)
-        if outcome:
-            tag, message, text = outcome
+        if result := _outcome(run, row):
+            tag, message, text = result
             ElementTree.SubElement(case, tag, message=message).text = text
     # The verdict itself is a case, so that an unknown without an unknown property cannot look green.
     case = ElementTree.SubElement(suite, "testcase", classname=name, name="verdict", time="0")
@@ -42,7 +41,9 @@ def sentence(run: Run) -> str:
 
 
 def _outcome(run: Run, row: dict) -> tuple[str, str, str] | None:
-    status = row.get("status")
+    status = outcome(row)
+    if status == NOT_CHECKED:  # if it was requested, the case `verdict` is an error
+        return "skipped", f"{NOT_CHECKED}: {row.get('why', '')}", row.get("why", "")
     stories = [v for v in run.violations if v.get("property") == row.get("name")]
     if status == "violated":
         text = "\n\n".join("\n".join([v.get("title", ""), *v.get("story", [])]) for v in stories)

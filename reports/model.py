@@ -17,8 +17,9 @@ COMMAND = "./ordeal" if (ROOT / "ordeal").is_file() else "ordeal"
 SECOND = 1_000_000_000
 
 PROMISE_WORDS = {"promised": "promised", "allowed": "not promised", "not-judged": "not judged"}
+NOT_CHECKED = "not checked"
 VERDICT_WORDS = {"pass": "PASS", "fail": "FAIL", "unknown": "UNKNOWN"}
-VERDICT_SAYS = {"pass": "every promise of this configuration was kept, and all that is needed to say so was there", "fail": "a promise of this configuration was broken",
+VERDICT_SAYS = {"pass": "no guarantee was violated, and every requested guarantee was checked", "fail": "a promise of this configuration was broken",
                 "unknown": "nothing was found broken, but something is missing to say that every promise was kept"}
 
 KIND_WORDS = {
@@ -135,6 +136,27 @@ def json_lines(path: Path) -> list:
         except json.JSONDecodeError:
             break  # a torn tail: the writer was killed
     return rows
+
+
+def outcome(row: dict) -> str:
+    """The status of a property as a reader sees it."""
+    return NOT_CHECKED if row.get("checked") is False else row.get("status", "unknown")
+
+
+def not_checked(rows: list) -> dict[str, list[str]]:
+    """The names of the properties that were not checked, by reason."""
+    names: dict[str, list[str]] = {}
+    for row in rows:
+        if outcome(row) == NOT_CHECKED:
+            names.setdefault(row.get("why", ""), []).append(row.get("name", "?"))
+    return names
+
+
+def promised(row: dict) -> str:
+    """Whether the configuration guarantees a property. Anomalies of the client library are allowed where the brokers guarantee it."""
+    if row.get("promised") == "promised" and row.get("by_client") and row.get("status") == "allowed":
+        return "promised by the brokers"
+    return PROMISE_WORDS.get(row.get("promised"), "–")
 
 
 def number(value) -> str:

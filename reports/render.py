@@ -32,11 +32,12 @@ def render(folder: Path) -> Path:
 
 def html(run: model.Run) -> str:
     environment = simulation.environment()
-    environment.filters.update(moment=run.moment, words=model.words_of, kind=model.kind_words, process=model.process_words)
+    environment.filters.update(moment=run.moment, words=model.words_of, kind=model.kind_words, process=model.process_words,
+                               outcome=model.outcome, promised=model.promised)
     assets, lanes = HERE / "assets", messages.diagram(run)
     return environment.get_template("page.html.j2").render(
         run=run, verdict_word=model.VERDICT_WORDS.get(run.kind, "UNKNOWN"), verdict_says=model.VERDICT_SAYS.get(run.kind, ""), areas=areas(run.properties), configuration=model.configuration(run),
-        tiles=model.tiles(run), promise_words=model.PROMISE_WORDS,
+        tiles=model.tiles(run),
         diagrams=[Markup(diagram(run, v, i)) for i, v in enumerate(run.violations)], facts=facts.facts(run),
         messages=lanes, messages_data=Markup(_inside_script(lanes)) if lanes else "",
         not_covered=run.trial.get("not_covered", []),

@@ -3,9 +3,9 @@
 from collections import Counter
 
 from .escaping import markdown, markdown_code
-from .model import PROMISE_WORDS, VERDICT_WORDS, Run, configuration, number, plural, sentence_case
+from .model import NOT_CHECKED, VERDICT_WORDS, Run, configuration, not_checked, number, outcome, plural, promised, sentence_case
 
-MARKS = {"held": "✅", "violated": "❌", "allowed": "➖", "unknown": "❔"}
+MARKS = {"held": "✅", "violated": "❌", "allowed": "➖", NOT_CHECKED: "➖", "unknown": "❔"}
 VERDICT_MARKS = {"pass": "✅", "fail": "❌", "unknown": "❔"}
 STORIES = 5
 STORY_LINES = 3
@@ -16,6 +16,8 @@ def summary(run: Run) -> str:
            f"{markdown(run.verdict.get('sentence', ''))}", "", markdown(" · ".join(configuration(run))), ""]
     out += [f"- {markdown(reason)}" for reason in run.further_reasons]
     out += ["", *_table(run), ""]
+    for why, names in not_checked(run.properties).items():
+        out += [markdown(f"Not checked: {', '.join(names)} ({why})."), ""]
     for violation in run.violations[:STORIES]:
         out += [f"**{markdown(violation.get('title', ''))}**", ""]
         out += [f"> {markdown(line)}" for line in violation.get("story", [])[:STORY_LINES]]
@@ -29,8 +31,8 @@ def summary(run: Run) -> str:
 def _table(run: Run) -> list[str]:
     rows = ["| guarantee | here | outcome | seen |", "|---|---|---|---:|"]
     for row in run.properties:
-        status = row.get("status", "unknown")
-        rows.append(f"| {markdown(sentence_case(row.get('title') or row.get('name', '')))} | {PROMISE_WORDS.get(row.get('promised'), '–')} "
+        status = outcome(row)
+        rows.append(f"| {markdown(sentence_case(row.get('title') or row.get('name', '')))} | {promised(row)} "
                     f"| {MARKS.get(status, '❔')} {status} | {number(row.get('count') or 0)} |")
     return rows
 

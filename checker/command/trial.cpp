@@ -9,6 +9,7 @@
 
 #include "broker/base/command_line.h"
 #include "checker/command/command.h"
+#include "checker/evidence/harness_events.h"
 #include "checker/evidence/run_folder.h"
 #include "checker/evidence/settings.h"
 #include "checker/properties/promises.h"
@@ -40,6 +41,8 @@ constexpr const char* kHelp = R"(ordeal-check: was what the brokers promised kep
   --set KEY=VALUE   an effective setting under Kafka's name, for histories without a trial.json (repeatable)
   --json            print verdict.json instead of text
   --out DIR         write verdict.json and aggregates.json here ("-": nowhere)
+  --cluster-only    print the verdict about the cluster as JSON and write only aggregates.json; `ordeal check` adds
+                    the checks of an application to it
   --export FILE     also write the history as JSON lines
   --witnesses N     violations spelled out per property (8)
   --threads N       2
@@ -57,7 +60,7 @@ struct TrialArguments {
   std::string promise, out, export_path, format = "ordeal", temp = std::filesystem::temp_directory_path();
   std::uint64_t bench = 0;
   std::uint64_t witnesses = 8, threads = 2, repeat = 3;
-  bool json = false;
+  bool json = false, cluster_only = false;
 };
 
 int usage(std::string_view problem) {
@@ -78,6 +81,7 @@ int parse_trial(int argc, char** argv, TrialArguments& out) {
       cli::flag("--version", version),
       cli::flag("--properties", properties),
       cli::flag("--json", out.json),
+      cli::flag("--cluster-only", out.cluster_only),
       cli::text("--promise", out.promise),
       cli::text("--out", out.out),
       cli::text("--export", out.export_path),
@@ -119,6 +123,11 @@ Result<history::History> load(const TrialArguments& arguments) {
   return history::import_jsonl(in, first);
 }
 
+bool has_application(const std::string& run) { return std::filesystem::exists(run + "/app/workload.json"); }
+
+// The verdict of such a run covers more than its history, so the verdict on the history must not replace it.
+bool covers_more(const std::string& run) { return has_application(run) || std::filesystem::exists(run + "/scenario.yaml"); }
+
 Result<Context> context_of(const TrialArguments& arguments) {
   Context context;
   context.faults_known = false;
@@ -128,6 +137,8 @@ Result<Context> context_of(const TrialArguments& arguments) {
     auto read = checker::read_context(first);
     if (!read) return fail(read.error());
     context = std::move(*read);
+    if (has_application(first) && !arguments.cluster_only)
+      context.harness_gaps.emplace_back("this run tested an application, which only `ordeal check` checks");
   }
   for (const auto& [key, value] : arguments.settings) ORDEAL_TRY(checker::parse_setting(key, value, context.settings));
   if (!arguments.promise.empty()) context.promise_set = arguments.promise;
@@ -148,11 +159,11 @@ Status write_results(const TrialArguments& arguments, const nlohmann::json& verd
                      const Context& context) {
   const bool folder = std::filesystem::is_directory(arguments.inputs.front());
   const std::string out = !arguments.out.empty() ? arguments.out : folder ? arguments.inputs.front() : "-";
-  if (out == "-") return {};
+  if (out == "-" || (arguments.out.empty() && !arguments.cluster_only && covers_more(out))) return {};
   const auto dump = [](const nlohmann::json& json) {
     return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
   };
-  ORDEAL_TRY(checker::write_file(out + "/verdict.json", dump(verdict)));
+  if (!arguments.cluster_only) ORDEAL_TRY(checker::write_file(out + "/verdict.json", dump(verdict)));
   return checker::write_file(out + "/aggregates.json", dump(checker::aggregates(history, context)));
 }
 
@@ -169,6 +180,7 @@ int judge(const TrialArguments& arguments) {
     return context.error().code == Errc::invalid_argument ? usage(context.error().text) : harness(context.error());
   auto history = load(arguments);
   if (!history) return harness(history.error());
+  if (context->faults_known) checker::apply_unfinished_files(*history, *context);
   const double loaded = checker::wall_seconds();
   const double load_s = loaded - start;
   checker::Options options;
@@ -185,7 +197,7 @@ int judge(const TrialArguments& arguments) {
     if (const auto exported = export_history(arguments.export_path, *history); !exported)
       return harness(exported.error());
   }
-  if (arguments.json)
+  if (arguments.json || arguments.cluster_only)
     fmt::print("{}\n", json.dump(2, ' ', false, nlohmann::json::error_handler_t::replace));
   else
     fmt::print("{}      checked in {:.2f} s (loaded in {:.2f} s)\n", checker::summary(*verdict), check_s, load_s);

@@ -8,9 +8,11 @@
 #include <filesystem>
 #include <fstream>
 #include <sstream>
+#include <utility>
 
 #include "broker/base/json.h"
 #include "checker/evidence/evidence.h"
+#include "checker/evidence/harness_events.h"
 #include "checker/evidence/settings.h"
 
 namespace ordeal::checker {
@@ -20,6 +22,8 @@ using Json = nlohmann::json;
 namespace fs = std::filesystem;
 
 Result<std::string> slurp(const std::string& path) {
+  std::error_code error;
+  if (fs::exists(path, error) && !fs::is_regular_file(path, error)) return fail(Errc::corrupt, path + ": not a regular file");
   std::ifstream in(path, std::ios::binary);
   if (!in) return fail(Errc::not_found, path + ": " + std::strerror(errno));
   std::ostringstream text;
@@ -98,7 +102,7 @@ Status read_traces(const std::string& folder, Context& into) {
   for (const std::string& path : paths) {
     auto text = slurp(path);
     if (!text) return fail(text.error());
-    for (TraceEvent& event : parse_trace(*text)) into.traces.push_back(std::move(event));
+    for (TraceEvent& event : parse_trace(*text, path, into.harness_gaps)) into.traces.push_back(std::move(event));
   }
   return {};
 }
@@ -114,9 +118,18 @@ Status parse_trial(const std::string& text, const std::string& name, Context& in
     world = in.value("world", "real");
     if (in.contains("promises") && in.at("promises").is_string())
       into.promise_set = in.at("promises").get<std::string>();
+    if (world != "real" && world != "sim") return fail(Errc::corrupt, fmt::format("{}: world is \"{}\", not real or sim", name, world));
     into.min_faults = in.value("min_faults", std::uint64_t{0});
     for (const Json& id : in.value("required_faults", Json::array())) into.required_faults.push_back(scalar(id));
     for (const Json& why : in.value("unmet", Json::array())) into.harness_gaps.push_back(scalar(why));
+    // The harness writes the file again, with the phases, when the trial has run to its end.
+    if (world != "sim" && in.value("phases", Json()) == Json::object())
+      into.harness_gaps.emplace_back("the trial was interrupted or failed before its end");
+    if (const Json workload = in.value("workload", Json()); workload.is_object()) into.workload = workload.value("name", "");
+    for (const Json& file : in.value("histories", Json::array())) {
+      const fs::path path = fs::path(name).parent_path() / "history" / fs::path(scalar(file)).filename();
+      if (!fs::exists(path)) into.harness_gaps.push_back(path.string() + " is missing");
+    }
     if (in.contains("nodes")) read_nodes(in.at("nodes"), into);
     if (in.contains("effective")) {
       if (auto settings = read_settings(in.at("effective"), into.settings); !settings)
@@ -148,12 +161,19 @@ Result<std::vector<FaultEvent>> parse_faults(const std::string& text, const std:
   return events;
 }
 
-std::vector<TraceEvent> parse_trace(const std::string& text) {
+std::vector<TraceEvent> parse_trace(const std::string& text, const std::string& name, std::vector<std::string>& gaps) {
   std::vector<TraceEvent> events;
+  std::size_t number = 0, first_corrupt = 0;
   for (const std::string& line : lines_of(text)) {
+    ++number;
+    if (blank(line)) continue;
     TraceEvent event;
-    if (!blank(line) && trace_event(line, event)) events.push_back(std::move(event));
+    if (trace_event(line, event))
+      events.push_back(std::move(event));
+    else if (first_corrupt == 0 && !(line.starts_with('{') && try_json(line).is_discarded()))  // not a torn event
+      first_corrupt = number;
   }
+  if (first_corrupt > 0) gaps.push_back(fmt::format("{} line {} is not a trace event", name, first_corrupt));
   return events;
 }
 
@@ -171,11 +191,20 @@ Result<Context> read_context(const std::string& folder) {
     auto faults = parse_faults(*text, faults_path, gaps);
     if (!faults) return fail(faults.error());
     context.faults = std::move(*faults);
-    if (world != "sim") context.harness_gaps.insert(context.harness_gaps.end(), gaps.begin(), gaps.end());
+    if (world != "sim") {
+      std::vector<std::string> later = std::exchange(context.harness_gaps, {});  // a crash explains most other gaps
+      ORDEAL_TRY(apply_harness_events(context, faults_path));
+      for (const auto* more : {&later, &gaps}) context.harness_gaps.insert(context.harness_gaps.end(), more->begin(), more->end());
+    }
   } else if (world != "sim") {
     context.harness_gaps.push_back(faults_path + " is missing: what the harness did is not known");
   }
   ORDEAL_TRY(read_traces(folder, context));
+  if (const std::string live = folder + "/live.jsonl"; fs::exists(live)) {
+    const auto output = slurp(live);
+    if (!output) return fail(output.error());
+    context.live_alarm = first_alarm(*output);
+  }
   return context;
 }
 

@@ -71,10 +71,13 @@ TEST_CASE("faults.jsonl: a line cut by its writer's death is a gap, a wrong line
 }
 
 TEST_CASE("trace.jsonl: a torn line of a killed broker does not hide the next life") {
+  std::vector<std::string> gaps;
   const auto events = parse_trace(
       "{\"t\":1,\"n\":1,\"k\":\"broker.start\"}\n{\"t\":2,\"n\":1,\"k\":\"broker.re{\"t\":3,\"n\":1,\"k\":\"broker."
       "start\"}\n"
-      "garbage\n{\"t\":4,\"n\":1,\"k\":\"broker.ready\"}\n{\"t\":5,");
+      "garbage\n{\"t\":4,\"n\":1,\"k\":\"broker.ready\"}\n{\"t\":5,",
+      "trace.jsonl", gaps);
+  CHECK(gaps == std::vector<std::string>{"trace.jsonl line 3 is not a trace event"});
   REQUIRE(events.size() == 3);
   CHECK(events[1].t_ns == 3);
   CHECK(events[2].kind == "broker.ready");

@@ -206,6 +206,7 @@ class Judge {
 
   void missing_evidence() {
     const Counts& counts = verdict_.counts;
+    for (const std::string& gap : context_.harness_gaps) unknown(gap);  // first: they are the cause of what follows
     if (counts.operations == 0) {
       unknown("the history is empty");
     } else if (counts.sends_ok == 0 && counts.reads + counts.audited == 0) {
@@ -216,7 +217,6 @@ class Judge {
     if (counts.polls > 0 && counts.reads == 0 && counts.sends_ok > 0) unknown("the consumers were delivered nothing");
     drains();
     required_faults();
-    for (const std::string& gap : context_.harness_gaps) unknown(gap);
     if (const std::uint64_t dropped = evidence_.dropped_trace_events(); dropped > 0) {
       const std::string text = fmt::format("the brokers dropped {} trace events", grouped(dropped));
       const bool matters = context_.settings.acks != Acks::all || context_.settings.unclean;

@@ -28,6 +28,7 @@ class Property:
     status: Literal["held", "violated", "allowed", "unknown"]
     count: int
     why: str
+    checked: bool = True  # if not, the run could not have shown a violation: `status` is unknown and `why` is the reason
 
 
 @dataclass(frozen=True)
@@ -45,7 +46,10 @@ class Verdict:
     @property
     def properties(self) -> dict[str, Property]:
         rows = self.document.get("properties", [])
-        return {row["name"]: Property(row["name"], row["status"], row.get("count", 0), row.get("why", "")) for row in rows}
+        return {
+            row["name"]: Property(row["name"], row["status"], row.get("count", 0), row.get("why", ""), row.get("checked", True))
+            for row in rows
+        }
 
     @property
     def report(self) -> Path | None:

@@ -176,9 +176,9 @@ def heal(trial) -> None:
     limit, patience = trial.target.converge_s, max(trial.target.converge_s, trial.target.start_s)
     reply = trial.wait_while(trial.nemesis.send("script.stop" if trial.spec.script else "plan.stop"), "heal", "healing what is still active", patience + 10)
     trial.unmet += reply.get("unproven", [])
-    trial.summary = reply.get("summary") or {}
-    if "mistake" in trial.summary:
-        raise OrdealError(trial.summary["mistake"], "docs/formats/scenario.md says what each function takes")
+    summary = reply.get("summary") or {}
+    if "mistake" in summary:
+        raise OrdealError(summary["mistake"], "docs/formats/scenario.md says what each function takes")
     (trial.folder / "resolved-plan.json").write_text(json.dumps(reply.get("plan") or {}, indent=2) + "\n")
     left_down = trial.left_down = any((step.get("params") or {}).get("restart") is False for step in (reply.get("plan") or {}).get("steps", []))
     began = time.monotonic()
@@ -191,6 +191,7 @@ def heal(trial) -> None:
         trial.terminal.phase("heal", f"the cluster is not whole after {limit} s: {refused}")
         if not left_down:
             trial.not_whole = f"every fault was healed, but {limit} s later the cluster was not whole: {refused}"
+            trial.unmet.append(trial.not_whole)
     after = min(AFTER_HEAL_S, trial.spec.time_s / 5)
     until = time.monotonic() + after
     trial.wait_for(lambda: time.monotonic() > until, after + 1)

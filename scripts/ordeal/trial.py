@@ -39,11 +39,10 @@ class Trial:
         self.phases: dict[str, int] = {}
         self.crashes: list[str] = []
         self.not_whole = ""
-        self.summary: dict = {}
         self.read_back: dict | None = None
         self.hosts = [f"c{i}" for i in range(1, spec.clients + 1)]
         self.script_hosts = [f"c{2 + i}" for i in range(len(spec.script.get("clients", ())))]  # of a script's own clients
-        self.unmet: list[str] = []  # why a script showed nothing
+        self.unmet: list[str] = []  # what rules out a pass and is in no other file of the run
         self._client_tails = {h: Tail(self.folder / "clients" / h / "out.log") for h in self.hosts}
         self._trace_tails = [Tail(path) for path in self.target.trace_files(self.folder)]
         self.ended_clients: dict[str, dict] = {}
@@ -106,9 +105,6 @@ class Trial:
     def _judge(self) -> int:
         self.terminal.live("check", "reading the history")
         code = verdict.judge(self.folder)
-        reasons = self._doubts() if code == PASS else []
-        if reasons:
-            code = verdict.doubt(self.folder, reasons)
         verdict.draw(self.folder, self.terminal)
         found = verdict.load(self.folder)
         self.terminal.phase("check", verdict.checked_line(found))
@@ -117,15 +113,6 @@ class Trial:
         if code == PASS and not self.spec.keep:
             self.target.tidy(self.folder)
         return code
-
-    def _doubts(self) -> list[str]:
-        """The checker reads the same events, so this should find nothing; a pass must survive two readers."""
-        doubts = list(self.crashes) + ([self.not_whole] if self.not_whole else [])
-        if self.watch and self.watch.alarm:
-            doubts.append(f"the live check ended the driving early, and the full check does not confirm it: {self.watch.words()}")
-        if not self.spec.script and not self.summary.get("enough", False):
-            doubts.append(f"only {self.summary.get('verified', 0)} of {self.spec.min_faults} faults took hold and were healed")
-        return doubts + [f"the required fault {step} did not act" for step in self.summary.get("required_missed", [])]
 
     # One round of looking: events, clients, traces. Raises when what the trial stands on is gone.
     def tick(self) -> None:

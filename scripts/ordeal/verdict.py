@@ -7,60 +7,67 @@ from pathlib import Path
 
 from ordeal import paths
 from ordeal.app import declaration, judge as app_judge
-from ordeal.app.evidence import Evidence
-from ordeal.errors import HARNESS, UNKNOWN, USAGE, VERDICT_CODES, OrdealError, usage
+from ordeal.app.evidence import FILE as EVIDENCE, Evidence
+from ordeal.errors import HARNESS, USAGE, VERDICT_CODES, OrdealError, usage
 from ordeal.terminal import Terminal, seconds
 
 COLOURS = {"pass": "green", "fail": "red", "unknown": "yellow"}
 STORY_WIDTH = 100
 # Properties that the one-line tally of a pass names, and the word it uses.
 TALLY = (("lost-write", "lost"), ("duplicate", "duplicated"), ("nonmonotonic-send", "reordered"))
+NEVER_RECOVERED_BEFORE = "every fault was healed, but "  # how earlier versions began that reason
 
 
 def judge(folder: Path, promise: str | None = None) -> int:
-    """ordeal-check RUNDIR: writes verdict.json and aggregates.json; returns the exit code that the verdict means."""
-    command = [str(paths.binary("ordeal-check")), str(folder)]
+    """Checks a trial from its run directory alone, writes verdict.json, and returns the exit code that the verdict means.
+
+    This is the only writer of a trial's verdict: `run` and `check` both end here. An earlier verdict stays until the new one is complete.
+    """
     has_app = (folder / "app" / "workload.json").is_file()
     app_promise = promise if has_app and promise in declaration.PROMISES else None
     if promise in declaration.PROMISES[1:] and not has_app:
         raise usage(f"--promise {promise} is about a program of yours, and this trial had none", "./ordeal run --app COMMAND")
-    evidence = Evidence.read(folder) if has_app else None
-    if promise and not app_promise:
-        command += ["--promise", promise]
-    verdict = folder / "verdict.json"
-    before = verdict.read_bytes() if verdict.is_file() else None
-    verdict.unlink(missing_ok=True)  # so that an earlier judgement cannot pass for this one
-    done = subprocess.run(command, capture_output=True, text=True)
-    if before is not None and not verdict.is_file():
-        verdict.write_bytes(before)
-        raise _no_verdict(folder, done)
-    if done.returncode not in VERDICT_CODES.values() or not verdict.is_file():
-        raise _no_verdict(folder, done)
-    said = VERDICT_CODES.get(json.loads(verdict.read_text()).get("verdict"))
-    if said != done.returncode:
-        raise OrdealError(f"the checker exited {done.returncode} but wrote a verdict that means {said}", detail=done.stderr)
+    _migrate(folder)
+    found = _of_cluster(folder, None if app_promise else promise)
+    if has_app and (found["verdict"] == "pass" or (folder / EVIDENCE).exists()):  # a trial that ended early has no evidence
+        found = app_judge.combine(folder, Evidence.read(folder), app_promise, found)
+    _replace(folder / "verdict.json", found)
+    return VERDICT_CODES[found["verdict"]]
+
+
+def _of_cluster(folder: Path, promise: str | None) -> dict:
+    command = [str(paths.binary("ordeal-check")), str(folder), "--cluster-only", *(["--promise", promise] if promise else [])]
+    done = subprocess.run(command, capture_output=True, text=True, errors="replace")
+    if done.returncode in (HARNESS, USAGE) and done.stderr:
+        cause = done.stderr.splitlines()[0].removeprefix("ordeal-check: ")
+        raise OrdealError(f"the run cannot be checked, so there is no verdict: {cause}", code=done.returncode)
     try:
-        if evidence:
-            verdict.write_text(json.dumps(app_judge.combine(folder, evidence, app_promise, load(folder)), indent=1) + "\n")
-        return VERDICT_CODES[load(folder)["verdict"]]
-    except BaseException:
-        verdict.unlink()  # the cluster's alone must not pass for the program's
-        raise
+        found = json.loads(done.stdout)
+        if VERDICT_CODES[found["verdict"]] == done.returncode:
+            return found
+    except (ValueError, LookupError, TypeError):
+        pass  # reported below, with what the checker printed
+    raise OrdealError(f"the checker ended with code {done.returncode} and no verdict", f"the history is stored: ./ordeal check {paths.shown(folder)}",
+                      HARNESS, done.stdout[-2000:] + done.stderr)
 
 
-def _no_verdict(folder: Path, done) -> OrdealError:
-    return OrdealError(f"the checker ended with code {done.returncode} and no verdict", f"the history is kept: ./ordeal check {paths.shown(folder)}",
-                       USAGE if done.returncode == USAGE else HARNESS, done.stdout + done.stderr)
+def _migrate(folder: Path) -> None:
+    """Earlier versions recorded a cluster that never recovered in verdict.json only. It moves to trial.json before that file is replaced."""
+    try:
+        reasons = [reason for reason in load(folder)["reasons"] if reason.startswith(NEVER_RECOVERED_BEFORE)]
+        trial = json.loads((folder / "trial.json").read_bytes())
+        missing = [reason for reason in reasons if reason not in trial.get("unmet", [])]
+    except (OSError, ValueError, LookupError, TypeError, AttributeError, RecursionError):
+        return  # there is no earlier verdict to take it from, or the checker will name what is wrong with trial.json
+    if missing:
+        _replace(folder / "trial.json", trial | {"unmet": [*trial.get("unmet", []), *missing]})
 
 
-def doubt(folder: Path, reasons: list[str]) -> int:
-    """Turns a pass that the harness's own records contradict into an unknown, in the file that everything else reads."""
-    found = load(folder)
-    found["verdict"] = "unknown"
-    found["sentence"] = "no violation was found, but " + "; ".join(reasons)
-    found["reasons"] = [*found.get("reasons", []), *reasons]
-    (folder / "verdict.json").write_text(json.dumps(found, indent=1) + "\n")
-    return UNKNOWN
+def _replace(path: Path, document: dict) -> None:
+    fresh = path.with_name(path.name + ".new")
+    fresh.unlink(missing_ok=True)  # a link here must not be followed
+    fresh.write_text(json.dumps(document, indent=1) + "\n")
+    fresh.replace(path)
 
 
 def render(folder: Path) -> Path:
@@ -110,6 +117,8 @@ def _page(folder: Path) -> str:
 
 
 def _details(kind: str, verdict: dict) -> list[str]:
+    from ordeal.reports.model import not_checked
+
     lines = [f"- {reason}" for reason in verdict.get("reasons", []) if reason not in verdict.get("sentence", "")]
     broken = [v for v in verdict.get("violations", []) if v.get("status") == "violated"]
     for violation in broken[:1]:
@@ -122,6 +131,7 @@ def _details(kind: str, verdict: dict) -> list[str]:
     allowed = [p for p in verdict.get("properties", []) if p.get("status") == "allowed" and p.get("count")]
     if allowed:
         lines.append("seen, and allowed: " + ", ".join(f"{p['count']} {p['name']}" for p in allowed))
+    lines += [f"not checked: {', '.join(names)} ({why})" for why, names in not_checked(verdict.get("properties", [])).items()]
     if app := (verdict.get("counts") or {}).get("app"):
         return [*lines, f"{app['inputs']:,} inputs · {app['outputs']:,} outputs · lost {app['lost']:,} · doubled {app['doubled']:,} · reordered {app['reordered']:,}"]
     more = _more(verdict.get("counts") or {})
@@ -145,10 +155,16 @@ def _more(counts: dict) -> str:
     return " · ".join(words)
 
 
+def _counted(word: str, row: dict) -> str:
+    if row.get("checked") is False and not row.get("count"):
+        return f"{word}: not checked"
+    return f"{word} {row.get('count', 0):,}" + (f" ({row['by_client']:,} by the client library)" if row.get("by_client") else "")
+
+
 def _tally(verdict: dict) -> str:
     rows = {p.get("name"): p for p in verdict.get("properties", [])}
     counts = verdict.get("counts") or {}
-    words = [f"{word} {rows[name].get('count', 0):,}" for name, word in TALLY if name in rows]
+    words = [_counted(word, rows[name]) for name, word in TALLY if name in rows]
     unknown = counts.get("sends_info") or 0
     words.append(f"{unknown:,} unknown writes: {counts.get('info_landed') or 0:,} landed, {counts.get('info_absent') or 0:,} did not"
                  if unknown else "no write with unknown outcome")

@@ -256,3 +256,16 @@ def test_the_headline_is_not_its_own_first_reason(tmp_path):
     run.verdict |= {"sentence": "cannot tell: first reason", "reasons": ["first reason", "second reason"]}
     for text in (render.html(run), render.summary(run)):
         assert (text.count("first reason"), text.count("second reason")) == (1, 1)
+
+
+def test_a_property_that_was_not_checked_says_so_with_its_reason_in_every_output(tmp_path, capsys):
+    from ordeal import verdict
+    from ordeal.terminal import Terminal
+
+    run = model.load(make.write("pass", tmp_path / "run"))
+    run.properties[0].update(status="unknown", checked=False, why="no consumer read a record")
+    verdict.show(Terminal(), run.folder, run.verdict, "")
+    for text in (render.html(run), render.summary(run), render.junit(run), capsys.readouterr().out):
+        assert "not checked" in text and "no consumer read a record" in text
+    suite = ElementTree.fromstring(render.junit(run)).find("testsuite")
+    assert (suite.get("errors"), suite.get("skipped")) == ("0", "1")

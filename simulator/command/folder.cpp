@@ -48,6 +48,7 @@ Json trial_json(const scenario::Scenario& scenario, const Played& played, const 
              {"min_faults", evidence.context.min_faults},
              {"required_faults", Json::array()},
              {"effective", evidence.effective}};
+  if (result.outcome() != result.verdict.outcome) trial["unmet"] = {"the simulation reported: " + result.sentence()};
   for (const auto& [name, at] : evidence.phases) trial["phases"][name] = ns(at);
   for (NodeId id = 1; id <= scenario.cluster.nodes; ++id)
     trial["nodes"].push_back({{"id", id}, {"address", node_host(id)}});
