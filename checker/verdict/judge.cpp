@@ -75,7 +75,7 @@ class Judge {
   bool of_workload(Prop prop) const {
     static const std::multimap<std::string, bool Journal::*> kPurpose{
         {"txn", &Journal::has_txns},        {"group", &Journal::has_members}, {"group", &Journal::has_groups},
-        {"register", &Journal::has_groups}, {"share", &Journal::has_queues},  {"eos", &Journal::has_pipeline}};
+        {"register", &Journal::has_groups}, {"share", &Journal::has_queues}};  // a pipeline declares itself in the settings
     const auto [first, last] = kPurpose.equal_range(context_.workload);
     return std::any_of(first, last, [prop](const auto& entry) { return entry.second == prop->needs; });
   }

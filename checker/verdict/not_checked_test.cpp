@@ -61,7 +61,7 @@ TEST_CASE("loss in a compacted log is not checked: no headline claims it, and as
 }
 
 TEST_CASE("a workload that recorded none of its own operations does not pass on its plain writes") {
-  for (const char* workload : {"log", "txn", "group", "register", "share", "eos"}) {
+  for (const char* workload : {"log", "txn", "group", "register", "share"}) {
     CAPTURE(workload);
     Context context;
     context.workload = workload;

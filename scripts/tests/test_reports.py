@@ -268,4 +268,4 @@ def test_a_property_that_was_not_checked_says_so_with_its_reason_in_every_output
     for text in (render.html(run), render.summary(run), render.junit(run), capsys.readouterr().out):
         assert "not checked" in text and "no consumer read a record" in text
     suite = ElementTree.fromstring(render.junit(run)).find("testsuite")
-    assert (suite.get("errors"), suite.get("skipped")) == ("0", "1")
+    assert suite.get("errors") == "0" and suite.find("testcase/skipped").get("message") == "not checked: no consumer read a record"
