@@ -2,88 +2,22 @@
 
 import base64
 import json
-import struct
 from dataclasses import replace
 
 import pytest
+from app_world import DECLARED, ID, World, broken, story
 
 from ordeal import options
 from ordeal.app import inputs, matching
-from ordeal.app.collector import Collector
 from ordeal.app.declaration import SINK, App, Destination, Source
 from ordeal.app.drain import Drain
 from ordeal.app.evidence import Evidence
 from ordeal.app.happenings import Happenings
 from ordeal.app.judge import Judgement
-from ordeal.app.logs import Batch, Logs, Record
+from ordeal.app.logs import Batch, Record
 from ordeal.app.quiet import Quiet
 from ordeal.commands import run
 from ordeal.errors import USAGE, OrdealError
-
-ID = inputs.make_id
-DECLARED = Destination(match="value", expect="1")
-
-
-def text(value):
-    return struct.pack(">h", len(value)) + value.encode()
-
-
-class World:
-    """One partition of each topic; each batch is 100 ms after the one before."""
-
-    def __init__(self, count=0, **declared):
-        self.app = App(**{"group": "g", "outputs": [replace(DECLARED)], "settle_s": 1} | declared)
-        self.logs, self.ends, self.now, self.rows = Logs(), {}, 1000, []
-        self.collector = Collector(self.app, {"10.0.0.1": 1, "10.0.0.2": 2}, lambda _: self.rows)
-        self.commit(0)
-        for serial in range(count):
-            self.input(serial)
-
-    def batch(self, topic, key, value, headers=(), producer=-1, transactional=False, partition=0):
-        def coded(data):
-            return data and base64.b64encode(data).decode()
-
-        offset = self.ends[topic, partition] = self.ends.get((topic, partition), -1) + 1
-        self.now += 100
-        record = {"offset": offset, "key": coded(key), "value": coded(value), "headers": [(k, coded(v)) for k, v in headers]}
-        batch = {"time_ms": self.now, "append_time": True, "producer": producer, "epoch": 0, "transactional": transactional, "count": 1}
-        self.logs.add({"topic": topic, "partition": partition, "records": [record]} | batch)
-
-    def input(self, serial, topic="app-in", aborted=False):
-        self.batch(topic, b"k", b"v", [(inputs.HEADER, b"%d" % ID(serial, aborted))], 99, aborted)
-        if aborted:
-            self.end(99, "abort", topic)
-
-    def output(self, *serials, topic="app-out", aborted_input=False, **how):
-        for serial in serials:
-            self.batch(topic, None, b'{"order": %d}' % ID(serial, aborted_input), **how)
-
-    def commit(self, offset, topic="app-in", of=0, group="g", **how):
-        self.batch("__consumer_offsets", b"\0\1" + text(group) + text(topic) + struct.pack(">i", of), struct.pack(">hq", 3, offset), **how)
-
-    def end(self, producer, marker, *topics):
-        for topic in topics or ("app-out", "__consumer_offsets"):
-            self.logs.add({"topic": topic, "partition": 0, "producer": producer, "marker": marker})
-
-    def transaction(self, serials, offset, marker="commit", producer=1):
-        self.output(*serials, producer=producer, transactional=True)
-        self.commit(offset, producer=producer, transactional=True)
-        self.end(producer, marker)
-
-    def evidence(self):
-        return self.collector.collect(self.logs, self.collector.records(self.logs))
-
-    def judge(self, promise="", faults=(), **more):
-        evidence = replace(self.evidence(), promise=promise, settle_s=1, **more)
-        return Judgement(evidence, Happenings({"t0_ns": 0, "t1_ns": 10**12, "faults": list(faults)}, []), False)
-
-
-def broken(judgement):
-    return {outcome.of.name: outcome.inputs for outcome in judgement.broken}
-
-
-def story(judgement):
-    return " ".join(judgement.episodes(judgement.broken[0])[0]["story"])
 
 
 def test_transactions_with_an_aborted_attempt_are_exactly_once():
@@ -113,7 +47,7 @@ def test_going_on_after_an_abort_loses_and_says_so():
     world = World(3)
     world.transaction([0, 1], 2, "abort")
     world.transaction([2], 3)
-    assert "went on without reading it again" in story(world.judge("exactly-once"))
+    assert "went on without writing it again" in story(world.judge("exactly-once"))
 
 
 def test_repetitions_break_only_the_promises_that_forbid_them():
@@ -122,7 +56,6 @@ def test_repetitions_break_only_the_promises_that_forbid_them():
     world.commit(3)
     assert world.judge("at-least-once").verdict == "pass"
     assert broken(world.judge("exactly-once")) == {"app-doubled-output": 1, "app-output-without-commit": 3}
-    assert "no transaction around" in story(world.judge("exactly-once"))
     assert "strongest promise that the program kept is at-least-once," in world.judge().sentence()
 
 
@@ -138,7 +71,7 @@ def test_offsets_outside_of_the_transaction_are_not_exactly_once_although_nothin
     world.output(0, producer=1, transactional=True)
     world.end(1, "commit")
     world.commit(1)
-    assert "offsets are committed outside" in story(world.judge("exactly-once"))
+    assert "its offset was committed outside" in story(world.judge("exactly-once"))
 
 
 def test_committing_the_last_offset_instead_of_the_next_is_found():
@@ -214,10 +147,11 @@ def test_what_cannot_be_decided_is_unknown(why):
 
 
 def test_nothing_is_owed_before_the_first_commit():
-    world = World(3)
+    world = World(4)
     world.logs.commits.clear()
-    world.output(2)
+    world.output(2, 3)
     world.commit(3)
+    world.commit(4)
     assert world.judge("at-least-once").verdict == "pass"
 
 

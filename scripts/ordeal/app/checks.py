@@ -1,4 +1,4 @@
-"""Finds what a program did wrong, whatever it promised. Each check gives findings; what cannot be decided is a doubt."""
+"""Finds what a program did wrong, whatever it promised. Each check gives findings; coverage.py says what it could miss."""
 
 import bisect
 from collections import defaultdict
@@ -6,9 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from ordeal.app.declaration import SINK
-from ordeal.app.drain import untouched
 from ordeal.app.evidence import Committed, Evidence, Input, Output
-from ordeal.app.logs import THERE
 
 
 @dataclass(frozen=True)
@@ -22,11 +20,11 @@ class Finding:
     other: Input | None = None
 
 
-def _when(output: Output, one: Input) -> int:
+def written_at(output: Output, one: Input) -> int:
     return output.time_ms or one.time_ms
 
 
-def _owed(evidence: Evidence) -> Iterator[tuple[Input, int, bool]]:
+def owed(evidence: Evidence) -> Iterator[tuple[Input, int, bool]]:
     """Outputs that are missing although the group has passed their input, each with whether that is certain."""
     open_ones = {(o.destination, number) for o in evidence.outputs if o.fate == "open" for number in o.ids or ()}
     unmatched = {output.destination for output in evidence.outputs if output.ids is None and output.fate != "aborted"}
@@ -35,17 +33,15 @@ def _owed(evidence: Evidence) -> Iterator[tuple[Input, int, bool]]:
     for one in evidence.there:
         newest |= {(to, *one.places[0][:2]): one.id for to in range(len(one.expected)) if evidence.count(one, to)}
     tail_ms = max((one.time_ms for one in evidence.there), default=0) - evidence.settle_s * 1000
+    # An open transaction blocks a later stage, or the restoration of a state store, after the first stage has committed.
+    blocked = bool(evidence.held_up) and (evidence.stages or any(set(t.writes) - set(evidence.destinations) for t in evidence.transactions))
     for one in evidence.there:
-        for to in evidence.lacking(one):
-            if evidence.passed(one) and not evidence.before_first_commit(one):
+        for to in evidence.lacking(one) if evidence.passed(one) else ():
+            if not evidence.before_first_commit(one):
                 held_back = one.time_ms > tail_ms and newest.get((to, *one.places[0][:2]), 0) <= one.id
-                yield one, to, not (held_back or to in unmatched or (to, one.id) in open_ones)
-
-
-def _passing(evidence: Evidence, one: Input) -> Committed | None:
-    """The commit with which the group had passed all its parts."""
-    commits = [evidence.first_beyond(place) for place in one.places]
-    return None if None in commits else max(filter(None, commits), key=lambda commit: commit.time_ms)
+                yield one, to, not (held_back or blocked or to in unmatched or (to, one.id) in open_ones)
+            elif 0 < evidence.faults_from_ms < one.time_ms:
+                yield one, to, False  # the partition had no committed offset yet when the faults began
 
 
 def lost(evidence: Evidence) -> Iterator[Finding]:
@@ -53,8 +49,8 @@ def lost(evidence: Evidence) -> Iterator[Finding]:
     for output in evidence.outputs:
         for number in (output.ids or ()) if output.fate == "aborted" else ():
             aborted[output.destination, number].append(output)
-    for one, to, certain in _owed(evidence):
-        if certain and (commit := _passing(evidence, one)):
+    for one, to, certain in owed(evidence):
+        if certain and (commit := evidence.passing(one)):
             yield Finding(one, commit.time_ms, commit.time_ms, to, aborted[to, one.id], commit)
 
 
@@ -63,9 +59,9 @@ def _too_many(evidence: Evidence, in_sink: bool) -> Iterator[Finding]:
         for to, (_, most) in enumerate(one.expected):
             if most and evidence.count(one, to) > most and (evidence.destinations[to] == SINK) == in_sink:
                 outputs = sorted(evidence.made[to, one.id], key=lambda output: output.time_ms)
-                commit = _passing(evidence, one)
+                commit = evidence.passing(one)
                 until = outputs[most].time_ms or (commit or one).time_ms
-                yield Finding(one, _when(outputs[0], one), until, to, outputs, commit)
+                yield Finding(one, written_at(outputs[0], one), until, to, outputs, commit)
 
 
 def doubled(evidence: Evidence) -> Iterator[Finding]:
@@ -80,54 +76,64 @@ def _in_topics(evidence: Evidence, one: Input) -> list[Output]:
     return [output for to, name in enumerate(evidence.destinations) if name != SINK for output in evidence.made.get((to, one.id), ())]
 
 
-def without_commit(evidence: Evidence) -> Iterator[Finding]:
-    """Outputs outside of any transaction, in transactions that hold no offsets, or of inputs that the group never passed."""
+def commits_and_first_outputs(evidence: Evidence) -> Iterator[tuple[Input, Committed, Output]]:
+    """The inputs whose offset was committed outside of a transaction, and whose first output has an append time."""
     for one in evidence.there:
-        never_passed = not any(map(evidence.first_beyond, one.places))
-        for output in _in_topics(evidence, one):
-            if output.fate == "plain" or not evidence.offsets_in_transactions or never_passed:
-                yield Finding(one, _when(output, one), _when(output, one), output.destination, [output], _passing(evidence, one))
-                break
+        outputs, commit = _in_topics(evidence, one), evidence.passing(one)
+        first = min(outputs, key=lambda output: output.time_ms, default=None)
+        if first and first.time_ms and commit and commit.producer < 0:
+            yield one, commit, first
 
 
 def ahead(evidence: Evidence) -> Iterator[Finding]:
     """By the brokers' clock, which is one. A program with state or several steps does this and loses nothing."""
-    for one in evidence.there:
-        outputs, commit = _in_topics(evidence, one), _passing(evidence, one)
-        first = min(outputs, key=lambda output: output.time_ms, default=None)
-        if first and commit and commit.producer < 0 and first.time_ms > commit.time_ms:
+    for one, commit, first in commits_and_first_outputs(evidence):
+        if first.time_ms > commit.time_ms:
             yield Finding(one, commit.time_ms, first.time_ms, first.destination, [first], commit)
+
+
+def aborted_and_passed(evidence: Evidence) -> list[Input]:
+    """The aborted inputs that a program which reads uncommitted records would have written an output for."""
+    parts = max((len(one.places) for one in evidence.there), default=1)
+    whole = [one for one in evidence.inputs if one.state == "aborted" and len(one.places) == parts]
+    passed = [one for one in whole if evidence.passed(one) and not evidence.before_first_commit(one)]
+    return [one for one in passed if any(most != 0 for _, most in one.expected)]
 
 
 def of_aborted(evidence: Evidence) -> Iterator[Finding]:
     for one in evidence.inputs:
         for to in range(len(evidence.destinations)) if one.state == "aborted" else ():
             if outputs := evidence.made.get((to, one.id)):
-                yield Finding(one, _when(outputs[0], one), _when(outputs[0], one), to, outputs)
+                yield Finding(one, written_at(outputs[0], one), written_at(outputs[0], one), to, outputs)
                 break
 
 
-def _keyed(evidence: Evidence, by_producer: bool) -> Iterator[list[tuple[Input, list[Output]]]]:
+def _writer(evidence: Evidence, one: Input, output: Output) -> tuple[int, int] | Committed | None:
+    """Identifies who wrote an output. Without a producer id, the inputs that one commit passed were processed by one instance."""
+    return (output.producer, output.epoch) if output.producer >= 0 else evidence.passing(one)
+
+
+def _keyed(evidence: Evidence, by_writer: bool) -> Iterator[list[tuple[Input, list[Output]]]]:
     """For each key and partition of outputs: its inputs in their order, with their outputs there."""
     runs: dict[tuple[object, ...], dict[int, tuple[Input, list[Output]]]] = defaultdict(dict)
     for one in evidence.there:
         for output in _in_topics(evidence, one) if one.key is not None and len(one.places) == 1 else ():
-            if len(output.ids or ()) == 1 and not (by_producer and output.producer < 0):
-                run = (one.key, *one.places[0][:2], *output.place[:2], *((output.producer, output.epoch) if by_producer else ()))
+            if len(output.ids or ()) == 1 and (writer := _writer(evidence, one, output) if by_writer else "any"):
+                run = (one.key, *one.places[0][:2], *output.place[:2], writer)
                 runs[run].setdefault(one.places[0].offset, (one, []))[1].append(output)
     return ([run[offset] for offset in sorted(run)] for run in runs.values() if len(run) > 1)
 
 
-def order_shows(evidence: Evidence, by_producer: bool) -> bool:
-    return next(_keyed(evidence, by_producer), None) is not None
+def order_shows(evidence: Evidence, by_writer: bool) -> bool:
+    return next(_keyed(evidence, by_writer), None) is not None
 
 
-def reordered(evidence: Evidence, by_producer: bool) -> Iterator[Finding]:
+def reordered(evidence: Evidence, by_writer: bool) -> Iterator[Finding]:
     """In order is a key of which one output of each input can be picked so that they ascend: repetitions may stand anywhere.
 
-    `by_producer`: who commits first and then stands still writes after its successor, and cannot help it.
+    `by_writer`: an instance that commits first and is then paused cannot avoid writing after its successor.
     """
-    for run in _keyed(evidence, by_producer):
+    for run in _keyed(evidence, by_writer):
         before, picked = run[0][0], run[0][1][0]
         for one, outputs in run[1:]:
             at = bisect.bisect_right(outputs, picked.place.offset, key=lambda output: output.place.offset)
@@ -135,35 +141,9 @@ def reordered(evidence: Evidence, by_producer: bool) -> Iterator[Finding]:
                 before, picked = one, outputs[at]
             else:
                 early = outputs[-1]
-                yield Finding(one, _when(early, one), _when(picked, before), early.destination, [early, picked], other=before)
+                yield Finding(one, written_at(early, one), written_at(picked, before), early.destination, [early, picked], other=before)
 
 
 def stuck(evidence: Evidence) -> Iterator[Finding]:
-    for one in untouched(evidence) if evidence.recovery == "stuck" else ():
+    for one in evidence.untouched() if evidence.recovery == "stuck" else ():
         yield Finding(one, one.time_ms, one.time_ms, evidence.lacking(one)[0])
-
-
-def doubts_of_loss(evidence: Evidence) -> list[str]:
-    doubts = []
-    if undecided := sum(not certain for _, _, certain in _owed(evidence)):
-        doubts.append(f"{undecided:,} missing outputs may be held back, unmatched or in an open transaction")
-    for to, name in enumerate(evidence.destinations):
-        if evidence.there and all(one.expected[to][0] == 0 for one in evidence.there):
-            doubts.append(f"it is not known which inputs are to have an output in {name}, so a loss would not show (--app-expect)")
-    return doubts
-
-
-def doubts_of_doubles(evidence: Evidence) -> list[str]:
-    unbounded = [name for to, name in enumerate(evidence.destinations) if all(one.expected[to][1] is None for one in evidence.there)]
-    return [f"an input may have any number of outputs in {name}, so a double would not show (--app-expect)" for name in unbounded]
-
-
-def doubts_of_matching(evidence: Evidence) -> list[str]:
-    known, doubts = {one.id for one in evidence.inputs}, []
-    strange = [o for o in evidence.outputs if o.fate in THERE and (o.ids is None or not known.issuperset(o.ids))]
-    if strange:
-        doubts.append(f"{len(strange):,} outputs name no input, the first at {strange[0].place} (--app-match)")
-    unwanted = [one for one in evidence.there for to, (_, most) in enumerate(one.expected) if most == 0 and evidence.count(one, to)]
-    if unwanted:
-        doubts.append(f"{len(unwanted):,} inputs have an output although none is expected, the first is {unwanted[0].id} (--app-expect)")
-    return doubts

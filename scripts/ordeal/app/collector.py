@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Callable
 from pathlib import Path
 
-from ordeal.app import inputs, matching
+from ordeal.app import inputs, matching, transactions
 from ordeal.app.declaration import SINK, App
 from ordeal.app.evidence import Committed, Evidence, Input, Output, Place
 from ordeal.app.logs import THERE, Batch, Logs, Record
@@ -36,17 +36,19 @@ class Collector:
     def collect(self, logs: Logs, records: list[list[Record]]) -> Evidence:
         topics = {source.topic for source in self.app.inputs}
         counted = [commit for commit in logs.commits if commit.batch.fate in THERE]
+        identified = transactions.identify(logs)
         return Evidence(
             destinations=[to.topic for to in self.app.outputs],
             inputs=self._inputs(logs),
             outputs=[self._output(to, record) for to, some in enumerate(records) for record in some],
             commits=[
-                Committed(Place(*c.of, c.offset), c.batch.time_ms, c.batch.producer, self.instances.get(c.owner, 0))
+                Committed(Place(*c.of, c.offset), c.batch.time_ms, c.batch.producer, self.instances.get(c.owner, 0), c.batch.transaction)
                 for c in counted
                 if c.group == self.app.group and c.of[0] in topics
             ],
             stages=any(commit.of[0] not in topics for commit in counted),
-            offsets_in_transactions=any(commit.batch.fate == "committed" for commit in counted),
+            transactions=identified,
+            other_topics=logs.other_topics(self.app.topics),
             transactional_ids={str(producer): name for producer, name in logs.transactional_ids.items()},
             members=sorted({self.instances.get(host, 0) for one in logs.generations[self.app.group] for host in one.owners.values()} - {0}),
             session_timeout_ms=max((one.session_timeout_ms for one in logs.generations[self.app.group]), default=0),
@@ -87,7 +89,8 @@ class Collector:
 
     def _output(self, to: int, record: Record) -> Output:
         batch, ids = record.batch, self.match(self.app.outputs[to].match, record)
-        return Output(to, _place(record), batch.time_ms if batch.append_time else 0, batch.producer, batch.epoch, batch.fate, ids)
+        time_ms = batch.time_ms if batch.append_time else 0
+        return Output(to, _place(record), time_ms, batch.producer, batch.epoch, batch.fate, ids, batch.transaction)
 
 
 def _place(record: Record) -> Place:

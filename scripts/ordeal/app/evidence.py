@@ -2,19 +2,18 @@
 
 import bisect
 import itertools
-import json
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
+from ordeal.app import stored
 from ordeal.app.inputs import Bounds
 from ordeal.app.logs import THERE, Partition
-from ordeal.errors import OrdealError
+from ordeal.app.transactions import UNIDENTIFIED, Transaction
 
-SCHEMA = 1
 FILE = "app/evidence.json"
 
 
@@ -44,6 +43,7 @@ class Output(NamedTuple):
     epoch: int
     fate: str
     ids: Sequence[int] | None  # None: it cannot be matched
+    transaction: int = UNIDENTIFIED  # index into Evidence.transactions
 
 
 class Committed(NamedTuple):
@@ -51,6 +51,7 @@ class Committed(NamedTuple):
     time_ms: int
     producer: int  # -1: outside of a transaction
     instance: int  # that owned the partition; 0: not known
+    transaction: int = UNIDENTIFIED
 
 
 @dataclass
@@ -60,19 +61,24 @@ class Evidence:
     outputs: list[Output]
     commits: list[Committed]  # those that count, in the order of the log
     stages: bool = False  # offsets of other topics are committed too: the program has more than one step
-    offsets_in_transactions: bool = False  # of any topic
+    transactions: list[Transaction] = field(default_factory=list)
+    other_topics: dict[str, int] = field(default_factory=dict)  # record counts of undeclared topics that no group reads
     transactional_ids: dict[str, str] = field(default_factory=dict)  # by producer id
     members: list[int] = field(default_factory=list)  # the instances that the group gave partitions to
     session_timeout_ms: int = 0
     # The trial adds the rest.
     promise: str = ""
     ordered: bool = True
+    aborted: bool = True  # the plan asks for aborted inputs
     settle_s: int = 0
+    faults_from_ms: int = 0  # 0: not known
     wall_to_monotonic_ns: int = 0
     recovery: str = "recovered"  # or stuck, or undecided
     recovery_s: float = 0  # from the heal to its last progress
     waited_s: float = 0  # without progress after that
+    held_up: list[str] = field(default_factory=list)  # the topics with an open transaction when the wait ended
     proposed: list[str] = field(default_factory=list)
+    repeating: list[str] = field(default_factory=list)  # destinations whose proposed number of outputs may count duplicates
     doubts: list[str] = field(default_factory=list)  # no pass
     cluster_doubts: list[str] = field(default_factory=list)  # neither a pass nor an accusation
 
@@ -93,6 +99,15 @@ class Evidence:
         return dict(found)
 
     @cached_property
+    def commits_in(self) -> dict[int, list[Committed]]:
+        """The commits of each identified transaction."""
+        found = defaultdict(list)
+        for commit in self.commits:
+            if commit.transaction != UNIDENTIFIED:
+                found[commit.transaction].append(commit)
+        return dict(found)
+
+    @cached_property
     def _highest(self) -> dict[Partition, list[int]]:
         return {of: list(itertools.accumulate((c.place.offset for c in commits), max)) for of, commits in self.commits_of.items()}
 
@@ -100,11 +115,19 @@ class Evidence:
     def there(self) -> list[Input]:
         return [one for one in self.inputs if one.state == "there"]
 
+    def monotonic_ns(self, wall_ms: int) -> int:
+        return wall_ms * 10**6 + self.wall_to_monotonic_ns
+
     def first_beyond(self, place: Place) -> Committed | None:
         """The first commit that passed it."""
         highest = self._highest.get(place[:2], [])
         at = bisect.bisect_right(highest, place.offset)
         return self.commits_of[place[:2]][at] if at < len(highest) else None
+
+    def passing(self, one: Input) -> Committed | None:
+        """The commit with which the group had passed all its parts."""
+        commits = [self.first_beyond(place) for place in one.places]
+        return None if None in commits else max(filter(None, commits), key=lambda commit: commit.time_ms)
 
     def passed(self, one: Input) -> bool:
         """Whether the group's last word is that it is done with it."""
@@ -121,19 +144,20 @@ class Evidence:
         """The destinations that have too few outputs of it."""
         return [to for to, (least, _) in enumerate(one.expected) if self.count(one, to) < least]
 
+    def untouched(self) -> list[Input]:
+        """Inputs that lack an output and that the group has not passed: late, not lost."""
+        return [one for one in self.there if self.lacking(one) and not self.passed(one)]
+
+    def leave_recovery_undecided(self, why: str = "") -> None:
+        """Records that inputs are unprocessed for a reason that may lie outside of the program."""
+        if not why and self.held_up:
+            why = f"an open transaction in {self.held_up[0]} may have blocked it (lower transaction.timeout.ms, or raise app.patience_s)"
+        self.recovery = "undecided"
+        self.doubts.append(f"the program left {len(self.untouched()):,} inputs undone" + (f", but {why}" if why else ""))
+
     def write(self, run: Path) -> None:
-        kept = {name: getattr(self, name) for name in self.__dataclass_fields__}
-        (run / FILE).write_text(json.dumps({"schema": SCHEMA} | kept, separators=(",", ":")) + "\n")
+        stored.write(self, run / FILE)
 
     @classmethod
     def read(cls, run: Path) -> "Evidence":
-        try:
-            kept: dict[str, Any] = json.loads((run / FILE).read_bytes())
-            if (schema := kept.pop("schema")) != SCHEMA:
-                raise ValueError(f"schema {schema} is not known to this version")
-            kept["inputs"] = [Input._make([*row[:4], [Place(*place) for place in row[4]], row[5]]) for row in kept["inputs"]]
-            kept["outputs"] = [Output(row[0], Place(*row[1]), *row[2:]) for row in kept["outputs"]]
-            kept["commits"] = [Committed(Place(*row[0]), *row[1:]) for row in kept["commits"]]
-            return cls(**kept)
-        except (OSError, ValueError, LookupError, TypeError, AttributeError) as error:
-            raise OrdealError(f"{run / FILE} cannot be read, so the program cannot be judged: {error!r}") from error
+        return stored.read(cls, run / FILE, run)

@@ -59,9 +59,12 @@ class Happenings:
         since = max(0, t_ns - self.t0) / 1e9
         return f"{int(since) // 60:02d}:{since % 60:06.3f}"
 
+    def overlapping(self, from_ns: int, to_ns: int) -> list[Happening]:
+        return [one for one in (*self.faults, *self.ends) if one.from_ns <= to_ns and one.to_ns >= from_ns]
+
     def during(self, from_ns: int, to_ns: int) -> list[Happening]:
         """Of many those that touched the program; by time."""
-        found = [one for one in (*self.faults, *self.ends) if one.from_ns <= to_ns and one.to_ns >= from_ns]
+        found = self.overlapping(from_ns, to_ns)
         return sorted(sorted(found, key=lambda one: (not one.instances, one.from_ns))[:4], key=lambda one: one.from_ns)
 
     def words(self) -> str:

@@ -129,8 +129,8 @@ class Feed:
         while self.lines + len(rows) < taken + seconds * self.lines_a_second:
             turn = self.makers if self.app.joined else [self.makers[self.serial % len(self.makers)]]
             rows += [self._line(topic, make, False) for topic, make in turn]
-            if self.app.aborted and not self.app.joined and self.serial % (ABORTED_EVERY + 1) == ABORTED_EVERY:
-                rows.append(self._line(*turn[0], True))
+            if self.app.aborted and self.serial % (ABORTED_EVERY + 1) == ABORTED_EVERY:
+                rows += [self._line(topic, make, True) for topic, make in turn]
             self.serial += 1
         with self.file.open("a") as file:
             file.writelines(rows)

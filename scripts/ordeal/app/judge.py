@@ -6,14 +6,14 @@ import json
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ordeal.app import checks, properties
+from ordeal.app import coverage, properties
 from ordeal.app.checks import Finding
 from ordeal.app.declaration import PROMISES, SINK
 from ordeal.app.evidence import Evidence
 from ordeal.app.happenings import Happenings, Row, in_its_terms
 from ordeal.app.logs import THERE
 from ordeal.app.properties import AHEAD, DOUBLED, DOUBLED_IN_SINK, LOST, OF_ABORTED, REORDERED, STUCK, WITHOUT_COMMIT, Property
-from ordeal.app.stories import Stories
+from ordeal.app.stories import Stories, Story
 from ordeal.tail import Tail
 from ordeal.terminal import count
 
@@ -24,14 +24,16 @@ AROUND_NS = (500 * 10**6, 2 * 10**9)  # before and after a finding, for what was
 AT_WORK_MS = (1500, 6000)
 OF_THE_CLUSTER = ("lost-write", "vanished-read", "inconsistent-offsets")  # where these are seen, allowed or not, no program is accused
 HABITS = (WITHOUT_COMMIT, OF_ABORTED, AHEAD)  # they need no fault
+OF_ANY_GUARANTEE = (LOST, DOUBLED, DOUBLED_IN_SINK, STUCK)  # a trial without --promise can fail by these
+NO_FAULT = "no fault was injected while the program was processing records"
 
 
 @dataclass
 class Outcome:
     of: Property
-    applies: bool
+    absent: str  # why there is nothing to check, which leaves the guarantee intact
     findings: list[Finding]
-    doubts: list[str]
+    doubts: list[str]  # why a violation could have gone unnoticed
 
     @property
     def inputs(self) -> int:
@@ -45,24 +47,24 @@ class Outcome:
 class Judgement:
     def __init__(self, evidence: Evidence, happenings: Happenings, wants_faults: bool):
         self.evidence, self.happenings, self.stories = evidence, happenings, Stories(evidence, happenings)
+        self.at_work = self._faults_at_work()
+        self.untested = [NO_FAULT] if wants_faults and not self.at_work else []
         self.outcomes = [self._outcome(one) for one in properties.ALL]
         self.kept = [promise for promise in PROMISES if self._kept(promise)]
         self.promise = evidence.promise or next(iter(self.kept), "")
         self.promised = [outcome for outcome in self.outcomes if self._is_promised(outcome.of)]
         self.broken = [] if evidence.cluster_doubts else [outcome for outcome in self.promised if outcome.findings]
-        self.at_work = self._faults_at_work()
-        unasked = [] if evidence.promise else [doubt for outcome in self.outcomes for doubt in outcome.doubts]
-        doubts = [*evidence.cluster_doubts, *evidence.doubts, *(d for outcome in self.promised for d in outcome.doubts), *unasked]
-        doubts += checks.doubts_of_matching(evidence)
-        if wants_faults and not self.at_work:
-            doubts.append("no fault met the program at work")
+        needed = [one for one in self.outcomes if one in self.promised or (not evidence.promise and one.of in OF_ANY_GUARANTEE)]
+        doubts = [*evidence.cluster_doubts, *evidence.doubts, *(doubt for outcome in needed for doubt in outcome.doubts)]
+        doubts += coverage.doubts_of_matching(evidence) + self.untested
         self.doubts = list(dict.fromkeys(doubts))
         self.verdict = "fail" if self.broken else "unknown" if self.doubts or not self.promise else "pass"
 
     def _outcome(self, of: Property) -> Outcome:
-        if not of.applies(self.evidence):
-            return Outcome(of, False, [], [])
-        return Outcome(of, True, sorted(of.check(self.evidence), key=lambda finding: finding.from_ms), of.doubts(self.evidence))
+        if absent := of.absent(self.evidence):
+            return Outcome(of, absent, [], [])
+        findings = sorted(of.check(self.evidence), key=lambda finding: finding.from_ms)
+        return Outcome(of, "", findings, of.doubts(self.evidence) + ([] if of in HABITS else self.untested))
 
     def _kept(self, promise: str) -> bool:
         if promise == "effectively-once" and SINK not in self.evidence.destinations:
@@ -92,7 +94,8 @@ class Judgement:
             what = f"is not {self.evidence.promise}" if self.evidence.promise else "keeps no promise"
             return f"the program {what}: {'; '.join(outcome.words for outcome in self.broken)}"
         if self.verdict == "unknown":
-            return f"the program cannot be judged: {'; '.join(self.doubts[:2])}"
+            asked = f" for {self.evidence.promise}" if self.evidence.promise else ""
+            return f"the program could not be checked{asked}: {'; '.join(self.doubts[:2])}"
         if self.evidence.promise:
             return f"the program kept {self.promise} {under}"
         both = self.promise == "at-least-once" and "at-most-once" in self.kept
@@ -103,6 +106,8 @@ class Judgement:
         if not evidence.promise:
             seen = [outcome for outcome in self.outcomes if outcome.findings and outcome not in self.promised and outcome.of.promises]
             notes += [f"{'order is not kept' if o.of is REORDERED else 'not ' + ' or '.join(o.of.promises)}: {o.words}" for o in seen]
+            unchecked = [one for one in self.outcomes if one.doubts and not one.findings and one.doubts[0] not in self.doubts]
+            notes += [f"{' and '.join(o.of.promises)} was not checked: {o.doubts[0]}" for o in unchecked if o.of in HABITS]
         if self.happenings.ends:
             notes.append(f"the program ended {count(len(self.happenings.ends), 'time')} by itself and was started again")
         notes += self.stories.shared_ids
@@ -118,17 +123,19 @@ class Judgement:
         of, promised = outcome.of, outcome in self.promised
         why = f"part of {self.promise}" if promised and self.promise else "part of no promise" if not of.promises else "not asked for"
         status = "violated" if outcome in self.broken else "allowed" if outcome.findings and not promised else "held"
-        if not outcome.applies:
-            why, status = "nothing in this trial could show it", "allowed"
-        elif promised and status == "held" and (doubts := self.evidence.cluster_doubts + outcome.doubts):
-            why, status = doubts[0], "unknown"
+        # Findings are not charged to the program while the cluster is in doubt.
+        reasons = [outcome.absent] if outcome.absent else self.evidence.cluster_doubts + outcome.doubts
+        checked = status != "held" or not reasons
+        if not checked:
+            why, status = reasons[0], "unknown"
         return {
             "name": of.name,
             "title": of.title,
             "says": of.says,
             "area": properties.AREA,
-            "promised": "not-judged" if not outcome.applies else "promised" if promised else "allowed",
+            "promised": "not-judged" if outcome.absent else "promised" if promised else "allowed",
             "status": status,
+            "checked": checked,
             "count": outcome.inputs,
             "violated": outcome.inputs if status == "violated" else 0,
             "why": why,
@@ -141,21 +148,30 @@ class Judgement:
             if not groups or (finding.from_ms - groups[-1][-1].from_ms > APART_MS and outcome.of not in (*HABITS, STUCK)):
                 groups.append([])
             groups[-1].append(finding)
-        return [self._episode(replace(outcome, findings=group), outcome in self.broken) for group in groups[:STORIES]]
+        explained = [(group, *self._explain(outcome.of, group)) for group in groups]
+        explained.sort(key=lambda episode: not episode[2].cause)  # an episode whose cause is known helps more, so it comes first
+        return [
+            self._episode(replace(outcome, findings=group), outcome in self.broken, finding, story)
+            for group, finding, story in explained[:STORIES]
+        ]
 
-    def _episode(self, part: Outcome, broken: bool) -> Row:
-        # Of a double the last one lies nearest to what interrupted the program.
-        first = part.findings[-1 if part.of in (DOUBLED, DOUBLED_IN_SINK) else 0]
+    def _explain(self, of: Property, group: list[Finding]) -> tuple[Finding, Story]:
+        # The last duplicate of an episode lies nearest to what interrupted the program.
+        ends = (group[-1], group[0]) if of in (DOUBLED, DOUBLED_IN_SINK) else (group[0],)
+        return min(((finding, of.tell(self.stories, finding)) for finding in ends), key=lambda told: not told[1].cause)
+
+    def _episode(self, part: Outcome, broken: bool, first: Finding, story: Story) -> Row:
         from_ns, to_ns = self.stories.ns(first.from_ms), self.stories.ns(max(first.from_ms, first.to_ms))
-        what, *causes = part.of.tell(self.stories, first)
-        then = [] if part.of in HABITS else self.happenings.during(from_ns - AROUND_NS[0], from_ns + AROUND_NS[1])
+        with_faults = part.of not in HABITS and not story.regardless_of_faults
+        then = self.happenings.during(from_ns - AROUND_NS[0], from_ns + AROUND_NS[1]) if with_faults else []
         done = "; ".join(f"{one.words} at {self.happenings.moment(one.from_ns)}" for one in then)
-        around = [] if part.of in HABITS else [f"Around then: {done}." if then else "No fault was active then."]
+        around = [f"Around then: {done}." if then else "No fault was active then."] if with_faults else []
+        cause = [f"Cause: {story.cause}."] if story.cause else []
         return {
             "property": part.of.name,
             "status": "violated" if broken else "allowed",
             "title": f"{part.words}, from {self.happenings.moment(self.stories.ns(part.findings[0].from_ms))}",
-            "story": [what[:1].upper() + what[1:], *around, *causes],
+            "story": [story.what[:1].upper() + story.what[1:], *around, *cause, *story.notes],
             "inputs": [finding.input.id for finding in part.findings[:100]],
             "operations": [],
             "records": [],
@@ -191,10 +207,11 @@ def combine(folder: Path, evidence: Evidence, promise: str | None, cluster: Row)
     if promise == "effectively-once" and SINK not in evidence.destinations:
         evidence.doubts.append("effectively-once is about a sink, and this trial read none")
     if verdict["verdict"] == "fail":
-        evidence.cluster_doubts.append(f"the cluster broke a promise of its own: {verdict['sentence']}")
+        evidence.cluster_doubts.append("the cluster violated a guarantee of its own")
     elif seen := [row["name"] for row in verdict["properties"] if row["name"] in OF_THE_CLUSTER and row["count"]]:
         evidence.cluster_doubts.append(f"the cluster itself lost records, as its settings allow ({', '.join(seen)})")
-    judgement = Judgement(evidence, Happenings(aggregates, Tail(folder / "faults.jsonl").read()), bool(trial.get("min_faults")))
+    wants_faults = bool(trial.get("min_faults") or aggregates.get("faults"))
+    judgement = Judgement(evidence, Happenings(aggregates, Tail(folder / "faults.jsonl").read()), wants_faults)
     _merge(verdict, judgement)
     _draw(aggregates, judgement)
     (folder / "aggregates.json").write_text(json.dumps(aggregates) + "\n")
@@ -212,9 +229,20 @@ def _merge(verdict: Row, judgement: Judgement) -> None:
             row["first_violation"] += len(violations)
     verdict["properties"], verdict["violations"] = rows + verdict["properties"], violations + verdict["violations"]
     verdict["counts"]["app"] = judgement.counts()
-    verdict["reasons"] = [*judgement.doubts, *judgement.notes(), *verdict["reasons"]]
-    if verdict["verdict"] == "pass" or judgement.verdict == "fail":
-        verdict["verdict"], verdict["sentence"] = judgement.verdict, judgement.sentence()
+    verdict["verdict"], verdict["sentence"] = _headline(judgement, verdict["verdict"], verdict["sentence"])
+    of_cluster = [reason if reason in verdict["sentence"] else f"the cluster: {reason}" for reason in verdict["reasons"]]
+    verdict["reasons"] = [*judgement.doubts, *judgement.notes(), *of_cluster]
+
+
+def _headline(program: Judgement, cluster: str, of_cluster: str) -> tuple[str, str]:
+    """Returns the verdict, and a sentence that says of each claim whether it is about the program or about the cluster."""
+    if cluster == "fail":
+        return "fail", f"the cluster violated a guarantee of its own, so the program was not checked: {of_cluster}"
+    if cluster != "pass":
+        kind = "fail" if program.verdict == "fail" else "unknown"
+        return kind, f"{program.sentence()}; the check of the cluster beside it is incomplete: {of_cluster}"
+    beside = "; the cluster beside it violated no guarantee" if program.verdict == "pass" else ""
+    return program.verdict, program.sentence() + beside
 
 
 def _draw(aggregates: Row, judgement: Judgement) -> None:

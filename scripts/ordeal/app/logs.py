@@ -9,6 +9,7 @@ from ordeal.conform.primitives import Malformed, Reader
 
 OFFSETS, TRANSACTIONS = "__consumer_offsets", "__transaction_state"
 THERE = ("plain", "committed")  # the fates of what a reader of committed records gets; the others are aborted and open
+PREPARE_COMMIT = 2  # a state in TransactionLogValue
 Partition = tuple[str, int]
 
 
@@ -23,6 +24,7 @@ class Batch:
     producer: int = -1
     epoch: int = -1
     fate: str = "plain"
+    transaction: int = -1  # set by transactions.identify()
 
 
 @dataclass(slots=True)
@@ -56,6 +58,23 @@ class Generation:
     session_timeout_ms: int
 
 
+@dataclass(slots=True)
+class Span:
+    """The batches of one transaction in one partition."""
+
+    batches: list[Batch]
+    ended_ms: int | None = None  # the time of its marker
+
+
+@dataclass(slots=True)
+class Decision:
+    """A PrepareCommit record of the transaction coordinator."""
+
+    producer: int
+    time_ms: int
+    partitions: list[Partition]
+
+
 class Logs:
     def __init__(self) -> None:
         self.records: dict[str, list[Record]] = defaultdict(list)  # by topic; those of a partition in their order
@@ -64,28 +83,40 @@ class Logs:
         self.generations: dict[str, list[Generation]] = defaultdict(list)
         self.transactional_ids: dict[int, str] = {}
         self.gaps: dict[Partition, str] = {}  # where the log is not all there, and why
-        self._open: dict[tuple[str, int, int], list[Batch]] = defaultdict(list)
+        self.spans: dict[tuple[int, str, int], list[Span]] = defaultdict(list)  # committed and open ones, by producer and partition
+        self.decisions: list[Decision] = []
+        self._open: dict[tuple[int, str, int], Span] = {}
+        self._states: dict[int, int] = {}  # the latest, by producer id
 
     def open_topics(self) -> set[str]:
         """Those in which a transaction has not ended."""
-        return {topic for topic, _, _ in self._open}
+        return {topic for _, topic, _ in self._open}
+
+    def other_topics(self, declared: list[str]) -> dict[str, int]:
+        """Counts the records of the topics that the program writes without declaring them, and that no group reads."""
+        known = {"t", *declared, *(commit.of[0] for commit in self.commits)}
+        return {topic: many for topic, many in sorted(self.sizes.items()) if topic not in known and not topic.startswith("__")}
 
     def add(self, line: dict[str, Any]) -> None:
         topic, partition = line["topic"], line["partition"]
         if "moved_to" in line:
             self.gaps[topic, partition] = f"it has no offset {line['moved_from']} any more"
+            self._open = {key: span for key, span in self._open.items() if key[1:] != (topic, partition)}  # the gap may hold their markers
         if "unreadable" in line:
             self.gaps[topic, partition] = line["unreadable"]
         if "producer" not in line:
             return
+        key = (line["producer"], topic, partition)
         if "marker" in line:
-            for ended in self._open.pop((topic, partition, line["producer"]), []):
-                ended.fate = "committed" if line["marker"] == "commit" else "aborted"
+            self._end(key, line["marker"] == "commit", line["time_ms"])
             return
         batch = Batch(topic, partition, line["time_ms"], line["append_time"], line["producer"], line["epoch"])
         if line["transactional"]:
             batch.fate = "open"
-            self._open[topic, partition, batch.producer].append(batch)
+            if key not in self._open:
+                self._open[key] = Span([])
+                self.spans[key].append(self._open[key])
+            self._open[key].batches.append(batch)
         self.sizes[topic] += line["count"]
         for row in line["records"]:
             record = Record(batch, row["offset"], _bytes(row["key"]), _bytes(row["value"]), {k: _bytes(v) for k, v in row["headers"]})
@@ -97,10 +128,35 @@ class Logs:
                 except Malformed as error:
                     self.gaps[topic, partition] = f"the record at offset {record.offset} cannot be read: {error}"
 
+    def _end(self, key: tuple[int, str, int], committed: bool, time_ms: int) -> None:
+        if not (span := self._open.pop(key, None)):
+            return  # a repeated marker, or the transaction wrote nothing here
+        span.ended_ms = time_ms
+        for batch in span.batches:
+            batch.fate = "committed" if committed else "aborted"
+        if not committed:
+            assert self.spans[key][-1] is span
+            self.spans[key].pop()
+
+    def _transaction_state(self, time_ms: int, name: str, version: int, value: Reader) -> None:
+        """Reads Kafka's TransactionLogValue."""
+        producer, compact = value.number("int64"), version >= 1
+        self.transactional_ids[producer] = name
+        value.take(6)  # epoch, timeout
+        before, self._states[producer] = self._states.get(producer), value.number("int8")
+        if self._states[producer] != PREPARE_COMMIT or before == PREPARE_COMMIT:
+            return
+        partitions = []
+        for _ in range(_size(value, "int32", compact)):
+            topic = _text(value, compact)
+            partitions += [(topic, value.number("int32")) for _ in range(_size(value, "int32", compact))]
+            _skip_tags(value, compact)
+        self.decisions.append(Decision(producer, time_ms, partitions))
+
     def _internal(self, batch: Batch, key: Reader, value: Reader) -> None:
         kind, version = key.number("int16"), value.number("int16")
         if batch.topic == TRANSACTIONS:
-            self.transactional_ids[value.number("int64")] = _text(key)
+            self._transaction_state(batch.time_ms, _text(key), version, value)
         elif kind in (0, 1):
             group, of = _text(key), (_text(key), key.number("int32"))
             owners = self.generations[group][-1].owners if self.generations[group] else {}
@@ -121,6 +177,12 @@ def _text(reader: Reader, compact: bool = False) -> str:
     return reader.take(_size(reader, "int16", compact)).decode(errors="replace")
 
 
+def _skip_tags(reader: Reader, compact: bool) -> None:
+    for _ in range(reader.uvarint() if compact else 0):
+        reader.uvarint()
+        reader.take(reader.uvarint())
+
+
 def _generation(time_ms: int, version: int, value: Reader) -> Generation:
     """Of Kafka's GroupMetadataValue."""
     compact, found = version >= 4, Generation(time_ms, {}, 0)
@@ -133,9 +195,7 @@ def _generation(time_ms: int, version: int, value: Reader) -> Generation:
         value.take(4 if version >= 1 else 0)  # rebalance timeout
         found.session_timeout_ms = max(found.session_timeout_ms, value.number("int32"))
         _, assignment = (Reader(value.take(_size(value, "int32", compact))) for _ in range(2))
-        for _ in range(value.uvarint() if compact else 0):  # tagged fields
-            value.uvarint()
-            value.take(value.uvarint())
+        _skip_tags(value, compact)
         if assignment.left:
             assignment.take(2)  # version
             for _ in range(assignment.number("int32")):

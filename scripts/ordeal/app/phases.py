@@ -43,6 +43,7 @@ class AppPhases:
         self.ends: Counter[int] = Counter()  # by instance, those that nobody asked for
         self._followed, self._fed = Tail(self.folder / "followed.jsonl"), Tail(self.folder / "feed.log")
         self._topics_ready = False
+        self._faults_from_ms = 0
         self._wall_to_monotonic_ns = time.monotonic_ns() - time.time_ns()
 
     @property
@@ -125,6 +126,7 @@ class AppPhases:
                 raise
 
         self._until(works, "program", "without faults")
+        self._faults_from_ms = time.time_ns() // 10**6
         took = seconds(time.monotonic() - began)
         self.trial.terminal.phase("program", f"{count(self.app.instances, 'instance')} at work after {took}, as group {self.app.group}")
         for words in self.quiet.proposed:
@@ -168,6 +170,8 @@ class AppPhases:
         evidence.cluster_doubts += _losses(self.logs, final, [*self.app.topics, OFFSETS])
         evidence.promise, evidence.ordered, evidence.settle_s = self.app.promise, self.app.ordered, self.app.settle_s
         evidence.proposed, evidence.wall_to_monotonic_ns = self.quiet.proposed, self._wall_to_monotonic_ns
+        evidence.aborted, evidence.faults_from_ms = self.app.aborted, self._faults_from_ms
+        evidence.repeating = self.quiet.repeating
         if not evidence.cluster_doubts:
             for name in ("inputs.jsonl", "followed.jsonl"):  # the transcript has all of it
                 (self.folder / name).unlink()

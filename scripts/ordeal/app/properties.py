@@ -3,11 +3,11 @@
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
-from ordeal.app import checks
+from ordeal.app import atomicity, checks, coverage
 from ordeal.app.checks import Finding
-from ordeal.app.declaration import PROMISES, SINK
+from ordeal.app.declaration import PROMISES
 from ordeal.app.evidence import Evidence
-from ordeal.app.stories import Stories
+from ordeal.app.stories import Stories, Story
 
 AREA = {"title": "Your program", "says": "each input has its outputs, as often as was promised"}
 
@@ -20,13 +20,9 @@ class Property:
     broken: str  # follows a number of inputs
     promises: tuple[str, ...]
     check: Callable[[Evidence], Iterable[Finding]]
-    tell: Callable[[Stories, Finding], list[str]]
-    doubts: Callable[[Evidence], list[str]] = lambda _: []
-    applies: Callable[[Evidence], bool] = lambda _: True
-
-
-def _has_topics(evidence: Evidence) -> bool:
-    return evidence.destinations != [SINK]
+    tell: Callable[[Stories, Finding], Story]
+    doubts: Callable[[Evidence], list[str]] = lambda _: []  # why a violation could have gone unnoticed
+    absent: Callable[[Evidence], str] = lambda _: ""  # why there is nothing to check
 
 
 def _commits_first(evidence: Evidence) -> bool:
@@ -41,7 +37,7 @@ LOST = Property(
     ("exactly-once", "effectively-once", "at-least-once"),
     checks.lost,
     Stories.lost,
-    checks.doubts_of_loss,
+    coverage.doubts_of_loss,
 )
 DOUBLED = Property(
     "app-doubled-output",
@@ -51,8 +47,8 @@ DOUBLED = Property(
     ("exactly-once", "at-most-once"),
     checks.doubled,
     Stories.doubled,
-    checks.doubts_of_doubles,
-    _has_topics,
+    lambda evidence: coverage.doubts_of_duplicates(evidence, in_sink=False),
+    coverage.no_topic,
 )
 DOUBLED_IN_SINK = Property(
     "app-doubled-in-sink",
@@ -62,8 +58,8 @@ DOUBLED_IN_SINK = Property(
     ("exactly-once", "effectively-once", "at-most-once"),
     checks.doubled_in_sink,
     Stories.doubled_in_sink,
-    checks.doubts_of_doubles,
-    lambda evidence: SINK in evidence.destinations,
+    lambda evidence: coverage.doubts_of_duplicates(evidence, in_sink=True),
+    coverage.no_sink,
 )
 WITHOUT_COMMIT = Property(
     "app-output-without-commit",
@@ -71,9 +67,9 @@ WITHOUT_COMMIT = Property(
     "One transaction holds an output and the offset of its input.",
     "with outputs that were not committed with their offsets",
     ("exactly-once",),
-    checks.without_commit,
+    atomicity.without_commit,
     Stories.without_commit,
-    applies=_has_topics,
+    lambda evidence: atomicity.doubts(evidence) + coverage.doubts_of_naming(evidence),
 )
 OF_ABORTED = Property(
     "app-aborted-input",
@@ -83,7 +79,8 @@ OF_ABORTED = Property(
     ("exactly-once",),
     checks.of_aborted,
     Stories.of_aborted,
-    applies=lambda evidence: any(one.state == "aborted" for one in evidence.inputs),
+    coverage.doubts_of_aborted,
+    coverage.no_aborted_inputs,
 )
 REORDERED = Property(
     "app-key-order",
@@ -93,7 +90,8 @@ REORDERED = Property(
     PROMISES,
     lambda evidence: checks.reordered(evidence, _commits_first(evidence)),
     Stories.reordered,
-    applies=lambda evidence: checks.order_shows(evidence, _commits_first(evidence)),
+    lambda evidence: coverage.doubts_of_order(evidence, _commits_first(evidence)),
+    coverage.no_order,
 )
 AHEAD = Property(
     "app-offset-ahead",
@@ -103,7 +101,7 @@ AHEAD = Property(
     (),
     checks.ahead,
     Stories.ahead,
-    applies=_has_topics,
+    absent=coverage.no_plain_commits,
 )
 STUCK = Property(
     "app-recovery",
@@ -113,6 +111,6 @@ STUCK = Property(
     PROMISES,
     checks.stuck,
     Stories.stuck,
-    lambda evidence: ["it is not known whether the program would have recovered"] if evidence.recovery == "undecided" else [],
+    coverage.doubts_of_recovery,
 )
 ALL = (LOST, DOUBLED, DOUBLED_IN_SINK, WITHOUT_COMMIT, OF_ABORTED, REORDERED, AHEAD, STUCK)

@@ -5,7 +5,7 @@ from collections import Counter
 from ordeal.app import inputs, matching
 from ordeal.app.collector import Collector
 from ordeal.app.declaration import SINK, Destination
-from ordeal.app.evidence import Evidence, Input
+from ordeal.app.evidence import Evidence, Input, Output
 from ordeal.app.logs import THERE, Logs, Record
 from ordeal.errors import OrdealError, usage
 
@@ -20,6 +20,7 @@ class Quiet:
     def __init__(self, collector: Collector):
         self.collector, self.app = collector, collector.app
         self.proposed: list[str] = []
+        self.repeating: list[str] = []  # destinations whose proposed number of outputs may count duplicates
 
     def look(self, logs: Logs, now_ms: int, last: bool) -> bool:
         """Whether the faults can begin. At the `last` look it is that or an error."""
@@ -38,7 +39,7 @@ class Quiet:
         # A partition of which the program wants nothing may never get a commit, so the last look does not insist.
         if not last and {place[:2] for one in evidence.there for place in one.places} - set(evidence.commits_of):
             return False
-        return self._settle_expectations(evidence, now_ms, last)
+        return self._settle_expectations(evidence, records, now_ms, last)
 
     def _settle_match(self, to: Destination, records: list[Record]) -> None:
         if not to.match and (how := matching.propose(records[-500:])):
@@ -77,7 +78,7 @@ class Quiet:
         reads = "commits offsets" if self.collector.groups(logs) else f"shows no sign of reading {self.app.inputs[0].topic}"
         return usage(f"the program {reads} and wrote to no topic {within}", DOCS)
 
-    def _settle_expectations(self, evidence: Evidence, now_ms: int, last: bool) -> bool:
+    def _settle_expectations(self, evidence: Evidence, records: list[list[Record]], now_ms: int, last: bool) -> bool:
         open_ones = [(n, to) for n, to in enumerate(self.app.outputs) if not to.expect]
         if not open_ones:
             return True
@@ -90,14 +91,23 @@ class Quiet:
                 f"the program was done with only {len(sample)} inputs in a row after {self.app.start_s} s",
                 "if it cannot keep up, a lower --rate or a longer app.start_s; else declare --app-expect",
             )
-        for (_, to), seen in zip(open_ones, counts):
+        for (n, to), seen in zip(open_ones, counts):
             if max(seen) == 0 or (len(seen) > 1 and max(seen) > 1):
                 found = ", ".join(f"{many} have {each}" for each, many in sorted(seen.items()))
                 raise usage(f"how many outputs in {to.topic} is an input to have? Without faults {found}", "--app-expect declares it")
             to.expect = str(max(seen)) if len(seen) == 1 else "(0, 1)"
             outputs = "one output or none" if len(seen) > 1 else "one output" if max(seen) == 1 else f"{max(seen)} outputs"
             self.proposed.append(f"each input has {outputs} in {to.topic}, as {len(sample):,} in a row had without faults")
+            if max(seen) > 1 and _look_alike(evidence.made[n, sample[-1].id], records[n]):
+                self.repeating.append(to.topic)
         return True
+
+
+def _look_alike(outputs: list[Output], records: list[Record]) -> bool:
+    """Whether the outputs of one input may be duplicates: two are equal, or different producers wrote them."""
+    places = {output.place[1:] for output in outputs}
+    contents = {(record.key, record.value) for record in records if (record.batch.partition, record.offset) in places}
+    return len(contents) < len(outputs) or len({output.producer for output in outputs}) > 1
 
 
 def _sample(evidence: Evidence, now_ms: int) -> list[Input]:

@@ -1,10 +1,12 @@
-"""Tells a finding in the program's terms: what happened to one input, and the cause as far as the logs prove one."""
+"""Explains a finding in the program's terms: what happened to one input, and its cause if the logs show one."""
 
 import itertools
 import statistics
+from collections.abc import Sequence
 from functools import cached_property
+from typing import NamedTuple
 
-from ordeal.app import checks
+from ordeal.app.causes import Causes
 from ordeal.app.checks import Finding
 from ordeal.app.evidence import Evidence, Input, Output
 from ordeal.app.happenings import Happenings
@@ -14,14 +16,19 @@ FEED_ID = "ordeal-feed"  # the transactional id of the aborted inputs
 PERIOD_MIN_MS = 900  # loops commit by their pace, and that is quicker
 
 
-class Stories:
-    """Each story is what happened, then causes."""
+class Story(NamedTuple):
+    what: str
+    cause: str = ""  # empty unless the evidence shows it
+    notes: Sequence[str] = ()  # further observations, which claim no cause
+    regardless_of_faults: bool = False  # the faults of that moment are left out, because naming them would blame them
 
+
+class Stories:
     def __init__(self, evidence: Evidence, happenings: Happenings):
-        self.evidence, self.happenings = evidence, happenings
+        self.evidence, self.happenings, self.causes = evidence, happenings, Causes(evidence, happenings)
 
     def ns(self, wall_ms: int) -> int:
-        return wall_ms * 10**6 + self.evidence.wall_to_monotonic_ns
+        return self.evidence.monotonic_ns(wall_ms)
 
     def _at(self, wall_ms: int) -> str:
         return self.happenings.moment(self.ns(wall_ms))
@@ -40,76 +47,62 @@ class Stories:
         owner = f", while instance {finding.commit.instance} had the partition" if finding.commit.instance else ""
         return f"the group committed {finding.commit.place.offset:,} at {self._at(finding.commit.time_ms)}{owner}"
 
-    def lost(self, finding: Finding) -> list[str]:
-        evidence, causes = self.evidence, []
+    def lost(self, finding: Finding) -> Story:
+        evidence = self.evidence
         have, least = evidence.count(finding.input, finding.destination), finding.input.expected[finding.destination][0]
         outputs = f"only {have} of its {least} outputs" if have else "no output"
-        if finding.outputs and finding.commit and finding.commit.producer < 0:
-            causes.append("Cause: its output was in a transaction that was aborted, and its offset was committed outside of it.")
-        elif finding.outputs:
-            causes.append("Cause: its output was in a transaction that was aborted, and the program went on without reading it again.")
-        elif self._ahead:
-            causes.append(f"Cause: offsets are committed before the output is written, as {count(self._ahead, 'other input')} show.")
         what = f"{self._input(finding.input)} has {outputs} in {evidence.destinations[finding.destination]}, but {self._commit(finding)}."
-        return [what, *causes, *self._by_the_clock]
+        if not finding.outputs and (signs := self.causes.signs_of_routing(finding)):
+            return Story(what, notes=signs, regardless_of_faults=True)
+        aborted = [f"An output at {self._output(output)} was aborted." for output in finding.outputs[-1:]]
+        return Story(what, self.causes.of_loss(finding), [*aborted, *self._by_the_clock])
 
-    def doubled(self, finding: Finding) -> list[str]:
+    def doubled(self, finding: Finding) -> Story:
         first, second = finding.outputs[0], finding.outputs[finding.input.expected[finding.destination][1] or 1]
-        causes = self._no_transaction(second)
-        if not causes and finding.commit and finding.commit.time_ms <= second.time_ms:
-            causes = [f"Cause: it was processed again although {self._commit(finding)}."]
-        elif not causes:
-            causes = ["Cause: the transaction with its first output was committed without an offset beyond it."]
-        if first.producer < 0:
-            causes.append("The producer is not idempotent, so its own retries can double a record too (enable.idempotence).")
         what = f"{self._input(finding.input)} has {len(finding.outputs)} outputs: {self._output(first)}, and again {self._output(second)}."
-        return [what, *causes, *self._by_the_clock, *self.shared_ids]
+        if len({output.transaction for output in finding.outputs}) == 1 and first.transaction >= 0:
+            return Story(what, "the program wrote all of them in one transaction", regardless_of_faults=True)
+        cause, notes = self.causes.of_duplicate(finding.input, first, second), []
+        if not cause and finding.commit and finding.commit.time_ms <= second.time_ms:
+            notes.append(f"Before the later one was written, {self._commit(finding)}.")
+        if first.producer < 0:
+            notes.append("The producer is not idempotent, so its own retries can duplicate a record too (enable.idempotence).")
+        return Story(what, cause, [*notes, *self._by_the_clock, *self.shared_ids])
 
-    def doubled_in_sink(self, finding: Finding) -> list[str]:
+    def doubled_in_sink(self, finding: Finding) -> Story:
         rows = " and ".join(f"{output.place.offset:,}" for output in finding.outputs[:4])
-        return [f"{self._input(finding.input)} is in rows {rows} of the sink; {self._commit(finding)}."]
+        return Story(f"{self._input(finding.input)} is in rows {rows} of the sink; {self._commit(finding)}.")
 
-    def without_commit(self, finding: Finding) -> list[str]:
-        causes = self._no_transaction(finding.outputs[0]) or [
-            "Cause: the offsets in its transactions fall short; they name the next record to read."
-        ]
-        return [f"{self._input(finding.input)} has its output at {self._output(finding.outputs[0])}; {self._commit(finding)}.", *causes]
+    def without_commit(self, finding: Finding) -> Story:
+        what = f"{self._input(finding.input)} has its output at {self._output(finding.outputs[0])}; {self._commit(finding)}."
+        return Story(what, self.causes.of_separation(finding.input, finding.outputs[0]))
 
-    def of_aborted(self, finding: Finding) -> list[str]:
+    def of_aborted(self, finding: Finding) -> Story:
         what = f"{self._input(finding.input)} is of an aborted transaction, and has an output: {self._output(finding.outputs[0])}."
-        return [what, "Cause: the program reads what is not committed; its consumer needs isolation.level=read_committed."]
+        return Story(what, self.causes.of_aborted_output(), ["Check that the consumer has isolation.level=read_committed."])
 
-    def reordered(self, finding: Finding) -> list[str]:
+    def reordered(self, finding: Finding) -> Story:
         assert finding.other
         early, late = finding.outputs
-        causes = []
+        cause, notes = "", []
         if early.producer < 0:
-            causes = ["The producer is not idempotent, so its own retries can change the order too (enable.idempotence)."]
+            notes.append("The producer is not idempotent, so its own retries can change the order too (enable.idempotence).")
         elif (early.producer, early.epoch) == (late.producer, late.epoch):
-            causes = ["Cause: one idempotent producer wrote both, so the program itself handed them over in this order."]
+            cause = "one idempotent producer wrote both, so the program itself handed them over in this order"
+        if before := self.causes.reordered_before_faults:
+            notes.append(f"{count(before, 'input')} had outputs out of order while no fault had begun.")
         what = f"{self._input(finding.input)} follows input {finding.other.id}, but its output stands before that one's"
-        return [f"{what}: {self._output(early)}, then {self._output(late)}.", *causes]
+        return Story(f"{what}: {self._output(early)}, then {self._output(late)}.", cause, notes, regardless_of_faults=bool(before))
 
-    def ahead(self, finding: Finding) -> list[str]:
+    def ahead(self, finding: Finding) -> Story:
         what = f"For {self._input(finding.input)} {self._commit(finding)}; its output came later: {self._output(finding.outputs[0])}."
-        return [what, *self._by_the_clock]
+        return Story(what, notes=self._by_the_clock)
 
-    def stuck(self, finding: Finding) -> list[str]:
+    def stuck(self, finding: Finding) -> Story:
         what = f"{self._input(finding.input)}, written at {self._at(finding.input.time_ms)}, has no output and was not committed."
-        waited = f"The cluster was whole, and the program made no progress for {seconds(self.evidence.waited_s)}."
-        ends = self.happenings.ends
-        return [f"{what} {waited}", *([f"It ended {count(len(ends), 'time')} by itself."] if ends else []), *self.shared_ids]
-
-    def _no_transaction(self, output: Output) -> list[str]:
-        if output.fate == "plain":
-            return ["Cause: there is no transaction around output and offset, so whatever comes between the two parts them."]
-        if not self.evidence.offsets_in_transactions:
-            return ["Cause: the outputs are in transactions, but the offsets are committed outside of them (sendOffsetsToTransaction)."]
-        return []
-
-    @cached_property
-    def _ahead(self) -> int:
-        return sum(1 for _ in checks.ahead(self.evidence))
+        waited = f"The cluster was healthy, and the program made no progress for {seconds(self.evidence.waited_s)}."
+        ends = [f"It ended {count(len(self.happenings.ends), 'time')} by itself."] if self.happenings.ends else []
+        return Story(f"{what} {waited}", notes=[*ends, *self.shared_ids])
 
     @cached_property
     def _by_the_clock(self) -> list[str]:

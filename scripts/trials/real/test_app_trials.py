@@ -18,6 +18,7 @@ def test_transactions_are_exactly_once_under_every_fault_of_an_instance(tmp_path
     apps.holds(tmp_path, apps.python("transactional.py"), "exactly-once", steps=apps.EVERY_FAULT, time="6s")
     assert {event["id"] for event in events(tmp_path) if event["event"] == "app.start"} == {"c101", "c102", "c103"}
     assert row(verdict(tmp_path), "app-aborted-input")["status"] == row(verdict(tmp_path), "app-key-order")["status"] == "held"
+    assert row(verdict(tmp_path), "app-output-without-commit")["status"] == "held"
     assert "proposed, not declared: an output in app-out names its input by json:order" in verdict(tmp_path)["reasons"]
     assert "Your program" in (tmp_path / "latest" / "report.html").read_text()
     assert (tmp_path / "latest" / "app" / "instance-2" / "output.log").is_file()
@@ -30,6 +31,48 @@ def test_committing_first_loses_and_can_be_judged_again(tmp_path):
     assert "killed at" in story
     again = ordeal(tmp_path, "check", "latest", "--promise", "at-most-once")
     assert again.returncode == 0 and "kept at-most-once" in again.stdout, told(again)
+
+
+@pytest.mark.long
+def test_offsets_in_a_transaction_of_their_own_are_not_exactly_once(tmp_path):
+    send = "    producer.send_offsets_to_transaction("
+    command = apps.changed(
+        tmp_path, "transactional.py", (send, "    producer.commit_transaction(30)\n    producer.begin_transaction()\n" + send)
+    )
+    apps.fails(tmp_path, command, "exactly-once", "app-output-without-commit", "its offset in a later one", **QUIETLY)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("timeout_s", "patience_s", "codes"), [(30, 15, {0}), (240, 5, {0, 2})])
+def test_a_correct_program_is_not_accused_while_its_transaction_is_open(tmp_path, timeout_s, patience_s, codes):
+    """With a new transactional id at each start, only the timeout ends the transaction that a kill leaves open."""
+    commit = "    producer.commit_transaction(30)"
+    command = apps.changed(
+        tmp_path,
+        "transactional.py",
+        ('os.environ["ORDEAL_TRANSACTIONAL_ID"]', "os.urandom(8).hex()"),
+        ('"transaction.timeout.ms": 10000', f'"transaction.timeout.ms": {timeout_s * 1000}'),
+        (commit, "    time.sleep(1)\n" + commit),
+        ("signal.alarm(40)", "pass"),
+    )
+    # An instance spends nine tenths of its time in a transaction, so killing both almost certainly leaves one open.
+    steps = [{"when": "2s", "do": "proc.kill", "on": "app", "hold": "500ms"}]
+    done = apps.trial(
+        tmp_path, command, "--promise", "exactly-once", "--rate", "100", "--app-expect", "1", steps=steps, time="4s", patience_s=patience_s
+    )
+    assert done.returncode in codes, told(done)
+    assert done.returncode == 0 or "an open transaction in" in verdict(tmp_path)["sentence"]
+    assert ordeal(tmp_path, "check", "latest").returncode == done.returncode
+
+
+@pytest.mark.long
+def test_dead_lettered_records_are_not_blamed_on_a_pause(tmp_path):
+    command = apps.changed(tmp_path, "loop.py", ('os.environ["ORDEAL_OUTPUT_TOPIC"]', '"dead" if order["amount"] < 20 else "app-out"'))
+    steps = [{"when": "1s", "do": "proc.pause", "on": "one(app)", "hold": "2s"}]
+    story = apps.fails(
+        tmp_path, command, "at-least-once", "app-lost-input", "to dead, which", "--app-expect", "1", steps=steps, time="6s", settle_s=2
+    )
+    assert "paused" not in story and "Cause" not in story
 
 
 @pytest.mark.long
@@ -110,16 +153,17 @@ def test_a_service_a_built_in_address_and_a_template_reach_the_program(tmp_path)
     declared = {"services": {"prices": f"localhost:{server.server_port}"}, "bootstrap": "localhost:9092", "config": "my.conf"}
     steps = [
         {
-            "when": "0s",
+            "when": when,
             "do": "net.partition",
             "on": {"from": "app", "to": "services"},
             "params": {"shape": "link"},
             "hold": "1s",
             "required": True,
         }
+        for when in ("0s", "3s")  # twice, so that one finds the program at work on a busy machine too
     ]
     try:
-        apps.holds(tmp_path, command, "at-least-once", steps=steps, time="2s", env={"no_proxy": "*"}, **declared)
+        apps.holds(tmp_path, command, "at-least-once", steps=steps, time="4s", env={"no_proxy": "*"}, **declared)
     finally:
         server.shutdown()
     assert set(asked) == {"/1", "/2"}

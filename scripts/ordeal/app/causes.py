@@ -1,0 +1,211 @@
+"""Derives the cause of a finding from the logs and the faults. A method returns an empty result unless the evidence shows the cause."""
+
+import bisect
+import re
+from collections import defaultdict
+from functools import cached_property
+
+from ordeal.app import atomicity, checks
+from ordeal.app.checks import Finding
+from ordeal.app.declaration import GROUP
+from ordeal.app.evidence import Committed, Evidence, Input, Output
+from ordeal.app.happenings import Happening, Happenings
+from ordeal.app.inputs import Fields
+from ordeal.app.transactions import UNIDENTIFIED
+from ordeal.terminal import count
+
+SLACK_MS = 2000  # how long before or after a record an instance may have been working on it
+RESUMED_MS = 10_000  # how long a resumed instance may take to finish the transaction that it was in
+PATTERN = 3  # fewer occurrences than this may be coincidence
+STOPS = ("proc.kill", "proc.restart", "")  # the kinds of happening that end an instance; the empty one is its own exit
+
+
+class Causes:
+    def __init__(self, evidence: Evidence, happenings: Happenings):
+        self.evidence, self.happenings = evidence, happenings
+
+    def signs_of_routing(self, finding: Finding) -> list[str]:
+        """Returns observations which suggest that the program drops or reroutes this input on purpose, and not because of a fault."""
+        evidence, one, signs = self.evidence, finding.input, []
+        optional = [name for to, name in enumerate(evidence.destinations) if one.expected[to][0] == 0 and evidence.count(one, to)]
+        if optional:
+            signs.append(f"It has an output in {optional[0]}. If that replaces the missing one, declare it with app.outputs[].expect.")
+        missing, lost = self._missing[finding.destination], sum(other.destination == finding.destination for other in self._lost)
+        signs += [
+            f"The program also wrote {count(many, 'record')} to {topic}, which is not a declared output, and {missing:,} inputs lack an "
+            "output. If that is a dead-letter topic, declare which inputs go there (app.outputs, --app-expect)."
+            for topic, many in evidence.other_topics.items()
+            if lost <= many <= 2 * missing
+        ]
+        alike = self._by_amount[_amount(one)]
+        if len(alike) >= PATTERN and all(finding.destination in evidence.lacking(other) for other in alike):
+            signs.append(f"All {len(alike)} inputs with amount {_amount(one)} lack this output, whenever they were written.")
+        if self._lost_without_faults >= PATTERN:
+            signs.append(f"{self._lost_without_faults:,} of the lost inputs were written and committed while no fault was active.")
+        return signs
+
+    def of_loss(self, finding: Finding) -> str:
+        commit = finding.commit
+        assert commit
+        if finding.outputs and commit.producer < 0:
+            return "its output was in a transaction that was aborted, and its offset was committed outside of it"
+        if any(output.producer == commit.producer for output in finding.outputs):
+            return "its output was in a transaction that was aborted, and the same producer went on without writing it again"
+        stop = self._stop_of(commit.instance, self._while_in_flight(finding))
+        if finding.outputs or commit.producer >= 0 or not stop or not self._ahead:
+            return ""
+        others = count(self._ahead, "other input")
+        return f"offsets are committed before the output is written, as {others} show, and the instance stopped in between"
+
+    def of_duplicate(self, one: Input, first: Output, second: Output) -> str:
+        if first.fate != "plain":
+            return self._not_fenced(one, first, second) or self._not_fenced(one, second, first) or self._read_again(one, first, second)
+        commit = self.evidence.passing(one)
+        if commit and commit.time_ms <= second.time_ms:
+            return ""
+        between = self._during(first.time_ms - SLACK_MS, second.time_ms)
+        # The same producer, or one without an id, may have retried the write instead.
+        other_producer = first.producer != second.producer and between
+        before = [c for c in self.evidence.commits_of.get(one.places[0][:2], ()) if c.time_ms <= first.time_ms]
+        stopped = first.producer < 0 and self._stop_of(before[-1].instance if before else 0, self._during(first.time_ms, second.time_ms))
+        if other_producer or stopped:
+            return "there is no transaction around output and offset, and the program was interrupted between the two"
+        return ""
+
+    def of_separation(self, one: Input, output: Output) -> str:
+        """Says how the output's transaction fails to hold the offset of its input."""
+        evidence, passing = self.evidence, self.evidence.passing(one)
+        if output.fate == "plain":
+            return "there is no transaction around output and offset"
+        own = atomicity.offset_in(evidence, output, one)
+        if passing and passing.producer < 0:
+            if atomicity.covers(own, one):
+                return "its offset was committed outside of any transaction first, and only then in the transaction of its output"
+            return "the output is in a transaction, but its offset was committed outside of it (sendOffsetsToTransaction)"
+        if output.transaction == UNIDENTIFIED:
+            return ""
+        transaction = evidence.transactions[output.transaction]
+        if own and own.place in one.places:
+            return f"its transaction commits offset {own.place.offset:,}, its own; a committed offset names the next record to read"
+        if own and not atomicity.covers(own, one):
+            return f"its transaction commits only offset {own.place.offset:,} of its partition"
+        if transaction.groups and output.transaction not in evidence.commits_in:
+            held = f"{', '.join(transaction.reads)} for group {', '.join(transaction.groups)}"
+            return f"its transaction commits offsets of {held}, but none of the inputs for the program's group"
+        if passing and passing.transaction not in (UNIDENTIFIED, output.transaction):
+            when = "an earlier" if evidence.transactions[passing.transaction].time_ms < transaction.time_ms else "a later"
+            return f"its output was committed in one transaction, and its offset in {when} one"
+        return "its transaction commits no offset of its partition" if not own else ""
+
+    def of_aborted_output(self) -> str:
+        offered = [one for one in checks.aborted_and_passed(self.evidence) if any(least for least, _ in one.expected)]
+        processed = sum(any(self.evidence.count(one, to) for to in range(len(one.expected))) for one in offered)
+        if len(offered) < PATTERN or processed < 0.9 * len(offered):
+            return ""
+        return f"the program receives uncommitted records, as {processed:,} of {len(offered):,} aborted inputs have an output"
+
+    @cached_property
+    def reordered_before_faults(self) -> int:
+        first_ns = min((one.from_ns for one in (*self.happenings.faults, *self.happenings.ends)), default=None)
+        if first_ns is None:
+            return 0
+        return sum(self.evidence.monotonic_ns(one.to_ms) < first_ns for one in checks.reordered(self.evidence, by_writer=True))
+
+    def _not_fenced(self, one: Input, stale: Output, fresh: Output) -> str:
+        """Recognizes `stale` as the output of an instance that lost the partition during a fault, and could still commit afterwards."""
+        evidence, commit = self.evidence, atomicity.offset_in(self.evidence, stale, one)
+        if not commit or not atomicity.covers(commit, one) or stale.producer == fresh.producer:
+            return ""
+        decided_ms, fresh_ns = evidence.transactions[stale.transaction].time_ms, evidence.monotonic_ns(fresh.time_ms)
+        for fault in self._during(decided_ms - RESUMED_MS, decided_ms):
+            instance = self._instance_of(stale.producer, fault.from_ns)
+            if fault.kind not in ("proc.pause", "net.partition") or instance not in fault.instances:
+                continue
+            if self._instance_of(fresh.producer, fault.from_ns) == instance or fresh_ns < fault.from_ns:
+                continue
+            overtaken = fresh_ns < min(fault.to_ns, evidence.monotonic_ns(decided_ms))
+            if overtaken or commit.instance not in (0, instance):
+                was = "paused" if fault.kind == "proc.pause" else "cut off"
+                return (
+                    f"instance {instance} was {was} at {self.happenings.moment(fault.from_ns)} and was not fenced: another instance took "
+                    f"over the partition, and instance {instance} still committed this input at "
+                    f"{self.happenings.moment(evidence.monotonic_ns(decided_ms))} (fencing needs the consumer's group metadata in "
+                    "sendOffsetsToTransaction)"
+                )
+        return ""
+
+    def _read_again(self, one: Input, first: Output, second: Output) -> str:
+        """Recognizes a first output whose transaction left the input uncommitted, so that the input was read again."""
+        passing = self.evidence.passing(one)
+        if first.transaction == UNIDENTIFIED or (passing and passing.time_ms <= second.time_ms):
+            return ""
+        if first.transaction == second.transaction or atomicity.covers(atomicity.offset_in(self.evidence, first, one), one):
+            return ""
+        return "the transaction with its first output was committed without an offset beyond it, so it was read again"
+
+    def _instance_of(self, producer: int, before_ns: int) -> int:
+        """Returns the instance that used a transactional producer before that moment, or 0."""
+        evidence = self.evidence
+        if given := re.fullmatch(rf"{GROUP}-(\d+)", evidence.transactional_ids.get(str(producer), "")):
+            return int(given[1])
+        owners = [c.instance for c in self._commits_by[producer] if evidence.monotonic_ns(c.time_ms) < before_ns]
+        return owners[-1] if owners else 0
+
+    def _during(self, from_ms: int, to_ms: int) -> list[Happening]:
+        return self.happenings.overlapping(self.evidence.monotonic_ns(from_ms), self.evidence.monotonic_ns(to_ms))
+
+    def _while_in_flight(self, finding: Finding) -> list[Happening]:
+        """Returns what happened from the write of a lost input until the program had had time to write its output."""
+        assert finding.commit
+        times = self._commit_times[finding.commit.place[:2]]
+        following = times[bisect.bisect_right(times, finding.commit.time_ms) :][:1]
+        found = self._during(finding.input.time_ms, max([finding.commit.time_ms + SLACK_MS, *following]))
+        # A producer buffers its outputs for as long as a network fault lasts.
+        return found + [
+            later for fault in found if fault.kind.startswith("net.") for later in self.happenings.overlapping(fault.to_ns, fault.to_ns)
+        ]
+
+    @staticmethod
+    def _stop_of(instance: int, happenings: list[Happening]) -> Happening | None:
+        """Returns the first happening that ended this instance, or any instance if it is not known (0)."""
+        return next((one for one in happenings if one.kind in STOPS and one.instances and instance in (0, *one.instances)), None)
+
+    @cached_property
+    def _lost(self) -> list[Finding]:
+        return list(checks.lost(self.evidence))
+
+    @cached_property
+    def _lost_without_faults(self) -> int:
+        return len({finding.input.id for finding in self._lost if not self._while_in_flight(finding)})
+
+    @cached_property
+    def _missing(self) -> list[int]:
+        """Counts the inputs that lack an output, per destination."""
+        lacking = [to for one in self.evidence.there for to in self.evidence.lacking(one)]
+        return [lacking.count(to) for to in range(len(self.evidence.destinations))]
+
+    @cached_property
+    def _by_amount(self) -> dict[int, list[Input]]:
+        found = defaultdict(list)
+        for one in filter(self.evidence.passed, self.evidence.there):
+            found[_amount(one)].append(one)
+        return found
+
+    @cached_property
+    def _ahead(self) -> int:
+        return sum(1 for _ in checks.ahead(self.evidence))
+
+    @cached_property
+    def _commit_times(self) -> dict[tuple[str, int], list[int]]:
+        return {of: sorted(commit.time_ms for commit in commits) for of, commits in self.evidence.commits_of.items()}
+
+    @cached_property
+    def _commits_by(self) -> dict[int, list[Committed]]:
+        found = defaultdict(list)
+        for commit in self.evidence.commits:
+            found[commit.producer].append(commit)
+        return found
+
+
+def _amount(one: Input) -> int:
+    return Fields.of(one.id, 1).amount

@@ -1,0 +1,102 @@
+"""Says why a run could not have shown a property violated, so that the property is reported as not checked.
+
+A `no_*` function returns the reason why there is nothing to check, which leaves the guarantee intact.
+A `doubts_*` function returns the reasons why a violation could have gone unnoticed, which make the guarantee unknown.
+"""
+
+from ordeal.app import checks
+from ordeal.app.declaration import SINK
+from ordeal.app.evidence import Evidence
+from ordeal.app.logs import THERE
+
+
+def no_topic(evidence: Evidence) -> str:
+    return "the program has no output topic" if evidence.destinations == [SINK] else ""
+
+
+def no_sink(evidence: Evidence) -> str:
+    return "" if SINK in evidence.destinations else "the program has no sink"
+
+
+def no_aborted_inputs(evidence: Evidence) -> str:
+    declared_away = not evidence.aborted and all(one.state != "aborted" for one in evidence.inputs)
+    return "the plan turns aborted inputs off (app.aborted)" if declared_away else ""
+
+
+def no_order(evidence: Evidence) -> str:
+    if no_topic(evidence) or checks.order_shows(evidence, by_writer=False):
+        return no_topic(evidence)
+    return "no two inputs with the same key have outputs of their own in one partition"
+
+
+def no_plain_commits(evidence: Evidence) -> str:
+    if no_topic(evidence) or next(checks.commits_and_first_outputs(evidence), None):
+        return no_topic(evidence)
+    if all(commit.producer >= 0 for commit in evidence.commits):
+        return "no offset was committed outside of a transaction"
+    return "no input has both an offset commit outside of a transaction and an output with an append time"
+
+
+def doubts_of_loss(evidence: Evidence) -> list[str]:
+    doubts = []
+    if undecided := sum(not certain for _, _, certain in checks.owed(evidence)):
+        doubts.append(f"{undecided:,} missing outputs may be held back, unmatched, in an open transaction or before the first commit")
+    done = [one for one in evidence.there if evidence.passed(one) and not evidence.before_first_commit(one)]
+    for to, name in enumerate(evidence.destinations):
+        if evidence.there and all(one.expected[to][0] == 0 for one in evidence.there):
+            doubts.append(f"it is not known which inputs are to have an output in {name}, so a loss would not show (--app-expect)")
+        elif all(one.expected[to][0] == 0 for one in done):
+            doubts.append(f"after its first commit the group passed no input that is to have an output in {name}")
+    return doubts
+
+
+def doubts_of_duplicates(evidence: Evidence, in_sink: bool) -> list[str]:
+    doubts = doubts_of_naming(evidence)
+    for to, name in enumerate(evidence.destinations):
+        if (name == SINK) != in_sink:
+            continue
+        if evidence.there and all(one.expected[to][1] is None for one in evidence.there):
+            doubts.append(f"an input may have any number of outputs in {name}, so a duplicate would not show (--app-expect)")
+        elif name in evidence.repeating:
+            doubts.append(f"even without faults each input has several outputs in {name} that look like duplicates (--app-expect)")
+        elif not any(one.expected[to][1] and evidence.count(one, to) for one in evidence.there):
+            doubts.append(f"no input with a limited number of outputs has one in {name}")
+    pending = sum(output.fate == "open" and output.transaction >= 0 for output in evidence.outputs)
+    if pending and not in_sink:
+        doubts.append(f"{pending:,} outputs belong to a committed transaction that has no marker in their partition yet")
+    return doubts
+
+
+def doubts_of_aborted(evidence: Evidence) -> list[str]:
+    if not checks.aborted_and_passed(evidence):
+        return ["the group passed no aborted input that would have had an output, so reading uncommitted records would not show"]
+    return doubts_of_naming(evidence)
+
+
+def doubts_of_order(evidence: Evidence, by_writer: bool) -> list[str]:
+    if by_writer and not checks.order_shows(evidence, by_writer=True) and next(checks.reordered(evidence, by_writer=False), None):
+        return ["outputs are out of order, and without enable.idempotence the logs do not show whether one instance wrote them"]
+    return []
+
+
+def doubts_of_recovery(evidence: Evidence) -> list[str]:
+    if evidence.recovery == "undecided":
+        return evidence.doubts[:1] or ["it is not known whether the program would have recovered"]
+    if not any(least for one in evidence.there for least, _ in one.expected) and not all(map(evidence.passed, evidence.there)):
+        return ["the group did not pass all inputs, and it is not known which of them are to have an output (--app-expect)"]
+    return []
+
+
+def doubts_of_naming(evidence: Evidence) -> list[str]:
+    known = {one.id for one in evidence.inputs}
+    strange = [o for o in evidence.outputs if o.fate in THERE and (o.ids is None or not known.issuperset(o.ids))]
+    return [f"{len(strange):,} outputs name no input, the first at {strange[0].place} (--app-match)"] if strange else []
+
+
+def doubts_of_matching(evidence: Evidence) -> list[str]:
+    """The declaration does not fit the outputs, which leaves every guarantee unknown."""
+    doubts = doubts_of_naming(evidence)
+    unwanted = [one for one in evidence.there for to, (_, most) in enumerate(one.expected) if most == 0 and evidence.count(one, to)]
+    if unwanted:
+        doubts.append(f"{len(unwanted):,} inputs have an output although none is expected, the first is {unwanted[0].id} (--app-expect)")
+    return doubts

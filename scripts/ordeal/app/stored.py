@@ -1,0 +1,111 @@
+"""Writes a program's evidence into the run directory and reads it back, also from runs of earlier versions."""
+
+import json
+import typing
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from types import NoneType, UnionType
+from typing import TYPE_CHECKING, Any
+
+from ordeal.app import transactions
+from ordeal.app.logs import THERE, Logs
+from ordeal.errors import OrdealError
+
+if TYPE_CHECKING:
+    from ordeal.app.evidence import Evidence
+
+SCHEMA = 2
+TRANSCRIPT = "app/transcript.jsonl"
+MALFORMED = (OSError, ValueError, LookupError, TypeError, AttributeError, RecursionError)
+
+
+def write(evidence: "Evidence", file: Path) -> None:
+    fields = {name: getattr(evidence, name) for name in evidence.__dataclass_fields__}
+    file.write_text(json.dumps({"schema": SCHEMA} | fields, separators=(",", ":")) + "\n")
+
+
+def read(kind: type["Evidence"], file: Path, run: Path) -> "Evidence":
+    try:
+        fields: dict[str, Any] = json.loads(file.read_bytes())
+        if (schema := fields.pop("schema")) not in (1, SCHEMA):
+            raise ValueError(f"schema {schema} is not known to this version")
+        if schema == 1:
+            fields.pop("offsets_in_transactions", None)
+        forms = typing.get_type_hints(kind)
+        evidence = kind(**{name: _reader(forms[name], name)(value) for name, value in fields.items()})
+        _check_references(evidence)
+    except MALFORMED as error:
+        raise _unreadable(file, error) from error
+    if schema == 1:
+        _upgrade(evidence, run)
+    return evidence
+
+
+def _unreadable(place: object, error: Exception) -> OrdealError:
+    cause = f"the field {error} is missing or unknown" if isinstance(error, KeyError) else error
+    return OrdealError(f"{place} cannot be read, so the program cannot be checked: {cause}")
+
+
+def _reader(form: Any, name: str) -> Callable[[Any], Any]:
+    """Returns a function that checks a JSON value against a type annotation and builds the named tuples in it."""
+    origin, inner = typing.get_origin(form), [_reader(one, name) for one in typing.get_args(form) if one is not NoneType]
+
+    def expect(value: Any, *kinds: type) -> Any:
+        if type(value) not in kinds:
+            raise ValueError(f"{name} has {value!r:.40} where {kinds[0].__name__} is expected")
+        if type(value) in (int, float) and not abs(value) <= 2**63:
+            raise ValueError(f"{name} has a number beyond 64 bits")
+        return value
+
+    if origin in (UnionType, typing.Union):
+        return lambda value: None if value is None else inner[0](value)
+    if origin in (list, Sequence):
+        return lambda value: list(map(inner[0], expect(value, list)))
+    if origin is dict:
+        return lambda value: {key: inner[1](one) for key, one in expect(value, dict).items()}
+    if origin is tuple:
+        return lambda value: tuple(each(one) for each, one in zip(inner, expect(value, list), strict=True))
+    if issubclass(form, tuple):
+        columns = [_reader(one, f"{name}.{column}") for column, one in typing.get_type_hints(form).items()]
+        return lambda value: form(*(each(one) for each, one in zip(columns, expect(value, list))))
+    return lambda value: expect(value, form, int) if form is float else expect(value, form)
+
+
+def _check_references(evidence: "Evidence") -> None:
+    if not all(one.places and len(one.expected) == len(evidence.destinations) for one in evidence.inputs):
+        raise ValueError("an input has no place, or not one expectation per destination")
+    if any(least < 0 or (most is not None and most < least) for one in evidence.inputs for least, most in one.expected):
+        raise ValueError("an input expects an impossible number of outputs")
+    if not all(0 <= output.destination < len(evidence.destinations) for output in evidence.outputs):
+        raise ValueError("an output names a destination that does not exist")
+    numbers = [output.transaction for output in evidence.outputs] + [commit.transaction for commit in evidence.commits]
+    if not all(transactions.UNIDENTIFIED <= number < len(evidence.transactions) for number in numbers):
+        raise ValueError("an output or a commit names a transaction that does not exist")
+
+
+def _upgrade(evidence: "Evidence", run: Path) -> None:
+    """Adds what schema 1 lacks from the transcript and trial.json. Without a transcript, no transaction is identified."""
+    try:
+        evidence.aborted = bool(json.loads((run / "trial.json").read_bytes())["spec"]["app"]["aborted"])
+    except MALFORMED as error:
+        raise _unreadable(run / "trial.json", error) from error
+    logs = _transcript(run / TRANSCRIPT)
+    evidence.transactions = transactions.identify(logs)
+    batches = {(r.topic, r.batch.partition, r.offset): r.batch.transaction for records in logs.records.values() for r in records}
+    commits = {((*c.of, c.offset), c.batch.time_ms, c.batch.producer): c.batch.transaction for c in logs.commits if c.batch.fate in THERE}
+    evidence.outputs = [one._replace(transaction=batches.get(one.place, one.transaction)) for one in evidence.outputs]
+    evidence.commits = [one._replace(transaction=commits.get(one[:3], one.transaction)) for one in evidence.commits]
+    evidence.other_topics = logs.other_topics(list(logs.records))
+    evidence.held_up = sorted(logs.open_topics())
+    if evidence.recovery == "stuck" and evidence.held_up:
+        evidence.leave_recovery_undecided()
+
+
+def _transcript(file: Path) -> Logs:
+    logs = Logs()
+    for number, line in enumerate(file.read_bytes().splitlines() if file.is_file() else (), 1):
+        try:
+            logs.add(json.loads(line))
+        except MALFORMED as error:
+            raise _unreadable(f"{file}:{number}", error) from error
+    return logs
