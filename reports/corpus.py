@@ -9,6 +9,7 @@ import yaml
 
 from . import model, steps
 from .escaping import xml_document
+from .files import unlinked
 from .simulation import facts_of, write
 
 GROUPS = {"A": "Replication and leader epochs", "B": "Idempotent producer", "C": "Transactions", "D": "Consumer groups and offsets",
@@ -31,11 +32,11 @@ def render(folder: Path, document: dict, scripts: Path) -> Path:
         row |= script_of(row["name"], scripts)
         row["story"] = story(row)
         row["link"] = os.path.relpath(row["report"], folder) if row.get("report") else None
-    (folder / "corpus.json").write_text(json.dumps(document, indent=1) + "\n")
+    unlinked(folder / "corpus.json").write_text(json.dumps(document, indent=1) + "\n")
     missed = [row["id"] for row in rows if row["code"] == MISSED]
     kind = "fail" if missed else "pass"
     return write(
-        folder / "corpus.html", "corpus.html.j2", name=folder.name, kind=kind, word="BLIND SPOTS" if missed else "ALL CAUGHT",
+        unlinked(folder / "corpus.html"), "corpus.html.j2", name=folder.name, kind=kind, word="BLIND SPOTS" if missed else "ALL CAUGHT",
         sentence=headline(rows), command=document["command"], configuration=[], tiles=tiles(rows), groups=grouped(rows), chip=CHIPS, missed=missed,
         sections=[*[(f"group-{g}", f"{g} {title.split(' ')[0].rstrip(',')}") for g, title, _ in grouped(rows)], ("facts", "Facts")], facts=facts_of(document))
 
@@ -43,7 +44,7 @@ def render(folder: Path, document: dict, scripts: Path) -> Path:
 def script_of(name: str, scripts: Path) -> dict:
     """Title and steps of the bug's scenario; a file that cannot be read is the simulator's to complain about."""
     path = Path(scripts) / f"{name}.yaml"
-    if not path.is_file():
+    if "/" in name or not path.is_file():
         return {}
     try:
         scenario = yaml.safe_load(path.read_text())

@@ -11,6 +11,7 @@ from markupsafe import Markup
 
 from . import facts, messages, model, simulation
 from .escaping import printable
+from .files import unlinked
 from .guarantees import areas
 from .junit import junit
 from .spacetime import diagram
@@ -23,10 +24,10 @@ SCRIPTS = ("chart.js", "lanes.js", "timeline.js", "messages.js", "page.js")
 def render(folder: Path) -> Path:
     """Writes the three files into `folder` and returns the page's path. verdict.json must be there."""
     run = model.load(Path(folder))
-    page = run.folder / "report.html"
+    page = unlinked(run.folder / "report.html")
     page.write_text(printable(html(run)), encoding="utf-8")
-    (run.folder / "junit.xml").write_text(junit(run), encoding="utf-8")
-    (run.folder / "summary.md").write_text(summary(run), encoding="utf-8")
+    unlinked(run.folder / "junit.xml").write_text(junit(run), encoding="utf-8")
+    unlinked(run.folder / "summary.md").write_text(summary(run), encoding="utf-8")
     return page
 
 

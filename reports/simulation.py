@@ -7,6 +7,7 @@ import jinja2
 from markupsafe import Markup
 
 from . import model
+from .files import unlinked
 from .model import number, plural
 
 HERE = Path(__file__).resolve().parent
@@ -43,7 +44,7 @@ def render_sweep(folder: Path, document: dict) -> Path:
             components.setdefault(name.split(".", 1)[0], []).append((name.split(".", 1)[-1], many))
     tally = ", ".join(f"{codes.count(code):,} {word}" for code, word in OUTCOMES.items() if codes.count(code))
     return write(
-        Path(folder) / "sim.html", "sweep.html.j2", name=folder.name, kind={PASS: "pass", VIOLATION: "fail"}.get(worst, "unknown"),
+        unlinked(Path(folder) / "sim.html"), "sweep.html.j2", name=folder.name, kind={PASS: "pass", VIOLATION: "fail"}.get(worst, "unknown"),
         word={PASS: "PASS", VIOLATION: "FAIL", HARNESS: "HARNESS FAILED"}.get(worst, "UNKNOWN"),
         sentence=f"{plural(len(worlds), 'simulated world')}: {tally}", command=document.get("command", "./ordeal sim"),
         configuration=_seeds(worlds), tiles=_tiles(worlds, marks), bad=[w for w in worlds if w.get("exit") != PASS], chip=CHIPS,

@@ -62,6 +62,28 @@ std::optional<TopicPartition> parse_directory(const std::string& name) {
   return TopicPartition{name.substr(0, dash), static_cast<PartitionId>(*partition)};
 }
 
+// "<topic>-<partition>.<32 or more hex digits>-delete", as move_aside() and Kafka name a deleted partition.
+bool is_deleted_partition(std::string_view name) {
+  if (!name.ends_with(kDeleteSuffix)) return false;
+  name.remove_suffix(kDeleteSuffix.size());
+  const std::size_t dot = name.find_last_not_of("0123456789abcdef");
+  return dot != std::string_view::npos && name[dot] == '.' && name.size() - dot > 32 &&
+         parse_directory(std::string(name.substr(0, dot))).has_value();
+}
+
+// A directory such as "photos-2024" has the name of a partition. If it were loaded, it would be deleted as a stray.
+Status refuse_foreign_directory(env::Disk& disk, const std::string& dir) {
+  const auto entries = disk.list(dir);
+  if (!entries) return fail(entries.error());
+  const auto of_a_log = [](const env::DirectoryEntry& entry) {
+    constexpr std::size_t kOffsetDigits = 20;
+    return entry.name.starts_with(kMetadataFile) || entry.name.find_first_not_of("0123456789") == kOffsetDigits;
+  };
+  if (entries->empty() || std::ranges::any_of(*entries, of_a_log)) return {};
+  return fail(Errc::invalid_argument,
+              dir + " is named like a partition but holds other files; move it, or use another directory as log.dirs");
+}
+
 std::string hex(const Uuid& id) {
   std::string text;
   for (const std::uint8_t byte : id.bytes) text += fmt::format("{:02x}", byte);
@@ -223,7 +245,7 @@ Status LogDirectory::sweep() {
   const auto entries = disk_.list(path_);
   if (!entries) return fail(entries.error());
   for (const env::DirectoryEntry& entry : *entries) {
-    if (entry.is_directory && entry.name.ends_with(kDeleteSuffix)) {
+    if (entry.is_directory && is_deleted_partition(entry.name)) {
       ORDEAL_TRY(disk_.remove_tree(path_ + "/" + entry.name));
     }
   }
@@ -241,6 +263,7 @@ Status LogDirectory::list_partitions() {
     // No metadata: the node died while it created the partition, so there is nothing in it yet.
     const auto text = read_if_there(disk_, file);
     if (!text) return fail(text.error().at(file));
+    if (!*text) ORDEAL_TRY(refuse_foreign_directory(disk_, path_ + "/" + entry.name));
     if (*text) {
       // Another id would mean another topic, and that what stands here is to be deleted.
       auto values = parse_checked(file, **text, ": ");

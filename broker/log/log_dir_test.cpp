@@ -207,6 +207,24 @@ TEST_CASE("a re-created topic starts empty, the old one's directory is moved asi
   CHECK(t.log(uuid(1)).log_end() == 0);
 }
 
+TEST_CASE("directories that the broker did not make are never deleted") {
+  TestDirectory t;
+  const auto plant = [&](const std::string& name) {
+    REQUIRE(t.disk->create_directories(std::string(kPath) + "/" + name));
+    REQUIRE(t.disk->replace_file(std::string(kPath) + "/" + name + "/notes.txt", as_bytes(std::string_view("mine"))));
+  };
+  plant("do-not-delete");
+  plant("backup-1.2024-delete");
+  t.open();
+  CHECK(t.text("do-not-delete/notes.txt") == "mine");
+  CHECK(t.text("backup-1.2024-delete/notes.txt") == "mine");
+  plant("photos-2024");
+  const auto opened = t.try_open();
+  REQUIRE(!opened.has_value());
+  CHECK(opened.error().text.starts_with("/data/logs/photos-2024 is named like a partition"));
+  CHECK(t.text("photos-2024/notes.txt") == "mine");
+}
+
 TEST_CASE("a topic of any legal name can be deleted, at once and after a restart") {
   TestDirectory t;
   for (const std::size_t length : {1, 212, 213, 249}) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
@@ -209,17 +210,19 @@ Result<Context> read_context(const std::string& folder) {
 }
 
 Status write_file(const std::string& path, const std::string& text) {
-  const std::string fresh = path + ".new";
-  {
-    std::ofstream out(fresh, std::ios::binary | std::ios::trunc);
-    out << text;
-    out.flush();
-    if (!out) return fail(Errc::io, fresh + ": cannot be written: " + std::strerror(errno));
+  // The temporary file is created exclusively, so that no existing file or link of its name is written to.
+  std::string fresh;
+  std::FILE* out = nullptr;
+  for (int attempt = 1; out == nullptr; ++attempt) {
+    fresh = fmt::format("{}.new{}", path, attempt);
+    out = std::fopen(fresh.c_str(), "wbxe");
+    if (out == nullptr && errno != EEXIST) return fail(Errc::io, path + ": cannot be written: " + std::strerror(errno));
   }
-  std::error_code error;
-  fs::rename(fresh, path, error);
-  if (error) return fail(Errc::io, path + ": " + error.message());
-  return {};
+  const bool written = std::fwrite(text.data(), 1, text.size(), out) == text.size();
+  if (std::fclose(out) == 0 && written && std::rename(fresh.c_str(), path.c_str()) == 0) return {};
+  const std::string why = std::strerror(errno);
+  std::remove(fresh.c_str());
+  return fail(Errc::io, path + ": cannot be written: " + why);
 }
 
 }  // namespace ordeal::checker

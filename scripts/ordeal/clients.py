@@ -18,7 +18,7 @@ import time
 import zipfile
 from pathlib import Path
 
-from ordeal import java, paths
+from ordeal import confinement, java, paths
 from ordeal.errors import OrdealError, usage
 from ordeal.locks import locked
 from ordeal.tail import Tail
@@ -111,7 +111,7 @@ class Java:
         return self._command(folder, *([f"-XX:SharedArchiveFile={archive}", "-Xshare:auto"] if archive.is_file() else []))
 
     def folder(self, version: str) -> Path:
-        return paths.BUILD / "adapters" / f"java-{version}"
+        return paths.BUILD / "adapters" / f"java-{confinement.version(version, 'the client version')}"
 
     def default_version(self) -> str:
         return re.search(r"<kafka\.version>([^<]+)<", (SOURCES / "java" / "pom.xml").read_text())[1]

@@ -5,7 +5,6 @@ that the simulator names by an invariant is named by what clients see of it.
 """
 
 import json
-import shutil
 import time
 from pathlib import Path
 from typing import NamedTuple
@@ -100,7 +99,7 @@ def play(bug: dict, folder: Path, terminal) -> dict:
 
 
 def _trial(command: str, where: Path, terminal) -> tuple[int, Path]:
-    shutil.rmtree(where, ignore_errors=True)
+    where = runs.vacate(where)
     spec = options.of_command(command, where)
     code, why = runs.attempt(lambda: Trial(spec, terminal).run())
     if why:

@@ -9,7 +9,7 @@ import shlex
 import sys
 from pathlib import Path
 
-from ordeal import clients, group_protocol, paths, scenarios, targets, workloads
+from ordeal import clients, confinement, group_protocol, paths, scenarios, targets, workloads
 from ordeal.app import declaration
 from ordeal.cli import setting
 from ordeal.errors import USAGE, OrdealError, meant, usage
@@ -130,6 +130,7 @@ def resolve(arguments) -> Spec:
     seed = arguments.seed if arguments.seed is not None else plan.get("seed")
     # Brokers that run already keep their settings.
     settings = (dict(workloads.TRANSACTIONS if app else work.brokers) | group_protocol.broker_settings(workload) if targets.find(target).controlled else {}) | {k: str(v) for k, v in (cluster.get("config") or {}).items()}
+    confinement.check_broker_settings(settings, f"plan {plan_name}")
     settings |= dict(map(setting, arguments.settings))
     nodes, acks = int(chosen["nodes"]), str(chosen["acks"])
     given_rf = arguments.rf is not None or "rf" in cluster or "rf" in workload

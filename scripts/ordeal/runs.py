@@ -1,40 +1,99 @@
 """Run folders: made, found again by name, and cleaned up after a pass."""
 
 import errno
+import itertools
+import json
 import os
 import shutil
+import sys
 import time
+from collections.abc import Iterator
 from pathlib import Path
 
-from ordeal import paths
+from ordeal import confinement, paths
 from ordeal.errors import HARNESS, UNKNOWN, USAGE, OrdealError
 
 FREE_AT_LEAST = 300 * 2**20  # below this a trial would fill the disk before it said anything
+# What a trial or a simulated run writes into its directory. trial.json identifies the run, so it is deleted last.
+RESULTS = ("history", "nodes", "clients", "app", "plan.yaml", "resolved-plan.json", "scenario.yaml", "topology.json", "faults.jsonl",
+           "messages.jsonl", "nemesis.log", "live.jsonl", "live.log", "verdict.json", "aggregates.json", "report.html", "junit.xml",
+           "summary.md", "trial.json")
 
 
 def create(name: str, out: str | None) -> Path:
-    if out:
-        folder = Path(out).resolve()
-        if folder.exists() and any(folder.iterdir()):
-            raise OrdealError(f"--out {out} exists and is not empty", "give a new folder", USAGE)
-    else:
-        base = paths.runs_dir() / f"{time.strftime('%Y%m%d-%H%M%S')}-{name}"
-        folder, copy = base, 2
-        while folder.exists():
-            folder, copy = base.with_name(f"{base.name}.{copy}"), copy + 1
+    """Makes the directory of a new run. `name` may come from a file."""
+    wanted = Path(out).resolve() if out else paths.runs_dir() / f"{time.strftime('%Y%m%d-%H%M%S')}-{confinement.directory_name(name)}"
+    if out and wanted.exists() and (not wanted.is_dir() or any(wanted.iterdir())):
+        raise OrdealError(f"--out {out} exists and is not {'empty' if wanted.is_dir() else 'a directory'}", "give a new folder", USAGE)
     try:
-        folder.mkdir(parents=True, exist_ok=True)
+        wanted.parent.mkdir(parents=True, exist_ok=True)
+        if out:
+            wanted.mkdir(exist_ok=True)
+            return wanted
+        return next(folder for folder in alternatives(wanted) if _made(folder))
     except OSError as error:
         if error.errno == errno.ENOSPC:
             raise
-        raise OrdealError(f"no run can be stored in {folder.parent}: {error.strerror}", "name a folder that you may write to, with --out or ORDEAL_RUNS") from error
+        raise OrdealError(f"no run can be stored in {wanted.parent}: {error.strerror}", "name a folder that you may write to, with --out or ORDEAL_RUNS") from error
+
+
+def _made(folder: Path) -> bool:
+    """Of two runs that start in the same second, only one gets the directory."""
+    try:
+        folder.mkdir()
+    except FileExistsError:
+        return False
+    return True
+
+
+def alternatives(path: Path, suffix: str = "") -> Iterator[Path]:
+    """Yields NAME, NAME.2, NAME.3 and so on, each followed by the suffix."""
+    for copy in itertools.count(1):
+        yield path.with_name(f"{path.name}{f'.{copy}' if copy > 1 else ''}{suffix}")
+
+
+def of_soak(name: str) -> Path:
+    folder = paths.runs_dir() / f"soak-{confinement.directory_name(name)}"
+    folder.mkdir(parents=True, exist_ok=True)
     return folder
+
+
+def vacate(wanted: Path) -> Path:
+    """Returns an unused path for a trial that is repeated: `wanted`, unless that holds anything but the results of an earlier trial."""
+    for folder in alternatives(wanted):
+        if _holds_trial(folder):
+            discard(folder)
+        if not os.path.lexists(folder):
+            return folder
+
+
+def _holds_trial(folder: Path) -> bool:
+    try:
+        document = json.loads((folder / "trial.json").read_bytes())
+    except (OSError, ValueError):
+        return False
+    return not folder.is_symlink() and isinstance(document, dict) and "spec" in document
+
+
+def discard(folder: Path) -> None:
+    """Deletes the results of a run, and its directory if the user has put nothing else there."""
+    for entry in (folder / name for name in RESULTS):
+        if entry.is_dir() and not entry.is_symlink():
+            shutil.rmtree(entry, ignore_errors=True)  # A container may leave files of another owner; the directory then stays.
+        else:
+            entry.unlink(missing_ok=True)
+    if not any(folder.iterdir()):
+        folder.rmdir()
 
 
 def point_latest(folder: Path) -> None:
     """runs/latest -> folder, swapped in one step; only for runs inside runs/."""
     parent = paths.runs_dir()
     if folder.parent.resolve() != parent.resolve():
+        return
+    if (parent / "latest").exists() and not (parent / "latest").is_symlink():
+        if folder.name != "latest":
+            print(f"ordeal: {paths.shown(parent / 'latest')} is not a link, so it is left alone and does not name this run", file=sys.stderr)
         return
     fresh = parent / f".latest.{os.getpid()}"
     fresh.unlink(missing_ok=True)
@@ -67,7 +126,8 @@ def check_space(folder: Path, wanted: int) -> None:
 
 def drop_node_data(folder: Path) -> None:
     for data in sorted(folder.glob("nodes/*/data")):
-        shutil.rmtree(data, ignore_errors=True)
+        if data.resolve().is_relative_to(folder.resolve()):  # A Python target may have linked a node to a directory of the user.
+            shutil.rmtree(data, ignore_errors=True)
 
 
 def harness_error(error: OSError) -> OrdealError:

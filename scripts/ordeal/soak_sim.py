@@ -4,7 +4,7 @@ import json
 import time
 from collections import Counter
 
-from ordeal import build, facts, ledger, paths, simulator
+from ordeal import build, facts, ledger, paths, runs, simulator
 from ordeal.app import declaration
 from ordeal.commands import sim
 from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, usage, worst
@@ -30,8 +30,7 @@ def main(arguments, terminal) -> int:
         raise usage("--ledger with --mutate: the ledger is about the broker as it is")
     commit = ledger.refuse_unless_exact() if arguments.ledger else facts.versions().get("commit", "")
     build.ensure(terminal, ("ordeal-sim",))
-    folder = paths.runs_dir() / f"soak-{arguments.name}"
-    folder.mkdir(parents=True, exist_ok=True)
+    folder = runs.of_soak(arguments.name)
     done = _read(folder / "sim-ledger.jsonl", commit, words)
     first = arguments.first or (ledger.next_seed(ledger.read(), commit, words) if arguments.ledger else 1)
     wanted = list(range(first, first + (arguments.seeds or 1000)))

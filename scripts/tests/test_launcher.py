@@ -95,6 +95,15 @@ def test_an_environment_that_cannot_be_made_is_no_verdict(checkout: Checkout, wr
     assert done.returncode == 3 and done.stdout == "" and says in done.stderr, done.stderr
 
 
+def test_an_environment_of_the_user_is_not_deleted(checkout: Checkout) -> None:
+    shutil.rmtree(checkout.venv)
+    checkout.venv.mkdir()
+    (checkout.venv / "patched.py").write_text("mine")
+    done = checkout.run("run")
+    assert done.stdout == "ran run\n" and "moving it to .venv.saved-" in done.stderr, done.stderr
+    assert [file.read_text() for file in checkout.folder.glob(".venv.saved-*/patched.py")] == ["mine"]
+
+
 def test_a_command_of_the_launcher_that_fails_is_no_verdict(checkout: Checkout) -> None:
     shutil.rmtree(checkout.folder / ".cache")
     (checkout.folder / ".cache").write_text("a file where a folder should be")

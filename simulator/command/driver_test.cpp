@@ -103,7 +103,7 @@ TEST_CASE(
   const auto played = play(world, options);
   REQUIRE(played.has_value());
   Folder folder;
-  const Status stored = store_world(folder.path.string(), world, *played, {"--seed", "4"});
+  const auto stored = store_world(folder.path.parent_path(), folder.path.filename(), world, *played, {"--seed", "4"});
   REQUIRE_MESSAGE(stored.has_value(), stored.error().text);
 
   const auto context = checker::read_context(folder.path.string());

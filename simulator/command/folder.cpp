@@ -12,6 +12,7 @@
 #include "checker/evidence/run_folder.h"
 #include "checker/evidence/sort.h"
 #include "simulator/command/lines.h"
+#include "simulator/command/store_place.h"
 #include "simulator/trial/sim_setup.h"
 #include "workloads/history/writer.h"
 
@@ -192,19 +193,17 @@ std::string messages_jsonl(const TrialResult& result, int nodes) {
   return text;
 }
 
-}  // namespace
-
-Status store_world(const std::string& folder, const scenario::Scenario& scenario, const Played& played,
+Status write_world(const std::string& folder, const scenario::Scenario& scenario, const Played& played,
                    const std::vector<std::string>& words) {
   ORDEAL_CHECK(played.trial.evidence != nullptr, "a world is stored with its evidence");
   const Evidence& evidence = *played.trial.evidence;
+  // This file comes first because it identifies the directory as a simulated run.
+  ORDEAL_TRY(checker::write_file(folder + "/trial.json", text_of(trial_json(scenario, played, words))));
   std::error_code error;
-  fs::remove_all(folder, error);
   fs::create_directories(folder + "/history", error);
   if (error) return fail(Errc::io, folder + ": " + error.message());
   ORDEAL_TRY(checker::write_file(folder + "/scenario.yaml", scenario::to_yaml(scenario)));
   if (evidence.plan) ORDEAL_TRY(checker::write_file(folder + "/plan.yaml", text_of(plan::to_json(*evidence.plan))));
-  ORDEAL_TRY(checker::write_file(folder + "/trial.json", text_of(trial_json(scenario, played, words))));
   ORDEAL_TRY(checker::write_file(folder + "/topology.json", text_of(topology_json(scenario.cluster.nodes))));
   ORDEAL_TRY(checker::write_file(folder + "/faults.jsonl", faults_jsonl(played.trial)));
   ORDEAL_TRY(write_traces(folder, scenario.cluster.nodes, evidence.traces));
@@ -213,6 +212,15 @@ Status store_world(const std::string& folder, const scenario::Scenario& scenario
   ORDEAL_TRY(checker::write_file(folder + "/verdict.json", text_of(checker::to_json(whole_verdict(played.trial)))));
   return checker::write_file(folder + "/aggregates.json",
                              text_of(checker::aggregates(evidence.history, evidence.context), -1));
+}
+
+}  // namespace
+
+Result<std::string> store_world(const std::string& out, const std::string& name, const scenario::Scenario& scenario,
+                                const Played& played, const std::vector<std::string>& words) {
+  auto folder = prepare_store_place(out, name);
+  if (folder) ORDEAL_TRY(write_world(*folder, scenario, played, words));
+  return folder;
 }
 
 }  // namespace ordeal::sim

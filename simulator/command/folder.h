@@ -10,8 +10,9 @@
 
 namespace ordeal::sim {
 
-// `played` must have its evidence. `words`: what replays it. The folder is made, and what was in it replaced.
-Status store_world(const std::string& folder, const scenario::Scenario& scenario, const Played& played,
-                   const std::vector<std::string>& words);
+// `played` must have its evidence. `words`: what replays it. Returns the directory: `out/name`, unless that holds
+// something other than a simulated run (store_place.h).
+Result<std::string> store_world(const std::string& out, const std::string& name, const scenario::Scenario& scenario,
+                                const Played& played, const std::vector<std::string>& words);
 
 }  // namespace ordeal::sim

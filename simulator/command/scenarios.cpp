@@ -11,6 +11,7 @@
 #include "simulator/command/lines.h"
 #include "simulator/command/load.h"
 #include "simulator/command/modes.h"
+#include "simulator/command/store_place.h"
 
 namespace ordeal::sim {
 namespace {
@@ -66,13 +67,12 @@ int run_one(const Arguments& arguments, const scenario::Scenario& scenario) {
   line["mutated"] = mutated;
   line["said"] = judged(scenario, *played, mutated);
   if (!arguments.out.empty() && (code != 0 || arguments.keep) && played->trial.evidence) {
-    const std::string folder =
-        fmt::format("{}/{}-{}{}", arguments.out, scenario.name, scenario.seed, mutated ? "-mutated" : "");
-    if (const Status stored = store_world(folder, scenario, *played, words); !stored) {
+    const std::string name = fmt::format("{}-{}{}", directory_name(scenario.name), scenario.seed, mutated ? "-mutated" : "");
+    if (const auto stored = store_world(arguments.out, name, scenario, *played, words); !stored) {
       fmt::print(stderr, "ordeal-sim: {} could not be stored: {}\n", scenario.name, stored.error().to_string());
       code = worst(code, kExitHarness);
     } else {
-      line["folder"] = folder;
+      line["folder"] = *stored;
     }
   }
   if (arguments.json) {

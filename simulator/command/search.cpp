@@ -172,8 +172,10 @@ Status Search::judge(const scenario::Scenario& world, const Played& played, std:
   as_expected_ = played.caught && named_ == played.named;
   sentence_ = played.trial.sentence();
   if (!arguments_.out.empty()) {
-    folder_ = fmt::format("{}/seed-{}{}", arguments_.out, seed, variant > 0 ? fmt::format("-variant-{}", variant) : "");
-    ORDEAL_TRY(store_world(folder_, world, *again, words()));
+    const std::string name = fmt::format("seed-{}{}", seed, variant > 0 ? fmt::format("-variant-{}", variant) : "");
+    const auto stored = store_world(arguments_.out, name, world, *again, words());
+    if (!stored) return fail(stored.error());
+    folder_ = *stored;
   }
   return {};
 }

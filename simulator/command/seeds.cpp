@@ -60,10 +60,10 @@ int store(const Arguments& arguments, const scenario::Scenario& world, const Pla
   options.keep_messages = true;
   const auto again = play(world, options);
   if (!again) return kExitHarness;
-  const std::string folder = fmt::format("{}/seed-{}", arguments.out, world.seed);
-  if (const Status stored = store_world(folder, world, *again, words); !stored)
+  const auto stored = store_world(arguments.out, fmt::format("seed-{}", world.seed), world, *again, words);
+  if (!stored)
     return exit_with(kExitHarness, fmt::format("seed {} could not be stored: {}", world.seed, stored.error().to_string()));
-  line["folder"] = folder;
+  line["folder"] = *stored;
   return compare(arguments, world, first, *again);
 }
 

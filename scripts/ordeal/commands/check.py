@@ -5,7 +5,7 @@ import shlex
 import subprocess
 from pathlib import Path
 
-from ordeal import build, paths, runs, verdict
+from ordeal import build, confinement, paths, runs, verdict
 from ordeal.cli import Parser
 from ordeal.errors import OrdealError, usage
 from ordeal.options import PROMISES
@@ -41,6 +41,7 @@ def parser() -> Parser:
 def main(arguments, terminal) -> int:
     given = Path(arguments.history or "")
     _refuse(arguments, given)
+    confinement.check_not_overwritten(arguments.history, {"--export": arguments.export, "--report": arguments.report})
     build.ensure(terminal, ("ordeal-check", "ordeal-judge") if arguments.model else ("ordeal-check",))
     if arguments.report:
         return _page(arguments)

@@ -2,8 +2,9 @@
 
 import dataclasses
 import json
+from pathlib import Path
 
-from ordeal import build, paths, replayed, runs
+from ordeal import build, confinement, layout, paths, replayed, runs
 from ordeal.cli import Parser
 from ordeal.commands import sim
 from ordeal.errors import HARNESS, VIOLATION, OrdealError, usage, worst
@@ -81,6 +82,7 @@ def load_spec(name: str) -> Spec:
         raise usage(f"{paths.shown(trial)} does not say how the trial was set up")
     known = {f.name for f in dataclasses.fields(Spec)}
     spec = Spec(**{k: v for k, v in saved.items() if k in known})
+    confinement.check_broker_settings(layout.node_properties(spec, 1, Path()), paths.shown(trial))
     resolved = folder / "resolved-plan.json"
     drawn = resolved.is_file() and json.loads(resolved.read_text()).get("steps")
     spec.plan_text = resolved.read_text() if drawn else (folder / "plan.yaml").read_text()

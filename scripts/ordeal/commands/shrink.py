@@ -1,6 +1,7 @@
 """`ordeal shrink RUN|SEED|FILE`: cuts a failing world down to a small scenario that still fails by the same name."""
 
 import json
+import os
 import shlex
 import subprocess
 import tempfile
@@ -37,7 +38,7 @@ def main(arguments, terminal) -> int:
     build.ensure(terminal, ("ordeal-sim",))
     with tempfile.TemporaryDirectory(prefix="ordeal-shrink-") as scratch:
         source, mutations, beside = _source(arguments, Path(scratch), terminal)
-        target = Path(arguments.out) if arguments.out else beside / "shrunk.yaml"
+        target = Path(arguments.out) if arguments.out else _default_target(beside)
         if target.resolve() == source.resolve():
             raise usage("--out is the file to shrink", "name another one")
         found = _shrink(source, target, mutations, budget, terminal)
@@ -49,6 +50,12 @@ def main(arguments, terminal) -> int:
             print(json.dumps(found))
         terminal.line(f"shrink: {said}")
     return found["exit"]
+
+
+def _default_target(beside: Path) -> Path:
+    """shrunk.yaml, unless a file of that name exists that the shrinker did not write."""
+    return next(file for file in runs.alternatives(beside / "shrunk", ".yaml")
+                if not os.path.lexists(file) or (file.is_file() and b"\n# Shrunk from " in file.read_bytes()))
 
 
 def _source(arguments, scratch: Path, terminal) -> tuple[Path, list[str], Path]:

@@ -2,7 +2,6 @@
 
 import json
 import shlex
-import shutil
 import time
 from pathlib import Path
 
@@ -112,7 +111,7 @@ def play(sweep: simulator.Sweep, terminal, as_json: bool = False, until_fail: bo
         if row.get("folder"):
             stored += 1
             if stored > most:
-                shutil.rmtree(row.pop("folder"), ignore_errors=True)
+                runs.discard(Path(row.pop("folder")))
         if as_json:
             print(json.dumps(row), flush=True)
         elif row["exit"] != PASS:

@@ -54,8 +54,7 @@ def main(arguments, terminal) -> int:
 
 def trials(arguments, terminal) -> int:
     arguments.first = 1 if arguments.first is None else arguments.first
-    folder = paths.runs_dir() / f"soak-{arguments.name}"
-    folder.mkdir(parents=True, exist_ok=True)
+    folder = runs.of_soak(arguments.name)
     ledger, commit = folder / "ledger.jsonl", facts.versions().get("commit", "")
     done = {row["seed"]: row for row in Tail(ledger).read() if row.get("commit") == commit and row["exit"] != HARNESS}
     build.ensure(terminal)
@@ -76,9 +75,9 @@ def trials(arguments, terminal) -> int:
 
 def one(arguments, seed: int, folder: Path, commit: str, terminal) -> dict:
     given = copy.copy(arguments)
-    given.seed, given.out = seed, str(folder / f"seed-{seed}")
-    shutil.rmtree(given.out, ignore_errors=True)
-    spec = options.resolve(given)
+    given.seed, given.out = seed, None
+    spec = options.resolve(given)  # Bad usage is reported before an earlier trial is deleted.
+    spec.out = given.out = str(runs.vacate(folder / f"seed-{seed}"))
     spec.command = options.command_line(["run", *options.without(sys.argv[2:], *OWN_OPTIONS)], seed)
     began = time.monotonic()
     row = {"seed": seed, "commit": commit, "started": time.strftime("%Y-%m-%dT%H:%M:%S"), "folder": given.out}

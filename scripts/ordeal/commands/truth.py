@@ -1,7 +1,6 @@
 """`ordeal truth`: configurations that must lose acknowledged writes and configurations that must not, each in a trial of its own."""
 
 import json
-import shutil
 import time
 from pathlib import Path
 
@@ -71,7 +70,7 @@ def wanted(names: list[str]) -> list[truth.Config]:
 
 def held(config: truth.Config, row: dict, folder: Path, keep: bool, terminal) -> dict:
     """One trial. Its folder stays unless it ended as it had to."""
-    shutil.rmtree(folder, ignore_errors=True)
+    folder = runs.vacate(folder)
     began, spec = time.monotonic(), options.of_command(row["again"], folder)
 
     def tried() -> dict:
@@ -82,7 +81,7 @@ def held(config: truth.Config, row: dict, folder: Path, keep: bool, terminal) ->
     row = truth.failed(row, why) | {"folder": str(folder)} if why else found
     row["took_s"] = round(time.monotonic() - began, 1)
     if row["code"] == truth.AGREES and not keep:
-        shutil.rmtree(folder, ignore_errors=True)
+        runs.discard(folder)
     return row
 
 

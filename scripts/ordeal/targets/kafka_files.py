@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import ordeal.java
-from ordeal import paths
+from ordeal import confinement, paths
 from ordeal.errors import HARNESS, USAGE, OrdealError, usage
 from ordeal.locks import locked
 from ordeal.terminal import Terminal, seconds
@@ -85,7 +85,7 @@ def from_home(folder: str) -> Kafka:
 
 
 def from_maven(version: str, terminal: Terminal) -> Kafka:
-    cache = cache_root() / version
+    cache = cache_root() / confinement.version(version, "the Kafka version")
     with locked(cache):
         if not (cache / "complete").is_file():
             _download(version, cache, terminal)

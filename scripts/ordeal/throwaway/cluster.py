@@ -19,6 +19,7 @@ from ordeal.errors import USAGE, OrdealError, usage
 
 NODES_MAX, VOTERS_MAX = 7, 5
 START_S = STOP_S = 60
+CLUSTER_ID = "ordeal-throwaway"
 # Settings that an option decides.
 DECIDED = {"node.id": "--nodes", "broker.id": "--nodes", "controller.quorum.voters": "--nodes", "listeners": "--host and --port",
            "advertised.listeners": "--advertise", "log.dirs": "--data", "log.dir": "--data"}  # fmt: skip
@@ -151,7 +152,7 @@ class Broker:
 
     def _for_tests(self) -> dict[str, object]:
         return {
-            "cluster.id": "ordeal-throwaway",
+            "cluster.id": CLUSTER_ID,
             "default.replication.factor": min(3, self.nodes),
             "min.insync.replicas": min(2, self.nodes),
             "offsets.topic.num.partitions": self.nodes,
@@ -179,6 +180,8 @@ class Broker:
             ) from error
         if (before := len(list(self.folder.glob("node-[1-9]")))) not in (0, self.nodes):
             raise usage(f"{self.folder} holds a cluster of {before}, not of {self.nodes}", f"--nodes {before}, or another folder")
+        for node in range(1, self.nodes + 1):
+            _refuse_foreign_files(self.folder / f"node-{node}")
 
     def _spawn(self, places: list[dict[str, object]]) -> None:
         command = ["/bin/sh", "-c", KEEPER, "" if self._data else str(self.folder)]
@@ -237,6 +240,18 @@ class Broker:
             for child in children:
                 with child:
                     child.kill()
+
+
+def _refuse_foreign_files(data: Path) -> None:
+    """Every start overwrites the settings and the log beside a node's directory, so they must be those of an earlier start."""
+    mark = f"cluster.id={CLUSTER_ID}\n".encode()
+    settings, log = data.with_suffix(".properties"), data.with_suffix(".log")
+    started_before = any(file.is_file() and mark in file.read_bytes() for file in (settings, data / "meta.properties"))
+    for file in (settings, log):
+        if file.is_symlink() or (file.exists() and not started_before):
+            raise usage(
+                f"{file} was not written by this command and would be overwritten", "move it, or name another directory with --data"
+            )
 
 
 def _reserve(held: contextlib.ExitStack, host: str, port: int) -> tuple[str, int]:
