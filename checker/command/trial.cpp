@@ -15,6 +15,7 @@
 #include "checker/properties/promises.h"
 #include "checker/verdict/bench.h"
 #include "checker/verdict/check.h"
+#include "checker/verdict/cpus.h"
 #include "checker/verdict/measure.h"
 #include "workloads/history/export.h"
 #include "workloads/history/reader.h"
@@ -45,7 +46,7 @@ constexpr const char* kHelp = R"(ordeal-check: was what the brokers promised kep
                     the checks of an application to it
   --export FILE     also write the history as JSON lines
   --witnesses N     violations spelled out per property (8)
-  --threads N       2
+  --threads N       2, or 1 if only one CPU may be used
   --repeat N        with --bench: runs, of which the median counts (3)
   --temp DIR        with --bench: where the generated history goes
   --version, --help
@@ -59,7 +60,7 @@ struct TrialArguments {
   std::vector<std::pair<std::string, std::string>> settings;
   std::string promise, out, export_path, format = "ordeal", temp = std::filesystem::temp_directory_path();
   std::uint64_t bench = 0;
-  std::uint64_t witnesses = 8, threads = 2, repeat = 3;
+  std::uint64_t witnesses = 8, threads = checker::default_threads(), repeat = 3;
   bool json = false, cluster_only = false;
 };
 

@@ -8,6 +8,7 @@
 
 #include "broker/base/result.h"
 #include "checker/formats/history.h"
+#include "checker/verdict/cpus.h"
 
 namespace ordeal::command {
 
@@ -18,7 +19,7 @@ struct Asked {
   std::uint64_t witnesses = 8;      // violations spelled out
   std::uint64_t seconds = 60;       // for each object, before the answer is unknown
   std::uint64_t megabytes = 2048;
-  std::uint64_t threads = 2;
+  std::uint64_t threads = checker::default_threads();
   bool exports = false;  // a trial's history is wanted as operations
 };
 

@@ -32,7 +32,7 @@ constexpr const char* kHelp = R"(ordeal-check --model M FILE: is there an order 
   --json            print JSON instead of text
   --export FILE     also write the history as FILE, .jsonl or .edn
   --witnesses N     violations spelled out (8)
-  --threads N       2
+  --threads N       2, or 1 if only one CPU may be used
 
 Exit: 0 pass, 1 violation, 2 unknown, 3 the file is damaged or missing, 64 bad usage.
 Example: ordeal-check --model register docs/examples/register-stale.jsonl
