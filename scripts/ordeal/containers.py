@@ -161,7 +161,7 @@ def broker_image(docker: Docker, terminal: Terminal) -> str:
     began = time.monotonic()
     terminal.live("build", "the broker's container image")
     with tempfile.TemporaryDirectory(prefix="ordeal-image-") as folder:
-        command = [str(FILES / "make-base.sh"), "--broker-only", folder]
+        command = [str(FILES / "make-base.sh"), "--broker-only", "--local", folder]
         done = subprocess.run(command, capture_output=True, text=True, env={**os.environ, "ORDEAL_BIN": str(broker.parent)})
         if done.returncode != 0:
             raise OrdealError(

@@ -1,15 +1,18 @@
 """Collects what an installed package has in place of a checkout: programs, their libraries and licences, and data."""
 
+import ctypes
 import importlib.metadata
 import os
 import re
 import shutil
 import subprocess
 import sys
+import tomllib
 from pathlib import Path
 
 from ordeal import build, facts, librdkafka, paths
 from ordeal.errors import OrdealError
+from ordeal.package.notices import Notices
 
 PROGRAMS = (*build.TRIAL_TARGETS, *build.OTHER_PROGRAMS)
 DATA = (
@@ -28,7 +31,9 @@ def fill(home: Path) -> None:
         for file in files:
             _copy(file, home / file.relative_to(paths.ROOT))
     (home / "commit").write_text(facts.versions().get("commit", "") + "\n")
-    _current_librdkafka(home)
+    notices, bundled = Notices(home / "licenses"), []
+    add_librdkafka_notices(librdkafka.of_confluent_kafka(), notices)
+    _copy(librdkafka.of_confluent_kafka(), home / "lib" / librdkafka.SONAME)
     for name in PROGRAMS:
         program = _copy(paths.binary(name), home / "bin" / name)
         _run("strip", program)
@@ -36,7 +41,11 @@ def fill(home: Path) -> None:
         for soname, file in libraries(program).items():
             if not (home / "lib" / soname).exists():
                 _run("patchelf", "--set-rpath", "$ORIGIN", _copy(file, home / "lib" / soname))
-                _licence(file, home / "licenses")
+                bundled.append(file)
+    notices.add_system_files(bundled)
+    notices.add_compiled_in()
+    notices.add("ordeal", [paths.ROOT / "LICENSE"], "Ordeal's repository, at the commit that ../commit names", PROGRAMS)
+    notices.finish([*(home / "bin").iterdir(), *(home / "lib").iterdir()])
 
 
 def libraries(program: Path) -> dict[str, Path]:
@@ -47,21 +56,21 @@ def libraries(program: Path) -> dict[str, Path]:
     return {name: Path(file) for name, file in re.findall(r"(\S+) => (.+) \(0x", said) if not GLIBC.match(name)}
 
 
-def _current_librdkafka(home: Path) -> None:
+def add_librdkafka_notices(library: Path, notices: Notices) -> None:
+    """The confluent-kafka wheel has no complete notice of what its librdkafka contains, so the texts are stored here per version."""
+    loaded = ctypes.CDLL(str(library))
+    loaded.rd_kafka_version_str.restype = ctypes.c_char_p
+    version = loaded.rd_kafka_version_str().decode()
+    folder = Path(__file__).with_name(f"librdkafka-{version}")
+    if not folder.is_dir():
+        raise OrdealError(
+            f"there is no licence notice for librdkafka {version}", f"put those of what it contains into {paths.shown(folder)}"
+        )
+    for name, source in tomllib.loads((folder / "SOURCES.toml").read_text()).items():
+        notices.add(f"{folder.name}_{name}", [folder / f"{name}.txt"], source, [librdkafka.SONAME])
     wheel = importlib.metadata.distribution("confluent-kafka")
-    files = {file.name: Path(str(file.locate())) for file in wheel.files or ()}
-    _copy(librdkafka.of_confluent_kafka(), home / "lib" / librdkafka.SONAME)
-    _copy(files["LICENSE"], home / "licenses" / f"confluent-kafka_{wheel.version}")
-
-
-def _licence(library: Path, folder: Path) -> None:
-    """Named after Debian's source package and version, by which its source is found."""
-    if not shutil.which("dpkg-query"):
-        print(f"ordeal: without dpkg the licence of {library.name} is not known: add it before you pass the wheel on", file=sys.stderr)
-        return
-    package = _run("dpkg-query", "-S", f"*/{library.resolve().parent.name}/{library.resolve().name}").partition(": ")[0]
-    source = _run("dpkg-query", "-W", "-f=${source:Package}_${source:Version}", package)
-    _copy(Path("/usr/share/doc") / package.partition(":")[0] / "copyright", folder / re.sub(r"\d+:", "", source))
+    texts = [Path(str(file.locate())) for file in wheel.files or () if file.name == "LICENSE"]
+    notices.add(f"confluent-kafka_{wheel.version}", texts, "https://github.com/confluentinc/confluent-kafka-python", [librdkafka.SONAME])
 
 
 def _copy(source: Path, target: Path) -> Path:

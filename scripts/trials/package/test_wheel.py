@@ -136,9 +136,20 @@ def test_pip_and_the_launcher_build_with_the_same_tools():
     assert build_needs() == (ROOT / "scripts" / "ordeal" / "requirements-package.txt").read_text().splitlines()[1:]
 
 
-def test_it_takes_one_name_and_has_the_licences_of_its_libraries(wheel):
-    names = zipfile.ZipFile(wheel).namelist()
-    assert {name.partition("/")[0] for name in names if "dist-info" not in name} == {"ordeal"}
-    assert {"rocksdb", "nftables", "protobuf", "confluent-kafka"} <= {
-        Path(n).name.partition("_")[0] for n in names if "_home/licenses/" in n
-    }
+def test_it_takes_one_name(wheel):
+    assert {name.partition("/")[0] for name in zipfile.ZipFile(wheel).namelist() if "dist-info" not in name} == {"ordeal"}
+
+
+def test_it_has_the_licences_of_all_that_it_ships(wheel):
+    home = zipfile.Path(wheel, "ordeal/_home/")
+    index = (home / "licenses" / "README.txt").read_text()
+    assert not [file.name for file in (home / "lib").iterdir() if file.name not in index]
+    texts = {file.name: file.read_bytes().decode(errors="replace") for file in (home / "licenses").iterdir() if file.is_file()}
+    assert {"rocksdb", "protobuf", "nlohmann-json3", "cli11", "fmtlib", "confluent-kafka"} <= {name.partition("_")[0] for name in texts}
+    everything = "\n".join(texts.values())
+    assert not [
+        who for who in ("Boost Software", "Dave Gamble", "Petteri Aimonen", "Daniel Stenberg", "Zstandard") if who not in everything
+    ]
+    for name in ("GPL-2", "GPL-3", "LGPL-2.1", "Apache-2.0"):
+        assert "TERMS AND CONDITIONS" in (home / "licenses" / "common-licenses" / name).read_text()
+    assert "apt-get source rocksdb=" in index

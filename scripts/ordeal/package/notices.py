@@ -1,0 +1,140 @@
+"""Collects the licence texts of everything that a wheel or an image ships, and fails if one is missing.
+
+compose/make-base.sh runs this module as `notices DIRECTORY [--compiled-in]`, with the files that it ships on standard input.
+"""
+
+import re
+import shutil
+import subprocess
+import sys
+from collections.abc import Iterable
+from pathlib import Path
+from urllib.parse import quote
+
+from ordeal import paths
+from ordeal.errors import OrdealError
+
+SHARE = Path("/usr/share")
+COMPILER = "clang++-19"
+SOURCES = ("broker", "checker", "faults", "simulator", "workloads")
+INDEX = "README.txt"
+INTRODUCTION = """Third-party software
+
+Each entry names a component, the file in this directory that holds its notice, and where its source code is.
+Where a notice refers to /usr/share/common-licenses/NAME, the text is in common-licenses/NAME here.
+The shared libraries are separate files, and you may replace them with builds of your own.
+"""
+
+
+class Notices:
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self._sources: dict[str, str] = {}
+        self._covered: dict[str, set[str]] = {}
+
+    def add(self, name: str, texts: Iterable[Path], source: str, covers: Iterable[str]) -> None:
+        """Adds a component. `covers` names what is shipped of it, and `source` tells where its source code is."""
+        self.folder.mkdir(parents=True, exist_ok=True)
+        notice = self.folder / name
+        for file in texts:
+            text = file.read_bytes() if file.is_file() else b""
+            if not text.strip():
+                raise _missing(name, f"{file} is missing or empty")
+            before = notice.read_bytes() if notice.exists() else b""
+            if text not in before:
+                notice.write_bytes(before + b"\n" * bool(before) + text)
+        if not notice.exists():
+            raise _missing(name, "no text was found")
+        self._sources[name] = source
+        self._covered.setdefault(name, set()).update(covers)
+
+    def add_system_files(self, files: Iterable[Path], described_as: str = "") -> None:
+        """Adds the Debian packages that own the files. The index lists the files by name, unless `described_as` sums them up."""
+        for package, owned in _owners(files).items():
+            source, version = _dpkg("-W", "-f=${source:Package} ${source:Version}", package).split()
+            name, notice = f"{source}_{version.rpartition(':')[2]}", SHARE / "doc" / package.partition(":")[0] / "copyright"
+            where = f"apt-get source {source}={version}, or https://snapshot.debian.org/package/{source}/{quote(version)}/"
+            self.add(name, [notice], where, [described_as] if described_as else [file.name for file in owned])
+            self._add_common_licences(name, notice.read_text(errors="replace"))
+
+    def add_compiled_in(self) -> None:
+        """Adds the header-only and static libraries. A program can use neither kind without including one of its headers."""
+        self.add_system_files(included_headers(paths.ROOT), "code that is compiled into the programs")
+
+    def finish(self, shipped: Iterable[Path] = ()) -> None:
+        """Checks that a notice covers each of the shipped files, and writes the index."""
+        covered = {name for names in self._covered.values() for name in names}
+        if uncovered := sorted(file.name for file in shipped if file.name not in covered):
+            raise _missing(", ".join(uncovered), "it was added without one")
+        entries = [
+            f"{name}\n  covers: {', '.join(sorted(self._covered[name]))}\n  source: {source}\n"
+            for name, source in sorted(self._sources.items())
+        ]
+        (self.folder / INDEX).write_text("\n".join([INTRODUCTION, *entries]))
+
+    def _add_common_licences(self, name: str, notice: str) -> None:
+        """Debian's notices only refer to the long texts. Matching by substring also brings GPL-3 along with LGPL-3, which builds on it."""
+        texts = {file.name: file for file in (SHARE / "common-licenses").glob("*")}
+        referred = {found.rstrip(".") for found in re.findall(r"/usr/share/common-licenses/([\w.-]+)", notice)}
+        for wanted in sorted(referred | {known for known in texts if known in notice}):
+            text = texts.get(wanted) or texts.get(wanted.removesuffix(".0"))
+            if not text:
+                raise _missing(name, f"it refers to {SHARE / 'common-licenses' / wanted}, which does not exist")
+            (self.folder / "common-licenses").mkdir(exist_ok=True)
+            shutil.copyfile(text, self.folder / "common-licenses" / text.name)
+
+
+def included_headers(root: Path) -> set[Path]:
+    """Returns the headers of other projects that the C++ sources include, directly or through other headers."""
+    sources = [file for folder in SOURCES for pattern in ("*.cpp", "*.h") for file in (root / folder).rglob(pattern)]
+    names = {name for file in sources for name in re.findall(r"^\s*#\s*include\s*<(.+?)>", file.read_text(), re.MULTILINE)}
+    # The test framework is in no shipped program. Headers for other CPUs refuse to be read, and belong to the compiler like its others.
+    text = "".join(f"#include <{name}>\n" for name in sorted(names) if not re.match(r"doctest/|arm_|\w*intrin\.h", name))
+    command = [COMPILER, "-std=c++23", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-M", "-MT", "", "-x", "c++", "-"]
+    done = subprocess.run(command, input=text, capture_output=True, text=True)
+    if done.returncode != 0:
+        raise OrdealError("the headers that the programs include could not be listed", "./ordeal build", detail=done.stderr)
+    return {Path(word).resolve() for word in done.stdout.split() if word.startswith("/")}
+
+
+def _owners(files: Iterable[Path]) -> dict[str, list[Path]]:
+    """Groups files by Debian package. With a merged /usr, dpkg may know /usr/lib/NAME as /lib/NAME."""
+    spellings = {file: (str(file.resolve()), str(file.resolve()).removeprefix("/usr")) for file in files}
+    listed = _dpkg("-S", *(path for both in spellings.values() for path in both)) if spellings else ""
+    packages = {path: package for package, path in re.findall(r"^([^\s,]+)(?:, \S+)*: (/.*)$", listed, re.MULTILINE)}
+    owners: dict[str, list[Path]] = {}
+    for file, both in sorted(spellings.items()):
+        package = next((packages[path] for path in both if path in packages), None)
+        if package is None:
+            raise _missing(str(file), "no Debian package owns it")
+        owners.setdefault(package, []).append(file)
+    return owners
+
+
+def _dpkg(*arguments: str) -> str:
+    if not shutil.which("dpkg-query"):
+        raise _missing("the system's libraries", "dpkg-query is not installed")
+    done = subprocess.run(["dpkg-query", *arguments], capture_output=True, text=True)
+    if done.returncode > 1:  # 1 means that a path has no owner, which the caller reports.
+        raise OrdealError("dpkg-query failed", "see its message above", detail=done.stderr)
+    return done.stdout
+
+
+def _missing(what: str, why: str) -> OrdealError:
+    return OrdealError(f"there is no licence notice for {what}: {why}", "build from Debian's packages, with /usr/share/doc installed")
+
+
+def main(folder: str, *flags: str) -> None:
+    notices = Notices(Path(folder))
+    try:
+        notices.add_system_files(map(Path, sys.stdin.read().splitlines()))
+        if "--compiled-in" in flags:
+            notices.add_compiled_in()
+        notices.finish()
+    except OrdealError as error:
+        print(f"{error.detail}ordeal: {error.message}\n  next: {error.hint}", file=sys.stderr)
+        sys.exit(error.code)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
