@@ -408,7 +408,8 @@ def test_exactly_once_is_unknown_if_no_aborted_input_could_have_had_an_output(wh
     world.transaction([0, 1], 2 if why == "not reached" else 3)
     found = world.judge("exactly-once", aborted=True)
     assert found.verdict == "unknown" and "no aborted input" in unchecked(found, "app-aborted-input")
-    assert world.judge(aborted=True).promise == "at-least-once"
+    unasked = world.judge(aborted=True)
+    assert unasked.promise == "at-least-once" and "exactly-once was not checked" in unasked.sentence()
 
 
 def test_a_join_gets_aborted_inputs_in_each_of_its_topics(tmp_path):

@@ -99,15 +99,22 @@ class Judgement:
         if self.evidence.promise:
             return f"the program kept {self.promise} {under}"
         both = self.promise == "at-least-once" and "at-most-once" in self.kept
-        return f"the strongest promise that the program kept is {self.promise}{' (and at-most-once)' * both}, {under}"
+        unchecked = " (exactly-once was not checked)" if self._doubts_of_exactly_once() else ""
+        return f"the strongest promise that the program kept is {self.promise}{' (and at-most-once)' * both}, {under}{unchecked}"
+
+    def _doubts_of_exactly_once(self) -> list[str]:
+        """Returns why exactly-once is unknown, unless it is violated or the program has only a sink."""
+        parts = [one for one in self.outcomes if PROMISES[0] in one.of.promises and one.of is not REORDERED]
+        if coverage.no_topic(self.evidence) or any(one.findings for one in parts):
+            return []
+        return [doubt for one in parts for doubt in one.doubts if doubt not in self.doubts]
 
     def notes(self) -> list[str]:
         evidence, notes = self.evidence, []
         if not evidence.promise:
             seen = [outcome for outcome in self.outcomes if outcome.findings and outcome not in self.promised and outcome.of.promises]
             notes += [f"{'order is not kept' if o.of is REORDERED else 'not ' + ' or '.join(o.of.promises)}: {o.words}" for o in seen]
-            unchecked = [one for one in self.outcomes if one.doubts and not one.findings and one.doubts[0] not in self.doubts]
-            notes += [f"{' and '.join(o.of.promises)} was not checked: {o.doubts[0]}" for o in unchecked if o.of in HABITS]
+            notes += [f"exactly-once was not checked: {doubt}" for doubt in self._doubts_of_exactly_once()[:1]]
         if self.happenings.ends:
             notes.append(f"the program ended {count(len(self.happenings.ends), 'time')} by itself and was started again")
         notes += self.stories.shared_ids
