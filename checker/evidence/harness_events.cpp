@@ -35,6 +35,9 @@ Status apply_harness_events(Context& context, const std::string& file) {
   for (const FaultEvent& event : context.faults) {
     try {
       if (event.event == "node.exit") add_crash(event, context);
+      if (event.event == "client.exit" && event.id == "watch" && !event.body.value("expected", false)) {
+        context.harness_gaps.emplace_back("the watcher ended early, so leaders and in-sync replicas are not known from then on");
+      }
       if (event.event == "plan.done") add_requirements(event.body.at("summary"), context);
     } catch (const nlohmann::json::exception& problem) {
       return fail(Errc::corrupt, fmt::format("{}: event {} at t={}: {}", file, event.event, event.t_ns, problem.what()));

@@ -7,7 +7,7 @@
 
 namespace ordeal::checker {
 
-// Adds a gap for each broker that crashed, and the requirements of the plan as the fault injector stated them.
+// Adds a gap for each broker or watcher that crashed, and the requirements of the plan as the fault injector stated them.
 // `context.faults` has been read.
 Status apply_harness_events(Context& context, const std::string& file);
 

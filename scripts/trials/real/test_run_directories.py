@@ -56,6 +56,7 @@ PLANTED = {
     "broker n2 ended by itself with signal 11": lambda run: exited(run, expected=False, signal=11),
     "broker n2 ended by itself with code 1": lambda run: exited(run, expected=False, code=1),
     "broker n2 ended by itself with signal 6": lambda run: exited(run, expected=True, signal=6),  # while it was being stopped
+    "the watcher ended early": lambda run: append(run / "faults.jsonl", {"t": 1, "event": "client.exit", "id": "watch", "code": 3}),
     "the cluster was not whole": lambda run: update(run / "trial.json", unmet=[NEVER_RECOVERED]),
     "60 s later": lambda run: update(run / "verdict.json", verdict="unknown", reasons=[NEVER_RECOVERED]),  # as 274856e6 stored it
     "does not confirm: aborted-read in t-0": lambda run: append(
