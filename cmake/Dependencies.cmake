@@ -19,7 +19,6 @@ pkg_check_modules(PC_zstd REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(PC_snappy REQUIRED IMPORTED_TARGET snappy)
 pkg_check_modules(PC_re2 REQUIRED re2)  # only its libraries: its -pthread does not go with the precompiled headers
 pkg_check_modules(PC_rdkafka REQUIRED IMPORTED_TARGET rdkafka)
-pkg_check_modules(PC_nftables REQUIRED IMPORTED_TARGET libnftables)
 
 # RocksDB's package offers a shared and a static target under different names over the years.
 if(TARGET RocksDB::rocksdb-shared)

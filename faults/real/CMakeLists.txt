@@ -1,4 +1,4 @@
-ordeal_library(ordeal_nemesis_lib ordeal_scenario ordeal_wire ordeal_base nlohmann_json::nlohmann_json PkgConfig::PC_nftables ROOMS messages)
+ordeal_library(ordeal_nemesis_lib ordeal_scenario ordeal_wire ordeal_base nlohmann_json::nlohmann_json ROOMS messages)
 ordeal_program(ordeal-nemesis main.cpp ordeal_nemesis_lib)
 if(BUILD_TESTING)
   find_package(Python3 COMPONENTS Interpreter REQUIRED)

@@ -62,6 +62,8 @@ void Nemesis::spawn(const json& command, const json& re) {
   managed.ready_timeout = std::chrono::milliseconds(command.value("ready_timeout_ms", 30'000));
   managed.clean_codes = command.value("clean_codes", managed.clean_codes);
   managed.spec = spec_of(command);
+  // Clients are Ordeal's own programs, and a launcher lives as long as its container.
+  if ((managed.node || managed.app) && !managed.launcher) managed.spec.lifetime = Lifetime::all_processes;
   if (const std::string trace = command.value("trace", ""); !trace.empty()) follow({{managed.host, trace}});
   auto added = world_.add(std::move(managed));
   if (!added) return journal_.refuse(re, added.error().text);

@@ -33,18 +33,27 @@ class Examination {
   template <class T>
   void record(const std::string& name, const Result<T>& result, const std::string& costs, bool needed = true) {
     const bool ok = result.has_value();
-    list_.push_back(
-        {{"name", name}, {"ok", ok}, {"detail", ok ? "works" : result.error().text}, {"costs", ok ? "" : costs}});
+    list_.push_back({{"name", name},
+                     {"ok", ok},
+                     {"needed", needed},
+                     {"detail", ok ? "works" : result.error().text},
+                     {"costs", ok ? "" : costs}});
     able_ = able_ && (ok || !needed);
   }
+  void set_firewall(const std::string& placement) { firewall_ = placement; }
   json finish(bool rootless) const {
     utsname kernel{};
     ::uname(&kernel);
-    return {{"kernel", kernel.release}, {"rootless", rootless}, {"able", able_}, {"capabilities", list_}};
+    return {{"kernel", kernel.release},
+            {"rootless", rootless},
+            {"able", able_},
+            {"firewall", firewall_},
+            {"capabilities", list_}};
   }
 
  private:
   json list_ = json::array();
+  json firewall_;  // null: partitions do not work
   bool able_ = true;
 };
 
@@ -92,17 +101,40 @@ Status try_socket_destroy(const Host& host) {
   return {};
 }
 
-Status try_firewall(const Switch& network) {
-  auto firewall = Firewall::create();
-  if (!firewall) return fail(firewall.error());
+Status try_partition(const Switch& network, Firewall& firewall) {
   auto prober = Prober::create(network.hosts());
   if (!prober) return fail(prober.error());
   const auto all_open = [](std::size_t, std::size_t, std::size_t) { return true; };
   if (const auto report = prober->measure(all_open); !report.as_expected) return fail(Errc::io, report.evidence);
-  ORDEAL_TRY((*firewall)->set({{network.hosts()[0].port, network.hosts()[1].port, 0}}));
+  ORDEAL_TRY(firewall.set({{network.hosts()[0].port, network.hosts()[1].port, 0}}));
   const auto one_cut = [](std::size_t, std::size_t from, std::size_t) { return from != 0; };
   if (const auto report = prober->measure(one_cut); !report.as_expected) return fail(Errc::io, report.evidence);
   return {};
+}
+
+// Uses the firewall that a trial would use.
+void examine_firewall(Examination& examination, const Switch& network, const std::string& costs) {
+  const auto firewall = Firewall::create(network.hosts());
+  const Status partitioned = firewall ? try_partition(network, **firewall) : fail(firewall.error());
+  examination.record("network partitions", partitioned, costs);
+  examination.record("nftables cuts a bridge link", partitioned ? (*firewall)->on_bridge() : partitioned,
+                     partitioned ? "partitions use rules in each host's namespace, and take effect host by host" : costs,
+                     false);
+  if (partitioned) examination.set_firewall((*firewall)->placement());
+}
+
+// Pauses, resumes and kills a shell that waits for input.
+Status try_process_faults(const Host& host) {
+  int ends[2];
+  if (::pipe2(ends, O_CLOEXEC) != 0) return fail_errno("opening a pipe");
+  const Fd reader(ends[0]);
+  const Fd writer(ends[1]);
+  auto process = Process::spawn({.argv = {"/bin/sh", "-c", "read line"}, .stdin_fd = reader.get()}, host.netns.get());
+  if (!process) return fail(process.error());
+  ORDEAL_TRY(process->stop_and_verify(5s));
+  ORDEAL_TRY(process->resume_and_verify(5s));
+  ORDEAL_TRY(process->signal(SIGKILL));
+  return process->reap_within(5s) ? Status() : fail(Errc::timed_out, "a process survived SIGKILL for 5 s");
 }
 
 // Each thing stands on the ones before it, so the first failure ends the chain.
@@ -114,12 +146,12 @@ void examine_network(Examination& examination) {
   auto network = Switch::build({{"n1", "10.77.0.11", ""}}, TcpProfile::fast_heal);
   examination.record("bridge and veth", network, costs);
   if (!network) return;
-  examination.record("nftables cuts a bridge link", try_firewall(*network), costs);
+  examine_firewall(examination, *network, costs);
   const Host& one = network->hosts()[1];
   const auto moved = translate_addresses(one, {{{htonl(INADDR_LOOPBACK), 9092}, {network->hosts()[0].address, 9092}}});
   examination.record("nftables translates addresses", moved,
-                     "links of clients to a cluster of somebody else's cannot be cut (--target external), and single messages "
-                     "cannot be touched (net.message)",
+                     "no plans with net.message, no `bootstrap` or `services` in an app section, and no partitions with "
+                     "--target external",
                      false);
   examination.record("socket destroy", try_socket_destroy(one),
                      "after a heal old connections wait for TCP, up to half a minute after long cuts", false);
@@ -129,6 +161,7 @@ void examine_network(Examination& examination) {
                      "TCP backs off beyond one second during cuts", false);
   const auto reaper = start_reaper();
   examination.record("PID namespaces", reaper, costs);
+  if (reaper) examination.record("kill and pause", try_process_faults(one), costs);
 }
 
 json examine_here() {
@@ -170,6 +203,7 @@ json examine_machine() {
             {"capabilities",
              {{{"name", "examination"},
                {"ok", false},
+               {"needed", true},
                {"detail", fmt::format("it died (wait status {})", status)},
                {"costs", "everything"}}}}};
   }

@@ -5,7 +5,8 @@
 
 namespace ordeal::nemesis {
 
-// {"kernel":..,"rootless":bool,"able":bool,"capabilities":[{"name","ok","detail","costs"}]}; `able`: trials can run.
+// {"kernel":..,"rootless":bool,"able":bool,"firewall":..,"capabilities":[{"name","ok","needed","detail","costs"}]}
+// `able`: trials can run, as every needed capability is there. `firewall`: "bridge", "hosts" or null.
 // Needs a single-threaded process; leaves nothing behind.
 nlohmann::json examine_machine();
 

@@ -1,115 +1,126 @@
 #include "faults/real/firewall.h"
 
 #include <fmt/format.h>
-#include <nftables/libnftables.h>
+#include <net/if.h>
 
-#include <algorithm>
-#include <cstdio>
+#include <cstdlib>
+
+#include "faults/real/netns.h"
 
 namespace ordeal::nemesis {
 
 namespace {
 
-// Kafka's connections have their listener's port at one end or the other, hence both rules on ports.
-constexpr const char* kTable = R"(
-table bridge ordeal {
-  flags owner;
-  set cut { type ifname . ifname; counter; }
-  set cut_port { type ifname . ifname . inet_service; counter; }
-  chain links {
-    type filter hook forward priority 0; policy accept;
-    iifname . oifname @cut drop
-    meta l4proto { tcp, udp } iifname . oifname . th dport @cut_port drop
-    meta l4proto { tcp, udp } iifname . oifname . th sport @cut_port drop
-  }
-})";
+constexpr const char* kLinkSet = "cut";
+constexpr const char* kPortSet = "cut_port";
+constexpr int kBeforeConnectionTracking = -300;  // so that rules see the ports before net.message redirects them
 
-std::string elements(const std::set<PortCut>& cuts, const std::string& verb) {
-  std::string whole;
-  std::string ports;
-  for (const PortCut& cut : cuts) {
-    if (cut.port == 0) {
-      whole += fmt::format("{}\"{}\" . \"{}\"", whole.empty() ? "" : ", ", cut.from, cut.to);
-    } else {
-      ports += fmt::format("{}\"{}\" . \"{}\" . {}", ports.empty() ? "" : ", ", cut.from, cut.to, cut.port);
+const char* set_of(const PortCut& cut) { return cut.port == 0 ? kLinkSet : kPortSet; }
+
+// `sender` and `receiver` are the fields that identify the two ends of a link at this hook.
+Result<NftTable> create_filter(NftFamily family, NftHook hook, NftField sender, NftField receiver,
+                               const std::string& place) {
+  auto table = NftTable::open(family, "ordeal_partitions");
+  if (!table) return table;
+  table->add_set(kLinkSet, {sender, receiver});
+  table->add_set(kPortSet, {sender, receiver, NftField::destination_port});
+  table->add_chain("links", "filter", hook, kBeforeConnectionTracking);
+  table->add_rule("links", NftRule().where_in({sender, receiver}, kLinkSet).drop());
+  for (const std::uint32_t protocol : {IPPROTO_TCP, IPPROTO_UDP}) {
+    // A connection has the listener's port at one end or the other.
+    for (const NftField port : {NftField::destination_port, NftField::source_port}) {
+      table->add_rule("links",
+                      NftRule().where(NftField::protocol, protocol).where_in({sender, receiver, port}, kPortSet).drop());
     }
   }
-  std::string text;
-  if (!whole.empty()) text += fmt::format("{} element bridge ordeal cut {{ {} }}\n", verb, whole);
-  if (!ports.empty()) text += fmt::format("{} element bridge ordeal cut_port {{ {} }}\n", verb, ports);
-  return text;
-}
-
-std::set<PortCut> without(const std::set<PortCut>& from, const std::set<PortCut>& what) {
-  std::set<PortCut> rest;
-  for (const PortCut& cut : from) {
-    if (!what.contains(cut)) rest.insert(cut);
-  }
-  return rest;
+  ORDEAL_TRY(table->commit("filter packets " + place));
+  return table;
 }
 
 }  // namespace
 
-Result<std::unique_ptr<Firewall>> Firewall::create() {
-  auto context = open_nftables();
-  if (!context) return fail(context.error());
-  ::nft_ctx_buffer_output(context->get());
+Result<std::unique_ptr<Firewall>> Firewall::create(const std::vector<Host>& hosts) {
+  const char* variable = std::getenv("ORDEAL_FIREWALL");
+  const std::string wanted = variable == nullptr ? "" : variable;
+  if (!wanted.empty() && wanted != "bridge" && wanted != "hosts") {
+    return fail(Errc::invalid_argument, fmt::format("ORDEAL_FIREWALL must be bridge or hosts, not '{}'", wanted));
+  }
   std::unique_ptr<Firewall> firewall(new Firewall);
-  firewall->context_ = std::move(*context);
-  ORDEAL_TRY(firewall->run(kTable));
+  firewall->on_bridge_ =
+      wanted == "hosts" ? fail(Errc::unsupported, "ORDEAL_FIREWALL is hosts") : firewall->install_on_bridge(hosts);
+  if (firewall->on_bridge_) return firewall;
+  if (wanted == "bridge") return fail(firewall->on_bridge_.error());
+  ORDEAL_TRY(firewall->install_in_hosts(hosts));
   return firewall;
 }
 
-Result<std::string> Firewall::run(const std::string& commands) {
-  const int code = ::nft_run_cmd_from_buffer(context_.get(), commands.c_str());
-  std::string output = ::nft_ctx_get_output_buffer(context_.get());
-  const std::string error = ::nft_ctx_get_error_buffer(context_.get());
-  if (code != 0) return fail(Errc::io, "nftables: " + (error.empty() ? std::string("refused") : error));
-  return output;
+Status Firewall::install_on_bridge(const std::vector<Host>& hosts) {
+  auto table = create_filter(NftFamily::bridge, NftHook::forward, NftField::input_interface, NftField::output_interface,
+                             "on a bridge");
+  if (!table) return fail(table.error());
+  tables_.push_back(std::move(*table));
+  for (const Host& host : hosts) endpoints_[host.port] = {::if_nametoindex(host.port.c_str()), 0};
+  return {};
+}
+
+// The receiver drops the packet, as the bridge would. A drop at the sender would be reported to the sending socket.
+Status Firewall::install_in_hosts(const std::vector<Host>& hosts) {
+  for (const Host& host : hosts) {
+    const InNetns inside(host.netns.get());
+    auto table = create_filter(NftFamily::ipv4, NftHook::prerouting, NftField::source_address,
+                               NftField::destination_address, "in " + host.id);
+    if (!table) return fail(table.error());
+    endpoints_[host.port] = {host.address, tables_.size()};
+    tables_.push_back(std::move(*table));
+  }
+  return {};
+}
+
+NftKey Firewall::key_of(const PortCut& cut) const {
+  NftKey key{endpoints_.at(cut.from).key, endpoints_.at(cut.to).key};
+  if (cut.port != 0) key.push_back(htons(cut.port));
+  return key;
+}
+
+// Elements that stay are not touched, so their counters go on.
+Status Firewall::change(std::size_t table, const std::set<PortCut>& from, const std::set<PortCut>& to) {
+  const auto only_in = [&](const std::set<PortCut>& these, const std::set<PortCut>& others) {
+    std::map<std::string, std::vector<NftKey>> keys;
+    for (const PortCut& cut : these) {
+      if (endpoints_.at(cut.to).table == table && !others.contains(cut)) keys[set_of(cut)].push_back(key_of(cut));
+    }
+    return keys;
+  };
+  for (const auto& [set, keys] : only_in(from, to)) tables_[table].delete_elements(set, keys);
+  for (const auto& [set, keys] : only_in(to, from)) tables_[table].add_elements(set, keys);
+  return tables_[table].commit("change the partition");
 }
 
 Status Firewall::set(const std::set<PortCut>& cuts) {
-  const std::string change = elements(without(cuts_, cuts), "delete") + elements(without(cuts, cuts_), "add");
-  if (change.empty()) return {};
-  if (auto done = run(change); !done) return fail(done.error());
+  for (std::size_t table = 0; table < tables_.size(); ++table) {
+    Status changed = change(table, cuts_, cuts);
+    if (changed) continue;
+    for (std::size_t done = 0; done < table; ++done) {
+      const Status undone = change(done, cuts, cuts_);
+      if (!undone) changed.error().text += "; the rollback failed too: " + undone.error().text;
+    }
+    return changed;
+  }
   cuts_ = cuts;
   return {};
 }
 
-// Reads listings such as: elements = { "p-n1" . "p-n2" . 9092 counter packets 3 bytes 252, ... }
-std::map<PortCut, std::uint64_t> parse_counters(std::string_view listing) {
-  std::map<PortCut, std::uint64_t> counts;
-  const auto quoted = [&](std::string& into) {
-    const std::size_t open = listing.find('"');
-    const std::size_t close = open == std::string_view::npos ? open : listing.find('"', open + 1);
-    if (close == std::string_view::npos) return false;
-    into = listing.substr(open + 1, close - open - 1);
-    listing.remove_prefix(close + 1);
-    return true;
-  };
-  PortCut cut;
-  while (quoted(cut.from) && quoted(cut.to)) {
-    cut.port = 0;
-    std::string rest(listing.substr(0, std::min(listing.find('"'), listing.size())));
-    unsigned port = 0;
-    unsigned long long packets = 0;
-    if (std::sscanf(rest.c_str(), " . %u counter packets %llu", &port, &packets) == 2) {
-      cut.port = static_cast<std::uint16_t>(port);
-      counts[cut] = packets;
-    } else if (std::sscanf(rest.c_str(), " counter packets %llu", &packets) == 1) {
-      counts[cut] = packets;
+Result<std::map<PortCut, std::uint64_t>> Firewall::dropped() {
+  std::map<NftKey, std::uint64_t> by_key;
+  for (NftTable& table : tables_) {
+    for (const char* set : {kLinkSet, kPortSet}) {
+      auto counts = table.packet_counts(set);
+      if (!counts) return fail(counts.error());
+      by_key.merge(*counts);
     }
   }
-  return counts;
-}
-
-Result<std::map<PortCut, std::uint64_t>> Firewall::dropped() {
   std::map<PortCut, std::uint64_t> counts;
-  for (const char* set : {"cut", "cut_port"}) {
-    auto listing = run(fmt::format("list set bridge ordeal {}", set));
-    if (!listing) return fail(listing.error());
-    counts.merge(parse_counters(*listing));
-  }
+  for (const PortCut& cut : cuts_) counts[cut] = by_key[key_of(cut)];
   return counts;
 }
 

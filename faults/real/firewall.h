@@ -1,7 +1,8 @@
-// The cuts, as one nftables table in the switch's namespace.
+// Network partitions, as elements of nftables sets. The kernel removes the tables when this process dies (nftables.h).
 //
-// The kernel is told the whole new state in one transaction, so all links of a fault change at one instant. The table
-// has an owner (our netlink socket): when this process dies, the kernel removes the table and every link is open.
+// With one table on the switch's bridge, all links of a fault change in one transaction. Some kernels, such as WSL2's,
+// lack the bridge family. There each host has a table that drops what it must not receive: a change is one transaction
+// per receiving host, and is rolled back on all hosts if one of them fails.
 #pragma once
 
 #include <compare>
@@ -10,10 +11,11 @@
 #include <memory>
 #include <set>
 #include <string>
-#include <string_view>
+#include <vector>
 
 #include "broker/base/result.h"
-#include "faults/real/owned_table.h"
+#include "faults/real/nftables.h"
+#include "faults/real/switch.h"
 
 namespace ordeal::nemesis {
 
@@ -25,24 +27,34 @@ struct PortCut {
   auto operator<=>(const PortCut&) const = default;
 };
 
-// The drop counters in nftables' own listing of a set. Text on purpose: the JSON printer of libnftables 1.0.6 corrupts
-// the heap of the process that calls it (found with two lines of it in a loop).
-std::map<PortCut, std::uint64_t> parse_counters(std::string_view listing);
-
 class Firewall {
  public:
-  // In the calling thread's network namespace, which must be the switch's.
-  static Result<std::unique_ptr<Firewall>> create();
+  // The calling thread must be in the switch's network namespace. The bridge is preferred, unless the environment
+  // variable ORDEAL_FIREWALL is `bridge` or `hosts`.
+  static Result<std::unique_ptr<Firewall>> create(const std::vector<Host>& hosts);
 
-  Status set(const std::set<PortCut>& cuts);  // exactly these from now on; atomic
+  const Status& on_bridge() const { return on_bridge_; }  // or the reason why the rules are in the hosts
+  const char* placement() const { return on_bridge_ ? "bridge" : "hosts"; }
+
+  Status set(const std::set<PortCut>& cuts);  // exactly these from now on; after an error nothing has changed
   const std::set<PortCut>& cuts() const { return cuts_; }
   Result<std::map<PortCut, std::uint64_t>> dropped();  // frames dropped so far by each cut now in force
 
  private:
-  Firewall() = default;
-  Result<std::string> run(const std::string& commands);
+  struct Endpoint {
+    std::uint32_t key = 0;  // the index of its bridge port, or its address
+    std::size_t table = 0;  // the table that filters what it receives
+  };
 
-  NftContext context_;
+  Firewall() = default;
+  Status install_on_bridge(const std::vector<Host>& hosts);
+  Status install_in_hosts(const std::vector<Host>& hosts);
+  NftKey key_of(const PortCut& cut) const;
+  Status change(std::size_t table, const std::set<PortCut>& from, const std::set<PortCut>& to);
+
+  Status on_bridge_;
+  std::vector<NftTable> tables_;
+  std::map<std::string, Endpoint> endpoints_;  // by the name of the bridge port
   std::set<PortCut> cuts_;
 };
 

@@ -1,4 +1,4 @@
-// The network's half of the injector: a cut begins and heals as one firewall transaction, and each is proven by probing
+// The network's half of the injector: a cut begins and heals as one change of the firewall, and each is proven by probing
 // every link against the sum of all cuts.
 #include <fmt/format.h>
 

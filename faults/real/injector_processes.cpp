@@ -55,7 +55,7 @@ void Injector::begin_kill(Fault& fault) {
   for (const auto& [id, incarnation] : fault.victims) {
     Managed& managed = *world_.find(id);
     const Duration patience = managed.launcher ? kLauncherPatience : kProcessPatience;
-    if (world_.reap(managed, patience) && (!managed.launcher || managed.process->acting().empty())) {
+    if (world_.reap(managed, patience) && !managed.process->escaped() && managed.process->acting().empty()) {
       add(evidence, fmt::format("{}: pid {} {} {:.2f} ms after SIGKILL", id, pids[id],
                                 managed.launcher ? "gone and its launcher left" : "reaped", ms(now() - fault.invoked)));
     } else {
@@ -79,8 +79,9 @@ void Injector::begin_pause(Fault& fault) {
       continue;
     }
     world_.set_paused(managed, true);
-    add(evidence, fmt::format("{}: all {} threads of pid {} in state T", id, managed.process->threads(),
-                              fmt::join(managed.process->acting(), ", ")));
+    const ProcessTree tree = managed.process->tree();
+    add(evidence, fmt::format("{}: all {} threads of pid {} in state T", id, tree.live_threads(),
+                              fmt::join(tree.live_pids(), ", ")));
   }
   if (wrong.empty()) return begun(fault, evidence);
   for (const auto& [id, incarnation] : fault.victims) {
@@ -184,6 +185,9 @@ void Injector::heal_pause(Fault& fault) {
     if (!managed.running() || managed.incarnation != incarnation) {
       add(evidence, id + ": ended meanwhile, so there is nothing to resume");
       continue;
+    }
+    if (managed.process->paused() && managed.process->tree().can_run()) {
+      add(wrong, id + ": a process was running before the end of the pause");
     }
     if (const Status resumed = managed.process->resume_and_verify(kProcessPatience); !resumed) {
       add(wrong, id + ": " + resumed.error().text);

@@ -120,6 +120,7 @@ json Nemesis::environment() const {
                  {"congestion_control", congestion_control_},
                  {"cpus", ::sysconf(_SC_NPROCESSORS_ONLN)},
                  {"rootless", rootless_}};
+  if (world_.owns_network()) fields["firewall"] = world_.firewall().placement();
   return fields;
 }
 

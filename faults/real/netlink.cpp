@@ -59,6 +59,13 @@ void NetlinkMessage::set_sequence(std::uint32_t sequence) {
   std::memcpy(bytes_.data() + offsetof(nlmsghdr, nlmsg_seq), &sequence, sizeof sequence);
 }
 
+void NetlinkMessage::add_flags(std::uint16_t flags) {
+  nlmsghdr header{};
+  std::memcpy(&header, bytes_.data(), sizeof header);
+  header.nlmsg_flags |= flags;
+  std::memcpy(bytes_.data(), &header, sizeof header);
+}
+
 Result<Netlink> Netlink::open(int protocol) {
   Netlink netlink;
   netlink.socket_ = Fd(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, protocol));
@@ -69,6 +76,39 @@ Result<Netlink> Netlink::open(int protocol) {
 Status Netlink::request(NetlinkMessage& message, const std::string& doing) {
   // NLM_F_ACK makes the kernel answer with an error message, code 0 on success.
   return dump(message, [](const nlmsghdr&) {}, doing);
+}
+
+Status Netlink::request_all(std::vector<NetlinkMessage>& messages, const std::string& doing) {
+  std::vector<std::uint8_t> bytes;
+  for (NetlinkMessage& message : messages) {
+    message.set_sequence(++sequence_);
+    const std::vector<std::uint8_t>& one = message.finish();
+    bytes.insert(bytes.end(), one.begin(), one.end());
+  }
+  // The send buffer limits the size of a datagram. Only real root may exceed net.core.wmem_max; send reports the rest.
+  const int room = static_cast<int>(bytes.size()) + 4096;
+  if (::setsockopt(socket_.get(), SOL_SOCKET, SO_SNDBUFFORCE, &room, sizeof room) != 0) {
+    ::setsockopt(socket_.get(), SOL_SOCKET, SO_SNDBUF, &room, sizeof room);
+  }
+  if (::send(socket_.get(), bytes.data(), bytes.size(), 0) < 0) return fail_errno(doing);
+  // The kernel handles the datagram within send, so every response is queued by now.
+  bool acknowledged = false;
+  int first_error = 0;
+  while (true) {
+    struct {
+      nlmsghdr header;
+      nlmsgerr result;
+    } response{};  // the copy of the request that follows an error is discarded
+    const ssize_t got = ::recv(socket_.get(), &response, sizeof response, MSG_DONTWAIT);
+    if (got < 0 && errno == EAGAIN) break;
+    if (got < 0 && errno != ENOBUFS) return fail_errno(doing);
+    if (got >= 0 && response.header.nlmsg_type != NLMSG_ERROR) continue;
+    const int code = got < 0 ? ENOBUFS : -response.result.error;
+    acknowledged = acknowledged || code == 0;
+    if (first_error == 0) first_error = code;
+  }
+  if (first_error != 0) return fail(Errc::io, doing + ": " + std::strerror(first_error));
+  return acknowledged ? Status() : fail(Errc::io, doing + ": the kernel sent no acknowledgement");
 }
 
 Status Netlink::dump(NetlinkMessage& message, const std::function<void(const nlmsghdr&)>& each,

@@ -38,6 +38,7 @@ class NetlinkMessage {
   NetlinkMessage& end();
   std::vector<std::uint8_t>& finish();  // with its length set
   void set_sequence(std::uint32_t sequence);
+  void add_flags(std::uint16_t flags);
 
  private:
   NetlinkMessage& append(const void* data, std::size_t size);
@@ -47,11 +48,13 @@ class NetlinkMessage {
 
 class Netlink {
  public:
-  // In the calling thread's network namespace. `protocol`: NETLINK_ROUTE or NETLINK_SOCK_DIAG.
+  // In the calling thread's network namespace. `protocol`: NETLINK_ROUTE, NETLINK_SOCK_DIAG or NETLINK_NETFILTER.
   static Result<Netlink> open(int protocol);
 
   // Sends and waits for the kernel's acknowledgement; `doing` names the request in errors.
   Status request(NetlinkMessage& message, const std::string& doing);
+  // Sends the messages in one datagram, as nftables requires of a transaction. One of them must have NLM_F_ACK.
+  Status request_all(std::vector<NetlinkMessage>& messages, const std::string& doing);
   // Sends a dump request and hands over each answer.
   Status dump(NetlinkMessage& message, const std::function<void(const nlmsghdr&)>& each, const std::string& doing);
 

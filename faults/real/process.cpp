@@ -9,9 +9,6 @@
 #include <sys/wait.h>
 
 #include <cstdlib>
-#include <filesystem>
-#include <fstream>
-#include <sstream>
 
 #include "faults/plan/text.h"
 #include "faults/real/clock.h"
@@ -21,6 +18,8 @@ extern char** environ;
 namespace ordeal::nemesis {
 
 namespace {
+
+constexpr Duration kSignalTimeout = 1s;
 
 // Kept as plain strings until after the fork, since the child should not allocate more than it must.
 struct Prepared {
@@ -77,43 +76,30 @@ void redirect(int report, int fd, const std::string& path, int flags, int target
   give_up(report, prepared.argv[0]);
 }
 
-// The process and all its descendants, each with its threads' state letters.
-void collect_states(pid_t pid, std::string& states) {
-  std::error_code error;
-  const std::string tasks = fmt::format("/proc/{}/task", pid);
-  for (const auto& task : std::filesystem::directory_iterator(tasks, error)) {
-    std::ifstream stat(task.path() / "stat");
-    std::string line;
-    std::getline(stat, line);
-    const std::size_t name_end = line.rfind(')');
-    if (name_end != std::string::npos && name_end + 2 < line.size()) states += line[name_end + 2];
-    std::ifstream children(task.path() / "children");
-    for (pid_t child = 0; children >> child;) collect_states(child, states);
-  }
-}
-
 }  // namespace
-
-std::string ExitStatus::to_string() const {
-  if (signal == 0) return fmt::format("exit code {}", code);
-  return fmt::format("{} (signal {})", ::strsignal(signal), signal);
-}
 
 Result<Process> Process::spawn(const SpawnSpec& spec, int netns) {
   if (spec.argv.empty()) return fail(Errc::invalid_argument, "argv is empty");
   Prepared prepared = prepare(spec);
+  auto shared = share_supervision();
+  if (!shared) return fail(shared.error());
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return fail_errno("opening a pipe");
   Fd read_end(ends[0]);
   Fd write_end(ends[1]);
   Process process;
+  process.shared_ = std::move(*shared);
+  process.lifetime_ = spec.lifetime;
   process.starts_ = spec.starts;
-  process.pid_ = ::fork();
-  if (process.pid_ < 0) return fail_errno("starting a process");
-  if (process.pid_ == 0) run_child(spec, prepared, netns, write_end.get());
-  ::setpgid(process.pid_, process.pid_);  // in both, so that neither can be too early; EACCES after exec is fine
+  const pid_t supervisor = ::fork();
+  if (supervisor < 0) return fail_errno("starting a process");
+  if (supervisor == 0) {
+    supervise(
+        *process.shared_, spec.lifetime, [&] { run_child(spec, prepared, netns, write_end.get()); },
+        [&](const char* doing) { give_up(write_end.get(), doing); });
+  }
   write_end.close();
-  process.pidfd_ = Fd(static_cast<int>(::syscall(SYS_pidfd_open, process.pid_, 0)));
+  process.pidfd_ = Fd(static_cast<int>(::syscall(SYS_pidfd_open, supervisor, 0)));
   char buffer[512];
   ssize_t got = 0;
   do {
@@ -121,42 +107,59 @@ Result<Process> Process::spawn(const SpawnSpec& spec, int netns) {
   } while (got < 0 && errno == EINTR);
   if (got > 0 || !process.pidfd_) {
     const std::string why = got > 0 ? std::string(buffer, static_cast<std::size_t>(got)) : "no pidfd (kernel too old)";
-    ::kill(process.pid_, SIGKILL);
-    ::waitpid(process.pid_, nullptr, 0);
+    ::kill(supervisor, SIGKILL);
+    ::waitpid(supervisor, nullptr, 0);
     return fail(Errc::invalid_argument, fmt::format("cannot start {}: {}", spec.argv[0], why));
   }
   return process;
 }
 
-std::vector<pid_t> Process::acting() const { return starts_ ? starts_->pids() : std::vector<pid_t>{pid_}; }
+ProcessTree Process::tree() const {
+  if (starts_) return trees_of(starts_->pids());
+  return running() ? descendants_of(shared_->supervisor) : ProcessTree{};  // once it is reaped its pid may be reused
+}
+
+TreeScan Process::scan() const {
+  return [this] { return tree(); };
+}
 
 Status Process::signal(int number) {
   if (!running()) return fail(Errc::not_found, "the process has ended");
-  if (starts_) return starts_->signal(number);
-  // Not reaped yet, so neither the pid nor the group id can belong to anybody else.
-  if (::kill(-pid_, number) != 0) return fail_errno(fmt::format("sending signal {} to {}", number, pid_));
-  return {};
+  if (starts_ && acting().empty()) return fail(Errc::not_found, "nothing runs in its network namespace");
+  if (number == SIGKILL || number == SIGCONT) paused_ = false;
+  if (number == SIGKILL) {
+    if (!starts_) shared_->stop_signal = SIGKILL;
+    return kill_tree(scan());
+  }
+  if (number == SIGCONT) return resume_tree(scan(), kSignalTimeout);
+  if (number == SIGSTOP) return stop_and_verify(kSignalTimeout);
+  std::vector<TreeMember> members = tree().members;
+  if (!starts_ && lifetime_ == Lifetime::first_process) {
+    std::erase_if(members, [this](const TreeMember& member) { return member.pid != pid() && member.group != pid(); });
+  }
+  return signal_members(members, number);
+}
+
+Status Process::terminate(int number) {
+  if (!running() || starts_ || number == SIGKILL) return signal(number);
+  if (shared_->stop_signal != SIGKILL) shared_->stop_signal = number;
+  if (paused_ || lifetime_ == Lifetime::first_process) return signal(number);
+  // Stopped processes cannot fork. One that does not stop in time, because it waits for a disk, is signalled anyway.
+  (void)stop_tree(scan(), kSignalTimeout);
+  const Status sent = signal(number);
+  ORDEAL_TRY(resume_tree(scan(), kSignalTimeout));
+  return sent;
 }
 
 bool Process::reap() {
   if (exit_) return true;
   siginfo_t info{};
-  if (::waitid(static_cast<idtype_t>(P_PIDFD), static_cast<id_t>(pidfd_.get()), &info, WEXITED | WNOHANG | WNOWAIT) !=
-      0) {
+  if (::waitid(static_cast<idtype_t>(P_PIDFD), static_cast<id_t>(pidfd_.get()), &info, WEXITED | WNOHANG) != 0) {
     return false;
   }
   if (info.si_pid == 0) return false;
-  ::kill(-pid_, SIGKILL);                       // what it left behind in its group must not outlive it
-  if (starts_) (void)starts_->signal(SIGKILL);  // nor what it started; mostly nobody is there any more
-  ::waitid(static_cast<idtype_t>(P_PIDFD), static_cast<id_t>(pidfd_.get()), &info, WEXITED);
-  ExitStatus status;
-  if (info.si_code == CLD_EXITED) {
-    status.code = info.si_status;
-  } else {
-    status.signal = info.si_status;
-    status.core = info.si_code == CLD_DUMPED;
-  }
-  exit_ = status;
+  if (starts_) (void)kill_tree(scan());  // what a launcher started must not outlive it; a kill verifies that
+  exit_ = shared_->finished ? shared_->status : ExitStatus::of(info);
   return true;
 }
 
@@ -172,40 +175,14 @@ bool Process::reap_within(Duration patience) {
   return true;
 }
 
-std::optional<bool> Process::stopped() const {
-  std::string states;
-  for (const pid_t pid : acting()) collect_states(pid, states);
-  std::size_t stopped = 0;
-  std::size_t alive = 0;
-  for (const char state : states) {
-    if (state == 'Z' || state == 'X') continue;
-    ++alive;
-    stopped += state == 'T' ? 1 : 0;
-  }
-  if (alive == 0 || (stopped != 0 && stopped != alive)) return std::nullopt;
-  return stopped == alive;
-}
-
-int Process::threads() const {
-  std::string states;
-  for (const pid_t pid : acting()) collect_states(pid, states);
-  return static_cast<int>(states.size());
-}
-
 Status Process::stop_and_verify(Duration patience) {
-  ORDEAL_TRY(signal(SIGSTOP));
-  for (const Instant deadline = now() + patience; now() < deadline; ::usleep(100)) {
-    if (stopped() == true) return {};
-  }
-  return fail(Errc::timed_out, "not every thread stopped");
+  paused_ = true;
+  return stop_tree(scan(), patience);
 }
 
 Status Process::resume_and_verify(Duration patience) {
-  ORDEAL_TRY(signal(SIGCONT));
-  for (const Instant deadline = now() + patience; now() < deadline; ::usleep(100)) {
-    if (stopped() == false) return {};
-  }
-  return fail(Errc::timed_out, "a thread is still stopped");
+  paused_ = false;
+  return resume_tree(scan(), patience);
 }
 
 std::optional<int> signal_number(const std::string& name) {

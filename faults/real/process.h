@@ -1,12 +1,11 @@
-// One child process of the nemesis: start it in a host's network, signal it, and prove what became of it.
-//
-// Processes are reaped only here (through their pidfd), so a pid is never signalled after it was reused. Signals go to
-// the whole process group, so that a wrapper script cannot hide the broker behind it.
+// One program that the nemesis runs, with all its processes: start it in a host's network, signal it, and verify what
+// became of it. A supervisor (supervisor.h) keeps the processes together, whatever wrapper or launcher starts them.
 #pragma once
 
 #include <sys/types.h>
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -14,7 +13,9 @@
 #include "broker/base/result.h"
 #include "broker/base/types.h"
 #include "faults/real/fd.h"
+#include "faults/real/process_tree.h"
 #include "faults/real/residents.h"
+#include "faults/real/supervisor.h"
 
 namespace ordeal::nemesis {
 
@@ -29,14 +30,7 @@ struct SpawnSpec {
   int stdout_fd = -1;
   int stderr_fd = -1;
   std::optional<Residents> starts;  // argv is a launcher: signals go to what it starts there, its exit is their exit
-};
-
-struct ExitStatus {
-  int code = -1;   // exit code, or -1
-  int signal = 0;  // the signal that ended it, or 0
-  bool core = false;
-  bool clean() const { return code == 0; }
-  std::string to_string() const;
+  Lifetime lifetime = Lifetime::first_process;
 };
 
 class Process {
@@ -44,24 +38,33 @@ class Process {
   // Fails when the program cannot be executed. `netns`: the network namespace to run in; -1: the caller's.
   static Result<Process> spawn(const SpawnSpec& spec, int netns);
 
-  pid_t pid() const { return pid_; }
-  int pidfd() const { return pidfd_.get(); }  // readable once it has ended
+  pid_t pid() const { return shared_->first_process; }
+  int pidfd() const { return pidfd_.get(); }  // readable once every process has ended
   bool running() const { return !exit_; }
-  std::vector<pid_t> acting() const;  // whom signals reach: itself, or what it started elsewhere; empty: not yet there
+  ProcessTree tree() const;  // its processes now, or those that a launcher has started elsewhere
+  bool paused() const { return paused_; }  // it was stopped, and neither resumed nor killed since
+  std::vector<pid_t> acting() const { return tree().live_pids(); }
   const std::optional<ExitStatus>& exit() const { return exit_; }
+  // The supervisor was killed, so processes of the program may still run where no signal finds them.
+  bool escaped() const { return exit_ && !shared_->finished; }
 
-  Status signal(int number);            // to the group, or to each of acting()
+  // Reaches every process. With Lifetime::first_process only SIGKILL, SIGSTOP and SIGCONT do, and other signals go to
+  // the first process's group. Errc::not_found: it has ended, or a launcher has started nothing yet.
+  Status signal(int number);
+  // Like signal(), as a request to exit. It also reaches a process that is being forked, and does not end a pause.
+  Status terminate(int number);
   bool reap();                          // true once it has ended; never blocks
   bool reap_within(Duration patience);  // blocks at most that long
-  // Every thread of it and of its descendants is stopped (true) or none is (false); nullopt while mixed or gone.
-  std::optional<bool> stopped() const;
-  Status stop_and_verify(Duration patience);    // SIGSTOP; evidence is the ok
-  Status resume_and_verify(Duration patience);  // SIGCONT
-  int threads() const;                          // of it and its descendants
+  Status stop_and_verify(Duration patience);    // SIGSTOP, until every thread of every process is stopped
+  Status resume_and_verify(Duration patience);  // SIGCONT, until none is
 
  private:
-  pid_t pid_ = -1;
-  Fd pidfd_;
+  TreeScan scan() const;
+
+  Fd pidfd_;  // of the supervisor
+  std::shared_ptr<Supervision> shared_;
+  Lifetime lifetime_ = Lifetime::first_process;
+  bool paused_ = false;
   std::optional<Residents> starts_;
   std::optional<ExitStatus> exit_;
 };

@@ -6,7 +6,6 @@
 #include <fstream>
 
 #include "faults/real/clock.h"
-#include "faults/real/firewall.h"
 #include "faults/real/loop.h"
 #include "faults/real/netlink.h"
 #include "faults/real/netns.h"
@@ -40,23 +39,6 @@ TEST_CASE("a tail hands over whole lines once, waits for the rest, and notices a
   CHECK(lines_of(tail) == std::vector<std::string>{"a"});
   std::ofstream(file.path, std::ios::app) << std::string(200'000, 'x') << "\n";
   CHECK(lines_of(tail).at(0).size() == 200'000);
-}
-
-TEST_CASE("drop counters are read from nftables' listing") {
-  const auto counts = parse_counters(R"(table bridge ordeal {
-	set cut {
-		type ifname . ifname
-		counter
-		elements = { "p-n1" . "p-n2" counter packets 3 bytes 252,
-			     "p-n2" . "p-n1" counter packets 0 bytes 0,
-			     "p-n1" . "p-c1" . 9092 counter packets 18446744073709551615 bytes 1 }
-	}
-})");
-  CHECK(counts == std::map<PortCut, std::uint64_t>{{{"p-n1", "p-n2", 0}, 3},
-                                                   {{"p-n2", "p-n1", 0}, 0},
-                                                   {{"p-n1", "p-c1", 9092}, 18446744073709551615ULL}});
-  CHECK(parse_counters("elements = { \"a").empty());
-  CHECK(parse_counters("").empty());
 }
 
 TEST_CASE("signals have names and numbers") {
@@ -118,9 +100,10 @@ TEST_CASE("a process is started, stopped, resumed, killed and reaped" * doctest:
   auto process = run({"sleep", "60"});
   REQUIRE_MESSAGE(process.has_value(), process.error().text);
   CHECK(process->running());
-  CHECK(process->stopped() == false);
+  CHECK_FALSE(process->tree().any_stopped());
   CHECK(process->stop_and_verify(2s).has_value());
-  CHECK(process->stopped() == true);
+  CHECK(process->tree().any_stopped());
+  CHECK_FALSE(process->tree().can_run());
   CHECK(process->resume_and_verify(2s).has_value());
   CHECK_FALSE(process->reap_within(1ms));
   CHECK(process->signal(SIGKILL).has_value());

@@ -1,14 +1,10 @@
 #include "faults/real/residents.h"
 
 #include <fmt/format.h>
-#include <signal.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 
-#include <filesystem>
-
-#include "faults/plan/text.h"
 #include "faults/real/fd.h"
+#include "faults/real/process_tree.h"
 
 namespace ordeal::nemesis {
 
@@ -30,28 +26,9 @@ bool Residents::lives_here(pid_t pid) const {
 }
 
 std::vector<pid_t> Residents::pids() const {
-  std::vector<pid_t> found;
-  std::error_code error;
-  for (const auto& entry : std::filesystem::directory_iterator("/proc", error)) {
-    const auto pid = plan::parse_int<pid_t>(entry.path().filename().string());
-    if (pid && !holders_.contains(*pid) && lives_here(*pid)) found.push_back(*pid);
-  }
+  std::vector<pid_t> found = all_pids();
+  std::erase_if(found, [this](pid_t pid) { return holders_.contains(pid) || !lives_here(pid); });
   return found;
-}
-
-Status Residents::signal(int number) const {
-  int reached = 0;
-  for (const pid_t pid : pids()) {
-    const Fd pidfd(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
-    if (!pidfd || !lives_here(pid)) continue;  // it ended, and the pid may be somebody else's by now
-    if (::syscall(SYS_pidfd_send_signal, pidfd.get(), number, nullptr, 0) == 0) {
-      ++reached;
-    } else if (errno != ESRCH) {
-      return fail_errno(fmt::format("sending signal {} to {}", number, pid));
-    }
-  }
-  if (reached == 0) return fail(Errc::not_found, "nothing runs in its network namespace");
-  return {};
 }
 
 }  // namespace ordeal::nemesis

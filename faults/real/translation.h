@@ -8,12 +8,13 @@
 #include <memory>
 
 #include "broker/base/result.h"
-#include "faults/real/owned_table.h"
+#include "faults/real/nftables.h"
 #include "faults/real/sockets.h"
+#include "faults/real/switch.h"
 
 namespace ordeal::nemesis {
 
 // `moved`: what is dialled, and where it leads. For as long as the table lives.
-Result<NftContext> translate_addresses(const Host& host, const std::map<Place, Place>& moved);
+Result<NftTable> translate_addresses(const Host& host, const std::map<Place, Place>& moved);
 
 }  // namespace ordeal::nemesis

@@ -120,7 +120,7 @@ Status World::build(const Hosts& nodes, const Hosts& clients, TcpProfile profile
   auto network = Switch::build(all, profile);
   if (!network) return fail(network.error());
   network_ = std::move(*network);
-  auto firewall = Firewall::create();
+  auto firewall = Firewall::create(network_.hosts());
   if (!firewall) return fail(firewall.error());
   auto prober = Prober::create(network_.hosts());
   if (!prober) return fail(prober.error());
@@ -199,6 +199,12 @@ Status World::start(Managed& managed) {
 void World::ended(Managed& managed) {
   loop_.unwatch(managed.process->pidfd());
   const ExitStatus status = *managed.process->exit();
+  if (managed.process->escaped()) {  // ending the nemesis ends the PID namespace, and with it what has escaped
+    fmt::print(stderr, "ordeal-nemesis: the supervisor of {} was killed ({}), so faults could miss its processes\n",
+               managed.id, status.to_string());
+    journal_.event("supervisor.gone", {{"id", managed.id}});
+    loop_.stop();
+  }
   // A client that finished its work has every right to leave; a broker has not.
   const bool expected = managed.expecting_exit || (!managed.node && !managed.app && status.clean());
   nlohmann::json fields = {{"id", managed.id},
@@ -227,7 +233,7 @@ void World::start_again_later(const Managed& managed) {
 }
 
 Status World::signal(Managed& managed, int number) {
-  Status sent = managed.process->signal(number);
+  Status sent = managed.process->terminate(number);
   if (sent || sent.error().code != Errc::not_found || !managed.running()) return sent;
   loop_.call_at(now() + kLauncherPoll, [this, id = managed.id, incarnation = managed.incarnation, number] {
     Managed& later = *find(id);

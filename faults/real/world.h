@@ -78,6 +78,7 @@ class World {
   std::vector<std::string> mover;  // the program that asks for moves, but for its last word; empty: none
   const Switch& network() const { return network_; }
   Firewall& firewall() { return *firewall_; }
+  const Firewall& firewall() const { return *firewall_; }
   MessageFaults* messages() { return messages_.get(); }  // nullptr unless carry_messages() was called
   std::function<void(const nlohmann::json&)> on_message;  // what that tells
   // Probes every link against the cuts that are in force.
@@ -98,7 +99,7 @@ class World {
   // Calls back once the port accepts a connection from the harness's host, the process ends, or the time is over.
   void when_serving(Managed& managed, Duration timeout, std::function<void(Result<Duration>)> done);
   void when_exited(Managed& managed, std::function<void(const ExitStatus&)> done);
-  Status signal(Managed& managed, int number);     // what a launcher has not started yet gets it when it is there
+  Status signal(Managed& managed, int number);     // a request to exit; what a launcher has not started yet gets it later
   bool reap(Managed& managed, Duration patience);  // blocks at most that long; true when it has ended
   void set_supervised(Managed& managed, bool supervised);
   void set_paused(Managed& managed, bool paused);
@@ -126,7 +127,7 @@ class World {
   std::unique_ptr<Firewall> firewall_;
   std::unique_ptr<Prober> prober_;
   std::optional<Relay> relay_;
-  std::vector<NftContext> translations_;  // of clients and the harness's host
+  std::vector<NftTable> translations_;  // of clients and the harness's host
   std::unique_ptr<MessageFaults> messages_;
   std::map<std::string, std::unique_ptr<Managed>> processes_;
 };

@@ -1,6 +1,7 @@
 #include "faults/real/messages/message_faults.h"
 
 #include <fmt/format.h>
+#include <net/if.h>
 #include <signal.h>
 #include <sys/prctl.h>
 
@@ -55,15 +56,22 @@ void close_others(int control, const std::vector<Door>& doors) {
   ::close_range(from, ~0U, 0);
 }
 
-Result<NftContext> lead_to_doors(const Host& host) {
-  std::string rules;
+Result<NftTable> lead_to_doors(const Host& host) {
+  const InNetns inside(host.netns.get());
+  auto table = NftTable::open(NftFamily::ipv4, "ordeal_messages");
+  if (!table) return table;
+  table->add_chain("arriving", "nat", NftHook::prerouting, -100);
   for (const ListenerClass listener : kListeners) {
     const std::uint16_t port = plan::listener_port(listener);
-    rules += fmt::format("    iifname \"eth0\" ip saddr != {} tcp dport {} redirect to :{}\n", kHarnessIp, port,
-                         door_port(port));
+    table->add_rule("arriving", NftRule()
+                                    .where(NftField::input_interface, ::if_nametoindex("eth0"))
+                                    .where_not(NftField::source_address, ::inet_addr(kHarnessIp))
+                                    .where(NftField::protocol, IPPROTO_TCP)
+                                    .where(NftField::destination_port, htons(port))
+                                    .redirect_to(door_port(port)));
   }
-  const std::string chain = "  chain arriving {\n    type nat hook prerouting priority -100; policy accept;\n";
-  return create_owned_table(host, "ordeal_messages", chain + rules + "  }\n", "redirect connections");
+  ORDEAL_TRY(table->commit("redirect connections in " + host.id));
+  return table;
 }
 
 }  // namespace

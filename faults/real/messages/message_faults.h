@@ -14,7 +14,7 @@
 #include "broker/base/result.h"
 #include "faults/real/fd.h"
 #include "faults/real/messages/rules.h"
-#include "faults/real/owned_table.h"
+#include "faults/real/nftables.h"
 #include "faults/real/switch.h"
 
 namespace ordeal::nemesis {
@@ -36,7 +36,7 @@ class MessageFaults {
   Status order(const nlohmann::json& what) const;
 
   Fd control_;
-  std::vector<NftContext> redirects_;
+  std::vector<NftTable> redirects_;
 };
 
 }  // namespace ordeal::nemesis

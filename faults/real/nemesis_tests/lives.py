@@ -110,5 +110,6 @@ def test_the_doctor_says_what_the_machine_can_do(binary):
     report = json.loads(done.stdout)
     names = {entry["name"]: entry for entry in report["capabilities"]}
     assert done.returncode == 0 and report["able"], report
-    assert names["nftables cuts a bridge link"]["ok"] and names["PID namespaces"]["ok"]
+    assert names["network partitions"]["ok"] and names["PID namespaces"]["ok"]
+    assert report["firewall"] == ("bridge" if names["nftables cuts a bridge link"]["ok"] else "hosts")
     assert all(entry["ok"] or entry["costs"] for entry in report["capabilities"])

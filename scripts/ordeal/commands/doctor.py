@@ -9,8 +9,11 @@ from pathlib import Path
 
 from ordeal import capacity, paths
 from ordeal.cli import Parser
+from ordeal.errors import OrdealError
 
 NEEDED, WANTED, EXTRA = "needed", "wanted", "extra"
+TRANSLATION = "nftables translates addresses"
+INJECTOR_S = 60
 
 
 @dataclass
@@ -29,21 +32,22 @@ def parser() -> Parser:
 
 
 def main(arguments, terminal) -> int:
-    findings = [*_tools(), *_kernel(), *_machine()]
     nemesis, problem = _nemesis()
+    tried = _tried(nemesis, problem)
+    names = {f.name for f in tried}  # what the injector has tried replaces a guess about the same thing
+    findings = [*(f for f in (*_tools(), *_kernel(), *_machine()) if f.name not in names), *tried]
     if arguments.json:
-        print(json.dumps({"findings": [asdict(f) for f in findings], "nemesis": nemesis, "nemesis_problem": problem}))
+        print(json.dumps({"findings": [asdict(f) for f in findings], "nemesis": nemesis or {}, "nemesis_problem": problem}))
     for f in findings:
         mark = terminal.paint("yes", "green") if f.there else terminal.paint("no ", "red" if f.weight == NEEDED else "yellow")
-        terminal.line(f"  {mark}  {f.name:<26} {f.detail if f.there else f.cost}")
-    for row in nemesis.get("capabilities", []) if isinstance(nemesis, dict) else []:
-        mark = terminal.paint("yes", "green") if row.get("ok") else terminal.paint("no ", "yellow")
-        terminal.line(f"  {mark}  {str(row.get('name', '?')):<26} {row.get('detail' if row.get('ok') else 'costs', '')}")
-    if problem:
-        terminal.line(f"  --   fault injector             {problem}")
+        terminal.line(f"  {mark}  {f.name:<29} {f.detail if f.there else f.cost}")
     missing = [f.name for f in findings if not f.there and f.weight == NEEDED]
     if missing:
         terminal.line(f"not ready: {', '.join(missing)}; next: what stands beside each above" + ("" if paths.INSTALLED else "; ./ordeal build --yes installs what Debian has"))
+    elif nemesis is None:
+        terminal.line(f"not checked: only the fault injector can find out whether trials run here, and {problem}; next: ./ordeal build, then ./ordeal doctor")
+    elif any(f.name == TRANSLATION and not f.there for f in findings):
+        terminal.line("partly ready: trials with kills, pauses and partitions can run here, but not those that need address translation (see above); next: ./ordeal run")
     else:
         terminal.line("ready: trials with kills, pauses and partitions can run here; next: ./ordeal run")
     return 3 if missing else 0
@@ -74,7 +78,6 @@ def _tools() -> list[Finding]:
         _tool("clang 19", NEEDED, "the compiler of record; g++ 12 miscompiles coroutines", "clang++-19", "--version"),
         _tool("cmake, ninja", NEEDED, "nothing can be built", "ninja", "--version"),
         _tool("ccache", WANTED, "rebuilds after a branch switch take minutes", "ccache", "--version"),
-        _tool("nft", WANTED, "the injector needs libnftables only; you cannot look at its tables by hand", "nft", "--version"),
         _tool("kcat", EXTRA, "its client test fails", "kcat", "-V"),
         _tool("chromium", EXTRA, "the report's browser test fails", "chromium", "--version"),
         _tool("java", EXTRA, "no --target kafka and no --client java; the Java client test and dump-log comparison fail", "java", "-version"),
@@ -87,8 +90,8 @@ def _namespaces() -> tuple[bool, str]:
     """Root makes network namespaces itself; anyone else needs user namespaces."""
     root = os.geteuid() == 0
     command = ["unshare", "-nm" if root else "-Urnm", "--propagation", "unchanged", "true"]
-    done = subprocess.run(command, capture_output=True, text=True)
-    return done.returncode == 0, "as root" if root else "in a user namespace"
+    works = bool(shutil.which("unshare")) and subprocess.run(command, capture_output=True).returncode == 0
+    return works, "as root" if root else "in a user namespace"
 
 
 def _kernel() -> list[Finding]:
@@ -119,14 +122,30 @@ def _machine() -> list[Finding]:
     ]
 
 
-def _nemesis() -> tuple[dict, str]:
-    """What the injector itself finds out by trying; it knows best."""
+def _nemesis() -> tuple[dict | None, str]:
+    """The injector's report, or the reason why there is none. None means that a checkout has not built it yet."""
     try:
         program = paths.binary("ordeal-nemesis")
-    except Exception as error:  # not built is a finding here, not a failure
-        return {}, str(error)
-    done = subprocess.run([str(program), "--doctor", "--json"], capture_output=True, text=True)
+    except OrdealError as error:
+        return {} if paths.INSTALLED else None, str(error)
+    try:
+        done = subprocess.run([str(program), "--doctor", "--json"], stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace", timeout=INJECTOR_S)
+    except (OSError, subprocess.TimeoutExpired) as error:
+        return {}, f"ordeal-nemesis --doctor failed: {error}"
     try:
         return json.loads(done.stdout), ""
     except ValueError:
-        return {}, f"ordeal-nemesis --doctor said nothing readable (code {done.returncode})"
+        return {}, f"ordeal-nemesis --doctor printed no report (code {done.returncode}): {' '.join(done.stderr.split())}"
+
+
+def _tried(nemesis: dict | None, problem: str) -> list[Finding]:
+    """What the injector found by building a network and injecting faults into it."""
+    if nemesis is None:
+        return []
+    found = [
+        Finding(row["name"], row["ok"], NEEDED if row.get("needed") else EXTRA, row["detail"], "" if row["ok"] else f"{row['costs']} ({row['detail']})")
+        for row in nemesis.get("capabilities", [])
+    ]
+    if not nemesis.get("able") and all(f.there or f.weight != NEEDED for f in found):
+        found.append(Finding("fault injector", False, NEEDED, "", problem or "it reports that trials cannot run here"))
+    return found

@@ -27,7 +27,7 @@ METADATA, VERSION = 3, 1
 CLIENT_ROLES = re.compile(r"(client|clients|c\d+|one|same|\(|\)|\||&|-|\s)*")  # words that name client hosts only
 OF_CLIENTS = ("client", "clients")
 LINKS = ("net.partition", "net.simplex")
-NEEDED_FOR_LINKS = ("network namespaces", "nftables cuts a bridge link", "nftables translates addresses", "PID namespaces")
+NEEDED_FOR_LINKS = ("network namespaces", "network partitions", "nftables translates addresses", "PID namespaces")
 BROKERS_MAX, NODE_ID_MAX = 80, 99999  # that our network has addresses and names for
 
 
