@@ -8,6 +8,8 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
+#include "broker/base/check.h"
+
 namespace ordeal::sim {
 namespace {
 
