@@ -280,6 +280,16 @@ def test_a_missing_transaction_explains_a_duplicate_only_after_an_interruption(p
     assert ("Cause: there is no transaction" in story(world.judge("at-most-once"))) == explained
 
 
+def test_a_fault_long_after_the_first_output_is_named_beside_its_duplicate():
+    world = World(1)
+    world.transaction([0], 1)
+    world.now += 20_000
+    world.fault("proc.kill", "c101", 500)
+    world.transaction([0], 1, producer=2)
+    told = story(world.judge("exactly-once"))
+    assert "instance 1 killed at" in told and "Cause" not in told
+
+
 def commits_first(fault, count=3):
     """Commits before it writes, and has no output for input 1."""
     world = World(count)

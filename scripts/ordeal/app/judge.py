@@ -171,6 +171,8 @@ class Judgement:
         from_ns, to_ns = self.stories.ns(first.from_ms), self.stories.ns(max(first.from_ms, first.to_ms))
         with_faults = part.of not in HABITS and not story.regardless_of_faults
         then = self.happenings.during(from_ns - AROUND_NS[0], from_ns + AROUND_NS[1]) if with_faults else []
+        if with_faults and not then and part.of in (DOUBLED, DOUBLED_IN_SINK):
+            then = self.happenings.during(from_ns, to_ns)  # the duplicate may be much later than the first output
         done = "; ".join(f"{one.words} at {self.happenings.moment(one.from_ns)}" for one in then)
         around = [f"Around then: {done}." if then else "No fault was active then."] if with_faults else []
         cause = [f"Cause: {story.cause}."] if story.cause else []

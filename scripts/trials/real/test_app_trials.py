@@ -55,10 +55,22 @@ def test_a_correct_program_is_not_accused_while_its_transaction_is_open(tmp_path
         (commit, "    time.sleep(1)\n" + commit),
         ("signal.alarm(40)", "pass"),
     )
-    # An instance spends nine tenths of its time in a transaction, so killing both almost certainly leaves one open.
+    # The instance spends nine tenths of its time in a transaction. It runs alone: after a second rebalance while the offsets
+    # were pending, a consumer of librdkafka 2.16 was seen to start again from offset 0.
     steps = [{"when": "2s", "do": "proc.kill", "on": "app", "hold": "500ms"}]
     done = apps.trial(
-        tmp_path, command, "--promise", "exactly-once", "--rate", "100", "--app-expect", "1", steps=steps, time="4s", patience_s=patience_s
+        tmp_path,
+        command,
+        "--promise",
+        "exactly-once",
+        "--rate",
+        "100",
+        "--app-expect",
+        "1",
+        steps=steps,
+        time="4s",
+        patience_s=patience_s,
+        instances=1,
     )
     assert done.returncode in codes, told(done)
     assert done.returncode == 0 or "an open transaction in" in verdict(tmp_path)["sentence"]
