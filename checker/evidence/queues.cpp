@@ -6,10 +6,13 @@
 #include <algorithm>
 #include <charconv>
 
+#include "checker/evidence/journal.h"
 #include "workloads/history/shares.h"
 
 namespace ordeal::checker {
 namespace {
+
+constexpr std::int32_t kUsualSessionMs = 6000;  // for histories whose header has no session timeout
 
 class QueueBuilder {
  public:
@@ -22,7 +25,7 @@ class QueueBuilder {
       for (ShareQueue& queue : of_partition) {
         std::ranges::stable_sort(queue.acquisitions, {},
                                  [](const Acquisition& one) { return std::pair(one.offset, one.got_ns); });
-        std::ranges::sort(queue.lost_ns);
+        std::ranges::stable_sort(queue.lost, {}, &LostFetch::from_ns);
         if (const auto found = lowered_.find(queue.group); found != lowered_.end()) queue.lowered = found->second;
       }
     }
@@ -30,6 +33,12 @@ class QueueBuilder {
   }
 
  private:
+  // The last poll of a member, and the time of its last operation.
+  struct Member {
+    std::uint64_t asked_ns = 0, polled_ns = 0, active_ns = 0;
+    RecordRef poll;
+  };
+
   [[nodiscard]] std::string setting(const char* key) const {
     const auto found = view_->header.config.find(key);
     return found == view_->header.config.end() ? "" : found->second;
@@ -51,7 +60,7 @@ class QueueBuilder {
     file_ = f;
     view_ = &index_->history->files[f];
     group_ = setting(history::kShareGroup);
-    polls_.clear();
+    members_.clear();
     held_.clear();
     const bool described = !group_.empty() && number(history::kShareLock) > 0 && number(history::kShareLimit) > 0;
     for (std::uint32_t b = 0; b < view_->blocks.size(); ++b) {
@@ -69,16 +78,37 @@ class QueueBuilder {
           acquire(r, {f, b, i});
         else
           acknowledge(r, {f, b, i});
+        members_[r.process].active_ns = r.time_ns;
       }
     }
-    for (std::size_t object = 0; !polls_.empty() && object < view_->header.objects.size(); ++object) {
+    const bool losses_told = setting(history::kShareTellsLosses) == "true" && view_->closed;
+    for (std::size_t object = 0; !members_.empty() && object < view_->header.objects.size(); ++object) {
       ShareQueue& queue = queue_of(static_cast<std::uint16_t>(object), group_);
       queue.lock_ns = static_cast<std::uint64_t>(number(history::kShareLock)) * 1'000'000;
       queue.limit = std::max(queue.limit, number(history::kShareLimit));
-      queue.losses_told = queue.losses_told && setting(history::kShareTellsLosses) == "true" && view_->closed;
-      queue.ended += static_cast<std::int32_t>(polls_.size()) - 1;
+      queue.losses_told = queue.losses_told && losses_told;
+      if (!losses_told) add_prefetches(queue);
     }
     return {};
+  }
+
+  // The client of a member that has stopped polling may go on fetching until its poll interval, which the workload sets
+  // to the session timeout, has expired.
+  void add_prefetches(ShareQueue& queue) const {
+    const std::int32_t session_ms = number(history::kShareSession);
+    const auto session_ns = static_cast<std::uint64_t>(session_ms > 0 ? session_ms : kUsualSessionMs) * 1'000'000;
+    for (const auto& [process, member] : members_)
+      queue.lost.push_back({member.asked_ns, member.active_ns + session_ns});
+  }
+
+  // Adds what the audited log shows of a delivered record: when it was sent, and which leader epoch wrote it.
+  void add_origin(const Partition& partition, Acquisition& one) const {
+    if (const history::AuditBatch* batch = batch_at(partition, one.offset)) one.written_in = batch->leader_epoch;
+    const std::size_t at = partition.map.find(one.offset);
+    if (at == partition.map.size() || (partition.seen[at] & kSlotConflict) != 0) return;
+    const std::uint64_t value = partition.value_at(one.offset);
+    if (value < index_->sends.size() && index_->sends[value].invoke_ns <= one.got_ns)
+      one.asked_ns = std::max(one.asked_ns, index_->sends[value].invoke_ns);
   }
 
   void audited(const history::Record& r, RecordRef ref) {
@@ -98,14 +128,18 @@ class QueueBuilder {
   }
 
   void acquire(const history::Record& r, RecordRef ref) {
-    auto& [asked_ns, poll] = polls_[r.process];
+    auto& [asked_ns, polled_ns, active_ns, poll] = members_[r.process];
     if (r.type == history::Type::invoke) {
       asked_ns = r.time_ns - std::min(r.time_ns, static_cast<std::uint64_t>(std::max<std::int64_t>(r.offset, 0)));
+      polled_ns = r.time_ns;
       poll = ref;
       return;
     }
     ShareQueue& queue = queue_of(r.object, group_);
-    if (r.type == history::Type::info) queue.lost_ns.push_back(r.time_ns);
+    if (r.type == history::Type::info) {
+      queue.lost.push_back({asked_ns, r.time_ns});
+      queue.last_lost_ns = std::max(queue.last_lost_ns, r.time_ns);
+    }
     if (r.type != history::Type::ok) return;
     if (r.offset >= 0) {
       held_[{r.process, r.object, r.offset}] = queue.acquisitions.size();
@@ -115,8 +149,10 @@ class QueueBuilder {
                                     .process = index_->first_process[file_] + r.process,
                                     .asked_ns = asked_ns,
                                     .got_ns = r.time_ns,
+                                    .polled_ns = polled_ns,
                                     .poll = poll,
                                     .acquired = ref});
+      add_origin(index_->partitions[index_->object_map[file_][r.object]], queue.acquisitions.back());
     } else if (asked_ns > queue.idle_ns) {
       queue.idle_ns = asked_ns;
       queue.idle = ref;
@@ -159,7 +195,7 @@ class QueueBuilder {
   std::uint32_t file_ = 0;
   const history::FileView* view_ = nullptr;
   std::string group_;
-  std::map<std::uint16_t, std::pair<std::uint64_t, RecordRef>> polls_;  // by process: its last
+  std::map<std::uint16_t, Member> members_;  // by process
   std::map<std::tuple<std::uint16_t, std::uint16_t, std::int64_t>, std::size_t> held_;
 };
 

@@ -9,13 +9,16 @@
 
 namespace ordeal::checker {
 
-// One delivery. The record was acquired between `asked_ns` and `got_ns`.
+// One delivery. The record was acquired between `asked_ns` and `got_ns`. A client that prefetches may have acquired it
+// long before the poll began, but never before a producer sent it.
 struct Acquisition {
   std::int64_t offset = -1;
   std::int32_t count = 0;  // as the broker told it
   NodeId node = kNoNode;
   std::uint32_t process = 0;  // as the index numbers them
   std::uint64_t asked_ns = 0, got_ns = 0;
+  std::uint64_t polled_ns = 0;        // when the poll that returned the record began
+  LeaderEpoch written_in = kNoEpoch;  // the leader epoch of the record's batch in the audited log
   // Of its last renewal: when one was asked for that was granted, and when any had its answer.
   std::uint64_t renewed_ns = 0, renewal_end_ns = 0;
   // What its consumer said in the end.
@@ -37,6 +40,12 @@ struct LoweredLimit {
   RecordRef confirmed;
 };
 
+// A period in which one fetch may have acquired records that no member saw: its response was lost, or its member had
+// prefetched them when it ended.
+struct LostFetch {
+  std::uint64_t from_ns = 0, to_ns = 0;
+};
+
 // One partition as the queue of one group.
 struct ShareQueue {
   std::string group;
@@ -45,14 +54,15 @@ struct ShareQueue {
   std::optional<LoweredLimit> lowered;
   bool losses_told = true;                // every client says when an answer was lost
   std::vector<Acquisition> acquisitions;  // by offset, then by when they were got
-  std::vector<std::uint64_t> lost_ns;     // fetches that may have acquired what nobody saw; ascending
-  std::int32_t ended = 0;                 // processes that had a successor
+  std::vector<LostFetch> lost;            // sorted by `from_ns`
+  std::uint64_t last_lost_ns = 0;         // when a client last reported a lost response
   std::uint64_t idle_ns = 0;              // the last fetch for which its leader had nothing at all
   std::int64_t final_start = -1;
   RecordRef idle, audited;
 };
 
-// By partition. Errors: a file with such records does not say which group they are of, or with what lock and limit.
+// By partition; scan_reads() must have filled the index. Errors: a file with such records does not say which group they
+// are of, or with what lock and limit.
 Result<std::vector<std::vector<ShareQueue>>> build_queues(const Index& index);
 
 }  // namespace ordeal::checker

@@ -18,6 +18,7 @@ Standing Findings::status_of(const Finding& finding) const {
     case Cause::lowered_limit:
       return Standing::allowed;
     case Cause::no_batch_evidence:
+    case Cause::unknown_losses:
     case Cause::not_drained:
     case Cause::not_settled:
     case Cause::no_final_offset:

@@ -29,6 +29,7 @@ enum class Cause : std::uint8_t {
   client_sequence,    // copies carry different sequences of one epoch: the client numbered it again
   deposed_leader,     // a leader that did not know of its successor may have delivered it: legal
   unseen_deliveries,  // its deliveries may have been used up in answers that were lost: legal
+  unknown_losses,     // the same, but the history does not show that enough responses were lost: unknown
   lowered_limit,      // it had reached the delivery limit before that was lowered to it: legal
   no_batch_evidence,  // the auditor saw no batch for a copy, so nobody can be charged: unknown
   refused_held,       // the broker refused as out of order a batch that the log holds: the broker's doing

@@ -7,6 +7,7 @@
 #include "checker/properties/checks/checks_groups.h"
 #include "checker/properties/pairs.h"
 #include "checker/properties/story.h"
+#include "checker/properties/words.h"
 
 namespace ordeal::checker {
 namespace queues {
@@ -21,7 +22,8 @@ bool handed(const Operation& op) { return is(op, Function::acquire, Type::ok) &&
 bool by_one(const Operation& a, const Operation& b) { return a.writer == b.writer && a.process == b.process; }
 bool of_one(const Operation& a, const Operation& b) { return a.where == b.where && a.offset == b.offset; }
 
-// Calls `holds` with each confirmed acknowledgement, and each delivery of its record that was asked for after it.
+// Calls `holds` with each confirmed acknowledgement, and each delivery of its record that was requested after it, or
+// that was received after it with a count that is no lower.
 template <class Holds>
 bool after_confirmed(const Ops& ops, const Holds& holds) {
   for (const Operation& said : ops) {
@@ -31,7 +33,13 @@ bool after_confirmed(const Ops& ops, const Holds& holds) {
         return is(op, Function::acquire, Type::invoke) && by_one(op, again) && op.time_ns > said.time_ns &&
                op.time_ns <= again.time_ns;
       };
-      if (handed(again) && of_one(said, again) && std::ranges::any_of(ops, asks) && holds(said, again)) return true;
+      const auto counts_no_higher = [&](const Operation& op) {
+        return handed(op) && by_one(op, said) && of_one(op, said) && op.time_ns <= said.time_ns &&
+               again.time_ns > said.time_ns && op.deliveries <= again.deliveries;
+      };
+      if (!handed(again) || !of_one(said, again)) continue;
+      if ((std::ranges::any_of(ops, asks) || std::ranges::any_of(ops, counts_no_higher)) && holds(said, again))
+        return true;
     }
   }
   return false;
@@ -111,6 +119,46 @@ void tell_redelivery(Story& story, const Finding& finding) {
       "was lost");
 }
 
+std::string unless_looked(const Scope& scope, Prop prop, const char* reason) {
+  return scope.findings.of(prop).looked == 0 ? reason : "";
+}
+
+std::string no_contention(const Scope& scope) {
+  return unless_looked(scope, &kDoubleLock,
+                       "no member provably held a lock while another member consumed the same partition; that needs "
+                       "more members than partitions and, except with the native client, a period without faults");
+}
+
+std::string no_settlement(const Scope& scope) {
+  return unless_looked(scope, &kDeliveredAfterAck,
+                       "no accept or reject was confirmed by a broker that is known to have been the latest leader");
+}
+
+std::string limit_not_reached(const Scope& scope) {
+  return unless_looked(scope, &kDeliveryLimit, "no record was released or left to expire at its delivery limit");
+}
+
+std::string no_release(const Scope& scope) {
+  return unless_looked(scope, &kDeliveryCountRegression,
+                       "no release was confirmed by a broker that is known to have been the latest leader");
+}
+
+std::string unexplained_records(const Scope& scope) {
+  const std::uint64_t undecided = scope.findings.of(&kForgottenRecord).unknown;
+  if (undecided == 0) return unless_looked(scope, &kForgottenRecord, "no acknowledgement was confirmed");
+  return fmt::format(
+      "{} of the records in the log were neither settled nor delivered up to the limit, and the history does not show "
+      "whether the broker forgot them: the drain may have ended too early, or lost fetch responses may have used up "
+      "their deliveries (only the native client reports lost and empty fetches)",
+      grouped(undecided));
+}
+
+std::string no_expiry(const Scope& scope) {
+  return unless_looked(scope, &kLockNotReturned,
+                       "no member let a lock expire under one leader and, except with the native client, in a period "
+                       "without faults");
+}
+
 constexpr PropertyKind of_queues(PropertyKind kind) {
   kind.area = &kArea;
   kind.needs = &Journal::has_queues;
@@ -129,7 +177,9 @@ constexpr PropertyKind kDoubleLock =
                        .says = "While a consumer's lock lasts, its leader gives the record to no other.",
                        .broken = "a record was locked for two consumers",
                        .rules = "queues",
-                       .breaks = queues::locked_twice});
+                       .breaks = queues::locked_twice,
+                       .unchecked = queues::no_contention,
+                       .secondary = true});
 
 constexpr PropertyKind kDeliveredAfterAck = queues::of_queues(
     {.name = "delivered-after-ack",
@@ -137,7 +187,8 @@ constexpr PropertyKind kDeliveredAfterAck = queues::of_queues(
      .says = "Once an acknowledgement is confirmed the record is gone for that group, whoever leads next.",
      .broken = "a record was delivered after it was settled",
      .rules = "queues",
-     .breaks = queues::delivered_after_ack});
+     .breaks = queues::delivered_after_ack,
+     .unchecked = queues::no_settlement});
 
 constexpr PropertyKind kDeliveryLimit =
     queues::of_queues({.name = "delivery-limit",
@@ -145,7 +196,9 @@ constexpr PropertyKind kDeliveryLimit =
                        .says = "No delivery has a count above the group's share.delivery.count.limit, but one after "
                                "that was lowered.",
                        .broken = "a record was delivered beyond its limit",
-                       .rules = "always"});
+                       .rules = "always",
+                       .unchecked = queues::limit_not_reached,
+                       .secondary = true});
 
 constexpr PropertyKind kDeliveryCountRegression =
     queues::of_queues({.name = "delivery-count-regression",
@@ -153,7 +206,9 @@ constexpr PropertyKind kDeliveryCountRegression =
                        .says = "A delivery whose release was confirmed counts towards the limit, whoever leads next.",
                        .broken = "a delivery count went back",
                        .rules = "queues",
-                       .breaks = queues::count_regressed});
+                       .breaks = queues::count_regressed,
+                       .unchecked = queues::no_release,
+                       .secondary = true});
 
 constexpr PropertyKind kForgottenRecord =
     queues::of_queues({.name = "forgotten-record",
@@ -161,14 +216,17 @@ constexpr PropertyKind kForgottenRecord =
                        .says = "From the group's start offset on each record is delivered until a consumer settles it, "
                                "or its deliveries are used up.",
                        .broken = "a record was forgotten",
-                       .rules = "queues"});
+                       .rules = "queues",
+                       .unchecked = queues::unexplained_records});
 
 constexpr PropertyKind kLockNotReturned = queues::of_queues(
     {.name = "lock-not-returned",
      .title = "what a silent consumer held comes back",
      .says = "The records of a consumer that died or stands still are available again when their lock has run out.",
      .broken = "a lock outlasted its time",
-     .rules = "queues"});
+     .rules = "queues",
+     .unchecked = queues::no_expiry,
+     .secondary = true});
 
 constexpr PropertyKind kRedelivery =
     queues::of_queues({.name = "redelivery",

@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include <sstream>
+#include <utility>
 
 #include "checker/properties/test_history.h"
 #include "workloads/history/export.h"
@@ -14,14 +15,17 @@ namespace {
 using enum history::Outcome;
 using history::Type;
 
-// Two records in one partition. Locks last 10 s, the limit is 3.
+constexpr Offset kPastAll = INT32_MAX;  // as a start offset: the end of the log
+
+// One partition. By default it has two records, locks last 10 s, and the limit is 3.
 struct Queue : testing::Script {
-  explicit Queue(const char* tells_losses = "true")
+  explicit Queue(const char* tells_losses = "true", const char* lock_ms = "10000", const char* limit = "3",
+                 int records = 2)
       : Script(1, {{history::kShareGroup, "g"},
-                   {history::kShareLock, "10000"},
-                   {history::kShareLimit, "3"},
+                   {history::kShareLock, lock_ms},
+                   {history::kShareLimit, limit},
                    {history::kShareTellsLosses, tells_losses}}) {
-    send(0, 0).send(1, 1);
+    for (int i = 0; i < records; ++i) produce();
     context.traces.push_back(testing::leader(1, 1, 0));
   }
   Queue& get(std::uint16_t who, Offset offset, std::int32_t count, NodeId node = 1, Duration ahead = {}) {
@@ -56,16 +60,54 @@ struct Queue : testing::Script {
                                              static_cast<LeaderEpoch>(context.traces.size())));
     return *this;
   }
-  Verdict verdict(Offset start = 2) {
-    audit({{0, 0}, {1, 1}}, 2);
+  // A delivery as an adapter records it: the broker is unknown, and the record may have been prefetched 5 s earlier.
+  Queue& prefetched(std::uint16_t who, Offset offset, std::int32_t count) {
+    return get(who, offset, count, kNoNode, 5s);
+  }
+  // Each of these members polls once and is never seen again.
+  Queue& members_end(std::uint16_t first, std::uint16_t members) {
+    for (std::uint16_t i = 0; i < members; ++i)
+      recorder().append(history::acquire_begins(now(), static_cast<std::uint16_t>(first + i), 5s));
+    return *this;
+  }
+  Queue& produce(LeaderEpoch epoch = 0) {
+    const auto offset = static_cast<Offset>(epochs.size());
+    send(epochs.size(), offset);
+    epochs.push_back(epoch);
+    return *this;
+  }
+  // The fault lasts for `seconds` from now on; the clock does not advance.
+  Queue& fault(const char* kind, std::uint64_t seconds) {
+    const auto begin = static_cast<std::uint64_t>(now().time_since_epoch().count());
+    const std::string id = std::to_string(context.faults.size());
+    context.faults.push_back(testing::fault(begin, "fault.begin", id, {{"kind", kind}, {"verified", true}}));
+    context.faults.push_back(testing::fault(begin + seconds * 1'000'000'000, "fault.heal", id, {{"verified", true}}));
+    return *this;
+  }
+  Verdict verdict(Offset start = kPastAll) {
+    std::vector<std::pair<Offset, std::uint64_t>> log;
+    for (Offset offset = 0; offset < std::ssize(epochs); ++offset) {
+      log.emplace_back(offset, offset);
+      batch(offset, offset, kNoProducerId, -1, -1, epochs[static_cast<std::size_t>(offset)]);
+    }
+    audit(log, std::ssize(log));
+    start = std::min(start, std::ssize(log));
     recorder().append(history::codec::make(now(), history::Function::audit_queue, Type::ok, 20, 0,
                                            {.offset = start, .detail = recorder().membership_id({"g"})}));
     return judge(context);
   }
-  Standing of(std::string_view property, Offset start = 2) { return verdict(start).find(property)->status; }
+  Standing of(std::string_view property, Offset start = kPastAll) { return verdict(start).find(property)->status; }
 
   Context context;
+  std::vector<LeaderEpoch> epochs;  // by offset: the leader epoch that wrote the record
 };
+
+// The settings of a default trial, with a client that does not report lost responses. The log is empty.
+Queue adapter_queue() {
+  Queue queue("false", "3000", "5", 0);
+  queue.wait(100);
+  return queue;
+}
 
 TEST_CASE("queues: a second delivery and another order are shown as allowed") {
   const Verdict verdict =
@@ -106,7 +148,7 @@ TEST_CASE("delivered-after-ack: a client that fetches ahead, and does not tell f
   CHECK(Queue().get(7, 0, 1, kNoNode).say(7, 0, accept).wait(6).get(8, 0, 2, kNoNode, 5s).of("delivered-after-ack") ==
         Standing::violated);
   CHECK(Queue().get(7, 0, 1, kNoNode).say(7, 0, accept).elect(2).get(8, 0, 1, kNoNode).of("delivered-after-ack") ==
-        Standing::allowed);
+        Standing::violated);  // the only deposed leader is the one that confirmed the acknowledgement
 }
 
 TEST_CASE("delivery-limit and delivery-count-regression") {
@@ -114,7 +156,7 @@ TEST_CASE("delivery-limit and delivery-count-regression") {
   CHECK(Queue().get(7, 0, 4).of("delivery-limit") == Standing::violated);
   CHECK(Queue().get(7, 0, 2).say(7, 0, release).elect(2).get(8, 0, 2, 2).of("delivery-count-regression") ==
         Standing::violated);
-  CHECK(Queue().get(7, 0, 2).elect(2).get(8, 0, 2, 2).of("delivery-count-regression") == Standing::held);
+  CHECK(Queue().get(7, 0, 2).elect(2).get(8, 0, 2, 2).of("delivery-count-regression") == Standing::unknown);
 }
 
 TEST_CASE("delivery-limit: one delivery over a limit that was lowered, but no second") {
@@ -152,10 +194,129 @@ TEST_CASE("forgotten-record: behind the start only if its leader has long had no
 TEST_CASE("lock-not-returned: a later record goes first, or nothing at all") {
   CHECK(Queue().get(7, 0, 1).wait(14).get(8, 1, 1).get(8, 0, 2).of("lock-not-returned") == Standing::violated);
   CHECK(Queue().get(7, 0, 1).wait(14).get(8, 1, 1).get(8, 0, 3).of("lock-not-returned") == Standing::held);
-  CHECK(Queue().get(7, 0, 1).wait(9).say(7, 0, renew).wait(5).get(8, 1, 1).get(8, 0, 2).of("lock-not-returned") ==
-        Standing::held);
+  CHECK(Queue()
+            .get(7, 0, 1)
+            .wait(9)
+            .say(7, 0, renew)
+            .wait(5)
+            .get(8, 1, 1)
+            .get(8, 0, 2)
+            .wait(20)
+            .of("lock-not-returned") == Standing::held);
   CHECK(Queue().get(7, 0, 3).get(8, 1, 1).say(8, 1, accept).wait(30).get(8, kNoOffset, -1).of("lock-not-returned", 0) ==
         Standing::violated);
+}
+
+TEST_CASE("double-lock: a prefetching client cannot have acquired a record before it was sent") {
+  const auto both = [](Queue& queue, std::int32_t count) {
+    queue.prefetched(8, 0, count).say(8, 0, accept).say(7, 0, accept, "INVALID_RECORD_STATE");
+    return queue.of("double-lock");
+  };
+  CHECK(both(adapter_queue().produce().prefetched(7, 0, 1), 2) == Standing::violated);
+  CHECK(both(adapter_queue().produce().prefetched(7, 0, 1).wait(3), 2) == Standing::held);
+  // The first lock may have expired in the client's buffer, or ended with a connection.
+  CHECK(both(adapter_queue().produce().wait(4).prefetched(7, 0, 1), 2) == Standing::unknown);
+  CHECK(both(adapter_queue().fault("proc.pause", 9).produce().prefetched(7, 0, 1), 2) == Standing::unknown);
+  // One leader epoch never gives a count twice, whatever faults act.
+  CHECK(both(adapter_queue().fault("proc.pause", 9).produce().wait(4).prefetched(7, 0, 1), 1) == Standing::violated);
+  CHECK(both(adapter_queue().produce().prefetched(7, 0, 1).elect(2), 1) == Standing::unknown);
+}
+
+TEST_CASE("double-lock: the lock that follows a release lasts from that release on") {
+  const auto third = [](const std::string& error) {
+    Queue queue = adapter_queue();
+    queue.produce().prefetched(6, 0, 1).wait(2).say(6, 0, release, error).prefetched(7, 0, 2).wait(1);
+    queue.prefetched(8, 0, 3).say(8, 0, accept).say(7, 0, accept, "INVALID_RECORD_STATE");
+    return queue.of("double-lock");
+  };
+  CHECK(third("") == Standing::violated);
+  CHECK(third("_TRANSPORT") != Standing::violated);
+}
+
+TEST_CASE("delivered-after-ack and delivery-count-regression: counts order what prefetching leaves open") {
+  const auto after = [](Queue& queue, history::Outcome outcome, std::int32_t count) {
+    return queue.say(7, 0, outcome)
+        .wait(1)
+        .prefetched(8, 0, count)
+        .of(outcome == release ? "delivery-count-regression" : "delivered-after-ack");
+  };
+  CHECK(after(adapter_queue().produce().prefetched(7, 0, 1), accept, 2) == Standing::violated);
+  CHECK(after(adapter_queue().produce().prefetched(7, 0, 1).wait(3), accept, 2) == Standing::held);
+  CHECK(after(adapter_queue().fault("proc.pause", 9).produce().prefetched(7, 0, 1), accept, 2) == Standing::held);
+  CHECK(after(adapter_queue().fault("proc.pause", 9).produce().prefetched(7, 0, 1), accept, 1) == Standing::violated);
+  CHECK(after(adapter_queue().produce().prefetched(7, 0, 1), release, 1) == Standing::violated);
+  CHECK(after(adapter_queue().produce().prefetched(7, 0, 1), release, 2) == Standing::held);
+}
+
+TEST_CASE("delivered-after-ack: a leader that was deposed before the record was written cannot have delivered it") {
+  const auto again = [](Queue& queue) {
+    return queue.prefetched(7, 0, 1).say(7, 0, accept).wait(6).prefetched(8, 0, 1).of("delivered-after-ack");
+  };
+  CHECK(again(adapter_queue().elect(2).produce(1)) == Standing::violated);
+  CHECK(again(adapter_queue().produce(0).elect(2)) == Standing::unknown);
+}
+
+TEST_CASE("forgotten-record: members that ended excuse only what they can have prefetched") {
+  const auto skip_first = [](Queue& queue) -> Queue& {
+    return queue.produce().produce().prefetched(7, 1, 1).say(7, 1, accept);
+  };
+  CHECK(skip_first(adapter_queue().members_end(100, 5).wait(60)).of("forgotten-record") == Standing::violated);
+  Queue later = adapter_queue();
+  skip_first(later).wait(20).produce().prefetched(7, 2, 1).say(7, 2, accept).wait(20).members_end(100, 5);
+  CHECK(later.of("forgotten-record") == Standing::violated);
+
+  const Verdict open = skip_first(adapter_queue().members_end(100, 5)).verdict();
+  CHECK(open.outcome == Outcome::unknown);
+  CHECK(open.find("forgotten-record")->why.contains("neither settled nor delivered up to the limit"));
+}
+
+TEST_CASE("forgotten-record: a fault excuses only what a client can have lost to it") {
+  const auto skip_second = [](Queue& queue, const char* fault, std::int32_t count) {
+    queue.produce().produce().prefetched(7, 0, 1).say(7, 0, accept).prefetched(7, 1, count).say(7, 1, release);
+    queue.fault(fault, 3).wait(1).elect(2).produce(1).prefetched(7, 2, 1).say(7, 2, accept);
+    queue.wait(20).fault("net.partition", 5).wait(10).members_end(7, 1);
+    return queue.of("forgotten-record");
+  };
+  CHECK(skip_second(adapter_queue().wait(1), "proc.kill", 1) == Standing::violated);
+  CHECK(skip_second(adapter_queue().wait(1), "proc.pause", 1) == Standing::unknown);
+  CHECK(skip_second(adapter_queue().wait(1), "proc.pause", 4) == Standing::allowed);
+}
+
+TEST_CASE("forgotten-record: responses that were lost after a record was gone do not excuse it") {
+  CHECK(Queue()
+            .get(7, 1, 1)
+            .say(7, 1, accept)
+            .wait(20)
+            .get(9, kNoOffset, -1)
+            .lose()
+            .lose()
+            .lose()
+            .of("forgotten-record") == Standing::violated);
+  CHECK(Queue().lose().lose().lose().get(7, 1, 1).say(7, 1, accept).of("forgotten-record") == Standing::allowed);
+}
+
+TEST_CASE("lock-not-returned: a prefetching client sees later records overtake a lock that never ends") {
+  Queue queue = adapter_queue();
+  queue.produce().prefetched(7, 0, 1).wait(20).produce().prefetched(8, 1, 1).say(8, 1, accept);
+  queue.wait(20).produce().prefetched(8, 2, 1).say(8, 2, accept).wait(20).members_end(8, 1);
+  CHECK(queue.of("lock-not-returned", 0) == Standing::violated);
+}
+
+TEST_CASE("queues: a property that no delivery put to the test is not checked, and the reason is given") {
+  const Verdict verdict = Queue().get(7, 0, 1).get(7, 1, 1).say(7, 0, accept).say(7, 1, accept).verdict();
+  CHECK(verdict.outcome == Outcome::pass);
+  for (const auto& [name, reason] : {std::pair("double-lock", "more members than partitions"),
+                                     {"delivery-limit", "at its delivery limit"},
+                                     {"delivery-count-regression", "no release was confirmed"},
+                                     {"lock-not-returned", "no member let a lock expire"}}) {
+    CHECK(verdict.find(name)->status == Standing::unknown);
+    CHECK(verdict.find(name)->why.contains(reason));
+  }
+  const Verdict unconfirmed =
+      Queue().get(7, 0, 1).get(7, 1, 1).say(7, 0, accept, "_TRANSPORT").say(7, 1, accept, "_TRANSPORT").verdict();
+  CHECK(unconfirmed.outcome == Outcome::unknown);
+  CHECK(unconfirmed.find("forgotten-record")->status == Standing::unknown);
+  CHECK(unconfirmed.find("delivered-after-ack")->status == Standing::unknown);
 }
 
 TEST_CASE("queues: a history goes through JSON lines unchanged, and has to say what its group was set to") {

@@ -92,7 +92,8 @@ class Judge {
     const Findings::Tally& tally = findings_.of(property.kind);
     // Exceptions to a promise can hide every violation of it, so a reason counts beside allowed occurrences too.
     const bool excepted = property.status == Standing::allowed && property.promised == Promise::promised;
-    if (property.status != Standing::held) return excepted ? tally.unchecked : std::string();
+    const bool undecidable = property.status == Standing::unknown && !property.kind->secondary;
+    if (property.status != Standing::held) return excepted || undecidable ? tally.unchecked : std::string();
     if (property.promised == Promise::not_judged) return property.why;
     if (!tally.unchecked.empty()) return tally.unchecked;
     if (index_.counts.operations == 0) return "the history is empty";
@@ -146,7 +147,7 @@ class Judge {
       property.why += fmt::format("; {} charged to the client: {}", grouped(tally.client), client_anomaly(of_, prop));
     if (tally.version > 0)
       property.why += fmt::format("; {} by late requests of transaction version 1, allowed", grouped(tally.version));
-    if (tally.unknown > 0 && prop->needs != nullptr)
+    if (tally.unknown > 0 && prop->needs != nullptr && property.checked)
       property.why += fmt::format("; {} undecided by the drain or the final offsets", grouped(tally.unknown));
     if (tally.stale > 0) property.why += fmt::format("; {} stale answers, allowed", grouped(tally.stale));
     if (property.status == Standing::violated) failures_.push_back(headline(prop, tally));

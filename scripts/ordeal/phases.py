@@ -140,7 +140,7 @@ def _start_plan(trial) -> None:
     if workloads.find(trial.spec.workload).needs == "shares":
         # A fault that meets Kafka while it sets a share group up leaves the group idle for 30 s (group.share.initialize.retry.interval.ms).
         # A queue that never delivers is the checker's to name.
-        trial.wait_for(lambda: trial.live.total("reads"), limit, "drive", "waiting for a first delivery")
+        trial.wait_for(lambda: trial.live.total("member_commits"), limit, "drive", "waiting for a first delivery")
     _read_back(trial)
     if trial.app:
         trial.app.begin()

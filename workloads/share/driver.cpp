@@ -12,6 +12,7 @@ HostPlan share_plan(const LogConfig& config, const ShareConfig& share, client::C
   plan.header = {{history::kShareGroup, share.group},
                  {history::kShareLock, std::to_string(share.lock_ms)},
                  {history::kShareLimit, std::to_string(share.delivery_limit)},
+                 {history::kShareSession, std::to_string(share.session_timeout_ms)},
                  {history::kShareTellsLosses, family.kind() == "native" ? "true" : "false"}};
   plan.worker = "sharer";
   plan.drain_s = kDrainMaxS;
@@ -26,7 +27,7 @@ Result<Workers> read_share(LogConfig& config, const std::string& where) {
                                      {"share.isolation.level", config.isolation},
                                      {history::kShareLock, std::to_string(own->lock_ms)},
                                      {history::kShareLimit, std::to_string(own->delivery_limit)},
-                                     {"share.session.timeout.ms", std::to_string(own->session_timeout_ms)}};
+                                     {history::kShareSession, std::to_string(own->session_timeout_ms)}};
   Workers workers = workers_of(config, *own, share_plan);
   workers.group.topics.clear();  // it commits no offsets
   return workers;

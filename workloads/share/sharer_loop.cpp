@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "workloads/config/client_settings.h"
 #include "workloads/history/payload.h"
 #include "workloads/history/shares.h"
@@ -83,6 +85,8 @@ void SharerLoop::acknowledge(const std::vector<client::Acknowledgement>& all) {
   for (const client::Acknowledgement& one : all) record(began, history::Type::invoke, one, 0);
   const std::map<std::size_t, client::CallResult> results = client_->acknowledge(all);
   const Instant now = context_.now();
+  if (std::ranges::any_of(results, [](const auto& result) { return result.second.ok(); }))
+    ++context_.progress.member_commits;
   for (const client::Acknowledgement& one : all) {
     const client::CallResult& result = results.at(one.object);
     if (result.ok())

@@ -17,6 +17,7 @@ struct Answers {
   std::vector<client::CallResult> to_acknowledgements;  // a record is delivered for each; then the drain begins
   Stage stage;
   bool left = false;
+  std::uint64_t member_commits = 0;  // as the status line would report them in the end
   std::vector<std::string> configured;
 };
 
@@ -88,6 +89,7 @@ std::map<Function, std::vector<history::Record>> recorded(Answers& answers, Shar
   history::Recorder* into = recorder.get();
   SharerLoop loop({config, family, progress, "c1", 0, std::move(recorder)}, share);
   REQUIRE(loop.run(answers.stage).has_value());
+  answers.member_commits = progress.member_commits;
   std::map<Function, std::vector<history::Record>> all;
   const history::FileView file = into->to_memory();
   for (const auto& block : file.blocks)
@@ -102,6 +104,7 @@ TEST_CASE("a sharer records deliveries, lost answers, and acknowledgements as co
   answers.to_acknowledgements = {{}, {"REQUEST_TIMED_OUT", "late"}, refused};
   auto all = recorded(answers, {.release_share = 1});
   CHECK(answers.left);
+  CHECK(answers.member_commits == 1);  // a trial begins its faults after the first one
 
   const std::vector<history::Record>& acquired = all[Function::acquire];
   REQUIRE(acquired.size() >= 8);

@@ -6,13 +6,32 @@
 #include <span>
 
 #include "checker/properties/checks/checks_groups.h"
+#include "checker/properties/checks/unseen_deliveries.h"
 
 namespace ordeal::checker {
 namespace {
 
-constexpr std::uint64_t kTimerLate = 3'000'000'000;    // a busy broker ends a lock so much later at most
 constexpr std::uint64_t kSettingLate = 3'000'000'000;  // a setting is in force on every undisturbed broker by then
 constexpr std::uint64_t kIdleFor = 15'000'000'000;     // a healed cluster has delivered by then what it is going to
+
+std::vector<const Acquisition*> by_time(const ShareQueue& queue) {
+  std::vector<const Acquisition*> all;
+  all.reserve(queue.acquisitions.size());
+  for (const Acquisition& one : queue.acquisitions) all.push_back(&one);
+  std::ranges::stable_sort(all, {}, [](const Acquisition* one) { return one->got_ns; });
+  return all;
+}
+
+// A delivery, and the earliest time at which its lock can have expired.
+struct Lock {
+  const Acquisition* of = nullptr;
+  std::uint64_t expires_ns = 0;
+
+  // The member held the record until then at least, if its session and its leader lasted.
+  [[nodiscard]] std::uint64_t held_until() const { return std::min(of->said_ns, expires_ns); }
+  // The acknowledgement was confirmed before the lock can have expired.
+  [[nodiscard]] bool confirmed_in_time() const { return of->said == Sent::ok && of->answered_ns < expires_ns; }
+};
 
 class QueueCheck {
  public:
@@ -21,10 +40,9 @@ class QueueCheck {
         object_(object),
         queue_(&queue),
         reigns_(scope.evidence.reigns(scope.index.partitions[object].name)),
-        doubt_(scope.evidence.leader_doubt(scope.index.partitions[object].name)) {
-    for (const Acquisition& one : queue.acquisitions) by_time_.push_back(&one);
-    std::ranges::stable_sort(by_time_, {}, [](const Acquisition* one) { return one->got_ns; });
-  }
+        doubt_(scope.evidence.leader_doubt(scope.index.partitions[object].name)),
+        by_time_(by_time(queue)),
+        unseen_(queue, by_time_, scope.evidence, reigns_) {}
 
   void run() {
     const std::span<const Acquisition> all = queue_->acquisitions;
@@ -34,6 +52,7 @@ class QueueCheck {
       first = behind;
     }
     order();
+    count_contended();
     const Partition& partition = scope_->index.partitions[object_];
     for (std::size_t at = 0; at < partition.slot.size(); ++at) {
       const std::int64_t offset = partition.map.offset_at(at);
@@ -68,61 +87,134 @@ class QueueCheck {
     });
   }
 
-  [[nodiscard]] bool in_doubt(std::uint64_t from_ns, std::uint64_t to_ns) const {
+  // Whether a leader that was deposed by `deposed_by_ns` may still have served clients at `at_ns` or later.
+  [[nodiscard]] bool in_doubt(std::uint64_t at_ns, std::uint64_t deposed_by_ns) const {
     return std::ranges::any_of(
-        doubt_, [&](const Evidence::Span& span) { return span.from_ns <= to_ns && span.to_ns >= from_ns; });
+        doubt_, [&](const Evidence::Span& span) { return span.from_ns <= deposed_by_ns && span.to_ns >= at_ns; });
   }
 
-  // Both came from one broker in one leader epoch, which lasted until then.
+  // The leader epoch that wrote the record lasted until then. Earlier leaders do not have the record, so every delivery
+  // of it up to then came from that epoch, even if the client does not report the broker.
+  [[nodiscard]] bool writer_leads(const Acquisition& one, std::uint64_t until_ns) const {
+    return !reigns_.empty() && one.written_in != kNoEpoch && std::ranges::none_of(reigns_, [&](const Reign& reign) {
+      return reign.epoch > one.written_in && reign.not_before_ns <= until_ns;
+    });
+  }
+
+  // Both deliveries of a record came from one broker in one leader epoch, which lasted until then.
   [[nodiscard]] bool one_leader(const Acquisition& one, const Acquisition& other, std::uint64_t until_ns) const {
+    if (one.node != other.node) return false;
+    if (one.node == kNoNode && writer_leads(one, until_ns)) return true;
     const std::uint64_t from_ns = std::min(one.asked_ns, other.asked_ns);
-    if (epoch_may_change(from_ns, until_ns) || one.node != other.node) return false;
+    if (epoch_may_change(from_ns, until_ns)) return false;
     return one.node != kNoNode || (!troubled(from_ns, until_ns) && !in_doubt(from_ns, until_ns));
+  }
+
+  // Up to then the locks of both deliveries can have ended only by an acknowledgement or a timeout. A client that does
+  // not report single fetches replaces a lost session silently, so for such a client no fault may have acted.
+  [[nodiscard]] bool undisturbed(const Acquisition& one, const Acquisition& other, std::uint64_t until_ns) const {
+    return one_leader(one, other, until_ns) &&
+           (one.node != kNoNode || !troubled(std::min(one.asked_ns, other.asked_ns), until_ns));
   }
 
   // Whether who delivered `later` may have led in an earlier epoch than who confirmed what was said of `said`.
   [[nodiscard]] bool may_be_deposed(const Acquisition& said, const Acquisition& later) const {
-    if (said.node != kNoNode && said.node == later.node) return false;
+    if (said.node != kNoNode ? said.node == later.node : writer_leads(said, said.answered_ns)) return false;
     LeaderEpoch highest = kNoEpoch;
     LeaderEpoch lowest = kNoEpoch;
     for (const Reign& reign : reigns_) {
       if (reign.leader == said.node && reign.not_before_ns <= said.answered_ns) highest = reign.epoch;
       if (reign.leader == later.node && (lowest == kNoEpoch || reign.from_ns <= later.asked_ns)) lowest = reign.epoch;
     }
-    return highest == kNoEpoch || lowest == kNoEpoch ? in_doubt(later.asked_ns, later.got_ns) : lowest < highest;
+    return highest == kNoEpoch || lowest == kNoEpoch ? in_doubt(later.asked_ns, said.answered_ns) : lowest < highest;
   }
 
-  // Its lock lasted until then at least, if its session and its leader did. Clocks may differ a little in their pace.
-  [[nodiscard]] std::uint64_t held_until(const Acquisition& one) const {
-    return std::min(one.said_ns, one.asked_ns + queue_->lock_ns / 10 * 9);
+  // The acknowledgement had no effect. Under faults a client may retry one that took effect and report the refusal of
+  // the retry, so the error code alone proves nothing then.
+  [[nodiscard]] bool refused(const Acquisition& one) const {
+    return one.said == Sent::fail ||
+           (one.said == Sent::open && one.session_held && !troubled(one.said_ns, one.answered_ns));
   }
 
-  [[nodiscard]] bool locked_twice(const Acquisition& first, const Acquisition& second) const {
+  // The member let the lock expire.
+  [[nodiscard]] bool silent(const Acquisition& one) const { return !one.outcome || refused(one); }
+
+  // The locks of one record's deliveries. A delivery that follows a release was acquired after that release was
+  // requested. A tenth of the lock duration allows for clocks that run at different rates.
+  [[nodiscard]] std::vector<Lock> locks_of(std::span<const Acquisition> all) const {
+    std::vector<Lock> locks;
+    for (const Acquisition& one : all) {
+      std::uint64_t since_ns = one.asked_ns;
+      if (!locks.empty() && locks.back().confirmed_in_time()) {
+        const Acquisition& before = *locks.back().of;
+        if (before.outcome == history::Outcome::release && before.count + 1 == one.count &&
+            before.said_ns <= one.got_ns && undisturbed(before, one, std::max(before.answered_ns, one.got_ns)))
+          since_ns = std::max(since_ns, before.said_ns);
+      }
+      locks.push_back({&one, since_ns + queue_->lock_ns / 10 * 9});
+    }
+    return locks;
+  }
+
+  [[nodiscard]] bool locked_twice(const Lock& earlier, const Lock& later) const {
+    const Acquisition& first = *earlier.of;
+    const Acquisition& second = *later.of;
     if (first.process == second.process || !first.session_held || !second.session_held ||
         second.got_ns >= first.said_ns)
       return false;
-    if (!one_leader(first, second, std::max(first.answered_ns, second.answered_ns))) return false;
-    return first.count == second.count || second.got_ns < std::min(held_until(first), held_until(second));
+    const std::uint64_t until_ns = std::max(first.answered_ns, second.answered_ns);
+    if (first.count == second.count) return one_leader(first, second, until_ns);
+    // With a lower count the second member acquired the record first, so its lock must have lasted too.
+    const bool overlap =
+        second.got_ns < earlier.held_until() && (second.count > first.count || second.got_ns < later.held_until());
+    return overlap && undisturbed(first, second, until_ns);
   }
 
-  // `said` was confirmed; `later` is another delivery of its record.
-  void after_confirmation(const Acquisition& said, const Acquisition& later) {
-    const bool asked_later = later.asked_ns > said.answered_ns;
-    const Cause because = may_be_deposed(said, later) ? Cause::deposed_leader : Cause::matrix;
-    if (said.settles()) {
-      if (asked_later) scope_->findings.add(about(&kDeliveredAfterAck, {&said, &later}, because));
-    } else if (asked_later && later.count <= said.count && !epoch_may_change(said.asked_ns, said.answered_ns)) {
-      scope_->findings.add(about(&kDeliveryCountRegression, {&said, &later}, because));
+  // A double lock could have been seen only where another member consumed the partition at about the same time.
+  void count_contended() {
+    for (const Acquisition* one : exclusive_) {
+      const auto from = std::ranges::lower_bound(by_time_, one->got_ns - std::min(one->got_ns, queue_->lock_ns), {},
+                                                 &Acquisition::got_ns);
+      const auto to = std::ranges::upper_bound(by_time_, one->answered_ns + queue_->lock_ns, {}, &Acquisition::got_ns);
+      if (std::any_of(from, to, [&](const Acquisition* other) { return other->process != one->process; }))
+        scope_->findings.looked(&kDoubleLock);
     }
+  }
+
+  // Whether `later` cannot be a delivery that was prefetched before the confirmed acknowledgement of `lock` took
+  // effect. Where the times leave that open the counts decide: a leader gives each count once, and no higher one while
+  // the lock lasts.
+  [[nodiscard]] bool follows(const Lock& lock, const Acquisition& later) const {
+    const Acquisition& said = *lock.of;
+    if (later.asked_ns > said.answered_ns) return true;
+    if (later.polled_ns <= said.answered_ns || later.count < said.count) return false;
+    if (later.count == said.count) return one_leader(said, later, said.answered_ns);
+    return lock.confirmed_in_time() && undisturbed(said, later, said.answered_ns);
+  }
+
+  // The acknowledgement of `lock` was confirmed; `later` is another delivery of its record.
+  void after_confirmation(const Lock& lock, const Acquisition& later) {
+    const Acquisition& said = *lock.of;
+    if (!follows(lock, later)) return;
+    const Cause because = may_be_deposed(said, later) ? Cause::deposed_leader : Cause::matrix;
+    if (said.settles())
+      scope_->findings.add(about(&kDeliveredAfterAck, {&said, &later}, because));
+    else if (later.count <= said.count && !epoch_may_change(said.asked_ns, said.answered_ns))
+      scope_->findings.add(about(&kDeliveryCountRegression, {&said, &later}, because));
+  }
+
+  // When the record of a silent member must be available again.
+  [[nodiscard]] std::uint64_t due_ns(const Acquisition& held) const {
+    return std::max(held.got_ns, held.renewal_end_ns) + queue_->lock_ns + kTimerLate;
   }
 
   // `next` is the very next delivery by its count: a fetch in between that was given a later record has passed it over.
   void returned_late(const Acquisition& held, const Acquisition& next) {
-    if (next.count != held.count + 1 || (held.outcome && held.said != Sent::fail)) return;
-    const std::uint64_t due_ns = std::max(held.got_ns, held.renewal_end_ns) + queue_->lock_ns + kTimerLate;
-    auto other = std::ranges::lower_bound(by_time_, due_ns, {}, [](const Acquisition* one) { return one->got_ns; });
+    if (next.count != held.count + 1 || !silent(held)) return;
+    const std::uint64_t due = due_ns(held);
+    auto other = std::ranges::lower_bound(by_time_, due, {}, &Acquisition::got_ns);
     for (; other != by_time_.end() && (*other)->got_ns < next.asked_ns; ++other) {
-      if ((*other)->asked_ns < due_ns || (*other)->offset <= held.offset || (*other)->node != held.node) continue;
+      if ((*other)->asked_ns < due || (*other)->offset <= held.offset || (*other)->node != held.node) continue;
       if (!troubled(held.got_ns, (*other)->got_ns) && one_leader(held, next, next.got_ns))
         scope_->findings.add(about(&kLockNotReturned, {&held, *other, &next}));
       return;
@@ -145,18 +237,40 @@ class QueueCheck {
     scope_->findings.add(finding);
   }
 
+  [[nodiscard]] std::int32_t lowest_limit() const {
+    return std::min(queue_->limit, queue_->lowered ? queue_->lowered->limit : INT32_MAX);
+  }
+
+  // Counts the properties that a faulty broker could have been shown to violate with this delivery.
+  void count_opportunities(const Lock& lock) {
+    const Acquisition& one = *lock.of;
+    Findings& findings = scope_->findings;
+    findings.looked(&kRedelivery);
+    if (one.session_held && one.got_ns < lock.held_until() && undisturbed(one, one, one.answered_ns))
+      exclusive_.push_back(&one);
+    if (one.said == Sent::ok && !may_be_deposed(one, one)) {
+      if (one.settles())
+        findings.looked(&kDeliveredAfterAck);
+      else if (!epoch_may_change(one.asked_ns, one.answered_ns))
+        findings.looked(&kDeliveryCountRegression);
+    }
+    if (one.count >= lowest_limit() && (!one.settles() || refused(one))) findings.looked(&kDeliveryLimit);
+    // A lock that never ends shows in the drain if the client reports empty fetches, otherwise only between faults.
+    if (silent(one) && !epoch_may_change(one.asked_ns, due_ns(one)) &&
+        (queue_->losses_told || !troubled(one.got_ns, due_ns(one))) && due_ns(one) < scope_->index.t1_ns)
+      findings.looked(&kLockNotReturned);
+  }
+
   // Of one record.
   void deliveries(std::span<const Acquisition> all) {
+    const std::vector<Lock> locks = locks_of(all);
     for (std::size_t i = 0; i < all.size(); ++i) {
       const Acquisition& one = all[i];
-      for (const Prop prop :
-           {&kDoubleLock, &kDeliveryLimit, &kDeliveryCountRegression, &kLockNotReturned, &kRedelivery})
-        scope_->findings.looked(prop);
-      if (one.said == Sent::ok && one.settles()) scope_->findings.looked(&kDeliveredAfterAck);
+      count_opportunities(locks[i]);
       beyond_limit(one, i == 0 ? nullptr : &all[i - 1]);
       for (std::size_t j = i + 1; j < all.size(); ++j) {
-        if (locked_twice(one, all[j])) scope_->findings.add(about(&kDoubleLock, {&one, &all[j]}));
-        if (one.said == Sent::ok) after_confirmation(one, all[j]);
+        if (locked_twice(locks[i], locks[j])) scope_->findings.add(about(&kDoubleLock, {&one, &all[j]}));
+        if (one.said == Sent::ok) after_confirmation(locks[i], all[j]);
       }
       if (i + 1 == all.size()) continue;
       returned_late(one, all[i + 1]);
@@ -174,46 +288,65 @@ class QueueCheck {
     }
   }
 
-  // At most so many deliveries since then were seen by nobody. Where clients do not tell, faults may have cost any
-  // number, and each consumer may have fetched ahead when it ended.
-  [[nodiscard]] std::int64_t unseen_since(std::uint64_t from_ns) const {
-    if (queue_->losses_told) return queue_->lost_ns.end() - std::ranges::lower_bound(queue_->lost_ns, from_ns);
-    return troubled(from_ns, scope_->index.t1_ns) ? queue_->limit : queue_->ended;
+  // Whether the leader had nothing to deliver long after the record's last delivery and the last fault.
+  [[nodiscard]] bool idle_after(std::uint64_t last_ns) const {
+    const std::uint64_t calm_ns = std::max({last_ns, scope_->evidence.last_heal_ns(), queue_->last_lost_ns});
+    return queue_->idle_ns > calm_ns && queue_->idle_ns - calm_ns > queue_->lock_ns + kIdleFor;
   }
 
   // What became of a record that the log has.
   void ending(std::int64_t offset, std::uint64_t value, std::span<const Acquisition> all) {
-    scope_->findings.looked(&kForgottenRecord);
-    std::int32_t count = 0;
-    std::uint64_t last_ns = value < scope_->index.sends.size() ? scope_->index.sends[value].invoke_ns : 0;
+    const std::uint64_t sent_ns = value < scope_->index.sends.size() ? scope_->index.sends[value].invoke_ns : 0;
+    Unsettled record{.offset = offset, .limit = lowest_limit(), .since_ns = sent_ns};
     for (const Acquisition& one : all) {
-      if (one.settles() && one.said != Sent::fail) return;
-      count = std::max(count, one.count);
-      last_ns = std::max({last_ns, one.got_ns, one.answered_ns, one.renewed_ns});
+      if (one.settles() && !refused(one)) {  // an unconfirmed acknowledgement may have settled it, which proves nothing
+        if (one.said == Sent::ok) scope_->findings.looked(&kForgottenRecord);
+        return;
+      }
+      record.count = std::max(record.count, one.count);
+      record.since_ns = one.asked_ns;
+      record.got_ns = one.got_ns;
+      record.active_ns = std::max({record.active_ns, one.got_ns, one.answered_ns, one.renewal_end_ns});
     }
+    scope_->findings.looked(&kForgottenRecord);
+    unsettled(record, value, std::max(sent_ns, last_confirmed_activity(all)), all);
+  }
+
+  [[nodiscard]] static std::uint64_t last_confirmed_activity(std::span<const Acquisition> all) {
+    std::uint64_t last_ns = 0;
+    for (const Acquisition& one : all) last_ns = std::max({last_ns, one.got_ns, one.answered_ns, one.renewed_ns});
+    return last_ns;
+  }
+
+  void unsettled(const Unsettled& record, std::uint64_t value, std::uint64_t last_ns,
+                 std::span<const Acquisition> all) {
+    const bool idle = idle_after(last_ns);
+    const bool first = record.offset == queue_->final_start;
+    const bool holds_up = idle && first;  // so it was not archived
+    if (!holds_up && record.count >= record.limit) return;
 
     Finding finding{.prop = &kForgottenRecord,
                     .object = object_,
-                    .offset = offset,
+                    .offset = record.offset,
                     .value = value,
                     .from_ns = last_ns,
                     .to_ns = last_ns};
     for (const Acquisition& one : all) finding.cite({one.acquired, one.invoke, one.done});
     finding.cite({queue_->audited});
-    const std::uint64_t calm_ns =
-        std::max({last_ns, scope_->evidence.last_heal_ns(), queue_->lost_ns.empty() ? 0 : queue_->lost_ns.back()});
-    const bool idle = queue_->idle_ns > calm_ns && queue_->idle_ns - calm_ns > queue_->lock_ns + kIdleFor;
-    const bool passed = queue_->final_start > offset;
-    const bool holds_up = idle && offset == queue_->final_start;  // so it was not archived
-    const std::int32_t limit = std::min(queue_->limit, queue_->lowered ? queue_->lowered->limit : INT32_MAX);
-    if (!holds_up && count >= limit) return;
-    if (!holds_up && count + unseen_since(all.empty() ? last_ns : all.back().asked_ns) >= limit) {
-      finding.because = Cause::unseen_deliveries;
-    } else if (!passed && !idle) {
-      finding.because = Cause::not_drained;
-    } else if (!passed) {
+    const Explanation lost = holds_up ? Explanation{} : unseen_.explain(record);
+    const bool left_locked = !all.empty() && silent(all.back());
+    if (lost.cause != Cause::matrix) {
+      finding.because = first ? Cause::not_drained : lost.cause;  // a record at the start offset is not archived
+    } else if (queue_->final_start > record.offset) {
+      if (lost.overtaken_by != nullptr) finding.cite({lost.overtaken_by->acquired});
+    } else if (idle) {
       finding.cite({queue_->idle});
-      if (!all.empty() && !all.back().outcome) finding.prop = &kLockNotReturned;
+      if (left_locked) finding.prop = &kLockNotReturned;
+    } else if (first && lost.overtaken_by != nullptr) {
+      finding.cite({lost.overtaken_by->acquired});
+      if (left_locked) finding.prop = &kLockNotReturned;
+    } else {
+      finding.because = Cause::not_drained;
     }
     scope_->findings.add(finding);
   }
@@ -224,6 +357,8 @@ class QueueCheck {
   std::span<const Reign> reigns_;
   std::vector<Evidence::Span> doubt_;
   std::vector<const Acquisition*> by_time_;
+  UnseenDeliveries unseen_;
+  std::vector<const Acquisition*> exclusive_;  // deliveries whose members provably held the lock when they got them
 };
 
 }  // namespace

@@ -29,6 +29,7 @@ void print_status(const workload::Progress& progress, const char* phase) {
        {"info", progress.info.load()},
        {"fail", progress.fail.load()},
        {"reads", progress.reads.load()},
+       {"member_commits", progress.member_commits.load()},
        {"connected", progress.connected.load()}});
 }
 

@@ -1,0 +1,26 @@
+"""Trials of share groups with the default settings: each client family passes a correct broker and fails a mutated one."""
+
+import pytest
+from harness import ordeal, row, told, verdict
+
+pytestmark = pytest.mark.long
+CLIENTS = ("java", "python", "native")
+
+
+def share_trial(runs, client, *words):
+    return ordeal(runs, "run", "--workload", "share", "--client", client, "--time", "20s", "--seed", "8", *words)
+
+
+@pytest.mark.parametrize("client", CLIENTS)
+def test_a_correct_broker_passes_and_its_locks_are_checked(tmp_path, client):
+    done = share_trial(tmp_path, client)
+    assert done.returncode == 0, told(done)
+    for name in ("double-lock", "delivered-after-ack", "forgotten-record"):
+        assert row(verdict(tmp_path), name)["status"] in ("held", "allowed"), told(done)
+
+
+@pytest.mark.parametrize("client", CLIENTS)
+def test_a_broker_that_redelivers_settled_records_fails(tmp_path, client):
+    done = share_trial(tmp_path, client, "--mutate", "share.timer_after_ack")
+    assert done.returncode == 1, told(done)
+    assert row(verdict(tmp_path), "delivered-after-ack")["status"] == "violated", told(done)
