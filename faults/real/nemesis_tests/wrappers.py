@@ -21,7 +21,8 @@ WRAPPERS = {
 }
 LAUNCHERS = {"daemon": 'setsid --fork "$@"', "background job": 'nohup "$@" &'}
 # It appends to the file $0 when it runs, and when it has handled SIGTERM, which takes a while.
-WORKER = 'trap \'sleep 0.05; echo stopped >> "$0"; exit 0\' TERM; echo started >> "$0"; sleep 600 & wait'
+WORKER = """sleep 600 &
+trap 'sleep 0.05; echo stopped >> "$0"; exit 0' TERM; echo started >> "$0"; wait"""
 # The first line leaves orphans in new sessions. The second uses vfork, whose caller cannot stop before its child's exec.
 FORKER = """(while :; do (setsid sleep 600 &); sleep 0.01; done) &
 echo started >> "$0"; while :; do /bin/true; done"""
@@ -166,7 +167,7 @@ def test_a_process_that_ignores_sigterm_or_runs_during_a_pause_fails_the_fault(b
 
 def test_a_program_that_kills_its_supervisor_ends_the_trial(binary: str) -> None:
     n = Nemesis(binary, nodes=1)
-    program = Program(n, "c1", "app", wrapped('setsid "$@" & trap "kill -KILL $PPID" USR1; wait'), "trap '' USR1; " + WORKER)
+    program = Program(n, "c1", "app", wrapped('trap "kill -KILL $PPID" USR1; setsid "$@" & wait'), "trap '' USR1; " + WORKER)
     n.call("signal", id="c1", signal="USR1")
     n.event("supervisor.gone", id="c1")
     n.process.wait(10)
