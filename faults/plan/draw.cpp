@@ -5,6 +5,7 @@
 
 #include "broker/base/random.h"
 #include "broker/base/sample.h"
+#include "faults/plan/limits.h"
 #include "faults/plan/short_targets.h"
 
 namespace ordeal::plan {
@@ -81,12 +82,11 @@ Duration draw_moves(const Choice& choice, const std::string& id, Duration at, co
 }
 
 void draw_random(const RandomSection& section, const Random& root, Duration stop, std::vector<Step>& into) {
-  constexpr std::size_t kDrawnMax = 100'000;
   const std::vector<Choice> choices = enabled(section, root.fork("swarm"));
   std::vector<Duration> ends(static_cast<std::size_t>(section.overlap), Duration::zero());
   Random arrivals = root.fork("arrivals");
   Duration at = section.start;
-  for (std::size_t i = 1; i <= kDrawnMax; ++i) {
+  for (std::size_t i = 1; into.size() <= kGeneratedStepsMax; ++i) {  // check_step_count() reports the excess
     Step step;
     step.id = "r" + std::to_string(i);
     Random own = root.fork(step.id);

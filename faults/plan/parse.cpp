@@ -5,18 +5,13 @@
 #include <algorithm>
 #include <set>
 
+#include "faults/plan/limits.h"
 #include "faults/plan/params.h"
 #include "faults/plan/parser.h"
 #include "faults/plan/targets.h"
+#include "faults/plan/yaml_document.h"
 
 namespace ordeal::plan {
-
-namespace {
-
-constexpr std::size_t kTextMax = 1 << 20;
-constexpr std::size_t kStepsMax = 10'000;
-
-}  // namespace
 
 bool is_plan_name(std::string_view text) {
   return !text.empty() && text.size() <= 64 && std::all_of(text.begin(), text.end(), [](char c) {
@@ -53,17 +48,19 @@ void Parser::check_references(const Node& steps, const Plan& plan) {
       return;
     }
   }
+  std::vector<bool> can_begin(plan.steps.size());  // ends the walk at a step that was checked, which keeps long chains linear
   for (std::size_t i = 0; i < plan.steps.size(); ++i) {
     const auto before = [&](std::size_t at) {
       const Trigger& when = plan.steps[at].when;
       return when.kind == Trigger::Kind::after ? when.step : when.since;
     };
     std::size_t hops = 0;
-    for (std::size_t at = i; !before(at).empty(); at = index.at(before(at))) {
+    for (std::size_t at = i; !can_begin[at] && !before(at).empty(); at = index.at(before(at))) {
       if (++hops <= plan.steps.size()) continue;
       reader_.complain(steps[i], fmt::format("steps[{}].when.after", i), "it waits for itself and would never begin");
       return;
     }
+    for (std::size_t at = i; !can_begin[at] && !before(at).empty(); at = index.at(before(at))) can_begin[at] = true;
   }
 }
 
@@ -94,8 +91,8 @@ Result<Plan> Parser::parse(const Node& document) {
   if (const auto value = fields.get("random")) plan.random = random(*value, "random");
   if (const auto value = fields.get("final")) plan.final = final_section(*value, "final");
   if (const auto steps = fields.get("steps")) {
-    if (!steps->IsSequence() || steps->size() > kStepsMax) {
-      reader_.complain(*steps, "steps", fmt::format("a list of at most {} steps is expected", kStepsMax));
+    if (!steps->IsSequence() || steps->size() > kWrittenStepsMax) {
+      reader_.complain(*steps, "steps", fmt::format("a list of at most {} steps is expected", kWrittenStepsMax));
     } else {
       for (std::size_t i = 0; i < steps->size() && !reader_.error(); ++i) {
         plan.steps.push_back(step((*steps)[i], fmt::format("steps[{}]", i), i));
@@ -110,20 +107,15 @@ Result<Plan> Parser::parse(const Node& document) {
 }
 
 Result<Plan> parse_plan(const YAML::Node& document, const std::string& origin) {
+  if (document.IsNull()) return fail(Errc::invalid_argument, origin + ": the plan is empty");
   if (!document.IsMap()) return fail(Errc::invalid_argument, origin + ": a plan is a mapping of keys such as steps:");
   return Parser(origin).parse(document);
 }
 
 Result<Plan> parse_plan(std::string_view text, const std::string& origin) {
-  if (text.size() > kTextMax) {
-    return fail(Errc::invalid_argument, fmt::format("{}: larger than {} bytes, no plan is", origin, kTextMax));
-  }
-  try {
-    return parse_plan(YAML::Load(std::string(text)), origin);
-  } catch (const YAML::Exception& error) {  // the YAML library's own way to say that the text is no YAML
-    return fail(Errc::invalid_argument,
-                fmt::format("{}:{}:{}: {}", origin, error.mark.line + 1, error.mark.column + 1, error.msg));
-  }
+  const Result<YamlDocument> document = load_yaml(text, origin);
+  if (!document) return fail(document.error());
+  return parse_plan(document->root, origin);
 }
 
 }  // namespace ordeal::plan

@@ -180,10 +180,16 @@ Until Parser::until(const Node& node, const std::string& path) {
 Resolution Parser::resolution(const Node& node, const std::string& path) {
   Resolution result;
   Fields fields(reader_, node, path);
-  if (const auto value = fields.get("targets"); value && value->IsSequence()) {
+  const auto list = [&](const std::string& key) -> std::optional<Node> {
+    auto value = fields.get(key);
+    if (!value || value->IsSequence()) return value;
+    reader_.complain(*value, fields.path(key), "a list is expected");
+    return std::nullopt;
+  };
+  if (const auto value = list("targets")) {
     for (const auto& entry : *value) result.targets.push_back(reader_.text(entry, fields.path("targets")));
   }
-  if (const auto value = fields.get("cuts"); value && value->IsSequence()) {
+  if (const auto value = list("cuts")) {
     for (const auto& entry : *value) {
       if (!entry.IsSequence() || entry.size() != 2) {
         reader_.complain(entry, fields.path("cuts"), "a cut is [from, to]");
@@ -193,7 +199,7 @@ Resolution Parser::resolution(const Node& node, const std::string& path) {
     }
   }
   for (const auto& [key, into] : {std::pair{"from", &result.from}, {"to", &result.to}}) {
-    if (const auto value = fields.get(key); value && value->IsSequence()) {
+    if (const auto value = list(key)) {
       for (const auto& entry : *value) into->push_back(reader_.text(entry, fields.path(key)));
     }
   }

@@ -148,6 +148,8 @@ RandomSection Parser::random(const Node& node, const std::string& path) {
   }
   fields.finish();
   if (result.every.low < 1ms) reader_.complain(node, fields.path("every"), "at least 1ms must lie between two faults");
+  if (result.stop && *result.stop <= result.start)
+    reader_.complain(node, fields.path("stop"), "it is not after `start` (" + format_duration(result.start) + "), so no fault would begin");
   return result;
 }
 

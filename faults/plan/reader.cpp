@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <charconv>
+#include <cmath>
 #include <set>
 
 #include "faults/plan/plan.h"
@@ -29,13 +31,52 @@ std::string show(const YAML::Node& node) {
       return "nothing";
   }
 }
+
+std::optional<std::int64_t> whole_number(std::string digits) {
+  const std::size_t sign = digits.starts_with('+') || digits.starts_with('-') ? 1 : 0;
+  if (digits.size() == sign || std::isdigit(static_cast<unsigned char>(digits[sign])) == 0) return std::nullopt;
+  std::erase(digits, '_');
+  const bool hexadecimal = digits.starts_with("0x");
+  const char* const last = digits.data() + digits.size();
+  const char* const first = digits.data() + (hexadecimal ? 2 : digits.starts_with('+') ? 1 : 0);
+  std::int64_t value = 0;
+  const auto [end, error] = std::from_chars(first, last, value, hexadecimal ? 16 : 10);
+  if (error != std::errc() || end != last) return std::nullopt;
+  return value;
+}
 }  // namespace
+
+nlohmann::json scalar_value(const std::string& scalar) {
+  std::string word = scalar.substr(0, 6);
+  for (char& c : word) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  if (word == "true" || word == "yes" || word == "on") return true;
+  if (word == "false" || word == "no" || word == "off") return false;
+  if (const auto number = whole_number(scalar)) return *number;
+  // A fraction as JSON writes it: "60.0", "1e-07"; neither "nan" nor "1e9", which people mean as texts.
+  if (!scalar.contains('.') && !scalar.contains("e-") && !scalar.contains("e+")) return scalar;
+  double fraction = 0;
+  const auto [end, error] = std::from_chars(scalar.data(), scalar.data() + scalar.size(), fraction);
+  if (error == std::errc() && end == scalar.data() + scalar.size()) return fraction;
+  return scalar;
+}
+
+std::string position(const std::string& origin, const YAML::Mark& mark) {
+  return mark.is_null() ? origin : fmt::format("{}:{}:{}", origin, mark.line + 1, mark.column + 1);
+}
+
+std::string printable(std::string_view text) {
+  std::string escaped;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    escaped += byte < 0x20 || byte == 0x7f ? fmt::format("\\x{:02x}", byte) : std::string(1, c);
+  }
+  return escaped;
+}
 
 void Reader::complain(const YAML::Node& at, const std::string& field, const std::string& what) {
   if (error_) return;
-  const YAML::Mark mark = at.IsDefined() ? at.Mark() : YAML::Mark::null_mark();
-  const std::string place = mark.is_null() ? origin_ : fmt::format("{}:{}:{}", origin_, mark.line + 1, mark.column + 1);
-  error_ = Error{Errc::invalid_argument, field.empty() ? place + ": " + what : place + ": " + field + ": " + what};
+  const std::string place = position(origin_, at.IsDefined() ? at.Mark() : YAML::Mark::null_mark());
+  error_ = Error{Errc::invalid_argument, place + ": " + printable(field.empty() ? what : field + ": " + what)};
 }
 
 std::string Reader::text(const YAML::Node& node, const std::string& field) {
@@ -52,8 +93,12 @@ std::string Reader::key(const YAML::Node& node, const std::string& field) {
 }
 
 std::int64_t Reader::integer(const YAML::Node& node, const std::string& field, std::int64_t low, std::int64_t high) {
-  const auto value = node.IsScalar() ? parse_int<std::int64_t>(node.Scalar()) : std::nullopt;
-  if (value && *value >= low && *value <= high) return *value;
+  nlohmann::json value = node.IsScalar() ? scalar_value(node.Scalar()) : nlohmann::json();
+  if (value.is_number_float()) {  // 500.0 is a whole number
+    const double number = value.get<double>();
+    if (std::abs(number) < 1e15 && number == std::trunc(number)) value = static_cast<std::int64_t>(number);
+  }
+  if (value.is_number_integer() && value >= low && value <= high) return value.get<std::int64_t>();
   complain(node, field, fmt::format("a whole number from {} to {} is expected, not {}", low, high, show(node)));
   return low;
 }
@@ -66,8 +111,8 @@ std::uint64_t Reader::unsigned64(const YAML::Node& node, const std::string& fiel
 }
 
 bool Reader::boolean(const YAML::Node& node, const std::string& field) {
-  if (node.IsScalar() && node.Scalar() == "true") return true;
-  if (node.IsScalar() && node.Scalar() == "false") return false;
+  const nlohmann::json value = node.IsScalar() ? scalar_value(node.Scalar()) : nlohmann::json();
+  if (value.is_boolean()) return value.get<bool>();
   complain(node, field, "true or false is expected, not " + show(node));
   return false;
 }
@@ -91,18 +136,18 @@ std::size_t Reader::choice(const YAML::Node& node, const std::string& field, con
   return 0;
 }
 
-nlohmann::json Reader::passthrough(const YAML::Node& node, const std::string& field) {
+nlohmann::json Reader::passthrough(const YAML::Node& node, const std::string& field, Scalars scalars) {
   if (!node.IsMap()) {
     complain(node, field, "a mapping is expected, not " + show(node));
     return nlohmann::json::object();
   }
-  nlohmann::json value = convert(node, field, 0);
+  nlohmann::json value = convert(node, field, 0, scalars);
   return value;
 }
 
-nlohmann::json Reader::convert(const YAML::Node& node, const std::string& field, int depth) {
+nlohmann::json Reader::convert(const YAML::Node& node, const std::string& field, int depth, Scalars scalars) {
   if (depth > kDepthMax || ++converted_ > kNodesMax) {
-    complain(node, field, "it is nested too deeply or has too many entries");
+    complain(node, field, fmt::format("it is nested too deeply or has too many entries: the limits are {} levels and {} values", kDepthMax, kNodesMax));
     return nullptr;
   }
   if (node.IsMap()) {
@@ -114,7 +159,8 @@ nlohmann::json Reader::convert(const YAML::Node& node, const std::string& field,
         break;
       }
       const std::string name = key(entry.first, field);
-      object[name] = convert(entry.second, field + "." + name, depth + 1);
+      if (object.contains(name)) complain(entry.first, field, show(entry.first) + " is given twice");
+      object[name] = convert(entry.second, field + "." + name, depth + 1, scalars);
     }
     return object;
   }
@@ -122,23 +168,14 @@ nlohmann::json Reader::convert(const YAML::Node& node, const std::string& field,
     nlohmann::json list = nlohmann::json::array();
     for (const auto& entry : node) {
       if (error_) break;
-      list.push_back(convert(entry, field, depth + 1));
+      list.push_back(convert(entry, field, depth + 1, scalars));
     }
     return list;
   }
   if (!node.IsScalar()) return nullptr;
-  const std::string& scalar = node.Scalar();
-  if (node.Tag() == "!") return scalar;  // it was quoted
-  if (scalar == "true" || scalar == "false") return scalar == "true";
-  if (const auto number = parse_int<std::int64_t>(scalar)) return *number;
-  // A fraction as JSON writes it: "60.0", "1e-07"; neither "nan" nor "1e9", which people mean as texts.
-  if (scalar.find('.') == std::string::npos && scalar.find("e-") == std::string::npos &&
-      scalar.find("e+") == std::string::npos)
-    return scalar;
-  double fraction = 0;
-  const auto [end, error] = std::from_chars(scalar.data(), scalar.data() + scalar.size(), fraction);
-  if (error == std::errc() && end == scalar.data() + scalar.size()) return fraction;
-  return scalar;
+  const bool quoted = node.Tag() == "!" || node.Tag() == "tag:yaml.org,2002:str";
+  if (quoted || scalars == Scalars::as_written) return node.Scalar();
+  return scalar_value(node.Scalar());
 }
 
 Fields::Fields(Reader& reader, const YAML::Node& node, std::string path)

@@ -19,8 +19,15 @@
 
 namespace ordeal::plan {
 
-// A plan inside a larger document that is parsed already; may throw what the YAML library throws.
+// A plan inside a document that load_yaml() returned.
 Result<Plan> parse_plan(const YAML::Node& document, const std::string& origin);
+
+// The boolean or number that an unquoted scalar spells, or else the text itself. Booleans are true, yes, on, false, no
+// and off in any letter case. Whole numbers may be written as +5, 6_000 or 0x10; leading zeros do not make them octal.
+nlohmann::json scalar_value(const std::string& scalar);
+
+std::string position(const std::string& origin, const YAML::Mark& mark);  // "plan.yaml:7:11"
+std::string printable(std::string_view text);                             // escapes control characters
 
 class Reader {
  public:
@@ -38,10 +45,11 @@ class Reader {
   Duration duration(const YAML::Node& node, const std::string& field);
   // Its place among `words`.
   std::size_t choice(const YAML::Node& node, const std::string& field, const std::vector<std::string>& words);
-  nlohmann::json passthrough(const YAML::Node& node, const std::string& field);
+  enum class Scalars { typed, as_written };
+  nlohmann::json passthrough(const YAML::Node& node, const std::string& field, Scalars scalars = Scalars::typed);
 
  private:
-  nlohmann::json convert(const YAML::Node& node, const std::string& field, int depth);
+  nlohmann::json convert(const YAML::Node& node, const std::string& field, int depth, Scalars scalars);
 
   std::string origin_;
   std::optional<Error> error_;

@@ -6,6 +6,7 @@
 
 #include "faults/plan/conditions.h"
 #include "faults/plan/draw.h"
+#include "faults/plan/plan_file.h"
 #include "faults/real/clock.h"
 #include "faults/real/evidence.h"
 #include "faults/real/nemesis.h"
@@ -171,6 +172,7 @@ void Nemesis::plan_start(const json& command, const json& re) {
   }
   const std::uint64_t seed = command.contains("seed") ? command["seed"].get<std::uint64_t>() : plan->seed.value_or(1);
   const plan::Plan drawn = plan::draw(*plan, seed, time);
+  if (const Status fits = plan::check_step_count(drawn); !fits) return journal_.refuse(re, fits.error().text);
   if (const json before = injector_.active(); !before.empty()) {
     return journal_.refuse(re, "faults are active still: " + before.dump());
   }

@@ -4,13 +4,11 @@
 #include <sys/prctl.h>
 
 #include <cstdio>
-#include <fstream>
-#include <sstream>
-#include <iterator>
 
 #include "broker/base/command_line.h"
 #include "faults/plan/draw.h"
-#include "faults/plan/plan.h"
+#include "faults/plan/encoding.h"
+#include "faults/plan/plan_file.h"
 #include "faults/real/doctor.h"
 #include "faults/real/nemesis.h"
 #include "faults/real/netns.h"
@@ -31,6 +29,8 @@ ordeal-nemesis --list-plans         the built-in plans
 ordeal-nemesis --show-plan NAME     one of them
 ordeal-nemesis --check-plan PLAN    is it a plan that this world can carry out? (a file or a built-in name)
                --watched            with brokers that are seen from outside only
+               --seed 7 --time 60s  also generate the steps of such a run, to check their number
+ordeal-nemesis --read-plan FILE     a validated plan as JSON; "-" reads stdin, and --origin NAME names it in errors
 ordeal-nemesis --read-scenario FILE  a scenario as JSON, with what real processes cannot play of it
 ordeal-nemesis --draw PLAN --seed 7 --time 60s    the concrete steps, as JSON
 )";
@@ -45,21 +45,41 @@ int refuse(const Error& error) {
   return kUsage;
 }
 
-Result<plan::Plan> load(const std::string& name) {
-  if (const auto builtin = plan::builtin_plan_text(name)) return plan::parse_plan(*builtin, name);
-  std::ifstream file(name, std::ios::binary);
-  if (!file) {
-    std::string known;
-    for (const std::string& plan : plan::builtin_plan_names()) known += (known.empty() ? "" : ", ") + plan;
-    return fail(Errc::not_found, fmt::format("'{}' is neither a readable file nor a built-in plan ({})", name, known));
-  }
-  const std::string text((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
-  return plan::parse_plan(text, name);
+void print_json(const auto& json, int indent = -1) {
+  fmt::print("{}\n", json.dump(indent, ' ', false, nlohmann::json::error_handler_t::replace));
 }
 
-int check_plan(const std::string& name, plan::Depth seen) {
+Result<plan::Plan> load(const std::string& name) {
+  const auto file = plan::load_plan_file(name);
+  if (!file) return fail(file.error());
+  return file->plan;
+}
+
+Result<plan::Plan> generate(const plan::Plan& plan, const std::string& name, std::optional<std::uint64_t> seed, const std::string& length) {
+  const auto time = length.empty() ? plan.time.value_or(60s) : plan::parse_duration(length);
+  if (!time) return fail(time.error().at("--time"));
+  plan::Plan drawn = plan::draw(plan, seed.value_or(plan.seed.value_or(1)), *time);
+  if (const Status fits = plan::check_step_count(drawn); !fits) return fail(fits.error().at(name));
+  return drawn;
+}
+
+int read_plan(const std::string& path, const std::string& origin) {
+  const auto bytes = plan::read_bounded(path);
+  if (!bytes) return refuse(bytes.error());
+  const auto file = plan::parse_plan_file(*bytes, origin);
+  if (!file) return refuse(file.error());
+  nlohmann::json out{{"plan", plan::to_json(file->plan)}, {"text", file->text},
+                     {"places", file->places},            {"app", file->app},
+                     {"app_values", file->app_values},    {"needs_default_faults", file->needs_default_faults}};
+  if (file->plan.time) out["time_s"] = std::chrono::duration<double>(*file->plan.time).count();
+  print_json(out);
+  return 0;
+}
+
+int check_plan(const std::string& name, plan::Depth seen, std::optional<std::uint64_t> seed, const std::string& length) {
   const auto plan = load(name);
   if (!plan) return refuse(plan.error());
+  if (const auto drawn = generate(*plan, name, seed, length); !drawn) return refuse(drawn.error());
   if (const Status able = plan::check_real(*plan); !able) return refuse(able.error());
   const auto refused = scenario::refusals(*plan, seen);
   for (const auto& [what, why, where] : refused) fmt::print(stderr, "{}: {}: {}\n", where, what, why);
@@ -69,19 +89,23 @@ int check_plan(const std::string& name, plan::Depth seen) {
   return 0;
 }
 
-int read_scenario(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::ostringstream text;
-  text << file.rdbuf();
-  const auto read = file ? scenario::parse_scenario(text.str(), path) : fail(Errc::not_found, path + ": cannot be read");
+int read_scenario(const std::string& path, const std::string& origin) {
+  const auto bytes = plan::read_bounded(path);
+  if (!bytes) return refuse(bytes.error());
+  const auto document = plan::load_yaml(*bytes, origin);
+  if (!document) return refuse(document.error());
+  const auto read = scenario::parse_scenario(document->text, origin);
   if (!read) return refuse(read.error());
   nlohmann::ordered_json out = scenario::to_json(*read);
+  out["text"] = document->text;
+  if (read->script.empty()) out["time_s"] = std::chrono::duration<double>(read->time).count();
+  out["places"] = plan::places_of(document->root, origin);
   out["clients"] = scenario::clients_of(read->script);
   for (const plan::Verb verb : scenario::verbs_of(read->script)) out["faults"].push_back(plan::verb_name(verb));
   for (const auto& [key, seen] : {std::pair{"refused", plan::Depth::state}, {"refused_if_watched", plan::Depth::protocol}}) {
     for (const auto& [what, why, where] : scenario::refusals(*read, seen)) out[key].push_back({what, why, where});
   }
-  fmt::print("{}\n", out.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+  print_json(out);
   return 0;
 }
 
@@ -96,9 +120,9 @@ int list_faults() {
 int draw_plan(const std::string& name, std::optional<std::uint64_t> seed, const std::string& length) {
   const auto plan = load(name);
   if (!plan) return refuse(plan.error());
-  const auto time = length.empty() ? plan->time.value_or(60s) : plan::parse_duration(length);
-  if (!time) return usage("--draw takes --seed N and --time 60s");
-  fmt::print("{}\n", plan::to_json(plan::draw(*plan, seed.value_or(plan->seed.value_or(1)), *time)).dump(2));
+  const auto drawn = generate(*plan, name, seed, length);
+  if (!drawn) return refuse(drawn.error());
+  print_json(plan::to_json(*drawn), 2);
   return 0;
 }
 
@@ -135,7 +159,7 @@ int control() {
 int main(int argc, char** argv) {
   if (argc == 1) return control();
   bool help = false, examine = false, json = false, verbs = false, faults = false, plans = false, watched = false;
-  std::string show, check, scenario, draw, time;
+  std::string show, check, read, origin, scenario, draw, time;
   std::optional<std::uint64_t> seed;
   const auto words = cli::parse(argc, argv, {
       cli::flag("-h,--help", help),
@@ -147,6 +171,8 @@ int main(int argc, char** argv) {
       cli::text("--show-plan", show),
       cli::text("--check-plan", check),
       cli::flag("--watched", watched),
+      cli::text("--read-plan", read),
+      cli::text("--origin", origin),
       cli::text("--read-scenario", scenario),
       cli::text("--draw", draw),
       cli::text("--time", time),
@@ -156,8 +182,9 @@ int main(int argc, char** argv) {
   if (!words) return usage(words.error().text);
   if (examine) return doctor(json);
   if (faults) return list_faults();
-  if (!check.empty()) return check_plan(check, watched ? plan::Depth::protocol : plan::Depth::state);
-  if (!scenario.empty()) return read_scenario(scenario);
+  if (!check.empty()) return check_plan(check, watched ? plan::Depth::protocol : plan::Depth::state, seed, time);
+  if (!read.empty()) return read_plan(read, origin.empty() ? read : origin);
+  if (!scenario.empty()) return read_scenario(scenario, origin.empty() ? scenario : origin);
   if (!draw.empty()) return draw_plan(draw, seed, time);
   if (verbs) {
     for (const plan::Verb verb : plan::real_verbs()) fmt::print("{}\n", plan::verb_name(verb));

@@ -6,7 +6,9 @@
 
 #include "broker/mutation/mutation.h"
 #include "faults/plan/params.h"
+#include "faults/plan/plan_file.h"
 #include "faults/plan/script_targets.h"
+#include "faults/plan/settings.h"
 #include "faults/plan/text.h"
 #include "faults/scenario/convert.h"
 #include "faults/plan/expression.h"
@@ -20,7 +22,6 @@ using plan::Fields;
 using plan::Reader;
 using YAML::Node;
 
-constexpr std::size_t kTextMax = 1 << 20;
 constexpr std::size_t kStepsMax = 2000;
 constexpr int kDepthMax = 12;
 constexpr int kNodesMax = 7;
@@ -44,6 +45,7 @@ class Parser {
   std::string client(const Node& node, const std::string& path);
   nlohmann::ordered_json counts(const Node& node, const std::string& path);
   std::string choice(const Field& field, const Node& node, const std::string& path);
+  Status settle_plan(const Node& document, plan::Plan& plan, Scenario& scenario);
   void check(const Node& document, const Scenario& scenario);
 
   std::string origin_;
@@ -302,6 +304,25 @@ Script Parser::steps(const Node& node, const std::string& path) {
   return out;
 }
 
+// A stored simulation has a generated plan, whose settings were applied to the scenario when it was generated. In a plan
+// that a user wrote, those keys would have no effect.
+Status Parser::settle_plan(const Node& document, plan::Plan& plan, Scenario& scenario) {
+  const Node node = document["plan"];
+  if (plan.time && !document["time"].IsDefined()) scenario.time = *plan.time;
+  if (plan.seed && !document["seed"].IsDefined()) scenario.seed = *plan.seed;
+  if (is_generated(plan)) return {};
+  for (const std::string key : {"workload", "cluster"})
+    if (node[key].IsDefined()) reader_.complain(node[key], "plan." + key, "move this section to the top level of the scenario");
+  for (const std::string key : {"app", "promises"})
+    if (node[key].IsDefined()) reader_.complain(node[key], "plan." + key, "it is not supported in a scenario");
+  if (plan.time.value_or(scenario.time) != scenario.time) reader_.complain(node["time"], "plan.time", "it contradicts the scenario's time");
+  if (plan.seed.value_or(scenario.seed) != scenario.seed) reader_.complain(node["seed"], "plan.seed", "it contradicts the scenario's seed");
+  ORDEAL_TRY(plan::settle_faults(plan, node, origin_));
+  if (plan.steps.empty() && !plan.random && plan.min_faults > 0)
+    reader_.complain(node, "plan", "it has no faults: add `steps` or `random`, or write `steps: []` to run without faults");
+  return {};
+}
+
 void Parser::check(const Node& document, const Scenario& scenario) {
   if (!scenario.bug.empty() && !mutation::find_bug(scenario.bug))
     reader_.complain(document["bug"], "bug", "no known bug is '" + scenario.bug.substr(0, 64) + "'");
@@ -309,6 +330,10 @@ void Parser::check(const Node& document, const Scenario& scenario) {
     if (!mutation::find_bug(name)) reader_.complain(document["with"], "with", "no known bug is '" + name.substr(0, 64) + "'");
   if (scenario.plan && !scenario.script.empty())
     reader_.complain(document["script"], "script", "there is a plan already: one of the two");
+  if (!scenario.script.empty() && document["time"].IsDefined())
+    reader_.complain(document["time"], "time", "it has no effect with a script, which runs until its last step");
+  for (const auto& [key, value] : scenario.workload.items())
+    if (plan::simulation_ignores(key, value)) reader_.complain(document["workload"][key], "workload." + key, "it is not supported in a scenario");
 }
 
 Result<Scenario> Parser::parse(const Node& document) {
@@ -323,11 +348,12 @@ Result<Scenario> Parser::parse(const Node& document) {
   if (const auto value = fields.get("property")) out.property = reader_.text(*value, "property");
   if (const auto value = fields.get("seed")) out.seed = reader_.unsigned64(*value, "seed");
   if (const auto value = fields.get("cluster")) out.cluster = cluster(*value, "cluster");
-  if (const auto value = fields.get("workload")) out.workload = reader_.passthrough(*value, "workload");
+  if (const auto value = fields.get("workload")) out.workload = plan::read_workload(reader_, *value);
   if (const auto value = fields.get("time")) out.time = reader_.duration(*value, "time");
   if (const auto value = fields.get("plan")) {
     Result<plan::Plan> read = plan::parse_plan(*value, origin_);
     if (!read) return fail(read.error());
+    ORDEAL_TRY(settle_plan(document, *read, out));
     out.plan = std::move(*read);
   }
   scope_.nodes = out.cluster.nodes;
@@ -373,17 +399,10 @@ Scope scope_of(const Script& script, int nodes) {
 }
 
 Result<Scenario> parse_scenario(std::string_view text, const std::string& origin) {
-  if (text.size() > kTextMax)
-    return fail(Errc::invalid_argument, fmt::format("{}: larger than {} bytes, no scenario is", origin, kTextMax));
-  try {
-    const Node document = YAML::Load(std::string(text));
-    if (!document.IsMap())
-      return fail(Errc::invalid_argument, origin + ": a scenario is a mapping of keys such as script:");
-    return Parser(origin).parse(document);
-  } catch (const YAML::Exception& error) {  // the YAML library's own way to say that the text is no YAML
-    return fail(Errc::invalid_argument,
-                fmt::format("{}:{}:{}: {}", origin, error.mark.line + 1, error.mark.column + 1, error.msg));
-  }
+  const Result<plan::YamlDocument> document = plan::load_yaml(text, origin);
+  if (!document) return fail(document.error());
+  if (!document->root.IsMap()) return fail(Errc::invalid_argument, origin + ": a scenario is a mapping of keys such as script:");
+  return Parser(origin).parse(document->root);
 }
 
 }  // namespace ordeal::scenario

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <cctype>
 
+#include "faults/plan/plan_file.h"
+#include "faults/plan/reader.h"
 #include "faults/scenario/scenario.h"
 
 namespace ordeal::scenario {
@@ -51,9 +53,8 @@ Json cluster_json(const ClusterSpec& cluster) {
 // since settings passed through are told apart by their quotes.
 bool plain(const std::string& text) {
   if (text.empty() || std::isalpha(static_cast<unsigned char>(text[0])) == 0) return false;
-  if (text == "true" || text == "false" || text == "null" || text == "on" || text == "off" || text == "yes" ||
-      text == "no" || text == "y" || text == "n")
-    return text == "on" || text == "off";
+  if (text == "null" || text == "Null" || text == "NULL" || text == "y" || text == "n") return false;
+  if (!plan::scalar_value(text).is_string()) return false;
   if (text.back() == ' ') return false;
   return std::ranges::all_of(text, [](unsigned char c) {
     return std::isalnum(c) != 0 ||
@@ -66,7 +67,7 @@ std::string scalar(const Json& value) {
   return value.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
-std::string key_text(const std::string& key) { return plain(key) ? key : Json(key).dump(); }
+std::string key_text(const std::string& key) { return key == "on" ? key : scalar(key); }
 
 std::string flow(const Json& value) {
   std::string out;
@@ -140,6 +141,7 @@ Json to_json(const Scenario& scenario) {
   if (!scenario.workload.empty()) out["workload"] = scenario.workload;
   if (scenario.plan) {
     out["plan"] = plan::to_json(*scenario.plan);
+    if (!plan::is_generated(*scenario.plan)) out["plan"]["min_faults"] = scenario.plan->min_faults;  // the default is not 0 there
     out["time"] = plan::format_duration(scenario.time);
   } else if (scenario.script.empty()) {
     out["time"] = plan::format_duration(scenario.time);

@@ -46,7 +46,7 @@ class Chosen:
     def targets(self) -> tuple[str, ...]:
         """What has to be built; trials run the real programs."""
         real = any(map(_runs_programs, self.files))
-        injector = ("ordeal-nemesis",) if NEMESIS in self.files else ()
+        injector = ("ordeal-nemesis",) if NEMESIS in self.files or (not real and any(map(_reads_plans, self.files))) else ()
         return (*sorted(self.cases), *injector, *((*build.TRIAL_TARGETS, *build.OTHER_PROGRAMS) if real else ()))
 
     def suites(self) -> list[suites.Suite]:
@@ -100,6 +100,11 @@ def _python_tests() -> list[str]:
 def _runs_programs(file: str) -> bool:
     """Whether a Python test needs what is built; most of those in scripts/tests pretend."""
     return file.startswith("scripts/trials") or re.search(r"paths\.binary\(|judges\.figures\(", (paths.ROOT / file).read_text()) is not None
+
+
+def _reads_plans(file: str) -> bool:
+    """Whether a Python test sets up trials, whose plans the real nemesis parses even where the other programs are fakes."""
+    return re.search(r"options\.(resolve|of_command)\(|plans\.parse\(|from test_cli import", (paths.ROOT / file).read_text()) is not None
 
 
 def _tests_for(name: str, tests: list[str]) -> list[str]:

@@ -24,7 +24,7 @@ def write(trial) -> None:
         "protocol_versions": clients.protocol_versions(logs),
         **({"unmet": trial.unmet} if trial.unmet else {}),
         "histories": sorted(path.name for path in (trial.folder / "history").glob("*.ohist")),
-        "crashes": trial.crashes, "not_covered": _not_covered(trial), "spec": dataclasses.asdict(s) | {"plan_text": "see plan.yaml"},
+        "crashes": trial.crashes, "not_covered": _not_covered(trial), "spec": dataclasses.asdict(s) | {"plan_text": "see plan.yaml", "places": {}},
     }
     (trial.folder / "trial.json").write_text(json.dumps(document, indent=2) + "\n")
 

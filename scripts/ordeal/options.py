@@ -2,21 +2,21 @@
 
 import argparse
 import dataclasses
-import json
 import random
 import re
 import shlex
 import sys
 from pathlib import Path
 
-from ordeal import clients, confinement, group_protocol, paths, scenarios, targets, workloads
+from ordeal import clients, confinement, group_protocol, paths, plans, scenarios, targets, workloads
 from ordeal.app import declaration
 from ordeal.cli import setting
 from ordeal.errors import USAGE, OrdealError, meant, usage
 from ordeal.spec import PAGE_CACHE as PAGE_CACHE, Spec as Spec  # users' targets import both from here
 
 MAX_NODES = 7
-PROMISES = ("declared", "durable", "ordered", "idempotent", "exactly-once", "client", *declaration.PROMISES[1:])
+CLUSTER_PROMISES = ("declared", "durable", "ordered", "idempotent", "exactly-once", "client")
+PROMISES = (*CLUSTER_PROMISES, *declaration.PROMISES[1:])
 # Beside a user's program a few records show whether the cluster keeps its own promises.
 BESIDE_APP = {"name": "log", "rate": 30, "producers": 1, "consumers": 1, "clients": 1}
 PIPELINES = ("full", *(name for name, work in workloads.SINGLE.items() if "order" in work.fields))  # workloads that have one
@@ -25,9 +25,7 @@ DEFAULTS = {"nodes": 3, "time": "60s", "plan": "mixed", "acks": "all", "idempote
             "partitions": 6, "producers": 4, "consumers": 4, "rate": 6000, "value_size": 100, "compression": "none",
             "durability": "fsync", "client": "librdkafka", "client_version": "", "clients": 2, "workload": "full", "order": "", "workers": 0}
 # Plan fields (under `workload:` and `cluster:`) that stand for an option of the same meaning.
-PLAN_WORKLOAD = {"acks": "acks", "idempotence": "idempotence", "producers": "producers", "consumers": "consumers",
-                 "rate": "rate", "value_size": "value_size", "compression": "compression", "client": "client", "client_version": "client_version",
-                 "partitions": "partitions", "rf": "rf", "clients": "clients", "name": "workload", "order": "order", "workers": "workers"}
+PLAN_WORKLOAD = workloads.PLAN_OPTIONS
 PLAN_CLUSTER = {"nodes": "nodes", "min_isr": "min_isr", "rf": "rf", "durability": "durability"}
 
 
@@ -70,7 +68,7 @@ def add_trial_options(p) -> None:
 
 
 def plan_names() -> list[str]:
-    return sorted(p.stem for p in paths.PLANS.glob("*.yaml"))
+    return plans.names()
 
 
 def seconds_of(text: str, option: str = "--time") -> float:
@@ -80,40 +78,24 @@ def seconds_of(text: str, option: str = "--time") -> float:
     return float(found[1]) * {"ms": 0.001, "s": 1, "": 1, "m": 60, "h": 3600}[found[2]]
 
 
-def read_plan(name: str) -> tuple[str, str, dict]:
-    """(name, text, fields) of a plan file or a built-in plan. What the plan means is the nemesis's to check."""
-    import yaml
+def _plan(arguments, target) -> plans.Plan:
+    """The plan that the user named, with the default faults if it names none and does not ask for a run without them."""
+    def default(with_app: bool) -> plans.Plan:
+        return plans.read("app" if with_app else target.defaults.get("plan", DEFAULTS["plan"]))
 
-    path = Path(name)
-    if not path.is_file():
-        path = paths.PLANS / f"{name}.yaml"
-        if not path.is_file():
-            raise usage(f"there is no plan '{name}'{meant(name, plan_names())}",
-                        f"a file, or one of: {', '.join(plan_names())}")
-    text = path.read_text()
-    try:
-        fields = yaml.safe_load(text)
-    except yaml.YAMLError as error:
-        raise usage(f"{path.name}: {' '.join(str(error).split())}", "docs/formats/plan.md shows the form")
-    if not isinstance(fields, dict):
-        raise usage(f"{path.name}: a plan is a mapping (name, steps, random, ...)", "docs/formats/plan.md shows the form")
-    return str(fields.get("name") or path.stem), text, fields
+    plan = default(declaration.named(arguments)) if arguments.plan is None else plans.read(arguments.plan)
+    return plan.with_faults_of(default(declaration.wanted(arguments, plan.fields))) if plan.needs_default_faults else plan
 
 
 def resolve(arguments) -> Spec:
     target = arguments.target or targets.DEFAULT
     target = str(Path(target).resolve()) if target.endswith(".py") else target  # so that a replay finds it from anywhere
     scenario = _scenario(arguments, targets.find(target))
-    if scenario:
-        plan = scenario.as_plan(ours=targets.find(target).traces)
-        plan_name, plan_text = scenario.read.get("name") or scenario.path.stem, json.dumps(plan, indent=1)
-    else:
-        plan_name, plan_text, plan = read_plan(arguments.plan or ("app" if declaration.named(arguments) else targets.find(target).defaults.get("plan", DEFAULTS["plan"])))
-    app = _app(arguments, plan, targets.find(target)) if declaration.wanted(arguments, plan) else None
-    workload, cluster = plan.get("workload") or {}, plan.get("cluster") or {}
-    for section, value in (("workload", workload), ("cluster", cluster)):
-        if not isinstance(value, dict):
-            raise usage(f"plan {plan_name}: {section} must be a mapping")
+    source = scenario.as_plan(ours=targets.find(target).traces) if scenario else _plan(arguments, targets.find(target))
+    plan, plan_name = source.fields, source.name
+    app = _app(arguments, source, targets.find(target)) if declaration.wanted(arguments, plan) else None
+    workload, cluster = plan.get("workload", {}), plan.get("cluster", {})
+    _check_names(source)
     if app:
         workload = BESIDE_APP | workload
     work = workloads.find(arguments.workload or workload.get("name") or _usual_workload(arguments, workload))
@@ -125,28 +107,29 @@ def resolve(arguments) -> Spec:
     chosen |= {PLAN_WORKLOAD[k]: v for k, v in workload.items() if k in PLAN_WORKLOAD}
     chosen |= {PLAN_CLUSTER[k]: v for k, v in cluster.items() if k in PLAN_CLUSTER}
     chosen |= {k: v for k, v in vars(arguments).items() if k in DEFAULTS and v is not None and not (app and k == "rate")}
-    if "time" in plan and not arguments.time:
-        chosen["time"] = str(plan["time"])
+    time_s = source.time_s if source.time_s is not None and arguments.time is None else seconds_of(str(chosen["time"]))
     seed = arguments.seed if arguments.seed is not None else plan.get("seed")
     # Brokers that run already keep their settings.
-    settings = (dict(workloads.TRANSACTIONS if app else work.brokers) | group_protocol.broker_settings(workload) if targets.find(target).controlled else {}) | {k: str(v) for k, v in (cluster.get("config") or {}).items()}
+    settings = (dict(workloads.TRANSACTIONS if app else work.brokers) | group_protocol.broker_settings(workload) if targets.find(target).controlled else {}) | cluster.get("config", {})
     confinement.check_broker_settings(settings, f"plan {plan_name}")
     settings |= dict(map(setting, arguments.settings))
     nodes, acks = int(chosen["nodes"]), str(chosen["acks"])
     given_rf = arguments.rf is not None or "rf" in cluster or "rf" in workload
     rf = int(chosen["rf"]) if given_rf else min(int(chosen["rf"]), nodes)
     given_min = arguments.min_isr is not None or "min_isr" in cluster
+    if not given_min and settings.get("min.insync.replicas", "").isdecimal():  # the topics' own value would hide the brokers'
+        chosen["min_isr"], given_min = settings["min.insync.replicas"], True
     spec = Spec(
-        seed=random.SystemRandom().randrange(1, 1_000_000) if seed is None else int(seed), time_s=seconds_of(str(chosen["time"])),
+        seed=random.SystemRandom().randrange(1, 1_000_000) if seed is None else int(seed), time_s=time_s,
         nodes=nodes, acks=-1 if acks in ("all", "-1") else int(acks), idempotence=bool(chosen["idempotence"]),
         min_isr=int(chosen["min_isr"]) if given_min else min(int(chosen["min_isr"]), rf), rf=rf,
         partitions=int(chosen["partitions"]), producers=int(chosen["producers"]), consumers=int(chosen["consumers"]),
         clients=int(chosen["clients"]), rate=int(chosen["rate"]), value_size=int(chosen["value_size"]),
         compression=chosen["compression"], client=chosen["client"], client_version=str(chosen["client_version"]), durability=chosen["durability"],
         promises=(None if app and arguments.promise == app.promise else arguments.promise) or plan.get("promises") or "declared",
-        app=dataclasses.asdict(app) if app else {}, plan_name=plan_name, plan_text=plan_text,
-        min_faults=int(plan.get("min_faults") or 0),
-        required=[str(s.get("id", f"s{n}")) for n, s in enumerate(plan.get("steps") or [], 1) if isinstance(s, dict) and s.get("required")],
+        app=dataclasses.asdict(app) if app else {}, plan_name=plan_name, plan_text=source.text, places=source.places,
+        min_faults=plan.get("min_faults", 0),
+        required=[step["id"] for step in plan.get("steps", []) if step.get("required")],
         target=target, target_options=targets.options_of(target, arguments), mutations=list(arguments.mutate), settings=settings,
         workload_extra={k: v for k, v in workload.items() if k not in PLAN_WORKLOAD},
         keep=arguments.keep, fail_fast=arguments.fail_fast, out=arguments.out, workload=work.name, order=str(chosen["order"]), workers=int(chosen["workers"]))
@@ -164,7 +147,9 @@ def resolve(arguments) -> Spec:
         spec.order = workloads.ORDERS[0]
     if spec.acks != -1 and spec.idempotence and arguments.idempotence is None and "idempotence" not in workload:
         spec.idempotence = False  # as Kafka's own clients do: idempotence needs acks=all and yields when only acks is given
-    _check(spec)
+    _check(spec, arguments)
+    if not scenario:
+        _reject_ignored(spec, arguments, source, targets.find(target))
     group_protocol.check(spec)
     if work.needs == "shares" and spec.client == "librdkafka":
         raise usage("the librdkafka of --client librdkafka is not used for share groups", "--client python, which brings a current one; or java, native")
@@ -174,13 +159,51 @@ def resolve(arguments) -> Spec:
     return spec
 
 
-def _app(arguments, plan: dict, target) -> declaration.App:
+def _app(arguments, plan: plans.Plan, target) -> declaration.App:
     if getattr(arguments, "scenario", None):
         raise usage("--scenario brings its own clients, and cannot hold a program of yours", "--plan with --app")
     if not target.controlled:
         raise usage(f"a program is judged on a cluster that the trial starts, which --target {target.name} is not", "--target ordeal or kafka")
     beside = Path(arguments.plan).parent if arguments.plan and Path(arguments.plan).is_file() else Path.cwd()
-    return declaration.read(arguments, plan.get("app", {}), beside)
+    try:
+        return declaration.read(arguments, plan.fields.get("app", {}), beside)
+    except OrdealError as error:
+        raise OrdealError(plans.located(plan.places, "app", error.message), error.hint, error.code, error.detail) from error
+
+
+def _rejected(plan: plans.Plan, path: str, cause: str) -> OrdealError:
+    return usage(f"{plan.places.get(path, plan.name)}: {path}: {cause}", plans.HELP)
+
+
+def _check_names(plan: plans.Plan) -> None:
+    """The parser knows that these values are texts; which names exist is known here."""
+    choices = {"promises": CLUSTER_PROMISES, "workload.name": tuple(workloads.ALL), "workload.client": clients.CHOICES, "workload.compression": CODECS,
+               "workload.order": workloads.ORDERS, f"workload.{group_protocol.FIELD}": group_protocol.CHOICES}
+    for path, known in choices.items():
+        section, _, key = path.rpartition(".")
+        value = (plan.fields.get(section, {}) if section else plan.fields).get(key)
+        if value is not None and value not in known:
+            raise _rejected(plan, path, f"{value!r} is unknown{meant(value, known) or '; known: ' + ', '.join(known)}")
+
+
+def _reject_ignored(spec: Spec, arguments, plan: plans.Plan, target) -> None:
+    """Rejects the keys of a plan that would have no effect in this trial, unless the command line overrides them."""
+    work, load = workloads.find(spec.workload), plan.fields.get("workload", {})
+    ignored = {f"workload.{name}": f"the workload is {work.name}; write `name: {name}` and put its fields beside that"
+               for name in workloads.SINGLE if name != work.name and name not in work.own_fields}
+    if not work.own_fields and not arguments.workload:
+        ignored["workload.workers"] = f"the workload {work.name} has no workers; set `producers` and `consumers`, or select another with `name`"
+    if not arguments.client and spec.client != "librdkafka" and arguments.plan not in plans.names():
+        ignored["workload.librdkafka"] = f"the client is {spec.client}, which does not read these properties"
+    if not arguments.client and spec.client not in clients.ADAPTERS:
+        ignored["workload.adapter"] = f"the client is {spec.client}, which has no adapter"
+    if not target.controlled:
+        ignored |= dict.fromkeys(("cluster.nodes", "cluster.durability", "cluster.config"), f"--target {target.name} does not configure its brokers")
+    for path, cause in ignored.items():
+        if path in plan.places:
+            raise _rejected(plan, path, cause)
+    if "group" in load and not isinstance(load["group"], str) and "group" in work.own_fields:
+        raise _rejected(plan, "workload.group", "a group id is expected; write `name: group` and put the workload's fields beside that")
 
 
 def _scenario(arguments, target) -> scenarios.Scenario | None:
@@ -222,28 +245,32 @@ def of_command(command: str, out: Path) -> Spec:
     return spec
 
 
-def _check(spec: Spec) -> None:
+def _check(spec: Spec, arguments) -> None:
+    """Each rule names the option that it is about, so that the error can point to the plan if the value came from there."""
     of_clients = next(iter(spec.client_mutations), "")
-    rules = ((not of_clients or spec.client == "native", f"--mutate {of_clients}: the native client has this bug, and {spec.client} drives this trial: --client native"),
-             (1 <= spec.nodes <= MAX_NODES, f"--nodes must be 1 to {MAX_NODES}"),
-             (1 <= spec.rf <= spec.nodes, f"--rf {spec.rf}: there are {spec.nodes} brokers"),
-             (1 <= spec.min_isr <= spec.rf, f"--min-isr {spec.min_isr}: there are {spec.rf} replicas"),
-             (1 <= spec.partitions <= 1000, "--partitions must be 1 to 1000"),
-             ((0 if spec.script or workloads.find(spec.workload).defaults.get("producers") == 0 else 1) <= spec.producers <= 100, "--producers must be 1 to 100"),
-             (0 <= spec.consumers <= 100, "--consumers must be 0 to 100"),
-             (1 <= spec.clients <= 20, "--clients must be 1 to 20"),
-             (spec.client in clients.CHOICES, f"there is no client '{spec.client}': one of {', '.join(clients.CHOICES)}"),
-             (not spec.librdkafka or spec.client == "librdkafka", f"--librdkafka: {spec.client} drives this trial: --client librdkafka"),
-             (spec.rate >= 0, "--rate must not be negative"),
-             (not spec.order or spec.workload in PIPELINES, f"--order is for --workload {' and '.join(PIPELINES)}, not {spec.workload}"),
-             (spec.order in ("", *workloads.ORDERS), f"there is no order '{spec.order}': one of {', '.join(workloads.ORDERS)}"),
-             (0 <= spec.workers <= 100, "--workers must be 1 to 100"),
-             (1 <= spec.time_s <= 86400, "--time must be 1s to 24h"),
-             (spec.seed >= 0, "--seed must not be negative"),
-             (not (spec.idempotence and spec.acks != -1), "idempotent producers need acks=all: add --no-idempotence"))
-    for holds, message in rules:
+    rules = (("", not of_clients or spec.client == "native", f"--mutate {of_clients}: the native client has this bug, and {spec.client} drives this trial: --client native"),
+             ("nodes", 1 <= spec.nodes <= MAX_NODES, f"--nodes must be 1 to {MAX_NODES}"),
+             ("rf", 1 <= spec.rf <= spec.nodes, f"--rf {spec.rf}: there are {spec.nodes} brokers"),
+             ("min_isr", 1 <= spec.min_isr <= spec.rf, f"--min-isr {spec.min_isr}: there are {spec.rf} replicas"),
+             ("partitions", 1 <= spec.partitions <= 1000, "--partitions must be 1 to 1000"),
+             ("producers", (0 if spec.script or workloads.find(spec.workload).defaults.get("producers") == 0 else 1) <= spec.producers <= 100, "--producers must be 1 to 100"),
+             ("consumers", 0 <= spec.consumers <= 100, "--consumers must be 0 to 100"),
+             ("clients", 1 <= spec.clients <= 20, "--clients must be 1 to 20"),
+             ("client", spec.client in clients.CHOICES, f"there is no client '{spec.client}': one of {', '.join(clients.CHOICES)}"),
+             ("", not spec.librdkafka or spec.client == "librdkafka", f"--librdkafka: {spec.client} drives this trial: --client librdkafka"),
+             ("rate", 0 <= spec.rate <= 10_000_000, "--rate must be 0 to 10,000,000"),
+             ("order", not spec.order or spec.workload in PIPELINES, f"--order is for --workload {' and '.join(PIPELINES)}, not {spec.workload}"),
+             ("order", spec.order in ("", *workloads.ORDERS), f"there is no order '{spec.order}': one of {', '.join(workloads.ORDERS)}"),
+             ("workers", 0 <= spec.workers <= 100, "--workers must be 1 to 100"),
+             ("time", 1 <= spec.time_s <= 86400, "--time must be 1s to 24h"),
+             ("seed", 0 <= spec.seed < 18 * 10**15, "--seed must be at least 0 and less than 18,000,000,000,000,000"),  # workloads get seed * 1000 + host
+             ("", not any("\n" in key + value for key, value in spec.settings.items()), "--set: a setting cannot contain a line break"),
+             ("idempotence", not (spec.idempotence and spec.acks != -1), "idempotent producers need acks=all: add --no-idempotence"))
+    for option, holds, message in rules:
         if not holds:
-            raise usage(message, "./ordeal run --help")
+            keys = (option, f"cluster.{option}", f"workload.{option}") if getattr(arguments, option, None) is None else ()
+            place = next((f"{spec.places[key]}: {key}: " for key in keys if key in spec.places), "")
+            raise usage(place + message, "./ordeal run --help")
 
 
 def without(argv: list[str], *options: str) -> list[str]:

@@ -10,7 +10,7 @@ import shlex
 import subprocess
 from collections.abc import Collection, Iterable
 
-from ordeal import group_protocol, librdkafka, paths, workloads
+from ordeal import group_protocol, librdkafka, paths, plans, workloads
 from ordeal.errors import HARNESS, UNKNOWN, OrdealError
 from ordeal.spec import Spec
 
@@ -73,9 +73,7 @@ def fit(spec: Spec, served: Collection[str], client_trouble: str) -> list[str]:
 
 def _asked_for(spec: Spec) -> set[str]:
     """The options that the command line or the plan names."""
-    import yaml
-
-    of_plan = (yaml.safe_load(spec.plan_text) or {}).get("workload") or {}
+    of_plan = plans.parse(spec.plan_text.encode(), spec.plan_name).fields.get("workload", {})
     asked = {word[2:].partition("=")[0] for word in shlex.split(spec.command) if word.startswith("--")} | set(of_plan)
     return asked | {
         name for name, said in (("workload", of_plan or spec.workload != "full"), ("promise", spec.promises != "declared")) if said

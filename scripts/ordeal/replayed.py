@@ -111,7 +111,7 @@ def _traced(words: list[str], folder: Path, terminal: Terminal) -> dict:
             child.kill()
             child.wait()
     if child.returncode == USAGE:
-        raise OrdealError(said.splitlines()[0] if said else "the simulator refused its options", "./ordeal replay --help", USAGE)
+        raise simulator.refusal(said, "replay")
     if row is None or not simulator.explained(child.returncode, [row]):
         raise OrdealError(f"the simulator ended with code {child.returncode}", f"again: {' '.join(command)}", HARNESS, said)
     row |= {"exit": child.returncode, "said": said}

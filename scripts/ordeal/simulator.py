@@ -24,6 +24,7 @@ KNOWN_CODES = (PASS, VIOLATION, UNKNOWN, HARNESS)
 OUTCOMES = {"pass": PASS, "fail": VIOLATION, "unknown": UNKNOWN, "harness": HARNESS}
 CHUNK = 16  # seeds a process
 WORLD_LIMIT_S = 180.0  # a world that is silent for longer is taken for hung, see _lived()
+SEEDS_MAX = 10_000_000  # per command
 SAID_LINES = 12  # of a process's stderr that are kept
 
 
@@ -40,7 +41,7 @@ def world(words: list[str], limit_s: float = WORLD_LIMIT_S) -> dict:
     except subprocess.TimeoutExpired as error:
         raise OrdealError(f"the simulator was still at it after {limit_s:.0f} s", again, HARNESS) from error
     if done.returncode == USAGE:
-        raise _refused(done.stderr)
+        raise refusal(done.stderr)
     rows = _rows(done.stdout)
     if not rows or not explained(done.returncode, rows):
         raise OrdealError(f"the simulator ended with code {done.returncode}", again, HARNESS, done.stderr)
@@ -56,7 +57,7 @@ def ask(*words: str):
     """A question that is no world, such as --list bugs: its JSON."""
     done = subprocess.run([program(), *words, "--json"], capture_output=True, text=True, errors="replace", timeout=WORLD_LIMIT_S)
     if done.returncode == USAGE:
-        raise _refused(done.stderr)
+        raise refusal(done.stderr)
     try:
         return json.loads(done.stdout)
     except ValueError:
@@ -66,9 +67,10 @@ def ask(*words: str):
     return rows
 
 
-def _refused(said: str) -> OrdealError:
-    lines = said.strip().splitlines() or ["the simulator refused its options"]
-    return OrdealError(lines[0].removeprefix("ordeal-sim: "), "./ordeal sim --help", USAGE)
+def refusal(stderr: str, command: str = "sim") -> OrdealError:
+    """The usage error that ordeal-sim reported, which is the last line with its name."""
+    reported = [line.removeprefix("ordeal-sim: ") for line in stderr.splitlines() if line.startswith("ordeal-sim: ")]
+    return OrdealError(reported[-1] if reported else stderr.strip() or "the simulator rejected its options", f"./ordeal {command} --help", USAGE)
 
 
 def _rows(text: str) -> list[dict]:
@@ -218,7 +220,7 @@ class _Pool:
     def _settle(self, seeds: list[int], codes: list[int], code: int, said: str, hung: bool) -> list[int]:
         """What became of the seeds that printed nothing, and of exit codes that no row explains."""
         if code == USAGE:
-            raise _refused(said)
+            raise refusal(said)
         left = seeds[len(codes):]
         if left:
             row = self._alone(left[0])
@@ -265,5 +267,11 @@ def seeds_of(texts: list[str]) -> list[int]:
         found = re.fullmatch(r"(\d+)(?:-(\d+))?", text)
         if not found or int(found[2] or found[1]) < int(found[1]):
             raise OrdealError(f"{text}: not a seed", "write 7 or 100-120", USAGE)
-        seeds += range(int(found[1]), int(found[2] or found[1]) + 1)
+        seeds += seed_range(int(found[1]), int(found[2] or found[1]) - int(found[1]) + 1)
     return seeds
+
+
+def seed_range(first: int, count: int) -> list[int]:
+    if count > SEEDS_MAX or first + count >= 2**64:
+        raise OrdealError(f"one command runs at most {SEEDS_MAX:,} seeds, and each is less than 2^64 - 1", "./ordeal sim --help", USAGE)
+    return list(range(first, first + count))

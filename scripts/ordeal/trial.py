@@ -8,18 +8,16 @@ Whatever goes wrong around the judged cluster ends as HARNESS or UNKNOWN with a 
 import json
 import os
 import shlex
-import subprocess
 import time
 from pathlib import Path
 
-from ordeal import clients, document, group_protocol, layout, librdkafka, paths, phases, runs, scenarios, targets, verdict
+from ordeal import clients, document, group_protocol, layout, librdkafka, paths, phases, preflight, runs, targets, verdict
 from ordeal.app.phases import AppPhases
-from ordeal.errors import HARNESS, PASS, OrdealError, usage
+from ordeal.errors import HARNESS, PASS, OrdealError
 from ordeal.live import Live
 from ordeal.nemesis import Nemesis, Refused, exit_words
 from ordeal.spec import Spec
 from ordeal.tail import Tail, last_lines
-from ordeal.targets.base import refused
 from ordeal.terminal import Terminal, count, seconds
 
 
@@ -85,12 +83,13 @@ class Trial:
     def _prepare(self) -> None:
         s = self.spec
         (self.folder / "history").mkdir()
-        (self.folder / "plan.yaml").write_text(s.plan_text)
-        _check_plan(self.folder / "plan.yaml", s.plan_name, watched=not self.target.traces)
-        _check_possible(s, self.target)
-        self.target.prepare(self.folder)
+        (self.folder / "plan.yaml").write_text(s.plan_text, encoding="utf-8")
+        preflight.check_plan(s, self.folder / "plan.yaml", watched=not self.target.traces)
+        preflight.check_target(s, self.target)
+        preflight.prepare_brokers(s, self.target, self.folder)
         for i in range(1, s.clients + len(self.script_hosts) + 1):
             layout.write_workload(s, self.run_id, i, self.folder, self.target.bootstrap())
+        preflight.check_workload(s, self.folder / "clients" / "c1" / "workload.json")
         if self.app:
             self.app.prepare()
         (self.folder / "topology.json").write_text(json.dumps(self.topology(), indent=2) + "\n")
@@ -172,18 +171,3 @@ class Trial:
             self.terminal.live(phase, f"{words} · {seconds(time.monotonic() - began)}")
             time.sleep(0.05)
         return pending.wait(1)
-
-
-def _check_plan(path: Path, name: str, watched: bool) -> None:
-    done = subprocess.run([str(paths.binary("ordeal-nemesis")), *(["--watched"] if watched else []), "--check-plan", str(path)], capture_output=True, text=True)
-    if done.returncode != 0:
-        raise refused(f"plan {name}", done.returncode, done.stdout + done.stderr)
-
-
-def _check_possible(spec: Spec, target) -> None:
-    """What the fault injector can do, but not to these brokers."""
-    import yaml
-
-    verbs = {str(part["do"]) for part in scenarios.mappings(yaml.safe_load(spec.plan_text)) if "do" in part}
-    for verb in sorted(verbs.union(spec.script.get("faults", ())) & set(target.impossible)):
-        raise usage(f"plan {spec.plan_name}: {verb} cannot be had with {target.title}: {target.impossible[verb]}", "another plan, or another --target")

@@ -12,6 +12,9 @@ from ordeal import paths
 from ordeal.errors import usage
 
 ORDERS = ("exactly-once", "at-least-once", "at-most-once", "effectively-once")
+# The keys of a plan's `workload` section that stand for an option of a trial, and the names of those options.
+PLAN_OPTIONS = {"name": "workload"} | {key: key for key in ("acks", "idempotence", "producers", "consumers", "rate", "value_size", "compression", "client",
+                                                            "client_version", "partitions", "rf", "clients", "order", "workers")}
 
 
 @dataclass(frozen=True)
@@ -30,6 +33,11 @@ class Workload:
     def brokers(self) -> dict:
         """Broker settings that a trial is run with unless others are given."""
         return {"records": {}, "transactions": TRANSACTIONS, "shares": SHARES}.get(self.needs, GROUPS)
+
+    @property
+    def own_fields(self) -> set:
+        """The fields of its section, and of the sections of its parts."""
+        return {*self.fields, *(name for part in self.parts for name in part.of.fields)}
 
     def topics(self, spec) -> list[str]:
         if spec.script:
@@ -50,8 +58,7 @@ class Workload:
 
     def extra(self, spec) -> dict:
         """What a plan's workload says beyond options and sections goes into workload.json as it is."""
-        of_sections = {*self.fields, *(name for part in self.parts for name in part.of.fields)}
-        return self.audit | {k: v for k, v in spec.workload_extra.items() if k not in of_sections}
+        return self.audit | {k: v for k, v in spec.workload_extra.items() if k not in self.own_fields}
 
 
 @dataclass(frozen=True)

@@ -50,7 +50,8 @@ def test_python_is_tested_where_its_tests_are(name, file):
 
 def test_only_what_the_tests_need_is_built():
     assert beside.choose(["broker/log/append.cpp"], TABLE).targets() == ("broker/log/ordeal_log_test",)
-    assert beside.choose(["scripts/ordeal/truth.py"], TABLE).targets() == ()
+    assert beside.choose(["scripts/ordeal/truth.py"], TABLE).targets() == ("ordeal-nemesis",)
+    assert beside.choose(["scripts/tests/test_effective.py"], TABLE).targets() == ()
     assert "ordeal-broker" in beside.choose(["workloads/adapter/python/adapter.py"], TABLE).targets()
 
 

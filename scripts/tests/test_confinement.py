@@ -42,7 +42,7 @@ def test_any_other_name_becomes_a_directory_of_its_own(runs_dir):
 
 def test_a_soak_keeps_a_directory_of_the_user(runs_dir):
     mine = plant(runs_dir / "soak-default" / "seed-1" / "history" / "notes.txt")
-    done = ordeal("soak", "--trials", "1", runs=runs_dir, ORDEAL_BIN=str(runs_dir))  # Without programs the trial ends at once.
+    done = ordeal("soak", "--trials", "1", runs=runs_dir, ORDEAL_FAKE="broker-never-starts")  # The trial ends at once.
     assert (runs_dir / "soak-default" / "seed-1.2" / "plan.yaml").is_file(), done.stderr
     assert mine.read_text() == "mine"
 

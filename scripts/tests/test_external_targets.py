@@ -120,10 +120,10 @@ def test_of_a_plan_only_pauses_of_clients_are_left_and_the_rest_is_named():
 LINKS = """name: p
 steps:
   - {id: cut, when: 3s, do: net.partition, on: c1}
-  - {id: one way, when: 3s, do: net.simplex, on: {from: leader, to: same(cut)}}
+  - {id: one-way, when: 3s, do: net.simplex, on: {from: leader, to: same(cut)}}
   - {id: theirs, when: 3s, do: net.partition, on: leader}
   - {id: between, when: 3s, do: net.partition, on: {from: leader, to: follower}, params: {shape: link}}
-  - {id: all of them, when: 3s, do: net.partition, on: {to: all}, params: {shape: client-broker}}
+  - {id: all-of-them, when: 3s, do: net.partition, on: {to: all}, params: {shape: client-broker}}
   - {id: halves, when: 3s, do: net.partition, on: clients, params: {shape: halves}}
   - {id: refused, when: 3s, do: net.refuse, on: all}
   - {id: calm, when: 3s, do: proc.pause, on: client}
@@ -134,7 +134,7 @@ def test_links_of_clients_can_be_cut_where_the_machine_can_and_no_other_links():
     import yaml
 
     text, left_out = external.possible_part("p", LINKS, 2)
-    assert [s["id"] for s in yaml.load(text, yaml.BaseLoader)["steps"]] == ["cut", "one way", "all of them", "calm"]
+    assert [s["id"] for s in yaml.load(text, yaml.BaseLoader)["steps"]] == ["cut", "one-way", "all-of-them", "calm"]
     assert left_out == ["step theirs, net.partition on leader", "step between, net.partition on leader to follower", "step halves, net.partition on clients",
                         "step refused, net.refuse on all"]
     text, left_out = external.possible_part("p", LINKS, 2, links=False)

@@ -214,7 +214,7 @@ def test_a_plan_that_needs_what_a_target_cannot_have_is_refused_at_once(tmp_path
     mine.write_text("from ordeal.targets.ordeal import OrdealBroker\n\n\nclass Mine(OrdealBroker):\n    name = title = 'mine'\n"
                     "    impossible = {'net.message': 'it is far away'}\n\n\nTARGET = Mine\n")
     done = ordeal(tmp_path, "run", "--target", str(mine), "--plan", "requests", "--time", "1s")
-    assert done.returncode == 64 and "net.message cannot be had with mine: it is far away" in done.stderr, done.stdout + done.stderr
+    assert done.returncode == 64 and "net.message is not supported with mine: it is far away" in done.stderr, done.stdout + done.stderr
 
 
 def test_what_the_released_targets_call_is_there_for_their_copies():

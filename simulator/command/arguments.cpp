@@ -4,11 +4,10 @@
 #include <fmt/ranges.h>
 
 #include <cstdio>
-#include <fstream>
 #include <functional>
-#include <sstream>
 
 #include "broker/base/command_line.h"
+#include "simulator/command/plan_settings.h"
 #include "simulator/trial/sim_cluster.h"
 #include "simulator/trial/sim_trial.h"
 #include "simulator/search/group_protocol.h"
@@ -21,21 +20,14 @@ std::string complain(const std::string& flag, const std::string& value) {
   return fmt::format("{} cannot be \"{}\"", flag, value);
 }
 
-Result<plan::Plan> load_plan(const std::string& name) {
-  if (name == "sim") return default_plan();
-  if (const auto text = plan::builtin_plan_text(name)) return plan::parse_plan(*text, name);
-  std::ifstream file(name);
-  if (!file) return fail(Errc::not_found, name + ": no such file, and no plan of that name");
-  std::ostringstream text;
-  text << file.rdbuf();
-  return plan::parse_plan(text.str(), name);
-}
-
-std::string take_plan(Arguments& into, const std::string& value) {
-  auto plan = load_plan(value);
-  if (!plan) return plan.error().text;
-  into.world.plan = std::move(*plan);
-  return "";
+std::string take_plan(Arguments& into, const std::string& name) {
+  if (name == "sim") return into.world.plan = default_plan(), "";
+  auto file = plan::load_plan_file(name);
+  if (!file) return file.error().text;
+  // Some built-in plans tune librdkafka, which the simulated clients do not use.
+  if (plan::builtin_plan_text(name)) file->plan.workload.erase("librdkafka");
+  const Status applied = apply_plan(*file, into);
+  return applied ? "" : applied.error().text;
 }
 
 std::string take_mutation(Arguments& into, const std::string& value) {
@@ -100,12 +92,12 @@ cli::Option setting(T& target, T to, cli::Option option) {
   return option;
 }
 
-std::vector<cli::Option> options_into(Arguments& into) {
+std::vector<cli::Option> options_into(Arguments& into, std::optional<std::string>& plan) {
   using enum cli::Value;
   const auto by = [&into](auto take) { return std::bind_front(take, std::ref(into)); };
   // These shape a world, and so belong into the command that shows it again.
   std::vector<cli::Option> options{
-      {"--plan", by(take_plan)},
+      {"--plan", [&plan](const std::string& value) { return plan = value, ""; }},
       {"--time", [&into](const std::string& value) { return take_duration("--time", value, into.world.time.emplace()); }},
       {"--nodes", by(take_nodes)},
       {"--set", by(take_set)},
@@ -149,6 +141,9 @@ std::string check(const Arguments& given) {
   // All at once: one setting may be right only with another that comes after it.
   if (const auto config = cluster_config(1, given.world.nodes.value_or(3), given.world.set); !config)
     return "--set: " + config.error().text;
+  for (const std::string& word : given.words)
+    if (given.mode == Mode::scenario && word.starts_with("--") && word != "--mutate")
+      return word + " has no effect with --scenario, which defines the whole simulation";
   if (given.mutate_scenario && given.scenario.empty()) return "--mutate needs a name unless --scenario is given";
   if (given.mode == Mode::shrink && given.out.empty()) return "--shrink needs --out FILE";
   if (given.mode == Mode::search && !mutation::find_bug(given.search))
@@ -193,8 +188,11 @@ void print_usage(std::FILE* to) {
 }
 
 std::string parse_arguments(int argc, const char* const* argv, Arguments& into) {
-  const auto words = cli::parse(argc, argv, options_into(into));
-  return words ? check(into) : words.error().text;
+  std::optional<std::string> plan;
+  const auto words = cli::parse(argc, argv, options_into(into, plan));
+  if (!words) return words.error().text;
+  if (std::string wrong = check(into); !wrong.empty()) return wrong;
+  return plan ? take_plan(into, *plan) : "";  // last, because the command line overrides the plan
 }
 
 }  // namespace ordeal::sim

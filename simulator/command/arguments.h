@@ -21,6 +21,7 @@ struct Arguments {
   bool first_given = false;   // --seed or --first
   bool count_given = false;
   Overrides world;
+  std::int64_t min_faults = 0;  // of a plan that names no faults and gets the generated ones
   bool plain = false;  // the world of one fixed shape instead of a drawn one
   std::vector<mutation::Bug> mutations;
   bool mutate_scenario = false;  // a bare --mutate: the scenario's own bug

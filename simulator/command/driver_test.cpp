@@ -83,7 +83,7 @@ TEST_CASE("a wrong word is refused with its reason") {
   CHECK(refusal({"--set", "group.consumer.session.timeout.ms=9000", "--set", "group.consumer.min.session.timeout.ms=9000"}) == "");
   CHECK(refusal({"--set", "log.segment.byte=1"}).find("did you mean 'log.segment.bytes'") != std::string::npos);
   CHECK(refusal({"--mutate", "nonsense"}).find("no known bug") != std::string::npos);
-  CHECK(refusal({"--plan", "nonsense"}).find("no plan of that name") != std::string::npos);
+  CHECK(refusal({"--plan", "nonsense"}).find("neither a file nor a built-in plan") != std::string::npos);
   CHECK(refusal({"--frobnicate"}) == "unknown option --frobnicate");
   CHECK(refusal({"--seed"}) == "--seed needs a value");
   CHECK(refusal({"--shrink", "x.yaml"}) == "--shrink needs --out FILE");

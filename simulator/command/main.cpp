@@ -64,7 +64,7 @@ int main(int argc, char** argv) {
   }
   Arguments arguments;
   if (const std::string wrong = parse_arguments(argc, argv, arguments); !wrong.empty() || argc == 1) {
-    if (!wrong.empty()) fmt::print(stderr, "ordeal-sim: {}\n", wrong);
+    if (!wrong.empty()) return exit_with(kExitUsage, wrong);
     print_usage(stderr);
     return kExitUsage;
   }

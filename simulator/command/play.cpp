@@ -6,6 +6,8 @@
 #include <chrono>
 #include <ctime>
 
+#include "faults/plan/draw.h"
+#include "faults/plan/plan_file.h"
 #include "simulator/scripts/play_script.h"
 #include "simulator/trial/sim_setup.h"
 
@@ -76,11 +78,14 @@ Result<Played> play(const scenario::Scenario& scenario, PlayOptions options) {
   made->on_trace = std::move(options.on_trace);
   made->on_message = std::move(options.on_message);
   const std::vector<mutation::Bug> mutations = made->cluster.mutations;
+  plan::Plan faults = scenario.plan.value_or(plan::Plan{});
+  if (faults.random) faults = plan::draw(faults, scenario.seed, scenario.time);
+  ORDEAL_TRY(plan::check_step_count(faults));
   Played played;
   const auto began = std::chrono::steady_clock::now();
   const std::int64_t cpu_began = cpu_ms();
   played.trial = scenario.script.empty()
-                     ? Trial::run(std::move(*made), scenario.plan.value_or(plan::Plan{}), scenario.time)
+                     ? Trial::run(std::move(*made), std::move(faults), scenario.time)
                      : play_script(std::move(*made), scenario);
   played.cpu_ms = cpu_ms() - cpu_began;
   played.real_ms =

@@ -4,13 +4,13 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
-#include <fstream>
-#include <sstream>
 
+#include "faults/plan/encoding.h"
 #include "simulator/command/folder.h"
 #include "simulator/command/lines.h"
 #include "simulator/command/load.h"
 #include "simulator/command/modes.h"
+#include "simulator/command/plan_settings.h"
 #include "simulator/command/store_place.h"
 
 namespace ordeal::sim {
@@ -98,12 +98,16 @@ int run_one(const Arguments& arguments, const scenario::Scenario& scenario) {
 
 Result<scenario::Scenario> load_scenario(const std::string& name) {
   std::string path = name;
-  if (std::filesystem::is_directory(path)) path += "/scenario.yaml";
-  if (std::filesystem::is_regular_file(path)) {
-    std::ifstream file(path);
-    std::ostringstream text;
-    text << file.rdbuf();
-    return scenario::parse_scenario(text.str(), path);
+  std::error_code absent;  // a path that cannot be examined is looked up as a name
+  if (std::filesystem::is_directory(path, absent)) path += "/scenario.yaml";
+  if (std::filesystem::exists(path, absent)) {
+    const auto bytes = plan::read_bounded(path);
+    if (!bytes) return fail(bytes.error());
+    const auto document = plan::load_yaml(*bytes, path);
+    if (!document) return fail(document.error());
+    auto read = scenario::parse_scenario(document->text, path);
+    if (read) ORDEAL_TRY(check_settings(*read, plan::places_of(document->root, path)));
+    return read;
   }
   std::string known = name;
   if (const auto bug = mutation::find_bug(name)) known = mutation::info_of(*bug).name;

@@ -1,11 +1,13 @@
 // Worlds by seed: draw, play, tell, store; one in twenty is played twice to prove that it repeats.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
 
 #include "broker/base/mark.h"
 #include "broker/base/random.h"
 #include "checker/evidence/run_folder.h"
+#include "faults/plan/plan_file.h"
 #include "simulator/command/folder.h"
 #include "simulator/command/lines.h"
 #include "simulator/command/modes.h"
@@ -104,11 +106,17 @@ int run_seed(const Arguments& arguments, std::uint64_t seed) {
 }  // namespace
 
 scenario::Scenario world_of(const Arguments& arguments, std::uint64_t seed) {
-  return arguments.plain ? plain_world(seed, arguments.world) : draw_world(seed, arguments.world);
+  scenario::Scenario world = arguments.plain ? plain_world(seed, arguments.world) : draw_world(seed, arguments.world);
+  if (world.plan && !arguments.world.plan) {  // the user did not ask for a run without faults, even if --time leaves room for none
+    const std::int64_t least = world.plan->steps.empty() ? 1 : 0;
+    world.plan->min_faults = std::max({world.plan->min_faults, arguments.min_faults, least});
+  }
+  return world;
 }
 
 Result<scenario::Scenario> variant_of(const Arguments& arguments, std::uint64_t seed) {
   scenario::Scenario world = world_of(arguments, seed);
+  if (world.plan) ORDEAL_TRY(plan::check_step_count(*world.plan));
   if (arguments.variant == 0) return world;
   const auto played = play(world, play_options(arguments));
   if (!played) return fail(played.error());

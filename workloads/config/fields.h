@@ -5,10 +5,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cmath>
 #include <functional>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -35,6 +37,7 @@ Setter<C> number(T C::* member, double low, double high) {
     const double given = value.get<double>();
     if (given < low || given > high)
       throw FieldError{fmt::format("must be between {} and {}, not {}", low, high, given)};
+    if (std::is_integral_v<T> && given != std::trunc(given)) throw FieldError{fmt::format("must be a whole number, not {}", given)};
     config.*member = value.get<T>();
   };
 }

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "broker/base/command_line.h"
+#include "workloads/config/config_fields.h"
 #include "workloads/program/commands/commands.h"
 #include "workloads/program/kinds.h"
 
@@ -26,9 +27,11 @@ void print_usage() {
              "       ordeal-workload probe HOST:PORT,...\n"
              "       ordeal-workload script --config FILE --out DIR --host NAME --orders FILE --state FILE\n"
              "       ordeal-workload scenario JSON\n"
+             "       ordeal-workload check WORKLOAD FILE\n"
              "       ordeal-workload move HOST:PORT,... JSON\n"
              "       ordeal-workload balance < JSON\n"
              "  move, balance  move one replica for a fault; plan the moves of `ordeal balance`\n"
+             "  check  validate a configuration; print the error, and the fields that all workloads have, as JSON\n"
              "  script  one client that does what a script orders; workloads take --orders and --state too\n"
              "  scenario  print the workload and broker settings of a scenario, with their defaults\n"
              "{}"
@@ -41,6 +44,15 @@ void print_usage() {
              "  audit  read every partition to its proven end with the native client\n"
              "example: ordeal-workload log --config workload.json --out runs/latest/history --host c1\n",
              workloads);
+}
+
+int run_check(const std::string& name, const std::string& path) {
+  const auto config = workload::load_config(path, workload::section_names());
+  const auto chosen = config ? workload::choose_workload(name, *config, path) : fail(config.error());
+  nlohmann::json result{{"error", chosen ? "" : chosen.error().text}};
+  for (const auto& [field, setter] : workload::config_fields({})) result["fields"].push_back(field);
+  fmt::print("{}\n", result.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+  return chosen ? 0 : kExitUsage;
 }
 
 std::optional<Arguments> parse_arguments(int argc, char** argv) {
@@ -69,6 +81,7 @@ int main(int argc, char** argv) {
   }
   if (argc == 3 && std::string(argv[1]) == "probe") return run_probe(argv[2]);
   if (argc == 3 && std::string(argv[1]) == "scenario") return run_scenario(argv[2]);
+  if (argc == 4 && std::string(argv[1]) == "check") return run_check(argv[2], argv[3]);
   if (argc == 4 && std::string(argv[1]) == "move") return run_move(argv[2], argv[3]);
   if (argc == 2 && std::string(argv[1]) == "balance") return run_balance();
   const auto arguments = parse_arguments(argc, argv);

@@ -10,6 +10,7 @@ from typing import Any
 
 from ordeal.app import inputs, matching
 from ordeal.errors import OrdealError, meant, usage
+from ordeal.plans import Scalar
 
 PROMISES = ("exactly-once", "effectively-once", "at-least-once", "at-most-once")  # the strongest first
 INSTANCES_MAX = 20
@@ -121,6 +122,8 @@ def read(arguments: argparse.Namespace, section: object, beside: Path) -> App:
     app.folder = str((beside / app.folder).resolve() if "folder" in given or not named(arguments) else Path.cwd())
     _override(app, arguments)
     if sink is not None:
+        if "topic" in _mapping(sink, "app.sink"):
+            raise _refused("app.sink.topic: a sink has no topic; list topics in app.outputs")
         app.outputs.append(Destination(**_fields(Destination, _mapping(sink, "app.sink"), "app.sink") | {"topic": SINK}))
     own_keys = any(isinstance(one, dict) and "key" in one for one in lists.get("inputs", []))
     if not own_keys and (app.joined or any(to.match == "key" for to in app.outputs)):
@@ -171,16 +174,19 @@ def _topics(kind: type, value: object, where: str) -> list[dict[str, Any]]:
 
 
 def _fields(kind: type, given: dict[str, Any], where: str) -> dict[str, Any]:
-    """Each has the type of its default; numbers pass for texts."""
+    """Each has the type of its default. A text is kept as written, even if it spells a number or a boolean."""
     known, defaults, found = [f.name for f in fields(kind)], kind(), {}
     for name, value in given.items():
         if name not in known:
             raise _refused(f"{where}: there is no field '{name}'{meant(str(name), [*known, 'sink'])}")
         form = type(getattr(defaults, name))
         if form is dict:
-            value = {str(k): None if (name, v) == ("env", None) else _text(v) for k, v in _mapping(value, f"{where}.{name}").items()}
-        elif form is str and type(value) is int:
-            value = str(value)
+            value = {
+                k: None if (name, v) == ("env", None) else _text(v, f"{where}.{name}.{k}")
+                for k, v in _mapping(value, f"{where}.{name}").items()
+            }
+        elif isinstance(value, Scalar) and (form is str or type(value.value) is form):
+            value = _text(value, f"{where}.{name}") if form is str else value.value
         elif type(value) is not form and (name, value) != ("key", None):
             expected = {str: "a text (in quotes, if it begins with a brace)", int: "a whole number", bool: "true or false"}[form]
             raise _refused(f"{where}.{name}: {expected} is expected, not {value!r}")
@@ -188,8 +194,10 @@ def _fields(kind: type, given: dict[str, Any], where: str) -> dict[str, Any]:
     return found
 
 
-def _text(value: object) -> str:
-    return str(value).lower() if isinstance(value, bool) else str(value)
+def _text(value: object, where: str) -> str:
+    if not isinstance(value, str) or "\0" in value:
+        raise _refused(f"{where}: a text (in quotes, if it begins with a brace or a bracket) is expected, not {repr(value)[:64]}")
+    return str(value)
 
 
 def _address(text: str, where: str) -> str:
@@ -224,6 +232,7 @@ def _check(app: App) -> None:
         (not sink or sink.command, "app.sink needs the command that prints its rows"),
         (sink or app.promise != "effectively-once", "effectively-once is about what the program keeps: app.sink says how to read that"),
         (all(re.fullmatch(r"\w+", name, re.ASCII) for name in app.services), "app.services: a name has letters, digits and _ only"),
+        (all(name and not {"=", "\0"} & set(name) for name in app.env), "app.env: a variable needs a name without '='"),
         (len(app.services) <= INSTANCES_MAX, f"app.services: at most {INSTANCES_MAX}"),
         (len(set(addresses)) == len(addresses), "app.services: an address is named twice"),
     )

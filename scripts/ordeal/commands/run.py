@@ -19,10 +19,8 @@ def parser() -> Parser:
 
 
 def main(arguments, terminal) -> int:
-    if arguments.scenario:  # the programs read it
-        build.ensure(terminal)
+    build.ensure(terminal)  # the programs parse plans and scenarios
     spec = options.resolve(arguments)
-    build.ensure(terminal)
     try:
         trial = Trial(spec, terminal)
         code = trial.run()

@@ -1,6 +1,7 @@
 """`ordeal sim`: simulated worlds by seed, with progress, a folder for each world that did not pass, and how to see it again."""
 
 import json
+import os
 import shlex
 import time
 from pathlib import Path
@@ -26,7 +27,7 @@ def parser() -> Parser:
                "  ./ordeal sim --scenario repl.truncate_to_hw --mutate repl.truncate_to_hw")
     p.add_argument("given", nargs="*", metavar="SEED", help="these seeds: 7, or 100-120 (default: --seeds from --first on)")
     p.add_argument("--seeds", type=int, metavar="N", help=f"how many worlds (default {DEFAULT_SEEDS})")
-    p.add_argument("--first", type=int, metavar="N", help="the first seed (default 1)")
+    p.add_argument("--first", type=int, metavar="N", help="the first seed (default: the plan's, or 1)")
     p.add_argument("--jobs", type=int, metavar="N", help="processes at a time (default: one a processor)")
     p.add_argument("--scenario", metavar="FILE|NAME", help="this world (docs/formats/scenario.md) instead of a drawn one; without seeds: with its own")
     add_world_options(p)
@@ -73,7 +74,7 @@ def seeds_of(arguments) -> list[int]:
     wanted, first = DEFAULT_SEEDS if arguments.seeds is None else arguments.seeds, 1 if arguments.first is None else arguments.first
     if wanted < 1 or first < 0:
         raise usage("--seeds must be at least 1 and --first not negative")
-    return list(range(first, first + wanted))
+    return simulator.seed_range(first, wanted)
 
 
 def main(arguments, terminal) -> int:
@@ -85,6 +86,8 @@ def main(arguments, terminal) -> int:
     own_seed = arguments.scenario and not (arguments.given or arguments.seeds or arguments.first)
     seeds = [] if own_seed else seeds_of(arguments)
     build.ensure(terminal, ("ordeal-sim",))
+    if arguments.plan and os.path.isfile(arguments.plan) and not arguments.given and arguments.first is None:
+        seeds = simulator.seed_range(simulator.ask("--show-world", *words_of(arguments))["seed"], len(seeds))  # the plan may have a seed
     folder = runs.create("sim", arguments.out)
     words = words_of(arguments) + (["--twice"] if arguments.twice else []) + (["--keep"] if arguments.keep else [])
     if own_seed:

@@ -15,7 +15,7 @@ import struct
 import subprocess
 import time
 
-from ordeal import paths, reach
+from ordeal import paths, plans, reach
 from ordeal.conform import schema
 from ordeal.conform.link import offered_apis
 from ordeal.errors import HARNESS, OrdealError, usage
@@ -135,9 +135,7 @@ def why_no_links() -> str:
 
 def possible_part(name: str, text: str, wanted: int, links: bool = True) -> tuple[str, list[str]]:
     """The plan without what needs brokers, or links that are not of our clients (any, without `links`), and what that was, in words."""
-    import yaml
-
-    plan = yaml.load(text, yaml.BaseLoader)  # every scalar stays the text that it was: `on` is a key, not a boolean
+    plan = plans.parse(text.encode(), name).fields
     kept, left_out = _split(plan.get("steps") or [], name, links)
     if plan.get("steps"):
         plan["steps"] = kept
@@ -153,8 +151,7 @@ def possible_part(name: str, text: str, wanted: int, links: bool = True) -> tupl
     if not kept and not chosen and wanted:
         raise usage(f"plan {name}: none of its faults is possible on a cluster that is not ours, only pauses {'and cut links ' if links else ''}of clients are",
                     "--plan clients, or --plan none to look without faults")
-    plain = type("Plain", (yaml.SafeDumper,), {"yaml_implicit_resolvers": {}})  # nothing needs quotes to stay text
-    return yaml.dump(plan, Dumper=plain, sort_keys=False), left_out
+    return plans.as_text(plan), left_out
 
 
 def _choices(choices: list, plan: str, links: bool) -> tuple[list, list[str]]:
@@ -163,7 +160,7 @@ def _choices(choices: list, plan: str, links: bool) -> tuple[list, list[str]]:
         if "steps" in choice:  # a manoeuvre means something only as a whole
             _, missing = _split(choice["steps"], plan, links)
             if missing:
-                left_out.append(f"the manoeuvre {choice.get('name', '?')}")
+                left_out.append(f"the manoeuvre {choice['name'] or '?'}")
             else:
                 kept.append(choice)
         elif _possible(choice, set(), links):
@@ -182,7 +179,7 @@ def _split(steps: list, plan: str, links: bool) -> tuple[list, list[str]]:
             kept.append(step)
             known.add(step.get("id"))
             continue
-        if step.get("required") == "true":
+        if step.get("required"):
             raise usage(f"plan {plan}: its step {step.get('id', '?')} is required and not possible on a cluster that is not ours "
                         f"({_words(step)})", "with --target external clients can be paused" + (", and cut off" if links else ""))
         left_out.append(f"step {step.get('id', '?')}, {_words(step)}")

@@ -45,7 +45,7 @@ def test_brokers_serve_what_they_stored_then(released, tmp_path):
 def test_a_target_and_an_adapter_hold_a_trial(released, tmp_path):
     adapter = [sys.executable, "-u", str(released / "adapter" / "adapter.py")]
     plan = tmp_path / "plan.yaml"
-    plan.write_text(json.dumps({"name": "released", "workload": {"name": "eos", "client": "python", "adapter_argv": adapter}}))
+    plan.write_text(json.dumps({"name": "released", "steps": [], "workload": {"name": "eos", "client": "python", "adapter_argv": adapter}}))
     done = ordeal(tmp_path, "run", "--target", str(released / "target.py"), "--plan", str(plan), "--time", "10s", "--rate", "100")
     assert done.returncode == 0, told(done)
     assert json.loads((tmp_path / "latest" / "clients" / "c1" / "workload.json").read_text())["adapter_argv"] == adapter
