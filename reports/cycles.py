@@ -9,6 +9,7 @@ from pathlib import Path
 from markupsafe import Markup, escape
 
 from .model import VERDICT_WORDS, number, plural
+from .operations import skipped_facts
 from .simulation import write
 
 NODE = (92, 34)  # of a transaction in the picture
@@ -27,7 +28,7 @@ def render(page: Path, found: dict, history: str, command: str) -> Path:
     used = sorted({s["relation"] for a in found["anomalies"] for w in a["witnesses"] for s in w.get("steps") or []}, key=list(MEANING).index)
     return write(page, "cycles.html.j2", name=history, kind=found["verdict"], word=VERDICT_WORDS.get(found["verdict"], "UNKNOWN"), sentence=found["sentence"],
                  command=command, configuration=[f"profile {found['profile']}", plural(counts["transactions"], "transaction")], tiles=tiles,
-                 anomalies=found["anomalies"], meaning=[(r, MEANING[r]) for r in used], facts=facts_of(found),
+                 anomalies=found["anomalies"], meaning=[(r, MEANING[r]) for r in used], facts=facts_of(found) + skipped_facts(found),
                  sections=[(f"anomaly-{i}", a["name"]) for i, a in enumerate(found["anomalies"], 1)])
 
 

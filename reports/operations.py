@@ -26,7 +26,15 @@ def render(page: Path, document: dict, history: str, command: str) -> Path:
         configuration=[f"model {document['model']}", *(f"{plural(n, 'object')} judged by {engine}" for engine, n in document["engines"].items())], tiles=tiles,
         violations=[(v, Markup(diagram(v)), told(v)) for v in violations], reasons=document["reasons"], more=counts["violated"] - len(violations),
         sections=[*([("violations", "What has no order")] if violations else []), ("facts", "Facts")], facts=[("Checker", [("reading", f"{document['checker']['load_s'] * 1000:,.1f} ms"), ("judging", f"{document['checker']['check_s'] * 1000:,.1f} ms"),
-                            ("configurations searched", number(document["configurations"]))])])
+                            ("configurations searched", number(document["configurations"]))]), *skipped_facts(document)])
+
+
+def skipped_facts(document: dict) -> list[tuple[str, list[tuple[str, str]]]]:
+    """Returns the section of facts about input that was not checked, or no section."""
+    rows = [(what, where) for what, _, where in (text.rpartition(": ") for text in document.get("skipped", []))]
+    if objects := document["counts"].get("not_checked"):
+        rows.append(("objects of which nothing was observed", number(objects)))
+    return [("Not checked", rows)] if rows else []
 
 
 def told(violation: dict) -> str:

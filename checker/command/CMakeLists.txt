@@ -1,3 +1,3 @@
-ordeal_library(ordeal_check_command ordeal_checker ordeal_live)
+ordeal_library(ordeal_check_command ordeal_checker ordeal_formats ordeal_live)
 add_subdirectory(operations)
 ordeal_program(ordeal-check main.cpp ordeal_check_command)

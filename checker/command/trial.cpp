@@ -8,7 +8,10 @@
 #include <iostream>
 
 #include "broker/base/command_line.h"
+#include "broker/base/printable.h"
 #include "checker/command/command.h"
+#include "checker/command/history_files.h"
+#include "checker/command/output.h"
 #include "checker/evidence/harness_events.h"
 #include "checker/evidence/run_folder.h"
 #include "checker/evidence/settings.h"
@@ -32,7 +35,7 @@ constexpr const char* kHelp = R"(ordeal-check: was what the brokers promised kep
 
   ordeal-check RUNDIR                   judge a trial; writes verdict.json and aggregates.json there
   ordeal-check FILE.ohist ...           judge history files alone
-  ordeal-check --format jsonl FILE      judge an imported history (JSON lines)
+  ordeal-check FILE.jsonl               judge an imported history (JSON lines; also gzip, a pipe, or -)
   ordeal-check --model M FILE           judge any history of operations: see ordeal-check --model help
   ordeal-check --properties             what trials are judged by, as a table in Markdown
   ordeal-check --bench N                figures of the checker on a generated history of N operations
@@ -65,12 +68,12 @@ struct TrialArguments {
 };
 
 int usage(std::string_view problem) {
-  fmt::print(stderr, "ordeal-check: {}\nTry ordeal-check --help.\n", problem);
+  fmt::print(stderr, "ordeal-check: {}\nTry ordeal-check --help.\n", printable(problem));
   return kUsage;
 }
 
 int harness(const Error& error) {
-  fmt::print(stderr, "ordeal-check: {}\nThe evidence is damaged or missing, so nothing was judged.\n", error.text);
+  fmt::print(stderr, "ordeal-check: {}\nThe evidence is damaged or missing, so nothing was judged.\n", printable(error.text));
   return kHarness;
 }
 
@@ -116,12 +119,8 @@ Result<history::History> load(const TrialArguments& arguments) {
     if (arguments.inputs.size() > 1) return fail(Errc::invalid_argument, "one run folder at a time");
     return history::read_folder(std::filesystem::exists(first + "/history") ? first + "/history" : first);
   }
-  const bool lines = arguments.format == "jsonl" || first.ends_with(".jsonl");
-  if (!lines) return history::read_files(arguments.inputs);
-  if (arguments.inputs.size() > 1) return fail(Errc::invalid_argument, "one JSON lines file at a time");
-  std::ifstream in(first, std::ios::binary);
-  if (!in) return fail(Errc::not_found, first + ": cannot be read");
-  return history::import_jsonl(in, first);
+  ORDEAL_TRY(command::must_not_overwrite(arguments.export_path, first));
+  return command::load_history_files(arguments.inputs);
 }
 
 bool has_application(const std::string& run) { return std::filesystem::exists(run + "/app/workload.json"); }
@@ -174,13 +173,25 @@ Status export_history(const std::string& path, const history::History& history) 
   return history::export_jsonl(history, out);
 }
 
+// Topics, groups, notes and error messages are foreign text, which must not start a line of its own.
+std::string printable_summary(checker::Verdict verdict) {
+  verdict.sentence = printable(verdict.sentence);
+  for (std::string& reason : verdict.reasons) reason = printable(reason);
+  for (checker::Property& property : verdict.properties) property.why = printable(property.why);
+  for (checker::Violation& violation : verdict.violations) {
+    violation.title = printable(violation.title);
+    for (std::string& line : violation.story) line = printable(line);
+  }
+  return printable_lines(checker::summary(verdict));
+}
+
 int judge(const TrialArguments& arguments) {
   const double start = checker::wall_seconds();
   auto context = context_of(arguments);
   if (!context)
     return context.error().code == Errc::invalid_argument ? usage(context.error().text) : harness(context.error());
   auto history = load(arguments);
-  if (!history) return harness(history.error());
+  if (!history) return history.error().code == Errc::refused ? usage(history.error().text) : harness(history.error());
   if (context->faults_known) checker::apply_unfinished_files(*history, *context);
   const double loaded = checker::wall_seconds();
   const double load_s = loaded - start;
@@ -199,9 +210,9 @@ int judge(const TrialArguments& arguments) {
       return harness(exported.error());
   }
   if (arguments.json || arguments.cluster_only)
-    fmt::print("{}\n", json.dump(2, ' ', false, nlohmann::json::error_handler_t::replace));
+    fmt::print("{}", command::json_text(json));
   else
-    fmt::print("{}      checked in {:.2f} s (loaded in {:.2f} s)\n", checker::summary(*verdict), check_s, load_s);
+    fmt::print("{}      checked in {:.2f} s (loaded in {:.2f} s)\n", printable_summary(*verdict), check_s, load_s);
   return checker::exit_code(verdict->outcome);
 }
 

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "broker/base/command_line.h"
+#include "broker/base/printable.h"
 #include "checker/command/command.h"
 #include "checker/live/follow.h"
 
@@ -41,7 +42,7 @@ int watch(int argc, char** argv) {
   for (bool last = false; !last;) {
     last = input_ended(kTurnMs);
     const auto found = follower.turn();
-    if (!found) return fmt::print(stderr, "ordeal-check: {}\n", found.error().text), kHarness;
+    if (!found) return fmt::print(stderr, "ordeal-check: {}\n", printable(found.error().text)), kHarness;
     if (!*found) continue;
     const checker::Alarm& alarm = *follower.check().alarm();
     fmt::print("{}\n", nlohmann::json{{"event", "alarm"},

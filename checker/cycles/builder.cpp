@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <set>
 
+#include "broker/base/printable.h"
+
 namespace ordeal::cycles {
 
 using Places = std::unordered_map<std::int64_t, std::uint32_t>;
@@ -13,14 +15,14 @@ std::uint32_t Builder::key(const std::string& name) {
   const auto [found, fresh] = key_ids_.emplace(name, static_cast<std::uint32_t>(keys_.size()));
   if (fresh) {
     keys_.emplace_back();
-    out_.key_names.push_back(name);
+    out_.key_names.push_back(printable(name));
   }
   return found->second;
 }
 
 std::int64_t Builder::element(const std::string& text) {
   const auto [found, fresh] = texts_.emplace(text, INT64_MIN + static_cast<std::int64_t>(texts_.size()));
-  if (fresh) out_.spelled.emplace(found->second, text);
+  if (fresh) out_.spelled.emplace(found->second, printable(text));
   return found->second;
 }
 

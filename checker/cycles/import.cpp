@@ -16,7 +16,9 @@ Result<Model> parse_model(std::string_view name) {
 }
 
 std::int64_t element_of(Builder& builder, const Value& value) {
-  return value.number() != nullptr ? *value.number() : builder.element(formats::to_edn(value));
+  // The builder numbers other elements from the lowest integer on, so those integers are treated like texts.
+  const bool plain = value.number() != nullptr && *value.number() > INT64_MIN / 2;
+  return plain ? *value.number() : builder.element(formats::to_edn(value));
 }
 
 std::uint32_t key_of(Builder& builder, const Value& value) {
@@ -48,6 +50,7 @@ class Importer {
       const bool ok = operation.outcome == formats::Outcome::ok;
       times_.emplace_back(operation.invoke_ns, operation.ret_ns);
       builder_.begin(operation.process, operation.invoke, operation.ret, operation.outcome);
+      ORDEAL_TRY(ok ? formats::require_result(history_, operation) : formats::require_argument(history_, operation));
       // What failed or never ended says in its invocation what it wanted.
       const Status taken = take(ok ? operation.result : operation.argument, ok);
       if (!taken) return fail(taken.error().at(fmt::format("{}:{}", history_.name, operation.line)));
@@ -76,7 +79,8 @@ class Importer {
     }
     if (!ok) return {};
     elements_.clear();
-    if (parts.size() == 3 && !parts[2].is_nil()) {
+    if (parts.size() < 3) return unreadable("a read returns a list of elements, or nil", mop);
+    if (!parts[2].is_nil()) {
       if (parts[2].kind != Value::Kind::list) return unreadable("a read returns a list of elements, or nil", mop);
       for (const Value& item : *parts[2].items()) elements_.push_back(element_of(builder_, item));
     }

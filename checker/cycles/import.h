@@ -15,6 +15,9 @@ namespace ordeal::cycles {
 // "list-append", "kafka"; invalid_argument for anything else.
 Result<Model> parse_model(std::string_view name);
 
+// Whether the model kafka checks operations of this function. It skips the others, such as crash.
+bool is_log_function(std::string_view f);
+
 // Errors are `corrupt` and name the file and the line of the invocation.
 Result<Transactions> transactions_of(const formats::History& history, Model model);
 

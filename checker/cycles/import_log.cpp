@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "checker/cycles/import.h"
 #include "checker/cycles/import_parts.h"
 #include "checker/cycles/log_checks.h"
 
@@ -15,7 +16,7 @@ namespace {
 using formats::Operation;
 using formats::Value;
 
-constexpr std::int64_t kOffsetMax = std::int64_t{1} << 60;  // what comes after it must be a number, too
+bool is_seek(std::string_view f) { return f == "assign" || f == "subscribe"; }
 
 class LogImporter {
  public:
@@ -37,8 +38,12 @@ class LogImporter {
  private:
   Status take(const Operation& operation) {
     const std::string& f = operation.function;
-    const bool seeks = f == "assign" || f == "subscribe";
-    if (!seeks && f != "send" && f != "poll" && f != "txn" && !f.empty()) return {};
+    const bool seeks = is_seek(f);
+    if (!is_log_function(f)) {
+      const Value& value = operation.outcome == Outcome::ok ? operation.result : operation.argument;
+      if (!must_be_transaction(value) || value.items()->empty()) return {};
+      return unreadable("the function of micro-operations is send, poll or txn", Value::text(f));
+    }
     if (seeks && operation.outcome == formats::Outcome::fail) return {};
     Process& process = processes_[operation.process];
     ToldOperation told{.outcome = operation.outcome,
@@ -55,7 +60,9 @@ class LogImporter {
     if (seeks) {
       told.kind = f == "assign" ? ToldOperation::Kind::assign : ToldOperation::Kind::subscribe;
       process.assignment = static_cast<std::uint32_t>(told_.operations.size());
-      if (value.items() != nullptr && value.kind != Value::Kind::map)
+      if (!value.is_nil() && (value.items() == nullptr || value.kind == Value::Kind::map))
+        return unreadable("assign and subscribe take a list of keys", value);
+      if (!value.is_nil())
         for (const Value& key : *value.items()) add({.what = ToldDeed::What::follows, .key = key_named(key)});
     } else {
       told.txn = static_cast<std::uint32_t>(times_.size());
@@ -72,10 +79,10 @@ class LogImporter {
     for (const Value& mop : *value.items()) {
       const auto& parts = *mop.items();
       if (parts[0].is_named("send") && parts.size() == 3) {
-        ORDEAL_TRY(send(mop, parts));
+        ORDEAL_TRY(send(mop, parts, told.outcome == Outcome::ok));
       } else if ((parts[0].is_named("end") || parts[0].is_named("start")) && parts.size() == 3 &&
                  parts[2].number() != nullptr) {
-        if (*parts[2].number() < 0 || *parts[2].number() > kOffsetMax)
+        if (*parts[2].number() < 0 || *parts[2].number() > formats::kMaxOffset)
           return unreadable("a log starts and ends at an offset", mop);
         const auto what = parts[0].is_named("end") ? ToldDeed::What::reached : ToldDeed::What::starts;
         add({.what = what, .key = key_named(parts[1]), .offset = *parts[2].number()});
@@ -93,10 +100,12 @@ class LogImporter {
   }
 
   // [:send key value], or with an answer [:send key [offset value]].
-  Status send(const Value& mop, const std::vector<Value>& parts) {
+  Status send(const Value& mop, const std::vector<Value>& parts, bool told_offset) {
     const bool answered = parts[2].is_list(2);
     const std::int64_t* offset = answered ? parts[2].items()->front().number() : nullptr;
-    if (offset != nullptr && *offset > kOffsetMax) return unreadable("a record is sent to an offset", mop);
+    if (offset != nullptr ? *offset > formats::kMaxOffset
+                          : answered && told_offset && !parts[2].items()->front().is_nil())
+      return unreadable("a record is sent to an offset up to 2^60", mop);
     const Value& value = answered ? parts[2].items()->back() : parts[2];
     add({.what = ToldDeed::What::send,
          .key = key_named(parts[1]),
@@ -113,7 +122,7 @@ class LogImporter {
       if (entries[i + 1].kind != Value::Kind::list) return unreadable("records of a poll are a list", mop);
       for (const Value& record : *entries[i + 1].items()) {
         const std::int64_t* offset = record.is_list(2) ? record.items()->front().number() : nullptr;
-        if (offset == nullptr || *offset < 0 || *offset > kOffsetMax)
+        if (offset == nullptr || *offset < 0 || *offset > formats::kMaxOffset)
           return unreadable("a record is [offset value]", record);
         add({.what = ToldDeed::What::saw,
              .key = key,
@@ -180,6 +189,8 @@ class LogImporter {
 };
 
 }  // namespace
+
+bool is_log_function(std::string_view f) { return is_seek(f) || f == "send" || f == "poll" || f == "txn" || f.empty(); }
 
 Result<Transactions> transactions_of_log(const formats::History& history) { return LogImporter(history).run(); }
 

@@ -59,7 +59,7 @@ class Cycles {
       return std::pair(a.steps.size(), a.steps[0].from) < std::pair(b.steps.size(), b.steps[0].from);
     };
     kept.shortest.insert(std::ranges::upper_bound(kept.shortest, cycle, smaller), std::move(cycle));
-    if (kept.shortest.size() > choices_.max_witnesses) kept.shortest.pop_back();
+    if (kept.shortest.size() > std::max<std::size_t>(choices_.max_witnesses, 1)) kept.shortest.pop_back();
   }
 
   const Order& order_;
@@ -157,6 +157,11 @@ class Judge {
       report_.sentence = "no transaction is known to have committed, so nothing was tested";
     } else if (report_.dependencies == 0 && (txns_.model != Model::log || txns_.offsets.empty())) {
       report_.sentence = "no transaction read or changed what another one wrote, so nothing was tested";
+    } else if (std::ranges::all_of(txns_.mops, [](Mop mop) { return mop.did() != Did::read && mop.did() != Did::saw; })) {
+      report_.sentence = txns_.model == Model::log ? "no poll returned a record, so nothing was tested"
+                                                   : "no committed transaction read anything, so nothing was tested";
+    } else if (!choices_.doubt.empty()) {
+      report_.sentence = "no anomaly was found, but " + choices_.doubt;
     } else {
       report_.ruling = Ruling::holds;
       report_.sentence = fmt::format("nothing in this history contradicts {} ({})", profile_.name, profile_.title);

@@ -31,6 +31,7 @@ struct Report {
 struct Choices {
   std::size_t max_witnesses = 3;  // of each anomaly
   unsigned threads = 2;
+  std::string doubt{};  // if not empty: why the history cannot pass even without an anomaly
 };
 
 Report judge(const Transactions& txns, const Profile& profile, const Choices& choices = {});

@@ -58,7 +58,8 @@ TEST_CASE("logs of others: an acknowledged record that readers have passed is lo
         "T2 sent 11 to offset 1 of x; readers have passed that, and nobody was given it");
   // Nobody has come that far, and nobody has asked since.
   const Report late = Clients().polled(1, "[]").sent({10, 11}).judged();
-  CHECK(late.ruling == Ruling::holds);
+  CHECK(names(late).empty());
+  CHECK(late.sentence == "no poll returned a record, so nothing was tested");
   // Who says that he came to the end has passed it as well.
   CHECK(Clients().sent({10, 11}).ok(1, "[[:poll {:x [[0 10]]}] [:end :x 2]]").wrong() == Names{"lost-write"});
   // What was removed on purpose is not lost.
@@ -143,7 +144,7 @@ TEST_CASE(
     "logs of others: an offset in an unanswered operation proves nothing, unless somebody was given a record of it") {
   const auto unanswered = [] { return Clients().end("info", 0, "[[:send :x [0 1]] [:send :x [1 2]]]"); };
   const Report alone = unanswered().ok(1, "[[:send :x [0 3]]]").judged();
-  CHECK(alone.ruling == Ruling::holds);
+  CHECK(alone.ruling == Ruling::unknown);  // nothing was polled
   CHECK(names(alone, true).empty());
   CHECK(unanswered().ok(1, "[[:send :x [0 3]]]").polled(2, "[[1 2]]").wrong() ==
         Names{"inconsistent-offsets", "lost-write"});

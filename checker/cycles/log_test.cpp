@@ -37,7 +37,7 @@ Transactions log_of(const std::vector<std::vector<Deed>>& txns, std::vector<Outc
 }  // namespace
 
 TEST_CASE("logs: cycles through the order of writes are Kafka's right, cycles of reads are not") {
-  const Transactions writes = log_of({{{'s', 0, 0, 1}, {'s', 1, 1, 2}}, {{'s', 0, 1, 3}, {'s', 1, 0, 4}}});
+  const Transactions writes = log_of({{{'s', 0, 0, 1}, {'s', 1, 1, 2}}, {{'s', 0, 1, 3}, {'s', 1, 0, 4}}, {{'p', 0, 0, 1}}});
   const Report allowed = judged(writes, "kafka-read-committed");
   CHECK(allowed.ruling == Ruling::holds);
   CHECK(names(allowed, true) == Names{"G0"});

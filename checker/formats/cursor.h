@@ -49,6 +49,7 @@ class Cursor {
     return false;
   }
   bool complain(std::string what) { return complain(at_, std::move(what)); }
+  bool too_deep() { return complain(fmt::format("nested too deeply: the limit is {} levels", kMaxDepth)); }
   Error error() const { return error_at(name_, text_, problem_at_, problem_); }
   Error error(std::size_t at, std::string_view what) const { return error_at(name_, text_, at, what); }
 

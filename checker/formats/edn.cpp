@@ -40,7 +40,7 @@ class EdnParser {
 
   // The next form, blanks before it included.
   bool form(Value& out, int depth) {
-    if (depth > kMaxDepth) return in_.complain("nested too deeply");
+    if (depth > kMaxDepth) return in_.too_deep();
     if (!blank(depth)) return false;
     if (in_.done()) return in_.complain("the text ends where a value should be");
     switch (const char c = in_.peek()) {
@@ -77,19 +77,22 @@ class EdnParser {
       if (!form(field, 1) || !blank(1)) return false;
       if (in_.peek() == '}') return in_.complain("a key without a value");
       const std::size_t at = in_.at();
-      loose_ = field.kind != Kind::word || !is_field(*field.name()) || *field.name() == "error";
+      const std::string name = key_text(field);
+      loose_ = !is_field(name) || name == "error";
       const bool read = form(value, 1);
       loose_ = false;
       if (!read) return false;
-      if (field.kind == Kind::word && !set_field(out, *field.name(), std::move(value), at, in_)) return false;
+      if (!set_field(out, name, std::move(value), at, in_)) return false;
     }
   }
 
   // Tags before a map: #jepsen.history.Op{...}.
   bool skip_tag() {
     while (in_.peek() == '#' && in_.peek(1) != '{' && !ends_token(in_.peek(1))) {
+      const std::size_t begin = in_.at();
       while (!ends_token(in_.peek())) in_.skip();
       if (!blank(1)) return false;
+      if (in_.peek() != '{' && in_.peek() != '#') return in_.complain(begin, "no map follows this tag: the history is truncated or corrupt");
     }
     return true;
   }

@@ -105,7 +105,7 @@ TEST_CASE("edn: damage is refused with its place") {
   CHECK(problem("{:type :invoke :process 0 :f :read} {:type") == "h:1:43: the text ends where a value should be");
   CHECK(problem("{:type :begun :process 0 :f :read}") == "h:1:8: a type is invoke, ok, fail or info, not :begun");
   CHECK(problem("{:type :invoke :process 0}") == "h:1:1: an invocation without f, its function");
-  CHECK(problem("{:type :ok :process 4 :f :read :value 1}") == "h:1:1: process 4 ends read, which it did not begin");
+  CHECK(problem("{:type :ok :process 4 :f :read :value 1} {:type :invoke :process 4 :f :read}") == "h:1:1: process 4 ends read, which it did not begin");
   CHECK(problem("{:type :invoke :process 4 :f :read}\n\n  {:type :invoke :process 4 :f :cas}") ==
         "h:3:3: process 4 invokes cas while its read of line 1 has no end");
   CHECK(problem("{:type :invoke :process 4 :f :read}\n{:type :ok :process 4 :f :write}") ==

@@ -2,28 +2,72 @@
 #include "checker/formats/history.h"
 
 #include <algorithm>
-#include <fstream>
+#include <cmath>
 #include <unordered_map>
 
+#include "broker/base/printable.h"
 #include "checker/evidence/sort.h"
 #include "checker/formats/events.h"
+#include "checker/formats/input.h"
 
 namespace ordeal::formats {
 namespace {
+
+// A list of micro-operations, each of which begins with its name.
+bool is_transaction(const Value& value) {
+  return value.kind == Value::Kind::list && std::ranges::all_of(*value.items(), [](const Value& mop) {
+    return mop.kind == Value::Kind::list && !mop.items()->empty() && mop.items()->front().name() != nullptr;
+  });
+}
+
+// Functions whose value is a result alone.
+bool is_query(std::string_view function) {
+  constexpr std::string_view kQueries[] = {"read", "get", "fetch", "dequeue", "drain", "end", "tail", "list-end"};
+  return std::ranges::count(kQueries, function) > 0;
+}
+
+// Whether a model would check this event. A nemesis has other functions.
+bool is_client_function(const Event& event) {
+  constexpr std::string_view kOthers[] = {"write",  "put",     "commit", "cas",  "acquire", "release", "lock",
+                                          "unlock", "enqueue", "append", "send", "poll",    "txn"};
+  return is_query(event.function) || std::ranges::count(kOthers, event.function) > 0 || (event.function.empty() && is_transaction(event.value));
+}
+
+// Some writers have only floating-point numbers. As a process or a key, 2.0 is 2.
+Value whole_if_possible(Value value) {
+  if (value.kind != Value::Kind::real) return value;
+  const double real = std::get<1>(value.data);
+  return std::abs(real) <= 0x1p53 && real == std::trunc(real) ? Value::integer(static_cast<std::int64_t>(real)) : value;
+}
 
 class Pairing {
  public:
   Pairing(History& into, std::string_view text, const Semantics& semantics) : into_(into), text_(text), semantics_(semantics) {}
 
   bool take(Event& event, Cursor& in) {
-    std::int64_t process = 0;
-    if (!client(event, process)) return ++into_.ignored, true;
-    ++position_;
+    line_ += static_cast<std::uint32_t>(std::ranges::count(text_.substr(counted_, event.at - counted_), '\n'));
+    counted_ = event.at;
+    if (event.type == Event::Type::none) {
+      if (event.may_be_truncated) into_.truncated_line = line_;
+      return into_.skipped.add("lines that are not events", line_), true;
+    }
+    if (event.process.is_named("nemesis")) return ignore("nemesis events");
+    if (event.process.is_nil()) return ignore("info events without a process");
+    if (event.process.number() != nullptr && *event.process.number() < 0 && !is_client_function(event) && !is_open(event))
+      return ignore("events of negative processes");
+    const std::int64_t process = number_of(event.process);
+    const auto open = open_.find(process);
+    const bool is_note = into_.completions_only ? !is_client_function(event) : open == open_.end();
+    if (event.type == Event::Type::info && is_note) return ignore("info events without an invocation");
+    for (const std::string& field : event.unknown_fields) into_.skipped.add(fmt::format("unknown field \"{:.40}\"", printable(field)), line_);
     if (semantics_.order == Semantics::Order::times && event.time_ns < 0)
       return in.complain(event.at, "no time here, but order=times needs one in every line");
+    if (semantics_.order == Semantics::Order::times && event.fractional_time)
+      return in.complain(event.at, "this time has a fraction, but order=times needs whole nanoseconds");
+    position_ += into_.completions_only ? 2 : 1;  // leaves room for the assumed invocation
     const std::uint64_t when =
         semantics_.order == Semantics::Order::times ? static_cast<std::uint64_t>(event.time_ns) : position_;
-    const auto open = open_.find(process);
+    if (into_.completions_only) return complete_alone(event, process, when, in);
     if (event.type == Event::Type::invoke) {
       if (open != open_.end())
         return in.complain(event.at, fmt::format("process {} invokes {} while its {} of line {} has no end", into_.process_name(process),
@@ -34,29 +78,53 @@ class Pairing {
       return true;
     }
     if (open == open_.end()) {
-      if (event.type == Event::Type::info) return ++into_.ignored, true;
-      return in.complain(event.at, fmt::format("process {} ends {}, which it did not begin", into_.process_name(process), event.function));
+      began_with_completion_ = into_.operations.empty();
+      return in.complain(event.at, fmt::format("process {} ends {}, which it did not begin", into_.process_name(process),
+                                               event.function.empty() ? "an operation" : event.function));
     }
     Operation& operation = into_.operations[open->second];
     open_.erase(open);
     return end(event, operation, when, in);
   }
 
+  bool began_with_completion() const { return began_with_completion_; }
+  bool met_invocation() const { return met_invocation_; }
+
  private:
-  // Numbers are clients, and so are names but a nemesis'.
-  bool client(const Event& event, std::int64_t& process) {
-    if (event.process.number() != nullptr) return process = *event.process.number(), process >= 0;
-    if (event.process.name() == nullptr || *event.process.name() == "nemesis") return false;
-    const auto [found, fresh] = names_.try_emplace(*event.process.name(), -1 - static_cast<std::int64_t>(into_.named.size()));
-    if (fresh) into_.named.push_back(*event.process.name());
-    process = found->second;
+  bool ignore(std::string_view what) {
+    ++into_.ignored;
+    into_.skipped.add(what, line_);
     return true;
   }
 
+  // Any value other than a number from 0 is the name of a client.
+  std::int64_t number_of(const Value& process) {
+    if (process.number() != nullptr && *process.number() >= 0) return *process.number();
+    const auto [found, fresh] = names_.try_emplace(key_text(process), -1 - static_cast<std::int64_t>(into_.named.size()));
+    if (fresh) into_.named.push_back(found->first);
+    return found->second;
+  }
+
+  bool is_open(const Event& event) const {
+    const auto known = names_.find(key_text(event.process));
+    return known != names_.end() && open_.contains(known->second);
+  }
+
+  // A process runs one operation at a time, so the earliest possible invocation is its previous completion.
+  bool complete_alone(Event& event, std::int64_t process, std::uint64_t when, Cursor& in) {
+    met_invocation_ = event.type == Event::Type::invoke;
+    if (met_invocation_) return in.complain(event.at, "an invocation in a history of completions");
+    if (event.function.empty() && !is_transaction(event.value)) return in.complain(event.at, "a completion without an invocation needs f, its function");
+    if (event.function.empty()) event.function = "txn";
+    Event invocation = event;
+    invocation.time_ns = -1;
+    std::uint64_t& previous = completed_[process];
+    begin(invocation, process, previous + (semantics_.order == Semantics::Order::lines ? 1 : 0));
+    previous = when;
+    return end(event, into_.operations.back(), when, in);
+  }
+
   void begin(Event& event, std::int64_t process, std::uint64_t when) {
-    line_ += static_cast<std::uint32_t>(std::count(text_.begin() + static_cast<std::ptrdiff_t>(counted_),
-                                                   text_.begin() + static_cast<std::ptrdiff_t>(event.at), '\n'));
-    counted_ = event.at;
     Operation& operation = into_.operations.emplace_back();
     operation.process = process;
     operation.invoke = when;
@@ -65,6 +133,7 @@ class Pairing {
     operation.key = std::move(event.key);
     operation.every_key = event.every_key;
     operation.moved = event.moved;
+    operation.has_argument = event.has_value;
     operation.argument = std::move(event.value);
     operation.line = line_;
   }
@@ -83,6 +152,9 @@ class Pairing {
     operation.ret = operation.outcome == Outcome::info ? kNever : when;
     operation.ret_ns = event.time_ns;
     operation.moved = operation.moved || event.moved;
+    if (event.may_be_truncated && (is_query(operation.function) || !(event.value == operation.argument))) into_.truncated_line = line_;
+    operation.has_result = event.has_value;
+    operation.end_line = line_;
     operation.result = std::move(event.value);
     operation.error = std::move(event.error);
     return true;
@@ -93,6 +165,8 @@ class Pairing {
   const Semantics semantics_;
   std::unordered_map<std::int64_t, std::size_t> open_;  // by process: its operation
   std::unordered_map<std::string, std::int64_t> names_;
+  std::unordered_map<std::int64_t, std::uint64_t> completed_;  // by process: its last completion, without invocations
+  bool began_with_completion_ = false, met_invocation_ = false;
   std::uint64_t position_ = 0;
   std::size_t counted_ = 0;  // bytes whose lines are counted
   std::uint32_t line_ = 1;
@@ -139,11 +213,33 @@ Status split_keys(History& history, std::string_view name) {
       Value value = std::move(std::get<3>(pair.data)[1]);
       pair = std::move(value);
     };
-    operation.key = operation.argument.items()->front();
+    operation.key = whole_if_possible(operation.argument.items()->front());
     second(operation.argument);
-    if (operation.result.is_list(2) && operation.result.items()->front() == operation.key) second(operation.result);
+    if (operation.result.is_list(2) && key_text(whole_if_possible(operation.result.items()->front())) == key_text(operation.key))
+      second(operation.result);
   }
   return {};
+}
+
+// Without invocations there are no reads of [key nil], which would show that pairs are keys with values.
+Status reject_ambiguous_pairs(const History& history) {
+  const auto is_pair = [](const Operation& o) { return o.argument.is_list(2) && o.argument.items()->front().kind < Value::Kind::list; };
+  const auto query = std::ranges::find_if(history.operations, is_query, &Operation::function);
+  if (query == history.operations.end() || !std::ranges::all_of(history.operations, is_pair)) return {};
+  return fail(Errc::corrupt, fmt::format("{}:{}: {} could be a value or a key with a value; choose --semantics keys=none or keys=tuples",
+                                         history.name, query->line, to_edn(query->argument)));
+}
+
+Result<History> paired(std::string_view name, std::string_view text, Format format, const Semantics& semantics) {
+  const auto events = format == Format::edn ? edn_events : format == Format::log ? log_events : json_events;
+  History history{.name = std::string(name)}, completions{.name = history.name, .completions_only = true};
+  Pairing pairing(history, text, semantics), without_invocations(completions, text, semantics);
+  const Status first = events(name, text, [&](Event& event, Cursor& in) { return pairing.take(event, in); });
+  if (first) return history;
+  if (!pairing.began_with_completion()) return fail(first.error());
+  const Status second = events(name, text, [&](Event& event, Cursor& in) { return without_invocations.take(event, in); });
+  if (second) return completions;
+  return fail(without_invocations.met_invocation() ? first.error() : second.error());
 }
 
 }  // namespace
@@ -152,14 +248,22 @@ namespace {
 
 bool says_yes(const Value& value) {
   const bool empty = value.items() != nullptr && value.items()->empty();
-  return !value.is_nil() && !empty && !(value == Value::boolean(false));
+  return !value.is_nil() && !empty && !(value == Value::boolean(false)) && !(value == Value::integer(0)) && !value.is_named("false");
 }
 
-// A list of micro-operations, each of which begins with its name.
-bool is_transaction(const Value& value) {
-  return value.kind == Value::Kind::list && std::ranges::all_of(*value.items(), [](const Value& mop) {
-    return mop.kind == Value::Kind::list && !mop.items()->empty() && mop.items()->front().name() != nullptr;
-  });
+constexpr std::string_view kEventFields[] = {"type",      "f",     "process",       "value",              "key",  "time",
+                                             "every-key", "error", "rebalance-log", "seek-to-beginning?", "moved"};
+
+bool same_name(std::string_view given, std::string_view lower) {
+  return std::ranges::equal(given, lower, [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a - 'A' + 'a' : a) == b; });
+}
+
+Status missing_value(const History& history, const Operation& operation, std::uint32_t line) {
+  return fail(Errc::corrupt, fmt::format("{}:{}: this {} has no field named value; write null or nil if that is meant", history.name, line, operation.function));
+}
+
+const std::string_view* known_field(std::string_view given) {
+  return std::ranges::find_if(kEventFields, [&](std::string_view known) { return same_name(given, known); });
 }
 
 }  // namespace
@@ -168,14 +272,47 @@ std::string History::process_name(std::int64_t process) const {
   return process >= 0 ? std::to_string(process) : named[static_cast<std::size_t>(-1 - process)];
 }
 
-bool set_field(Event& event, std::string_view field, Value&& value, std::size_t at, Cursor& in) {
+std::string History::doubt(bool real_time) const {
+  if (truncated_line > 0) return fmt::format("line {} has no line end and may be truncated; add one if the file is complete", truncated_line);
+  return completions_only && real_time ? "the history has no invocations, so the real-time order of its operations was not checked" : "";
+}
+
+Status require_argument(const History& history, const Operation& operation) {
+  return operation.has_argument ? Status{} : missing_value(history, operation, operation.line);
+}
+
+Status require_result(const History& history, const Operation& operation) {
+  return operation.has_result || operation.outcome != Outcome::ok ? Status{} : missing_value(history, operation, operation.end_line);
+}
+
+std::string lower_case(std::string_view text) {
+  std::string out(text);
+  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  return out;
+}
+
+Event::Type type_named(std::string_view name) {
+  using Type = Event::Type;
+  return same_name(name, "invoke") ? Type::invoke
+         : same_name(name, "ok")   ? Type::ok
+         : same_name(name, "fail") ? Type::fail
+         : same_name(name, "info") ? Type::info
+                                   : Type::none;
+}
+
+bool set_field(Event& event, std::string_view given, Value&& value, std::size_t at, Cursor& in) {
+  const std::string_view* const known = known_field(given);
+  if (known == std::end(kEventFields)) {
+    if (given != "index") event.unknown_fields.emplace_back(given);  // Jepsen numbers its lines
+    return true;
+  }
+  const std::string_view field = *known;
+  const auto bit = static_cast<std::uint16_t>(1U << (known - kEventFields));
+  if ((event.fields & bit) != 0) return in.complain(at, fmt::format("this event has the field {} twice", field));
+  event.fields |= bit;
   if (field == "type") {
     using Type = Event::Type;
-    event.type = value.is_named("invoke") ? Type::invoke
-                 : value.is_named("ok")   ? Type::ok
-                 : value.is_named("fail") ? Type::fail
-                 : value.is_named("info") ? Type::info
-                                          : Type::none;
+    event.type = value.name() != nullptr ? type_named(*value.name()) : Type::none;
     if (event.type == Type::none) return in.complain(at, "a type is invoke, ok, fail or info, not " + to_edn(value));
   } else if (field == "f") {
     if (value.is_nil()) return true;  // some notes have none
@@ -185,14 +322,17 @@ bool set_field(Event& event, std::string_view field, Value&& value, std::size_t 
     event.process = std::move(value);
   } else if (field == "value") {
     event.value = std::move(value);
+    event.has_value = true;
   } else if (field == "key") {
-    event.key = std::move(value);
+    event.key = whole_if_possible(std::move(value));
     event.has_key = true;
   } else if (field == "time") {
+    if (whole_if_possible(value) == Value::integer(-1)) return true;  // Jepsen's way to write that there is no time
     const bool real = value.kind == Value::Kind::real && std::get<1>(value.data) >= 0 && std::get<1>(value.data) < 9e18;
     if (!real && !value.is_nil() && (value.number() == nullptr || *value.number() < 0))
       return in.complain(at, "a time is a number of nanoseconds from 0, not " + to_edn(value));
     if (!value.is_nil()) event.time_ns = real ? static_cast<std::int64_t>(std::get<1>(value.data)) : *value.number();
+    event.fractional_time = real && std::get<1>(value.data) != std::trunc(std::get<1>(value.data));
   } else if (field == "rebalance-log" || field == "seek-to-beginning?" || field == "moved") {
     event.moved = event.moved || says_yes(value);
   } else if (field == "every-key") {
@@ -203,14 +343,11 @@ bool set_field(Event& event, std::string_view field, Value&& value, std::size_t 
   return true;
 }
 
-bool is_field(std::string_view field) {
-  constexpr std::string_view kFields[] = {"type",      "f",     "process",       "value",              "key",  "time",
-                                          "every-key", "error", "rebalance-log", "seek-to-beginning?", "moved"};
-  return std::ranges::find(kFields, field) != std::end(kFields);
-}
+bool is_field(std::string_view field) { return known_field(field) != std::end(kEventFields); }
 
 bool finish(Event& event, Cursor& in) {
   if (event.type == Event::Type::none) return in.complain(event.at, "an event without a type");
+  event.process = whole_if_possible(std::move(event.process));
   if (event.type == Event::Type::invoke && event.function.empty() && is_transaction(event.value)) event.function = "txn";
   if (event.type == Event::Type::invoke && event.function.empty()) return in.complain(event.at, "an invocation without f, its function");
   if (event.type != Event::Type::info && event.process.is_nil()) return in.complain(event.at, "an event without a process");
@@ -225,27 +362,29 @@ Result<Format> parse_format(std::string_view name) {
 }
 
 Result<History> read(std::string_view name, std::string_view text, Format format, const Semantics& semantics) {
-  History history;
-  history.name = name;
-  Pairing pairing(history, text, semantics);
-  const EventSink sink = [&](Event& event, Cursor& in) { return pairing.take(event, in); };
-  const auto events = format == Format::edn ? edn_events : format == Format::log ? log_events : json_events;
-  ORDEAL_TRY(events(name, text, sink));
+  auto read = paired(name, text, format, semantics);
+  if (!read) return read;
+  History& history = *read;
   const bool has_keys = std::ranges::any_of(history.operations, [](const Operation& o) { return !o.key.is_nil(); });
   const bool tuples = semantics.keys == Semantics::Keys::tuples ||
                       (semantics.keys == Semantics::Keys::automatic && !has_keys && looks_keyed(history));
   if (tuples) ORDEAL_TRY(split_keys(history, name));
+  if (history.completions_only) {
+    if (!tuples && !has_keys && semantics.keys == Semantics::Keys::automatic) ORDEAL_TRY(reject_ambiguous_pairs(history));
+    for (Operation& operation : history.operations)
+      if (is_query(operation.function)) operation.argument = {};
+  }
   checker::sort_stably(history.operations, &Operation::invoke);
-  return history;
+  return read;
 }
 
-Result<History> read_file(const std::string& path, Format format, const Semantics& semantics) {
-  std::ifstream in(path, std::ios::binary | std::ios::ate);
-  if (!in) return fail(Errc::not_found, path + ": cannot be read");
-  std::string text(static_cast<std::size_t>(std::max<std::streamoff>(in.tellg(), 0)), '\0');
-  in.seekg(0);
-  if (!in.read(text.data(), static_cast<std::streamsize>(text.size()))) return fail(Errc::io, path + ": cannot be read to its end");
-  return read(path, text, format, semantics);
+Result<History> read_file(const std::string& path, std::optional<Format> format, const Semantics& semantics) {
+  const auto text = read_input(path);
+  if (!text) return fail(text.error());
+  if (is_binary_history(*text))
+    return fail(Errc::invalid_argument, input_name(path) + " is the binary history of a trial; check it without --model");
+  if (!format) format = format_by_content(*text);
+  return read(input_name(path), *text, format.value_or(format_by_name(path)), semantics);
 }
 
 }  // namespace ordeal::formats

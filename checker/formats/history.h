@@ -7,16 +7,21 @@
 
 #include <cstdint>
 #include <iosfwd>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "broker/base/result.h"
+#include "checker/formats/skipped.h"
 #include "checker/formats/value.h"
 
 namespace ordeal::formats {
 
 inline constexpr std::uint64_t kNever = UINT64_MAX;
+
+// The largest offset of a log. The checkers compute with twice an offset and with the one after it.
+inline constexpr std::int64_t kMaxOffset = std::int64_t{1} << 60;
 
 // ok: it took effect, once. fail: it certainly did not. info: it did or will, once, or never; a missing end is info.
 enum class Outcome : std::uint8_t { ok, fail, info };
@@ -34,7 +39,9 @@ struct Operation {
   Outcome outcome = Outcome::info;
   bool every_key = false;  // the history has keys, and this concerns all of them
   bool moved = false;      // of a log's consumer: something else than its reads moved its position meanwhile
-  std::uint32_t line = 0;  // of the invocation, from 1
+  bool has_argument = true, has_result = true;  // false: that event has no value field, which is not the same as nil
+  std::uint32_t line = 0;      // of the invocation, from 1
+  std::uint32_t end_line = 0;  // of the completion
 };
 
 struct Semantics {
@@ -54,19 +61,33 @@ extern const char* const kSemanticsHelp;
 
 struct History {
   std::string name;                      // of the file
-  std::vector<Operation> operations;     // by invocation
-  std::vector<std::string> named;        // processes that are no numbers: the first is -1, the next -2
-  std::uint64_t ignored = 0;             // lines that are no client's: a nemesis', notes
+  std::vector<Operation> operations{};   // by invocation
+  std::vector<std::string> named{};      // processes that are no numbers: the first is -1, the next -2
+  std::uint64_t ignored = 0;             // events that are no client's: a nemesis', notes
+  Skipped skipped{};                     // those events, other lines and unknown fields
+  // The file has no invocations. Each operation is assumed to begin when the previous one of its process ended.
+  bool completions_only = false;
+  std::uint32_t truncated_line = 0;  // the last line, if it may be incomplete
 
   std::string process_name(std::int64_t process) const;
+  // Why this history cannot pass even without a violation; empty if it can. `real_time`: the guarantee depends on the
+  // order in which operations began and ended.
+  std::string doubt(bool real_time) const;
 };
+
+// Rejects an operation whose invocation or completion has no value field, by the line of that event.
+Status require_argument(const History& history, const Operation& operation);
+Status require_result(const History& history, const Operation& operation);
 
 enum class Format : std::uint8_t { jsonl, edn, log };  // log: lines of a Jepsen test's log, only read
 Result<Format> parse_format(std::string_view name);
+std::optional<Format> format_by_content(std::string_view text);
+Format format_by_name(std::string_view path);  // by its suffix in any letter case; JSON lines by default
 
 // Errors are `corrupt` and name file, line and column; an incomplete file is one. `name` is for them only.
 Result<History> read(std::string_view name, std::string_view text, Format format, const Semantics& semantics = {});
-Result<History> read_file(const std::string& path, Format format, const Semantics& semantics = {});
+// Accepts whatever read_input() does. Without a format, the content decides, and then the name.
+Result<History> read_file(const std::string& path, std::optional<Format> format, const Semantics& semantics = {});
 
 // As events in their order. Read again, it is the same history.
 void write(const History& history, Format format, std::ostream& out);

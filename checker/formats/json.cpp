@@ -18,7 +18,7 @@ class JsonParser {
   }
 
   bool value(Value& out, int depth) {
-    if (depth > kMaxDepth) return in_.complain("nested too deeply");
+    if (depth > kMaxDepth) return in_.too_deep();
     blank();
     if (in_.done()) return in_.complain("the text ends where a value should be");
     switch (in_.peek()) {

@@ -56,7 +56,7 @@ void write_line(const History& history, const Operation& operation, bool ends, F
   if (!operation.key.is_nil()) field("key", operation.key);
   if (operation.every_key) field("every-key", Value::boolean(true));
   if (operation.moved) field("moved", Value::boolean(true));
-  field("value", ends ? operation.result : operation.argument);
+  if (ends ? operation.has_result : operation.has_argument) field("value", ends ? operation.result : operation.argument);
   if (const auto ns = time_of(operation, ends); ns >= 0) field("time", Value::integer(ns));
   if (ends && !operation.error.empty()) field("error", Value::text(operation.error));
   out << "}\n";
@@ -84,14 +84,15 @@ void write(const History& history, Format format, std::ostream& out) {
     const Line line = next.top();
     next.pop();
     const Operation& operation = history.operations[line.operation];
-    write_line(history, operation, line.ends, format, out);
+    // An assumed invocation must not look like a recorded one.
+    if (line.ends || !history.completions_only) write_line(history, operation, line.ends, format, out);
     advance(processes[operation.process]);
   }
 }
 
 Status write_file(const History& history, const std::string& path) {
   std::ofstream out(path, std::ios::binary | std::ios::trunc);
-  write(history, path.ends_with(".edn") ? Format::edn : Format::jsonl, out);
+  write(history, format_by_name(path) == Format::edn ? Format::edn : Format::jsonl, out);
   out.flush();
   return out ? Status{} : fail(Errc::io, path + ": cannot be written");
 }

@@ -53,11 +53,20 @@ Told tell(Kind kind, const Object& object, Finding found) {
 
 std::string name_of(const formats::Value& key) { return key.is_nil() ? "the history" : "key " + formats::to_edn(key); }
 
-void conclude(const formats::History& history, Judgement& out) {
+std::string_view missing_observation(Kind kind) {
+  if (kind == Kind::mutex) return "no lock was acquired and requested a second time";
+  return kind == Kind::reg ? "no read or compare-and-set succeeded" : "no dequeue or drain succeeded";
+}
+
+// `unobserved`: why no operation could have shown a violation; empty if one could.
+void conclude(const formats::History& history, std::string_view unobserved, Judgement& out) {
   for (const formats::Operation& operation : history.operations)
     ++(operation.outcome == Outcome::ok ? out.answered : operation.outcome == Outcome::fail ? out.failed : out.unanswered);
   if (out.answered == 0)
     out.reasons.push_back(history.operations.empty() ? "the history has no operation" : "no operation was answered: that proves nothing");
+  else if (!unobserved.empty() && out.violated == 0)
+    out.reasons.push_back(fmt::format("{}, so nothing was tested", unobserved));
+  if (std::string doubt = history.doubt(out.violated == 0); !doubt.empty()) out.reasons.push_back(std::move(doubt));
   out.answer = out.violated > 0 ? Answer::violated : !out.reasons.empty() ? Answer::unknown : Answer::linearizable;
 }
 
@@ -95,7 +104,7 @@ Result<Judgement> judge_logs(const formats::History& history, const JudgeOptions
     }
     if (options.max_violations > 0) out.violations.push_back(std::move(violation));
   }
-  conclude(history, out);
+  conclude(history, logs->observed ? "" : "nothing was read from a log and no two offsets can be compared", out);
   return out;
 }
 
@@ -122,6 +131,7 @@ Result<Judgement> judge_objects(const formats::History& history, const JudgeOpti
   out.objects = objects->size();
   for (std::size_t i = 0; i < decided.size(); ++i) {
     const Finding& found = decided[i].finding;
+    out.unobserved += (*objects)[i].observed ? 0 : 1;
     ++out.engines[std::string(engine_name(decided[i].engine))];
     out.configurations += decided[i].configurations;
     if (found.answer == Answer::unknown) out.reasons.push_back(name_of((*objects)[i].key) + ": " + found.why);
@@ -140,7 +150,7 @@ Result<Judgement> judge_objects(const formats::History& history, const JudgeOpti
     ++out.violated;
     out.violations.push_back(std::move(told.violation));
   }
-  conclude(history, out);
+  conclude(history, out.unobserved < out.objects ? "" : missing_observation(model->kind), out);
   return out;
 }
 

@@ -46,6 +46,7 @@ struct Judgement {
   std::string decided_by, otherwise;  // the convention without which the answer would be the opposite: "nil-reads=nil"; its alternative
   std::vector<Violation> violations;
   std::uint64_t violated = 0, objects = 0, answered = 0, unanswered = 0, failed = 0;
+  std::uint64_t unobserved = 0;                  // objects about which no operation could have shown a violation
   std::map<std::string, std::uint64_t> engines;  // objects by the engine that judged them
   std::uint64_t configurations = 0;              // of the search
 };

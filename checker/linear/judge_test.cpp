@@ -177,7 +177,7 @@ TEST_CASE("the convention that decides is named, and only where it decides") {
   CHECK(decided(write(0, "1") + read(1, "nil"), "register", "nil-reads=nil") == "nil-reads=nil");
   CHECK(decided(read(1, "nil") + write(0, "1"), "register", "jepsen").empty());
   CHECK(decided(write(0, "1") + read(1, "nil") + read(1, "2"), "register", "jepsen").empty());
-  const std::string refused = write(0, "1") + line("invoke", 0, "cas", "[1 2]") + line("fail", 0, "cas", "[1 2]");
+  const std::string refused = write(0, "1") + line("invoke", 0, "cas", "[1 2]") + line("fail", 0, "cas", "[1 2]") + read(1, "1");
   CHECK(decided(refused, "cas-register", "jepsen") == "failed-cas=nothing");
 }
 

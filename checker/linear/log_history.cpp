@@ -59,6 +59,8 @@ class LogReader {
       for (const auto& [offset, seen] : seen_[log]) check(log, offset, seen);
     for (const Append& append : appends_) place(append);
     if (logs_.finding.answer != Answer::violated) find_gaps();
+    std::vector<std::uint64_t> placed(logs_.keys.size());
+    logs_.observed = !served_.empty() || std::ranges::any_of(logs_.ops, [&](const LogOp& op) { return op.key % 2 == 0 || ++placed[op.log] > 1; });
     return std::move(logs_);
   }
 
@@ -78,6 +80,29 @@ class LogReader {
     return fail(Errc::corrupt, fmt::format("{}:{}: {}, not {}", history_.name, operation.line, what, formats::to_edn(value)));
   }
 
+  // The offset that an append returned. Nil and negative numbers mean that the client does not know it.
+  Result<std::int64_t> offset_of_append(const Operation& operation, const Value& offset) const {
+    if (offset.is_nil()) return kNowhere;
+    if (offset.number() == nullptr || *offset.number() > formats::kMaxOffset)
+      return fail(bad(operation, "an append returns an offset, a whole number up to 2^60", offset).error());
+    return std::max(*offset.number(), kNowhere);
+  }
+
+  static bool is_offset(const Value& value) { return value.number() != nullptr && *value.number() >= 0 && *value.number() <= formats::kMaxOffset; }
+
+  Status plain_append(const Operation& operation) {
+    if (history_.completions_only)
+      return fail(Errc::corrupt, fmt::format("{}:{}: an append needs its invocation, which has the appended value", history_.name, operation.line));
+    ORDEAL_TRY(formats::require_argument(history_, operation));
+    const Value& result = operation.result;
+    const bool echoes = result.number() == nullptr && result == operation.argument && !(result.is_list(2) && result.items()->front().number() != nullptr);
+    Result<std::int64_t> offset = kNowhere;
+    if (operation.outcome == Outcome::ok && !echoes) offset = offset_of_append(operation, result.is_list(2) ? result.items()->front() : result);
+    if (!offset) return fail(offset.error());
+    if (operation.outcome != Outcome::fail) append(log_of(operation.key), operation.argument, *offset);
+    return {};
+  }
+
   Status take(const Operation& operation) {
     const std::string& f = operation.function;
     const Value& result = operation.result;
@@ -86,17 +111,12 @@ class LogReader {
                        std::ranges::all_of(*(answered ? result : operation.argument).items(), [](const Value& v) {
                          return v.items() != nullptr && !v.items()->empty() && (v.items()->front().is_named("send") || v.items()->front().is_named("poll"));
                        });
+    if (f == "append" || f == "send" || f == "poll" || f == "txn") ORDEAL_TRY(formats::require_result(history_, operation));
     if ((f == "send" || f == "poll" || f == "txn") && steps) return micro(operation, answered ? result : operation.argument);
-    if (f == "append" || f == "send") {
-      std::int64_t offset = kNowhere;
-      if (answered && result.number() != nullptr) offset = *result.number();
-      if (answered && result.is_list(2) && result.items()->front().number() != nullptr) offset = *result.items()->front().number();
-      if (operation.outcome != Outcome::fail) append(log_of(operation.key), operation.argument, offset);
-      return {};
-    }
+    if (f == "append" || f == "send") return plain_append(operation);
     if (f == "end" || f == "tail" || f == "list-end") {
       if (!answered) return {};
-      if (result.number() == nullptr || *result.number() < 0) return bad(operation, "the end of a log is an offset", result);
+      if (!is_offset(result)) return bad(operation, "the end of a log is an offset up to 2^60", result);
       logs_.ops.push_back({operation.invoke, operation.ret, LogOp::end(static_cast<std::uint64_t>(*result.number())), log_of(operation.key), id_});
       return {};
     }
@@ -115,9 +135,11 @@ class LogReader {
         if (operation.outcome == Outcome::fail) continue;
         if (part.size() != 3) return bad(operation, "a send is [:send key value]", step);
         const bool placed = operation.outcome == Outcome::ok && part[2].is_list(2);
-        const std::int64_t* offset = placed ? part[2].items()->front().number() : nullptr;
-        append(log_of(part[1]), placed ? part[2].items()->back() : part[2], offset == nullptr ? kNowhere : *offset);
-      } else if (part.size() > 1 && part[1].kind == Value::Kind::map && operation.outcome == Outcome::ok) {
+        const auto offset = offset_of_append(operation, placed ? part[2].items()->front() : Value{});
+        if (!offset) return fail(offset.error());
+        append(log_of(part[1]), placed ? part[2].items()->back() : part[2], *offset);
+      } else if (part.size() > 1 && !part[1].is_nil() && operation.outcome == Outcome::ok) {
+        if (part.size() > 2 || part[1].kind != Value::Kind::map) return bad(operation, "a poll returns a map of keys to lists of records", step);
         const auto& polled = *part[1].items();
         for (std::size_t i = 0; i + 1 < polled.size(); i += 2) ORDEAL_TRY(served(operation, log_of(polled[i]), polled[i + 1]));
       }
@@ -134,8 +156,8 @@ class LogReader {
   Status served(const Operation& operation, std::uint32_t log, const Value& records, bool whole = false) {
     if (records.kind != Value::Kind::list) return bad(operation, "what was read is a list of [offset value]", records);
     for (const Value& record : *records.items()) {
-      if (!record.is_list(2) || record.items()->front().number() == nullptr || *record.items()->front().number() < 0)
-        return bad(operation, "a record is [offset value]", record);
+      if (!record.is_list(2) || !is_offset(record.items()->front()))
+        return bad(operation, "a record is [offset value] with an offset up to 2^60", record);
       const std::int64_t offset = *record.items()->front().number();
       offsets_.push_back(offset);
       const std::string value = formats::to_edn(record.items()->back());

@@ -83,6 +83,7 @@ class ObjectReader {
     if (model_.kind == Kind::reg) {
       if (f == "read" || f == "fetch" || f == "get") return failed ? Status{} : read(operation);
       if (f == "write" || f == "commit" || f == "put") {
+        ORDEAL_TRY(formats::require_argument(history_, operation));
         if (!failed) push(operation, Action::write, number(operation.argument));
         return {};
       }
@@ -90,15 +91,19 @@ class ObjectReader {
     } else if (model_.kind == Kind::mutex) {
       const bool acquires = f == "acquire" || f == "lock";
       if (acquires || f == "release" || f == "unlock") {
+        if (acquires) count_acquire(operation);
         const bool owned = model_.name == "owned-mutex";
         if (!failed) push(operation, acquires ? Action::acquire : Action::release, owned ? number(Value::integer(operation.process)) : 0);
         return {};
       }
     } else if (f == "enqueue") {
+      ORDEAL_TRY(formats::require_argument(history_, operation));
       if (operation.argument.is_nil()) return fail(bad(operation, "nil cannot be an element: it is what an empty queue returns"));
       if (!failed) push(operation, Action::enqueue, number(operation.argument));
       return {};
     } else if (f == "dequeue") {
+      ORDEAL_TRY(formats::require_result(history_, operation));
+      if (operation.outcome == Outcome::ok) objects_[object_].observed = true;
       if (!failed) dequeue(operation, operation.result);
       return {};
     } else if (f == "drain") {
@@ -108,8 +113,18 @@ class ObjectReader {
                                                     model_.name, model_.functions, f, model_names()));
   }
 
+  // Mutual exclusion is tested once a lock that was granted is requested a second time.
+  void count_acquire(const Operation& operation) {
+    Acquires& acquires = acquires_[object_];
+    ++acquires.requested;
+    acquires.granted = acquires.granted || operation.outcome == Outcome::ok;
+    objects_[object_].observed = acquires.granted && acquires.requested > 1;
+  }
+
   Status read(const Operation& operation) {
     if (operation.outcome == Outcome::info) return {};
+    ORDEAL_TRY(formats::require_result(history_, operation));
+    objects_[object_].observed = true;
     if (operation.result.is_nil() && says_nothing(model_, semantics_)) return {};
     // An offset that was never committed is told as -1.
     const bool none = model_.name == "offsets" && operation.result == Value::integer(-1);
@@ -122,6 +137,7 @@ class ObjectReader {
       return fail(bad(operation, "a cas has two values, [expected new], not " + formats::to_edn(operation.argument)));
     const bool refused = operation.outcome == Outcome::ok && operation.result == Value::boolean(false);
     if (operation.outcome == Outcome::fail && !semantics_.failed_cas_observed) return {};
+    if (operation.outcome != Outcome::info) objects_[object_].observed = true;
     const std::uint32_t expected = number((*operation.argument.items())[0]);
     const std::uint32_t next = number((*operation.argument.items())[1]);
     if (refused || operation.outcome == Outcome::fail)
@@ -150,6 +166,7 @@ class ObjectReader {
     }
     if (operation.result.items() == nullptr)
       return fail(bad(operation, "a drain returns a list of elements, not " + formats::to_edn(operation.result)));
+    objects_[object_].observed = true;
     for (const Value& element : *operation.result.items()) push(operation, Action::dequeue, number(element));
     return {};
   }
@@ -160,6 +177,11 @@ class ObjectReader {
   const Value initial_;
   std::vector<Object> objects_;
   std::vector<Numbers> numbers_;  // by object
+  struct Acquires {
+    std::uint64_t requested = 0;
+    bool granted = false;
+  };
+  std::unordered_map<std::uint32_t, Acquires> acquires_;  // by object
   Numbers keys_;
   std::vector<Value> key_names_;
   std::uint32_t object_ = 0, id_ = 0;

@@ -31,6 +31,7 @@ struct Object {
   formats::Value key;  // nil: the history has one object
   std::vector<Op> ops;                  // by call; Op::id is the operation's place in the history
   std::vector<formats::Value> values{};  // by number; 0 is what was there before the first write
+  bool observed = false;                 // an operation returned something about it that could have been wrong
 };
 
 // Errors are `corrupt` or `invalid_argument` and name the line.
@@ -44,6 +45,7 @@ struct Logs {
   std::map<std::pair<std::uint32_t, std::uint64_t>, std::uint32_t> ended_by;  // by log and LogOp::key: whose read that was
   // What cannot be in any order, found on the way: a value that nobody appended, two values at one offset.
   LogFinding finding;
+  bool observed = false;  // a record or an end was read, or two appends to one log returned offsets
 };
 Result<Logs> logs_of(const formats::History& history);
 

@@ -6,6 +6,7 @@
 #include <span>
 
 #include "broker/base/json.h"
+#include "broker/base/printable.h"
 #include "checker/linear/judge.h"
 
 namespace ordeal::linear {
@@ -25,7 +26,15 @@ std::string what(const Operation& operation) {
   const bool asks = operation.argument.is_nil() && operation.function != "acquire" && operation.function != "release";
   if (tells || (asks && operation.outcome == Outcome::ok)) text += " → " + formats::to_edn(operation.result);
   if (operation.outcome == Outcome::fail) text += " (refused)";
-  return text;
+  return printable(text);
+}
+
+std::string process_of(const Operation& operation, const formats::History& history) { return printable(history.process_name(operation.process)); }
+
+// A value that JSON cannot represent (invalid UTF-8, infinity) becomes a string with its EDN text.
+nlohmann::json json_of(const Value& value) {
+  nlohmann::json json = try_json(formats::to_json(value));
+  return json.is_discarded() ? nlohmann::json(printable(formats::to_edn(value))) : json;
 }
 
 std::string when(const Operation& operation) {
@@ -49,18 +58,18 @@ std::string sentence(const Judgement& judgement, const formats::History& history
 std::string in_words(const Violation& violation, const formats::History& history) {
   const auto& all = history.operations;
   std::string out;
-  if (!violation.key.is_nil()) out += "      key " + formats::to_edn(violation.key) + "\n";
+  if (!violation.key.is_nil()) out += "      key " + printable(formats::to_edn(violation.key)) + "\n";
   if (violation.starts_anywhere) out += "      whatever was there before, these have no order:\n";
   std::size_t wide = 0, who = 0;
   for (const Evidence& e : violation.evidence) {
     wide = std::max(wide, what(all[e.operation]).size());
-    who = std::max(who, history.process_name(all[e.operation].process).size());
+    who = std::max(who, process_of(all[e.operation], history).size());
   }
   const std::size_t hidden = violation.evidence.size() <= kLinesMax ? 0 : violation.evidence.size() - kLinesMax;
   if (hidden > 0) out += fmt::format("        {} operations of the proof, from line {} on, then:\n", hidden, all[violation.evidence.front().operation].line);
   for (const Evidence& e : std::span(violation.evidence).subspan(hidden)) {
     const Operation& operation = all[e.operation];
-    out += fmt::format("        line {:<6} process {:<{}}  {:<{}}  {}{}{}{}\n", operation.line, history.process_name(operation.process), who, what(operation), wide,
+    out += fmt::format("        line {:<6} process {:<{}}  {:<{}}  {}{}{}{}\n", operation.line, process_of(operation, history), who, what(operation), wide,
                        when(operation), e.maybe_before ? " (perhaps before all of these)" : "", e.end_dropped ? " (its end does not matter)" : "", e.compare_dropped ? " (what it compared with does not matter)" : "");
   }
   if (violation.blocked == UINT32_MAX) return out;
@@ -72,9 +81,9 @@ std::string in_words(const Violation& violation, const formats::History& history
 }
 
 nlohmann::json to_json(const Operation& operation, const formats::History& history) {
-  nlohmann::json out{{"line", operation.line}, {"process", history.process_name(operation.process)}, {"f", operation.function}, {"text", what(operation)}};
-  out["value"] = try_json(formats::to_json(operation.argument));
-  out["result"] = try_json(formats::to_json(operation.result));
+  nlohmann::json out{{"line", operation.line}, {"process", process_of(operation, history)}, {"f", operation.function}, {"text", what(operation)}};
+  out["value"] = json_of(operation.argument);
+  out["result"] = json_of(operation.result);
   out["outcome"] = operation.outcome == Outcome::ok ? "ok" : operation.outcome == Outcome::fail ? "fail" : "info";
   out["invoke"] = operation.invoke;
   if (operation.ret != formats::kNever) out["return"] = operation.ret;
@@ -93,7 +102,9 @@ std::string in_words(const Judgement& judgement, const formats::History& history
   }
   if (judgement.violated > judgement.violations.size())
     out += fmt::format("      and {} more of {} objects\n", judgement.violated - judgement.violations.size(), judgement.objects);
-  for (const std::string& reason : judgement.reasons) out += "      " + reason + "\n";
+  for (const std::string& reason : judgement.reasons) out += "      " + printable(reason) + "\n";
+  if (judgement.unobserved > 0 && judgement.unobserved < judgement.objects)
+    out += fmt::format("      not checked: {} of {} objects, of which no operation returned anything that could be wrong\n", judgement.unobserved, judgement.objects);
   if (!judgement.decided_by.empty())
     out += fmt::format("      {} decided this: with --semantics {} the history {} linearizable\n", judgement.decided_by, judgement.otherwise,
                        judgement.answer == Answer::violated ? "is" : "is not");
@@ -108,14 +119,14 @@ nlohmann::json to_json(const Judgement& judgement, const formats::History& histo
   out["sentence"] = sentence(judgement, history, options);
   out["model"] = options.model;
   out["reasons"] = judgement.reasons;
-  out["counts"] = {{"objects", judgement.objects}, {"violated", judgement.violated}, {"ok", judgement.answered}, {"fail", judgement.failed}, {"info", judgement.unanswered}};
+  out["counts"] = {{"objects", judgement.objects}, {"violated", judgement.violated}, {"not_checked", judgement.unobserved}, {"ok", judgement.answered}, {"fail", judgement.failed}, {"info", judgement.unanswered}};
   if (!judgement.decided_by.empty()) out["decided_by"] = judgement.decided_by;
   out["engines"] = judgement.engines;
   out["configurations"] = judgement.configurations;
   out["violations"] = nlohmann::json::array();
   for (const Violation& violation : judgement.violations) {
     nlohmann::json told{{"why", violation.why}, {"starts_anywhere", violation.starts_anywhere}};
-    told["key"] = try_json(formats::to_json(violation.key));
+    told["key"] = json_of(violation.key);
     for (const Evidence& e : violation.evidence) {
       told["operations"].push_back(to_json(history.operations[e.operation], history));
       if (e.maybe_before) told["operations"].back()["maybe_before"] = true;

@@ -1,6 +1,6 @@
 // Any bytes must end in a view or an error, never in a crash; what reads well must export, and come back.
 // Checksums would keep random bytes from ever reaching the records, so half of the inputs become the records and side
-// entries of a file that is whole.
+// entries of a file that is whole. A quarter are imported as JSON lines.
 #include <cstring>
 #include <memory>
 #include <sstream>
@@ -51,9 +51,13 @@ void read(ByteView bytes) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size == 0) return 0;
   const ByteView rest{data + 1, size - 1};
-  if ((data[0] & 1) != 0)
+  if ((data[0] & 1) != 0) {
     read(whole_file(rest));
-  else
+  } else if ((data[0] & 2) != 0) {
+    std::istringstream lines(std::string(rest.begin(), rest.end()));
+    static_cast<void>(history::import_jsonl(lines, "fuzz"));
+  } else {
     read(rest);
+  }
   return 0;
 }

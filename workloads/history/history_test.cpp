@@ -407,7 +407,7 @@ TEST_CASE("an import of strangers' values numbers them, and errors name the line
   REQUIRE_FALSE(error);
   CHECK(error.error().text.find("h.jsonl line 3") != std::string::npos);
   std::istringstream nothing("\n");
-  CHECK_FALSE(import_jsonl(nothing, "h.jsonl"));
+  CHECK(import_jsonl(nothing, "h.jsonl").value().files.at(0).blocks.empty());
 }
 
 TEST_CASE("a payload is recognised, whole, at every size") {

@@ -5,15 +5,17 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <istream>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <utility>
 
-#include "broker/base/json.h"
 #include "workloads/history/codec.h"
 #include "workloads/history/shares.h"
 #include "workloads/history/export.h"
+#include "workloads/history/json_line.h"
 #include "workloads/history/reader.h"
 
 namespace ordeal::history {
@@ -21,7 +23,25 @@ namespace {
 
 using ParsedJson = nlohmann::json;
 
+using json_line::whole;
+
+// The checker adds to offsets and times, and subtracts them from each other.
+constexpr std::int64_t kLargestOffset = std::int64_t{1} << 60;
+constexpr std::uint64_t kLargestTime = std::uint64_t{1} << 62;
+
+// Returns the first field of an event that the format does not have, or nothing.
+std::string unknown_field(const ParsedJson& line) {
+  constexpr std::string_view kKnown[] = {"t",     "p",      "f",          "type",    "topic",      "partition",   "offset",
+                                         "value", "epoch",  "error",      "foreign", "group",      "txn",         "transactional_id",
+                                         "node",  "stable", "earlier_ns", "limit",   "deliveries", "producer_id", "outcome"};
+  for (const auto& field : line.items())
+    if (std::ranges::find(kKnown, field.key()) == std::end(kKnown)) return field.key();
+  return {};
+}
+
 std::string unhex(const std::string& text) {
+  if (text.size() % 2 != 0 || text.find_first_not_of("0123456789abcdefABCDEF") != std::string::npos)
+    throw std::runtime_error("\"head\" is not hexadecimal");
   std::string out;
   for (std::size_t at = 0; at + 1 < text.size(); at += 2)
     out.push_back(static_cast<char>(std::stoi(text.substr(at, 2), nullptr, 16)));
@@ -52,6 +72,8 @@ struct Importer {
   std::vector<std::vector<std::string>> values;     // per file, per record: the value's text, "" for none
   std::uint32_t next_detail = 0;
   std::size_t sends = 0;
+  std::size_t line_number = 0;
+  std::string unknown_fields_note{};
 
   FileView& file() { return files.back(); }
 
@@ -80,7 +102,7 @@ struct Importer {
   }
 
   std::uint16_t object_of(const ParsedJson& line) {
-    const TopicPartition where{line.at("topic").get<std::string>(), line.at("partition").get<PartitionId>()};
+    const TopicPartition where{line.at("topic").get<std::string>(), whole<PartitionId>(line, "partition")};
     const auto known = objects.find(where);
     if (known != objects.end()) return known->second;
     if (file().header.objects.size() + 1 >= kNoObject) throw std::runtime_error("too many topic-partitions");
@@ -91,7 +113,7 @@ struct Importer {
 
   void header(const ParsedJson& in) {
     Header out;
-    out.schema = in.value("schema", kSchema);
+    out.schema = whole(in, "schema", kSchema);
     if (out.schema > kSchema) throw std::runtime_error("a newer history schema");
     out.run_id = in.value("run_id", "import");
     out.writer = in.value("writer", fmt::format("import-{}", files.size()));
@@ -99,10 +121,10 @@ struct Importer {
     out.client_version = in.value("client_version", "");
     out.protocol_versions = in.value("protocol_versions", std::map<std::string, std::int32_t>{});
     out.config = in.value("config", std::map<std::string, std::string>{});
-    out.value_first = in.value("value_first", std::uint64_t{0});
-    out.value_stride = in.value("value_stride", std::uint64_t{0});
+    out.value_first = whole(in, "value_first", std::uint64_t{0});
+    out.value_stride = whole(in, "value_stride", std::uint64_t{0});
     for (const ParsedJson& object : in.value("objects", ParsedJson::array()))
-      out.objects.push_back({object.at("topic").get<std::string>(), object.at("partition").get<PartitionId>()});
+      out.objects.push_back({object.at("topic").get<std::string>(), whole<PartitionId>(object, "partition")});
     begin_file(std::move(out));
   }
 
@@ -115,19 +137,19 @@ struct Importer {
       const ParsedJson& error = line.at("error");
       file().side.errors[id] =
           error.is_string() ? ErrorDetail{error.get<std::string>(), 0, "", false, ""}
-                            : ErrorDetail{error.value("class", ""), error.value("code", 0), error.value("text", ""),
+                            : ErrorDetail{error.value("class", ""), whole(error, "code", 0), error.value("text", ""),
                                           error.value("retriable", false), error.value("status", "")};
     } else if (line.contains("group")) {
       const ParsedJson& who = line.at("group");
       if (id != kDetailOverflow)  // one that stands for several would charge the wrong member
         file().side.memberships[id] = {who.at("id").get<std::string>(), who.value("member", ""),
-                                       who.value("instance", ""), who.value("generation", -1),
+                                       who.value("instance", ""), whole(who, "generation", -1),
                                        who.value("protocol", "") == "consumer"};
     } else if (line.contains("transactional_id")) {
       file().side.txn_ids[id] = line.at("transactional_id").get<std::string>();
     } else {
       const ParsedJson& foreign = line.at("foreign");
-      file().side.foreign[id] = {foreign.value("reason", "bad_magic"), foreign.value("size", 0U),
+      file().side.foreign[id] = {foreign.value("reason", "bad_magic"), whole(foreign, "size", 0U),
                                  unhex(foreign.value("head", ""))};
     }
     return id;
@@ -136,40 +158,64 @@ struct Importer {
   // What has a name of its own in the line and shares a field of the record (record.h).
   static void special(const ParsedJson& line, Record& record) {
     const bool begins = record.type == Type::invoke;
-    const std::int64_t txn = line.value("txn", kNoTxn);
+    const std::int64_t txn = whole(line, "txn", kNoTxn);
     if (txn < kNoTxn || txn >= static_cast<std::int64_t>(kForeignValue)) throw std::runtime_error("impossible \"txn\"");
     if ((record.function == Function::send || record.function == Function::poll) && begins)
       record.offset = txn;
     else if (txn >= 0)
       record.set_value(static_cast<std::uint64_t>(txn), record.leader_epoch());
     if (record.function == Function::offset_fetch && begins) record.offset = line.value("stable", false) ? 1 : 0;
-    if (record.function == Function::acquire && begins) record.offset = line.value("earlier_ns", std::int64_t{0});
-    if (record.function == Function::acquire) record.set_value(kNoValue, line.value("deliveries", std::int16_t{-1}));
-    if (record.function == Function::lower_limit) record.offset = line.at("limit").get<std::int64_t>();
+    if (record.function == Function::acquire && begins) record.offset = whole(line, "earlier_ns", std::int64_t{0});
+    if (record.function == Function::acquire) record.set_value(kNoValue, whole(line, "deliveries", std::int16_t{-1}));
+    if (record.function == Function::lower_limit) record.offset = whole<std::int64_t>(line, "limit");
     if (record.function == Function::acknowledge) {
       const auto named = std::ranges::find(kOutcomeNames, line.at("outcome").get<std::string>());
       record.set_value(kNoValue, static_cast<LeaderEpoch>(named - kOutcomeNames.begin()));
     }
     if ((record.function == Function::offset_fetch || record.function == Function::acquire) && line.contains("node"))
-      record.set_value(line.at("node").get<std::uint64_t>(), record.leader_epoch());
-    if (record.function == Function::txn_init && !begins) record.offset = line.value("producer_id", kNoProducerId);
+      record.set_value(whole<std::uint64_t>(line, "node"), record.leader_epoch());
+    if (record.function == Function::txn_init && !begins) record.offset = whole(line, "producer_id", kNoProducerId);
+  }
+
+  // An optional field has a default, which must not stand in for a field whose name is misspelt.
+  void check_fields(const ParsedJson& line, const Record& record) {
+    const bool is_read = record.function == Function::read || record.function == Function::audit;
+    const bool ok = record.type == Type::ok;
+    const bool proves_end = record.function == Function::audit_end || record.function == Function::list_end;
+    const bool lacks_value = is_read && !line.contains("value") && !line.contains("foreign");
+    // An export omits what the client did not report, and its header has the client's kind.
+    if (file().header.client_kind == "import" && ok && (lacks_value || ((is_read || proves_end) && !line.contains("offset"))))
+      throw std::runtime_error(fmt::format("this {} has no \"{}\"", function_name(record.function), lacks_value ? "value" : "offset"));
+    const std::string unknown = unknown_field(line);
+    if (unknown.empty()) return;
+    const char* const missing = !line.contains("type") && !is_read ? "type"
+                                : !line.contains("p")              ? "p"
+                                : lacks_value                      ? "value"
+                                : ok && !line.contains("offset")   ? "offset"
+                                                                   : nullptr;
+    if (missing != nullptr) throw std::runtime_error(fmt::format("unknown field \"{}\" in an event without \"{}\"", unknown, missing));
+    if (unknown_fields_note.empty())
+      unknown_fields_note = fmt::format("unknown fields were skipped, first \"{}\" in line {}", unknown, line_number);
   }
 
   void operation(const ParsedJson& line) {
     ensure_file();
     const auto function = functions().find(line.at("f").get<std::string>());
-    if (function == functions().end()) throw std::runtime_error("unknown \"f\"");
+    if (function == functions().end()) throw std::runtime_error("unknown \"f\": " + line.at("f").dump());
     const auto type = types().find(line.value("type", "ok"));
-    if (type == types().end()) throw std::runtime_error("unknown \"type\"");
+    if (type == types().end()) throw std::runtime_error("unknown \"type\": " + line.at("type").dump());
     Record record;
-    record.time_ns = line.at("t").get<std::uint64_t>();
-    record.process = line.value("p", std::uint16_t{0});
+    record.time_ns = whole<std::uint64_t>(line, "t");
+    record.process = whole(line, "p", std::uint16_t{0});
     record.function = function->second;
     record.type = type->second;
     if (line.contains("topic")) record.object = object_of(line);
-    record.offset = line.value("offset", std::int64_t{-1});
+    record.offset = whole(line, "offset", std::int64_t{-1});
+    if (record.offset > kLargestOffset) throw std::runtime_error("\"offset\" is above the limit of 2^60");
+    if (record.time_ns > kLargestTime) throw std::runtime_error("\"t\" is above the limit of 2^62");
+    check_fields(line, record);
     record.detail = detail(line);
-    const LeaderEpoch epoch = line.value("epoch", kNoEpoch);
+    const LeaderEpoch epoch = whole(line, "epoch", kNoEpoch);
     if (epoch < -1 || epoch >= (1 << 23)) throw std::runtime_error("\"epoch\" out of range");
     record.set_value(line.contains("foreign") ? kForeignValue : kNoValue, epoch);
     special(line, record);
@@ -192,15 +238,16 @@ struct Importer {
     ensure_file();
     AuditBatch batch;
     batch.object = object_of(in);
-    batch.base_offset = in.at("base_offset").get<Offset>();
-    batch.last_offset = in.at("last_offset").get<Offset>();
-    if (batch.base_offset < 0 || batch.last_offset < batch.base_offset) throw std::runtime_error("impossible offsets");
-    batch.leader_epoch = in.value("epoch", kNoEpoch);
-    batch.producer_id = in.value("producer_id", kNoProducerId);
-    batch.producer_epoch = in.value("producer_epoch", ProducerEpoch{-1});
-    batch.base_sequence = in.value("base_sequence", -1);
-    batch.record_count = in.value("records", 0U);
-    const int control = in.value("control", 0);
+    batch.base_offset = whole<Offset>(in, "base_offset");
+    batch.last_offset = whole<Offset>(in, "last_offset");
+    if (batch.base_offset < 0 || batch.last_offset < batch.base_offset || batch.last_offset > kLargestOffset)
+      throw std::runtime_error("impossible offsets");
+    batch.leader_epoch = whole(in, "epoch", kNoEpoch);
+    batch.producer_id = whole(in, "producer_id", kNoProducerId);
+    batch.producer_epoch = whole(in, "producer_epoch", ProducerEpoch{-1});
+    batch.base_sequence = whole(in, "base_sequence", -1);
+    batch.record_count = whole(in, "records", 0U);
+    const int control = whole(in, "control", 0);
     if (control < 0 || control > 3) throw std::runtime_error("unknown \"control\"");
     batch.control = static_cast<ControlType>(control);
     batch.crc_ok = in.value("crc_ok", true);
@@ -212,15 +259,17 @@ struct Importer {
   void reset(const ParsedJson& in) {
     ensure_file();
     file().side.resets.push_back(
-        {in.value("p", std::uint16_t{0}), in.value("t", std::uint64_t{0}), in.value("old_producer_id", kNoProducerId),
-         in.value("old_producer_epoch", ProducerEpoch{-1}), in.value("new_producer_id", kNoProducerId),
-         in.value("new_producer_epoch", ProducerEpoch{-1}), in.value("cause", 0), in.value("cause_object", kNoObject),
-         in.value("cause_sequence", -1), in.value("cause_node", kNoNode)});
+        {whole(in, "p", std::uint16_t{0}), whole(in, "t", std::uint64_t{0}), whole(in, "old_producer_id", kNoProducerId),
+         whole(in, "old_producer_epoch", ProducerEpoch{-1}), whole(in, "new_producer_id", kNoProducerId),
+         whole(in, "new_producer_epoch", ProducerEpoch{-1}), whole(in, "cause", 0), whole(in, "cause_object", kNoObject),
+         whole(in, "cause_sequence", -1), whole(in, "cause_node", kNoNode)});
   }
 
   void line(const std::string& text) {
-    const ParsedJson line = parse_json(text);
-    if (!line.is_object()) throw std::runtime_error("not an object");
+    const ParsedJson line = json_line::parse_object(text);
+    if (line.contains("f")) return operation(line);  // whatever other fields it has
+    if (line.size() > 1 && std::ranges::count_if(std::array{"header", "batch", "reset", "note", "end"}, [&](const char* kind) { return line.contains(kind); }) > 1)
+      throw std::runtime_error("a line holds one header, event or side entry");
     if (line.contains("header")) return header(line.at("header"));
     if (line.contains("batch")) return batch(line.at("batch"));
     if (line.contains("reset")) return reset(line.at("reset"));
@@ -270,15 +319,18 @@ Result<History> import_jsonl(std::istream& in, const std::string& name) {
   std::string text;
   for (std::size_t number = 1; std::getline(in, text); ++number) {
     if (text.find_first_not_of(" \t\r") == std::string::npos) continue;
+    importer.line_number = number;
     try {
       importer.line(text);
     } catch (const std::exception& problem) {  // nlohmann reports by exception
-      return fail(Errc::corrupt, fmt::format("{} line {}: {}", name, number, problem.what()));
+      return fail(Errc::corrupt, fmt::format("{} line {}: {}", name, number, json_line::describe(problem)));
     }
   }
-  if (importer.files.empty()) return fail(Errc::corrupt, name + ": no history in it");
+  importer.ensure_file();  // An empty file is an empty history, whose verdict is unknown.
   importer.number_values();
-  return join(std::move(importer.files));
+  auto history = join(std::move(importer.files));
+  if (history && !importer.unknown_fields_note.empty()) history->notes.push_back(importer.unknown_fields_note);
+  return history;
 }
 
 }  // namespace ordeal::history

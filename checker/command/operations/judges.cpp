@@ -26,7 +26,14 @@ Result<Judged> linearizable(const formats::History& history, const Asked& asked)
 Result<Judged> transactions(const formats::History& history, const Asked& asked) {
   const auto profile = profile_of(asked);
   if (!profile) return fail(profile.error());
-  return judged(cycles::transactions_of(history, (*profile)->model), **profile, asked);
+  const bool of_log = (*profile)->model == cycles::Model::log;
+  const bool real_time = of_log || (*profile)->forbids(cycles::Class::g0, cycles::Level::realtime);
+  auto out = judged(cycles::transactions_of(history, (*profile)->model), **profile, asked, history.doubt(real_time));
+  if (!out || !of_log) return out;
+  for (const formats::Operation& operation : history.operations)
+    if (!cycles::is_log_function(operation.function))
+      out->skipped.add(fmt::format("operations of function \"{}\"", operation.function), operation.line);
+  return out;
 }
 
 constexpr Model kModels[] = {

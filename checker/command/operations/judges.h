@@ -28,6 +28,7 @@ struct Judged {
   std::string words;  // whole lines
   nlohmann::json json;
   std::optional<formats::History> exported{};
+  formats::Skipped skipped{};  // operations that the model does not check
 };
 
 using Judge = Result<Judged> (*)(const formats::History& history, const Asked& asked);

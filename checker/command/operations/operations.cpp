@@ -3,9 +3,13 @@
 
 #include <cstdio>
 #include <filesystem>
+#include <fstream>
+#include <utility>
 
 #include "broker/base/command_line.h"
+#include "broker/base/printable.h"
 #include "checker/command/command.h"
+#include "checker/command/output.h"
 #include "checker/command/operations/judges.h"
 #include "checker/formats/events.h"
 #include "checker/verdict/measure.h"
@@ -20,7 +24,8 @@ constexpr const char* kHelp = R"(ordeal-check --model M FILE: is there an order 
 
   --model M         one of:
 {}
-  --format F        jsonl, edn or log (a Jepsen test's history.txt or jepsen.log); default: by the file's name
+  --format F        jsonl, edn or log (a Jepsen test's history.txt or jepsen.log); default: by the content.
+                    FILE may be gzip, UTF-16, a pipe, or - for standard input
   --semantics S     whose conventions hold (default jepsen):
                     {}
   --profile P       of transactions, what must hold: read-uncommitted, read-committed, snapshot-isolation,
@@ -30,6 +35,7 @@ constexpr const char* kHelp = R"(ordeal-check --model M FILE: is there an order 
   --seconds N       for each object, then the answer is unknown (60)
   --megabytes N     likewise (2048)
   --json            print JSON instead of text
+  --json-file FILE  also write that JSON to FILE
   --export FILE     also write the history as FILE, .jsonl or .edn
   --witnesses N     violations spelled out (8)
   --threads N       2, or 1 if only one CPU may be used
@@ -39,19 +45,19 @@ Example: ordeal-check --model register docs/examples/register-stale.jsonl
 )";
 
 struct Arguments {
-  std::string input, format, semantics, initial = "nil", export_path;
+  std::string input, format, semantics, initial = "nil", export_path, json_path;
   Asked asked;
   bool json = false;
 };
 
 int usage(std::string_view problem) {
-  fmt::print(stderr, "ordeal-check: {}\nTry ordeal-check --model help.\n", problem);
+  fmt::print(stderr, "ordeal-check: {}\nTry ordeal-check --model help.\n", printable(problem));
   return kUsage;
 }
 
 int refuse(const Error& error) {
-  if (error.code == Errc::invalid_argument) return usage(error.text);
-  fmt::print(stderr, "ordeal-check: {}\nNothing was judged.\n", error.text);
+  if (error.code == Errc::invalid_argument || error.code == Errc::refused) return usage(error.text);
+  fmt::print(stderr, "ordeal-check: {}\nNothing was judged.\n", printable(error.text));
   return kDamaged;
 }
 
@@ -66,6 +72,7 @@ int parse(int argc, char** argv, Arguments& out) {
       cli::text("--format", out.format),
       cli::text("--semantics", out.semantics),
       cli::text("--initial", out.initial),
+      cli::text("--json-file", out.json_path),
       cli::text("--export", out.export_path),
       cli::number("--seconds", out.asked.seconds),
       cli::number("--megabytes", out.asked.megabytes),
@@ -80,7 +87,7 @@ int parse(int argc, char** argv, Arguments& out) {
 }
 
 Status prepare(Arguments& arguments) {
-  if (arguments.format.empty()) arguments.format = arguments.input.ends_with(".edn") ? "edn" : arguments.input.ends_with(".txt") || arguments.input.ends_with(".log") ? "log" : "jsonl";
+  for (const std::string& output : {arguments.export_path, arguments.json_path}) ORDEAL_TRY(must_not_overwrite(output, arguments.input));
   auto semantics = formats::parse_semantics(arguments.semantics);
   if (!semantics) return fail(semantics.error());
   arguments.asked.semantics = *semantics;
@@ -90,9 +97,31 @@ Status prepare(Arguments& arguments) {
   return {};
 }
 
+// A result that cannot be written is an error, so the text is printed last.
+int print_result(const Arguments& arguments, const Judged& judged) {
+  if (!arguments.json_path.empty()) {
+    std::ofstream out(arguments.json_path);
+    if (!(out << json_text(judged.json)).flush()) return refuse({Errc::io, arguments.json_path + ": cannot be written"});
+  }
+  fmt::print("{}", arguments.json ? json_text(judged.json) : printable_lines(judged.words));
+  return judged.exit;
+}
+
+void report_skipped(const formats::History& history, Judged& judged) {
+  judged.json["skipped"] = nlohmann::json::array();
+  for (const formats::Skipped* skipped : {&history.skipped, &std::as_const(judged.skipped)})
+    for (const std::string& description : skipped->descriptions()) {
+      judged.words += fmt::format("      skipped {}\n", description);
+      judged.json["skipped"].push_back(description);
+    }
+}
+
 int run(Arguments& arguments) {
   const Model* const model = find_model(arguments.asked.model);
-  if (model == nullptr) return usage(fmt::format("'{}' is no model. There are:\n{}", arguments.asked.model, models_help()));
+  if (model == nullptr) {
+    fmt::print(stderr, "ordeal-check: '{}' is no model. There are:\n{}", printable(arguments.asked.model), models_help());
+    return kUsage;
+  }
   if (const auto prepared = prepare(arguments); !prepared) return refuse(prepared.error());
   if (std::filesystem::is_directory(arguments.input)) {
     if (model->judge_trial == nullptr) return usage(fmt::format("{} judges a file, and {} is a folder", model->name, arguments.input));
@@ -101,14 +130,17 @@ int run(Arguments& arguments) {
     if (!judged) return refuse(judged.error());
     if (judged->exported)
       if (const auto written = formats::write_file(*judged->exported, arguments.export_path); !written) return refuse(written.error());
-    fmt::print("{}\n", arguments.json ? judged->json.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) : judged->words);
-    return judged->exit;
+    return print_result(arguments, *judged);
   }
-  const auto format = formats::parse_format(arguments.format);
-  if (!format) return refuse(format.error());
+  std::optional<formats::Format> format;
+  if (!arguments.format.empty()) {
+    const auto named = formats::parse_format(arguments.format);
+    if (!named) return refuse(named.error());
+    format = *named;
+  }
 
   const double start = checker::wall_seconds();
-  const auto history = formats::read_file(arguments.input, *format, arguments.asked.semantics);
+  const auto history = formats::read_file(arguments.input, format, arguments.asked.semantics);
   if (!history) return refuse(history.error());
   const double loaded = checker::wall_seconds();
   const double load_s = loaded - start;
@@ -117,13 +149,10 @@ int run(Arguments& arguments) {
   const double check_s = checker::wall_seconds() - loaded;
   if (!arguments.export_path.empty())
     if (const auto written = formats::write_file(*history, arguments.export_path); !written) return refuse(written.error());
-  if (arguments.json) {
-    judged->json["checker"] = {{"load_s", load_s}, {"check_s", check_s}};
-    fmt::print("{}\n", judged->json.dump(2, ' ', false, nlohmann::json::error_handler_t::replace));
-  } else {
-    fmt::print("{}      checked in {:.3f} s (loaded in {:.3f} s)\n", judged->words, check_s, load_s);
-  }
-  return judged->exit;
+  report_skipped(*history, *judged);
+  judged->json["checker"] = {{"load_s", load_s}, {"check_s", check_s}};
+  judged->words += fmt::format("      checked in {:.3f} s (loaded in {:.3f} s)\n", check_s, load_s);
+  return print_result(arguments, *judged);
 }
 
 }  // namespace

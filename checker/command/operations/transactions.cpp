@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <string_view>
 
+#include "broker/base/printable.h"
 #include "checker/cycles/exported.h"
 #include "checker/cycles/import.h"
 #include "checker/cycles/recorded.h"
@@ -41,7 +42,7 @@ void add_verdict(const checker::Verdict& verdict, cycles::Transactions& txns) {
     if (property.first_violation)
       text = fmt::format("{}", fmt::join(verdict.violations[*property.first_violation].story, "; "));
     txns.flaws.push_back({.name = std::string(name),
-                          .text = std::move(text),
+                          .text = printable(text),
                           .undecided = property.status == checker::Standing::unknown,
                           .excused = property.status == checker::Standing::allowed,
                           .count = property.count});
@@ -63,10 +64,12 @@ Result<const cycles::Profile*> profile_of(const Asked& asked) {
               fmt::format("'{}' is no profile of {}. There are: {}", asked.profile, asked.model, names));
 }
 
-Result<Judged> judged(const Result<cycles::Transactions>& txns, const cycles::Profile& profile, const Asked& asked) {
+Result<Judged> judged(const Result<cycles::Transactions>& txns, const cycles::Profile& profile, const Asked& asked,
+                      std::string doubt) {
   if (!txns) return fail(txns.error());
   const cycles::Report report = cycles::judge(
-      *txns, profile, {.max_witnesses = asked.witnesses, .threads = static_cast<unsigned>(asked.threads)});
+      *txns, profile,
+      {.max_witnesses = asked.witnesses, .threads = static_cast<unsigned>(asked.threads), .doubt = std::move(doubt)});
   return Judged{static_cast<int>(report.ruling), cycles::to_text(report, *txns), cycles::to_json(report, *txns)};
 }
 

@@ -3,12 +3,15 @@
 import json
 import shlex
 import subprocess
+import sys
+import tempfile
 from pathlib import Path
 
 from ordeal import build, confinement, paths, runs, verdict
 from ordeal.cli import Parser
-from ordeal.errors import OrdealError, usage
+from ordeal.errors import HARNESS, USAGE, VERDICT_CODES, OrdealError, usage
 from ordeal.options import PROMISES
+from ordeal.printable import printable
 
 # What only a history of operations has: argument, the checker's option, help.
 OF_OPERATIONS = (
@@ -27,10 +30,10 @@ def parser() -> Parser:
                "  ./ordeal check docs/examples/cas-register.edn --model cas-register --json\n"
                "  ./ordeal check docs/examples/transactions.edn --model list-append --profile serializable\n"
                "  ./ordeal check --model help")
-    p.add_argument("history", nargs="?", help="a run's folder or name, or a history file")
+    p.add_argument("history", nargs="?", help="a run's folder or name, or a history file (also gzip, a pipe, or - for standard input)")
     p.add_argument("--promise", choices=PROMISES, help="judge a trial against this promise set instead of its own")
     p.add_argument("--model", metavar="M", help="what the operations of a file were done to: register, cas-register, mutex, queue, log, list-append and others; 'help' lists them")
-    p.add_argument("--format", choices=("ordeal", "jsonl", "edn", "log"), help="of a history file (default: by its name)")
+    p.add_argument("--format", choices=("ordeal", "jsonl", "edn", "log"), help="of a history file (default: by its content)")
     for name, metavar, text in OF_OPERATIONS:
         p.add_argument(f"--{name}", metavar=metavar, help=text)
     p.add_argument("--report", metavar="PAGE", help="with --model: also draw what has no order, or goes in circles, as a page (one HTML file)")
@@ -43,11 +46,11 @@ def main(arguments, terminal) -> int:
     _refuse(arguments, given)
     confinement.check_not_overwritten(arguments.history, {"--export": arguments.export, "--report": arguments.report})
     build.ensure(terminal, ("ordeal-check", "ordeal-judge") if arguments.model else ("ordeal-check",))
-    if arguments.report:
-        return _page(arguments)
+    if arguments.report and arguments.model != "help":
+        return _page(arguments, terminal)
     if arguments.model:
         return _program(arguments, ["--model", arguments.model, *_operations_options(arguments)])
-    if given.is_file():
+    if _is_file(given):
         return _program(arguments, ["--format", arguments.format or "ordeal", *(["--promise", arguments.promise] if arguments.promise else [])])
     folder = runs.find(arguments.history)
     if (folder / "scenario.yaml").is_file():  # its verdict also says what broke inside the cluster, which no history shows
@@ -62,17 +65,23 @@ def main(arguments, terminal) -> int:
     return code
 
 
+def _is_file(given: Path) -> bool:
+    """Pipes and standard input count as files."""
+    return str(given) == "-" or (given.exists() and not given.is_dir())
+
+
 def _refuse(arguments, given: Path) -> None:
     if arguments.model:
         if arguments.promise:
             raise usage("--promise is about trials, --model about any other history")
-        if arguments.model == "kafka" and not given.is_file():  # a trial's own transactions
+        if arguments.model == "kafka" and arguments.history and not _is_file(given):  # a trial's own transactions
             arguments.history = str(runs.find(arguments.history))
-        elif arguments.model != "help" and not given.is_file():
-            raise usage(f"--model judges a file, and {arguments.history or 'none'} is none", "./ordeal check docs/examples/register-stale.jsonl --model register")
+        elif arguments.model != "help" and not _is_file(given):
+            problem = "none was named" if not arguments.history else f"{given} is a directory" if given.is_dir() else f"{given} does not exist"
+            raise usage(f"--model checks a history file, but {problem}", "./ordeal check docs/examples/register-stale.jsonl --model register")
         return
     alone = next((name for name in (*(name for name, _, _ in OF_OPERATIONS), "report") if getattr(arguments, name)), None)
-    if alone or (given.is_file() and (arguments.format == "edn" or given.suffix == ".edn")):
+    if alone or (_is_file(given) and (arguments.format in ("edn", "log") or given.suffix == ".edn")):
         raise usage(f"--{alone} needs --model" if alone else f"{given} is a history of operations: what were they done to?", f"./ordeal check {arguments.history or 'FILE'} --model register")
     if not arguments.history:
         raise usage("which history?", "./ordeal check latest")
@@ -83,30 +92,34 @@ def _operations_options(arguments) -> list[str]:
     return words + [f"--{name}={getattr(arguments, name)}" for name, _, _ in OF_OPERATIONS if getattr(arguments, name)]
 
 
-def _page(arguments) -> int:
-    """The verdict in words, and a page made of the same verdict as JSON."""
+def _page(arguments, terminal) -> int:
+    """The verdict in words, and a page made of the same verdict as JSON. The checker runs once, since a pipe can be read only once."""
     from ordeal.reports import cycles, operations
 
     words = ["--model", arguments.model, *_operations_options(arguments)]
-    done = subprocess.run([str(paths.binary("ordeal-check")), arguments.history, *words, "--json"], capture_output=True, text=True)
-    if done.returncode in (0, 1, 2):
-        document = json.loads(done.stdout)
-        command = f"{paths.COMMAND} check {shlex.join([arguments.history, *words])}"
-        kind = operations if "engines" in document else cycles  # single objects, or transactions
-        page = kind.render(Path(arguments.report), document, Path(arguments.history).name, command)
-        if arguments.json:
-            print(done.stdout, end="")
-            return done.returncode
-        code = _program(arguments, words)
-        print(f"      report  {paths.shown(page)}")
-        return code
-    return _program(arguments, words)
+    if not Path(arguments.report).parent.is_dir() or Path(arguments.report).is_dir():
+        raise usage(f"--report {arguments.report}: name a file in a directory that exists")
+    with tempfile.NamedTemporaryFile(suffix=".json") as result:
+        code = _program(arguments, [*words, f"--json-file={result.name}"])
+        if code not in VERDICT_CODES.values():
+            return code
+        document = json.load(result)
+    command = f"{paths.COMMAND} check {shlex.join([arguments.history, *words])}"
+    kind = operations if "engines" in document else cycles  # single objects, or transactions
+    page = kind.render(Path(arguments.report), document, printable(Path(arguments.history).name), printable(command))
+    if not arguments.json:
+        terminal.line(f"      report  {paths.shown(page)}")
+    return code
 
 
 def _program(arguments, words: list[str]) -> int:
-    """A single file has no trial around it: the checker prints its verdict itself."""
+    """A single file has no trial around it: the checker prints its verdict itself, with foreign text escaped."""
     command = [str(paths.binary("ordeal-check")), *([arguments.history] if arguments.history else []), *words, *(["--json"] if arguments.json else [])]
-    code = subprocess.run(command).returncode
-    if code not in (0, 1, 2, 3, 64):
-        raise OrdealError(f"the checker crashed (code {code}) on {arguments.history}", "please report the file")
-    return code
+    # The shell's <(...) names a descriptor, which the checker has to inherit.
+    done = subprocess.run(command, stderr=subprocess.PIPE, text=True, errors="replace", close_fds=False)
+    if done.returncode not in (*VERDICT_CODES.values(), HARNESS, USAGE):
+        raise OrdealError(f"the checker crashed (code {done.returncode}) on {arguments.history}", "please report the file", detail=done.stderr)
+    sys.stderr.write(done.stderr)
+    if arguments.json and done.returncode in (HARNESS, USAGE):
+        print(json.dumps({"exit": done.returncode, "error": done.stderr.strip(), "next": ""}))
+    return done.returncode

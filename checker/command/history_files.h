@@ -1,0 +1,16 @@
+// Loads the history of a trial from files that are named on the command line, without a run directory.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "broker/base/result.h"
+#include "workloads/history/history.h"
+
+namespace ordeal::command {
+
+// Reads several binary files or one file of JSON lines; the content decides which. Each may be compressed or a pipe.
+// Returns `refused` for a history of operations, which needs a model.
+Result<history::History> load_history_files(const std::vector<std::string>& paths);
+
+}  // namespace ordeal::command
