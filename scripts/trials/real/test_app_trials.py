@@ -138,7 +138,7 @@ def test_faults_of_links_and_messages_reach_a_program(tmp_path):
 def test_a_program_that_hangs_after_a_restart_does_not_recover(tmp_path):
     command = "mkdir {state_dir}/lock || exec sleep 600; exec " + apps.python("loop.py")
     steps = [{"when": "1s", "do": "proc.kill", "on": "app", "hold": "0s"}]
-    apps.fails(tmp_path, command, "at-least-once", "app-recovery", "no progress for", steps=steps, time="3s", patience_s=3)
+    apps.fails(tmp_path, command, "at-least-once", "app-recovery", "no progress for", steps=steps, time="3s", patience_s=10)
 
 
 @pytest.mark.long
