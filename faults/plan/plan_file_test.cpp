@@ -123,6 +123,8 @@ TEST_CASE("a mistake in a plan file is rejected with its line and its cause") {
       {"app: {env: {A: !env HOME}}", "1:16: the YAML tag !env is not supported"},
       {"workload:\n\trate: 50\n\tacks: all", "2:1: the line is indented with a tab"},
       {"steps:\n  \t- do: proc.kill", "2:3: the line is indented with a tab"},
+      {"seed: 1\nname:\u00A0x\ntime: 1s", "2:6: the line has a no-break space"},
+      {"```yaml\nname: x\n```", "1:1: the line is a Markdown code fence"},
       {"name: x\n# caf\xe9\n", "2: the file is not UTF-8"},
       {"name: \xed\xa0\x80", "1: the file is not UTF-8"},
       {"name: x\n\x04steps: 1", "2: the file contains the control character U+0004"},

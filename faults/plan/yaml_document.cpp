@@ -158,16 +158,21 @@ void apply_merge_keys(const YAML::Node& target) {
   }
 }
 
-// yaml-cpp does not name a tab as the cause of a syntax error, and may report the error one line later.
+// yaml-cpp does not name the common causes of syntax errors, and may report the error one line later.
 std::string describe_syntax_error(const std::string& text, const YAML::Exception& error, const std::string& origin) {
   std::istringstream lines(text);
   std::string line;
   const bool is_json = text.starts_with('{');  // tabs are legal between brackets
   for (int number = 0; !is_json && number <= error.mark.line && std::getline(lines, line); ++number) {
-    const std::size_t column = line.find_first_not_of(" -");
-    if (number + 1 >= error.mark.line && column != std::string::npos && line[column] == '\t')
-      return fmt::format("{}:{}:{}: the line is indented with a tab; YAML allows only spaces", origin, number + 1,
-                         column + 1);
+    if (number + 1 < error.mark.line) continue;
+    const auto at = [&](std::size_t column, std::string_view cause) {
+      return fmt::format("{}:{}:{}: {}", origin, number + 1, column + 1, cause);
+    };
+    if (const std::size_t column = line.find_first_not_of(" -"); column != std::string::npos && line[column] == '\t')
+      return at(column, "the line is indented with a tab; YAML allows only spaces");
+    if (const std::size_t column = line.find("\u00A0"); column != std::string::npos)
+      return at(column, "the line has a no-break space (U+00A0); replace it with a space");
+    if (line.starts_with("```")) return at(0, "the line is a Markdown code fence; remove it");
   }
   return fmt::format("{}: invalid YAML: {}", position(origin, error.mark), printable(error.msg));
 }
