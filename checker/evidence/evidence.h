@@ -82,6 +82,7 @@ class Evidence {
   // Times within which a deposed coordinator of this group may have answered clients from the past.
   struct Span {
     std::uint64_t from_ns = 0, to_ns = 0;
+    std::uint64_t current_until_ns = 0;  // the deposed broker knows everything that was acknowledged before this time
   };
   std::vector<Span> coordinator_doubt(const std::string& group, std::int32_t offsets_partitions) const;
   // The same of a deposed leader of that partition.
@@ -99,7 +100,7 @@ class Evidence {
  private:
   bool whole_isr_within(const TopicPartition& partition, const std::set<std::int32_t>& nodes) const;
   static void add_changes(const PartitionStory& story, std::vector<Span>& spans);
-  std::vector<Span> widened(std::vector<Span> spans, bool traced) const;
+  std::vector<Span> widened(std::vector<Span> spans, bool traced, std::span<const FaultSpan> faults) const;
   bool unclean_election(const PartitionStory& story) const;
 
   Facts settings_;

@@ -22,6 +22,17 @@ bool may_coordinate(PartitionId partition, const std::string& group, std::int32_
   return partition == static_cast<PartitionId>(absolute) % partitions;
 }
 
+// Stopping client hosts, or separating them from all brokers, neither deposes a coordinator nor hides that from it.
+bool affects_only_clients(const FaultSpan& fault) {
+  const auto is_client = [](const std::string& host) {
+    return host.size() > 1 && host[0] == 'c' && host.find_first_not_of("0123456789", 1) == std::string::npos;
+  };
+  const bool confined = fault.kind.starts_with("proc.") || fault.kind == "net.partition";
+  return confined && !fault.targets.empty() && std::ranges::all_of(fault.targets, is_client);
+}
+
+std::uint64_t earlier_by(std::uint64_t time_ns, std::uint64_t margin_ns) { return time_ns - std::min(time_ns, margin_ns); }
+
 }  // namespace
 
 Facts Evidence::worst_facts(const std::vector<TopicPartition>& partitions) const {
@@ -53,7 +64,9 @@ std::vector<Evidence::Span> Evidence::coordinator_doubt(const std::string& group
     traced = true;
     if (may_coordinate(name.partition, group, offsets_partitions)) add_changes(story, spans);
   }
-  return widened(std::move(spans), traced);
+  std::vector<FaultSpan> of_brokers = faults_;
+  std::erase_if(of_brokers, affects_only_clients);
+  return widened(std::move(spans), traced, of_brokers);
 }
 
 std::span<const Reign> Evidence::reigns(const TopicPartition& partition) const {
@@ -65,25 +78,33 @@ std::vector<Evidence::Span> Evidence::leader_doubt(const TopicPartition& partiti
   std::vector<Span> spans;
   const bool traced = !reigns(partition).empty();
   if (traced) add_changes(stories_.at(partition), spans);
-  return widened(std::move(spans), traced);
+  return widened(std::move(spans), traced, faults_);
 }
 
 void Evidence::add_changes(const PartitionStory& story, std::vector<Span>& spans) {
-  for (std::size_t i = 1; i < story.reigns.size(); ++i)
-    if (story.reigns[i].leader != story.reigns[i - 1].leader)
-      spans.push_back({story.reigns[i].not_before_ns, story.reigns[i].from_ns + kLearns});
+  constexpr std::uint64_t kClockError = 100'000'000;  // Kafka's metadata log has wall-clock times
+  for (std::size_t i = 1; i < story.reigns.size(); ++i) {
+    const Reign& deposed = story.reigns[i - 1];
+    const Reign& next = story.reigns[i];
+    if (next.leader == deposed.leader) continue;
+    // A missing epoch may have had a leader of its own.
+    const Reign& last_known = next.epoch - 1 == deposed.epoch ? next : deposed;
+    spans.push_back({next.not_before_ns, next.from_ns + kLearns, earlier_by(last_known.not_before_ns, kClockError)});
+  }
 }
 
-std::vector<Evidence::Span> Evidence::widened(std::vector<Span> spans, bool traced) const {
+std::vector<Evidence::Span> Evidence::widened(std::vector<Span> spans, bool traced,
+                                              std::span<const FaultSpan> faults) const {
   if (!traced || dropped_ > 0)
-    for (const FaultSpan& fault : faults_)
-      if (fault.acted()) spans.push_back({fault.begin_ns, fault.begin_ns + kLearns});
+    for (const FaultSpan& fault : faults)
+      if (fault.acted())
+        spans.push_back({fault.begin_ns, fault.begin_ns + kLearns, earlier_by(fault.begin_ns, kLearns)});
   if (anything_possible_) spans.push_back({0, UINT64_MAX});
   // While a fault lasts a deposed coordinator need not hear of anything.
   for (Span& span : spans)
     for (bool grew = true; grew;) {
       grew = false;
-      for (const FaultSpan& fault : faults_) {
+      for (const FaultSpan& fault : faults) {
         if (!fault.overlaps(span.from_ns, span.to_ns)) continue;
         const std::uint64_t until = fault.heal_ns == 0 ? UINT64_MAX : fault.heal_ns + kLearns;
         if (until > span.to_ns) span.to_ns = until, grew = true;

@@ -46,6 +46,14 @@ class Scanner {
     }
   }
 
+  // Reports which comparisons the reads allowed.
+  void finish() {
+    if (followed_between_polls_) findings_.looked(&kNonmonotonicPoll);
+    if (followed_within_poll_) findings_.looked(&kIntNonmonotonicPoll);
+    const auto later = [this](const Send& send) { return send.invoke_ns > first_read_ns_; };
+    if (std::any_of(index_.sends.rbegin(), index_.sends.rend(), later)) findings_.looked(&kReadBeforeWrite);
+  }
+
  private:
   void record(const Record& r, RecordRef ref) {
     Counts& counts = index_.counts;
@@ -55,6 +63,7 @@ class Scanner {
       case Function::read:
         ++counts.operations;
         ++counts.reads;
+        first_read_ns_ = std::min(first_read_ns_, r.time_ns);
         see(r, ref, kSlotRead);
         return follow(r, ref);
       case Function::audit:
@@ -182,6 +191,7 @@ class Scanner {
     const std::uint32_t poll = r.process < polls_.size() ? polls_[r.process] : 0;
     if (position.known) {
       const bool same_poll = position.delivered && position.poll == poll;
+      (same_poll ? followed_within_poll_ : followed_between_polls_) = true;
       const std::uint16_t object = (*map_)[r.object];
       if (r.offset <= position.last) {
         Finding finding{same_poll ? &kIntNonmonotonicPoll : &kNonmonotonicPoll,
@@ -224,6 +234,8 @@ class Scanner {
   std::map<std::pair<std::uint16_t, std::uint16_t>, RecordRef> open_ends_;
   std::set<std::tuple<Prop, std::uint16_t, std::int64_t, std::uint64_t>> told_;
   const std::string empty_;
+  std::uint64_t first_read_ns_ = UINT64_MAX;
+  bool followed_between_polls_ = false, followed_within_poll_ = false;
 };
 
 }  // namespace
@@ -231,6 +243,7 @@ class Scanner {
 void scan_reads(Index& index, Findings& findings) {
   Scanner scanner(index, findings);
   for (std::size_t f = 0; f < index.history->files.size(); ++f) scanner.file(f);
+  scanner.finish();
 }
 
 }  // namespace ordeal::checker

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "checker/properties/checks/checks_groups.h"
+#include "checker/properties/checks/coverage.h"
 #include "checker/properties/pairs.h"
 #include "checker/properties/story.h"
 
@@ -189,7 +190,9 @@ constexpr PropertyKind kDoubleOwnership{
     .rules = "coordinated",
     .check = check_ownership,
     .breaks = two_owners,
-    .tell = tell_double_ownership};
+    .tell = tell_double_ownership,
+    .unchecked = coverage::concurrent_members,
+    .secondary = true};
 
 constexpr PropertyKind kFencedCommit{
     .name = "fenced-commit",
@@ -201,7 +204,9 @@ constexpr PropertyKind kFencedCommit{
     .rules = "coordinated",
     .check = check_ownership,
     .breaks = shows_fenced_commit,
-    .tell = tell_fenced_commit};
+    .tell = tell_fenced_commit,
+    .unchecked = coverage::stale_commits,
+    .secondary = true};
 
 constexpr PropertyKind kCommittedOffsetRegression{
     .name = "committed-offset-regression",
@@ -214,6 +219,7 @@ constexpr PropertyKind kCommittedOffsetRegression{
     .check = check_offsets,
     .breaks = regressed,
     .without_witness = committed_by_nobody,
-    .tell = tell_committed_offset_regression};
+    .tell = tell_committed_offset_regression,
+    .unchecked = coverage::authoritative_offsets};
 
 }  // namespace ordeal::checker

@@ -9,6 +9,7 @@
 #include <algorithm>
 
 #include "checker/properties/checks/checks_groups.h"
+#include "checker/properties/checks/coverage.h"
 #include "checker/properties/story.h"
 
 namespace ordeal::checker {
@@ -52,6 +53,8 @@ constexpr PropertyKind kUnsafeMove{
     .rules = "moves",
     .check_partition = check_removals,
     .without_witness = [](const Finding& /*finding*/, const Journal& /*journal*/) { return true; },
-    .tell = tell_unsafe_move};
+    .tell = tell_unsafe_move,
+    .unchecked = coverage::replica_removals,
+    .secondary = true};
 
 }  // namespace ordeal::checker

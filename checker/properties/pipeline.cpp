@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "checker/properties/checks/checks_groups.h"
+#include "checker/properties/checks/coverage.h"
 #include "checker/properties/pairs.h"
 #include "checker/properties/story.h"
 
@@ -94,7 +95,8 @@ constexpr PropertyKind kInputSkipped{.name = "input-skipped",
                                      .rules = "input-skipped",
                                      .check = check_pipeline,
                                      .breaks = input_skipped_once,
-                                     .tell = tell_input_skipped};
+                                     .tell = tell_input_skipped,
+                                     .unchecked = coverage::audited_inputs};
 
 constexpr PropertyKind kInputProcessedTwice{.name = "input-processed-twice",
                                             .title = "no input has two outputs",
@@ -105,7 +107,8 @@ constexpr PropertyKind kInputProcessedTwice{.name = "input-processed-twice",
                                             .rules = "input-processed-twice",
                                             .check = check_pipeline,
                                             .breaks = twice,
-                                            .tell = tell_input_processed_twice};
+                                            .tell = tell_input_processed_twice,
+                                            .unchecked = coverage::audited_outputs};
 
 constexpr PropertyKind kOutputWithoutCommit{.name = "output-without-commit",
                                             .title = "no output is there whose input was not committed with it",
@@ -116,7 +119,8 @@ constexpr PropertyKind kOutputWithoutCommit{.name = "output-without-commit",
                                             .rules = "exactly-once",
                                             .check = check_pipeline,
                                             .breaks = uncommitted_output,
-                                            .tell = tell_output_without_commit};
+                                            .tell = tell_output_without_commit,
+                                            .unchecked = coverage::audited_outputs};
 
 constexpr PropertyKind kCommitWithoutOutput{.name = "commit-without-output",
                                             .title = "no input is committed without the output of the same transaction",
@@ -127,6 +131,8 @@ constexpr PropertyKind kCommitWithoutOutput{.name = "commit-without-output",
                                             .rules = "exactly-once",
                                             .check = check_pipeline,
                                             .breaks = commit_alone,
-                                            .tell = tell_commit_without_output};
+                                            .tell = tell_commit_without_output,
+                                            .unchecked = coverage::transactional_outputs,
+                                            .secondary = true};
 
 }  // namespace ordeal::checker

@@ -115,7 +115,7 @@ TEST_CASE("queues: a second delivery and another order are shown as allowed") {
   CHECK(verdict.outcome == Outcome::pass);
   CHECK(verdict.find("redelivery")->status == Standing::allowed);
   CHECK(verdict.find("delivery-order")->status == Standing::allowed);
-  CHECK(verdict.find("nonmonotonic-poll")->status == Standing::held);
+  CHECK(verdict.find("nonmonotonic-poll")->count == 0);
 }
 
 TEST_CASE("double-lock: only where both sessions and one leader are known to have lasted") {

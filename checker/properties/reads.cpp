@@ -3,6 +3,7 @@
 
 #include "checker/properties/checks/checks.h"
 #include "checker/properties/checks/checks_groups.h"
+#include "checker/properties/checks/coverage.h"
 #include "checker/properties/pairs.h"
 #include "checker/properties/story.h"
 
@@ -148,7 +149,9 @@ constexpr PropertyKind kReadBeforeWrite{.name = "read-before-write",
                                         .broken = "a value was read before it was sent",
                                         .area = &kReadsArea,
                                         .breaks = shows_read_before_write,
-                                        .tell = tell_read_before_write};
+                                        .tell = tell_read_before_write,
+                                        .unchecked = coverage::reads_during_sends,
+                                        .secondary = true};
 
 constexpr PropertyKind kEndOffsetRegression{
     .name = "end-offset-regression",
@@ -160,7 +163,9 @@ constexpr PropertyKind kEndOffsetRegression{
     .check_partition = check_one_ends,
     .breaks = [](const Ops& ops) { return end_regressed(ops, false); },
     .breaks_if_stale = [](const Ops& ops) { return end_regressed(ops, true); },
-    .tell = tell_end_offset_regression};
+    .tell = tell_end_offset_regression,
+    .unchecked = coverage::end_offsets,
+    .secondary = true};
 
 constexpr PropertyKind kPollSkip{
     .name = "poll-skip",
@@ -171,7 +176,9 @@ constexpr PropertyKind kPollSkip{
     .rules = "poll-skip",
     .check = check_all_polls,
     .breaks = skipped,
-    .tell = tell_poll_skip};
+    .tell = tell_poll_skip,
+    .unchecked = coverage::skips_between_polls,
+    .secondary = true};
 
 constexpr PropertyKind kIntPollSkip{.name = "int-poll-skip",
                                     .title = "a consumer skips nothing within a poll",
@@ -181,7 +188,9 @@ constexpr PropertyKind kIntPollSkip{.name = "int-poll-skip",
                                     .rules = "int-poll-skip",
                                     .check = check_all_polls,
                                     .breaks = skipped,
-                                    .tell = tell_poll_skip};
+                                    .tell = tell_poll_skip,
+                                    .unchecked = coverage::skips_within_polls,
+                                    .secondary = true};
 
 constexpr PropertyKind kNonmonotonicPoll{.name = "nonmonotonic-poll",
                                          .title = "a consumer's position does not go back between polls",
@@ -191,7 +200,9 @@ constexpr PropertyKind kNonmonotonicPoll{.name = "nonmonotonic-poll",
                                          .rules = "nonmonotonic-poll",
                                          .check = check_all_polls,
                                          .breaks = went_back,
-                                         .tell = tell_nonmonotonic_poll};
+                                         .tell = tell_nonmonotonic_poll,
+                                         .unchecked = coverage::successive_polls,
+                                         .secondary = true};
 
 constexpr PropertyKind kIntNonmonotonicPoll{.name = "int-nonmonotonic-poll",
                                             .title = "a consumer's position does not go back within a poll",
@@ -200,6 +211,8 @@ constexpr PropertyKind kIntNonmonotonicPoll{.name = "int-nonmonotonic-poll",
                                             .area = &kReadsArea,
                                             .rules = "int-nonmonotonic-poll",
                                             .breaks = went_back,
-                                            .tell = tell_nonmonotonic_poll};
+                                            .tell = tell_nonmonotonic_poll,
+                                            .unchecked = coverage::polls_of_several_records,
+                                            .secondary = true};
 
 }  // namespace ordeal::checker

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "checker/properties/checks/checks_groups.h"
+#include "checker/properties/checks/coverage.h"
 #include "checker/properties/pairs.h"
 #include "checker/properties/story.h"
 
@@ -192,7 +193,9 @@ constexpr PropertyKind kAbortedTransactionRead{
     .rules = "transactions",
     .check = check_txn_reads,
     .breaks = aborted_read,
-    .tell = tell_aborted_transaction_read};
+    .tell = tell_aborted_transaction_read,
+    .unchecked = coverage::aborted_records,
+    .secondary = true};
 
 constexpr PropertyKind kIntermediateRead{
     .name = "intermediate-read",
@@ -204,7 +207,8 @@ constexpr PropertyKind kIntermediateRead{
     .rules = "transactions",
     .check = check_txn_reads,
     .breaks = intermediate_read,
-    .tell = tell_intermediate_read};
+    .tell = tell_intermediate_read,
+    .unchecked = coverage::transactional_reads};
 
 constexpr PropertyKind kLostCommit{.name = "lost-commit",
                                    .title = "a commit that was answered is kept",
@@ -215,7 +219,9 @@ constexpr PropertyKind kLostCommit{.name = "lost-commit",
                                    .rules = "transactions",
                                    .check = check_txn_parts,
                                    .breaks = lost_commit,
-                                   .tell = tell_lost_commit};
+                                   .tell = tell_lost_commit,
+                                   .unchecked = coverage::acknowledged_commits,
+                                   .secondary = true};
 
 constexpr PropertyKind kTornTransaction{.name = "torn-transaction",
                                         .title = "a transaction is committed as a whole or not at all",
@@ -226,7 +232,9 @@ constexpr PropertyKind kTornTransaction{.name = "torn-transaction",
                                         .rules = "transactions",
                                         .check = check_txn_parts,
                                         .breaks = torn,
-                                        .tell = tell_torn_transaction};
+                                        .tell = tell_torn_transaction,
+                                        .unchecked = coverage::transactions_of_several_records,
+                                        .secondary = true};
 
 constexpr PropertyKind kFusedTransactions{
     .name = "fused-transactions",
@@ -239,7 +247,9 @@ constexpr PropertyKind kFusedTransactions{
     .check = check_fused,
     .breaks = fused,
     .without_witness = never_asked_for,
-    .tell = tell_fused_transactions};
+    .tell = tell_fused_transactions,
+    .unchecked = coverage::adjacent_transactions,
+    .secondary = true};
 
 constexpr PropertyKind kHangingTransaction{
     .name = "hanging-transaction",
@@ -251,7 +261,8 @@ constexpr PropertyKind kHangingTransaction{
     .rules = "hanging-transaction",
     .check = check_hanging,
     .breaks = hanging,
-    .tell = tell_hanging_transaction};
+    .tell = tell_hanging_transaction,
+    .unchecked = coverage::drained_transactions};
 
 constexpr PropertyKind kZombieWrite{
     .name = "zombie-write",
@@ -263,6 +274,8 @@ constexpr PropertyKind kZombieWrite{
     .rules = "coordinated",
     .check = check_zombies,
     .breaks = zombie,
-    .tell = tell_zombie_write};
+    .tell = tell_zombie_write,
+    .unchecked = coverage::fenced_producers,
+    .secondary = true};
 
 }  // namespace ordeal::checker

@@ -4,6 +4,7 @@
 #include "checker/evidence/refusals.h"
 #include "checker/properties/checks/checks.h"
 #include "checker/properties/checks/checks_groups.h"
+#include "checker/properties/checks/coverage.h"
 #include "checker/properties/pairs.h"
 #include "checker/properties/story.h"
 
@@ -274,7 +275,9 @@ constexpr PropertyKind kLostWrite{
     .rules = "lost-write",
     .check = check_all_sends,
     .breaks = lost,
-    .tell = tell_lost_write};
+    .tell = tell_lost_write,
+    .unchecked = coverage::acknowledged_writes,
+    .secondary = true};
 
 constexpr PropertyKind kUnseen{
     .name = "unseen",
@@ -283,7 +286,9 @@ constexpr PropertyKind kUnseen{
     .broken = "an acknowledged write was never seen",
     .area = &kWritesArea,
     .rules = "unseen",
-    .check = check_all_sends};
+    .check = check_all_sends,
+    .unchecked = coverage::acknowledged_writes,
+    .secondary = true};
 
 constexpr PropertyKind kVanishedRead{.name = "vanished-read",
                                      .title = "what was delivered once stays",
@@ -293,7 +298,9 @@ constexpr PropertyKind kVanishedRead{.name = "vanished-read",
                                      .rules = "committed",
                                      .check_partition = check_one_log,
                                      .breaks = vanished,
-                                     .tell = tell_vanished_read};
+                                     .tell = tell_vanished_read,
+                                     .unchecked = coverage::audited_reads,
+                                     .secondary = true};
 
 constexpr PropertyKind kInconsistentOffsets{
     .name = "inconsistent-offsets",
@@ -304,7 +311,9 @@ constexpr PropertyKind kInconsistentOffsets{
     .rules = "committed",
     .check = check_all_sends,
     .breaks = inconsistent,
-    .tell = tell_inconsistent_offsets};
+    .tell = tell_inconsistent_offsets,
+    .unchecked = coverage::offsets_seen_twice,
+    .secondary = true};
 
 constexpr PropertyKind kDuplicate{
     .name = "duplicate",
@@ -316,7 +325,9 @@ constexpr PropertyKind kDuplicate{
     .check_partition = check_one_log,
     .check = check_all_sends,
     .breaks = duplicated,
-    .tell = tell_duplicate};
+    .tell = tell_duplicate,
+    .unchecked = coverage::sent_records,
+    .secondary = true};
 
 constexpr PropertyKind kAbortedRead{.name = "aborted-read",
                                     .title = "no refused write is seen",
@@ -325,7 +336,9 @@ constexpr PropertyKind kAbortedRead{.name = "aborted-read",
                                     .area = &kWritesArea,
                                     .rules = "aborted-read",
                                     .breaks = shows_aborted_read,
-                                    .tell = tell_aborted_read};
+                                    .tell = tell_aborted_read,
+                                    .unchecked = coverage::rejected_writes,
+                                    .secondary = true};
 
 constexpr PropertyKind kPhantomValue{.name = "phantom-value",
                                      .title = "no value that nobody sent",
@@ -333,7 +346,9 @@ constexpr PropertyKind kPhantomValue{.name = "phantom-value",
                                      .broken = "a value that nobody sent",
                                      .area = &kWritesArea,
                                      .breaks = shows_phantom_value,
-                                     .tell = tell_phantom_value};
+                                     .tell = tell_phantom_value,
+                                     .unchecked = coverage::any_records,
+                                     .secondary = true};
 
 constexpr PropertyKind kWrongPartition{.name = "wrong-partition",
                                        .title = "no value in another partition",
@@ -341,7 +356,9 @@ constexpr PropertyKind kWrongPartition{.name = "wrong-partition",
                                        .broken = "a value in another partition than it was sent to",
                                        .area = &kWritesArea,
                                        .breaks = shows_wrong_partition,
-                                       .tell = tell_wrong_partition};
+                                       .tell = tell_wrong_partition,
+                                       .unchecked = coverage::several_partitions,
+                                       .secondary = true};
 
 constexpr PropertyKind kCorruptValue{.name = "corrupt-value",
                                      .title = "no damaged value is served",
@@ -352,7 +369,9 @@ constexpr PropertyKind kCorruptValue{.name = "corrupt-value",
                                      .check_partition = check_one_batches,
                                      .breaks = shows_corrupt_value,
                                      .without_witness = by_checksum,
-                                     .tell = tell_corrupt_value};
+                                     .tell = tell_corrupt_value,
+                                     .unchecked = coverage::any_records,
+                                     .secondary = true};
 
 constexpr PropertyKind kNonmonotonicSend{
     .name = "nonmonotonic-send",
@@ -363,7 +382,9 @@ constexpr PropertyKind kNonmonotonicSend{
     .rules = "send-order",
     .check = check_all_order,
     .breaks = sends_reordered,
-    .tell = tell_nonmonotonic_send};
+    .tell = tell_nonmonotonic_send,
+    .unchecked = coverage::sequential_sends,
+    .secondary = true};
 
 constexpr PropertyKind kIntNonmonotonicSend{.name = "int-nonmonotonic-send",
                                             .title = "one producer's pipelined writes keep their order",
@@ -373,7 +394,9 @@ constexpr PropertyKind kIntNonmonotonicSend{.name = "int-nonmonotonic-send",
                                             .rules = "send-order",
                                             .check = check_all_order,
                                             .breaks = sends_reordered,
-                                            .tell = tell_nonmonotonic_send};
+                                            .tell = tell_nonmonotonic_send,
+                                            .unchecked = coverage::pipelined_sends,
+                                            .secondary = true};
 
 constexpr PropertyKind kRealTimeOrder{.name = "real-time-order",
                                       .title = "a write acknowledged before another began has the lower offset",
@@ -383,7 +406,9 @@ constexpr PropertyKind kRealTimeOrder{.name = "real-time-order",
                                       .rules = "real-time-order",
                                       .check_partition = check_one_real_time,
                                       .breaks = real_time_broken,
-                                      .tell = tell_real_time_order};
+                                      .tell = tell_real_time_order,
+                                      .unchecked = coverage::real_time_pairs,
+                                      .secondary = true};
 
 constexpr PropertyKind kLogEpochOrder{
     .name = "log-epoch-order",
@@ -394,7 +419,9 @@ constexpr PropertyKind kLogEpochOrder{
     .rules = "log-epoch-order",
     .check_partition = check_one_batches,
     .without_witness = by_batches,
-    .tell = tell_log_epoch_order};
+    .tell = tell_log_epoch_order,
+    .unchecked = coverage::batch_epochs,
+    .secondary = true};
 
 constexpr PropertyKind kBrokenSequence{
     .name = "broken-sequence",
@@ -405,6 +432,8 @@ constexpr PropertyKind kBrokenSequence{
     .rules = "broken-sequence",
     .check_partition = check_one_batches,
     .without_witness = by_batches,
-    .tell = tell_broken_sequence};
+    .tell = tell_broken_sequence,
+    .unchecked = coverage::batch_sequences,
+    .secondary = true};
 
 }  // namespace ordeal::checker

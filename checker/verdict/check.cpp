@@ -128,6 +128,8 @@ Result<Verdict> check(const history::History& history, const Context& given, con
                         : Journal{};
   journal.has_moves = std::ranges::any_of(
       index->partitions, [&](const Partition& partition) { return !evidence.removals(partition.name).empty(); });
+  journal.has_moves |= std::ranges::any_of(
+      evidence.faults(), [](const FaultSpan& fault) { return fault.acted() && fault.kind == "partition.move"; });
   if (index->has_acquisitions) {
     auto queues = build_queues(*index);
     if (!queues) return fail(queues.error());

@@ -84,7 +84,10 @@ class Judge {
 
   // Whether a pass needs this property to be checked.
   bool requested(const Property& property) const {
-    return named(property.kind) || (property.promised == Promise::promised && !property.kind->secondary);
+    // A property of transactions or members is secondary only if its check had operations to examine.
+    const Prop prop = property.kind;
+    const bool idle = (prop->needs == &Journal::has_txns || prop->needs == &Journal::has_members) && findings_.of(prop).looked == 0;
+    return named(prop) || (property.promised == Promise::promised && (!prop->secondary || idle));
   }
 
   // The rule for every property: it has held only if the run could have shown it violated. Empty if it could.

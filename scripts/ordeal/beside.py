@@ -28,6 +28,7 @@ ELSEWHERE = {
     "broker/channel": ("workloads/client/native/world",),
     "broker/env": ("broker/real/real_env_test.cpp", "broker/simulated/sim_executor_test.cpp"),
     "broker/mutation": ("broker/meta/raft_mutation_test.cpp", "workloads/config/config_test.cpp"),
+    "checker/audit/main.cpp": ("scripts/trials/sim/test_planted_violations.py",),
     "checker/command": ("scripts/tests/test_check_operations.py",),
     "workloads/program/commands": ("scripts/trials/real/test_workload_program.py",),
     "workloads/program/main.cpp": ("scripts/trials/real/test_workload_program.py",),
@@ -47,7 +48,7 @@ class Chosen:
         """What has to be built; trials run the real programs."""
         real = any(map(_runs_programs, self.files))
         injector = ("ordeal-nemesis",) if NEMESIS in self.files or (not real and any(map(_reads_plans, self.files))) else ()
-        return (*sorted(self.cases), *injector, *((*build.TRIAL_TARGETS, *build.OTHER_PROGRAMS) if real else ()))
+        return (*sorted(self.cases), *injector, *((*build.TRIAL_TARGETS, *build.OTHER_PROGRAMS, "ordeal-check-audit") if real else ()))
 
     def suites(self) -> list[suites.Suite]:
         found, python = [], sorted(self.files - {NEMESIS})

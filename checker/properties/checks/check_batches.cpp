@@ -13,6 +13,8 @@ void check_batches(const Index& index, std::uint16_t object, Findings& findings)
   const Partition& partition = index.partitions[object];
   std::map<std::pair<ProducerId, ProducerEpoch>, const history::AuditBatch*> last;
   const history::AuditBatch* before = nullptr;
+  const history::AuditBatch* with_epoch = nullptr;  // the last batch that carries a leader epoch
+  bool epochs_compared = false, sequences_compared = false;
   const auto pair = [&](Prop prop, const history::AuditBatch* first, const history::AuditBatch& second) {
     Finding finding{prop, Cause::matrix, object, second.base_offset, first == nullptr ? -1 : first->base_offset};
     if (prop == &kCorruptValue) finding.because = Cause::crc;
@@ -21,18 +23,24 @@ void check_batches(const Index& index, std::uint16_t object, Findings& findings)
   for (const history::AuditBatch& batch : partition.batches) {
     if (before != nullptr && batch.base_offset == before->base_offset) continue;  // read twice by the auditor
     if (!batch.crc_ok) pair(&kCorruptValue, nullptr, batch);
-    if (before != nullptr && batch.leader_epoch >= 0 && batch.leader_epoch < before->leader_epoch)
-      pair(&kLogEpochOrder, before, batch);
+    if (batch.leader_epoch >= 0) {
+      epochs_compared |= with_epoch != nullptr;
+      if (with_epoch != nullptr && batch.leader_epoch < with_epoch->leader_epoch) pair(&kLogEpochOrder, with_epoch, batch);
+      with_epoch = &batch;
+    }
     before = &batch;
     if (batch.producer_id < 0 || batch.control != history::ControlType::data || batch.base_sequence < 0) continue;
     const history::AuditBatch*& previous = last[{batch.producer_id, batch.producer_epoch}];
     if (previous != nullptr) {
+      sequences_compared = true;
       const std::int64_t span = previous->last_offset - previous->base_offset + 1;
       const std::int64_t next = (previous->base_sequence + span) & 0x7FFFFFFF;
       if (batch.base_sequence != next) pair(&kBrokenSequence, previous, batch);
     }
     previous = &batch;
   }
+  if (epochs_compared) findings.looked(&kLogEpochOrder);
+  if (sequences_compared) findings.looked(&kBrokenSequence);
 }
 
 }  // namespace ordeal::checker

@@ -38,12 +38,15 @@ struct Event {
 void judge(const EndAnswer& answer, const KnownEnds& known, std::uint16_t object, Findings& findings) {
   const Fact* proof = nullptr;
   const Fact* stale = nullptr;
+  bool compared = false;
   for (const auto& [epoch, fact] : known) {
-    if (fact.end <= answer.end) continue;
     const bool comparable = epoch != kNoEpoch && answer.epoch != kNoEpoch && epoch <= answer.epoch;
+    compared |= comparable && fact.end > 0;
+    if (fact.end <= answer.end) continue;
     const Fact*& best = comparable ? proof : stale;
     if (best == nullptr || fact.end > best->end) best = &fact;
   }
+  if (compared) findings.looked(&kEndOffsetRegression);
   const Fact* found = proof != nullptr ? proof : stale;
   if (found == nullptr) return;
   Finding finding{&kEndOffsetRegression,

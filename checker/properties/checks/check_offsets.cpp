@@ -6,7 +6,8 @@
 // beginning: two such zones never overlap, and no value's whole life lies within another's zone. That finds answers
 // which go to and fro between concurrent writes. A deposed coordinator may answer from the past: within times in which
 // there may have been one, an answer proves nothing against itself (stale, allowed) unless its epoch is not older than
-// that of the answer it contradicts. What it says was committed once all the same. The auditor's answers come after
+// that of the answer it contradicts, or it is stable and contradicts what was known before that coordinator was deposed.
+// What it says was committed once all the same. The auditor's answers come after
 // everything has settled.
 //
 // Kafka goes by the order of records. So nobody is told of an offset that a transaction had staged once he can know of
@@ -79,6 +80,15 @@ class Checker {
            });
   }
 
+  // Whichever coordinator answered knew everything that was acknowledged before the time returned.
+  std::uint64_t current_until(const OffsetAnswer& answer) const {
+    std::uint64_t until = answer.stable ? answer.invoke_ns : 0;
+    for (const Evidence::Span& doubt : doubts_)
+      if (doubt.from_ns <= answer.end_ns && answer.invoke_ns <= doubt.to_ns)
+        until = std::min(until, doubt.current_until_ns);
+    return until;
+  }
+
   void sweep() {
     std::vector<Known> facts;
     for (const Write& write : register_.writes)
@@ -96,20 +106,27 @@ class Checker {
     const Known* plain = nullptr;  // the fact whose write began last, for all
     const Known* all = nullptr;    // ... and for those who ask for stable offsets
     std::map<LeaderEpoch, const Known*> by_epoch;
+    std::vector<const Known*> all_after{nullptr};  // `all` after the first n facts
     auto next = facts.begin();
     for (const OffsetAnswer* answer : answers) {
       for (; next != facts.end() && next->at_ns < answer->invoke_ns; ++next) {
         const auto later = [&](const Known* known) { return known == nullptr || next->since_ns > known->since_ns; };
         if (later(all)) all = &*next;
+        all_after.push_back(all);
         if (!next->only_stable && later(plain)) plain = &*next;
         if (next->epoch != kNoEpoch && later(by_epoch[next->epoch])) by_epoch[next->epoch] = &*next;
       }
-      scope_.findings.looked(&kCommittedOffsetRegression);
-      judge(*answer, answer->stable ? all : plain, by_epoch);
+      const auto undisputed = std::ranges::lower_bound(facts.begin(), next, current_until(*answer), {}, &Known::at_ns);
+      const Known* old = all_after[static_cast<std::size_t>(undisputed - facts.begin())];
+      if (trusted(*answer) || old != nullptr || answer->epoch != kNoEpoch)
+        scope_.findings.looked(&kCommittedOffsetRegression);
+      judge(*answer, answer->stable ? all : plain, old, by_epoch);
     }
   }
 
-  void judge(const OffsetAnswer& answer, const Known* fact, const std::map<LeaderEpoch, const Known*>& by_epoch) {
+  // `old` is the latest fact that even a deposed coordinator had to know.
+  void judge(const OffsetAnswer& answer, const Known* fact, const Known* old,
+             const std::map<LeaderEpoch, const Known*>& by_epoch) {
     const auto life = lives_.find(answer.committed);
     const bool none = answer.committed < 0;
     if (!none && (life == lives_.end() || life->second.first_invoke > answer.end_ns)) {
@@ -124,6 +141,10 @@ class Checker {
     };
     if (!contradicts(fact)) return;
     Cause because = trusted(answer) ? Cause::matrix : Cause::stale_answer;
+    if (because == Cause::stale_answer && contradicts(old)) {
+      because = Cause::matrix;
+      fact = old;
+    }
     for (const auto& [epoch, known] : by_epoch)
       if (answer.epoch != kNoEpoch && epoch <= answer.epoch && contradicts(known)) {
         because = Cause::matrix;

@@ -5,6 +5,7 @@
 // is the violation, and the pair is the witness. Equal times are concurrent.
 // nonmonotonic-send: one process' sends to one partition have rising offsets in the order it invoked them; `int-` when
 // the two were in flight together. Unknown sends (info) are left out: a late attempt of theirs may land anywhere.
+#include <algorithm>
 #include <unordered_map>
 
 #include "checker/properties/checks/checks.h"
@@ -15,6 +16,7 @@ void check_real_time(const Index& index, std::uint16_t object, Findings& finding
   const Partition& partition = index.partitions[object];
   std::uint64_t earliest_end = UINT64_MAX;
   std::uint64_t earliest = history::kNoValue;
+  std::uint64_t latest_invoke = 0;
   for (std::size_t at = partition.ack.size(); at-- > 0;) {
     if (at >= kPrefetch) index.prefetch_send(partition.ack[at - kPrefetch]);
     const std::uint64_t value = partition.ack[at];
@@ -33,7 +35,9 @@ void check_real_time(const Index& index, std::uint16_t object, Findings& finding
       earliest_end = send.end_ns;
       earliest = value;
     }
+    latest_invoke = std::max(latest_invoke, send.invoke_ns);
   }
+  if (earliest_end < latest_invoke) findings.looked(&kRealTimeOrder);
 }
 
 namespace {
@@ -41,6 +45,7 @@ namespace {
 struct Highest {
   std::int64_t offset = -1;
   std::uint64_t value = 0;
+  std::uint64_t end_ns = 0;
 };
 
 class Order {
@@ -51,12 +56,13 @@ class Order {
     const Send& send = index_.sends[value];
     if (send.state != Sent::ok || !stands(index_.partitions[send.object], value, send)) return;
     Highest& highest = row(send);
+    const bool together = highest.end_ns >= send.invoke_ns;
+    if (highest.offset >= 0) (together ? pipelined_ : sequential_) = true;
     if (send.offset > highest.offset) {
-      highest = {send.offset, value};
+      highest = {send.offset, value, send.end_ns};
       return;
     }
     const Send& before = index_.sends[highest.value];
-    const bool together = before.end_ns >= send.invoke_ns;
     Finding finding{together ? &kIntNonmonotonicSend : &kNonmonotonicSend,
                     Cause::matrix,
                     send.object,
@@ -67,6 +73,11 @@ class Order {
     finding.from_ns = before.invoke_ns;
     finding.to_ns = send.end_ns;
     findings_.add(finding);
+  }
+
+  void finish() {
+    if (sequential_) findings_.looked(&kNonmonotonicSend);
+    if (pipelined_) findings_.looked(&kIntNonmonotonicSend);
   }
 
  private:
@@ -80,6 +91,7 @@ class Order {
   const Index& index_;
   Findings& findings_;
   std::vector<std::vector<Highest>> rows_;  // [process][object]
+  bool sequential_ = false, pipelined_ = false;  // which kinds of pairs were compared
 };
 
 }  // namespace
@@ -88,13 +100,14 @@ void check_send_order(const Index& index, Findings& findings) {
   Order order(index, findings);
   if (index.sends_in_value_order) {
     for (std::uint64_t value = 0; value < index.sends.size(); ++value) order.next(value);
-    return;
+    return order.finish();
   }
   for (const history::FileView& file : index.history->files)
     for (const auto& block : file.blocks)
       for (const history::Record& record : block)
         if (record.function == history::Function::send && record.type == history::Type::invoke)
           order.next(record.value());
+  order.finish();
 }
 
 }  // namespace ordeal::checker

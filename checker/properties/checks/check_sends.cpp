@@ -61,15 +61,12 @@ void check_missing(Index& index, const Partition& partition, std::uint64_t value
   Finding finding{&kLostWrite, Cause::matrix, send.object, send.offset, -1, value, history::kNoValue};
   finding.from_ns = send.invoke_ns;
   finding.to_ns = send.end_ns;
-  if (partition.removed(send.offset) || partition.superseded(value, send.offset)) return;
+  if (may_be_deleted(partition, value, send)) return;
   if (number_reused(index, partition, send)) {
     send.flags |= kNumberReused;
     finding.because = Cause::client_sequence;
   }
-  const bool before_drain = partition.drained && send.end_ns < partition.audit_began_ns;
-  const bool decided =
-      send.offset >= 0 ? partition.decides(send.offset) || before_drain : before_drain && partition.log_start == 0;
-  if (decided) return findings.add(finding);
+  if (final_read_covers(partition, send)) return findings.add(finding);
   finding.prop = &kUnseen;
   finding.because = Cause::not_drained;
   findings.add(finding);

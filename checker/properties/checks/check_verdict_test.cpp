@@ -78,7 +78,7 @@ TEST_CASE("a setting too weak for the promise set is a violation even when nothi
   context.settings.acks = Acks::leader;
   CHECK(Script().send(0, 0).audit({{0, 0}}, 1).judge(context).outcome == Outcome::fail);
   context.settings.acks = Acks::all;
-  CHECK(Script().send(0, 0).audit({{0, 0}}, 1).judge(context).outcome == Outcome::pass);
+  CHECK(Script().send(0, 0).poll({{0, 0}}).audit({{0, 0}}, 1).judge(context).outcome == Outcome::pass);
   context.promise_set = "no such set";
   CHECK(check(Script().history(), context).error().code == Errc::invalid_argument);
 }

@@ -112,6 +112,19 @@ void by_clients(Scope& scope) {
 
 }  // namespace
 
+bool any_zombie_request(const Scope& scope) {
+  const auto all = takeovers_of(scope.journal);
+  return std::ranges::any_of(scope.journal.txns, [&](const Txn& txn) {
+    const Session& own = scope.journal.sessions[txn.session];
+    const auto takeovers = all.find(own.transactional_id);
+    if (takeovers == all.end() || own.init_ok_ns == 0) return false;
+    std::uint64_t requested_ns = reached_the_brokers(scope, txn) ? txn.commit_ns : 0;
+    for (const std::uint32_t at : txn.stagings)
+      requested_ns = std::max(requested_ns, scope.journal.commits[at].invoke_ns);
+    return successor(takeovers->second, own, requested_ns) != nullptr;
+  });
+}
+
 void check_zombies(Scope& scope) {
   for (std::size_t p = 0; p < scope.index.partitions.size(); ++p) in_log(scope, static_cast<std::uint16_t>(p));
   by_clients(scope);

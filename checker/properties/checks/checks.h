@@ -18,6 +18,17 @@ void check_sends(Index& index, Acks acks, Findings& findings);  // lost-write, u
 void check_send_order(const Index& index, Findings& findings);  // nonmonotonic-send, int-nonmonotonic-send
 void check_polls(const Index& index, const Journal& journal, Findings& findings);  // poll-skip, int-poll-skip
 
+// Retention or compaction may have removed the record of this acknowledged send.
+inline bool may_be_deleted(const Partition& partition, std::uint64_t value, const Send& send) {
+  return partition.removed(send.offset) || partition.superseded(value, send.offset);
+}
+
+// The final read would have found the record of this acknowledged send, if the log still had it.
+inline bool final_read_covers(const Partition& partition, const Send& send) {
+  const bool before_drain = partition.drained && send.end_ns < partition.audit_began_ns;
+  return send.offset >= 0 ? partition.decides(send.offset) || before_drain : before_drain && partition.log_start == 0;
+}
+
 // An acknowledged send whose record stands where the acknowledgement says: in the audited log, or, where the audit does
 // not decide, as far as anybody looked. The order checks use only these; a record that readers saw and that is gone is
 // lost-write's and vanished-read's business.

@@ -38,4 +38,7 @@ void check_rebalances(Scope& scope);                  // poll-skip and nonmonoto
 void check_queues(Scope& scope, std::uint16_t object);  // all of share groups
 void check_pipeline(Scope& scope);                    // input-skipped and its like
 
+// Whether a producer requested a commit after another one had taken over its transactional id.
+bool any_zombie_request(const Scope& scope);
+
 }  // namespace ordeal::checker

@@ -32,7 +32,8 @@ def test_a_broken_order_is_named_on_kafka(tmp_path):
 def test_groups_and_transactions_at_will_pass_on_kafka(tmp_path, workload, plan):
     done = ordeal(tmp_path, "run", *KAFKA[:-2], "--workload", workload, "--plan", plan, "--seed", "25", "--time", "25s")
     assert done.returncode == 0, told(done)
-    assert pipelines.status(tmp_path, {"group": "fenced-commit", "txn": "torn-transaction"}[workload]) == ("held", 0), told(done)
+    assert pipelines.status(tmp_path, {"group": "log-epoch-order", "txn": "torn-transaction"}[workload]) == ("held", 0), told(done)
+    assert pipelines.status(tmp_path, "fenced-commit")[1] == 0, told(done)
 
 
 @pytest.mark.long

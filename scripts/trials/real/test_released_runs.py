@@ -24,7 +24,11 @@ def test_a_run_folder_is_drawn_and_judged_as_then(released, tmp_path):
     assert done.returncode == 0 and 'data-verdict="pass"' in (run / "report.html").read_text(), told(done)
     now = json.loads(ordeal(tmp_path, "check", str(run), "--json").stdout)["verdict"]
     assert (now["verdict"], now["counts"]) == ("pass", then["counts"])
-    assert [(row["name"], row["status"]) for row in now["properties"]] == [(row["name"], row["status"]) for row in then["properties"]]
+    # That commit reported these as held, although the run has no rejected write, abort, takeover or second member.
+    unchecked = {"aborted-read", "aborted-transaction-read", "zombie-write", "double-ownership", "fenced-commit"}
+    assert {row["name"] for row in now["properties"] if not row["checked"]} == unchecked
+    expected = [(row["name"], "unknown" if row["name"] in unchecked else row["status"]) for row in then["properties"]]
+    assert [(row["name"], row["status"]) for row in now["properties"]] == expected
 
 
 def test_brokers_serve_what_they_stored_then(released, tmp_path):

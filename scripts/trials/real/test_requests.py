@@ -29,7 +29,7 @@ def test_a_late_end_changes_nothing_with_version_2(tmp_path):
     assert done.returncode == 0, told(done)
     assert late_requests(tmp_path), told(done)
     found = verdict(tmp_path)
-    assert {p["status"] for p in found["properties"]} == {"held"} and not found["violations"], told(done)
+    assert {p["status"] for p in found["properties"] if p["checked"]} == {"held"} and not found["violations"], told(done)
     assert json.loads((tmp_path / "latest" / "trial.json").read_text())["protocol_versions"]["java"]["EndTxn"] >= 5
 
 

@@ -1,0 +1,69 @@
+#include "checker/audit/audit.h"
+
+#include <algorithm>
+#include <iterator>
+
+namespace ordeal::checker::audit {
+namespace {
+
+Result<bool> is_detected(Draft draft, const Plant& plant, Prop prop) {
+  plant(draft);
+  const auto verdict = check(draft.history(), draft.context(), {.max_witnesses = 1, .threads = 1});
+  if (!verdict) return fail(verdict.error().at(std::string("after planting ") + prop->name));
+  const Property* row = verdict->find(prop->name);
+  if (row == nullptr) return false;
+  // A write that the final read did not reach may be late and not lost, so `unseen` only prevents a pass.
+  if (prop == &kUnseen) return row->count > 0 && verdict->outcome != Outcome::pass;
+  return row->status == Standing::violated && verdict->outcome == Outcome::fail;
+}
+
+Status try_plants(const Draft& original, const Plants& plants, std::size_t wanted, Row& row) {
+  std::vector<bool> tried(plants.size());
+  const auto attempt = [&](std::size_t at) -> Status {
+    if (tried[at]) return {};
+    tried[at] = true;
+    const auto detected = is_detected(original, plants[at], row.reported.kind);
+    if (!detected) return fail(detected.error());
+    ++row.planted;
+    row.detected += *detected ? 1U : 0U;
+    return {};
+  };
+  for (std::size_t i = 0; i < wanted && !plants.empty(); ++i)
+    ORDEAL_TRY(attempt(wanted == 1 ? 0 : i * (plants.size() - 1) / (wanted - 1)));
+  for (std::size_t at = 0; at < plants.size() && row.detected == 0; ++at) ORDEAL_TRY(attempt(at));
+  return {};
+}
+
+}  // namespace
+
+std::vector<Planter> planters() {
+  std::vector<Planter> all = log_planters();
+  std::ranges::copy(coordinated_planters(), std::back_inserter(all));
+  return all;
+}
+
+Result<std::vector<Row>> audit_run(const history::History& history, const Context& context,
+                                   const AuditOptions& options) {
+  constexpr std::uint64_t kSecond = 1'000'000'000;
+  const Draft original(history, context);
+  const history::History copy = original.history();
+  const auto verdict = check(copy, context);
+  if (!verdict) return fail(verdict.error());
+  auto index = build_index(copy);
+  if (!index) return fail(index.error());
+  const Findings::PromiseTable everything;
+  Findings known(everything, 0, false);  // the verdict already has them
+  scan_reads(*index, known);
+  const Journal journal = build_journal(*index, context.settings);
+  const Recorded recorded{*index, journal, context, options.stable_wait_s * kSecond};
+  std::vector<Row> rows;
+  for (const Planter& planter : planters()) {
+    const Property* reported = verdict->find(planter.property);
+    if (reported == nullptr) continue;
+    Row& row = rows.emplace_back(*reported);
+    if (row.claims_held()) ORDEAL_TRY(try_plants(original, planter.plants(recorded), options.plants, row));
+  }
+  return rows;
+}
+
+}  // namespace ordeal::checker::audit

@@ -1,0 +1,89 @@
+// ordeal-check-audit: tests the checker against a stored run. It is a development tool and not part of the wheel.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <exception>
+
+#include "broker/base/command_line.h"
+#include "checker/audit/audit.h"
+#include "checker/evidence/run_folder.h"
+#include "workloads/history/reader.h"
+
+namespace ordeal::checker::audit {
+namespace {
+
+constexpr int kBadRun = 3;
+constexpr int kBadUsage = 64;
+
+constexpr const char* kAuditHelp = R"(ordeal-check-audit RUNDIR
+
+Plants violations in copies of a recorded run, and verifies that each guarantee reported as held then fails.
+The run directory is not changed.
+
+  --plants N        violations per property, spread over the run (5)
+  --stable-wait S   audit_stable_s of the run's workload: how long its final read waits for open transactions (30)
+  --json            print one JSON object
+
+Exit: 0 every such guarantee can fail, 1 one cannot, 3 the run cannot be read, 64 bad usage.
+)";
+
+int report_error(int code, std::string_view problem) {
+  fmt::print(stderr, "ordeal-check-audit: {}\n", problem);
+  return code;
+}
+
+const char* result_of(const Row& row) {
+  if (row.claims_held()) return row.false_claim() ? "missed" : "detected";
+  if (!row.reported.checked) return "not checked";
+  return row.reported.promised == Promise::promised ? "not held" : "not promised";
+}
+
+void print_rows(const std::vector<Row>& rows, bool as_json) {
+  nlohmann::json json = nlohmann::json::object();
+  for (const Row& row : rows) {
+    json[row.reported.name] = {
+        {"result", result_of(row)}, {"planted", row.planted}, {"detected", row.detected}, {"why", row.reported.why}};
+    if (as_json) continue;
+    fmt::print("{:<28} {:<13} {}\n", row.reported.name, result_of(row),
+               row.claims_held() ? fmt::format("{} of {}", row.detected, row.planted) : row.reported.why);
+  }
+  if (as_json) fmt::print("{}\n", json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+}
+
+int run(int argc, char** argv) {
+  AuditOptions options;
+  bool help = false;
+  bool as_json = false;
+  const auto directories =
+      cli::parse(argc, argv,
+                 {cli::flag("-h,--help", help), cli::flag("--json", as_json),
+                  cli::number("--plants", options.plants, 1), cli::number("--stable-wait", options.stable_wait_s)},
+                 1);
+  if (help) {
+    fmt::print("{}", kAuditHelp);
+    return 0;
+  }
+  if (!directories) return report_error(kBadUsage, directories.error().text);
+  if (directories->empty()) return report_error(kBadUsage, "name a run directory");
+  const auto context = read_context(directories->front());
+  if (!context) return report_error(kBadRun, context.error().text);
+  const auto history = history::read_folder(directories->front() + "/history");
+  if (!history) return report_error(kBadRun, history.error().text);
+  const auto rows = audit_run(*history, *context, options);
+  if (!rows) return report_error(kBadRun, rows.error().text);
+  print_rows(*rows, as_json);
+  return std::ranges::any_of(*rows, &Row::false_claim) ? 1 : 0;
+}
+
+}  // namespace
+}  // namespace ordeal::checker::audit
+
+int main(int argc, char** argv) {
+  try {
+    return ordeal::checker::audit::run(argc, argv);
+  } catch (const std::exception& problem) {
+    std::fputs(problem.what(), stderr);
+    return ordeal::checker::audit::kBadRun;
+  }
+}

@@ -1,0 +1,10 @@
+"""With every client, each guarantee that a trial of Apache Kafka reports as held can fail."""
+
+import planted
+import pytest
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("workload", "client"), planted.MATRIX)
+def test_planted_violations_fail_a_trial_of_kafka(tmp_path, workload, client):
+    planted.audit_trial(tmp_path, workload, client, "--seed", "7", "--target", "kafka")

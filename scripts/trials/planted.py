@@ -1,0 +1,35 @@
+"""Runs `ordeal-check-audit`, which plants violations in copies of a recorded run and checks each copy."""
+
+import json
+import subprocess
+from pathlib import Path
+
+from harness import ordeal, told
+
+from ordeal import paths
+
+CLIENTS = ("librdkafka", "native", "java", "python")
+# What a short trial of each workload always has the evidence for, with every client and target.
+PLAIN = {"lost-write", "inconsistent-offsets", "duplicate", "phantom-value", "corrupt-value", "log-epoch-order", "end-offset-regression"}
+TRANSACTIONS = {"intermediate-read", "lost-commit", "hanging-transaction"}
+PIPELINE = {"input-skipped", "input-processed-twice", "output-without-commit", "commit-without-output"}
+CHECKED = {
+    "full": PLAIN | TRANSACTIONS | PIPELINE | {"vanished-read", "poll-skip", "nonmonotonic-poll", "committed-offset-regression"},
+    "txn": PLAIN | TRANSACTIONS | {"aborted-transaction-read", "torn-transaction", "fused-transactions"},
+    "group": PLAIN | {"committed-offset-regression"},
+}
+MATRIX = [(workload, client) for workload in CHECKED for client in CLIENTS]
+
+
+def detected_in(run: Path, *options: str) -> set[str]:
+    """Asserts that each guarantee that the run reports as held fails with a planted violation; returns their names."""
+    done = subprocess.run([paths.binary("ordeal-check-audit"), "--json", *options, run], capture_output=True, text=True, check=False)
+    assert done.returncode == 0, told(done)
+    return {name for name, row in json.loads(done.stdout).items() if row["result"] == "detected"}
+
+
+def audit_trial(runs: Path, workload: str, client: str, *options: str) -> None:
+    """Runs a short trial with the default plan and settings, and audits its verdict."""
+    done = ordeal(runs, "run", "--workload", workload, "--client", client, "--time", "20s", "--rate", "1000", *options)
+    assert done.returncode == 0, told(done)
+    assert CHECKED[workload] <= detected_in(runs / "latest")

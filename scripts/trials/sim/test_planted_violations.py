@@ -1,0 +1,28 @@
+"""Each guarantee that a stored trial or a simulated run reports as held fails once a violation is planted in it."""
+
+import shutil
+from pathlib import Path
+
+import planted
+import pytest
+from harness import ordeal, told
+
+
+def test_planted_violations_fail_a_stored_trial_with_librdkafka(tmp_path):
+    shutil.unpack_archive(Path(__file__).parents[1] / "released-7ce1db7" / "real.tar.xz", tmp_path)
+    assert planted.CHECKED["full"] <= planted.detected_in(tmp_path / "run", "--plants", "1")
+
+
+@pytest.mark.parametrize(
+    ("options", "expected"),
+    [
+        (("--workload", "txn", "--plain", "--time", "8s"), planted.CHECKED["txn"] | {"zombie-write", "aborted-read"}),
+        (("--scenario", "grp.accept_old_generation_commit"), {"double-ownership", "fenced-commit"}),
+        (("--workload", "log", "--plain", "--time", "8s", "--plan", "moves"), {"unsafe-move"}),
+    ],
+)
+def test_planted_violations_fail_a_simulated_run(tmp_path, options, expected):
+    done = ordeal(tmp_path, "sim", "1", *options, "--keep", "--out", str(tmp_path / "kept"))
+    assert done.returncode == 0, told(done)
+    [history] = (tmp_path / "kept").glob("*/history")
+    assert expected <= planted.detected_in(history.parent, "--plants", "1")
