@@ -282,6 +282,12 @@ TEST_CASE("forgotten-record: a fault excuses only what a client can have lost to
   CHECK(skip_second(adapter_queue().wait(1), "proc.pause", 4) == Standing::allowed);
 }
 
+TEST_CASE("forgotten-record: one unreported timeout without a fault is no reason to accuse the broker") {
+  Queue queue = adapter_queue();
+  queue.produce().prefetched(7, 0, 4).say(7, 0, release).wait(20).produce().prefetched(7, 1, 1).say(7, 1, accept);
+  CHECK(queue.wait(20).members_end(7, 1).of("forgotten-record") == Standing::unknown);
+}
+
 TEST_CASE("forgotten-record: responses that were lost after a record was gone do not excuse it") {
   CHECK(Queue()
             .get(7, 1, 1)

@@ -82,8 +82,11 @@ Explanation UnseenDeliveries::explain(const Unsettled& record) const {
   const bool displaced =
       near_limit && evidence_->troubled_between(record.since_ns, until_ns) &&
       std::ranges::count_if(lost_, [&](const LostFetch& lost) { return lost.to_ns >= record.since_ns; }) >= lacking;
-  if (proven.deliveries < lacking && !displaced && !unbounded(record.since_ns, until_ns))
+  if (proven.deliveries < lacking && !displaced && !unbounded(record.since_ns, until_ns)) {
+    // An overloaded broker makes a fetch time out now and then without any fault, and such a client does not report it.
+    if (near_limit && !queue_->losses_told) return {Cause::unknown_losses};
     return {Cause::matrix, proven.overtaken_by};
+  }
   if (near_limit || (queue_->losses_told && bound(record, Locks::expire_on_time).deliveries >= lacking))
     return {Cause::unseen_deliveries};
   return {Cause::unknown_losses};
