@@ -18,6 +18,7 @@ SECOND = 1_000_000_000
 
 PROMISE_WORDS = {"promised": "promised", "allowed": "not promised", "not-judged": "not judged"}
 NOT_CHECKED = "not checked"
+APP_COUNTS = {"lost": {"app-lost-input"}, "doubled": {"app-doubled-output", "app-doubled-in-sink"}, "reordered": {"app-key-order"}}
 VERDICT_WORDS = {"pass": "PASS", "fail": "FAIL", "unknown": "UNKNOWN"}
 VERDICT_SAYS = {"pass": "no guarantee was violated, and every requested guarantee was checked", "fail": "a promise of this configuration was broken",
                 "unknown": "nothing was found broken, but something is missing to say that every promise was kept"}
@@ -252,11 +253,19 @@ def more_tiles(counts: dict) -> list[tuple[str, str, str]]:
     return rows
 
 
-def app_tiles(app: dict, acted: int, planned: int) -> list[tuple[str, str, str]]:
+def app_tally(verdict: dict) -> list[str]:
+    """How many inputs of an application were lost, duplicated and reordered. A zero is shown only if it was checked."""
+    checked = {row.get("name") for row in verdict.get("properties", []) if outcome(row) != NOT_CHECKED}
+    app = verdict["counts"]["app"]
+    return [number(app[key]) if app[key] or checked & names else NOT_CHECKED for key, names in APP_COUNTS.items()]
+
+
+def app_tiles(verdict: dict, acted: int, planned: int) -> list[tuple[str, str, str]]:
+    app, (lost, doubled, reordered) = verdict["counts"]["app"], app_tally(verdict)
     recovery = "–" if app["recovery_s"] is None else f"{number(app['recovery_s'])} s"
     return [(number(app["inputs"]), "inputs", f"{number(app['commits'])} offsets committed"),
             (number(app["outputs"]), "outputs", f"{number(app['outputs_aborted'])} more were aborted"),
-            (f"{number(app['lost'])} / {number(app['doubled'])}", "lost / doubled", f"{number(app['reordered'])} out of order"),
+            (f"{lost} / {doubled}", "lost / doubled", f"out of order: {reordered}"),
             (recovery, "to catch up after the faults", f"ended {plural(app['ends'], 'time')} by itself"),
             (f"{acted} / {planned}", "faults took hold", f"{number(app['faults_at_work'])} met it at work")]
 
@@ -265,8 +274,8 @@ def tiles(run: Run) -> list[tuple[str, str, str]]:
     """(figure, what it counts, a remark) for the row under the sentence."""
     c = run.verdict.get("counts", {})
     acted = [f for f in run.faults() if f.get("status") in ("acted", "healed", "ok", None) and f.get("verified", True)]
-    if app := c.get("app"):
-        return app_tiles(app, len(acted), len(run.faults()))
+    if c.get("app"):
+        return app_tiles(run.verdict, len(acted), len(run.faults()))
     landed = f"{number(c.get('info_landed'))} landed, {number(c.get('info_absent'))} did not"
     rows = [(number(c.get("sends_ok")), "writes acknowledged", f"{number(c.get('sends_fail'))} refused"),
             (number(c.get("sends_info")), "writes with unknown outcome", landed),

@@ -117,7 +117,7 @@ def _page(folder: Path) -> str:
 
 
 def _details(kind: str, verdict: dict) -> list[str]:
-    from ordeal.reports.model import not_checked
+    from ordeal.reports.model import app_tally, not_checked
 
     lines = [f"- {reason}" for reason in verdict.get("reasons", []) if reason not in verdict.get("sentence", "")]
     broken = [v for v in verdict.get("violations", []) if v.get("status") == "violated"]
@@ -133,7 +133,8 @@ def _details(kind: str, verdict: dict) -> list[str]:
         lines.append("seen, and allowed: " + ", ".join(f"{p['count']} {p['name']}" for p in allowed))
     lines += [f"not checked: {', '.join(names)} ({why})" for why, names in not_checked(verdict.get("properties", [])).items()]
     if app := (verdict.get("counts") or {}).get("app"):
-        return [*lines, f"{app['inputs']:,} inputs · {app['outputs']:,} outputs · lost {app['lost']:,} · doubled {app['doubled']:,} · reordered {app['reordered']:,}"]
+        lost, doubled, reordered = app_tally(verdict)
+        return [*lines, f"{app['inputs']:,} inputs · {app['outputs']:,} outputs · lost {lost} · doubled {doubled} · reordered {reordered}"]
     more = _more(verdict.get("counts") or {})
     return lines + ([_tally(verdict), more] if more else [f"{_tally(verdict)} · {_drained(verdict)}"])
 

@@ -269,3 +269,9 @@ def test_a_property_that_was_not_checked_says_so_with_its_reason_in_every_output
         assert "not checked" in text and "no consumer read a record" in text
     suite = ElementTree.fromstring(render.junit(run)).find("testsuite")
     assert suite.get("errors") == "0" and suite.find("testcase/skipped").get("message") == "not checked: no consumer read a record"
+
+
+def test_the_tally_of_an_application_shows_a_zero_only_for_what_was_checked():
+    rows = [{"name": "app-lost-input", "checked": False}, {"name": "app-doubled-output", "status": "held"}, {"name": "app-key-order", "checked": False}]
+    verdict = {"properties": rows, "counts": {"app": {"lost": 0, "doubled": 0, "reordered": 3}}}
+    assert model.app_tally(verdict) == ["not checked", "0", "3"]
