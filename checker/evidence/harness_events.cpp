@@ -18,7 +18,8 @@ void add_crash(const FaultEvent& exit, Context& context) {
   constexpr std::array kCrashSignals{SIGSEGV, SIGABRT, SIGBUS, SIGILL, SIGFPE};
   const int signal = exit.body.value("signal", 0);
   if (exit.body.value("expected", false) && std::ranges::count(kCrashSignals, signal) == 0) return;
-  const std::string how = signal != 0 ? fmt::format("signal {}", signal) : fmt::format("code {}", exit.body.value("code", 0));
+  const std::string how =
+      signal != 0 ? fmt::format("signal {}", signal) : fmt::format("code {}", exit.body.value("code", 0));
   context.harness_gaps.push_back(fmt::format("broker {} ended by itself with {}", exit.id, how));
 }
 
@@ -36,18 +37,22 @@ Status apply_harness_events(Context& context, const std::string& file) {
     try {
       if (event.event == "node.exit") add_crash(event, context);
       if (event.event == "client.exit" && event.id == "watch" && !event.body.value("expected", false)) {
-        context.harness_gaps.emplace_back("the watcher ended early, so leaders and in-sync replicas are not known from then on");
+        context.harness_gaps.emplace_back(
+            "the watcher ended early, so leaders and in-sync replicas are not known from then on");
       }
       if (event.event == "plan.done") add_requirements(event.body.at("summary"), context);
     } catch (const nlohmann::json::exception& problem) {
-      return fail(Errc::corrupt, fmt::format("{}: event {} at t={}: {}", file, event.event, event.t_ns, problem.what()));
+      return fail(Errc::corrupt,
+                  fmt::format("{}: event {} at t={}: {}", file, event.event, event.t_ns, problem.what()));
     }
   }
   return {};
 }
 
 void apply_unfinished_files(const history::History& history, Context& context) {
-  const auto killed = [](const FaultEvent& event) { return event.event == "client.exit" && event.body.contains("signal"); };
+  const auto killed = [](const FaultEvent& event) {
+    return event.event == "client.exit" && event.body.contains("signal");
+  };
   if (std::ranges::any_of(context.faults, killed)) return;
   for (const history::FileView& file : history.files) {
     if (!file.closed) context.harness_gaps.push_back(file.name + " is incomplete, although no client was killed");
@@ -61,7 +66,8 @@ std::string first_alarm(const std::string& output) {
   // The live check prints nothing but its alarm, so a line that cannot be read still is one.
   nlohmann::json alarm = try_json(line);
   if (!alarm.is_object()) return "live.jsonl cannot be read";
-  return fmt::format("{} in {}-{}: {}", scalar(alarm["property"]), scalar(alarm["topic"]), scalar(alarm["partition"]), scalar(alarm["text"]));
+  return fmt::format("{} in {}-{}: {}", scalar(alarm["property"]), scalar(alarm["topic"]), scalar(alarm["partition"]),
+                     scalar(alarm["text"]));
 }
 
 }  // namespace ordeal::checker

@@ -7,8 +7,8 @@
 
 namespace ordeal::checker {
 
-// Adds a gap for each broker or watcher that crashed, and the requirements of the plan as the fault injector stated them.
-// `context.faults` has been read.
+// Adds a gap for each broker or watcher that crashed, and the requirements of the plan as the fault injector stated
+// them. `context.faults` has been read.
 Status apply_harness_events(Context& context, const std::string& file);
 
 // Adds a gap for each history file that ends early, unless a client was killed.

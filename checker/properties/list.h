@@ -43,8 +43,8 @@ struct PropertyKind {
   bool (*without_witness)(const Finding&, const Journal&) = nullptr;  // proved by batches, or by what nobody did
   void (*tell)(Story&, const Finding&) = nullptr;
 
-  // Why this run could not have shown a violation; empty if it could. Called after the checks. With a reason, a property
-  // that was not violated is reported as not checked.
+  // Why this run could not have shown a violation; empty if it could. Called after the checks. With a reason, a
+  // property that was not violated is reported as not checked.
   std::string (*unchecked)(const Scope&) = nullptr;
   // It is not the purpose of any workload, so a run may pass without checking it unless the promise set names it.
   bool secondary = false;

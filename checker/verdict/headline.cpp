@@ -45,7 +45,8 @@ std::string library_that_sent(const history::History& history, std::uint64_t val
     const history::Header& header = file.header;
     if (value == history::kNoValue || header.value_stride == 0 || value < header.value_first) continue;
     if ((value - header.value_first) % header.value_stride != 0 || header.client_kind.empty()) continue;
-    return fmt::format("the client library ({}{}{})", header.client_kind, header.client_version.empty() ? "" : " ", header.client_version);
+    return fmt::format("the client library ({}{}{})", header.client_kind, header.client_version.empty() ? "" : " ",
+                       header.client_version);
   }
   return "the client library";
 }
@@ -54,16 +55,18 @@ std::string library_that_sent(const history::History& history, std::uint64_t val
 
 std::string client_anomaly(const Judged& of, Prop prop) {
   const Findings::Tally& tally = of.findings.of(prop);
-  const std::string library = library_that_sent(*of.index.history, prop->needs == nullptr ? tally.client_value : history::kNoValue);
+  const std::string library =
+      library_that_sent(*of.index.history, prop->needs == nullptr ? tally.client_value : history::kNoValue);
   const char* plural = tally.client == 1 ? "" : "s";
   if (prop != &kDuplicate) {
-    return fmt::format("{} caused {} case{} of {} by reusing sequence numbers", library, grouped(tally.client), plural, prop->name);
+    return fmt::format("{} caused {} case{} of {} by reusing sequence numbers", library, grouped(tally.client), plural,
+                       prop->name);
   }
   std::set<std::string> topics;
   for (const std::uint16_t object : tally.client_objects) topics.insert(of.index.partitions.at(object).name.topic);
   const bool are_inputs = of.journal.has_pipeline && topics.contains(of.context.settings.pipeline_source);
-  return fmt::format("{} wrote {} duplicate{} to topic {}{}{}", library, grouped(tally.client), plural, fmt::join(topics, ", "),
-                     of.context.settings.idempotence ? " although idempotence was on" : "",
+  return fmt::format("{} wrote {} duplicate{} to topic {}{}{}", library, grouped(tally.client), plural,
+                     fmt::join(topics, ", "), of.context.settings.idempotence ? " although idempotence was on" : "",
                      are_inputs ? " (the pipeline reads each copy as an input of its own)" : "");
 }
 
@@ -78,7 +81,9 @@ std::string pass_headline(const Judged& of, const Verdict& verdict) {
   });
   std::string text;
   if (weak_settings) {
-    text = fmt::format("no guarantee was violated under {}; anomalies that these settings permit were seen and are shown as allowed", faults);
+    text = fmt::format(
+        "no guarantee was violated under {}; anomalies that these settings permit were seen and are shown as allowed",
+        faults);
   } else if (of.evidence.acted() == 0) {
     text = "no guarantee was violated; no fault was injected";
   } else if (claim.empty()) {

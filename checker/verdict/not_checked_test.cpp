@@ -9,9 +9,9 @@ namespace {
 
 constexpr Area kMadeUpArea{"Made up", "for tests"};
 constexpr PropertyKind kNeedsReaders{
-    .name = "needs-readers",
-    .area = &kMadeUpArea,
-    .unchecked = [](const Scope& scope) { return std::string(scope.index.counts.reads == 0 ? "no consumer read a record" : ""); }};
+    .name = "needs-readers", .area = &kMadeUpArea, .unchecked = [](const Scope& scope) {
+      return std::string(scope.index.counts.reads == 0 ? "no consumer read a record" : "");
+    }};
 
 Verdict verdict_with(const PropertyKind& extra, bool read) {
   std::vector<Prop> properties(kProperties.begin(), kProperties.end());
@@ -81,12 +81,17 @@ TEST_CASE("an alarm of the live check needs a violation to confirm it") {
 
 TEST_CASE("the headline names the client library that wrote duplicates although idempotence was on") {
   testing::Script script;
-  script.replace(
-      {.run_id = "test", .writer = "c1", .client_kind = "librdkafka", .client_version = "2.0.2", .objects = {{"t", 0}}, .value_stride = 1});
+  script.replace({.run_id = "test",
+                  .writer = "c1",
+                  .client_kind = "librdkafka",
+                  .client_version = "2.0.2",
+                  .objects = {{"t", 0}},
+                  .value_stride = 1});
   script.send(0, 0).audit({{0, 0}, {1, 0}}, 2).batch(0, 0, 7, 0, 0).batch(1, 1, 7, 1, 0);
   const Verdict verdict = script.judge(one_kill());
   CHECK(verdict.sentence ==
-        "acknowledged writes survived 1 fault (1 kill); but the client library (librdkafka 2.0.2) wrote 1 duplicate to topic t "
+        "acknowledged writes survived 1 fault (1 kill); but the client library (librdkafka 2.0.2) wrote 1 duplicate to "
+        "topic t "
         "although idempotence was on");
   CHECK(summary(verdict).contains("duplicated 1 (1 by the client library)"));
 }
