@@ -7,14 +7,23 @@ import re
 import shutil
 import subprocess
 import sys
-import tomllib
 from pathlib import Path
 
 from ordeal import build, facts, librdkafka, paths
 from ordeal.errors import OrdealError
-from ordeal.package.notices import Notices
+from ordeal.package.notices import SHARE, Notices
 
 PROGRAMS = (*build.TRIAL_TARGETS, *build.OTHER_PROGRAMS)
+# What that version of librdkafka vendors or links statically: Debian's source package of each project, and its own source.
+LIBRDKAFKA_VERSION = "2.16.0"
+IN_LIBRDKAFKA = {
+    "librdkafka": ("librdkafka", f"https://github.com/confluentinc/librdkafka, tag v{LIBRDKAFKA_VERSION}"),
+    "nanopb": ("nanopb", "https://github.com/nanopb/nanopb"),
+    "curl": ("curl", "https://curl.se/download/"),
+    "openssl": ("openssl", "https://github.com/openssl/openssl"),
+    "zlib": ("zlib", "https://zlib.net/"),
+    "zstd": ("libzstd", "https://github.com/facebook/zstd"),
+}
 DATA = (
     "faults/plan/plans/*.yaml", "faults/scenario/*/*.yaml", "workloads/*/trial.toml", "workloads/adapter/python/*",
     "workloads/adapter/java/pom.xml", "workloads/adapter/java/src/**/*", "checker/properties/promises.json", "checker/porcupine/*",
@@ -57,17 +66,17 @@ def libraries(program: Path) -> dict[str, Path]:
 
 
 def add_librdkafka_notices(library: Path, notices: Notices) -> None:
-    """The confluent-kafka wheel has no complete notice of what its librdkafka contains, so the texts are stored here per version."""
+    """The confluent-kafka wheel lacks notices for part of what its librdkafka contains, so Debian's for the same projects are added."""
     loaded = ctypes.CDLL(str(library))
     loaded.rd_kafka_version_str.restype = ctypes.c_char_p
     version = loaded.rd_kafka_version_str().decode()
-    folder = Path(__file__).with_name(f"librdkafka-{version}")
-    if not folder.is_dir():
-        raise OrdealError(
-            f"there is no licence notice for librdkafka {version}", f"put those of what it contains into {paths.shown(folder)}"
-        )
-    for name, source in tomllib.loads((folder / "SOURCES.toml").read_text()).items():
-        notices.add(f"{folder.name}_{name}", [folder / f"{name}.txt"], source, [librdkafka.SONAME])
+    if version != LIBRDKAFKA_VERSION:
+        raise OrdealError(f"there is no licence notice for librdkafka {version}", "update IN_LIBRDKAFKA from its LICENSES.txt and mklove/")
+    for name, (debian_source, where) in IN_LIBRDKAFKA.items():
+        notices.add_by_source_package(f"librdkafka-{version}_{name}", debian_source, where, [librdkafka.SONAME])
+    # The generated protocol code of OpenTelemetry is under the plain Apache licence, and Debian 12 has no package of it.
+    apache, where = SHARE / "common-licenses" / "Apache-2.0", "https://github.com/open-telemetry/opentelemetry-proto"
+    notices.add(f"librdkafka-{version}_opentelemetry", [apache], where, [librdkafka.SONAME])
     wheel = importlib.metadata.distribution("confluent-kafka")
     texts = [Path(str(file.locate())) for file in wheel.files or () if file.name == "LICENSE"]
     notices.add(f"confluent-kafka_{wheel.version}", texts, "https://github.com/confluentinc/confluent-kafka-python", [librdkafka.SONAME])

@@ -57,6 +57,16 @@ class Notices:
             self.add(name, [notice], where, [described_as] if described_as else [file.name for file in owned])
             self._add_common_licences(name, notice.read_text(errors="replace"))
 
+    def add_by_source_package(self, name: str, debian_source: str, source: str, covers: Iterable[str]) -> None:
+        """Adds a component that Debian did not build, with the notice of an installed Debian package of the same project."""
+        listed = (line.split() for line in _dpkg("-W", "-f=${source:Package} ${Package}\n").splitlines())
+        candidates = (SHARE / "doc" / package / "copyright" for of, package in listed if of == debian_source)
+        notice = next((file for file in candidates if file.is_file()), None)
+        if notice is None:
+            raise _missing(name, f"no package of Debian's source package {debian_source} is installed")
+        self.add(name, [notice], source, covers)
+        self._add_common_licences(name, notice.read_text(errors="replace"))
+
     def add_compiled_in(self) -> None:
         """Adds the header-only and static libraries. A program can use neither kind without including one of its headers."""
         self.add_system_files(included_headers(paths.ROOT), "code that is compiled into the programs")

@@ -63,7 +63,9 @@ PLANTED = {
         run / "live.jsonl", {"event": "alarm", "property": "aborted-read", "topic": "t", "partition": 0, "text": "value 7"}
     ),
     "interrupted": lambda run: update(run / "trial.json", phases={}),
-    "the required fault f99": lambda run: append(run / "faults.jsonl", {"t": 1, "event": "plan.done", "summary": {"required_missed": ["f99"]}}),
+    "the required fault f99": lambda run: append(
+        run / "faults.jsonl", {"t": 1, "event": "plan.done", "summary": {"required_missed": ["f99"]}}
+    ),
     "of at least 99 faults": lambda run: append(run / "faults.jsonl", {"t": 1, "event": "plan.done", "summary": {"min_faults": 99}}),
     "is not a trace event": lambda run: append(run / "nodes" / "1" / "trace.jsonl", "garbage"),
     "c1-consumer-0.ohist is incomplete": lambda run: halve(run / "history" / "c1-consumer-0.ohist"),
