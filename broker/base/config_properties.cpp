@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "broker/base/config_text.h"
+#include "broker/base/text_encoding.h"
 
 namespace ordeal::config_text {
 namespace {
@@ -15,19 +16,6 @@ bool continues(std::string_view line) {
   const std::size_t last = line.find_last_not_of('\\');
   const std::size_t slashes = line.size() - (last == std::string_view::npos ? 0 : last + 1);
   return slashes % 2 == 1;
-}
-
-void append_utf8(std::uint32_t point, std::string& out) {
-  if (point < 0x80) {
-    out += static_cast<char>(point);
-  } else if (point < 0x800) {
-    out += static_cast<char>(0xc0 | point >> 6);
-    out += static_cast<char>(0x80 | (point & 0x3f));
-  } else {
-    out += static_cast<char>(0xe0 | point >> 12);
-    out += static_cast<char>(0x80 | (point >> 6 & 0x3f));
-    out += static_cast<char>(0x80 | (point & 0x3f));
-  }
 }
 
 // "\:" is ":", "\t" a tab, "\u00fc" a letter; a backslash before anything else goes.

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "broker/base/result.h"
+#include "broker/base/text_encoding.h"
 
 namespace ordeal::formats {
 
@@ -71,19 +72,6 @@ inline bool hex4(Cursor& in, std::uint32_t& out) {
     in.skip();
   }
   return true;
-}
-
-inline void append_utf8(std::uint32_t code, std::string& out) {
-  const auto tail = [&](int shift) { out += static_cast<char>(0x80 | ((code >> shift) & 0x3F)); };
-  if (code < 0x80) {
-    out += static_cast<char>(code);
-  } else if (code < 0x800) {
-    out += static_cast<char>(0xC0 | (code >> 6)), tail(0);
-  } else if (code < 0x10000) {
-    out += static_cast<char>(0xE0 | (code >> 12)), tail(6), tail(0);
-  } else {
-    out += static_cast<char>(0xF0 | (code >> 18)), tail(12), tail(6), tail(0);
-  }
 }
 
 // After the backslash-u: one code point, whose second half may follow as another escape.

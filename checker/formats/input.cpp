@@ -11,7 +11,7 @@
 #include <iostream>
 #include <utility>
 
-#include "checker/formats/encoding.h"
+#include "checker/formats/cursor.h"
 
 namespace ordeal::formats {
 namespace {
@@ -140,7 +140,9 @@ Result<std::string> decoded(std::istream& in, std::string_view name, const Input
   auto bytes = uncompressed(in, limits, expected_bytes);
   if (!bytes) return fail(bytes.error().at(name));
   if (is_binary_history(*bytes)) return bytes;
-  return decode_text(std::move(*bytes), name);
+  auto text = normalize_text(std::move(*bytes));
+  if (!text) return fail(error_at(name, text.error().before, text.error().before.size(), text.error().cause));
+  return std::move(*text);
 }
 
 }  // namespace

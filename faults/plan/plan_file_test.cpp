@@ -130,7 +130,7 @@ TEST_CASE("a mistake in a plan file is rejected with its line and its cause") {
       {"name: x\n\x04steps: 1", "2: the file contains the control character U+0004"},
       {"\x1f\x8b\x08", " the file is compressed with gzip"},
       {"# nothing\n", " the plan is empty"},
-      {R"("\e[2J\nPASS": 1)", R"(1:1: unknown key '\x1b[2J\x0aPASS')"}};
+      {R"("\e[2J\nPASS": 1)", R"(1:1: unknown key '\x1b[2J\nPASS')"}};
   for (const auto& [text, expected] : cases) {
     const std::string error = rejection_of(text);
     CHECK_MESSAGE(error.starts_with("p.yaml:" + expected), error);

@@ -8,6 +8,7 @@
 #include <cmath>
 #include <set>
 
+#include "broker/base/printable.h"
 #include "faults/plan/plan.h"
 #include "faults/plan/text.h"
 
@@ -62,15 +63,6 @@ nlohmann::json scalar_value(const std::string& scalar) {
 
 std::string position(const std::string& origin, const YAML::Mark& mark) {
   return mark.is_null() ? origin : fmt::format("{}:{}:{}", origin, mark.line + 1, mark.column + 1);
-}
-
-std::string printable(std::string_view text) {
-  std::string escaped;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    escaped += byte < 0x20 || byte == 0x7f ? fmt::format("\\x{:02x}", byte) : std::string(1, c);
-  }
-  return escaped;
 }
 
 void Reader::complain(const YAML::Node& at, const std::string& field, const std::string& what) {

@@ -27,7 +27,6 @@ Result<Plan> parse_plan(const YAML::Node& document, const std::string& origin);
 nlohmann::json scalar_value(const std::string& scalar);
 
 std::string position(const std::string& origin, const YAML::Mark& mark);  // "plan.yaml:7:11"
-std::string printable(std::string_view text);                             // escapes control characters
 
 class Reader {
  public:

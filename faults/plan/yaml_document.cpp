@@ -9,6 +9,7 @@
 #include <sstream>
 #include <vector>
 
+#include "broker/base/printable.h"
 #include "faults/plan/encoding.h"
 #include "faults/plan/limits.h"
 #include "faults/plan/reader.h"

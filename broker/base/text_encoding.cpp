@@ -1,4 +1,4 @@
-#include "checker/formats/encoding.h"
+#include "broker/base/text_encoding.h"
 
 #include <fmt/format.h>
 
@@ -6,9 +6,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "checker/formats/cursor.h"
-
-namespace ordeal::formats {
+namespace ordeal {
 namespace {
 
 constexpr std::uint32_t kByteOrderMark = 0xFEFF;
@@ -38,10 +36,10 @@ struct WideEncoding {
 constexpr WideEncoding kWideEncodings[] = {
     {"UTF-32", 4, false}, {"UTF-32", 4, true}, {"UTF-16", 2, false}, {"UTF-16", 2, true}};
 
-Result<std::string> to_utf8(std::string_view bytes, const WideEncoding& encoding, std::string_view name) {
+std::expected<std::string, Undecodable> to_utf8(std::string_view bytes, const WideEncoding& encoding) {
   std::string text;
   const auto invalid = [&](std::string_view what) {
-    return fail(error_at(name, text, text.size(), fmt::format("the {} text {}", encoding.name, what)));
+    return std::unexpected(Undecodable{text, fmt::format("the {} text {}", encoding.name, what)});
   };
   for (std::size_t at = 0; at < bytes.size(); at += encoding.width) {
     if (bytes.size() - at < encoding.width) return invalid("is truncated within a character");
@@ -72,12 +70,26 @@ void normalize_lines(std::string& text) {
 
 }  // namespace
 
-Result<std::string> decode_text(std::string bytes, std::string_view name) {
+void append_utf8(std::uint32_t code, std::string& out) {
+  const auto tail = [&](int shift) { out += static_cast<char>(0x80 | ((code >> shift) & 0x3F)); };
+  if (code < 0x80) {
+    out += static_cast<char>(code);
+  } else if (code < 0x800) {
+    out += static_cast<char>(0xC0 | (code >> 6)), tail(0);
+  } else if (code < 0x10000) {
+    out += static_cast<char>(0xE0 | (code >> 12)), tail(6), tail(0);
+  } else {
+    out += static_cast<char>(0xF0 | (code >> 18)), tail(12), tail(6), tail(0);
+  }
+}
+
+std::expected<std::string, Undecodable> normalize_text(std::string bytes) {
   const auto* const wide =
       std::ranges::find_if(kWideEncodings, [&](const WideEncoding& encoding) { return encoding.matches(bytes); });
-  Result<std::string> text = wide == std::end(kWideEncodings) ? std::move(bytes) : to_utf8(bytes, *wide, name);
+  std::expected<std::string, Undecodable> text =
+      wide == std::end(kWideEncodings) ? std::move(bytes) : to_utf8(bytes, *wide);
   if (text) normalize_lines(*text);
   return text;
 }
 
-}  // namespace ordeal::formats
+}  // namespace ordeal
