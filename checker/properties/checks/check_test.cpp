@@ -258,7 +258,8 @@ TEST_CASE("end-offset-regression: a later answer of the same or a higher epoch i
   expect_violated(script(3, 4), {"end-offset-regression"});
   for (const Verdict& stale : {script(4, 3), script(-1, 4), script(3, -1)}) {
     CHECK(stale.outcome == Outcome::pass);
-    CHECK(stale.find("end-offset-regression")->status == Standing::allowed);
+    CHECK_FALSE(stale.find("end-offset-regression")->checked);  // a deposed leader explains the only pair
+    CHECK(stale.violations.at(0).status == Standing::allowed);
     CHECK(stale.find("end-offset-regression")->why.find("stale") != std::string::npos);
   }
 }
