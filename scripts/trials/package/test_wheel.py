@@ -148,7 +148,7 @@ def test_it_has_the_licences_of_all_that_it_ships(wheel):
     assert {"rocksdb", "protobuf", "nlohmann-json3", "cli11", "fmtlib", "confluent-kafka"} <= {name.partition("_")[0] for name in texts}
     everything = "\n".join(texts.values())
     assert not [
-        who for who in ("Boost Software", "Dave Gamble", "Petteri Aimonen", "Daniel Stenberg", "Zstandard") if who not in everything
+        who for who in ("Boost Software", "Dave Gamble", "Petteri Aimonen", "Daniel Stenberg", "Yann Collet") if who not in everything
     ]
     for name in ("GPL-2", "GPL-3", "LGPL-2.1", "Apache-2.0"):
         assert "TERMS AND CONDITIONS" in (home / "licenses" / "common-licenses" / name).read_text()
