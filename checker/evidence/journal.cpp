@@ -76,8 +76,9 @@ class JournalBuilder {
         journal_.has_groups = journal_.has_members = true;
         if (const history::Membership* member = who(r); member != nullptr && member->consumer_protocol)
           journal_.consumer_groups.insert(group_of(r));
-        return;
+        return assigned(r);
       case Function::gain:
+        assigned(r);
         return gain(r, ref);
       case Function::made_of:
         journal_.has_pipeline = true;
@@ -244,6 +245,12 @@ class JournalBuilder {
     answer.end_ns = r.time_ns;
     answer.ok = ref;
     journal_.answers.push_back(answer);
+  }
+
+  void assigned(const Record& r) {
+    if (r.type != Type::ok || who(r) == nullptr) return;
+    std::uint64_t& first = journal_.first_assigned_ns.try_emplace({group_of(r), who(r)->generation}, r.time_ns).first->second;
+    first = std::min(first, r.time_ns);
   }
 
   void gain(const Record& r, RecordRef ref) {

@@ -111,6 +111,8 @@ struct Journal {
   std::vector<OffsetCommit> commits;  // in the order of files
   std::vector<OffsetAnswer> answers;
   std::vector<Gain> gains;
+  // By group and generation: when a member first recorded an assignment, which shows that the generation is replicated.
+  std::map<std::pair<std::uint32_t, std::int32_t>, std::uint64_t> first_assigned_ns;
   std::vector<Made> made;
   std::vector<Accepted> accepted;
   // By partition: the last stable offset at the end of the drain (-1: nobody asked), and where it says so.

@@ -88,6 +88,25 @@ TEST_CASE("double-ownership: a group without offsets is forgotten, and its gener
   CHECK(played(true) == Names{"double-ownership"});
 }
 
+TEST_CASE("a failover may roll back a generation only if no member had received its assignment") {
+  const auto found = [](const history::Membership& first, const history::Membership& second, bool assigned, const Context& context) {
+    TxnScript s = filled();
+    s.commit(2, member("a", 1, first.instance), 1);
+    if (assigned) s.gain(first, 3);
+    s.commit(3, first, 3).gain(second, 2).commit(5, second, 2).committed_in_the_end(5);
+    return violated(judged(s, context));
+  };
+  const auto expect = [&](const history::Membership& first, const history::Membership& second, const char* property) {
+    CAPTURE(property);
+    CHECK(found(first, second, false, coordinator_moved()) == Names{});
+    CHECK(found(first, second, true, coordinator_moved()) == Names{property});
+    CHECK(found(first, second, false, eos()) == Names{property});
+  };
+  expect(member("a", 2), member("b", 2), "double-ownership");
+  expect(member("a", 2), member("a", 1), "fenced-commit");
+  expect(member("b", 2, "i"), member("a", 2, "i"), "fenced-commit");
+}
+
 TEST_CASE("rule 7: a member whose session ended may believe that it still owns; only what was accepted proves it") {
   const auto overlap = [] {  // a has not heard yet that b took over
     TxnScript s = filled();
