@@ -93,7 +93,7 @@ class Injector {
   void on_message(const nlohmann::json& told);
   void heal_by_start(Fault& fault);
   void returned(const std::string& id, const std::string& wrong, const std::string& evidence);
-  Fault* holder_of(const std::string& process, const std::string& except);
+  Fault* holder_of(const std::string& process, const Fault& earlier);
 
   Result<plan::Resolution> resolve(const plan::Step& step, bool again, nlohmann::json& told);
   std::string why_superseded(const plan::Resolution& resolution, const plan::Step& step) const;

@@ -200,12 +200,15 @@ void Injector::heal_pause(Fault& fault) {
   healed(fault, wrong.empty(), wrong.empty() ? evidence : wrong);
 }
 
-// Another fault that has this process now: bringing it back is that one's business.
-Fault* Injector::holder_of(const std::string& process, const std::string& except) {
+// The fault that hit this process next after `earlier`, and so has to bring it back. Faults never wait for an earlier
+// one, or two of them could wait for each other.
+Fault* Injector::holder_of(const std::string& process, const Fault& earlier) {
+  Fault* next = nullptr;
   for (auto& [id, fault] : faults_) {
-    if (id != except && fault->state != Fault::State::over && fault->victims.contains(process)) return fault.get();
+    if (fault->state == Fault::State::over || !fault->victims.contains(process) || fault->invoked <= earlier.invoked) continue;
+    if (next == nullptr || fault->invoked < next->invoked) next = fault.get();
   }
-  return nullptr;
+  return next;
 }
 
 // One of the fault's processes is back, or (`wrong`) will not be.
@@ -237,7 +240,7 @@ void Injector::heal_by_start(Fault& fault) {
                         fmt::format("{}: new pid {}, {} after {:.0f} ms", name,
                                     fmt::join(process.process->acting(), ", "), how, ms(*served)));
       }
-      Fault* next = holder_of(name, id);
+      Fault* next = holder_of(name, *faults_.at(id));
       if (next == nullptr) return returned(id, served.error().text, {});
       next->inherited.push_back([this, id, name, by = next->step.id](bool verified) {
         const std::string hit = fmt::format("{}: hit again by {} before it served", name, by);

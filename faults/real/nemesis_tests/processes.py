@@ -87,6 +87,18 @@ def test_a_node_that_is_still_starting_is_not_drawn_and_a_second_hit_brings_back
     n.close()
 
 
+def test_a_node_that_is_killed_twice_more_while_it_starts_heals_all_three_faults(binary):
+    n = Nemesis(binary, nodes=1)
+    n.node(1, "slow")
+    heals = []
+    for incarnation, fault in enumerate(("a", "b", "c"), start=2):
+        assert n.call("fault.begin", id=fault, do="proc.kill", on="n1")["verified"]
+        heals.append(n.send("fault.heal", id=fault))
+        n.event("node.start", id="n1", incarnation=incarnation)
+    assert all(n.answer(heal)["verified"] for heal in heals)
+    n.close()
+
+
 def test_a_drawn_fault_that_finds_nobody_serving_is_superseded_and_names_them(binary):
     n = Nemesis(binary, nodes=1)
     n.node(1)
