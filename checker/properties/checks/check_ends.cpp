@@ -4,10 +4,11 @@
 // + 1). An answer invoked after such a fact was returned, from a leader of the same or a higher epoch, may not be
 // lower. For an acknowledgement "higher" is strict: it may have come from a later leader than the one that appended the
 // batch, and the appending one, deposed, need never learn that its record was committed. A leader of a higher epoch
-// than the batch's began with the record in its log and must not serve an end below its epoch's start (KIP-207). From
+// than the batch's that began with the record in its log must not serve an end below its epoch's start (KIP-207). From
 // an older or unknown epoch a lower end is a stale read, and legal.
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "checker/properties/checks/checks.h"
 
@@ -35,7 +36,34 @@ struct Event {
   Fact fact;
 };
 
-void judge(const EndAnswer& answer, const KnownEnds& known, std::uint16_t object, Findings& findings) {
+// The epochs whose leaders had every earlier record of the final log: those that wrote to it, and the last one. Any
+// other leader may have lacked a record that its successor had, and committed while it was deposed.
+class SurvivingEpochs {
+ public:
+  explicit SurvivingEpochs(const Partition& partition) : partition_(&partition) {}
+
+  bool contains(LeaderEpoch epoch) {
+    if (epochs_.empty()) collect();
+    return epochs_.contains(epoch);
+  }
+
+ private:
+  void collect() {
+    history::Record stored;
+    for (std::size_t at = 0; at < partition_->slot.size(); ++at) {
+      stored.packed = partition_->slot[at];
+      if ((partition_->seen[at] & kSlotAudited) != 0) epochs_.insert(epochs_.end(), stored.leader_epoch());
+    }
+    const LeaderEpoch answered = std::ranges::max(partition_->ends, {}, &EndAnswer::epoch).epoch;
+    if (epochs_.empty() || answered > *epochs_.rbegin()) epochs_.insert(answered);
+  }
+
+  const Partition* partition_;
+  std::set<LeaderEpoch> epochs_;
+};
+
+void judge(const EndAnswer& answer, const KnownEnds& known, SurvivingEpochs& surviving, std::uint16_t object,
+           Findings& findings) {
   const Fact* proof = nullptr;
   const Fact* stale = nullptr;
   bool compared = false;
@@ -43,7 +71,8 @@ void judge(const EndAnswer& answer, const KnownEnds& known, std::uint16_t object
     const bool comparable = epoch != kNoEpoch && answer.epoch != kNoEpoch && epoch <= answer.epoch;
     compared |= comparable && fact.end > 0;
     if (fact.end <= answer.end) continue;
-    const Fact*& best = comparable ? proof : stale;
+    const bool binds = comparable && (fact.value == history::kNoValue || surviving.contains(answer.epoch));
+    const Fact*& best = binds ? proof : stale;
     if (best == nullptr || fact.end > best->end) best = &fact;
   }
   if (compared) findings.looked(&kEndOffsetRegression);
@@ -91,10 +120,11 @@ void check_ends(const Index& index, std::uint16_t object, Acks acks, Findings& f
   if (acks == Acks::all) add_acks(index, partition, std::ranges::min(answers, {}, &EndAnswer::end).end, events);
   std::ranges::sort(events, {}, &Event::at_ns);
   KnownEnds known;
+  SurvivingEpochs surviving(partition);
   auto next = events.begin();
   for (const EndAnswer& answer : answers) {
     for (; next != events.end() && next->at_ns < answer.invoke_ns; ++next) learn(known, next->epoch, next->fact);
-    judge(answer, known, object, findings);
+    judge(answer, known, surviving, object, findings);
   }
 }
 

@@ -270,6 +270,17 @@ TEST_CASE("end-offset-regression: below an acknowledged record whose epoch the l
   expect_violated(s.judge(), {"end-offset-regression"});
 }
 
+TEST_CASE("end-offset-regression: a leader whose log did not survive may lack what its successor committed") {
+  const auto outcome = [](LeaderEpoch last_written_in) {
+    Script s;
+    s.send(0, 0).send(1, 1).end(1, 5).send(2, 2).end(3, 6);
+    s.recorder().audit(s.now(), 20, 0, 2, 2, last_written_in);
+    return s.audit({{0, 0}, {1, 1}}, 3, true, 0, 0, 4).judge().outcome;
+  };
+  CHECK(outcome(6) == Outcome::pass);
+  CHECK(outcome(5) == Outcome::fail);
+}
+
 TEST_CASE("end-offset-regression: concurrent answers order nothing") {
   Script s;
   s.send(0, 0).send(1, 1);
