@@ -39,6 +39,7 @@ Status try_plants(const Draft& original, const Plants& plants, std::size_t wante
 std::vector<Planter> planters() {
   std::vector<Planter> all = log_planters();
   std::ranges::copy(coordinated_planters(), std::back_inserter(all));
+  std::ranges::copy(share_planters(), std::back_inserter(all));
   return all;
 }
 
@@ -54,7 +55,10 @@ Result<std::vector<Row>> audit_run(const history::History& history, const Contex
   const Findings::PromiseTable everything;
   Findings known(everything, 0, false);  // the verdict already has them
   scan_reads(*index, known);
-  const Journal journal = build_journal(*index, context.settings);
+  Journal journal = build_journal(*index, context.settings);
+  auto queues = build_queues(*index);
+  if (!queues) return fail(queues.error());
+  journal.queues = std::move(*queues);
   const Recorded recorded{*index, journal, context, options.stable_wait_s * kSecond};
   std::vector<Row> rows;
   for (const Planter& planter : planters()) {

@@ -10,11 +10,12 @@
 namespace ordeal::checker::audit {
 namespace {
 
-TEST_CASE("every property outside of share groups has a planter") {
+TEST_CASE("every property that can be guaranteed has a planter") {
   const std::vector<Planter> all = planters();
   for (const Prop prop : kProperties) {
     CAPTURE(prop->name);
-    CHECK(std::ranges::count(all, prop->name, &Planter::property) == (prop->needs == &Journal::has_queues ? 0 : 1));
+    const bool never_guaranteed = prop == &kRedelivery || prop == &kDeliveryOrder;
+    CHECK(std::ranges::count(all, prop->name, &Planter::property) == (never_guaranteed ? 0 : 1));
   }
 }
 

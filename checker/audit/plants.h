@@ -33,6 +33,7 @@ struct Planter {
 
 std::vector<Planter> log_planters();          // writes and reads
 std::vector<Planter> coordinated_planters();  // transactions, groups, pipelines and reassignments
+std::vector<Planter> share_planters();        // share groups
 
 inline constexpr std::size_t kMaxPlants = 41;
 

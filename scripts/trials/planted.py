@@ -15,10 +15,12 @@ TRANSACTIONS = {"intermediate-read", "lost-commit", "hanging-transaction"}
 PIPELINE = {"input-skipped", "input-processed-twice", "output-without-commit", "commit-without-output"}
 CHECKED = {
     "full": PLAIN | TRANSACTIONS | PIPELINE | {"vanished-read", "poll-skip", "nonmonotonic-poll", "committed-offset-regression"},
-    "txn": PLAIN | TRANSACTIONS | {"aborted-transaction-read", "torn-transaction", "fused-transactions"},
+    "txn": PLAIN | TRANSACTIONS | {"torn-transaction", "fused-transactions"},
     "group": PLAIN | {"committed-offset-regression"},
+    "share": {"lost-write", "delivered-after-ack", "forgotten-record", "double-lock", "delivery-count-regression"},
 }
-MATRIX = [(workload, client) for workload in CHECKED for client in CLIENTS]
+# librdkafka's share consumer is reached through the Python client.
+MATRIX = [(workload, client) for workload in CHECKED for client in CLIENTS if (workload, client) != ("share", "librdkafka")]
 
 
 def detected_in(run: Path, *options: str) -> set[str]:

@@ -1,0 +1,147 @@
+// Plants violations of the properties of share groups.
+#include <iterator>
+
+#include "broker/base/check.h"
+#include "checker/audit/plants.h"
+
+namespace ordeal::checker::audit {
+
+using history::Function;
+using history::Record;
+
+namespace {
+
+// A delivery, and another one of the same partition that the plant edits.
+struct Deliveries {
+  std::uint16_t object = 0;
+  const ShareQueue* queue = nullptr;
+  const Acquisition* first = nullptr;
+  const Acquisition* other = nullptr;
+};
+
+// Each delivery that `wanted` accepts, by partition and offset.
+template <class Wanted>
+std::vector<Deliveries> deliveries(const Recorded& run, const Wanted& wanted) {
+  std::vector<Deliveries> sites;
+  for (std::size_t object = 0; object < run.journal.queues.size(); ++object)
+    for (const ShareQueue& queue : run.journal.queues[object])
+      for (const Acquisition& one : queue.acquisitions)
+        if (wanted(one, queue)) sites.push_back({static_cast<std::uint16_t>(object), &queue, &one});
+  return sites;
+}
+
+// Pairs a sample of the sites with the earliest delivery that `fits`, and drops those that have none.
+template <class Fits>
+std::vector<Deliveries> paired(const std::vector<Deliveries>& sites, const Fits& fits) {
+  constexpr std::size_t kSample = 1000;
+  std::vector<Deliveries> pairs;
+  for (std::size_t i = 0; i < sites.size(); i += sites.size() / kSample + 1) {
+    Deliveries site = sites[i];
+    for (const Acquisition& other : site.queue->acquisitions) {
+      const bool earliest = site.other == nullptr || other.got_ns < site.other->got_ns;
+      if (earliest && other.offset != site.first->offset && fits(*site.first, other)) site.other = &other;
+    }
+    if (site.other != nullptr) pairs.push_back(site);
+  }
+  return pairs;
+}
+
+// The member of the other delivery receives the first one's record with the next count, and acknowledges that record.
+void deliver_again(const Recorded& run, Draft& draft, const Deliveries& site) {
+  const Acquisition& other = *site.other;
+  const Partition& partition = run.index.partitions[site.object];
+  const RecordRef read{other.acquired.file, other.acquired.block, other.acquired.index + 1};
+  ORDEAL_CHECK(draft.at(read).function == Function::read);
+  if (const std::size_t slot = partition.map.find(site.first->offset); slot < partition.slot.size())
+    serve(draft, read, partition, slot);
+  for (const RecordRef& ref : {other.acquired, other.invoke, other.done})
+    if (ref.valid()) draft.at(ref).offset = site.first->offset;
+  Record& acquired = draft.at(other.acquired);
+  acquired.set_value(acquired.value(), site.first->count + 1);
+}
+
+// The leader never delivers the record after that time.
+void withhold(Draft& draft, const Deliveries& site, std::uint64_t after_ns) {
+  std::vector<RecordRef> unwanted;
+  for (const Acquisition& one : site.queue->acquisitions)
+    if (one.offset == site.first->offset && one.got_ns > after_ns)
+      unwanted.insert(unwanted.end(), {one.acquired, one.invoke, one.done});
+  for (const RecordRef& ref : unwanted)
+    if (ref.valid()) draft.at(ref).object = history::kNoObject;
+  draft.erase([](const Record& record) {
+    const bool of_delivery = record.function == Function::acknowledge ||
+                             (record.function == Function::acquire && record.type == history::Type::ok);
+    return of_delivery && record.object == history::kNoObject;
+  });
+}
+
+bool confirmed(const Acquisition& one) { return one.said == Sent::ok; }
+
+bool polled_afterwards(const Acquisition& first, const Acquisition& other) {
+  return other.polled_ns > first.answered_ns;
+}
+
+// Another member is waiting in a poll while the first holds the lock, and receives the record at once.
+Plants lock_twice(const Recorded& run) {
+  const auto held = deliveries(run, [](const Acquisition& one, const ShareQueue&) { return confirmed(one); });
+  const auto waits = [](const Acquisition& first, const Acquisition& other) {
+    return other.process != first.process && confirmed(other) && other.polled_ns < first.said_ns &&
+           other.got_ns > first.got_ns;
+  };
+  return at_sites(paired(held, waits), [&run](Draft& draft, const Deliveries& site) {
+    deliver_again(run, draft, site);
+    draft.at(site.other->acquired).time_ns = std::max(site.first->got_ns + 1, site.other->polled_ns);
+  });
+}
+
+Plants deliver_settled(const Recorded& run) {
+  const auto settled =
+      deliveries(run, [](const Acquisition& one, const ShareQueue&) { return confirmed(one) && one.settles(); });
+  return at_sites(paired(settled, polled_afterwards),
+                  [&run](Draft& draft, const Deliveries& site) { deliver_again(run, draft, site); });
+}
+
+Plants exceed_limit(const Recorded& run) {
+  const auto last = deliveries(run, [](const Acquisition& one, const ShareQueue& queue) {
+    return one.count >= queue.limit && !(one.settles() && confirmed(one));
+  });
+  return at_sites(paired(last, polled_afterwards),
+                  [&run](Draft& draft, const Deliveries& site) { deliver_again(run, draft, site); });
+}
+
+Plants repeat_count(const Recorded& run) {
+  const auto redelivered = deliveries(run, [](const Acquisition& one, const ShareQueue& queue) {
+    return confirmed(one) && !one.settles() && &one != &queue.acquisitions.back() &&
+           std::next(&one)->offset == one.offset;
+  });
+  return at_sites(redelivered, [](Draft& draft, const Deliveries& site) {
+    Record& again = draft.at(std::next(site.first)->acquired);
+    again.set_value(again.value(), site.first->count);
+  });
+}
+
+Plants skip_record(const Recorded& run) {
+  const auto fresh = deliveries(run, [](const Acquisition& one, const ShareQueue&) { return one.count == 1; });
+  return at_sites(fresh, [](Draft& draft, const Deliveries& site) { withhold(draft, site, 0); });
+}
+
+// The lock of a member that did not acknowledge never expires, so the group's start offset stays at its record.
+Plants keep_lock(const Recorded& run) {
+  const auto abandoned = deliveries(run, [](const Acquisition& one, const ShareQueue& queue) {
+    return (!one.outcome || (!confirmed(one) && one.session_held) || one.said == Sent::fail) && queue.audited.valid();
+  });
+  return at_sites(abandoned, [](Draft& draft, const Deliveries& site) {
+    draft.at(site.queue->audited).offset = site.first->offset;
+    withhold(draft, site, site.first->got_ns);
+  });
+}
+
+}  // namespace
+
+std::vector<Planter> share_planters() {
+  return {{"double-lock", lock_twice},       {"delivered-after-ack", deliver_settled},
+          {"delivery-limit", exceed_limit},  {"delivery-count-regression", repeat_count},
+          {"forgotten-record", skip_record}, {"lock-not-returned", keep_lock}};
+}
+
+}  // namespace ordeal::checker::audit
