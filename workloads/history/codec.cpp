@@ -102,6 +102,7 @@ Result<AuditBatch> get(const pb::AuditBatch& in) {
   if (in.transactional() > 2) return fail(Errc::corrupt, "audit batch is neither transactional nor not");
   if (in.base_offset() < 0 || in.last_offset() < in.base_offset())
     return fail(Errc::corrupt, "audit batch ends before it begins");
+  if (in.last_offset() > codec::kLargestOffset) return fail(Errc::corrupt, "audit batch has an offset above the limit of 2^60");
   AuditBatch batch;
   batch.object = static_cast<std::uint16_t>(in.object());
   batch.base_offset = in.base_offset();

@@ -72,4 +72,13 @@ inline Record make(Instant now, Function function, Type type, std::uint16_t proc
 // nullptr, or what is wrong with this record of a file with `objects` topic-partitions.
 const char* record_problem(const Record& record, std::size_t objects);
 
+// The checker adds to offsets and times, and subtracts them from each other. A broker may return larger offsets, so
+// they can be recorded, and it is the reader that rejects them.
+inline constexpr std::int64_t kLargestOffset = std::int64_t{1} << 60;
+inline constexpr std::uint64_t kLargestTime = std::uint64_t{1} << 62;
+inline const char* range_problem(const Record& record) {
+  if (record.offset > kLargestOffset && record.function != Function::txn_init) return "an \"offset\" above the limit of 2^60";
+  return record.time_ns > kLargestTime ? "a time \"t\" above the limit of 2^62" : nullptr;
+}
+
 }  // namespace ordeal::history::codec

@@ -196,6 +196,15 @@ TEST_CASE("a file cut inside its header is damage") {
   CHECK(read_file(dir.file("a.ohist")).error().text.find("inside its header") != std::string::npos);
 }
 
+TEST_CASE("an offset that would overflow in the checker is recorded, and rejected by the reader") {
+  TempDir dir;
+  auto recorder = Recorder::create(dir.file("p.ohist"), header());
+  (*recorder)->send_invoke(at(10), 1, 0, 0);
+  (*recorder)->send_ok(at(20), 1, 0, 0, INT64_MAX, 3);
+  REQUIRE((*recorder)->close());
+  CHECK(read_file(dir.file("p.ohist")).error().text.contains("2^60"));
+}
+
 TEST_CASE("any flipped bit that matters is an error with file and byte") {
   TempDir dir;
   auto recorder = Recorder::create(dir.file("p.ohist"), header());

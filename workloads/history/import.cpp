@@ -25,10 +25,6 @@ using ParsedJson = nlohmann::json;
 
 using json_line::whole;
 
-// The checker adds to offsets and times, and subtracts them from each other.
-constexpr std::int64_t kLargestOffset = std::int64_t{1} << 60;
-constexpr std::uint64_t kLargestTime = std::uint64_t{1} << 62;
-
 // Returns the first field of an event that the format does not have, or nothing.
 std::string unknown_field(const ParsedJson& line) {
   constexpr std::string_view kKnown[] = {"t",     "p",      "f",          "type",    "topic",      "partition",   "offset",
@@ -211,8 +207,7 @@ struct Importer {
     record.type = type->second;
     if (line.contains("topic")) record.object = object_of(line);
     record.offset = whole(line, "offset", std::int64_t{-1});
-    if (record.offset > kLargestOffset) throw std::runtime_error("\"offset\" is above the limit of 2^60");
-    if (record.time_ns > kLargestTime) throw std::runtime_error("\"t\" is above the limit of 2^62");
+    if (const char* problem = codec::range_problem(record)) throw std::runtime_error(problem);
     check_fields(line, record);
     record.detail = detail(line);
     const LeaderEpoch epoch = whole(line, "epoch", kNoEpoch);
@@ -240,7 +235,7 @@ struct Importer {
     batch.object = object_of(in);
     batch.base_offset = whole<Offset>(in, "base_offset");
     batch.last_offset = whole<Offset>(in, "last_offset");
-    if (batch.base_offset < 0 || batch.last_offset < batch.base_offset || batch.last_offset > kLargestOffset)
+    if (batch.base_offset < 0 || batch.last_offset < batch.base_offset || batch.last_offset > codec::kLargestOffset)
       throw std::runtime_error("impossible offsets");
     batch.leader_epoch = whole(in, "epoch", kNoEpoch);
     batch.producer_id = whole(in, "producer_id", kNoProducerId);

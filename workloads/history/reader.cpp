@@ -83,7 +83,9 @@ struct Parser {
       return damage(name, at, "the block's checksum is wrong");
     const std::span records(reinterpret_cast<const Record*>(bytes.data() + records_at), head.record_count);
     for (const Record& record : records) {
-      if (const char* problem = codec::record_problem(record, view.header.objects.size()))
+      const char* problem = codec::record_problem(record, view.header.objects.size());
+      if (problem == nullptr) problem = codec::range_problem(record);
+      if (problem != nullptr)
         return damage(name, static_cast<std::size_t>(reinterpret_cast<const std::uint8_t*>(&record) - bytes.data()),
                       fmt::format("a record with {}", problem));
     }
