@@ -276,8 +276,7 @@ constexpr PropertyKind kLostWrite{
     .check = check_all_sends,
     .breaks = lost,
     .tell = tell_lost_write,
-    .unchecked = coverage::acknowledged_writes,
-    .secondary = true};
+    .unchecked = coverage::acknowledged_writes};
 
 constexpr PropertyKind kUnseen{
     .name = "unseen",

@@ -84,10 +84,14 @@ class Judge {
 
   // Whether a pass needs this property to be checked.
   bool requested(const Property& property) const {
-    // A property of transactions or members is secondary only if its check had operations to examine.
-    const Prop prop = property.kind;
-    const bool idle = (prop->needs == &Journal::has_txns || prop->needs == &Journal::has_members) && findings_.of(prop).looked == 0;
-    return named(prop) || (property.promised == Promise::promised && (!prop->secondary || idle));
+    return named(property.kind) || (property.promised == Promise::promised && !optional(property.kind));
+  }
+
+  // A secondary property is not optional if the run had its subject, and the check still examined nothing.
+  bool optional(Prop prop) const {
+    if (prop == &kLostWrite) return index_.counts.sends_ok == 0;
+    const bool coordinated = prop->needs == &Journal::has_txns || prop->needs == &Journal::has_members;
+    return prop->secondary && (!coordinated || findings_.of(prop).looked > 0);
   }
 
   // The rule for every property: it has held only if the run could have shown it violated. Empty if it could.

@@ -107,10 +107,8 @@ int run_seed(const Arguments& arguments, std::uint64_t seed) {
 
 scenario::Scenario world_of(const Arguments& arguments, std::uint64_t seed) {
   scenario::Scenario world = arguments.plain ? plain_world(seed, arguments.world) : draw_world(seed, arguments.world);
-  if (world.plan && !arguments.world.plan) {  // the user did not ask for a run without faults, even if --time leaves room for none
-    const std::int64_t least = world.plan->steps.empty() ? 1 : 0;
-    world.plan->min_faults = std::max({world.plan->min_faults, arguments.min_faults, least});
-  }
+  if (world.plan && !arguments.world.plan)  // the user did not ask for a run without faults
+    world.plan->min_faults = std::max<std::int64_t>({world.plan->min_faults, arguments.min_faults, 1});
   return world;
 }
 

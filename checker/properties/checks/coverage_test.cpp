@@ -65,7 +65,7 @@ TEST_CASE("coverage: loss is not checked when retention has removed every acknow
   script.send(0, 0).poll({{0, 0}}).Script::audit({}, 1, true, 0, 1);
   CHECK(why_not(script, "lost-write") == Contains("retention"));
   CHECK(why_not(script, "vanished-read") == Contains("covered no offset"));
-  CHECK_FALSE(script.verdict().sentence.contains("survived"));
+  CHECK(script.verdict().outcome == Outcome::unknown);
 }
 
 TEST_CASE("coverage: aborted-read needs a write that failed for certain") {
