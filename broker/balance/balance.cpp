@@ -138,11 +138,11 @@ Result<Replicas> plan_moves(const Layout& layout) {
 
 Result<std::vector<NodeId>> with_one_moved(std::vector<NodeId> replicas, NodeId from, NodeId to, std::int64_t min_isr) {
   if (std::ranges::count(replicas, from) == 0) return fail(Errc::not_found, fmt::format("n{} has no replica", from));
-  if (std::ranges::count(replicas, to) > 0) return fail(Errc::not_found, fmt::format("n{} has a replica already", to));
+  if (std::ranges::count(replicas, to) > 0) return fail(Errc::not_found, fmt::format("n{} already has a replica", to));
   std::ranges::replace(replicas, from, to);
   std::erase(replicas, kNoNode);
   if (to == kNoNode && std::ssize(replicas) < std::max<std::int64_t>(min_isr, 2))
-    return fail(Errc::not_found, "no node is free to take the replica, and too few would be left without it");
+    return fail(Errc::not_found, "no node can take the replica, and removing it would leave too few replicas");
   return replicas;
 }
 

@@ -47,7 +47,7 @@ Result<std::vector<std::string>> parse(int argc, const char* const* argv, const 
   std::vector<std::string> words = app.remaining();
   for (const std::string& word : words)
     if (word.starts_with("--") || most-- == 0)
-      return fail(Errc::invalid_argument, (word.starts_with('-') ? "unknown option " : "one word too many: ") + word);
+      return fail(Errc::invalid_argument, (word.starts_with('-') ? "unknown option " : "unexpected argument: ") + word);
   return words;
 } catch (const CLI::ParseError& error) {
   const std::string said = error.what();

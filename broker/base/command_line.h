@@ -31,7 +31,7 @@ Option number(const std::string& name, T& into, std::type_identity_t<T> least = 
             const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), into);
             if (error != std::errc() || end != value.data() + value.size())
               return name + " takes a number, not '" + value + "'";
-            return into >= least ? "" : name + " cannot be \"" + value + "\": it is at least " + std::to_string(least);
+            return into >= least ? "" : name + " cannot be \"" + value + "\": the minimum is " + std::to_string(least);
           }};
 }
 

@@ -31,11 +31,11 @@ TEST_CASE("values come as they were written, in their order") {
 
 TEST_CASE("a wrong command line is told by its word") {
   CHECK(taken_of({"--jsno"}) == "unknown option --jsno");
-  CHECK(taken_of({"a", "b"}) == "one word too many: b");
+  CHECK(taken_of({"a", "b"}) == "unexpected argument: b");
   CHECK(taken_of({"--set"}) == "--set needs a value");
   CHECK(taken_of({"--set", "--json"}) == "--set needs a value");
   CHECK(taken_of({"--count", "256"}) == "--count takes a number, not '256'");
-  CHECK(taken_of({"--count", "0"}) == "--count cannot be \"0\": it is at least 1");
+  CHECK(taken_of({"--count", "0"}) == "--count cannot be \"0\": the minimum is 1");
 }
 
 }  // namespace

@@ -83,7 +83,7 @@ Status settle_id(ConfigMap& given) {
   if (node == given.end() && named) {
     given["node.id"] = broker->second;
   } else if (node != given.end() && named && node->second != broker->second) {
-    return wrong(fmt::format("node.id={} and broker.id={}: they must be the same", node->second, broker->second));
+    return wrong(fmt::format("node.id={} and broker.id={} must be equal", node->second, broker->second));
   } else if (node != given.end()) {
     given["broker.id"] = node->second;
   }
@@ -92,7 +92,7 @@ Status settle_id(ConfigMap& given) {
 
 Status fill_places(BrokerConfig& config, const Values& values) {
   for (const std::string_view name : {"node.id", "cluster.id", "listeners", "controller.quorum.voters"}) {
-    if (values.text(name).empty()) return wrong(fmt::format("'{}' must be given", name));
+    if (values.text(name).empty()) return wrong(fmt::format("'{}' is required", name));
   }
   config.node_id = values.int32("node.id");
   config.cluster_id = values.text("cluster.id");
@@ -112,15 +112,15 @@ Status fill_places(BrokerConfig& config, const Values& values) {
   auto voters = parse_voters(values.text("controller.quorum.voters"));
   if (!voters) return fail(std::move(voters).error());
   config.voters = std::move(*voters);
-  if (config.voters.empty()) return wrong("controller.quorum.voters names no voter");
+  if (config.voters.empty()) return wrong("controller.quorum.voters must list at least one voter");
   if (config.voters.size() > kVotersMax) {
     return wrong(
-        fmt::format("controller.quorum.voters names {} voters, a quorum has up to {}: leave the others out, "
-                    "they follow the metadata log as observers",
+        fmt::format("controller.quorum.voters lists {} voters, but the maximum is {}: remove the others, which then "
+                    "follow the metadata log as observers",
                     config.voters.size(), kVotersMax));
   }
   const std::vector<std::string> roles = split(values.text("process.roles"), ',');
-  if (roles.size() != 2 || roles[0] == roles[1]) return wrong("process.roles: a node is both broker and controller");
+  if (roles.size() != 2 || roles[0] == roles[1]) return wrong("process.roles must include both broker and controller");
   const std::string dirs = values.text("log.dirs").empty() ? values.text("log.dir") : values.text("log.dirs");
   const std::vector<std::string> parts = split(dirs, ',');
   if (parts.size() != 1) return wrong(fmt::format("log.dirs={}: exactly one directory must be given", dirs));
@@ -242,7 +242,7 @@ Result<BrokerConfig> parse_broker_config(std::string_view properties, std::strin
   if (!given) return fail(std::move(given).error());
   for (const std::string& set : sets) {
     const std::size_t at = set.find('=');
-    if (at == std::string::npos) return wrong(fmt::format("--set {}: no '='", set));
+    if (at == std::string::npos) return wrong(fmt::format("--set {}: expected key=value", set));
     (*given)[std::string(trim(std::string_view(set).substr(0, at)))] = trim(std::string_view(set).substr(at + 1));
   }
   return make_broker_config(std::move(*given));

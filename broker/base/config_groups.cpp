@@ -18,8 +18,8 @@ namespace {
 
 using enum ConfigType;
 
-constexpr std::string_view kGroupDoc = "Apache Kafka's, for groups of the new protocols.";
-constexpr std::string_view kMetricsDoc = "Apache Kafka's, for metrics that clients send.";
+constexpr std::string_view kGroupDoc = "An Apache Kafka setting for consumer, share or streams groups.";
+constexpr std::string_view kMetricsDoc = "An Apache Kafka setting for client metrics.";
 constexpr std::int64_t kMax32 = std::numeric_limits<std::int32_t>::max();
 
 // The broker's key, if there is one, is called the same behind "group.", and gives the default.
@@ -185,10 +185,11 @@ Result<std::string> plain_group_value(const BrokerConfig& broker, std::string_vi
 Status check_consumer_groups(const BrokerConfig& broker) {
   ORDEAL_TRY(resource_keys::check_kind(broker, "consumer"));
   const ConsumerGroupConfig config = consumer_group_config(broker, {});
-  if (config.assignors.empty()) return wrong("group.consumer.assignors is empty: there are uniform and range");
+  if (config.assignors.empty())
+    return wrong("group.consumer.assignors is empty: the supported assignors are uniform and range");
   for (const std::string& name : config.assignors) {
     if (name != "uniform" && name != "range")
-      return wrong(fmt::format("group.consumer.assignors: there is no {} here, only uniform and range", name));
+      return wrong(fmt::format("group.consumer.assignors: {} is not supported; use uniform or range", name));
   }
   return {};
 }

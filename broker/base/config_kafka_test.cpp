@@ -72,16 +72,16 @@ TEST_CASE("settings without a meaning are named, those that ask for protection r
   CHECK(std::ranges::find(idle, "listener.name.client.max.connections") != idle.end());
   CHECK(std::ranges::find(idle, "num.partitions") == idle.end());
 
-  CHECK(refusal_of("ssl.client.auth", "required").starts_with("ssl.client.auth=required asks for TLS"));
+  CHECK(refusal_of("ssl.client.auth", "required").starts_with("ssl.client.auth=required requires TLS"));
   CHECK(refusal_of("ssl.client.auth", "none").empty());
-  CHECK(refusal_of("ssl.keystore.password", "secret").starts_with("ssl.keystore.password asks for TLS"));
-  CHECK(refusal_of("sasl.enabled.mechanisms", "PLAIN").starts_with("sasl.enabled.mechanisms=PLAIN asks for SASL"));
-  CHECK(refusal_of("listener.name.client.sasl.enabled.mechanisms", "PLAIN").find("asks for SASL") != std::string::npos);
-  CHECK(refusal_of("authorizer.class.name", "org.example.Authorizer").find("asks for ACLs") != std::string::npos);
-  CHECK(refusal_of("super.users", "User:admin").find("asks for ACLs") != std::string::npos);
-  CHECK(refusal_of("security.inter.broker.protocol", "SSL").find("asks for TLS or SASL") != std::string::npos);
+  CHECK(refusal_of("ssl.keystore.password", "secret").starts_with("ssl.keystore.password requires TLS"));
+  CHECK(refusal_of("sasl.enabled.mechanisms", "PLAIN").starts_with("sasl.enabled.mechanisms=PLAIN requires SASL"));
+  CHECK(refusal_of("listener.name.client.sasl.enabled.mechanisms", "PLAIN").find("requires SASL") != std::string::npos);
+  CHECK(refusal_of("authorizer.class.name", "org.example.Authorizer").find("requires ACLs") != std::string::npos);
+  CHECK(refusal_of("super.users", "User:admin").find("requires ACLs") != std::string::npos);
+  CHECK(refusal_of("security.inter.broker.protocol", "SSL").find("requires TLS or SASL") != std::string::npos);
   const std::string map = "CLIENT:SASL_SSL,REPLICATION:PLAINTEXT,CONTROLLER:PLAINTEXT";
-  CHECK(refusal_of("listener.security.protocol.map", map).find("listener CLIENT asks for SASL_SSL") !=
+  CHECK(refusal_of("listener.security.protocol.map", map).find("listener CLIENT requires SASL_SSL") !=
         std::string::npos);
   CHECK(refusal_of("listener.security.protocol.map", "CLIENT:PLAINTEXT").find("no protocol for CONTROLLER") !=
         std::string::npos);
@@ -216,8 +216,9 @@ TEST_CASE("a properties file is read as Java reads it") {
   CHECK(config->cluster_id == "cü:\\");
   CHECK(config->node_id == 4);
   CHECK(config->voters.at(1).port == 9094);
-  CHECK(parse_broker_config(base + "broker.id=4\nnode.id=5", "f").error().text.find("must be the same") !=
+  CHECK(parse_broker_config(base + "broker.id=4\nnode.id=5", "f").error().text.find("must be equal") !=
         std::string::npos);
-  CHECK(
-      parse_broker_config(base + "broker.rack=\\u12", "f").error().text.starts_with("f line 6: '\\u12' is no letter"));
+  CHECK(parse_broker_config(base + "broker.rack=\\u12", "f")
+            .error()
+            .text.starts_with("f line 6: '\\u12' is not a valid escape"));
 }

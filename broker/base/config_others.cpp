@@ -283,8 +283,10 @@ constexpr auto kAuthorizer = std::to_array<Row>({
 
 template <std::size_t Size>
 void append(const std::array<Row, Size>& rows, ConfigUse use, bool internal, std::vector<ConfigKey>& keys) {
-  constexpr std::string_view kDoc = "Apache Kafka's; taken as it takes it, and without effect here.";
-  constexpr std::string_view kProtectionDoc = "Apache Kafka's; this broker starts only with its default.";
+  constexpr std::string_view kDoc =
+      "An Apache Kafka setting. It is validated as in Kafka, but has no effect on this broker.";
+  constexpr std::string_view kProtectionDoc =
+      "An Apache Kafka setting. This broker starts only with its default value.";
   for (const Row& row : rows) {
     ConfigKey key{row.name, row.type, row.fallback, row.min, row.max, row.allowed, kDoc, use, internal};
     if (use == ConfigUse::protection) key.doc = kProtectionDoc;

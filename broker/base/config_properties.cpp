@@ -33,7 +33,7 @@ Result<std::string> unescaped(std::string_view text) {
       const std::string_view digits = text.substr(0, 4);
       const auto [at, error] = std::from_chars(digits.data(), digits.data() + digits.size(), point, 16);
       if (digits.size() < 4 || error != std::errc{} || at != digits.data() + 4)
-        return wrong(fmt::format("'\\u{}' is no letter: four digits are wanted", digits));
+        return wrong(fmt::format("'\\u{}' is not a valid escape: four hexadecimal digits are required", digits));
       append_utf8(point, out);
       text.remove_prefix(4);
       continue;
@@ -66,7 +66,7 @@ Status take_line(std::string_view line, ConfigMap& given) {
   if (!value) return fail(std::move(value).error());
   const Result<std::string> plain = plain_given(*name, *value);
   if (!plain) return fail(plain.error());
-  if (!given.emplace(*name, std::move(*value)).second) return wrong(fmt::format("'{}' is given twice", *name));
+  if (!given.emplace(*name, std::move(*value)).second) return wrong(fmt::format("'{}' is set twice", *name));
   return {};
 }
 

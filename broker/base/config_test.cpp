@@ -66,10 +66,10 @@ TEST_CASE("errors name the key, the place and the nearest name") {
   CHECK(error_of("compression.type", "zip").find("must be one of producer|") != std::string::npos);
   CHECK(error_of("log.cleanup.policy", "delete,burn").find("'burn' is none of") != std::string::npos);
   CHECK(error_of("auto.create.topics.enable", "yes").find("true|false") != std::string::npos);
-  CHECK(error_of("controller.quorum.voters", "") == "'controller.quorum.voters' must be given");
+  CHECK(error_of("controller.quorum.voters", "") == "'controller.quorum.voters' is required");
   CHECK(error_of("log.dirs", "/a,/b").find("exactly one directory") != std::string::npos);
   CHECK(error_of("log.dirs", "data").find("absolute") != std::string::npos);
-  CHECK(error_of("listeners", "CLIENT://1.1.1.1:9092").find("once each") != std::string::npos);
+  CHECK(error_of("listeners", "CLIENT://1.1.1.1:9092").find("exactly once") != std::string::npos);
   CHECK(error_of("listeners", "CLIENT:1.1.1.1").find("NAME://host:port") != std::string::npos);
   CHECK(error_of("controller.quorum.voters", "1:10.0.0.1:9094").find("id@host:port") != std::string::npos);
   std::string voters = "1@10.0.0.1:9094";
@@ -77,15 +77,15 @@ TEST_CASE("errors name the key, the place and the nearest name") {
     CHECK(error_of("controller.quorum.voters", voters).empty());
     voters += fmt::format(",{0}@10.0.0.{0}:9094", id);
   }
-  CHECK(error_of("controller.quorum.voters", voters).starts_with("controller.quorum.voters names 6 voters"));
+  CHECK(error_of("controller.quorum.voters", voters).starts_with("controller.quorum.voters lists 6 voters"));
   CHECK(error_of("broker.session.timeout.ms", "100").find("must be below") != std::string::npos);
   ConfigMap without = minimal();
   without.erase("cluster.id");
-  CHECK(make_broker_config(without).error().text == "'cluster.id' must be given");
+  CHECK(make_broker_config(without).error().text == "'cluster.id' is required");
 
   const auto broken = [](std::string_view text) { return parse_broker_config(text, "f").error().text; };
   CHECK(broken("node.id=1\nnonsense\n") == "f line 2: no '=' in 'nonsense'");
-  CHECK(broken("node.id=1\nnode.id=2\n") == "f line 2: 'node.id' is given twice");
+  CHECK(broken("node.id=1\nnode.id=2\n") == "f line 2: 'node.id' is set twice");
   CHECK(broken("\nlog.segment.byte=1\n").find("f line 2: unknown key") == 0);
 }
 

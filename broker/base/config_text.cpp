@@ -7,28 +7,10 @@
 #include <set>
 
 #include "broker/base/check.h"
+#include "broker/base/edit_distance.h"
 #include "broker/base/java_number.h"
 
 namespace ordeal {
-
-namespace {
-
-std::size_t edit_distance(std::string_view a, std::string_view b) {
-  std::vector<std::size_t> row(b.size() + 1);
-  for (std::size_t j = 0; j <= b.size(); ++j) row[j] = j;
-  for (std::size_t i = 1; i <= a.size(); ++i) {
-    std::size_t diagonal = row[0];
-    row[0] = i;
-    for (std::size_t j = 1; j <= b.size(); ++j) {
-      const std::size_t up = row[j];
-      row[j] = std::min({row[j] + 1, row[j - 1] + 1, diagonal + (a[i - 1] == b[j - 1] ? 0 : 1)});
-      diagonal = up;
-    }
-  }
-  return row[b.size()];
-}
-
-}  // namespace
 
 std::string_view nearest_name(std::string_view wrong_name, std::span<const std::string_view> names) {
   std::string_view best;
@@ -179,7 +161,7 @@ Result<std::string> plain_given(std::string_view name, std::string_view value) {
   if (!plain) return wrong(fmt::format("{}={}: {}", name, value, plain.error().text));
   if (key->use == ConfigUse::protection && *plain != key->fallback.value_or("")) {
     const std::string shown = key->type == ConfigType::password ? "" : fmt::format("={}", value);
-    return wrong(fmt::format("{}{} asks for {}, which this broker does not have yet: it would run unprotected", name,
+    return wrong(fmt::format("{}{} requires {}, which this broker does not support: it would run unprotected", name,
                              shown, protection_of(key->name)));
   }
   return plain;
@@ -227,7 +209,7 @@ Result<std::vector<ListenerAddress>> parse_listeners(std::string_view key, std::
   Result<std::vector<ListenerAddress>> listeners = parse_addresses(key, text);
   if (!listeners) return listeners;
   if (!std::ranges::equal(*listeners, kListeners, {}, &ListenerAddress::name))
-    return wrong(fmt::format("{}={}: must name CLIENT, REPLICATION and CONTROLLER once each", key, text));
+    return wrong(fmt::format("{}={}: must list each of CLIENT, REPLICATION and CONTROLLER exactly once", key, text));
   return listeners;
 }
 
@@ -238,7 +220,8 @@ Result<std::vector<ListenerAddress>> parse_advertised(std::string_view text) {
   const bool known = std::ranges::all_of(
       *listeners, [](const ListenerAddress& one) { return std::ranges::find(kListeners, one.name) != kListeners.end(); });
   if (twice || !known)
-    return wrong(fmt::format("advertised.listeners={}: has CLIENT, REPLICATION and CONTROLLER, each once at most", text));
+    return wrong(fmt::format(
+        "advertised.listeners={}: may list only CLIENT, REPLICATION and CONTROLLER, each at most once", text));
   return listeners;
 }
 
@@ -255,9 +238,9 @@ Status check_protocols(const std::vector<ListenerAddress>& listeners, std::strin
     if (at == spoken.end())
       return wrong(fmt::format("listener.security.protocol.map={}: has no protocol for {}", protocols, listener.name));
     if (at->second != "PLAINTEXT")
-      return wrong(fmt::format("listener.security.protocol.map={}: listener {} asks for {}, which this broker does not "
-                               "have yet: it speaks PLAINTEXT",
-                               protocols, listener.name, at->second));
+      return wrong(fmt::format(
+          "listener.security.protocol.map={}: listener {} requires {}, but this broker supports only PLAINTEXT",
+          protocols, listener.name, at->second));
   }
   return {};
 }
@@ -273,7 +256,7 @@ Result<std::map<NodeId, Endpoint>> parse_voters(std::string_view text) {
     Result<Endpoint> endpoint = parse_endpoint(std::string_view(part).substr(at + 1));
     if (!endpoint) return fail(endpoint.error().at("controller.quorum.voters"));
     if (!voters.emplace(static_cast<NodeId>(*id), std::move(*endpoint)).second) {
-      return wrong(fmt::format("controller.quorum.voters: node {} is named twice", *id));
+      return wrong(fmt::format("controller.quorum.voters: node {} is listed twice", *id));
     }
   }
   return voters;

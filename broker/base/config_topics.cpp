@@ -24,7 +24,8 @@ TopicKey topic(std::string_view name, ConfigType type, std::int64_t min, std::in
 
 // Kafka has it for topics only. What it would set is not here.
 TopicKey lone(std::string_view name, ConfigType type, std::string_view fallback) {
-  constexpr std::string_view kDoc = "Apache Kafka's; taken as it takes it, and without effect here.";
+  constexpr std::string_view kDoc =
+      "An Apache Kafka setting. It is validated as in Kafka, but has no effect on this broker.";
   return {{name, type, fallback, kUnbounded, kMax64, "", kDoc, ConfigUse::nothing}, {}};
 }
 
@@ -59,8 +60,8 @@ std::vector<TopicKey> make_topic_keys() {
       topic("segment.jitter.ms", int64, 0, kMax64, {{"log.roll.jitter.ms"}, {"log.roll.jitter.hours", kHour}}),
       topic("segment.ms", int64, 1, kMax64, {{"log.roll.ms"}, {"log.roll.hours", kHour}}),
       topic("unclean.leader.election.enable", boolean, 0, 0, {{"unclean.leader.election.enable"}}),
-      {{"internal.segment.bytes", int32, std::nullopt, 14, kMax32, "", "segment.bytes without Kafka's least value.",
-        ConfigUse::works, true},
+      {{"internal.segment.bytes", int32, std::nullopt, 14, kMax32, "",
+        "Like segment.bytes, but without Kafka's minimum.", ConfigUse::works, true},
        {}},
       lone("follower.replication.throttled.replicas", list, ""),
       lone("leader.replication.throttled.replicas", list, ""),

@@ -1,7 +1,7 @@
 // Structured events: what a broker says about its own roles and state.
 //
 // Triggers of the fault injector, the simulator's invariants and the lanes of the report read these, so kinds and
-// field names are a contract (docs/formats.md lists them). One event is one JSON line in the real world:
+// field names are a contract (docs/formats/trial.md lists them). One event is one JSON line in the real world:
 //   {"t":<monotonic ns>,"n":<node>,"k":"partition.leader","topic":"t","partition":0,"leader_epoch":5}
 #pragma once
 

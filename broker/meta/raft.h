@@ -15,7 +15,7 @@
 // would have to halts. The voters change by one at a time, each change committed before the next begins.
 //
 // Sources: Ongaro's thesis (pre-vote 9.6, check-quorum 6.2, transfer 3.10, single-server
-// changes 4.1 with the author's correction), KIP-595, KIP-853, KIP-996; docs/corpus.md, group F.
+// changes 4.1 with the author's correction), KIP-595, KIP-853, KIP-996; docs/evidence/known-bugs.md, group F.
 #pragma once
 
 #include <deque>

@@ -42,10 +42,10 @@ struct Arguments {
 void print_usage(std::FILE* to) {
   fmt::print(to,
              "usage: ordeal-broker --config FILE [--set key=value]... [--check-config]\n"
-             "  --config FILE     server.properties with Kafka's key names\n"
-             "  --set key=value   overrides one key; may be repeated\n"
-             "  --check-config    reads the configuration, says what is wrong with it, and ends\n"
-             "  --state FILE      writes there how far its replicas are, for the script of a trial\n"
+             "  --config FILE     a server.properties file with Kafka's setting names\n"
+             "  --set key=value   override one setting; may be repeated\n"
+             "  --check-config    validate the configuration and exit\n"
+             "  --state FILE      write the state of the replicas to FILE, for scripted trials\n"
              "  --version\n"
              "example: ordeal-broker --config server.properties --set log.retention.hours=1\n");
 }
@@ -75,14 +75,14 @@ Result<std::unique_ptr<mutation::Switches>> make_switches(const BrokerConfig& co
   auto switches = std::make_unique<mutation::Switches>();
   for (const std::string& name : config.mutations) {
     const auto bug = mutation::find_bug(name);
-    if (!bug) return fail(Errc::invalid_argument, fmt::format("ordeal.mutations: {} is no known bug", name));
+    if (!bug) return fail(Errc::invalid_argument, fmt::format("ordeal.mutations: {} is not a known mutation", name));
     if (mutation::info_of(*bug).name.starts_with("cli.")) {
       return fail(Errc::invalid_argument,
-                  fmt::format("ordeal.mutations: {} is a bug of the native client, no broker has it", name));
+                  fmt::format("ordeal.mutations: {} is a mutation of the native client, not of the broker", name));
     }
     switches->turn_on(*bug);
     if (!switches->is_on(*bug)) {
-      return fail(Errc::unsupported, fmt::format("ordeal.mutations: {}: this build leaves the bug switches out", name));
+      return fail(Errc::unsupported, fmt::format("ordeal.mutations: {}: this build does not include mutations", name));
     }
   }
   return switches;
@@ -218,7 +218,7 @@ int main(int argc, char** argv) {
     return 0;
   }
   if (first == "--version") {
-    fmt::print("ordeal-broker {}{}\n", ORDEAL_VERSION, ORDEAL_MUTATIONS ? " (with bug switches)" : "");
+    fmt::print("ordeal-broker {}{}\n", ORDEAL_VERSION, ORDEAL_MUTATIONS ? " (with mutations)" : "");
     return 0;
   }
   const auto arguments = parse_arguments(argc, argv);
@@ -232,11 +232,12 @@ int main(int argc, char** argv) {
     return kExitUsage;
   }
   if (arguments->check_only) {
-    fmt::print("ordeal-broker: {} is fine\n", arguments->config);
+    fmt::print("ordeal-broker: {} is valid\n", arguments->config);
     return 0;
   }
   if (const std::vector<std::string> idle = given_without_meaning(*config); !idle.empty())
-    fmt::print(stderr, "ordeal-broker: these settings of Apache Kafka have no effect here: {}\n", fmt::join(idle, ", "));
+    fmt::print(stderr, "ordeal-broker: these Apache Kafka settings have no effect on this broker: {}\n",
+               fmt::join(idle, ", "));
   keep_large_blocks();
   return serve(*config, arguments->state);
 }

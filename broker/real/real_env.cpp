@@ -8,7 +8,7 @@ namespace ordeal::real {
 
 std::uint64_t RealEnv::entropy() {
   std::uint64_t seed = 0;
-  ORDEAL_CHECK(::getrandom(&seed, sizeof seed, 0) == sizeof seed, "the kernel gave no randomness");
+  ORDEAL_CHECK(::getrandom(&seed, sizeof seed, 0) == sizeof seed, "could not get random bytes from the kernel");
   return seed;
 }
 

@@ -4,7 +4,7 @@
 // and flushes, fetches of followers, answers of the controller) and performs what it returns. It keeps these rules:
 //   - A leader epoch is led at most once by one incarnation; an older epoch or partition epoch changes nothing.
 //   - What a follower reported counts only if it was fetched in the current leader epoch and did not diverge
-//     (KIP-320; docs/corpus.md A5, A9, A10); all positions are forgotten with each new leader epoch (A18).
+//     (KIP-320; docs/evidence/known-bugs.md A5, A9, A10); all positions are forgotten with each new leader epoch (A18).
 //   - The high watermark is the least position over the committed and the proposed ISR (KIP-497, A13), it never goes
 //     back on a leader, and it stands still while the ISR is below the minimum (KIP-966, A15).
 //   - It also waits for whoever is about to join: under steady writes a follower never reaches a high watermark that

@@ -59,7 +59,7 @@ void SimLoop::begin_step(SimScheduler& node) {
   const std::int64_t second = now_.time_since_epoch() / 1s;
   node.steps_ = std::exchange(node.second_, second) == second ? node.steps_ + 1 : 1;
   if (node.steps_ > options_.steps_max && node.node_ > 0)
-    throw NodeEnded{node.node_, "BrokerStuck", fmt::format("it goes round in circles: {} steps within one second", options_.steps_max)};
+    throw NodeEnded{node.node_, "BrokerStuck", fmt::format("livelock: {} steps within one second", options_.steps_max)};
 }
 
 bool SimLoop::run_one_ready() {

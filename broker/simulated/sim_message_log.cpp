@@ -9,7 +9,7 @@ constexpr std::size_t kBodyMax = 8 << 20;  // longer messages go without words
 
 // Who is at fault stands beside it in every log: sender and receiver need no names here.
 std::string refusal(Gone gone, bool host_up) {
-  if (!host_up) return "the receiver was down: no power";
+  if (!host_up) return "the receiver was powered off";
   switch (gone) {
     case Gone::no:
     case Gone::closed:
@@ -17,13 +17,13 @@ std::string refusal(Gone gone, bool host_up) {
     case Gone::died:
       return "the receiver's process was dead";
     case Gone::no_power:
-      return "the receiver had lost power since, and knew of no connection";
+      return "the receiver had lost the connection in a power failure";
     case Gone::forgotten:
-      return "the receiver had forgotten the connection";
+      return "the receiver no longer had the connection";
     case Gone::reset_by_fault:
       return "connection reset by a fault";
     case Gone::reset_by_loss:
-      return "connection reset: a lossy link lost data";
+      return "connection reset after packet loss";
     case Gone::reset_by_peer:
       return "connection reset by the sender";
   }
@@ -88,7 +88,7 @@ void MessageLog::ended(Connection& connection, int side) {
 
 void MessageLog::copied(Connection& connection, int side, std::uint64_t end) {
   const MessageSeen& first = connection.side[side].messages.current;
-  trail(connection, side).push_back({end - first.bytes, end, first, "a fault's second copy"});
+  trail(connection, side).push_back({end - first.bytes, end, first, "duplicated by a fault"});
 }
 
 void MessageLog::cut_short(Connection& connection, int side) {
@@ -99,7 +99,7 @@ void MessageLog::cut_short(Connection& connection, int side) {
   if (!messages.current.lost.empty())
     seen_(messages.current);
   else if (!sent.empty())
-    sent.back().remark = "the sender ended the connection before all of it was sent";
+    sent.back().remark = "the sender closed the connection before the message was fully sent";
 }
 
 void MessageLog::came(const Connection& connection, int side, const Packet& packet, bool taken, bool host_up) {
@@ -110,7 +110,7 @@ void MessageLog::came(const Connection& connection, int side, const Packet& pack
     Record record = std::move(sent.front());
     sent.pop_front();
     if (record.end <= packet.end - packet.bytes.size()) {  // its own packet never came
-      lose(record, "the sender lost it");
+      lose(record, "lost at the sender");
     } else if (!taken) {
       lose(record, refusal(connection.side[1 - side].gone, host_up));
     } else {
@@ -143,7 +143,7 @@ void MessageLog::remark(const Connection& connection, int side, const Packet& pa
 void MessageLog::finish() {
   for (auto& [key, sent] : trails_) {
     for (Record& record : sent) {
-      record.seen.lost = record.remark.empty() ? "still on its way at the end" : record.remark;
+      record.seen.lost = record.remark.empty() ? "still in flight at the end of the run" : record.remark;
       seen_(record.seen);
     }
   }

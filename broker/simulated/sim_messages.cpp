@@ -169,7 +169,7 @@ void SimNetwork::let_go(const ConnectionPtr& connection, int side) {
 
 // What a cut or a clog keeps, as the log will tell it.
 void SimNetwork::remark_held(const Connection& connection, int side) {
-  const std::string why = cut_from(connection, side) ? "held back by a cut" : "held back by a clogged link";
+  const std::string why = cut_from(connection, side) ? "delayed by a network partition" : "delayed by a clogged link";
   for (const auto& [number, packet] : connection.side[side].wire) log_->remark(connection, side, packet, why);
 }
 

@@ -430,30 +430,30 @@ TEST_CASE("a message that never arrived says why") {
   CHECK(fate([](MessagesFixture& test) {
           test.network().add_message_fault({.api = "Fetch", .action = Action::hold, .name = "h"});
           test.ask(kFetch, 4);
-        }) == "behind a message that a fault holds");
+        }) == "queued behind a message that a fault delays");
   const auto cut = [](MessagesFixture& test) { test.world.cut_one_way(kMessagesClient, kServer); };
-  CHECK(fate(cut) == "held back by a cut");
+  CHECK(fate(cut) == "delayed by a network partition");
   CHECK(fate(cut, [](MessagesFixture& test) {
           test.world.run_for(10ms);
           test.world.heal_one_way(kMessagesClient, kServer);
-        }) == "note: held back by a cut");
+        }) == "note: delayed by a network partition");
   CHECK(fate([](MessagesFixture& test) { test.network().clog(kMessagesClient, kServer, test.world.now() + 1h); }) ==
-        "held back by a clogged link");
+        "delayed by a clogged link");
   CHECK(fate(nothing, [](MessagesFixture& test) { dies(test, false); }) == "the receiver's process was dead");
-  CHECK(fate(nothing, [](MessagesFixture& test) { dies(test, true); }) == "the receiver was down: no power");
+  CHECK(fate(nothing, [](MessagesFixture& test) { dies(test, true); }) == "the receiver was powered off");
   CHECK(fate(nothing, [](MessagesFixture& test) { test.server->close(); }) == "the receiver had closed the connection");
   CHECK(fate(nothing, [](MessagesFixture& test) { test.network().half_open(kServer, kMessagesClient); }) ==
-        "the receiver had forgotten the connection");
+        "the receiver no longer had the connection");
   CHECK(fate(nothing, [](MessagesFixture& test) { test.network().reset_connections(kMessagesClient, kServer); }) ==
         "connection reset by a fault");
   CHECK(fate([](MessagesFixture& test) { test.network().lose(kMessagesClient, kServer, 1); }) ==
-        "connection reset: a lossy link lost data");
+        "connection reset after packet loss");
   const std::string both = fate(cut, [](MessagesFixture& test) {
     test.world.run_for(10ms);
     test.server->close();
     test.world.heal_one_way(kMessagesClient, kServer);
   });
-  CHECK(both.starts_with("held back by a cut until 0."));
+  CHECK(both.starts_with("delayed by a network partition until 0."));
   CHECK(both.ends_with(" s, then: the receiver had closed the connection"));
 }
 
@@ -469,8 +469,8 @@ TEST_CASE("what is still on its way, or was never sent whole, is lost when the l
   test.world.run_for(1us);
   test.network().on_message({});
   REQUIRE(seen.size() == 2);
-  CHECK(seen[0].lost == "the sender ended the connection before all of it was sent");
-  CHECK(seen[1].lost == "still on its way at the end");
+  CHECK(seen[0].lost == "the sender closed the connection before the message was fully sent");
+  CHECK(seen[1].lost == "still in flight at the end of the run");
 }
 
 }  // namespace ordeal::sim

@@ -148,7 +148,7 @@ void SimNetwork::put(const ConnectionPtr& connection, int side, Packet packet, D
   if (messages.waiting.empty())
     transmit(connection, side, std::move(packet), extra);
   else {
-    if (log_) log_->remark(*connection, side, packet, "behind a message that a fault holds");
+    if (log_) log_->remark(*connection, side, packet, "queued behind a message that a fault delays");
     messages.waiting.push_back({std::move(packet), extra, {}});
   }
 }

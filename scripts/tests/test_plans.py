@@ -93,7 +93,7 @@ def test_a_plan_is_read_from_a_pipe_and_as_utf_16():
         ("workload: {name: eos,\n  crash_evry_s: 5}", (), "p.yaml:2:3: the workload eos has no field 'crash_evry_s'; did you mean crash_"),
         ("workload: {name: eos,\n  batch_max: many}", (), "p.yaml:2:3: workload: eos: batch_max must be a number"),
         ("workload: {name: full,\n  batch_max: 0}", (), "p.yaml:2:3: workload: eos: batch_max must be between"),
-        ("workload:\n  linger_ms: 0.5", (), "p.yaml:2:3: workload: linger_ms must be a whole number"),
+        ("workload:\n  linger_ms: 0.5", (), "p.yaml:2:3: workload: linger_ms must be an integer"),
         ("workload:\n  name: eso", (), "p.yaml:2:3: workload.name: 'eso' is unknown; did you mean eos?"),
         ("workload:\n  eos: {}", (), "p.yaml:2:3: workload.eos: the workload is log; write `name: eos`"),
         ("workload:\n  workers: 3", (), "p.yaml:2:3: workload.workers: the workload log has no workers"),

@@ -104,7 +104,7 @@ TEST_CASE(
   CHECK(world_with(throw_up) == "Fatal of node 1: it threw an exception: mischief: too long");
   CHECK(world_with(abort_without_a_word) == "Fatal of node 1: it ended with signal 6 (Aborted)");
   CHECK(world_with(never_return) == "BrokerStuck of node 1: it does not come back from a step");
-  CHECK(world_with(go_in_circles) == "BrokerStuck of node 1: it goes round in circles: 20000 steps within one second");
+  CHECK(world_with(go_in_circles) == "BrokerStuck of node 1: livelock: 20000 steps within one second");
   CHECK(world_with(eat) == "OutOfMemory of node 1: it takes more and more memory in one step");
 }
 

@@ -200,11 +200,11 @@ TEST_CASE("a step that makes no sense here is told from a situation that did not
       {"  - kill: leader(t/9)\n", "test:6:5: kill: leader(t/9) is 0: no node"},
       {"  - {wait: leader(t/0)}\n", "test:6:5: wait: leader(t/0) is neither true nor false"},
       {"  - disk: {node: n1, fault: wipe}\n", "test:6:5: disk: node 1 runs: its disk cannot be wiped"},
-      {"  - send: {topic: other}\n", "test:6:5: send: other-0 is no partition of the workload"},
+      {"  - send: {topic: other}\n", "test:6:5: send: other-0 is not a partition of the workload"},
       {"  - txn: {client: a, send: {t/0: 1}}\n", "test:6:5: txn: a producer needs a transactional id first"},
-      {"  - txn: {client: a, id: x, send: {t/7: 1}}\n", "test:6:5: txn: t-7 is no partition of the workload"},
+      {"  - txn: {client: a, id: x, send: {t/7: 1}}\n", "test:6:5: txn: t-7 is not a partition of the workload"},
       {"  - alter: {topic: t, set: {retention.bytes: lots}}\n", "test:6:5: alter: the controller refused"},
-      {"  - member: {client: a, group: g, topics: [u]}\n", "test:6:5: member: u is no topic of the workload"},
+      {"  - member: {client: a, group: g, topics: [u]}\n", "test:6:5: member: u is not a topic of the workload"},
       {"  - member: {client: a, polls: true}\n", "test:6:5: member: a member needs a group and topics first"},
   };
   for (const auto& [steps, expected] : kTable) {

@@ -2,7 +2,7 @@
 
 #include <map>
 
-#include "workloads/adapter/base64.h"
+#include "broker/base/base64.h"
 #include "workloads/adapter/clients.h"
 #include "workloads/adapter/family.h"
 #include "workloads/client/outcome.h"
@@ -55,13 +55,13 @@ TEST_CASE("base64 keeps every length and refuses what is none") {
     Bytes bytes;
     for (std::size_t i = 0; i < size; ++i) bytes.push_back(static_cast<std::uint8_t>(i * 37 + 200));
     std::string text;
-    adapter::append_base64(text, bytes);
-    CHECK(adapter::decode_base64(text) == bytes);
+    append_base64(text, bytes);
+    CHECK(decode_base64(text) == bytes);
   }
   std::string hello;
-  adapter::append_base64(hello, bytes_of("hello"));
+  append_base64(hello, bytes_of("hello"));
   CHECK(hello == "aGVsbG8=");
-  for (const char* wrong : {"abc", "ab!=", "====", "a===", "ab=c"}) CHECK_FALSE(adapter::decode_base64(wrong));
+  for (const char* wrong : {"abc", "ab!=", "====", "a===", "ab=c"}) CHECK_FALSE(decode_base64(wrong));
 }
 
 TEST_CASE("a producer's new epoch is told with each batch that was refused before it, or without any") {
@@ -177,12 +177,12 @@ TEST_CASE("outcomes that never come, come twice or belong to nobody break the ad
   doubled.send(1);
   doubled.settle();
   doubled.producer->poll(50);
-  CHECK(reason(doubled.producer->broken()).find("not open") != std::string::npos);
+  CHECK(reason(doubled.producer->broken()).find("not pending") != std::string::npos);
 }
 
 TEST_CASE("a handshake that fails says why") {
-  const std::map<std::string, std::string> expected{{"newer", "speaks protocol 99, this harness speaks 1"},
-                                                    {"garbage", "no message: Exception in thread main ??"}};
+  const std::map<std::string, std::string> expected{{"newer", "uses adapter protocol 99, but Ordeal requires 1"},
+                                                    {"garbage", "not a message: Exception in thread main ??"}};
   for (const auto& [mode, words] : expected) {
     const auto family = AdapterFamily::start(fake(mode), {}, short_limits());
     REQUIRE_FALSE(family.has_value());
@@ -192,10 +192,10 @@ TEST_CASE("a handshake that fails says why") {
   hasty.hello = 300ms;
   const auto hung = AdapterFamily::start(fake("hang"), {}, hasty);
   REQUIRE_FALSE(hung.has_value());
-  CHECK(hung.error().text.find("said nothing for 0.3 s") != std::string::npos);
+  CHECK(hung.error().text.find("sent nothing for 0.3 s") != std::string::npos);
   const auto missing = AdapterFamily::start({"/nonexistent/adapter"}, {}, short_limits());
   REQUIRE_FALSE(missing.has_value());
-  CHECK_MESSAGE(missing.error().text.find("is the program there?") != std::string::npos, missing.error().text);
+  CHECK_MESSAGE(missing.error().text.find("does the program exist?") != std::string::npos, missing.error().text);
 }
 
 TEST_CASE("an adapter that stops answering is found out") {
@@ -206,7 +206,7 @@ TEST_CASE("an adapter that stops answering is found out") {
   auto producer = (*stalled)->producer({}, [](const Delivery&) {});
   REQUIRE(producer.has_value());
   for (int round = 0; round < 100 && !(*producer)->broken(); ++round) (*producer)->poll(50);
-  CHECK(reason((*producer)->broken()).find("no line for 0.6 s") != std::string::npos);
+  CHECK(reason((*producer)->broken()).find("no output for 0.6 s") != std::string::npos);
 
   const auto deaf = AdapterFamily::start(fake("hang-poll"), {}, short_limits());
   REQUIRE(deaf.has_value());
@@ -214,7 +214,7 @@ TEST_CASE("an adapter that stops answering is found out") {
   REQUIRE(consumer.has_value());
   REQUIRE((*consumer)->assign({{0, 0}}).has_value());
   CHECK((*consumer)->poll(10, 10).records.empty());
-  CHECK(reason((*consumer)->broken()).find("'poll' was not answered") != std::string::npos);
+  CHECK(reason((*consumer)->broken()).find("no response to 'poll'") != std::string::npos);
 }
 
 TEST_CASE("a refused configuration and a lost position are told, and break nothing") {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "workloads/adapter/base64.h"
+#include "broker/base/base64.h"
 #include "workloads/adapter/resets.h"
 
 namespace ordeal::adapter {
@@ -40,7 +40,7 @@ Result<Message> answer(Process& process, std::uint64_t id, const std::string& co
                        std::chrono::milliseconds wait) {
   auto message = process.take(id, wait);
   if (!message) {
-    process.fail_with(fmt::format("hangs: '{}' was not answered within {} s", command, wait.count() / 1000.0));
+    process.fail_with(fmt::format("hangs: no response to '{}' within {} s", command, wait.count() / 1000.0));
     return fail(*process.broken());
   }
   const std::string event = text_of(*message, "event");
@@ -68,7 +68,7 @@ AdapterProducer::~AdapterProducer() {
 
 std::optional<client::Refused> AdapterProducer::produce(const TopicPartition& to, std::optional<ByteView> key,
                                                         ByteView value, std::uint64_t tag) {
-  if (closed_ || process_->broken()) return client::Refused{"_QUEUE_FULL", "the adapter takes nothing any more"};
+  if (closed_ || process_->broken()) return client::Refused{"_QUEUE_FULL", "the adapter is closed or has failed"};
   const std::uint64_t number = ++last_number_;
   open_.emplace(number, tag);
   batch_ += fmt::format(R"({}{{"tag":{},"topic":{},"partition":{},"key":)", batched_ == 0 ? "" : ",", number,
@@ -128,7 +128,7 @@ int AdapterProducer::serve(const Message& message) {
   } else if (event == "closed") {
     closed_ = true;
   } else if (event == "error") {
-    process_->fail_with("reports of a producer: " + shown(message.dump()));
+    process_->fail_with("reported a producer error: " + shown(message.dump()));
   }
   return served;
 }
@@ -137,7 +137,7 @@ bool AdapterProducer::finish(const Message& result, client::Delivery delivery) {
   const auto number = integer_of(result, "tag");
   const auto found = number ? open_.find(static_cast<std::uint64_t>(*number)) : open_.end();
   if (found == open_.end()) {
-    process_->fail_with("told the outcome of a record that is not open: " + shown(result.dump()));
+    process_->fail_with("reported the outcome of a record that is not pending: " + shown(result.dump()));
     return false;
   }
   delivery.tag = found->second;
@@ -167,7 +167,7 @@ void AdapterProducer::purge_all() {
     if (closed_ && !open_.empty())
       process_->fail_with(fmt::format("closed a producer and left {} records without an outcome", open_.size()));
   }
-  give_up("_ADAPTER_FAILED", "no outcome was told");
+  give_up("_ADAPTER_FAILED", "the adapter reported no outcome");
 }
 
 // ---- consumer
@@ -250,7 +250,7 @@ client::ConsumedBatch unpack(Process& process, const Objects& objects, const Mes
     const auto offset = integer_of(record, "offset");
     auto value = decode_base64(text_of(record, "value"));  // a null value is an empty one: no value of ours either way
     if (!object || !offset || !value) {
-      process.fail_with("read what was not assigned, or is no record: " + shown(record.dump()));
+      process.fail_with("returned an invalid record, or one from an unassigned partition: " + shown(record.dump()));
       break;
     }
     values->push_back(std::move(*value));

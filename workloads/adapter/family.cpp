@@ -115,7 +115,7 @@ client::Speaks AdapterFamily::speaks() const {
   const Hello& hello = process_->hello();
   if (!hello.versions.empty()) return {hello.versions, {}};
   if (hello.core.starts_with(kRdkafka)) return client::rdkafka_speaks(hello.core.substr(kRdkafka.size()));
-  return {{}, fmt::format("{} does not say which versions it can speak", hello.library)};
+  return {{}, fmt::format("{} does not report which protocol versions it supports", hello.library)};
 }
 
 Result<std::unique_ptr<client::ProducerClient>> AdapterFamily::producer(const client::ProducerSettings& settings,
@@ -133,7 +133,7 @@ Result<std::unique_ptr<client::ConsumerClient>> AdapterFamily::consumer(const cl
 Status AdapterFamily::need(const std::string& feature) const {
   const auto& features = process_->hello().features;
   if (std::ranges::find(features, feature) != features.end()) return {};
-  return fail(Errc::unsupported, fmt::format("the adapter '{}' has no {}", kind(), feature));
+  return fail(Errc::unsupported, fmt::format("the adapter '{}' does not support {}", kind(), feature));
 }
 
 Result<std::unique_ptr<client::GroupClient>> AdapterFamily::member(const client::GroupSettings& settings,

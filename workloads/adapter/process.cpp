@@ -48,9 +48,9 @@ void close_fd(int& fd) {
 }
 
 std::string how_it_ended(int status) {
-  if (WIFSIGNALED(status)) return fmt::format("was ended by signal {}", WTERMSIG(status));
+  if (WIFSIGNALED(status)) return fmt::format("was killed by signal {}", WTERMSIG(status));
   const int code = WEXITSTATUS(status);
-  return fmt::format("ended by itself with code {}{}", code, code == 127 ? " (is the program there?)" : "");
+  return fmt::format("exited with code {}{}", code, code == 127 ? " (does the program exist?)" : "");
 }
 
 // {"Produce": [3, 13], ...}; what is no range counts as missing.
@@ -121,7 +121,7 @@ Status Process::shake_hands() {
   post(fmt::format(R"({{"cmd":"hello","protocol":{}}})", kProtocol));
   const auto said = take(kNobody, limits_.hello);
   if (!said) {
-    fail_with(fmt::format("said nothing for {} s", limits_.hello.count() / 1000.0));
+    fail_with(fmt::format("sent nothing for {} s", limits_.hello.count() / 1000.0));
     return fail(*broken());
   }
   if (text_of(*said, "event") != "hello") {
@@ -130,8 +130,8 @@ Status Process::shake_hands() {
   }
   const auto protocol = integer_of(*said, "protocol");
   if (protocol != kProtocol) {
-    fail_with(fmt::format("speaks protocol {}, this harness speaks {}",
-                          protocol ? std::to_string(*protocol) : "of no number", kProtocol));
+    fail_with(fmt::format("uses adapter protocol {}, but Ordeal requires {}",
+                          protocol ? std::to_string(*protocol) : "(unspecified)", kProtocol));
     return fail(*broken());
   }
   hello_.client = text_of(*said, "client");
@@ -144,7 +144,7 @@ Status Process::shake_hands() {
   hello_.core = text_of(*said, "core");
   hello_.versions = ranges_of(*said, "protocol_versions");
   if (hello_.client.empty() || hello_.version.empty()) {
-    fail_with("its hello names no client and version");
+    fail_with("sent a hello without a client name and version");
     return fail(*broken());
   }
   const std::lock_guard lock(mutex_);
@@ -298,7 +298,7 @@ void Process::on_line(std::string_view line) {
   Message message = Message::parse(line, nullptr, false);
   const auto event = message.is_object() ? message.find("event") : message.end();
   if (!message.is_object() || event == message.end() || !event->is_string()) {
-    fail_with(fmt::format("printed what is no message: {}", shown(line)));
+    fail_with(fmt::format("printed a line that is not a message: {}", shown(line)));
     return;
   }
   const auto id = message.find("id");
@@ -336,7 +336,7 @@ void Process::watch_silence() {
   if (!greeted_) return;
   const auto now = Steady::now();
   if (now - last_word_ > limits_.silence && last_ping_ > last_word_) {
-    fail_with(fmt::format("hangs: no line for {} s", limits_.silence.count() / 1000.0));
+    fail_with(fmt::format("hangs: no output for {} s", limits_.silence.count() / 1000.0));
   } else if (now - std::max(last_word_, last_ping_) >
              std::min<std::chrono::nanoseconds>(kPingAfter, limits_.silence / 2)) {
     last_ping_ = now;

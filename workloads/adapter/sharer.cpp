@@ -31,7 +31,7 @@ class AdapterSharer final : public client::ShareClient {
     command.update({{"cmd", name}, {"id", id_}});
     process_->post(command.dump());
     auto told = answer(*process_, id_, name, expected, process_->limits().reply + 1ms * (takes / 1ms));
-    if (!told) process_->fail_with("a share consumer: " + told.error().text);
+    if (!told) process_->fail_with("failed in a share consumer: " + told.error().text);
     return std::move(told).value_or(Message::object());
   }
 
@@ -42,7 +42,7 @@ class AdapterSharer final : public client::ShareClient {
     for (const Message& record : list_of(polled, "records")) {
       const std::int64_t deliveries = integer_of(record, "deliveries").value_or(0);
       if (deliveries < 1 || deliveries > INT16_MAX)
-        process_->fail_with("a record without its delivery count: " + shown(record.dump()));
+        process_->fail_with("returned a record without a delivery count: " + shown(record.dump()));
       batch.deliveries.push_back(static_cast<std::int16_t>(deliveries));
     }
     // What comes later answers a fetch that had not timed out by then. The poll before is taken, since a process that
@@ -63,7 +63,7 @@ class AdapterSharer final : public client::ShareClient {
                          {"partition", at.partition},
                          {"offset", one.offset},
                          {"outcome", kOutcomes.at(static_cast<std::size_t>(one.outcome))}});
-      results[one.object] = {"_NOT_ANSWERED", "the client tells nothing of the partition"};
+      results[one.object] = {"_NOT_ANSWERED", "the client reported no result for the partition"};
     }
     const Message told = call("acknowledge", {{"records", records}, {"timeout_ms", request_timeout_ / 1ms}},
                               "acknowledged", request_timeout_);
@@ -76,7 +76,7 @@ class AdapterSharer final : public client::ShareClient {
   client::CallResult configure(const std::string& name, const std::string& value) override {
     const Message told = call("configure", {{"name", name}, {"value", value}, {"timeout_ms", request_timeout_ / 1ms}},
                               "configured", request_timeout_);
-    if (broken()) return {"_NOT_ANSWERED", "the adapter is broken"};
+    if (broken()) return {"_NOT_ANSWERED", "the adapter has failed"};
     return {text_of(told, "error"), shown(text_of(told, "text"))};
   }
 

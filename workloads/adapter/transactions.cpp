@@ -19,8 +19,8 @@ client::TxnResult AdapterProducer::call(Message command, int timeout_ms) {
       std::chrono::steady_clock::now() + process_->limits().reply + std::chrono::milliseconds(timeout_ms);
   while (!answered_ && !process_->broken() && std::chrono::steady_clock::now() < until) poll(50);
   if (!answered_) {
-    process_->fail_with("hangs: '" + name + "' was not answered in time");
-    return {{"_ADAPTER_FAILED", "no answer"}, Next::end, false};
+    process_->fail_with("hangs: '" + name + "' timed out");
+    return {{"_ADAPTER_FAILED", "no response"}, Next::end, false};
   }
   client::TxnResult result;
   result.error = text_of(*answered_, "error");

@@ -16,10 +16,11 @@ TEST_CASE("an input of the feed has its bytes in Base64, and may lack a key") {
 }
 
 TEST_CASE("a line that is no input of the feed is refused with what is wrong") {
-  CHECK(parse_input("[").error().text == "no object with a topic");
-  CHECK(parse_input(R"({"topic":"in"})").error().text == "the value is no Base64");
-  CHECK(parse_input(R"({"topic":"in","key":7,"value":""})").error().text == "the key is no Base64");
-  CHECK(parse_input(R"({"topic":"in","value":"","headers":{"h":"?"}})").error().text == "the header h is no Base64");
+  CHECK(parse_input("[").error().text == "expected an object with a topic");
+  CHECK(parse_input(R"({"topic":"in"})").error().text == "the value is not valid Base64");
+  CHECK(parse_input(R"({"topic":"in","key":7,"value":""})").error().text == "the key is not valid Base64");
+  CHECK(parse_input(R"({"topic":"in","value":"","headers":{"h":"?"}})").error().text ==
+        "the header h is not valid Base64");
 }
 
 }  // namespace ordeal::app

@@ -8,8 +8,8 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
+#include "broker/base/base64.h"
 #include "broker/base/json.h"
-#include "workloads/adapter/base64.h"
 #include "workloads/client/rdkafka.h"
 #include "workloads/config/client_settings.h"
 
@@ -20,7 +20,7 @@ namespace {
 constexpr int kTransactionMs = 5000;  // so long at most does an input that is to be aborted hold up its partition
 
 std::optional<Bytes> bytes_of(const nlohmann::json& text) {
-  return text.is_string() ? adapter::decode_base64(text.get_ref<const std::string&>()) : std::nullopt;
+  return text.is_string() ? decode_base64(text.get_ref<const std::string&>()) : std::nullopt;
 }
 
 // Keys are placed as Java's producer places them, which Kafka Streams relies on.
@@ -99,18 +99,19 @@ std::optional<std::string> next_line(std::ifstream& file, std::string& begun) {
 Result<Input> parse_input(std::string_view line) {
   const nlohmann::json row = try_json(std::string(line));
   const auto bad = [](const std::string& why) { return fail(Errc::invalid_argument, why); };
-  if (!row.is_object() || !row.contains("topic") || !row["topic"].is_string()) return bad("no object with a topic");
+  if (!row.is_object() || !row.contains("topic") || !row["topic"].is_string())
+    return bad("expected an object with a topic");
   Input input{.topic = row["topic"], .aborted = row.value("aborted", nlohmann::json()) == true};
   const nlohmann::json key = row.value("key", nlohmann::json());
   input.key = bytes_of(key);
-  if (!input.key && !key.is_null()) return bad("the key is no Base64");
+  if (!input.key && !key.is_null()) return bad("the key is not valid Base64");
   std::optional<Bytes> value = bytes_of(row.value("value", nlohmann::json()));
-  if (!value) return bad("the value is no Base64");
+  if (!value) return bad("the value is not valid Base64");
   input.value = std::move(*value);
   const nlohmann::json headers = row.value("headers", nlohmann::json::object());
   for (const auto& [name, text] : headers.items()) {
     const std::optional<Bytes> bytes = bytes_of(text);
-    if (!bytes) return bad(fmt::format("the header {} is no Base64", name));
+    if (!bytes) return bad(fmt::format("the header {} is not valid Base64", name));
     input.headers.emplace_back(name, as_text(*bytes));
   }
   return input;

@@ -5,8 +5,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "broker/base/base64.h"
 #include "broker/wire/messages/metadata.h"
-#include "workloads/adapter/base64.h"
 #include "workloads/recording/native.h"
 
 namespace ordeal::app {
@@ -22,7 +22,7 @@ constexpr Duration kNewTopicsEvery = 500ms;
 json base64_or_null(const std::optional<ByteView>& bytes) {
   if (!bytes) return nullptr;
   std::string text;
-  adapter::append_base64(text, *bytes);
+  append_base64(text, *bytes);
   return text;
 }
 
@@ -136,7 +136,7 @@ Status Transcript::reached() const {
   for (const auto& [tp, reading] : readings_) {
     if (reading.position >= reading.end) continue;
     return fail(Errc::timed_out,
-                fmt::format("{} was read up to {} of {}", tp.to_string(), reading.position, reading.end));
+                fmt::format("{} was read only up to offset {} of {}", tp.to_string(), reading.position, reading.end));
   }
   return {};
 }

@@ -82,7 +82,7 @@ Task<> Auditor::ask_stable(std::uint16_t object, Instant deadline) {
     co_await env_.scheduler.sleep_for(100ms);
   }
   if (stable == kNoOffset) {
-    recorder_.note("audit of " + objects_[object].to_string() + ": nobody told the last stable offset");
+    recorder_.note("audit of " + objects_[object].to_string() + ": no broker returned the last stable offset");
     co_return;
   }
   recorder_.audit_stable(env_.scheduler.now(), process_, object, stable);
@@ -150,7 +150,7 @@ void Auditor::finish(std::uint16_t object, Drain& drain) {
   history::ErrorDetail why;
   why.class_name = drain.started ? "DRAIN_INCOMPLETE" : "DRAIN_NOT_STARTED";
   why.text = fmt::format("reached {} of {}: {}", drain.position, drain.end,
-                         drain.trouble.empty() ? "no error met" : drain.trouble);
+                         drain.trouble.empty() ? "no error occurred" : drain.trouble);
   recorder_.audit_end(env_.scheduler.now(), process_, object, drain.position, drain.proven,
                       drain.proven ? nullptr : &why);
 }
@@ -166,7 +166,7 @@ Task<AuditReport> Auditor::run(OnProgress on_progress) {
     for (const client::ConsumerEvent& event : polled.events) {
       drains_[object_of_.at(event.tp)].trouble = event.text;
       if (event.kind == client::ConsumerEvent::Kind::error) continue;
-      recorder_.note(fmt::format("audit of {}: position {} went to {}: {}", event.tp.to_string(), event.position,
+      recorder_.note(fmt::format("audit of {}: position moved from {} to {}: {}", event.tp.to_string(), event.position,
                                  event.offset, event.text));
       drains_[object_of_.at(event.tp)].position = event.offset;
     }

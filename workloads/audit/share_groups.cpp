@@ -29,7 +29,8 @@ env::Task<Status> set_once(client::NativeCluster* cluster, std::string group, cl
     for (const auto& result : described->results)
       for (const auto& one : result.configs)
         in_force += static_cast<std::size_t>(std::ranges::count(settings, std::pair(one.name, one.value.value_or(""))));
-    if (in_force < settings.size()) co_return fail(Errc::timed_out, fmt::format("broker {} does not have them", node));
+    if (in_force < settings.size())
+      co_return fail(Errc::timed_out, fmt::format("broker {} has not applied them", node));
   }
   co_return Status{};
 }

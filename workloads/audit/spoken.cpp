@@ -22,7 +22,7 @@ SpokenVersions spoken_by(const client::Speaks& client, const Result<std::vector<
 
 env::Task<> learn_versions(env::Env& env, LogConfig* config, std::string kind, client::Speaks speaks) {
   const Instant until = env.scheduler.now() + kPatience;
-  Result<std::vector<client::ApiRanges>> brokers = fail(Errc::unreachable, "no broker was asked");
+  Result<std::vector<client::ApiRanges>> brokers = fail(Errc::unreachable, "no broker was contacted");
   while (!brokers && env.scheduler.now() < until) {
     std::vector<Endpoint> asked = config->bootstrap;
     brokers = co_await client::ask_brokers(env, std::move(asked), env.scheduler.now() + kAnswer);

@@ -281,13 +281,13 @@ class ClientFamily {
                                                            std::vector<TopicPartition> table) = 0;
   // A family that has none says so.
   virtual Result<std::unique_ptr<GroupClient>> member(const GroupSettings&, std::vector<TopicPartition>, OnRebalance) {
-    return fail(Errc::unsupported, kind() + ": this client has no groups here");
+    return fail(Errc::unsupported, kind() + ": groups are not supported with this client");
   }
   virtual Result<std::unique_ptr<ShareClient>> sharer(const ShareSettings&, std::vector<TopicPartition>) {
-    return fail(Errc::unsupported, kind() + ": this client has no share groups here");
+    return fail(Errc::unsupported, kind() + ": share groups are not supported with this client");
   }
   virtual Result<std::unique_ptr<TransactionalClient>> transactional(const TxnSettings&, OnDelivery) {
-    return fail(Errc::unsupported, kind() + ": this client has no transactions here");
+    return fail(Errc::unsupported, kind() + ": transactions are not supported with this client");
   }
 };
 

@@ -97,7 +97,7 @@ Task<Result<std::vector<ApiRanges>>> ask_brokers(env::Env& env, std::vector<Endp
     auto ranges = co_await ask_broker(env, std::move(to), deadline);
     if (ranges) found.push_back(std::move(*ranges));
   }
-  if (found.empty()) co_return fail(Errc::unreachable, "no broker told its protocol versions");
+  if (found.empty()) co_return fail(Errc::unreachable, "no broker returned its protocol versions");
   co_return found;
 }
 

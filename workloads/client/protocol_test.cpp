@@ -38,7 +38,7 @@ TEST_CASE("librdkafka's versions follow its release, and of a release that nobod
   for (const char* unknown : {"1.9.2", "2.16.1", "3.0.0", "2.5.0-RC1", "2.5", "", "x"}) {
     CAPTURE(unknown);
     CHECK(rdkafka_speaks(unknown).apis.empty());
-    CHECK(rdkafka_speaks(unknown).unknown.find("not known") != std::string::npos);
+    CHECK(rdkafka_speaks(unknown).unknown.find("are unknown") != std::string::npos);
   }
 }
 

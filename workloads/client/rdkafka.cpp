@@ -175,7 +175,7 @@ Status try_create(rd_kafka_t* handle, const std::vector<NewTopicSpec>& topics, i
   rd_kafka_event_t* event = rd_kafka_queue_poll(queue, timeout_ms + 1000);
   Status result;
   if (event == nullptr) {
-    result = fail(Errc::timed_out, "CreateTopics: no answer");
+    result = fail(Errc::timed_out, "CreateTopics: no response");
   } else if (rd_kafka_event_error(event) != RD_KAFKA_RESP_ERR_NO_ERROR) {
     result = fail(Errc::internal, fmt::format("CreateTopics: {}", rd_kafka_event_error_string(event)));
   } else {
@@ -245,7 +245,7 @@ Status probe(const Properties& properties, int timeout_ms) {
     }
     rd_kafka_poll(client.handle, 0);
   }
-  return fail(Errc::unreachable, fmt::format("librdkafka {} cannot talk to this cluster: {}", rd_kafka_version_str(),
+  return fail(Errc::unreachable, fmt::format("librdkafka {} cannot connect to this cluster: {}", rd_kafka_version_str(),
                                              complaint.empty() ? rd_kafka_err2str(error) : complaint));
 }
 

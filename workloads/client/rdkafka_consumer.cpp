@@ -324,7 +324,7 @@ CallResult RdConsumer::leave() {
   if (within(kLimit, [impl = impl_] { rd_kafka_consumer_close(impl->handle); })) return {};
   const std::lock_guard lock(impl_->telling);
   impl_->on_rebalance = nullptr;
-  impl_->farewell = {"_TIMED_OUT", "the consumer did not come back from closing"};
+  impl_->farewell = {"_TIMED_OUT", "the consumer hung while closing"};
   return impl_->farewell;
 }
 

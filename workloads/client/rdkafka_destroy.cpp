@@ -36,7 +36,7 @@ void destroy_rd_producer(rd_kafka_t* handle, std::shared_ptr<void> used) {
 extern "C" [[gnu::visibility("default")]] void __assert_fail(const char* assertion, const char* file, unsigned line,
                                                              const char* function) noexcept {
   if (ordeal::client::destructions_under_way() > 0 && std::string_view(assertion) == "rk->rk_eos.txn_req_cnt > 0") {
-    (void)std::fputs("librdkafka failed its assertion on txn_req_cnt while it closed a producer; going on\n", stderr);
+    (void)std::fputs("librdkafka failed its txn_req_cnt assertion while closing a producer; continuing\n", stderr);
     while (true) ::pause();
   }
   using Usual = void (*)(const char*, const char*, unsigned, const char*);

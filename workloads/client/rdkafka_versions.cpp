@@ -82,7 +82,7 @@ Speaks rdkafka_speaks(std::string_view text) {
   Release release;
   Speaks speaks;
   if (!parse(text, release) || release < kOldest || release > kNewest) {
-    speaks.unknown = fmt::format("the versions of librdkafka {} are not known here", text);
+    speaks.unknown = fmt::format("the protocol versions of librdkafka {} are unknown", text);
     return speaks;
   }
   for (const Row& row : kRows) {

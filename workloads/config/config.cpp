@@ -93,10 +93,10 @@ void set_keys(LogConfig& config, const json& value) {
 void set_mutations(LogConfig& config, const json& value) {
   for (const std::string& name : string_list(value)) {
     const auto bug = mutation::find_bug(name);
-    if (!bug) throw FieldError{fmt::format("'{}' is no known bug", name)};
+    if (!bug) throw FieldError{fmt::format("'{}' is not a known mutation", name)};
     const bool of_producer = *bug == mutation::Bug::txn_reinit_after_expiry || *bug == mutation::Bug::txn_timeout_as_invalid_state;
     if (!of_producer && !mutation::info_of(*bug).name.starts_with("cli."))
-      throw FieldError{fmt::format("{} is a bug of brokers, not of clients", name)};
+      throw FieldError{fmt::format("{} is a broker mutation, not a client mutation", name)};
     config.mutations.push_back(*bug);
   }
 }
@@ -168,15 +168,13 @@ Status check_config(const LogConfig& config, const std::string& where) {
   if (config.topics.empty()) return fail(Errc::invalid_argument, where + ": topics is missing");
   const bool built_in = config.client == "librdkafka" || config.client == "native";
   if (built_in != config.adapter_argv.empty()) {
-    return fail(
-        Errc::invalid_argument,
-        fmt::format("{}: client is librdkafka, native, or the name of an adapter that adapter_argv starts; it is "
-                    "'{}' {} adapter_argv",
-                    where, config.client, built_in ? "with" : "without"));
+    return fail(Errc::invalid_argument, fmt::format("{}: client must be librdkafka, native, or the name of an adapter "
+                                                    "that adapter_argv starts, but is '{}' {} adapter_argv",
+                                                    where, config.client, built_in ? "with" : "without"));
   }
   if (!config.mutations.empty() && config.client != "native") {
     return fail(Errc::invalid_argument,
-                fmt::format("{}: mutations: {} is a bug of the native client, and the client is {}", where,
+                fmt::format("{}: mutations: {} is a mutation of the native client, but the client is {}", where,
                             mutation::info_of(config.mutations.front()).name, config.client));
   }
   if (config.idempotence && config.acks != -1) {

@@ -47,9 +47,10 @@ TEST_CASE("known bugs are the native client's, and only those of clients") {
   REQUIRE(config.has_value());
   CHECK(config->mutations == std::vector{mutation::Bug::cli_skip_corrupt});
   const std::pair<const char*, const char*> kWrong[] = {
-      {R"(,"mutations":["cli.skip_corrupt"])", "cli.skip_corrupt is a bug of the native client, and the client is librdkafka"},
-      {R"(,"client":"native","mutations":["repl.truncate_to_hw"])", "repl.truncate_to_hw is a bug of brokers"},
-      {R"(,"client":"native","mutations":["cli.x"])", "'cli.x' is no known bug"}};
+      {R"(,"mutations":["cli.skip_corrupt"])",
+       "cli.skip_corrupt is a mutation of the native client, but the client is librdkafka"},
+      {R"(,"client":"native","mutations":["repl.truncate_to_hw"])", "repl.truncate_to_hw is a broker mutation"},
+      {R"(,"client":"native","mutations":["cli.x"])", "'cli.x' is not a known mutation"}};
   for (const auto& [more, expected] : kWrong) {
     const auto refused = parse_config(with(more), "w.json");
     REQUIRE_FALSE(refused.has_value());

@@ -37,7 +37,8 @@ Setter<C> number(T C::* member, double low, double high) {
     const double given = value.get<double>();
     if (given < low || given > high)
       throw FieldError{fmt::format("must be between {} and {}, not {}", low, high, given)};
-    if (std::is_integral_v<T> && given != std::trunc(given)) throw FieldError{fmt::format("must be a whole number, not {}", given)};
+    if (std::is_integral_v<T> && given != std::trunc(given))
+      throw FieldError{fmt::format("must be an integer, not {}", given)};
     config.*member = value.get<T>();
   };
 }

@@ -13,13 +13,13 @@ Result<std::vector<Part>> read_parts(const LogConfig& config, const std::string&
   const nlohmann::json list =
       section == config.sections.end() ? nlohmann::json() : parse_json(section->second);
   if (!list.is_array() || list.empty())
-    return fail(Errc::invalid_argument, where + ": parts must be a list of workloads beside one another");
+    return fail(Errc::invalid_argument, where + ": parts must be a non-empty list of workloads");
   std::vector<Part> parts;
   for (std::size_t i = 0; i < list.size(); ++i) {
     const std::string at = fmt::format("{}: parts[{}]", where, i);
     nlohmann::json own = list[i];
     if (!own.is_object() || !own.contains("workload") || !own["workload"].is_string() || own.contains("parts"))
-      return fail(Errc::invalid_argument, at + ": must be an object with the name of its workload, and without parts");
+      return fail(Errc::invalid_argument, at + ": must be an object that names its workload and has no parts");
     Part part{own["workload"].get<std::string>(), config};
     own.erase("workload");
     part.config.sections.clear();
@@ -28,7 +28,7 @@ Result<std::vector<Part>> read_parts(const LogConfig& config, const std::string&
     for (const TopicSpec& topic : part.config.topics) {
       if (std::ranges::find(config.topics, topic.name, &TopicSpec::name) == config.topics.end())
         return fail(Errc::invalid_argument,
-                    fmt::format("{}: '{}' is not among the topics of the whole", at, topic.name));
+                    fmt::format("{}: '{}' is not among the top-level topics", at, topic.name));
     }
     parts.push_back(std::move(part));
   }

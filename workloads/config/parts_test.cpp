@@ -30,10 +30,10 @@ TEST_CASE("a part is the whole but for what it says otherwise") {
 
 TEST_CASE("a wrong part is refused with its place and the field's name") {
   for (const auto& [list, expected] :
-       std::vector<std::pair<std::string, std::string>>{{"[]", "parts must be a list"},
-                                                        {"{}", "parts must be a list"},
+       std::vector<std::pair<std::string, std::string>>{{"[]", "parts must be a non-empty list"},
+                                                        {"{}", "parts must be a non-empty list"},
                                                         {R"([{"rate":1}])", "parts[0]: must be"},
-                                                        {R"([{"workload":"log","parts":[]}])", "without parts"},
+                                                        {R"([{"workload":"log","parts":[]}])", "has no parts"},
                                                         {R"([{"workload":"log"},{"workload":"log","ratio":1}])", "parts[1]: unknown field 'ratio'"},
                                                         {R"([{"workload":"log","acks":1}])", "idempotence"},
                                                         {R"([{"workload":"log","topics":[{"name":"x"}]}])", "'x' is not among"}}) {

@@ -80,7 +80,7 @@ void draw_eos(const Random& world, LogConfig&, nlohmann::json& section) {
 }  // namespace
 
 extern const WorkloadKind kEosWorkload{
-    .name = "eos", .about = "workers carry what is produced from a source topic to a sink topic",
+    .name = "eos", .about = "copy records from a source topic to a sink topic in transactions",
     .read = read_eos, .modest = modest_eos, .odds = 4, .draw = draw_eos, .requests = "groups transactions"};
 
 }  // namespace ordeal::workload

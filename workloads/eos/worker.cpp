@@ -79,12 +79,12 @@ void Worker::write(const std::vector<Taken>& inputs) {
 }
 
 void Worker::rewind(const std::vector<Taken>& inputs) {
-  if (!member_->rewind(positions_of(inputs))) end("it could not go back to where its transaction began");
+  if (!member_->rewind(positions_of(inputs))) end("it could not rewind to the start of its transaction");
 }
 
 void Worker::transact(const std::vector<Taken>& inputs) {
   const client::Membership who = member_->who();
-  if (!producer_->begin()) return end("no transaction could be begun");
+  if (!producer_->begin()) return end("it could not begin a transaction");
   write(inputs);
   if (dies_at(Point::in_work)) return;
   lives_.stand_still();
@@ -92,7 +92,7 @@ void Worker::transact(const std::vector<Taken>& inputs) {
       producer_->send_offsets(positions_after(inputs), objects_, who, eos_.group, member_->settings().instance);
   if (dies_at(Point::before_commit)) return;
   const auto fate = staged ? producer_->commit() : producer_->abort();
-  if (producer_->finished()) return end("its transaction's fate is unknown, or it was fenced");
+  if (producer_->finished()) return end("the outcome of its transaction is unknown, or it was fenced");
   if (fate != RecordedProducer::Fate::committed) return rewind(inputs);
   (void)dies_at(Point::after_commit);
 }
@@ -103,7 +103,7 @@ void Worker::write_then_commit(const std::vector<Taken>& inputs) {
   if (dies_at(Point::in_work)) return;
   lives_.stand_still();
   const bool written = producer_->settled(context_.time().in_seconds(context_.config.delivery_timeout_ms / 1000.0 + 5));
-  if (producer_->finished()) return end("its producer gave up");
+  if (producer_->finished()) return end("its producer failed fatally");
   if (!written) return rewind(inputs);
   if (dies_at(Point::before_commit)) return;
   (void)member_->commit(
@@ -121,7 +121,7 @@ void Worker::commit_then_write(const std::vector<Taken>& inputs) {
   if (dies_at(Point::in_work)) return;
   // What is not written is lost, as allowed.
   (void)producer_->settled(context_.time().in_seconds(context_.config.delivery_timeout_ms / 1000.0 + 5));
-  if (producer_->finished()) end("its producer gave up");
+  if (producer_->finished()) end("its producer failed fatally");
 }
 
 Status Worker::round(const Stage& stage) {

@@ -36,7 +36,7 @@ void draw_group(const Random& world, LogConfig&, nlohmann::json& section) {
 }  // namespace
 
 extern const WorkloadKind kGroupWorkload{
-    .name = "group", .about = "what is produced is read by members of one group that come and go",
+    .name = "group", .about = "consume with one group whose members join and leave",
     .read = read_group, .modest = modest_group, .odds = 2, .draw = draw_group, .requests = "groups"};
 
 }  // namespace ordeal::workload

@@ -82,7 +82,9 @@ Status MemberLoop::run(const Stage& stage) {
     }
     ORDEAL_TRY(round());
   }
-  if (!served()) context_.progress.was_not_served("long after the heal a member is not in " + group_.group + ", or a partition has no owner");
+  if (!served())
+    context_.progress.was_not_served("long after the faults were healed, a member has not joined " + group_.group +
+                                     ", or a partition has no owner");
   if (member_) member_->leave();
   member_.reset();
   return context_.recorder->close();

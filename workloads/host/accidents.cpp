@@ -31,7 +31,7 @@ void Accidents::stand_still(history::Recorder& recorder, std::uint16_t process) 
   slow_at_ = soon(plan_.slow_every_s);
   const auto longest = static_cast<std::uint64_t>(plan_.slow_s * 1000);
   const std::uint64_t wait_ms = longest == 0 ? 0 : random_.below(longest);
-  recorder.note(fmt::format("process {} stands still for {} ms", process, wait_ms));
+  recorder.note(fmt::format("process {} pauses for {} ms", process, wait_ms));
   time_.sleep_for(std::chrono::milliseconds(wait_ms));
 }
 

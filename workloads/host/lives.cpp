@@ -19,7 +19,7 @@ Lives::Lives(const ClientContext& context, std::int32_t clients, const AccidentP
 
 Status Lives::begin() {
   const std::int32_t number = begun_++ * clients_ + context_.index;
-  if (number >= kLivesPerHost) return fail(Errc::internal, "too many lives for their process numbers");
+  if (number >= kLivesPerHost) return fail(Errc::internal, "too many client incarnations: no process numbers are left");
   process_ = static_cast<std::uint16_t>(kFirstProcess + context_.config.process_base + number);
   return {};
 }

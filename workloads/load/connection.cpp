@@ -76,7 +76,7 @@ bool Connection::receive(MutableByteView into) {
 }
 
 Result<Slice> Connection::exchange(const Bytes& frame) {
-  if (!open()) return fail(Errc::unreachable, address_ + " accepts no connection");
+  if (!open()) return fail(Errc::unreachable, address_ + " is not accepting connections");
   std::array<std::uint8_t, 4> size_field{};
   if (send_all(frame) && receive(size_field)) {
     const auto size = load_be<std::int32_t>(size_field.data());
@@ -86,7 +86,7 @@ Result<Slice> Connection::exchange(const Bytes& frame) {
     }
   }
   close();  // a late answer would be taken for that to the next question
-  return fail(Errc::timed_out, address_ + " did not answer");
+  return fail(Errc::timed_out, address_ + " did not respond");
 }
 
 Result<std::string> find_coordinator(const std::string& address, const std::string& group) {
@@ -98,7 +98,7 @@ Result<std::string> find_coordinator(const std::string& address, const std::stri
     const auto answer = line.ask(request, 1);
     if (answer && answer->error_code == wire::ErrorCode::none) return answer->host + ":" + std::to_string(answer->port);
   }
-  return fail(Errc::timed_out, "no coordinator was named for " + group);
+  return fail(Errc::timed_out, "no coordinator was found for " + group);
 }
 
 }  // namespace ordeal::load

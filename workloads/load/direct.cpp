@@ -122,7 +122,7 @@ Result<std::int64_t> log_ends(const Options& options) {
       if (error != RD_KAFKA_RESP_ERR_NO_ERROR) ::usleep(20'000);
     } while (error != RD_KAFKA_RESP_ERR_NO_ERROR && now_ns() < until);
     if (error != RD_KAFKA_RESP_ERR_NO_ERROR) {
-      return fail(Errc::internal, fmt::format("ends of {}/{}: {}", options.topic, p, rd_kafka_err2str(error)));
+      return fail(Errc::internal, fmt::format("end offsets of {}/{}: {}", options.topic, p, rd_kafka_err2str(error)));
     }
     sum += high;
   }
@@ -190,7 +190,7 @@ Result<ReadyFigures> ready(const Options& options) {
   const std::int64_t until = now_ns() + static_cast<std::int64_t>(options.seconds * 1e9);
   for (const std::string& address : addresses(options.bootstrap)) {
     while (!Connection(address, kPatienceMs).open()) {
-      if (now_ns() > until) return fail(Errc::timed_out, address + " accepts no connection");
+      if (now_ns() > until) return fail(Errc::timed_out, address + " is not accepting connections");
       ::usleep(2000);
     }
   }

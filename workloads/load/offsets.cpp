@@ -41,7 +41,7 @@ Status first_question(const std::string& address) {
     const auto answer = line.ask(request, kFindVersion);
     if (answer && answer->error_code == wire::ErrorCode::none) return {};
   }
-  return fail(Errc::timed_out, "no coordinator was named for " + request.key);
+  return fail(Errc::timed_out, "no coordinator was found for " + request.key);
 }
 
 wire::OffsetCommitRequest commit_of(const Options& options, std::int32_t group) {

@@ -97,7 +97,7 @@ struct Round {
     }
     for (const Status& one : done) ORDEAL_TRY(one);
     if (ended == 0)
-      return fail(Errc::timed_out, fmt::format("{} of {} members got their share", content.load(), members));
+      return fail(Errc::timed_out, fmt::format("{} of {} members received their assignment", content.load(), members));
     return static_cast<double>(ended - began) / static_cast<double>(kSecond);
   }
 };

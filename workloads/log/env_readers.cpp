@@ -194,7 +194,7 @@ void EnvDriver::pause_sending(bool paused) { paused_ = paused; }
 
 Result<std::shared_ptr<const EnvSends::Burst>> EnvDriver::send(const TopicPartition& at, std::int64_t count,
                                                                std::int16_t acks, Duration within) {
-  if (!sends_) return fail(Errc::unsupported, "the clients were opened without sends");
+  if (!sends_) return fail(Errc::unsupported, "the clients were opened without support for sends");
   return sends_->send(at, count, acks, within, *producing_);
 }
 

@@ -56,7 +56,7 @@ EnvSends::EnvSends(env::Env& env, const LogConfig& config, std::unique_ptr<histo
 Result<std::shared_ptr<const EnvSends::Burst>> EnvSends::send(const TopicPartition& at, std::int64_t count,
                                                               std::int16_t acks, Duration within, env::Gate& gate) {
   const auto found = std::ranges::find(objects_, at);
-  if (found == objects_.end()) return fail(Errc::not_found, at.to_string() + " is no partition of the workload");
+  if (found == objects_.end()) return fail(Errc::not_found, at.to_string() + " is not a partition of the workload");
   if (bursts_ >= kBurstsMax) return fail(Errc::unsupported, fmt::format("more than {} bursts", kBurstsMax));
   auto burst = std::make_shared<Burst>();
   burst->wanted = count;

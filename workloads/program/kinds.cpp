@@ -8,7 +8,7 @@ namespace ordeal::workload {
 namespace {
 
 const std::string kFull = "full";
-constexpr WorkloadKind kLogWorkload{"log", "create the topics, produce and consume until the configured time is over"};
+constexpr WorkloadKind kLogWorkload{"log", "create the topics, then produce and consume for the configured time"};
 
 }  // namespace
 
@@ -42,7 +42,7 @@ std::string workload_name(const LogConfig& config) {
 Result<std::unique_ptr<Chosen>> choose_workload(const std::string& name, LogConfig config, const std::string& where) {
   auto chosen = std::make_unique<Chosen>();
   chosen->name = name;
-  if (!is_workload(name)) return fail(Errc::invalid_argument, fmt::format("{}: there is no workload '{}'", where, name));
+  if (!is_workload(name)) return fail(Errc::invalid_argument, fmt::format("{}: unknown workload '{}'", where, name));
   if (name == kFull) {
     const auto parts = read_parts(config, where, section_names());
     if (!parts) return fail(parts.error());

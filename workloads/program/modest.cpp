@@ -88,7 +88,8 @@ Result<LogConfig> workload_of(const nlohmann::json& given, int nodes) {
   std::string name = "log";
   for (const std::string& other : section_names()) {
     if (!given.contains(other)) continue;
-    if (name != "log") return fail(Errc::invalid_argument, fmt::format("workload: both {} and {}", name, other));
+    if (name != "log")
+      return fail(Errc::invalid_argument, fmt::format("workload: {} and {} cannot be combined", name, other));
     name = other;
   }
   nlohmann::json whole = workload_json(modest_workload(nodes, name));

@@ -131,7 +131,7 @@ std::vector<Taken> GroupMember::poll(int timeout_ms, std::size_t max, std::int64
   }
   // A successor with its instance id is the one reason for which a member of a consumer group may be finished.
   if (const auto fatal = consumer_->fatal_error(); fatal && settings_.consumer_protocol && fatal->text != "FENCED_INSTANCE_ID")
-    progress_.was_not_served(fmt::format("{} is refused for good: {}", settings_.client_id, fatal->text));
+    progress_.was_not_served(fmt::format("{} was permanently rejected: {}", settings_.client_id, fatal->text));
   recorder_.poll_done(time_->now(), process_, Type::ok, static_cast<std::int64_t>(batch.records.size()));
   for (const client::ConsumeError& error : batch.errors) {
     recorder_.note(fmt::format("process {}: {}: {}", process_, error.error, error.text));
@@ -154,7 +154,7 @@ bool GroupMember::commit(const std::vector<client::Position>& next) {
     client::CallResult result = consumer_->commit(next);
     const client::Membership after = consumer_->membership();
     if (result.ok() && (after.generation != who_.generation || after.member != who_.member))
-      result = {"_MEMBERSHIP_CHANGED", "acknowledged, but in whose name is not known"};
+      result = {"_MEMBERSHIP_CHANGED", "acknowledged, but the membership changed during the request"};
     return result;
   });
 }

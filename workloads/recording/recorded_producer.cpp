@@ -114,7 +114,8 @@ Status RecordedProducer::begin() {
   ORDEAL_CHECK(txn_ != nullptr && !open_ && !finished_);
   const Call result = txn_->begin();
   if (!result.ok()) {
-    recorder_.note(fmt::format("process {} could not begin: {}: {}", process_, result.error, result.text));
+    recorder_.note(
+        fmt::format("process {} could not begin a transaction: {}: {}", process_, result.error, result.text));
     finished_ = true;
     error_ = result.error;
     return fail(Errc::closed, result.text);

@@ -34,7 +34,7 @@ void draw_register(const Random& world, LogConfig&, nlohmann::json& section) {
 }  // namespace
 
 extern const WorkloadKind kRegisterWorkload{
-    .name = "register", .about = "clients commit and ask for the offsets of one group",
+    .name = "register", .about = "commit and fetch the offsets of one group concurrently",
     .read = read_register, .modest = modest_register, .odds = 1, .draw = draw_register, .requests = "groups"};
 
 }  // namespace ordeal::workload

@@ -15,7 +15,7 @@ constexpr std::int32_t kAdminMs = 10'000;
 
 Status granted(wire::ErrorCode error) {
   if (error == wire::ErrorCode::none || error == wire::ErrorCode::election_not_needed) return {};
-  return fail(Errc::refused, "refused with " + std::string(wire::error_name(error)));
+  return fail(Errc::refused, "rejected with " + std::string(wire::error_name(error)));
 }
 
 Status all_granted(const auto& items) {
@@ -55,7 +55,7 @@ env::Task<Status> administer(client::NativeCluster* cluster, const nlohmann::jso
     const auto answer = co_await cluster->call_any(std::move(request), deadline);
     co_return answer ? all_granted(answer->responses) : fail(answer.error());
   }
-  if (verb != "delete") co_return fail(Errc::invalid_argument, "there is no order " + verb);
+  if (verb != "delete") co_return fail(Errc::invalid_argument, "unknown command " + verb);
   constexpr std::int16_t kByName = 5;
   const auto answer = co_await cluster->call_any(
       wire::DeleteTopicsRequest{.topic_names = {topic}, .timeout_ms = kAdminMs}, deadline, kByName);

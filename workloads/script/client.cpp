@@ -39,7 +39,8 @@ Result<std::shared_ptr<ScriptedClient>> ScriptedClient::make(const nlohmann::jso
   ScriptedProducer::Habits habits;
   if (order.at("verb") == "txn") {
     habits = {order.value("version", habits.version), duration_in(order, "timeout", habits.timeout)};
-    if (habits.version < 1 || habits.version > 2) return fail(Errc::invalid_argument, "transactions have version 1 or 2");
+    if (habits.version < 1 || habits.version > 2)
+      return fail(Errc::invalid_argument, "the transaction version must be 1 or 2");
     header.config["transaction.version"] = std::to_string(habits.version);
     header.config["transaction.timeout.ms"] = std::to_string(habits.timeout / 1ms);
   }
@@ -63,7 +64,7 @@ Result<std::map<std::uint16_t, std::int64_t>> ScriptedClient::objects(const nloh
   for (const nlohmann::json& one : given) {
     const TopicPartition at{one.at("topic"), one.at("partition")};
     const auto found = std::ranges::find(all, at);
-    if (found == all.end()) return fail(Errc::not_found, at.to_string() + " is no partition of the workload");
+    if (found == all.end()) return fail(Errc::not_found, at.to_string() + " is not a partition of the workload");
     out[static_cast<std::uint16_t>(std::distance(all.begin(), found))] = one.at("number");
   }
   return out;
@@ -81,7 +82,7 @@ ScriptedClient::ScriptedClient(Place place, std::int16_t transaction_version)
 }
 
 std::uint16_t ScriptedClient::next_process() {
-  ORDEAL_CHECK(lives_ < kLivesMax, "client {} begins anew for the {}th time", place_.name, lives_);
+  ORDEAL_CHECK(lives_ < kLivesMax, "client {} has restarted {} times", place_.name, lives_);
   return static_cast<std::uint16_t>(kFirstProcess + place_.number * kLivesMax + lives_++);
 }
 

@@ -121,9 +121,12 @@ Status ScriptedMember::close() {
   const auto excused = [&] { return group.failure() && (!options.consumer_protocol || group.failure()->text == "FENCED_INSTANCE_ID"); };
   while (takes_part && !(group.settled() && group.owned().size() >= owed_) && !excused()) {
     if (env_.scheduler.now() >= until) {
-      const std::string has = group.settled() ? fmt::format("{} partitions, not {}, in", group.owned().size(), owed_) : "no part in a generation of";
-      served = fail(Errc::timed_out, fmt::format("{} s after the heal {} polls and has {} {}{}", bound / 1s, place_.name, has, options.group_id,
-                                                 group.failure() ? ": " + group.failure()->text : ""));
+      const std::string has = group.settled()
+                                  ? fmt::format("has {} partitions instead of {} in", group.owned().size(), owed_)
+                                  : "has not joined a generation of";
+      served = fail(Errc::timed_out,
+                    fmt::format("{} s after the faults were healed, {} is polling but {} {}{}", bound / 1s, place_.name,
+                                has, options.group_id, group.failure() ? ": " + group.failure()->text : ""));
       break;
     }
     fibers_.sleep_for(kPoll);
@@ -142,7 +145,7 @@ Status GroupAuditor::close() {
     own.group = id;
     const auto asking = family_.member(own, place_.workload.objects(), nullptr);
     const auto held = asking ? (*asking)->committed(all_objects(place_.workload), 20'000) : fail(asking.error());
-    if (!held) return fail(Errc::timed_out, "nobody tells what is committed: " + held.error().text);
+    if (!held) return fail(Errc::timed_out, "the committed offsets could not be fetched: " + held.error().text);
     for (const client::Position& at : *held)
       recorder_->audit_offset(fibers_.now(), process, static_cast<std::uint16_t>(at.object), id, at.offset);
   }
@@ -177,14 +180,14 @@ Result<std::shared_ptr<ScriptedClient>> ScriptedMember::make(Place place, const 
   const Habits habits = habits_of(order);
   for (const std::string& topic : habits.client.group.topics)
     if (std::ranges::count(place.workload.topics, topic, &TopicSpec::name) == 0)
-      return fail(Errc::not_found, topic + " is no topic of the workload");
+      return fail(Errc::not_found, topic + " is not a topic of the workload");
   return std::make_shared<ScriptedMember>(std::move(place), habits);
 }
 
 Status ScriptedMember::obey(const nlohmann::json& order) {
-  if (order["verb"] != "member") return fail(Errc::invalid_argument, place_.name + " is no producer");
+  if (order["verb"] != "member") return fail(Errc::invalid_argument, place_.name + " is not a producer");
   if (std::exchange(obeyed_, true) && order.contains("group"))
-    return fail(Errc::invalid_argument, place_.name + " has a group already");
+    return fail(Errc::invalid_argument, place_.name + " already has a group");
   polls_ = order.value("polls", polls_);
   owed_ = order.value("owed", owed_);
   if (order.contains("commit")) {

@@ -20,7 +20,7 @@ constexpr Duration kMovePause = 200ms;
 
 Status move_granted(wire::ErrorCode error, const std::optional<std::string>& why = {}) {
   if (error == wire::ErrorCode::none || error == wire::ErrorCode::no_reassignment_in_progress) return {};
-  return fail(Errc::refused, fmt::format("refused with {}{}", wire::error_name(error), why ? ": " + *why : ""));
+  return fail(Errc::refused, fmt::format("rejected with {}{}", wire::error_name(error), why ? ": " + *why : ""));
 }
 
 std::int32_t ms_until(client::NativeCluster& cluster, Instant deadline) {
@@ -34,7 +34,7 @@ env::Task<Result<std::vector<NodeId>>> replicas_at_rest(client::NativeCluster* c
   const auto moving = co_await cluster->call_any(std::move(list), deadline);
   if (!moving) co_return fail(moving.error());
   ORDEAL_CO_TRY(move_granted(moving->error_code, moving->error_message));
-  if (!moving->topics.empty()) co_return fail(Errc::refused, "it is being moved already");
+  if (!moving->topics.empty()) co_return fail(Errc::refused, "it is already being reassigned");
   wire::MetadataRequest request;
   request.allow_auto_topic_creation = false;
   request.topics.emplace().emplace_back().name = at.topic;
@@ -60,7 +60,7 @@ env::Task<Result<std::int64_t>> minimum_of(client::NativeCluster* cluster, std::
       if (config.name == "min.insync.replicas" && minimum) co_return minimum.value();
     }
   }
-  co_return fail(Errc::not_found, "its min.insync.replicas is not told");
+  co_return fail(Errc::not_found, "no broker returned its min.insync.replicas");
 }
 
 }  // namespace

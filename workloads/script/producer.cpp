@@ -64,18 +64,22 @@ Status ScriptedProducer::close() {
   constexpr Duration kBound = 30s;
   Status served;
   if (alone_ && life_->finished())
-    served = fail(Errc::timed_out, fmt::format("nobody took the id of {}, and it is finished: {}", place_.name, outcome(false)));
+    served =
+        fail(Errc::timed_out, fmt::format("{} failed fatally although no other producer took its transactional id: {}",
+                                          place_.name, outcome(false)));
   const std::set<std::string> ids = ids_;
   for (const std::string& id : ids) {
     const bool ready = begin_life(id, kBound);
     if (!ready) {
-      served = fail(Errc::timed_out, fmt::format("{} s after the heal nobody can take the transactional id {}: {}",
-                                                 kBound / 1s, id, outcome(false)));
+      served =
+          fail(Errc::timed_out,
+               fmt::format("{} s after the faults were healed, no producer can initialize the transactional id {}: {}",
+                           kBound / 1s, id, outcome(false)));
     } else if (owed_) {
       const std::string sent = run_send(written_, kBound);
       const std::string ended = run_end(true, kBound);
       if (ended != "committed")
-        served = fail(Errc::timed_out, fmt::format("all is healed, and {} cannot write: {}", id, sent));
+        served = fail(Errc::timed_out, fmt::format("all faults are healed, but {} cannot write: {}", id, sent));
     }
   }
   life_.reset();
@@ -83,9 +87,9 @@ Status ScriptedProducer::close() {
 }
 
 Status ScriptedProducer::obey(const nlohmann::json& order) {
-  if (order["verb"] != "txn") return fail(Errc::invalid_argument, place_.name + " is no member of a group");
+  if (order["verb"] != "txn") return fail(Errc::invalid_argument, place_.name + " is not a member of a group");
   if (named_ && (order.contains("version") || order.contains("timeout")))
-    return fail(Errc::invalid_argument, "version and timeout are said where " + place_.name + " comes first");
+    return fail(Errc::invalid_argument, "version and timeout can only be set in the first step of " + place_.name);
   named_ = named_ || order.contains("id");
   if (!named_) return fail(Errc::invalid_argument, "a producer needs a transactional id first");
   const Duration within = duration_in(order, "within", 10s);

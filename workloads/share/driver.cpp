@@ -60,13 +60,12 @@ void draw_share(const Random& world, LogConfig& /*config*/, nlohmann::json& sect
 }  // namespace
 
 // NOLINTNEXTLINE(readability-identifier-naming): a constant, as the other workloads' are
-extern const WorkloadKind kShareWorkload{
-    .name = "share",
-    .about = "what is produced is worked off as a queue by members of one share group that come and go",
-    .read = read_share,
-    .modest = modest_share,
-    .odds = 2,
-    .draw = draw_share,
-    .requests = "shares"};
+extern const WorkloadKind kShareWorkload{.name = "share",
+                                         .about = "consume with one share group whose members join and leave",
+                                         .read = read_share,
+                                         .modest = modest_share,
+                                         .odds = 2,
+                                         .draw = draw_share,
+                                         .requests = "shares"};
 
 }  // namespace ordeal::workload

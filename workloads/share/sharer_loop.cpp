@@ -139,7 +139,7 @@ Status SharerLoop::round(bool draining) {
   if (lives_.crash_due()) {
     const bool hangs = random_.chance(1, 2);
     if (hangs) hanging_ = std::move(client_);
-    end(hangs ? "hangs for ever" : "crashed");
+    end(hangs ? "hangs indefinitely" : "crashed");
     return {};
   }
   std::vector<client::Acknowledgement> all;
@@ -176,7 +176,7 @@ bool SharerLoop::drained() {
     return false;
   if (lag_)
     context_.progress.was_not_served(
-        fmt::format("{} records of {} are not settled, and none is delivered", *lag_, share_->group));
+        fmt::format("{} records of {} remain unacknowledged, but none is being delivered", *lag_, share_->group));
   return true;
 }
 

@@ -92,7 +92,7 @@ std::vector<Taken> TxnClient::steps() {
 }
 
 void TxnClient::transact() {
-  if (!producer_->begin()) return end("no transaction could be begun");
+  if (!producer_->begin()) return end("it could not begin a transaction");
   const std::uint64_t rebalances = member_->rebalances();
   const std::vector<Taken> taken = steps();
   if (lives_.crash_due()) return crash();
@@ -104,7 +104,7 @@ void TxnClient::transact() {
     wanted = wanted && one_generation &&
              producer_->send_offsets(positions_after(taken), objects_, member_->who(), txn_.group, "");
   const auto fate = wanted ? producer_->commit() : producer_->abort();
-  if (producer_->finished()) return end("its transaction's fate is unknown, or it was fenced");
+  if (producer_->finished()) return end("the outcome of its transaction is unknown, or it was fenced");
   if (fate == RecordedProducer::Fate::committed) {
     if (subscribed_ && !taken.empty()) context_.progress.member_commits.fetch_add(1, std::memory_order_relaxed);
     for (const client::Position& position : positions_after(taken)) read_to_[position.object] = position.offset;
@@ -114,7 +114,7 @@ void TxnClient::transact() {
   for (const client::Position& position : positions_of(taken)) {
     if (member_->owned().contains(position.object)) back.push_back(position);
   }
-  if (!member_->rewind(back)) end("it could not go back to where its transaction began");
+  if (!member_->rewind(back)) end("it could not rewind to the start of its transaction");
 }
 
 Status TxnClient::round() {

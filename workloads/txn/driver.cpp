@@ -43,7 +43,7 @@ void draw_txn(const Random& world, LogConfig& config, nlohmann::json& section) {
 }  // namespace
 
 extern const WorkloadKind kTxnWorkload{
-    .name = "txn", .about = "transactions of sends and polls",
+    .name = "txn", .about = "run transactions that mix sends and polls",
     .read = read_txn, .modest = modest_txn, .odds = 3, .draw = draw_txn, .requests = "transactions"};
 
 }  // namespace ordeal::workload

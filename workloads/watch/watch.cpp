@@ -103,7 +103,8 @@ Task<Result<typename Request::Response>> Watch::ask(Line* line, Request request,
   if (!open) co_return fail(open.error());
   const wire::ApiVersionRange& ours = wire::api_of(Request::kKey);
   const auto theirs = line->highest.find(std::to_underlying(Request::kKey));
-  if (theirs == line->highest.end()) co_return fail(Errc::unsupported, std::string(ours.name) + ": the node has none");
+  if (theirs == line->highest.end())
+    co_return fail(Errc::unsupported, std::string(ours.name) + ": the node does not support this API");
   const std::int16_t version = std::min(ours.supported.to, theirs->second);
   auto reply = co_await line->channel->call(std::move(request), version, deadline);
   co_return reply;

@@ -2,7 +2,7 @@
 // in the form of our brokers' traces, so that roles, triggers, lanes and the checker need not know the difference.
 //
 // Each node is asked over connections of its own, so one that is paused or cut off holds up nobody else's answers. What
-// lies between two looks is not seen: docs/targets.md says what that means for a trial.
+// lies between two looks is not seen: docs/reference/targets.md says what that means for a trial.
 #pragma once
 
 #include <functional>

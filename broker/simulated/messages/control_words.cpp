@@ -23,7 +23,7 @@ std::string set_of(const Nodes& nodes) {
   return fmt::format("{{{}}}", fmt::join(nodes, ","));
 }
 
-std::string node(std::int32_t id) { return id < 0 ? "nobody" : fmt::format("n{}", id); }
+std::string node(std::int32_t id) { return id < 0 ? "none" : fmt::format("n{}", id); }
 
 std::string leader_words(std::int32_t id) { return id < 0 ? "no leader" : fmt::format("leader n{}", id); }
 
@@ -39,19 +39,19 @@ std::string change_words(const PartitionChangeRecord& change) {
 std::string vote_answer(const RaftMessage& message, std::int32_t candidate) {
   const RaftVoteResponse& vote = message.vote_response();
   return fmt::format("{} for {} in term {}: {}", vote.pre() ? "pre-vote" : "vote", node(candidate), message.term(),
-                     vote.granted() ? "granted" : "refused");
+                     vote.granted() ? "granted" : "rejected");
 }
 
 std::string append_answer(const RaftMessage& message) {
   const RaftAppendResponse& answer = message.append_response();
-  if (answer.ok()) return fmt::format("has the log up to {} in term {}", answer.match_index(), message.term());
-  return fmt::format("refused in term {}: differs at {}, try {}", message.term(), answer.rejected_prev(),
+  if (answer.ok()) return fmt::format("log matches up to {} in term {}", answer.match_index(), message.term());
+  return fmt::format("rejected in term {}: mismatch at {}, retry from {}", message.term(), answer.rejected_prev(),
                      answer.hint_index());
 }
 
 // Of the answers that have nothing but an error and a word for success.
 std::string outcome(std::int32_t code, std::string_view good) {
-  return code == 0 ? std::string(good) : "refused " + error_words(code);
+  return code == 0 ? std::string(good) : "rejected " + error_words(code);
 }
 
 template <class Topics>
@@ -68,7 +68,7 @@ std::string topics_outcome(const Topics& topics, std::string_view good) {
 MessageText ControlWords::tell(std::uint64_t connection, ByteView frame) {
   Envelope envelope;
   const ByteView body = frame.size() < kControlLength ? ByteView{} : frame.subspan(kControlLength);
-  if (!envelope.ParseFromArray(body.data(), static_cast<int>(body.size()))) return {"(damaged)", {}};
+  if (!envelope.ParseFromArray(body.data(), static_cast<int>(body.size()))) return {"(corrupt)", {}};
   const std::pair key(connection, envelope.correlation());
   switch (envelope.body_case()) {
     case Envelope::kRaft:
@@ -96,7 +96,7 @@ MessageText ControlWords::raft(const Envelope& envelope) {
   switch (message.body_case()) {
     case RaftMessage::kVoteRequest: {
       const RaftVoteRequest& vote = message.vote_request();
-      return {fmt::format("{} for {} in term {}? its log ends at {} of term {}", vote.pre() ? "pre-vote" : "vote",
+      return {fmt::format("request {} for {} in term {}, last entry {} of term {}", vote.pre() ? "pre-vote" : "vote",
                           node(envelope.from()), message.term(), vote.last_index(), vote.last_term()),
               {}};
     }
@@ -109,14 +109,14 @@ MessageText ControlWords::raft(const Envelope& envelope) {
     case RaftMessage::kSnapshotChunk:
       return {fmt::format("snapshot up to {} in term {}, {} bytes from {}{}", message.snapshot_chunk().index(),
                           message.term(), message.snapshot_chunk().data().size(), message.snapshot_chunk().offset(),
-                          message.snapshot_chunk().last() ? ", the last" : ""),
+                          message.snapshot_chunk().last() ? ", last chunk" : ""),
               {}};
     case RaftMessage::kSnapshotResponse:
-      return {fmt::format("has the snapshot up to {}", message.snapshot_response().match_index()), {}};
+      return {fmt::format("snapshot installed up to {}", message.snapshot_response().match_index()), {}};
     case RaftMessage::kTimeoutNow:
-      return {fmt::format("stand for election now, term {} ends", message.term()), {}};
+      return {fmt::format("start an election now, term {} ends", message.term()), {}};
     case RaftMessage::kJoin:
-      return {fmt::format("let me join, my log ends at {}", message.join().last_index()), {}};
+      return {fmt::format("request to join, log ends at {}", message.join().last_index()), {}};
     case RaftMessage::kJoinResponse:
       return {"voters " + printable(message.join_response().voters()), {}};
     case RaftMessage::BODY_NOT_SET:
@@ -128,9 +128,9 @@ MessageText ControlWords::raft(const Envelope& envelope) {
 MessageText ControlWords::append(const RaftMessage& message) {
   const RaftAppendRequest& request = message.append_request();
   if (request.entries_size() == 0)
-    return {
-        fmt::format("leads term {}, log ends at {}, commit {}", message.term(), request.prev_index(), request.commit()),
-        {}};
+    return {fmt::format("leader heartbeat in term {}, log ends at {}, commit {}", message.term(), request.prev_index(),
+                        request.commit()),
+            {}};
   const int count = request.entries_size();
   MessageText told{fmt::format("append {} entr{} after {} in term {}", count, count == 1 ? "y" : "ies", request.prev_index(),
                         message.term()),
@@ -155,7 +155,7 @@ void ControlWords::entry(const RaftEntry& entry, MessageText& told, std::vector<
   if (entry.kind() != static_cast<std::int32_t>(raft::EntryKind::records)) return;
   MetadataBatch batch;
   if (!batch.ParseFromArray(entry.data().data(), static_cast<int>(entry.data().size()))) {
-    others.push_back("(damaged)");
+    others.push_back("(corrupt)");
     return;
   }
   for (const MetadataRecord& one : batch.records()) record(one, told, others);
@@ -168,7 +168,7 @@ void ControlWords::record(const MetadataRecord& record, MessageText& told, std::
       names_.learn(record.topic().topic_id(), record.topic().name());
       return others.push_back("topic " + printable(record.topic().name()));
     case MetadataRecord::kRemoveTopic:
-      return others.push_back("without topic " + names_.of(record.remove_topic().topic_id()));
+      return others.push_back("remove topic " + names_.of(record.remove_topic().topic_id()));
     case MetadataRecord::kPartition: {
       const PartitionRecord& part = record.partition();
       return told.parts.push_back(
@@ -211,15 +211,15 @@ MessageText ControlWords::request(const ControllerRequest& request) {
       const BrokerRegistrationRequest& body = request.broker_registration();
       return {fmt::format("register {}, {}", node(body.broker_id()),
                           body.previous_broker_epoch() > 0
-                              ? fmt::format("stopped cleanly in epoch {}", body.previous_broker_epoch())
-                              : "no clean stop before"),
+                              ? fmt::format("clean shutdown in epoch {}", body.previous_broker_epoch())
+                              : "no previous clean shutdown"),
               {}};
     }
     case ControllerRequest::kBrokerHeartbeat: {
       const BrokerHeartbeatRequest& body = request.broker_heartbeat();
       return {fmt::format("{} in epoch {} has metadata up to {}{}{}", node(body.broker_id()), body.broker_epoch(),
-                          body.current_metadata_offset(), body.want_fence() ? ", wants to be fenced" : "",
-                          body.want_shutdown() ? ", wants to stop" : ""),
+                          body.current_metadata_offset(), body.want_fence() ? ", requests fencing" : "",
+                          body.want_shutdown() ? ", requests shutdown" : ""),
               {}};
     }
     case ControllerRequest::kAlterPartition: {
@@ -242,7 +242,7 @@ MessageText ControlWords::request(const ControllerRequest& request) {
       std::vector<std::string> topics;
       for (const auto& topic : request.create_partitions().topics())
         topics.push_back(fmt::format("{} to {} partitions", printable(topic.name()), topic.count()));
-      return {fmt::format("grow {}", fmt::join(topics, ", ")), {}};
+      return {fmt::format("expand {}", fmt::join(topics, ", ")), {}};
     }
     case ControllerRequest::kDeleteTopics: {
       std::vector<std::string> topics;
@@ -251,9 +251,9 @@ MessageText ControlWords::request(const ControllerRequest& request) {
       return {fmt::format("delete topic {}", fmt::join(topics, ", ")), {}};
     }
     case ControllerRequest::kAllocateProducerIds:
-      return {"ask for producer ids", {}};
+      return {"allocate producer ids", {}};
     case ControllerRequest::kElectLeaders: {
-      MessageText told{request.elect_leaders().unclean() ? "elect any leader" : "elect the preferred leader", {}};
+      MessageText told{request.elect_leaders().unclean() ? "unclean leader election" : "preferred leader election", {}};
       for (const auto& part : request.elect_leaders().partitions())
         if (told.parts.size() < kPartsMax) told.parts.push_back({partition_name(part.topic(), part.partition()), ""});
       return told;
@@ -268,19 +268,19 @@ MessageText ControlWords::request(const ControllerRequest& request) {
                           node(request.alter_voters().node_id())),
               {}};
     case ControllerRequest::kDescribeQuorum:
-      return {"ask about the quorum", {}};
+      return {"describe the quorum", {}};
     case ControllerRequest::kUnregisterBroker:
       return {"unregister " + node(request.unregister_broker().broker_id()), {}};
     case ControllerRequest::kMovePartitions: {
-      MessageText told{"move", {}};
+      MessageText told{"reassign", {}};
       for (const auto& part : request.move_partitions().partitions())
         if (told.parts.size() < kPartsMax)
           told.parts.push_back({partition_name(part.topic(), part.partition()),
-                                part.cancel() ? "back" : "to " + set_of(part.replicas())});
+                                part.cancel() ? "cancel" : "to " + set_of(part.replicas())});
       return told;
     }
     case ControllerRequest::kListMoves:
-      return {"ask what moves", {}};
+      return {"list reassignments", {}};
     case ControllerRequest::BODY_NOT_SET:
       break;
   }
@@ -297,7 +297,7 @@ MessageText ControlWords::altered(const AlterPartitionResponse& body, const Mess
         fmt::format("ISR {}: done, {} epoch {}", set_of(part.isr()), leader_words(part.leader()), part.leader_epoch());
     if (part.error_code() != 0)
       words =
-          fmt::format("{}: refused {}", wish == asked.parts.end() ? "" : wish->words, error_words(part.error_code()));
+          fmt::format("{}: rejected {}", wish == asked.parts.end() ? "" : wish->words, error_words(part.error_code()));
     answer.parts.push_back({name, std::move(words)});
   }
   return answer;
@@ -306,7 +306,7 @@ MessageText ControlWords::altered(const AlterPartitionResponse& body, const Mess
 MessageText ControlWords::response(const ControllerResponse& response, const MessageText& asked) {
   MessageText told{asked.say, asked.parts};
   if (response.error_code() != 0) {
-    told.say = "refused " + error_words(response.error_code()) + (told.say.empty() ? "" : ": " + told.say);
+    told.say = "rejected " + error_words(response.error_code()) + (told.say.empty() ? "" : ": " + told.say);
     return told;
   }
   switch (response.body_case()) {
@@ -318,7 +318,7 @@ MessageText ControlWords::response(const ControllerResponse& response, const Mes
       const BrokerHeartbeatResponse& body = response.broker_heartbeat();
       if (body.error_code() != 0) return {outcome(body.error_code(), ""), {}};
       return {fmt::format("{}{}{}", body.is_fenced() ? "fenced" : "unfenced", body.is_caught_up() ? "" : ", behind",
-                          body.should_shutdown() ? ", may stop" : ""),
+                          body.should_shutdown() ? ", may shut down" : ""),
               {}};
     }
     case ControllerResponse::kAlterPartition: {
@@ -333,7 +333,7 @@ MessageText ControlWords::response(const ControllerResponse& response, const Mes
       for (const auto& topic : response.create_topics().topics()) names_.learn(topic.topic_id(), topic.name());
       return {topics_outcome(response.create_topics().topics(), "created"), {}};
     case ControllerResponse::kCreatePartitions:
-      return {topics_outcome(response.create_partitions().topics(), "grown"), {}};
+      return {topics_outcome(response.create_partitions().topics(), "expanded"), {}};
     case ControllerResponse::kDeleteTopics:
       return {topics_outcome(response.delete_topics().topics(), "deleted"), {}};
     case ControllerResponse::kAlterTopicConfigs:
@@ -364,11 +364,11 @@ MessageText ControlWords::response(const ControllerResponse& response, const Mes
     case ControllerResponse::kMovePartitions: {
       const auto& results = response.move_partitions().partitions();
       for (std::size_t i = 0; i < told.parts.size() && std::cmp_less(i, results.size()); ++i)
-        told.parts[i].words += ": " + outcome(results[static_cast<int>(i)].error_code(), "begun");
+        told.parts[i].words += ": " + outcome(results[static_cast<int>(i)].error_code(), "started");
       return told;
     }
     case ControllerResponse::kListMoves:
-      return {fmt::format("{} partitions move", response.list_moves().partitions_size()), {}};
+      return {fmt::format("{} partitions are being reassigned", response.list_moves().partitions_size()), {}};
     case ControllerResponse::BODY_NOT_SET:
       break;
   }

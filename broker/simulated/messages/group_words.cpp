@@ -11,11 +11,11 @@
 namespace ordeal::sim {
 namespace {
 
-MessageText refusal(wire::ErrorCode code) { return {"refused: " + error_words(code), {}}; }
+MessageText refusal(wire::ErrorCode code) { return {"rejected: " + error_words(code), {}}; }
 
 std::string member_says(std::int32_t epoch) {
   if (epoch == wire::kJoinEpoch) return "join";
-  if (epoch == wire::kStaticLeaveEpoch) return "leave, to be back";
+  if (epoch == wire::kStaticLeaveEpoch) return "leave temporarily (static member)";
   return epoch == wire::kLeaveEpoch ? "leave" : fmt::format("heartbeat in epoch {}", epoch);
 }
 
@@ -32,10 +32,10 @@ MessageText with_partitions(const std::string& say, const std::vector<wire::Part
 template <class Response>
 MessageText heartbeat_answer(const Response& body, const TopicNames& names) {
   if (body.error_code != wire::ErrorCode::none) return refusal(body.error_code);
-  if (body.member_epoch < 0) return {"you have left", {}};
-  const std::string say = fmt::format("your epoch is {}", body.member_epoch);
+  if (body.member_epoch < 0) return {"left the group", {}};
+  const std::string say = fmt::format("member epoch {}", body.member_epoch);
   if (!body.assignment) return {say, {}};
-  return with_partitions(say + ", you have", body.assignment->topic_partitions, names);
+  return with_partitions(say + ", assigned", body.assignment->topic_partitions, names);
 }
 
 // The first few, each by `tell`.
@@ -97,7 +97,7 @@ MessageText of_partitions(const char* say, const Response& body, const TopicName
 MessageText words(const wire::ConsumerGroupHeartbeatRequest& body, const TopicNames& names) {
   const std::string say = member_says(body.member_epoch);
   if (!body.topic_partitions || body.member_epoch <= 0) return {say, {}};
-  return with_partitions(say + ", I have", *body.topic_partitions, names);
+  return with_partitions(say + ", owns", *body.topic_partitions, names);
 }
 
 MessageText words(const wire::ConsumerGroupHeartbeatResponse& body, const TopicNames& names) {

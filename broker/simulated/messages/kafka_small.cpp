@@ -15,19 +15,19 @@ namespace {
 std::string which_offset(std::int64_t timestamp) {
   switch (timestamp) {
     case kLatestTimestamp:
-      return "the end";
+      return "latest";
     case kEarliestTimestamp:
     case kEarliestLocalTimestamp:
-      return "the start";
+      return "earliest";
     case kMaxTimestamp:
-      return "of the newest timestamp";
+      return "max timestamp";
     default:
       return fmt::format("at time {}", timestamp);
   }
 }
 
 MessageText words(const ListOffsetsRequest& body) {
-  MessageText told{"ask offsets of", {}};
+  MessageText told{"list offsets of", {}};
   for (const auto& topic : body.topics)
     for (const auto& part : topic.partitions)
       told.parts.push_back({partition_name(topic.name, part.partition_index), which_offset(part.timestamp)});
@@ -39,7 +39,7 @@ MessageText words(const ListOffsetsResponse& body, TopicNames&) {
   for (const auto& topic : body.topics) {
     for (const auto& part : topic.partitions) {
       std::string text = fmt::format("{} in epoch {}", part.offset, part.leader_epoch);
-      if (part.error_code != ErrorCode::none) text = "refused: " + error_words(part.error_code);
+      if (part.error_code != ErrorCode::none) text = "rejected: " + error_words(part.error_code);
       told.parts.push_back({partition_name(topic.name, part.partition_index), std::move(text)});
     }
   }
@@ -47,7 +47,7 @@ MessageText words(const ListOffsetsResponse& body, TopicNames&) {
 }
 
 MessageText words(const OffsetForLeaderEpochRequest& body) {
-  MessageText told{"where does it end:", {}};
+  MessageText told{"get the end offset of", {}};
   for (const auto& topic : body.topics)
     for (const auto& part : topic.partitions)
       told.parts.push_back({partition_name(topic.topic, part.partition), fmt::format("epoch {}", part.leader_epoch)});
@@ -55,11 +55,11 @@ MessageText words(const OffsetForLeaderEpochRequest& body) {
 }
 
 MessageText words(const OffsetForLeaderEpochResponse& body, TopicNames&) {
-  MessageText told{"ends:", {}};
+  MessageText told{"end offsets:", {}};
   for (const auto& topic : body.topics) {
     for (const auto& part : topic.partitions) {
       std::string text = fmt::format("epoch {} at {}", part.leader_epoch, part.end_offset);
-      if (part.error_code != ErrorCode::none) text = "refused: " + error_words(part.error_code);
+      if (part.error_code != ErrorCode::none) text = "rejected: " + error_words(part.error_code);
       told.parts.push_back({partition_name(topic.topic, part.partition), std::move(text)});
     }
   }
@@ -74,15 +74,15 @@ MessageText words(const FindCoordinatorRequest& body) {
 MessageText words(const FindCoordinatorResponse& body, TopicNames&) {
   const bool listed = !body.coordinators.empty();
   const ErrorCode code = listed ? body.coordinators[0].error_code : body.error_code;
-  if (code != ErrorCode::none) return {"refused: " + error_words(code), {}};
+  if (code != ErrorCode::none) return {"rejected: " + error_words(code), {}};
   return {fmt::format("coordinator is n{}", listed ? body.coordinators[0].node_id : body.node_id), {}};
 }
 
-MessageText words(const ApiVersionsRequest&) { return {"ask which versions it speaks", {}}; }
+MessageText words(const ApiVersionsRequest&) { return {"request API versions", {}}; }
 
 MessageText words(const ApiVersionsResponse& body, TopicNames&) {
-  if (body.error_code != ErrorCode::none) return {"refused: " + error_words(body.error_code), {}};
-  return {fmt::format("speaks {} APIs", body.api_keys.size()), {}};
+  if (body.error_code != ErrorCode::none) return {"rejected: " + error_words(body.error_code), {}};
+  return {fmt::format("supports {} APIs", body.api_keys.size()), {}};
 }
 
 MessageText words(const CreateTopicsRequest& body) {
@@ -99,7 +99,7 @@ MessageText words(const CreateTopicsResponse& body, TopicNames& names) {
     names.learn(topic.topic_id, topic.name);
     const bool good = topic.error_code == ErrorCode::none;
     said += fmt::format("{}{} {}", said.empty() ? "" : ", ", printable(topic.name),
-                        good ? "created" : "refused: " + error_words(topic.error_code));
+                        good ? "created" : "rejected: " + error_words(topic.error_code));
   }
   return {said, {}};
 }
@@ -118,7 +118,7 @@ MessageText words(const DeleteTopicsResponse& body, TopicNames& names) {
     const std::string name = topic.name ? printable(*topic.name) : names.of(topic.topic_id);
     const bool good = topic.error_code == ErrorCode::none;
     said += fmt::format("{}{} {}", said.empty() ? "" : ", ", name,
-                        good ? "deleted" : "refused: " + error_words(topic.error_code));
+                        good ? "deleted" : "rejected: " + error_words(topic.error_code));
   }
   return {said, {}};
 }
@@ -126,31 +126,31 @@ MessageText words(const DeleteTopicsResponse& body, TopicNames& names) {
 MessageText words(const InitProducerIdRequest& body) {
   if (body.producer_id >= 0)
     return {fmt::format("next epoch of producer {} after {}", body.producer_id, body.producer_epoch), {}};
-  return {"ask for a producer id", {}};
+  return {"request a producer id", {}};
 }
 
 MessageText words(const InitProducerIdResponse& body, TopicNames&) {
-  if (body.error_code != ErrorCode::none) return {"refused: " + error_words(body.error_code), {}};
-  return {fmt::format("you are producer {} epoch {}", body.producer_id, body.producer_epoch), {}};
+  if (body.error_code != ErrorCode::none) return {"rejected: " + error_words(body.error_code), {}};
+  return {fmt::format("assigned producer id {} epoch {}", body.producer_id, body.producer_epoch), {}};
 }
 
 MessageText words(const DescribeConfigsRequest& body) {
-  return {
-      fmt::format("ask the settings of {} resource{}", body.resources.size(), body.resources.size() == 1 ? "" : "s"),
-      {}};
+  return {fmt::format("describe the settings of {} resource{}", body.resources.size(),
+                      body.resources.size() == 1 ? "" : "s"),
+          {}};
 }
 
 MessageText words(const DescribeConfigsResponse& body, TopicNames&) {
   for (const auto& result : body.results)
     if (result.error_code != ErrorCode::none)
       return {fmt::format("{}: {}", printable(result.resource_name), error_words(result.error_code)), {}};
-  return {"its settings", {}};
+  return {"settings returned", {}};
 }
 
 MessageText words(const DescribeClusterRequest&) { return {"describe the cluster", {}}; }
 
 MessageText words(const DescribeClusterResponse& body, TopicNames&) {
-  if (body.error_code != ErrorCode::none) return {"refused: " + error_words(body.error_code), {}};
+  if (body.error_code != ErrorCode::none) return {"rejected: " + error_words(body.error_code), {}};
   return {fmt::format("{} brokers, controller n{}", body.brokers.size(), body.controller_id), {}};
 }
 

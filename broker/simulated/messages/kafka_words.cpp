@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::size_t kLength = 4;
 constexpr std::size_t kAskedMax = 50'000;
-constexpr const char* kDamaged = "(damaged)";
+constexpr const char* kDamaged = "(corrupt)";
 
 Slice content(ByteView frame) {
   const ByteView body = frame.size() < kLength ? ByteView{} : frame.subspan(kLength);
@@ -46,12 +46,12 @@ std::string records_words(ByteView records, std::int64_t& count) {
     if (batch->producer_epoch() > 0) producer += fmt::format(" epoch {}", batch->producer_epoch());
   }
   std::string words = fmt::format("{} record{}{}", count, count == 1 ? "" : "s", producer);
-  if (!batches.clean()) words += " (damaged batch)";
+  if (!batches.clean()) words += " (corrupt batch)";
   return words;
 }
 
 std::string fetched_words(const FetchResponse::PartitionData& part) {
-  if (part.error_code != ErrorCode::none) return "refused: " + error_words(part.error_code);
+  if (part.error_code != ErrorCode::none) return "rejected: " + error_words(part.error_code);
   if (part.diverging_epoch.epoch >= 0)
     return fmt::format("diverges: epoch {} ends at {}", part.diverging_epoch.epoch, part.diverging_epoch.end_offset);
   std::int64_t first = -1;
@@ -147,7 +147,7 @@ MessageText KafkaWords::produce(const DecodedHeader& head, Asked& asked) {
 MessageText KafkaWords::produced(const Asked& asked, const Slice& frame) {
   const auto got = decode_response<ProduceResponse>(frame, asked.version);
   if (!got) return {kDamaged, {}};
-  MessageText told{"refused", {}};
+  MessageText told{"rejected", {}};
   for (const auto& response : got->body.responses) {
     for (const auto& part : response.partition_responses) {
       const std::string name = partition_name(topic(response.name, response.topic_id), part.index);
@@ -177,7 +177,7 @@ MessageText KafkaWords::fetch(std::uint64_t connection, const DecodedHeader& hea
       std::string words = fmt::format("from {}", part.fetch_offset);
       if (part.current_leader_epoch >= 0) words += fmt::format(" in epoch {}", part.current_leader_epoch);
       if (part.last_fetched_epoch >= 0 && part.last_fetched_epoch != part.current_leader_epoch)
-        words += fmt::format(", last of epoch {}", part.last_fetched_epoch);
+        words += fmt::format(", last fetched epoch {}", part.last_fetched_epoch);
       session[partition_name(topic(topic_data.topic, topic_data.topic_id), part.partition)] = std::move(words);
     }
   }
@@ -189,7 +189,7 @@ MessageText KafkaWords::fetch(std::uint64_t connection, const DecodedHeader& hea
 MessageText KafkaWords::fetched(const Asked& asked, const Slice& frame) {
   const auto got = decode_response<FetchResponse>(frame, asked.version);
   if (!got) return {kDamaged, {}};
-  if (got->body.error_code != ErrorCode::none) return {"refused: " + error_words(got->body.error_code), {}};
+  if (got->body.error_code != ErrorCode::none) return {"rejected: " + error_words(got->body.error_code), {}};
   MessageText told{"fetched", {}};
   Parts listed;
   for (const auto& response : got->body.responses) {
@@ -208,12 +208,12 @@ MessageText KafkaWords::metadata(const DecodedHeader& head) {
   const auto body = decode<MetadataRequest>(head.body, head.header.api_version);
   if (!body) return {kDamaged, {}};
   const bool all = !body->topics || (body->topics->empty() && head.header.api_version == 0);
-  if (all) return {"ask about all topics", {}};
-  if (body->topics->empty()) return {"ask who the brokers are", {}};
+  if (all) return {"request metadata for all topics", {}};
+  if (body->topics->empty()) return {"request the list of brokers", {}};
   std::vector<std::string> asked;
   for (const auto& one : *body->topics) asked.push_back(one.name ? printable(*one.name) : names_.of(one.topic_id));
   if (asked.size() > 4) asked.resize(4);
-  return {fmt::format("ask about {}", fmt::join(asked, ", ")), {}};
+  return {fmt::format("request metadata for {}", fmt::join(asked, ", ")), {}};
 }
 
 MessageText KafkaWords::described(const Asked& asked, const Slice& frame) {

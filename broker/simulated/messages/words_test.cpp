@@ -102,10 +102,13 @@ TEST_CASE("heartbeats say epochs and assignments, and a queue's messages which r
   talk.answer(known);
   ConsumerGroupHeartbeatRequest beat{"g", "m", 4};
   beat.topic_partitions = {{topic_id(), {0, 2}}};
-  CHECK(talk.ask(beat, 1) == "heartbeat in epoch 4, I have t/0, t/2");
-  CHECK(talk.answer(ConsumerGroupHeartbeatResponse{.member_epoch = 5, .assignment = ConsumerGroupHeartbeatResponse::Assignment{}}) == "your epoch is 5, you have nothing");
+  CHECK(talk.ask(beat, 1) == "heartbeat in epoch 4, owns t/0, t/2");
+  CHECK(talk.answer(ConsumerGroupHeartbeatResponse{.member_epoch = 5,
+                                                   .assignment = ConsumerGroupHeartbeatResponse::Assignment{}}) ==
+        "member epoch 5, assigned nothing");
   CHECK(talk.ask(ShareGroupHeartbeatRequest{"g", "m"}, 1) == "join");
-  CHECK(talk.answer(ShareGroupHeartbeatResponse{.error_code = ErrorCode::not_coordinator}) == "refused: NOT_COORDINATOR");
+  CHECK(talk.answer(ShareGroupHeartbeatResponse{.error_code = ErrorCode::not_coordinator}) ==
+        "rejected: NOT_COORDINATOR");
   CHECK(talk.ask(ShareFetchRequest{.topics = {{topic_id(), {{1}}}}}, 2) == "acquire in a new session: t/1");
   ShareFetchResponse acquired;
   acquired.responses.push_back({topic_id(), {{.partition_index = 1, .acquired_records = {{3, 3, 2}, {7, 9, 1}}}}});
@@ -115,7 +118,7 @@ TEST_CASE("heartbeats say epochs and assignments, and a queue's messages which r
   CHECK(talk.ask(said, 2) == "acknowledge in session epoch 1: t/1 accept/release 7..8");
   ShareAcknowledgeResponse late;
   late.responses.push_back({topic_id(), {{1, ErrorCode::invalid_record_state}}});
-  CHECK(talk.answer(late) == "acknowledged: t/1 refused: INVALID_RECORD_STATE");
+  CHECK(talk.answer(late) == "acknowledged: t/1 rejected: INVALID_RECORD_STATE");
 }
 
 TEST_CASE("produce says how many records of which sequence numbers, and where they went") {
@@ -127,7 +130,7 @@ TEST_CASE("produce says how many records of which sequence numbers, and where th
   CHECK(talk.ask(produce(1), 9) == "produce with acks=1 t/0 4 records seq 12..15 of producer 1000");
   ProduceResponse bad;
   bad.responses.push_back({"t", {}, {{.index = 0, .error_code = ErrorCode::not_leader_or_follower}}});
-  CHECK(talk.answer(bad) == "refused t/0 NOT_LEADER_OR_FOLLOWER");
+  CHECK(talk.answer(bad) == "rejected t/0 NOT_LEADER_OR_FOLLOWER");
   CHECK(talk.answer(bad).empty());  // nobody asked
 }
 
@@ -138,7 +141,7 @@ TEST_CASE("a fetch says offset and epoch, its answer what came, and a session re
   full.topics.push_back({"", topic_id(), {{.partition = 0, .current_leader_epoch = 3, .fetch_offset = 57}}});
   full.topics[0].partitions.push_back(
       {.partition = 1, .current_leader_epoch = 2, .fetch_offset = 9, .last_fetched_epoch = 1});
-  CHECK(talk.ask(full, 16) == "fetch t/0 from 57 in epoch 3, t/1 from 9 in epoch 2, last of epoch 1");
+  CHECK(talk.ask(full, 16) == "fetch t/0 from 57 in epoch 3, t/1 from 9 in epoch 2, last fetched epoch 1");
   FetchResponse some;
   some.responses.push_back({"", topic_id(), {{.partition_index = 0, .high_watermark = 57}}});
   some.responses[0].partitions[0].records = Slice::own(batch(57, 3, 5, 0));
@@ -155,30 +158,30 @@ TEST_CASE("a fetch says offset and epoch, its answer what came, and a session re
   talk.ask(fetch(8, 3), 16);
   FetchResponse refused;
   refused.error_code = ErrorCode::fetch_session_id_not_found;
-  CHECK(talk.answer(refused) == "refused: FETCH_SESSION_ID_NOT_FOUND t/0");
+  CHECK(talk.answer(refused) == "rejected: FETCH_SESSION_ID_NOT_FOUND t/0");
 }
 
 TEST_CASE("smaller requests and their answers are told, too") {
   Talk talk;
   ListOffsetsRequest list;
   list.topics.push_back({"t", {{0, 3, kLatestTimestamp}}});
-  CHECK(talk.ask(list, 5) == "ask offsets of t/0 the end");
+  CHECK(talk.ask(list, 5) == "list offsets of t/0 latest");
   ListOffsetsResponse listed;
   listed.topics.push_back({"t", {{.partition_index = 0, .offset = 41, .leader_epoch = 3}}});
   CHECK(talk.answer(listed) == "offsets: t/0 41 in epoch 3");
   OffsetForLeaderEpochRequest where;
   where.topics.push_back({"t", {{0, 3, 2}}});
-  CHECK(talk.ask(where, 4) == "where does it end: t/0 epoch 2");
+  CHECK(talk.ask(where, 4) == "get the end offset of t/0 epoch 2");
   OffsetForLeaderEpochResponse there;
   there.topics.push_back({"t", {{.partition = 0, .leader_epoch = 2, .end_offset = 41}}});
-  CHECK(talk.answer(there) == "ends: t/0 epoch 2 at 41");
-  CHECK(talk.ask(InitProducerIdRequest{}, 4) == "ask for a producer id");
+  CHECK(talk.answer(there) == "end offsets: t/0 epoch 2 at 41");
+  CHECK(talk.ask(InitProducerIdRequest{}, 4) == "request a producer id");
   InitProducerIdResponse given;
   given.producer_id = 1000;
-  CHECK(talk.answer(given) == "you are producer 1000 epoch 0");
+  CHECK(talk.answer(given) == "assigned producer id 1000 epoch 0");
   MetadataRequest about;
   about.topics.emplace().push_back({{}, "t\n\xff"});
-  CHECK(talk.ask(about, 9) == "ask about t??");
+  CHECK(talk.ask(about, 9) == "request metadata for t??");
   MetadataResponse described;
   described.controller_id = 2;
   described.brokers.resize(3);
@@ -191,9 +194,9 @@ TEST_CASE("votes name the candidate, its log and the outcome") {
   Talk talk;
   using namespace meta::raft;
   CHECK(talk.raft(6, {.body = VoteRequest{.last_index = 41, .last_term = 5}}) ==
-        "vote for n2 in term 6? its log ends at 41 of term 5");
+        "request vote for n2 in term 6, last entry 41 of term 5");
   CHECK(talk.raft(6, {.body = VoteResponse{.granted = true}}) == "vote for n1 in term 6: granted");
-  CHECK(talk.raft(6, {.body = VoteResponse{.pre = true}}) == "pre-vote for n1 in term 6: refused");
+  CHECK(talk.raft(6, {.body = VoteResponse{.pre = true}}) == "pre-vote for n1 in term 6: rejected");
 }
 
 TEST_CASE("an append tells the records that it carries, and teaches the names of topics") {
@@ -214,10 +217,10 @@ TEST_CASE("an append tells the records that it carries, and teaches the names of
   CHECK(talk.raft(5, {.body = append}) ==
         "append 2 entries after 41 in term 5 (topic t, n3 fenced, term 5 begins): t/0 leader n2 ISR {2}");
   append.entries = {{42, 5, EntryKind::records, "\x0a\xff"}};
-  CHECK(talk.raft(5, {.body = append}) == "append 1 entry after 41 in term 5 ((damaged))");
+  CHECK(talk.raft(5, {.body = append}) == "append 1 entry after 41 in term 5 ((corrupt))");
   append.entries.clear();
-  CHECK(talk.raft(5, {.body = append}) == "leads term 5, log ends at 41, commit 0");
-  CHECK(talk.raft(5, {.body = AppendResponse{.ok = true, .match_index = 43}}) == "has the log up to 43 in term 5");
+  CHECK(talk.raft(5, {.body = append}) == "leader heartbeat in term 5, log ends at 41, commit 0");
+  CHECK(talk.raft(5, {.body = AppendResponse{.ok = true, .match_index = 43}}) == "log matches up to 43 in term 5");
   CHECK(talk.control(alter_partition()) == "alter partition t/0 ISR {1,2} in epoch 3");
 }
 
@@ -230,12 +233,12 @@ TEST_CASE("a refusal by the controller repeats what was asked") {
   auto* part = answer.mutable_response()->mutable_alter_partition()->add_partitions();
   part->set_topic_id(raw(topic_id()));
   part->set_error_code(74);
-  CHECK(talk.control(answer) == "alter partition t/0 ISR {1,2} in epoch 3: refused FENCED_LEADER_EPOCH");
+  CHECK(talk.control(answer) == "alter partition t/0 ISR {1,2} in epoch 3: rejected FENCED_LEADER_EPOCH");
   talk.control(alter_partition());
   meta::Envelope elsewhere;
   elsewhere.set_correlation(300);
   elsewhere.mutable_response()->set_error_code(41);
-  CHECK(talk.control(elsewhere) == "refused NOT_CONTROLLER: alter partition t/0 ISR {1,2} in epoch 3");
+  CHECK(talk.control(elsewhere) == "rejected NOT_CONTROLLER: alter partition t/0 ISR {1,2} in epoch 3");
 }
 
 TEST_CASE("damaged bytes are called so, or told wrongly, but never more") {
@@ -261,11 +264,11 @@ TEST_CASE("damaged bytes are called so, or told wrongly, but never more") {
     for (const MessageText& told :
          {talk.words.kafka.request(1, frame), talk.words.kafka.reply(1, frame), talk.words.control.tell(1, frame)}) {
       const std::string text = sentence(told);
-      damaged += text.find("(damaged") != std::string::npos ? 1 : 0;
+      damaged += text.find("(corrupt") != std::string::npos ? 1 : 0;
       CHECK(std::ranges::all_of(text, [](char c) { return c >= 0x20 && c < 0x7f; }));
     }
   }
-  CHECK(damaged > 1000);
+  CHECK(corrupt > 1000);
 }
 
 }  // namespace ordeal::sim

@@ -183,8 +183,8 @@ def test_what_an_adapter_cannot_do_is_an_error_and_not_its_end(adapter):
 FAKE = paths.ROOT / "workloads" / "adapter" / "fake_adapter.py"
 
 
-@pytest.mark.parametrize("mode, code, words", (("good", 0, None), ("die", 3, "ended by itself with code 9"), ("twice", 3, "not open"),
-                                               ("newer", 3, "speaks protocol 99, this harness speaks 1"), ("garbage", 3, "no message")))
+@pytest.mark.parametrize("mode, code, words", (("good", 0, None), ("die", 3, "exited with code 9"), ("twice", 3, "not pending"),
+                                               ("newer", 3, "uses adapter protocol 99, but Ordeal requires 1"), ("garbage", 3, "not a message")))
 def test_a_client_host_whose_adapter_fails_has_failed_itself(cluster, tmp_path, mode, code, words):
     """Never a pass, whatever the history says; and the history that exists says `unknown` of what is open."""
     config = {"run_id": "r", "bootstrap": cluster.bootstrap, "client": "fake", "adapter_argv": [sys.executable, str(FAKE), mode], "producers": 1,
@@ -235,7 +235,7 @@ def test_an_adapter_that_is_killed_in_the_middle_of_a_trial_makes_no_verdict(tmp
     adapter = until(lambda: adapters_of(until_driving(tmp_path)), 60, "an adapter at work")[0]
     os.kill(adapter, signal.SIGKILL)
     said, _ = child.communicate(timeout=120)
-    assert child.returncode == 3 and "was ended by signal 9" in said, said
+    assert child.returncode == 3 and "was killed by signal 9" in said, said
     assert not (tmp_path / "latest" / "verdict.json").exists()
 
 

@@ -30,7 +30,7 @@ def bootstrap(request, tmp_path: Path):
         child = subprocess.Popen(command, stdout=out, stderr=out)
     until(lambda: "ordeal-broker ready" in log.read_text() or child.poll() is not None, 60, "the broker ready")
     assert child.poll() is None, log.read_text()
-    named = next(line for line in log.read_text().splitlines() if "have no effect here" in line)
+    named = next(line for line in log.read_text().splitlines() if "have no effect on this broker" in line)
     assert "num.network.threads" in named and "num.partitions" not in named
     yield f"127.0.0.1:{ports[0]}"
     child.terminate()

@@ -96,4 +96,4 @@ def test_tansu_is_judged_though_librdkafka_cannot_talk_to_it(tansu, tmp_path):
     assert verdict(tmp_path)["counts"]["sends_ok"] > 100
     assert "DescribeConfigs" in not_covered(tmp_path)
     if subprocess.check_output(["pkg-config", "--modversion", "rdkafka"], text=True).strip() == "2.0.2":  # 2.16 can
-        assert "librdkafka 2.0.2 cannot talk to this cluster" in not_covered(tmp_path)
+        assert "librdkafka 2.0.2 cannot connect to this cluster" in not_covered(tmp_path)

@@ -66,7 +66,7 @@ def test_a_script_that_does_not_end_is_unknown_also_when_judged_or_played_again(
         ("workload: {rat: 1}", [], 64, "rat"),
         ("script: [run: 1s]", ["--nodes", "5"], 64, "--nodes: the scenario decides"),
         ("script: [run: 1s]", ["--target", "compose"], 64, "--target compose"),
-        ("script: [send: {topic: other}]", [], 3, "mine.yaml:1:10: send: other-0 is no partition"),
+        ("script: [send: {topic: other}]", [], 3, "mine.yaml:1:10: send: other-0 is not a partition"),
     ],
 )
 def test_what_cannot_be_played_is_named_and_gets_no_verdict(tmp_path, text, more, code, said):

@@ -38,7 +38,7 @@ def perform(command: dict, hosts: dict[int, Host]) -> None:
     elif what in FOR_CLIENTS:
         host = hosts.pop(number, None) if what == "close" else hosts.get(number)
         if host is None:
-            raise ValueError(f"there is no client {number}")
+            raise ValueError(f"unknown client {number}")
         if what == "send_offsets" and isinstance(host, ProducerHost):
             host.commits_for(hosts.get(command["consumer"]))
         host.accept(command)

@@ -54,7 +54,7 @@ class ConsumerHost(Host):
             self.subscribed = False
             say("left", id=self.number, rebalances=self.take_rebalances())
         else:
-            raise ValueError(f"a consumer does not {what}")
+            raise ValueError(f"unknown consumer command: {what}")
 
     # ---- groups
 
@@ -86,7 +86,7 @@ class ConsumerHost(Host):
             self.metadata = self.consumer.consumer_group_metadata()
             mark, generation = METADATA.unpack_from(self.metadata)
             if mark != b"CGMDv2:":
-                raise ValueError(f"this librdkafka writes memberships as {mark!r}, which is not known here")
+                raise ValueError(f"this librdkafka serializes group metadata in the unsupported format {mark!r}")
             self.member = {"member": self.consumer.memberid() or "", "generation": generation}
         return self.member | ({"fatal": self.fatal} if self.fatal else {})
 

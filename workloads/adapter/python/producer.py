@@ -37,7 +37,7 @@ class ProducerHost(Host):
         elif what in ("init", "begin", "send_offsets", "commit", "abort"):
             self.transact(what, command)
         else:
-            raise ValueError(f"a producer does not {what}")
+            raise ValueError(f"unknown producer command: {what}")
 
     def send(self, record: dict) -> None:
         tag = record["tag"]

@@ -38,7 +38,7 @@ class ShareHost(Host):
             self.close(0)
             say("left", id=self.number)
         else:
-            raise ValueError(f"a share consumer does not {what}")
+            raise ValueError(f"unknown share consumer command: {what}")
 
     def poll(self, timeout: float) -> None:
         records, errors = [], []

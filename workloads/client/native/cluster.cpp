@@ -126,7 +126,7 @@ Task<Result<std::shared_ptr<KafkaChannel>>> NativeCluster::connect(NodeId node, 
 // A live connection to anybody: known brokers first, then the bootstrap list, round robin.
 Task<Result<std::shared_ptr<KafkaChannel>>> NativeCluster::any_broker(NodeId* used, Instant deadline) {
   std::vector<NodeId> known = nodes();
-  Error last{Errc::unreachable, "no broker to ask"};
+  Error last{Errc::unreachable, "no broker is available"};
   if (!known.empty()) {
     const std::size_t from = env_.random.below(known.size());
     for (std::size_t i = 0; i < known.size() && env_.scheduler.now() < deadline; ++i) {
@@ -155,7 +155,7 @@ Task<Result<std::shared_ptr<KafkaChannel>>> NativeCluster::any_broker(NodeId* us
 Task<Status> NativeCluster::refresh(Instant deadline) {
   if (refreshing_) {
     bool in_time = co_await refreshed_.wait(deadline);
-    if (!in_time) co_return fail(Errc::timed_out, "metadata: no answer in time");
+    if (!in_time) co_return fail(Errc::timed_out, "metadata: the request timed out");
     co_return Status{};
   }
   refreshing_ = true;
@@ -285,7 +285,7 @@ Task<Result<ListedOffset>> NativeCluster::list_offset(TopicPartition tp, std::in
     co_return fail(reply.error());
   }
   if (reply->topics.size() != 1 || reply->topics[0].partitions.size() != 1) {
-    co_return fail(Errc::corrupt, "ListOffsets: an answer of another shape than the question");
+    co_return fail(Errc::corrupt, "ListOffsets: the response does not match the request");
   }
   const auto& answer = reply->topics[0].partitions[0];
   if (answer.error_code != wire::ErrorCode::none) {

@@ -160,7 +160,7 @@ void NativeConsumer::begin_anew_if_recreated(const TopicPartition& tp, Assigned&
   const Uuid now = cluster_.topic_id(tp.topic).value_or(Uuid{});
   const Uuid before = std::exchange(assigned.topic_id, now);
   if (before.is_zero() || before == now) return;
-  add_event({ConsumerEvent::Kind::out_of_range, tp, assigned.position, 0, "another topic has the name now"});
+  add_event({ConsumerEvent::Kind::out_of_range, tp, assigned.position, 0, "the topic was deleted and recreated"});
   assigned.position = assigned.asked = 0;
   assigned.last_epoch = assigned.checked_epoch = kNoEpoch;
 }
@@ -306,7 +306,7 @@ void NativeConsumer::take_partition(NodeId node, const TopicPartition& tp,
   if (data.error_code != ErrorCode::none) return take_error(node, tp, assigned, data);
   if (data.diverging_epoch.epoch >= 0) {
     return cut_back(tp, assigned, data.diverging_epoch.epoch, data.diverging_epoch.end_offset,
-                    fmt::format("leader {} says epoch {} ends at {}", node, data.diverging_epoch.epoch,
+                    fmt::format("leader {} reports that epoch {} ends at {}", node, data.diverging_epoch.epoch,
                                 data.diverging_epoch.end_offset));
   }
   if (data.preferred_read_replica >= 0 && assigned.leader && data.preferred_read_replica != assigned.leader->node)
@@ -378,7 +378,7 @@ Task<> NativeConsumer::find_start(NodeId node, TopicPartition tp, std::uint64_t 
                         reply->topics[0].partitions[0].error_code == ErrorCode::none;
   const Offset start = answered ? reply->topics[0].partitions[0].offset : kNoOffset;
   if (start <= assigned.position) co_return back_off(node, tp, assigned, ErrorCode::offset_out_of_range);
-  add_event({ConsumerEvent::Kind::out_of_range, tp, assigned.position, start, "below the log's start"});
+  add_event({ConsumerEvent::Kind::out_of_range, tp, assigned.position, start, "below the log start offset"});
   assigned.position = start;
   assigned.last_epoch = kNoEpoch;
   work_.notify_all();

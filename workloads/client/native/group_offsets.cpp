@@ -156,7 +156,7 @@ Task<CommitReport> NativeGroup::commit_as(GroupIdentity who, Offsets offsets, In
 
 Task<Result<Offsets>> NativeGroup::committed(std::vector<TopicPartition> partitions, Instant deadline,
                                              bool require_stable) {
-  Error last{Errc::timed_out, "OffsetFetch: no answer in time"};
+  Error last{Errc::timed_out, "OffsetFetch: the request timed out"};
   std::ranges::sort(partitions);
   while (!gate_.closing()) {
     wire::OffsetFetchRequest request;

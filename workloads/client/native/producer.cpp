@@ -198,7 +198,7 @@ Task<> NativeProducer::await_reply(Partition* partition, BatchPtr batch, std::sh
   if (!reply) {
     on_lost_reply(*partition, batch, reply.error(), leader);
   } else if (reply->responses.size() != 1 || reply->responses[0].partition_responses.size() != 1) {
-    on_lost_reply(*partition, batch, {Errc::corrupt, "an answer of another shape than the question"}, leader);
+    on_lost_reply(*partition, batch, {Errc::corrupt, "the response does not match the request"}, leader);
   } else {
     const auto& answer = reply->responses[0].partition_responses[0];
     on_result(*partition, batch, answer.error_code, answer.error_message.value_or(""), answer.base_offset, leader);

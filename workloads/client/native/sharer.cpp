@@ -236,7 +236,7 @@ void NativeSharer::take(std::size_t object, const wire::ShareFetchResponse::Part
   }
   if (!sound || !batches.clean()) {
     batch.lost = true;
-    batch.errors.push_back({object, "CORRUPT_MESSAGE", "a batch of a ShareFetch is damaged"});
+    batch.errors.push_back({object, "CORRUPT_MESSAGE", "a ShareFetch response contains a corrupt batch"});
     return;
   }
   for (const auto& [offset, deliveries] : open) gaps_[object][offset] = wire::AcknowledgeType::gap;
@@ -275,7 +275,7 @@ std::map<std::size_t, CallResult> NativeSharer::send(NodeId node, const Types& t
     lose_session(node);
     return each(answer ? CallResult{name_of(answer->error_code), ""} : CallResult{"_TRANSPORT", answer.error().text});
   }
-  each({"_NOT_ANSWERED", "the answer leaves the partition out"});
+  each({"_NOT_ANSWERED", "the response omits the partition"});
   for (const auto& topic : answer->responses) {
     for (const auto& one : topic.partitions) {
       const auto object = object_of(topic.topic_id, one.partition_index);

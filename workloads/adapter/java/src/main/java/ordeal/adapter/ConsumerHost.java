@@ -73,7 +73,7 @@ final class ConsumerHost extends Host {
                 out.put(left);
             }
             case "poll" -> poll(fields.path("timeout_ms").asLong());
-            default -> throw new IllegalArgumentException("a consumer does not " + name);
+            default -> throw new IllegalArgumentException("unknown consumer command: " + name);
         }
     }
 

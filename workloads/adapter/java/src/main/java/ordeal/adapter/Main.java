@@ -70,7 +70,7 @@ public final class Main {
                 "commit", "abort", "close" -> {
                 Host host = name.equals("close") ? hosts.remove(id) : hosts.get(id);
                 if (host == null) {
-                    throw new IllegalArgumentException("there is no client " + id);
+                    throw new IllegalArgumentException("unknown client " + id);
                 }
                 if (name.equals("send_offsets") && host instanceof ProducerHost producer) {
                     producer.commitsFor((ConsumerHost) hosts.get(command.path("consumer").asLong()));

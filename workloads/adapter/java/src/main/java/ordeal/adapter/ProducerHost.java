@@ -69,7 +69,7 @@ final class ProducerHost extends Host {
         switch (name) {
             case "send" -> fields.path("records").forEach(this::send);
             case "init", "begin", "send_offsets", "commit", "abort" -> transact(name, fields);
-            default -> throw new IllegalArgumentException("a producer does not " + name);
+            default -> throw new IllegalArgumentException("unknown producer command: " + name);
         }
     }
 

@@ -58,7 +58,7 @@ final class ShareHost extends Host {
                 close(CLOSE_MS);
                 out.event("left", id);
             }
-            default -> throw new IllegalArgumentException("a share consumer does not " + name);
+            default -> throw new IllegalArgumentException("unknown share consumer command: " + name);
         }
     }
 
@@ -125,7 +125,7 @@ final class ShareHost extends Host {
         try {
             consumer.close(Duration.ofMillis(timeoutMs));
         } catch (KafkaException error) { // then the group learns of it by the session's end
-            System.err.println("a share consumer did not close in order: " + Errors.text(error));
+            System.err.println("a share consumer did not close cleanly: " + Errors.text(error));
         }
     }
 }

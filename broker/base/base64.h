@@ -1,4 +1,4 @@
-// Base64 (RFC 4648, with padding): how record bytes travel inside JSON lines.
+// Base64 (RFC 4648, with padding), used for record bytes in JSON lines and for the text form of a Uuid.
 #pragma once
 
 #include <optional>
@@ -7,9 +7,9 @@
 
 #include "broker/base/bytes.h"
 
-namespace ordeal::adapter {
+namespace ordeal {
 
 void append_base64(std::string& out, ByteView bytes);
 std::optional<Bytes> decode_base64(std::string_view text);  // none: not Base64
 
-}  // namespace ordeal::adapter
+}  // namespace ordeal

@@ -1,10 +1,10 @@
-#include "workloads/adapter/base64.h"
+#include "broker/base/base64.h"
 
 #include <algorithm>
 #include <array>
 #include <cstdint>
 
-namespace ordeal::adapter {
+namespace ordeal {
 namespace {
 
 constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
@@ -48,4 +48,4 @@ std::optional<Bytes> decode_base64(std::string_view text) {
   return bytes;
 }
 
-}  // namespace ordeal::adapter
+}  // namespace ordeal
