@@ -15,7 +15,7 @@ int as_judge(char** argv) {
   std::error_code none;
   const std::filesystem::path judge = std::filesystem::read_symlink("/proc/self/exe", none).replace_filename("ordeal-judge");
   ::execv(judge.c_str(), argv);
-  fmt::print(stderr, "ordeal-check: {}: {}\nNothing was judged. Next: ./ordeal build ordeal-judge\n", judge.string(),
+  fmt::print(stderr, "ordeal-check: {}: {}\nNothing was checked. Next: ./ordeal build ordeal-judge\n", judge.string(),
              std::strerror(errno));
   return 3;
 }

@@ -31,30 +31,30 @@ using checker::Context;
 constexpr int kHarness = 3;
 constexpr int kUsage = 64;
 
-constexpr const char* kHelp = R"(ordeal-check: was what the brokers promised kept?
+constexpr const char* kHelp = R"(ordeal-check: check a recorded history for violated guarantees
 
-  ordeal-check RUNDIR                   judge a trial; writes verdict.json and aggregates.json there
-  ordeal-check FILE.ohist ...           judge history files alone
-  ordeal-check FILE.jsonl               judge an imported history (JSON lines; also gzip, a pipe, or -)
-  ordeal-check --model M FILE           judge any history of operations: see ordeal-check --model help
-  ordeal-check --properties             what trials are judged by, as a table in Markdown
-  ordeal-check --bench N                figures of the checker on a generated history of N operations
+  ordeal-check RUNDIR                   check a trial, and write verdict.json and aggregates.json to RUNDIR
+  ordeal-check FILE.ohist ...           check history files without a run directory
+  ordeal-check FILE.jsonl               check an imported history (JSON lines; also gzip, a pipe, or -)
+  ordeal-check --model M FILE           check any history of operations (see ordeal-check --model help)
+  ordeal-check --properties             list the checked properties as a Markdown table
+  ordeal-check --bench N                benchmark the checker on a generated history of N operations
 
-  --promise SET     what must hold: declared (what the settings promise; default), durable, idempotent, ordered,
-                    exactly-once
-  --set KEY=VALUE   an effective setting under Kafka's name, for histories without a trial.json (repeatable)
+  --promise SET     the guarantees to require: declared (those that follow from the settings; default), client,
+                    durable, idempotent, ordered or exactly-once
+  --set KEY=VALUE   an effective setting, by its Kafka name, for histories without a trial.json (repeatable)
   --json            print verdict.json instead of text
-  --out DIR         write verdict.json and aggregates.json here ("-": nowhere)
-  --cluster-only    print the verdict about the cluster as JSON and write only aggregates.json; `ordeal check` adds
+  --out DIR         write verdict.json and aggregates.json to DIR ("-" writes neither)
+  --cluster-only    print the verdict on the cluster as JSON and write only aggregates.json; `ordeal check` adds
                     the checks of an application to it
   --export FILE     also write the history as JSON lines
-  --witnesses N     violations spelled out per property (8)
-  --threads N       2, or 1 if only one CPU may be used
-  --repeat N        with --bench: runs, of which the median counts (3)
-  --temp DIR        with --bench: where the generated history goes
+  --witnesses N     the number of violations to explain per property (default 8)
+  --threads N       the number of threads (default 2, or 1 if only one CPU is available)
+  --repeat N        with --bench: the number of runs, of which the median is reported (default 3)
+  --temp DIR        with --bench: the directory for the generated history
   --version, --help
 
-Exit: 0 pass, 1 violation, 2 unknown, 3 the evidence is damaged or missing, 64 bad usage.
+Exit: 0 pass, 1 violation, 2 unknown, 3 the input is corrupt or missing, 64 bad usage.
 Example: ordeal-check runs/latest --promise durable
 )";
 
@@ -73,7 +73,7 @@ int usage(std::string_view problem) {
 }
 
 int harness(const Error& error) {
-  fmt::print(stderr, "ordeal-check: {}\nThe evidence is damaged or missing, so nothing was judged.\n", printable(error.text));
+  fmt::print(stderr, "ordeal-check: {}\nThe input is corrupt or missing, so nothing was checked.\n", printable(error.text));
   return kHarness;
 }
 
@@ -103,20 +103,21 @@ int parse_trial(int argc, char** argv, TrialArguments& out) {
   if (!words) return usage(words.error().text);
   out.inputs = *words;
   if (out.format != "ordeal" && out.format != "jsonl")
-    return usage("no format \"" + out.format + "\"; there are: ordeal, jsonl (and edn with --model)");
+    return usage("unknown format \"" + out.format + "\"; choose ordeal or jsonl (or edn with --model)");
   if (!out.promise.empty() && !checker::Promises::standard().has_set(out.promise)) {
     const auto names = checker::Promises::standard().set_names();
-    return usage(fmt::format("no promise set \"{}\"; there are: {}", out.promise, fmt::join(names, ", ")));
+    return usage(fmt::format("unknown guarantee set \"{}\"; choose one of: {}", out.promise, fmt::join(names, ", ")));
   }
-  if (out.bench == 0 && out.inputs.empty()) return usage("name a run folder or history files");
-  if (out.threads > 64 || out.repeat > 1000) return usage("--threads or --repeat is out of reason");
+  if (out.bench == 0 && out.inputs.empty()) return usage("name a run directory or history files");
+  if (out.threads > 64 || out.repeat > 1000) return usage("--threads must be at most 64, and --repeat at most 1000");
   return -1;
 }
 
 Result<history::History> load(const TrialArguments& arguments) {
   const std::string& first = arguments.inputs.front();
   if (std::filesystem::is_directory(first)) {
-    if (arguments.inputs.size() > 1) return fail(Errc::invalid_argument, "one run folder at a time");
+    if (arguments.inputs.size() > 1) return fail(Errc::invalid_argument, "only one run directory can be checked at a "
+                                                                         "time");
     return history::read_folder(std::filesystem::exists(first + "/history") ? first + "/history" : first);
   }
   ORDEAL_TRY(command::must_not_overwrite(arguments.export_path, first));
@@ -138,7 +139,7 @@ Result<Context> context_of(const TrialArguments& arguments) {
     if (!read) return fail(read.error());
     context = std::move(*read);
     if (has_application(first) && !arguments.cluster_only)
-      context.harness_gaps.emplace_back("this run tested an application, which only `ordeal check` checks");
+      context.harness_gaps.emplace_back("this run tested an application; use `ordeal check` to check it");
   }
   for (const auto& [key, value] : arguments.settings) ORDEAL_TRY(checker::parse_setting(key, value, context.settings));
   if (!arguments.promise.empty()) context.promise_set = arguments.promise;

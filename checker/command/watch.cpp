@@ -37,7 +37,7 @@ int watch(int argc, char** argv) {
   bool watching = false;
   const auto words = cli::parse(argc, argv, {cli::flag("--watch", watching), {"--promised", promised}}, 1);
   if (!words) return fmt::print(stderr, "ordeal-check: {}\n", words.error().text), kBadUsage;
-  if (words->empty()) return fmt::print(stderr, "ordeal-check: --watch needs a folder of history files\n"), kBadUsage;
+  if (words->empty()) return fmt::print(stderr, "ordeal-check: --watch needs a directory of history files\n"), kBadUsage;
   checker::Follower follower(words->front(), std::move(options));
   for (bool last = false; !last;) {
     last = input_ended(kTurnMs);

@@ -70,8 +70,8 @@ void Builder::read(std::uint32_t key, std::span<const std::int64_t> list) {
   std::int64_t branch = fits ? static_cast<std::int64_t>(of.longest.size()) - 1 : -1;
   if (!fits && of.longest.size() == 1)
     flaw("incompatible-order",
-         fmt::format("T{} read {} of key {}, T{} read {}: neither begins with the other, so the key has no order of "
-                     "versions",
+         fmt::format("T{} read {} from key {}, and T{} read {}: neither list is a prefix of the other, so the key "
+                     "has no version order",
                      of.by.back() + 1, out_.spell(longest), out_.key_name(key), now() + 1,
                      out_.spell(std::vector(list.begin(), list.end()))),
          {of.by.back(), now()});
@@ -121,7 +121,7 @@ Status Builder::place_lists() {
       for (std::uint32_t i = 0; i < order.size(); ++i)
         if (!places[k].emplace(order[i], i + 1).second && places[k].size() == i)  // the first repetition only
           flaw("duplicate-elements",
-               fmt::format("T{} read {} twice in key {}, which was appended once", key.by.back() + 1,
+               fmt::format("T{} read {} twice in key {}, although it was appended only once", key.by.back() + 1,
                            out_.spell(order[i]), out_.key_name(k)),
                {key.by.back()});
       out_.elements.insert(out_.elements.end(), order.begin(), order.end());
@@ -142,8 +142,7 @@ Status Builder::place_appends(const std::vector<Places>& places) {
       if (mop.did() != Did::append) continue;
       const auto twice = [&](std::string who) {
         return fail(Errc::invalid_argument,
-                    fmt::format("{} was appended to key {} twice ({}transaction {}): elements "
-                                "have to be unique",
+                    fmt::format("{} was appended to key {} twice ({}transaction {}): elements must be unique",
                                 out_.spell(pending_[m].element), out_.key_name(mop.key), who, t + 1));
       };
       const auto found = places[mop.key].find(pending_[m].element);
@@ -162,7 +161,7 @@ Status Builder::place_appends(const std::vector<Places>& places) {
     for (std::uint32_t s = out_.key_first[k]; s < out_.key_first[k + 1]; ++s)
       if (owner[s] == kNone && places[k].at(out_.elements[s]) == s - out_.key_first[k] + 1) {
         flaw("garbage-read",
-             fmt::format("T{} read {} in key {}, which nobody appended", out_.longest[k] + 1,
+             fmt::format("T{} read {} in key {}, which no transaction appended", out_.longest[k] + 1,
                          out_.spell(out_.elements[s]), out_.key_name(k)),
              {out_.longest[k]});
         break;
@@ -204,7 +203,7 @@ void Builder::order_records(std::uint32_t k, Places& by_value) {
     if (i > 0 && records[i - 1].offset == now.offset) {
       if (records[i - 1].value != now.value && !std::exchange(told_offset, true))
         flaw("inconsistent-offsets",
-             fmt::format("offset {} of {} holds {} for T{} and {} for T{}", now.offset, out_.key_name(k),
+             fmt::format("offset {} of {} contains {} for T{} but {} for T{}", now.offset, out_.key_name(k),
                          out_.spell(records[i - 1].value), records[i - 1].txn + 1, out_.spell(now.value), now.txn + 1),
              {records[i - 1].txn, now.txn});
       continue;
@@ -215,7 +214,7 @@ void Builder::order_records(std::uint32_t k, Places& by_value) {
     const auto [first, fresh] = by_value.emplace(now.value, place);
     if (!fresh && !std::exchange(told_value, true))
       flaw("duplicate",
-           fmt::format("{} stands at offsets {} and {} of {}", out_.spell(now.value),
+           fmt::format("{} appears at offsets {} and {} of {}", out_.spell(now.value),
                        out_.offsets[out_.key_first.back() + first->second - 1], now.offset, out_.key_name(k)),
            {now.txn});
   }
@@ -228,7 +227,7 @@ Status Builder::place_log() {
   std::set<std::pair<std::uint32_t, std::int64_t>> sent;
   for (std::uint32_t m = 0; m < out_.mops.size(); ++m)
     if (const Mop mop = out_.mops[m]; mop.did() == Did::append && !sent.emplace(mop.key, pending_[m].element).second)
-      return fail(Errc::invalid_argument, fmt::format("{} was sent to {} twice: values have to be unique",
+      return fail(Errc::invalid_argument, fmt::format("{} was sent to {} twice: values must be unique",
                                                       out_.spell(pending_[m].element), out_.key_name(mop.key)));
   for (std::uint32_t t = 0; t < out_.size(); ++t)
     for (std::uint32_t m = out_.first[t]; m < out_.first[t + 1]; ++m) {
@@ -236,7 +235,7 @@ Status Builder::place_log() {
       const auto [element, offset] = pending_[m];
       if (mop.did() == Did::saw && sent.emplace(mop.key, element).second)
         flaw("garbage-read",
-             fmt::format("T{} read {} at offset {} of {}, which nobody sent", t + 1, out_.spell(element), offset,
+             fmt::format("T{} read {} at offset {} of {}, which no transaction sent", t + 1, out_.spell(element), offset,
                          out_.key_name(mop.key)),
              {t});
       std::uint32_t at = place_of(mop, element, offset, by_value[mop.key]);

@@ -105,8 +105,8 @@ TEST_CASE("each edge says what proves it") {
   const Report report = judged(txns, "serializable");
   REQUIRE(report.anomalies.size() == 1);
   const auto& text = report.anomalies[0].shown.at(0).text;
-  CHECK(has(text, "T2 read [] of key y, which ends before 1, so it precedes T1, which appended 1"));
-  CHECK(has(text, "T1 appended 1 to key x, and T2 appended 2 after it, as T3 read them in that order"));
+  CHECK(has(text, "T2 read [] from key y, which does not include 1, so it precedes T1, which appended 1"));
+  CHECK(has(text, "T1 appended 1 to key x, and T2 appended 2 after it, because T3 read them in that order"));
   CHECK(to_text(report, txns).starts_with("FAIL  not serializable: G-single\n"));
 }
 

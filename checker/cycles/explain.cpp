@@ -91,7 +91,7 @@ class Prover {
       const std::string a = txns_.spell(txns_.element_of(proof_.from_mop)), b = txns_.spell(txns_.element_of(m));
       const std::string key = txns_.key_name(mop.key);
       if (log_) {
-        say("{} wrote offset {} of {}, {} the record behind it, {}", from(), offset(mop.key, before), key, to(),
+        say("{} wrote offset {} of {}, and {} wrote the next record, at offset {}", from(), offset(mop.key, before), key, to(),
             offset(mop.key, mop.at()));
         return true;
       }
@@ -101,7 +101,7 @@ class Prover {
         say("{} appended {} to key {}, and {} appended {} later: the longest read of that key, by {}, ends without it",
             from(), a, key, to(), b, reader);
       else
-        say("{} appended {} to key {}, and {} appended {} after it, as {} read them in that order", from(), a, key,
+        say("{} appended {} to key {}, and {} appended {} after it, because {} read them in that order", from(), a, key,
             to(), b, reader);
       return true;
     });
@@ -116,7 +116,7 @@ class Prover {
       if (log_)
         say("{} polled {} at offset {} of {}, which {} sent", to(), element, offset(mop.key, at), key, from());
       else
-        say("{} read {} of key {}, and {} had appended the {} in it", to(), txns_.spell(txns_.list_of(m)), key, from(),
+        say("{} read {} from key {}, which includes {}'s append of {}", to(), txns_.spell(txns_.list_of(m)), key, from(),
             element);
       return true;
     });
@@ -134,10 +134,10 @@ class Prover {
       cite(mop.key, m, append);
       const std::string element = txns_.spell(txns_.element_of(append)), key = txns_.key_name(mop.key);
       if (log_)
-        say("{}'s poll of {} came to the end before offset {}, so it precedes {}, which wrote that", from(), key,
+        say("{}'s poll of {} reached the end of the log before offset {}, so it precedes {}, which wrote that offset", from(), key,
             offset(mop.key, next), to());
       else
-        say("{} read {} of key {}, which ends before {}, so it precedes {}, which appended {}", from(),
+        say("{} read {} from key {}, which does not include {}, so it precedes {}, which appended {}", from(),
             txns_.spell(txns_.list_of(m)), key, element, to(), element);
       return true;
     });
@@ -172,7 +172,7 @@ std::string deed(const Transactions& txns, std::uint32_t m) {
     case Did::read:
       return fmt::format("read {} = {}", key, txns.spell(txns.list_of(m)));
     case Did::reached:
-      return fmt::format("came to the end of {}", key);
+      return fmt::format("reached the end of {}", key);
     case Did::saw:
       if (txns.model == Model::list_append) return fmt::format("read {} = {}", key, txns.spell(txns.list_of(m)));
       return fmt::format("polled {} from {} at {}", txns.spell(txns.element_of(m)), key, offset);
@@ -200,7 +200,7 @@ Witness explain(const Order& order, const Cycle& cycle) {
 }
 
 std::string describe(const Transactions& txns, std::uint32_t txn, const std::vector<Proof>& edges) {
-  constexpr std::array kOutcomes{"ok", "failed", "no answer"};
+  constexpr std::array kOutcomes{"ok", "failed", "outcome unknown"};
   const std::uint32_t process = txns.process[txn], count = txns.first[txn + 1] - txns.first[txn];
   std::string out = fmt::format("{} (process {}, {})", txn_name(txn),
                                 txns.process_names.empty() ? process : txns.process_names[process],

@@ -234,7 +234,7 @@ class Exporter {
 
   [[nodiscard]] Value name(std::size_t key) const { return Value::text(index_.partitions[key].name.to_string()); }
   static Value value_of(const ExportStep& step) {
-    if (step.value >= history::kForeignValue) return Value::text("bytes that nobody sent");
+    if (step.value >= history::kForeignValue) return Value::text("bytes that no client sent");
     return Value::integer(static_cast<std::int64_t>(step.value));
   }
   static Value record_of(const ExportStep& step) { return Value::list({Value::integer(step.offset), value_of(step)}); }

@@ -12,7 +12,7 @@ using formats::Value;
 Result<Model> parse_model(std::string_view name) {
   if (name == "list-append") return Model::list_append;
   if (name == "kafka") return Model::log;
-  return fail(Errc::invalid_argument, fmt::format("'{}' is no model of transactions: list-append or kafka", name));
+  return fail(Errc::invalid_argument, fmt::format("'{}' is not a model of transactions; choose list-append or kafka", name));
 }
 
 std::int64_t element_of(Builder& builder, const Value& value) {
@@ -32,10 +32,10 @@ std::unexpected<Error> unreadable(const char* rule, const Value& value) {
 }
 
 Status must_be_transaction(const Value& value) {
-  if (value.kind != Value::Kind::list) return unreadable("a transaction is a list of micro-operations", value);
+  if (value.kind != Value::Kind::list) return unreadable("a transaction must be a list of micro-operations", value);
   for (const Value& mop : *value.items())
     if (mop.kind != Value::Kind::list || mop.items()->empty() || mop.items()->front().name() == nullptr)
-      return unreadable("a micro-operation is a list that begins with its name", mop);
+      return unreadable("a micro-operation must be a list that begins with its name", mop);
   return {};
 }
 
@@ -71,7 +71,7 @@ class Importer {
   Status list(const Value& mop, const std::vector<Value>& parts, bool ok) {
     const bool append = parts[0].is_named("append"), read = parts[0].is_named("r") || parts[0].is_named("read");
     if ((!append && !read) || parts.size() < 2 || parts.size() > 3 || (append && parts.size() < 3))
-      return unreadable("list-append has [:append key element] and [:r key [element ...]]", mop);
+      return unreadable("a micro-operation of list-append must be [:append key element] or [:r key [element ...]]", mop);
     const std::uint32_t key = key_of(builder_, parts[1]);
     if (append) {
       builder_.append(key, element_of(builder_, parts[2]));
@@ -79,9 +79,9 @@ class Importer {
     }
     if (!ok) return {};
     elements_.clear();
-    if (parts.size() < 3) return unreadable("a read returns a list of elements, or nil", mop);
+    if (parts.size() < 3) return unreadable("a read must return a list of elements or nil", mop);
     if (!parts[2].is_nil()) {
-      if (parts[2].kind != Value::Kind::list) return unreadable("a read returns a list of elements, or nil", mop);
+      if (parts[2].kind != Value::Kind::list) return unreadable("a read must return a list of elements or nil", mop);
       for (const Value& item : *parts[2].items()) elements_.push_back(element_of(builder_, item));
     }
     builder_.read(key, elements_);

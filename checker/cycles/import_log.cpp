@@ -42,7 +42,7 @@ class LogImporter {
     if (!is_log_function(f)) {
       const Value& value = operation.outcome == Outcome::ok ? operation.result : operation.argument;
       if (!must_be_transaction(value) || value.items()->empty()) return {};
-      return unreadable("the function of micro-operations is send, poll or txn", Value::text(f));
+      return unreadable("an operation with micro-operations must have the function send, poll or txn", Value::text(f));
     }
     if (seeks && operation.outcome == formats::Outcome::fail) return {};
     Process& process = processes_[operation.process];
@@ -83,7 +83,7 @@ class LogImporter {
       } else if ((parts[0].is_named("end") || parts[0].is_named("start")) && parts.size() == 3 &&
                  parts[2].number() != nullptr) {
         if (*parts[2].number() < 0 || *parts[2].number() > formats::kMaxOffset)
-          return unreadable("a log starts and ends at an offset", mop);
+          return unreadable("the start or end of a log must be an offset", mop);
         const auto what = parts[0].is_named("end") ? ToldDeed::What::reached : ToldDeed::What::starts;
         add({.what = what, .key = key_named(parts[1]), .offset = *parts[2].number()});
       } else if (parts[0].is_named("poll") && parts.size() <= 2) {
@@ -91,8 +91,8 @@ class LogImporter {
         if (parts.size() == 2 && !parts[1].is_nil()) ORDEAL_TRY(poll(mop, parts[1]));
       } else {
         return unreadable(
-            "a log has [:send key value], [:poll {key [[offset value] ...]}], [:start key offset] and [:end key "
-            "offset]",
+            "a micro-operation of a log must be [:send key value], [:poll {key [[offset value] ...]}], [:start key "
+            "offset] or [:end key offset]",
             mop);
       }
     }
@@ -105,7 +105,7 @@ class LogImporter {
     const std::int64_t* offset = answered ? parts[2].items()->front().number() : nullptr;
     if (offset != nullptr ? *offset > formats::kMaxOffset
                           : answered && told_offset && !parts[2].items()->front().is_nil())
-      return unreadable("a record is sent to an offset up to 2^60", mop);
+      return unreadable("the offset of a sent record must be an integer up to 2^60", mop);
     const Value& value = answered ? parts[2].items()->back() : parts[2];
     add({.what = ToldDeed::What::send,
          .key = key_named(parts[1]),
@@ -115,15 +115,15 @@ class LogImporter {
   }
 
   Status poll(const Value& mop, const Value& polled) {
-    if (polled.kind != Value::Kind::map) return unreadable("a poll returns a map of keys to lists of records", mop);
+    if (polled.kind != Value::Kind::map) return unreadable("a poll must return a map of keys to lists of records", mop);
     const auto& entries = *polled.items();
     for (std::size_t i = 0; i + 1 < entries.size(); i += 2) {
       const std::uint32_t key = key_named(entries[i]);
-      if (entries[i + 1].kind != Value::Kind::list) return unreadable("records of a poll are a list", mop);
+      if (entries[i + 1].kind != Value::Kind::list) return unreadable("the records of a poll must be a list", mop);
       for (const Value& record : *entries[i + 1].items()) {
         const std::int64_t* offset = record.is_list(2) ? record.items()->front().number() : nullptr;
         if (offset == nullptr || *offset < 0 || *offset > formats::kMaxOffset)
-          return unreadable("a record is [offset value]", record);
+          return unreadable("a record must be [offset value]", record);
         add({.what = ToldDeed::What::saw,
              .key = key,
              .offset = *offset,

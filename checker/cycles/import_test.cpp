@@ -78,14 +78,14 @@ TEST_CASE("whatever a file says is judged or refused") {
       history.operations.push_back(std::move(operation));
     }
     const auto txns = transactions_of(history, model);
-    if (!txns) CHECK(txns.error().text.find("at fault") == std::string::npos);
+    if (!txns) CHECK(txns.error().text.find("bug in the checker") == std::string::npos);
     if (!txns) continue;
     ++taken;
     const Report report = judged(*txns, model == Model::log ? "kafka-exactly-once" : "strict-serializable");
     std::string all = to_text(report, *txns);
     for (std::uint32_t t = 0; t < txns->size(); ++t) all += describe(*txns, t, {}) + "\n";
     INFO(all);
-    CHECK(report.sentence.find("at fault") == std::string::npos);
+    CHECK(report.sentence.find("bug in the checker") == std::string::npos);
     CHECK_FALSE(to_text(report, *txns).empty());
     CHECK_FALSE(to_json(report, *txns).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace).empty());
   }
@@ -102,7 +102,7 @@ TEST_CASE("transactions of Jepsen's list-append") {
   const Report report = judged(*txns, "serializable");
   CHECK(names(report) == std::vector<std::string>{"G2-item"});
   CHECK(report.anomalies[0].shown.at(0).text.at(0) ==
-        "T1 read [] of key y, which ends before 1, so it precedes T2, which appended 1");
+        "T1 read [] from key y, which does not include 1, so it precedes T2, which appended 1");
 }
 
 TEST_CASE("transactions of Jepsen's Kafka workload, as JSON lines") {
@@ -128,9 +128,9 @@ TEST_CASE("what is no transaction is refused by name and place") {
     return txns ? "" : txns.error().text;
   };
   CHECK(error("[[:r 1 [1 2]]]") == "");
-  CHECK(error("[[:w 1 2]]") == "h:1: list-append has [:append key element] and [:r key [element ...]], not [:w 1 2]");
-  CHECK(error("7") == "h:1: a transaction is a list of micro-operations, not 7");
-  CHECK(error("[[:r 1 2]]") == "h:1: a read returns a list of elements, or nil, not [:r 1 2]");
-  CHECK(error("[[]]") == "h:1: a micro-operation is a list that begins with its name, not []");
+  CHECK(error("[[:w 1 2]]") == "h:1: a micro-operation of list-append must be [:append key element] or [:r key [element ...]], not [:w 1 2]");
+  CHECK(error("7") == "h:1: a transaction must be a list of micro-operations, not 7");
+  CHECK(error("[[:r 1 2]]") == "h:1: a read must return a list of elements or nil, not [:r 1 2]");
+  CHECK(error("[[]]") == "h:1: a micro-operation must be a list that begins with its name, not []");
   CHECK(error("[[:append 1 2] [:append 1 2]]").find("appended to key 1 twice") != std::string::npos);
 }

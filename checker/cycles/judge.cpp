@@ -134,7 +134,7 @@ class Judge {
       anomaly.shown.push_back(std::move(witness));
     else if (at_fault_.empty())
       at_fault_ =
-          fmt::format("the checker is at fault, please report it: its second opinion does not agree with a {}: {}",
+          fmt::format("this is a bug in the checker, please report it: the cross-check does not confirm a {}: {}",
                       anomaly.name, wrong);
   }
 
@@ -151,7 +151,7 @@ class Judge {
       report_.sentence = fmt::format("not {}: {}{}", profile_.name, worst.name,
                                      violations > 1 ? fmt::format(" and {} more", violations - 1) : "");
     } else if (undecided != report_.anomalies.end()) {
-      report_.sentence = fmt::format("nothing was found broken, but {} {} in doubt", undecided->name,
+      report_.sentence = fmt::format("no violation was confirmed, but {} {} undecided", undecided->name,
                                      undecided->count > 1 ? fmt::format("({} times) is", undecided->count) : "is");
     } else if (report_.committed == 0) {
       report_.sentence = "no transaction is known to have committed, so nothing was tested";
@@ -164,7 +164,7 @@ class Judge {
       report_.sentence = "no anomaly was found, but " + choices_.doubt;
     } else {
       report_.ruling = Ruling::holds;
-      report_.sentence = fmt::format("nothing in this history contradicts {} ({})", profile_.name, profile_.title);
+      report_.sentence = fmt::format("the history is consistent with {} ({})", profile_.name, profile_.title);
     }
   }
 

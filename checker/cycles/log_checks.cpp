@@ -270,7 +270,7 @@ class KeyChecks {
     const ToldOperation& of = operation(i);
     if (of.outcome == Outcome::ok || values_[number].sender != i) return;
     flaws_.add("precommitted-read", {of.txn}, [&] {
-      return fmt::format("{} polled {} of {}, which it had sent itself", txn_name(of.txn), spell(number), name());
+      return fmt::format("{} polled {} from {}, which it had sent itself", txn_name(of.txn), spell(number), name());
     });
   }
 
@@ -282,8 +282,9 @@ class KeyChecks {
     const history::History history = log_.view(last);
     auto index = checker::build_index(history);
     if (!index)
-      return fail(Errc::internal, fmt::format("key {}: the checker is at fault, please report the file: {}", name(),
-                                              index.error().text));
+      return fail(Errc::internal,
+                  fmt::format("key {}: this is a bug in the checker, please report it with the file: {}", name(),
+                              index.error().text));
     const checker::Findings::PromiseTable promises;
     checker::Findings findings(promises, kSpelledOut, false);
     checker::scan_reads(*index, findings);
@@ -375,8 +376,10 @@ class KeyChecks {
       if (since != kNone && !follows(since)) continue;
       const std::uint32_t asked = operation(last->second).txn;
       const auto words = [&] {
-        return fmt::format("{} was told that {} is in {}, and nobody was given it, though {} asked later: late or lost",
-                           txn_name(sender.txn), txns_.spell(value.element), name(), txn_name(asked));
+        return fmt::format(
+            "{} sent {} to {} and received an acknowledgement, but no poll returned it, although {} polled later: it "
+            "is delayed or lost",
+            txn_name(sender.txn), txns_.spell(value.element), name(), txn_name(asked));
       };
       return flaws_.add(checker::kUnseen.name, {sender.txn, asked}, words, true);
     }
@@ -404,55 +407,58 @@ class KeyChecks {
       // A record that was never to be there: its reader is to blame, which is G1a.
       if (const std::uint32_t by = txn_of(f.value); by != kNone && txns_.outcome[by] == Outcome::fail) return;
       return add({txn_of(f.value), operation(audited_by_).txn}, [&] {
-        return fmt::format("somebody was given {} at offset {} of {}, and {}, which read all of it, was not",
-                           spell(f.value), f.offset, name(), txn_name(operation(audited_by_).txn));
+        return fmt::format(
+            "a poll returned {} at offset {} of {}, but {}, which read the whole log, did not receive it",
+            spell(f.value), f.offset, name(), txn_name(operation(audited_by_).txn));
       });
     }
     if (f.prop == &checker::kLostWrite) {
       if (audited_by_ != kNone)
         return add({txn_of(f.value), operation(audited_by_).txn}, [&] {
-          return fmt::format("{} sent {} to offset {} of {}, and {}, which read all of it, was not given it",
+          return fmt::format("{} sent {} to offset {} of {}, but {}, which read the whole log, did not receive it",
                              txn_name(txn_of(f.value)), spell(f.value), f.offset, name(),
                              txn_name(operation(audited_by_).txn));
         });
       return add({txn_of(f.value), operation(passed_by_).txn}, [&] {
-        return fmt::format("{} sent {} to offset {} of {}; readers have passed that, and nobody was given it",
-                           txn_name(txn_of(f.value)), spell(f.value), f.offset, name());
+        return fmt::format(
+            "{} sent {} to offset {} of {}; consumers have read past that offset, but no poll returned it",
+            txn_name(txn_of(f.value)), spell(f.value), f.offset, name());
       });
     }
     if (f.prop == &checker::kInconsistentOffsets) {
       return add({txn_of(f.value), txn_of(f.other_value), after}, [&] {
-        return fmt::format("offset {} of {} holds {} and {}", f.offset, name(), spell(f.value), spell(f.other_value));
+        return fmt::format("offset {} of {} contains both {} and {}", f.offset, name(), spell(f.value),
+                           spell(f.other_value));
       });
     }
     if (f.prop == &checker::kDuplicate) {
       return add({txn_of(f.value)}, [&] {
-        return fmt::format("{} stands at offsets {} and {} of {}", spell(f.value), f.offset, f.other_offset, name());
+        return fmt::format("{} appears at offsets {} and {} of {}", spell(f.value), f.offset, f.other_offset, name());
       });
     }
     if (f.prop == &checker::kAbortedRead) {
       // values.cpp has looked at what was answered, and own_record() at what it sent itself.
       if (before == kNone || txns_.outcome[before] == Outcome::ok || before == txn_of(f.value)) return;
       return flaws_.add("G1a", {before, txn_of(f.value)}, [&] {
-        return fmt::format("{} was given {} of {}, which {} sent, and that failed", txn_name(before), spell(f.value),
-                           name(), txn_name(txn_of(f.value)));
+        return fmt::format("{} polled {} from {}, which was sent by {}, a transaction that failed", txn_name(before),
+                           spell(f.value), name(), txn_name(txn_of(f.value)));
       });
     }
     if (f.prop == &checker::kNonmonotonicSend || f.prop == &checker::kIntNonmonotonicSend) {
       return add({txn_of(f.other_value), txn_of(f.value)}, [&] {
-        return fmt::format("{} was sent to {} before {} by the same process, and stands behind it: at {} and {}",
+        return fmt::format("{} was sent to {} before {} by the same process, but has the higher offset: {} and {}",
                            spell(f.other_value), name(), spell(f.value), f.other_offset, f.offset);
       });
     }
     if (f.prop == &checker::kPollSkip || f.prop == &checker::kIntPollSkip) {
       return add({before, after, txn_of(f.value)}, [&] {
-        return fmt::format("{} read on in {} at offset {}, and left out {} at offset {}", txn_name(after), name(),
+        return fmt::format("{} continued reading {} at offset {} and skipped {} at offset {}", txn_name(after), name(),
                            f.other_offset, spell(f.value), f.offset);
       });
     }
     add({before, after}, [&] {
-      return fmt::format("{} was given offset {} of {} after its process had been given offset {}", txn_name(after),
-                         f.offset, name(), f.other_offset);
+      return fmt::format("{} polled offset {} of {} after its process had polled offset {}", txn_name(after), f.offset,
+                         name(), f.other_offset);
     });
   }
 

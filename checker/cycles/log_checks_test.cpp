@@ -55,7 +55,7 @@ TEST_CASE("logs of others: an acknowledged record that readers have passed is lo
   CHECK(names(report) == Names{"int-poll-skip", "lost-write"});
   CHECK(report.anomalies.front().name == "lost-write");
   CHECK(report.anomalies.front().shown.at(0).text.at(0) ==
-        "T2 sent 11 to offset 1 of x; readers have passed that, and nobody was given it");
+        "T2 sent 11 to offset 1 of x; consumers have read past that offset, but no poll returned it");
   // Nobody has come that far, and nobody has asked since.
   const Report late = Clients().polled(1, "[]").sent({10, 11}).judged();
   CHECK(names(late).empty());
@@ -84,7 +84,7 @@ TEST_CASE("logs of others: what nobody was given although somebody asked is late
   REQUIRE(report.anomalies.size() == 1);
   CHECK(report.anomalies[0].name == "unseen");
   CHECK(report.anomalies[0].undecided);
-  CHECK(report.sentence == "nothing was found broken, but unseen is in doubt");
+  CHECK(report.sentence == "no violation was confirmed, but unseen is undecided");
 }
 
 TEST_CASE("logs of others: consumers that leave something out or go back") {
@@ -183,5 +183,5 @@ TEST_CASE("logs of others: offsets as large as they get are judged, and larger o
   REQUIRE(history);
   const auto txns = transactions_of(*history, Model::log);
   REQUIRE_FALSE(txns);
-  CHECK(txns.error().text == "h:1: a record is [offset value], not [9223372036854775807 1]");
+  CHECK(txns.error().text == "h:1: a record must be [offset value], not [9223372036854775807 1]");
 }

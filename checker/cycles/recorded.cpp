@@ -33,7 +33,7 @@ class Reader {
 
   Result<Transactions> run() {
     for (const history::FileView& file : history_.files) read(file);
-    if (rows_.empty()) return fail(Errc::not_found, "nobody sent or polled anything in this history");
+    if (rows_.empty()) return fail(Errc::not_found, "this history contains no sends or polls");
     for (const RecordedRow& row : rows_) {
       builder_.begin(row.process, row.from, row.to, row.outcome);
       if (!row.consumes) builder_.observes();

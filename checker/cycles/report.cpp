@@ -64,12 +64,12 @@ Json to_json(const Report& report, const Transactions& txns) {
 std::string to_text(const Report& report, const Transactions& txns) {
   const char* word = report.ruling == Ruling::holds ? "PASS" : report.ruling == Ruling::violated ? "FAIL" : "UNKNOWN";
   std::string out = fmt::format("{}  {}\n", word, report.sentence);
-  out += fmt::format("      {} transactions: {} committed, {} failed, {} without an answer · {} dependencies\n",
+  out += fmt::format("      {} transactions: {} committed, {} failed, {} with unknown outcome · {} dependencies\n",
                      report.transactions, report.committed, report.failed, report.unanswered, report.dependencies);
   for (const Anomaly& anomaly : report.anomalies) {
     out += fmt::format("\n  {}{}{}\n", anomaly.name, anomaly.count > 1 ? fmt::format(" ({} times)", anomaly.count) : "",
                        anomaly.allowed     ? ", allowed by profile " + report.profile->name
-                       : anomaly.undecided ? ", perhaps"
+                       : anomaly.undecided ? ", undecided"
                                            : "");
     if (anomaly.shown.empty()) continue;
     const Witness& witness = anomaly.shown.front();

@@ -71,7 +71,7 @@ class Values {
       const std::uint32_t next = list_ ? order_.writer_after(mop.key, mop.at()) : kNone;
       if (next != kNone)
         add("dirty-update", {failed.txn, order_.txn(next)},
-            fmt::format("{} failed, but its append of {} to key {} stayed, and {} committed an append on top of it",
+            fmt::format("{} failed, but its append of {} to key {} persisted, and {} committed an append on top of it",
                         txn_name(failed.txn), txns_.spell(txns_.element_of(failed.mop)), txns_.key_name(mop.key),
                         txn_name(order_.txn(next))));
     }
@@ -83,7 +83,7 @@ class Values {
       if (std::exchange(failed->told, true)) continue;
       const Mop mop = txns_.mops[failed->mop];
       add("G1a", {order_.txn(place), failed->txn},
-          fmt::format("{} read {} of {}{}, which {} wrote, and {} failed", txn_name(order_.txn(place)),
+          fmt::format("{} read {} from {}{}, which {} wrote, but {} failed", txn_name(order_.txn(place)),
                       txns_.spell(txns_.element_of(failed->mop)), list_ ? "key " : "", txns_.key_name(mop.key),
                       txn_name(failed->txn), txn_name(failed->txn)));
     }
@@ -114,7 +114,7 @@ class Values {
     const std::uint32_t t = order_.txn(place), by = order_.txn(writer);
     if (spelled_out("G1b")) return add("G1b", {}, "");
     add("G1b", {t, by},
-        fmt::format("{} read {} of key {}, which ends in the middle of what {} appended", txn_name(t),
+        fmt::format("{} read {} from key {}, which includes only some of {}'s appends", txn_name(t),
                     txns_.spell(txns_.list_of(m)), txns_.key_name(mop.key), txn_name(by)));
   }
 
@@ -136,14 +136,14 @@ class Values {
       add("precommitted-read", {t}, fmt::format("{} polled {}, which it had sent itself", txn_name(t), where()));
     else if (writer != kNone && order_.returned(place) < order_.invoked(writer))
       add("read-before-write", {t, order_.txn(writer)},
-          fmt::format("{} had polled {} and returned before {}, which sent that, was invoked", txn_name(t), where(),
+          fmt::format("{} polled {} and completed before {}, which sent that record, was invoked", txn_name(t), where(),
                       txn_name(order_.txn(writer))));
     if (!txns_.observes.empty() && txns_.observes[t]) return;
     const auto writes = [](Mop other) { return other.did() == Did::append; };
     if (!std::ranges::any_of(order_.mops(place), writes)) return;
     if (consumer_[slot] != kNone && consumer_[slot] != t)
       add("input-processed-twice", {consumer_[slot], t},
-          fmt::format("{} and {} both committed what they made of {}", txn_name(consumer_[slot]), txn_name(t),
+          fmt::format("{} and {} both consumed {} and both committed", txn_name(consumer_[slot]), txn_name(t),
                       where()));
     consumer_[slot] = t;
   }

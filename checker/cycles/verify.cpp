@@ -25,13 +25,13 @@ class Verifier {
       return txns_.process[edge.from] == txns_.process[edge.to] && txns_.outcome[edge.from] == Outcome::ok &&
                      txns_.returned[edge.from] <= txns_.invoked[edge.to]
                  ? ""
-                 : "they are not one after the other in one process";
+                 : "they did not run one after the other in one process";
     if (edge.relation == Relation::realtime)
       return txns_.outcome[edge.from] == Outcome::ok && txns_.returned[edge.from] < txns_.invoked[edge.to]
                  ? ""
                  : "the first had not returned when the second was invoked";
-    if (!belongs(edge.from, edge.from_mop) || !belongs(edge.to, edge.to_mop)) return "an operation is another's";
-    if (key(edge.from_mop) != edge.key || key(edge.to_mop) != edge.key) return "the operations are about two keys";
+    if (!belongs(edge.from, edge.from_mop) || !belongs(edge.to, edge.to_mop)) return "an operation belongs to another transaction";
+    if (key(edge.from_mop) != edge.key || key(edge.to_mop) != edge.key) return "the operations are on different keys";
     return txns_.model == Model::log ? record(edge) : list(edge);
   }
 
@@ -70,7 +70,7 @@ class Verifier {
     const std::uint32_t read = wr ? edge.to_mop : edge.from_mop, append = wr ? edge.from_mop : edge.to_mop;
     if (!reads_list(read) || did(append) != Did::append) return "it is not a read and an append";
     if (shows(read, txns_.element_of(append)) == wr) return "";
-    return wr ? "the read does not have the element" : "the read has the element";
+    return wr ? "the read does not contain the element" : "the read contains the element";
   }
 
   std::string record(const Proof& edge) const {
@@ -78,7 +78,7 @@ class Verifier {
     const Did from = did(edge.from_mop), to = did(edge.to_mop);
     switch (edge.relation) {
       case Relation::ww:
-        return from == Did::append && to == Did::append && a < b ? "" : "the records do not stand in that order";
+        return from == Did::append && to == Did::append && a < b ? "" : "the records are not in that order";
       case Relation::wr:
         return from == Did::append && to == Did::saw && a == b ? "" : "it is not the record that was polled";
       default:
@@ -103,7 +103,7 @@ class Verifier {
 }  // namespace
 
 std::string disprove(const Transactions& txns, const Witness& cycle, Class kind, Level level) {
-  if (cycle.edges.size() < 2) return "a cycle has two edges at least";
+  if (cycle.edges.size() < 2) return "a cycle needs at least two edges";
   Verifier verifier(txns);
   std::array<int, 5> uses{};
   int in_a_row = 0;
@@ -124,7 +124,7 @@ std::string disprove(const Transactions& txns, const Witness& cycle, Class kind,
   const bool time_fits = (level == Level::plain && process + realtime == 0) ||
                          (level == Level::process && process > 0 && realtime == 0) ||
                          (level == Level::realtime && realtime > 0);
-  return fits && time_fits ? "" : "it is not what " + anomaly_name(kind, level) + " means";
+  return fits && time_fits ? "" : "the cycle does not match the definition of " + anomaly_name(kind, level);
 }
 
 std::vector<Inward> inward(const Transactions& txns, std::uint32_t txn) {
@@ -140,7 +140,7 @@ std::vector<Inward> inward(const Transactions& txns, std::uint32_t txn) {
     if (mop.did() == Did::append) {
       const std::int64_t element = txns.element_of(m);
       if (has(state.seen, element))
-        out.push_back({fmt::format("{} read {} of key {} before it appended that itself", txn_name(txn),
+        out.push_back({fmt::format("{} read {} from key {} before it appended that element itself", txn_name(txn),
                                    txns.spell(element), txns.key_name(mop.key)),
                        true});
       state.list.push_back(element);
@@ -152,7 +152,7 @@ std::vector<Inward> inward(const Transactions& txns, std::uint32_t txn) {
                                         std::equal(state.list.rbegin(), state.list.rend(), list.rbegin());
     if (!fits)
       out.push_back(
-          {fmt::format("{} read {} of key {}, where its own operations leave {}{}", txn_name(txn), txns.spell(list),
+          {fmt::format("{} read {} from key {}, but its own operations imply {}{}", txn_name(txn), txns.spell(list),
                        txns.key_name(mop.key), txns.spell(state.list), state.whole ? "" : " at the end"),
            false});
     state.seen.insert(state.seen.end(), list.begin(), list.end());

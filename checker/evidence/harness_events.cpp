@@ -20,7 +20,7 @@ void add_crash(const FaultEvent& exit, Context& context) {
   if (exit.body.value("expected", false) && std::ranges::count(kCrashSignals, signal) == 0) return;
   const std::string how =
       signal != 0 ? fmt::format("signal {}", signal) : fmt::format("code {}", exit.body.value("code", 0));
-  context.harness_gaps.push_back(fmt::format("broker {} ended by itself with {}", exit.id, how));
+  context.harness_gaps.push_back(fmt::format("broker {} exited unexpectedly with {}", exit.id, how));
 }
 
 void add_requirements(const nlohmann::json& summary, Context& context) {

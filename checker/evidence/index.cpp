@@ -122,9 +122,9 @@ class IndexBuilder {
   Status send(const history::FileView& file, const Record& record, std::uint16_t object, std::uint32_t first_process) {
     const std::uint64_t value = record.value();
     if (record.type == Type::invoke) {
-      if (value >= history::kForeignValue) return wrong(file, record, "a send without a value");
+      if (value >= history::kForeignValue) return wrong(file, record, "the send has no value");
       if (value >= index_.sends.size()) {
-        if (value > 4 * total_ + kSlack) return wrong(file, record, "value ids are not dense from 0");
+        if (value > 4 * total_ + kSlack) return wrong(file, record, "value ids are not consecutive from 0");
         index_.sends.resize(value + 1);
       }
       Send& send = index_.sends[value];
@@ -140,11 +140,12 @@ class IndexBuilder {
       return {};
     }
     if (value >= index_.sends.size() || index_.sends[value].state == Sent::never)
-      return wrong(file, record, "a send ends that was never invoked");
+      return wrong(file, record, "the send completes without an invocation");
     Send& send = index_.sends[value];
-    if (send.end_ns != 0) return wrong(file, record, "a send ends a second time");
-    if (send.object != object) return wrong(file, record, "a send ends in another partition than it began");
-    if (record.time_ns < send.invoke_ns) return wrong(file, record, "a send ends before it began");
+    if (send.end_ns != 0) return wrong(file, record, "the send completes a second time");
+    if (send.object != object) return wrong(file, record, "the send completes in a different partition than it was "
+                                                          "invoked in");
+    if (record.time_ns < send.invoke_ns) return wrong(file, record, "the send completes before it was invoked");
     send.end_ns = std::max<std::uint64_t>(record.time_ns, 1);
     if (record.type == Type::ok) {
       send.state = Sent::ok;

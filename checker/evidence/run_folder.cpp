@@ -114,7 +114,8 @@ Status parse_trial(const std::string& text, const std::string& name, Context& in
   try {
     const Json in = parse_json(text);
     const int schema = in.at("schema").get<int>();
-    if (schema != 1) return fail(Errc::unsupported, fmt::format("{}: schema {}, this build reads 1", name, schema));
+    if (schema != 1) return fail(Errc::unsupported, fmt::format("{}: the file has schema {}, but this build reads "
+                                                                "only schema 1", name, schema));
     into.run_id = in.value("run_id", "");
     world = in.value("world", "real");
     if (in.contains("promises") && in.at("promises").is_string())
@@ -125,7 +126,7 @@ Status parse_trial(const std::string& text, const std::string& name, Context& in
     for (const Json& why : in.value("unmet", Json::array())) into.harness_gaps.push_back(scalar(why));
     // The harness writes the file again, with the phases, when the trial has run to its end.
     if (world != "sim" && in.value("phases", Json()) == Json::object())
-      into.harness_gaps.emplace_back("the trial was interrupted or failed before its end");
+      into.harness_gaps.emplace_back("the trial was interrupted or failed before it finished");
     if (const Json workload = in.value("workload", Json()); workload.is_object()) into.workload = workload.value("name", "");
     for (const Json& file : in.value("histories", Json::array())) {
       const fs::path path = fs::path(name).parent_path() / "history" / fs::path(scalar(file)).filename();
@@ -198,7 +199,7 @@ Result<Context> read_context(const std::string& folder) {
       for (const auto* more : {&later, &gaps}) context.harness_gaps.insert(context.harness_gaps.end(), more->begin(), more->end());
     }
   } else if (world != "sim") {
-    context.harness_gaps.push_back(faults_path + " is missing: what the harness did is not known");
+    context.harness_gaps.push_back(faults_path + " is missing, so the actions of the harness are unknown");
   }
   ORDEAL_TRY(read_traces(folder, context));
   if (const std::string live = folder + "/live.jsonl"; fs::exists(live)) {

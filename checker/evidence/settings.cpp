@@ -115,7 +115,7 @@ Result<Settings> weakest(const Settings& declared, const std::map<std::string, s
     if (const auto parsed = parse_setting(key, value, own); !parsed) return fail(parsed.error().at(who));
   Settings out = declared;
   const auto note = [&](const char* what) {
-    notes.push_back(who + " ran with a weaker setting than declared: " + what + "; the weaker one is judged");
+    notes.push_back(who + " ran with a weaker setting than declared: " + what + "; the check uses the weaker one");
   };
   if (own.acks < out.acks) out.acks = own.acks, note("acks");
   if (!own.idempotence && out.idempotence) out.idempotence = false, note("enable.idempotence=false");

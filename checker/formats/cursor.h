@@ -82,7 +82,7 @@ inline bool unicode(Cursor& in, std::string& out) {
     in.skip(2);
     std::uint32_t low = 0;
     if (!hex4(in, low)) return false;
-    if (low < 0xDC00 || low > 0xDFFF) return in.complain("half a character");
+    if (low < 0xDC00 || low > 0xDFFF) return in.complain("unpaired UTF-16 surrogate");
     code = 0x10000 + ((code - 0xD800) << 10) + (low - 0xDC00);
   }
   if (code >= 0xD800 && code < 0xE000) code = 0xFFFD;  // half a character: what decoders put in its place
@@ -95,7 +95,7 @@ inline bool escape(Cursor& in, std::string& out) {
   constexpr std::string_view kLetters = "ntrbf\"\\", kMeant = "\n\t\r\b\f\"\\";
   if (in.take('u')) return unicode(in, out);
   const std::size_t which = kLetters.find(in.peek());
-  if (which == std::string_view::npos) return in.complain("an unknown escape");
+  if (which == std::string_view::npos) return in.complain("unknown escape sequence");
   in.skip();
   out += kMeant[which];
   return true;

@@ -42,7 +42,7 @@ class EdnParser {
   bool form(Value& out, int depth) {
     if (depth > kMaxDepth) return in_.too_deep();
     if (!blank(depth)) return false;
-    if (in_.done()) return in_.complain("the text ends where a value should be");
+    if (in_.done()) return in_.complain("expected a value, but the input ends here");
     switch (const char c = in_.peek()) {
       case '[': return items(out, Kind::list, ']', depth);
       case '(': return items(out, Kind::list, ')', depth);
@@ -59,7 +59,7 @@ class EdnParser {
       }
       case ']':
       case ')':
-      case '}': return in_.complain(fmt::format("'{}' closes nothing", c));
+      case '}': return in_.complain(fmt::format("unmatched '{}'", c));
       default: return token(out);
     }
   }
@@ -75,7 +75,7 @@ class EdnParser {
       if (in_.take('}')) return finish(out, in_);
       Value field, value;
       if (!form(field, 1) || !blank(1)) return false;
-      if (in_.peek() == '}') return in_.complain("a key without a value");
+      if (in_.peek() == '}') return in_.complain("a key has no value");
       const std::size_t at = in_.at();
       const std::string name = key_text(field);
       loose_ = !is_field(name) || name == "error";
@@ -111,11 +111,11 @@ class EdnParser {
     }
     if (kind == Kind::map && found.size() % 2 != 0) {
       if (loose_) return out = Value::list(std::move(found)), true;
-      return in_.complain(begin, "a key without a value in this map");
+      return in_.complain(begin, "a key in this map has no value");
     }
     out = {kind, std::move(found)};
     if (kind != Kind::list && !put_in_order(out) && !loose_)
-      return in_.complain(begin, kind == Kind::map ? "a key is twice in this map" : "a value is twice in this set");
+      return in_.complain(begin, kind == Kind::map ? "this map has a duplicate key" : "this set has a duplicate value");
     return true;
   }
 
@@ -155,13 +155,13 @@ class EdnParser {
     if (name.size() == 5 && name[0] == 'u') {
       std::uint32_t code = 0;
       const auto [end, error] = std::from_chars(name.data() + 1, name.data() + 5, code, 16);
-      if (error != std::errc() || end != name.data() + 5) return in_.complain(begin, "no such character");
+      if (error != std::errc() || end != name.data() + 5) return in_.complain(begin, "invalid character literal");
       std::string text;
       append_utf8(code, text);
       return out = Value::text(std::move(text)), true;
     }
     const bool one = name.size() == 1 || (static_cast<unsigned char>(name[0]) >= 0x80 && name.size() <= 4);
-    if (!one) return in_.complain(begin, "no such character");
+    if (!one) return in_.complain(begin, "invalid character literal");
     return out = Value::text(std::string(name)), true;
   }
 
@@ -170,7 +170,7 @@ class EdnParser {
     while (in_.peek() == ':') in_.skip();
     const std::size_t from = in_.at();
     while (!ends_token(in_.peek())) in_.skip();
-    if (in_.at() == from) return in_.complain(begin, "a keyword without a name");
+    if (in_.at() == from) return in_.complain(begin, "this keyword has no name");
     out = Value::word(std::string(in_.since(from)));
     return true;
   }
@@ -212,12 +212,12 @@ class EdnParser {
       const std::size_t from = in_.at();
       while (!ends_token(in_.peek())) in_.skip();
       const std::string_view name = in_.since(from);
-      if (name != "Inf" && name != "-Inf" && name != "NaN") return in_.complain(begin, "after ## stands Inf, -Inf or NaN");
+      if (name != "Inf" && name != "-Inf" && name != "NaN") return in_.complain(begin, "expected Inf, -Inf or NaN after ##");
       constexpr double kInfinity = std::numeric_limits<double>::infinity();
       out = Value::real(name == "Inf" ? kInfinity : name == "-Inf" ? -kInfinity : std::numeric_limits<double>::quiet_NaN());
       return true;
     }
-    if (ends_token(in_.peek())) return in_.complain(begin, "a tag without a name");
+    if (ends_token(in_.peek())) return in_.complain(begin, "this tag has no name");
     while (!ends_token(in_.peek())) in_.skip();
     return form(out, depth + 1);
   }
@@ -226,7 +226,7 @@ class EdnParser {
     const std::size_t begin = in_.at();
     while (!ends_token(in_.peek())) in_.skip();
     const std::string_view text = in_.since(begin);
-    if (text.empty()) return in_.complain(begin, "no value begins like this");
+    if (text.empty()) return in_.complain(begin, "expected a value");
     if (text == "nil") return out = Value{}, true;
     if (text == "true" || text == "false") return out = Value::boolean(text == "true"), true;
     const bool is_signed = text[0] == '-' || text[0] == '+';
@@ -251,7 +251,7 @@ class EdnParser {
     const auto read = std::from_chars(plain.data(), end, real);
     if (read.ptr == end && read.ec == std::errc()) return out = Value::real(real), true;
     if (loose_) return out = Value::word(std::string(text)), true;
-    return in_.complain(begin, fmt::format("'{}' is no number", text));
+    return in_.complain(begin, fmt::format("'{}' is not a number", text));
   }
 
   // 0xd4602a, as Java objects have it.
@@ -289,13 +289,13 @@ Status edn_events(std::string_view name, std::string_view text, const EventSink&
     if (!closed && in.take(close)) {
       closed = true;
       if (!parser.blank(0)) return bad();
-      if (!in.done()) return fail(in.error(in.at(), "something follows the end of the history"));
+      if (!in.done()) return fail(in.error(in.at(), "unexpected text follows the end of the history"));
       break;
     }
-    if (in.peek() != '{') return fail(in.error(in.at(), "an operation is a map, {...}"));
+    if (in.peek() != '{') return fail(in.error(in.at(), "an operation must be a map, {...}"));
     if (!parser.event(event) || !sink(event, in)) return bad();
   }
-  if (!closed) return fail(in.error(begin, "this bracket is not closed: the history is cut off"));
+  if (!closed) return fail(in.error(begin, "this bracket is not closed: the history is truncated"));
   return {};
 }
 
@@ -304,7 +304,7 @@ Result<Value> parse_edn(std::string_view text) {
   EdnParser parser(in);
   Value value;
   if (!parser.form(value, 0) || !parser.blank(0)) return fail(in.error());
-  if (!in.done()) return fail(in.error(in.at(), "something follows the value"));
+  if (!in.done()) return fail(in.error(in.at(), "unexpected text follows the value"));
   return value;
 }
 

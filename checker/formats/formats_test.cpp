@@ -96,28 +96,28 @@ TEST_CASE("edn: what Clojure prints of Java's objects, and what nobody judges, d
 TEST_CASE("transactions need not say that they are some, anything else must") {
   const History history = edn("{:type :invoke :process 0 :value [[:append :x 1]]} {:type :ok :process 0 :value [[:append :x 1]]}");
   CHECK(history.operations.at(0).function == "txn");
-  CHECK(problem("{:type :invoke :process 0 :value [1 2]}").find("an invocation without f") != std::string::npos);
+  CHECK(problem("{:type :invoke :process 0 :value [1 2]}").find("this invocation has no f") != std::string::npos);
 }
 
 TEST_CASE("edn: damage is refused with its place") {
-  CHECK(problem("{:type :invoke :process 0 :f :read\n :value [1 2}") == "h:2:13: '}' closes nothing");
-  CHECK(problem("[{:type :invoke :process 0 :f :read}") == "h:1:1: this bracket is not closed: the history is cut off");
-  CHECK(problem("{:type :invoke :process 0 :f :read} {:type") == "h:1:43: the text ends where a value should be");
-  CHECK(problem("{:type :begun :process 0 :f :read}") == "h:1:8: a type is invoke, ok, fail or info, not :begun");
-  CHECK(problem("{:type :invoke :process 0}") == "h:1:1: an invocation without f, its function");
-  CHECK(problem("{:type :ok :process 4 :f :read :value 1} {:type :invoke :process 4 :f :read}") == "h:1:1: process 4 ends read, which it did not begin");
+  CHECK(problem("{:type :invoke :process 0 :f :read\n :value [1 2}") == "h:2:13: unmatched '}'");
+  CHECK(problem("[{:type :invoke :process 0 :f :read}") == "h:1:1: this bracket is not closed: the history is truncated");
+  CHECK(problem("{:type :invoke :process 0 :f :read} {:type") == "h:1:43: expected a value, but the input ends here");
+  CHECK(problem("{:type :begun :process 0 :f :read}") == "h:1:8: the type must be invoke, ok, fail or info, not :begun");
+  CHECK(problem("{:type :invoke :process 0}") == "h:1:1: this invocation has no f, its function");
+  CHECK(problem("{:type :ok :process 4 :f :read :value 1} {:type :invoke :process 4 :f :read}") == "h:1:1: process 4 completes read, which it did not invoke");
   CHECK(problem("{:type :invoke :process 4 :f :read}\n\n  {:type :invoke :process 4 :f :cas}") ==
-        "h:3:3: process 4 invokes cas while its read of line 1 has no end");
+        "h:3:3: process 4 invokes cas while its read from line 1 has not completed");
   CHECK(problem("{:type :invoke :process 4 :f :read}\n{:type :ok :process 4 :f :write}") ==
-        "h:2:1: write ends here, but process 4 has begun read in line 1");
-  CHECK(problem("{:a 1 :b}") == "h:1:9: a key without a value");
-  CHECK(problem("{:type :invoke :process 0 :f :w :value {1 2 1 3}}") == "h:1:40: a key is twice in this map");
-  CHECK(problem("{:type :invoke :process 0 :f :w :value 12x}") == "h:1:40: '12x' is no number");
-  CHECK(problem("(1 2 3)") == "h:1:2: an operation is a map, {...}");
-  CHECK(problem(std::string(100'000, '[')).find("an operation is a map") != std::string::npos);
+        "h:2:1: write completes here, but process 4 invoked read in line 1");
+  CHECK(problem("{:a 1 :b}") == "h:1:9: a key has no value");
+  CHECK(problem("{:type :invoke :process 0 :f :w :value {1 2 1 3}}") == "h:1:40: this map has a duplicate key");
+  CHECK(problem("{:type :invoke :process 0 :f :w :value 12x}") == "h:1:40: '12x' is not a number");
+  CHECK(problem("(1 2 3)") == "h:1:2: an operation must be a map, {...}");
+  CHECK(problem(std::string(100'000, '[')).find("an operation must be a map") != std::string::npos);
   CHECK(problem("{:v " + std::string(100'000, '[')).find("nested too deeply") != std::string::npos);
   CHECK(problem("{:v " + std::string(100'000, '\'')).find("nested too deeply") != std::string::npos);
-  CHECK(problem("{:type :invoke :process 0 :f :read}", Format::edn, "order=times").find("no time here") != std::string::npos);
+  CHECK(problem("{:type :invoke :process 0 :f :read}", Format::edn, "order=times").find("this event has no time") != std::string::npos);
 }
 
 TEST_CASE("json lines: the same events") {
@@ -140,10 +140,10 @@ TEST_CASE("json lines: the same events") {
 TEST_CASE("json lines: damage is refused with its place") {
   CHECK(problem("{\"type\":\"invoke\",\n\"process\":0,\"f\" \"read\"}", Format::jsonl) == "h:2:17: a colon is missing");
   CHECK(problem("{\"type\":\"invoke\",\"process\":0,\"f\":\"read\"", Format::jsonl) == "h:1:1: this object is not closed");
-  CHECK(problem("{\"type\":\"invoke\",\"value\":nul}", Format::jsonl) == "h:1:26: 'nul' is no value");
+  CHECK(problem("{\"type\":\"invoke\",\"value\":nul}", Format::jsonl) == "h:1:26: 'nul' is not a JSON value");
   CHECK(problem("{\"type\":\"invoke\",\"value\":\"a\nb\"}", Format::jsonl) == "h:1:26: this string is not closed");
-  CHECK(problem("[{\"type\":\"info\"}", Format::jsonl).find("cut off") != std::string::npos);
-  CHECK(problem("{\"type\":\"info\"} x", Format::jsonl) == "h:1:17: an event is an object, {...}");
+  CHECK(problem("[{\"type\":\"info\"}", Format::jsonl).find("truncated") != std::string::npos);
+  CHECK(problem("{\"type\":\"info\"} x", Format::jsonl) == "h:1:17: an event must be an object, {...}");
 }
 
 TEST_CASE("lines of a Jepsen log, with or without what the logger puts in front") {
@@ -181,7 +181,7 @@ TEST_CASE("independent keys: [key value] is taken apart where a read or a pair w
   CHECK(edn(mixed).operations[0].key == Value::integer(9));
   CHECK(edn(mixed).operations[1].every_key);
   CHECK(edn("{:type :invoke :process 0 :f :cas :value [1 nil]} {:type :ok :process 0 :f :cas :value [1 nil]} {:type :invoke :process 0 :f :read :value nil}").operations[0].key.is_nil());
-  CHECK(problem("{:type :invoke :process 0 :f :read :value 3}", Format::edn, "keys=tuples").find("no pair of key and value") != std::string::npos);
+  CHECK(problem("{:type :invoke :process 0 :f :read :value 3}", Format::edn, "keys=tuples").find("is not a [key value] pair") != std::string::npos);
 }
 
 TEST_CASE("conventions have names, and single rules can follow them") {

@@ -61,16 +61,16 @@ class Pairing {
     if (event.type == Event::Type::info && is_note) return ignore("info events without an invocation");
     for (const std::string& field : event.unknown_fields) into_.skipped.add(fmt::format("unknown field \"{:.40}\"", printable(field)), line_);
     if (semantics_.order == Semantics::Order::times && event.time_ns < 0)
-      return in.complain(event.at, "no time here, but order=times needs one in every line");
+      return in.complain(event.at, "this event has no time, but order=times needs one in every line");
     if (semantics_.order == Semantics::Order::times && event.fractional_time)
-      return in.complain(event.at, "this time has a fraction, but order=times needs whole nanoseconds");
+      return in.complain(event.at, "this time has a fraction, but order=times needs an integer number of nanoseconds");
     position_ += into_.completions_only ? 2 : 1;  // leaves room for the assumed invocation
     const std::uint64_t when =
         semantics_.order == Semantics::Order::times ? static_cast<std::uint64_t>(event.time_ns) : position_;
     if (into_.completions_only) return complete_alone(event, process, when, in);
     if (event.type == Event::Type::invoke) {
       if (open != open_.end())
-        return in.complain(event.at, fmt::format("process {} invokes {} while its {} of line {} has no end", into_.process_name(process),
+        return in.complain(event.at, fmt::format("process {} invokes {} while its {} from line {} has not completed", into_.process_name(process),
                                                  event.function, into_.operations[open->second].function,
                                                  into_.operations[open->second].line));
       open_[process] = into_.operations.size();
@@ -79,7 +79,7 @@ class Pairing {
     }
     if (open == open_.end()) {
       began_with_completion_ = into_.operations.empty();
-      return in.complain(event.at, fmt::format("process {} ends {}, which it did not begin", into_.process_name(process),
+      return in.complain(event.at, fmt::format("process {} completes {}, which it did not invoke", into_.process_name(process),
                                                event.function.empty() ? "an operation" : event.function));
     }
     Operation& operation = into_.operations[open->second];
@@ -113,7 +113,8 @@ class Pairing {
   // A process runs one operation at a time, so the earliest possible invocation is its previous completion.
   bool complete_alone(Event& event, std::int64_t process, std::uint64_t when, Cursor& in) {
     met_invocation_ = event.type == Event::Type::invoke;
-    if (met_invocation_) return in.complain(event.at, "an invocation in a history of completions");
+    if (met_invocation_) return in.complain(event.at, "this is an invocation, but the history so far has only "
+                                                      "completions");
     if (event.function.empty() && !is_transaction(event.value)) return in.complain(event.at, "a completion without an invocation needs f, its function");
     if (event.function.empty()) event.function = "txn";
     Event invocation = event;
@@ -140,12 +141,12 @@ class Pairing {
 
   bool end(Event& event, Operation& operation, std::uint64_t when, Cursor& in) {
     if (!event.function.empty() && event.function != operation.function)
-      return in.complain(event.at, fmt::format("{} ends here, but process {} has begun {} in line {}", event.function,
+      return in.complain(event.at, fmt::format("{} completes here, but process {} invoked {} in line {}", event.function,
                                                into_.process_name(operation.process), operation.function, operation.line));
     if (when < operation.invoke)
-      return in.complain(event.at, fmt::format("this {} ends before it began in line {}", operation.function, operation.line));
+      return in.complain(event.at, fmt::format("this {} completes before its invocation in line {}", operation.function, operation.line));
     if (event.has_key && key_text(event.key) != key_text(operation.key))
-      return in.complain(event.at, fmt::format("another key than in line {}, where this {} began", operation.line, operation.function));
+      return in.complain(event.at, fmt::format("the key differs from that in line {}, where this {} was invoked", operation.line, operation.function));
     operation.outcome = event.type == Event::Type::ok     ? Outcome::ok
                         : event.type == Event::Type::fail ? Outcome::fail
                                                           : Outcome::info;
@@ -207,7 +208,8 @@ Status split_keys(History& history, std::string_view name) {
       continue;
     }
     if (!any)
-      return fail(Errc::corrupt, fmt::format("{}:{}: {} is no pair of key and value (keys=none says that there are none)", name,
+      return fail(Errc::corrupt, fmt::format("{}:{}: {} is not a [key value] pair (use --semantics keys=none if the "
+                                             "history has no keys)", name,
                                              operation.line, to_edn(operation.argument)));
     const auto second = [](Value& pair) {
       Value value = std::move(std::get<3>(pair.data)[1]);
@@ -313,10 +315,10 @@ bool set_field(Event& event, std::string_view given, Value&& value, std::size_t 
   if (field == "type") {
     using Type = Event::Type;
     event.type = value.name() != nullptr ? type_named(*value.name()) : Type::none;
-    if (event.type == Type::none) return in.complain(at, "a type is invoke, ok, fail or info, not " + to_edn(value));
+    if (event.type == Type::none) return in.complain(at, "the type must be invoke, ok, fail or info, not " + to_edn(value));
   } else if (field == "f") {
     if (value.is_nil()) return true;  // some notes have none
-    if (value.name() == nullptr) return in.complain(at, "a function is a name, not " + to_edn(value));
+    if (value.name() == nullptr) return in.complain(at, "the function must be a name, not " + to_edn(value));
     event.function = *value.name();
   } else if (field == "process") {
     event.process = std::move(value);
@@ -330,7 +332,7 @@ bool set_field(Event& event, std::string_view given, Value&& value, std::size_t 
     if (whole_if_possible(value) == Value::integer(-1)) return true;  // Jepsen's way to write that there is no time
     const bool real = value.kind == Value::Kind::real && std::get<1>(value.data) >= 0 && std::get<1>(value.data) < 9e18;
     if (!real && !value.is_nil() && (value.number() == nullptr || *value.number() < 0))
-      return in.complain(at, "a time is a number of nanoseconds from 0, not " + to_edn(value));
+      return in.complain(at, "the time must be a non-negative number of nanoseconds, not " + to_edn(value));
     if (!value.is_nil()) event.time_ns = real ? static_cast<std::int64_t>(std::get<1>(value.data)) : *value.number();
     event.fractional_time = real && std::get<1>(value.data) != std::trunc(std::get<1>(value.data));
   } else if (field == "rebalance-log" || field == "seek-to-beginning?" || field == "moved") {
@@ -346,11 +348,11 @@ bool set_field(Event& event, std::string_view given, Value&& value, std::size_t 
 bool is_field(std::string_view field) { return known_field(field) != std::end(kEventFields); }
 
 bool finish(Event& event, Cursor& in) {
-  if (event.type == Event::Type::none) return in.complain(event.at, "an event without a type");
+  if (event.type == Event::Type::none) return in.complain(event.at, "this event has no type");
   event.process = whole_if_possible(std::move(event.process));
   if (event.type == Event::Type::invoke && event.function.empty() && is_transaction(event.value)) event.function = "txn";
-  if (event.type == Event::Type::invoke && event.function.empty()) return in.complain(event.at, "an invocation without f, its function");
-  if (event.type != Event::Type::info && event.process.is_nil()) return in.complain(event.at, "an event without a process");
+  if (event.type == Event::Type::invoke && event.function.empty()) return in.complain(event.at, "this invocation has no f, its function");
+  if (event.type != Event::Type::info && event.process.is_nil()) return in.complain(event.at, "this event has no process");
   return true;
 }
 
@@ -358,7 +360,7 @@ Result<Format> parse_format(std::string_view name) {
   if (name == "jsonl" || name == "json") return Format::jsonl;
   if (name == "edn") return Format::edn;
   if (name == "log" || name == "txt") return Format::log;
-  return fail(Errc::invalid_argument, fmt::format("'{}' is no format of histories: jsonl, edn or log", name));
+  return fail(Errc::invalid_argument, fmt::format("'{}' is not a history format; choose jsonl, edn or log", name));
 }
 
 Result<History> read(std::string_view name, std::string_view text, Format format, const Semantics& semantics) {

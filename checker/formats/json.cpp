@@ -20,7 +20,7 @@ class JsonParser {
   bool value(Value& out, int depth) {
     if (depth > kMaxDepth) return in_.too_deep();
     blank();
-    if (in_.done()) return in_.complain("the text ends where a value should be");
+    if (in_.done()) return in_.complain("expected a value, but the input ends here");
     switch (in_.peek()) {
       case '{': return object(out, depth);
       case '[': return array(out, depth);
@@ -54,7 +54,7 @@ class JsonParser {
       if (first && in_.take('}')) return true;
       if (in_.done()) return in_.complain(begin, "this object is not closed");
       std::string name;
-      if (in_.peek() != '"') return in_.complain("a name in quotes should stand here");
+      if (in_.peek() != '"') return in_.complain("expected a name in quotes");
       if (!string(name)) return false;
       blank();
       if (!in_.take(':')) return in_.complain("a colon is missing");
@@ -76,7 +76,7 @@ class JsonParser {
     });
     if (!read) return false;
     out = {Kind::map, std::move(items)};
-    return put_in_order(out) || in_.complain(begin, "a name is twice in this object");
+    return put_in_order(out) || in_.complain(begin, "this object has a duplicate name");
   }
 
   bool array(Value& out, int depth) {
@@ -103,7 +103,7 @@ class JsonParser {
     while (!in_.take('"')) {
       const char c = in_.peek();
       if (in_.done() || c == '\n') return in_.complain(begin, "this string is not closed");
-      if (static_cast<unsigned char>(c) < 0x20) return in_.complain("a control character in a string");
+      if (static_cast<unsigned char>(c) < 0x20) return in_.complain("this string contains a control character");
       in_.skip();
       if (c != '\\') {
         text += c;
@@ -135,7 +135,7 @@ class JsonParser {
     const auto read = std::from_chars(text.data(), end, real);
     const bool digit = !text.empty() && (text.back() >= '0' && text.back() <= '9');  // neither "inf" nor "nan"
     if (!digit || read.ptr != end || read.ec != std::errc())
-      return in_.complain(begin, text.empty() ? "no value begins like this" : fmt::format("'{}' is no value", text));
+      return in_.complain(begin, text.empty() ? "expected a value" : fmt::format("'{}' is not a JSON value", text));
     return out = Value::real(real), true;
   }
 
@@ -154,17 +154,17 @@ Status json_events(std::string_view name, std::string_view text, const EventSink
     parser.blank();
     if (array && first && in.take(']')) break;
     if (in.done()) {
-      if (array) return fail(in.error(in.at(), "the text ends before the array does: the history is cut off"));
+      if (array) return fail(in.error(in.at(), "the input ends inside the array: the history is truncated"));
       return {};
     }
-    if (in.peek() != '{') return fail(in.error(in.at(), "an event is an object, {...}"));
+    if (in.peek() != '{') return fail(in.error(in.at(), "an event must be an object, {...}"));
     if (!parser.event(event) || !sink(event, in)) return fail(in.error());
     parser.blank();
     if (array && in.take(']')) break;
     if (array && !in.done() && !in.take(',')) return fail(in.error(in.at(), "a comma or a closing bracket is missing"));
   }
   parser.blank();
-  if (!in.done()) return fail(in.error(in.at(), "something follows the end of the history"));
+  if (!in.done()) return fail(in.error(in.at(), "unexpected text follows the end of the history"));
   return {};
 }
 

@@ -9,9 +9,10 @@
 namespace ordeal::formats {
 
 const char* const kSemanticsHelp =
-    "jepsen (lines in their order, a register's read of nil read anything), knossos (and so did any other), porcupine (times, nil "
-    "was read where it was returned, a failed cas has compared); "
-    "or rules: order=lines|times, nil-reads=nil|anything, failed-cas=nothing|compared, keys=automatic|none|tuples";
+    "jepsen (events are in line order, and a register read of nil matches any value), knossos (every read of nil "
+    "matches any value), porcupine (events are in time order, nil is an ordinary value, and a failed cas did "
+    "compare); or individual rules: order=lines|times, nil-reads=nil|anything, failed-cas=nothing|compared, "
+    "keys=automatic|none|tuples";
 
 Result<Semantics> parse_semantics(std::string_view text) {
   constexpr Semantics kJepsen{.nil_reads = Semantics::NilReads::by_model};
@@ -37,7 +38,7 @@ Result<Semantics> parse_semantics(std::string_view text) {
                  : rule.ends_with("tuples") ? Semantics::Keys::tuples
                                             : Semantics::Keys::automatic;
     } else {
-      return fail(Errc::invalid_argument, fmt::format("'{}' is no convention. There are: {}", rule, kSemanticsHelp));
+      return fail(Errc::invalid_argument, fmt::format("unknown semantics '{}'; choose from: {}", rule, kSemanticsHelp));
     }
   }
   return out;

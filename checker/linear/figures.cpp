@@ -132,17 +132,17 @@ Result<Json> figures(const FigureOptions& options) {
     Random random(kSeed);
     const std::vector<Op> ops = generate_register(reg(many, 50, 0, false, 10), random);
     const std::uint32_t values = many / 2 + 2;
-    rows.push_back(large("register", "register, each value written once, 1 % unanswered", many, 50, repeat,
+    rows.push_back(large("register", "register, each value written once, 1 % unknown outcomes", many, 50, repeat,
                          [&] { return decide(Kind::reg, ops, values, kLimits).finding.answer; }));
   }
   const Batch batches[] = {
-      {"cas-small", "CAS register, 5 values, 70 to 90 operations, up to 19 unanswered", reg(80, 5, 5, true), 102, 5, true},
+      {"cas-small", "CAS register, 5 values, 70 to 90 operations, up to 19 unknown outcomes", reg(80, 5, 5, true), 102, 5, true},
       {"cas-10", "CAS register, 5 values", reg(10'000, 10, 5, true)},
       {"cas-20", "CAS register, 5 values", reg(10'000, 20, 5, true)},
       {"unique-10", "register, each value written once", reg(10'000, 10, 0, false)},
       {"unique-20", "register, each value written once", reg(10'000, 20, 0, false)},
       {"stale-20", "register, each value written once, one stale read", reg(2'000, 20, 0, false), 1, 10},
-      {"lost-5", "register, each value written once, one stale read, 17 unanswered", reg(1'000, 5, 0, false, 17), 1, 10},
+      {"lost-5", "register, each value written once, one stale read, 17 unknown outcomes", reg(1'000, 5, 0, false, 17), 1, 10},
       {"mixed-few", "CAS register, 4 values, half with a stale read", reg(60, 5, 4, true, 40), options.quick ? 100 : 400, 5},
       {"mixed-unique", "CAS register, each value written once, half with a stale read", reg(60, 5, 0, true, 40), options.quick ? 100 : 400, 5},
   };

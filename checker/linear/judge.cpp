@@ -27,7 +27,7 @@ void count_locks(Finding& found) {
     acquired += op.action == Action::acquire && !op.open() && !op.maybe ? 1 : 0;
     released += op.action == Action::release ? 1 : 0;
   }
-  if (acquired > released + 1) found.why = fmt::format("the lock was acquired {} times, and released {} times at most", acquired, released);
+  if (acquired > released + 1) found.why = fmt::format("the lock was acquired {} times, but released at most {} times", acquired, released);
 }
 
 Told tell(Kind kind, const Object& object, Finding found) {
@@ -63,7 +63,7 @@ void conclude(const formats::History& history, std::string_view unobserved, Judg
   for (const formats::Operation& operation : history.operations)
     ++(operation.outcome == Outcome::ok ? out.answered : operation.outcome == Outcome::fail ? out.failed : out.unanswered);
   if (out.answered == 0)
-    out.reasons.push_back(history.operations.empty() ? "the history has no operation" : "no operation was answered: that proves nothing");
+    out.reasons.push_back(history.operations.empty() ? "the history has no operation" : "no operation completed, so nothing was tested");
   else if (!unobserved.empty() && out.violated == 0)
     out.reasons.push_back(fmt::format("{}, so nothing was tested", unobserved));
   if (std::string doubt = history.doubt(out.violated == 0); !doubt.empty()) out.reasons.push_back(std::move(doubt));
@@ -90,7 +90,8 @@ Result<Judgement> judge_logs(const formats::History& history, const JudgeOptions
   if (found.answer != Answer::violated) {
     found = check_logs(logs->ops, static_cast<std::uint32_t>(logs->keys.size()));
     if (found.answer == Answer::violated && !proves(found)) {
-      out.reasons.push_back("the second opinion does not agree with the engine: the checker is at fault, please report the file");
+      out.reasons.push_back("the cross-check does not confirm the result; this is a bug in the checker, please "
+                            "report it with the file");
       found.answer = Answer::unknown;
     }
   }
@@ -142,11 +143,12 @@ Result<Judgement> judge_objects(const formats::History& history, const JudgeOpti
     }
     Told told = tell(model->kind, (*objects)[i], found);
     if (told.opinion == Opinion::has_order) {
-      out.reasons.push_back(fmt::format("{}: the second opinion does not agree with the engine ({}): the checker is at fault, please report the file",
+      out.reasons.push_back(fmt::format("{}: the cross-check does not confirm the result of the engine ({}); this is "
+                                        "a bug in the checker, please report it with the file",
                                         name_of((*objects)[i].key), engine_name(decided[i].engine)));
       continue;
     }
-    if (told.opinion == Opinion::too_large) told.violation.why += "; the proof is too large for a second opinion";
+    if (told.opinion == Opinion::too_large) told.violation.why += "; the witness is too large to cross-check";
     ++out.violated;
     out.violations.push_back(std::move(told.violation));
   }
@@ -199,7 +201,7 @@ void find_deciding_rule(const formats::History& history, const JudgeOptions& opt
 Result<Judgement> judge(const formats::History& history, const JudgeOptions& options) {
   if (options.model == "log") return judge_logs(history, options);
   const ModelName* const model = find_model(options.model);
-  if (model == nullptr) return fail(Errc::invalid_argument, fmt::format("'{}' is no model. There are: {}", options.model, model_names()));
+  if (model == nullptr) return fail(Errc::invalid_argument, fmt::format("unknown model '{}'; choose one of: {}", options.model, model_names()));
   auto found = judge_objects(history, options, model);
   if (found) find_deciding_rule(history, options, *model, *found);
   return found;

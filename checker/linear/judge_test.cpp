@@ -106,7 +106,7 @@ TEST_CASE("rule 5: what a log returns leaves nothing out, and stands where its a
   CHECK(answer(done(0, "append", ":a", "0") + done(0, "append", ":c", "2") + done(1, "read", "nil", "[[0 :a] [2 :c]]"), "log") == kFine);
   CHECK(answer(done(0, "append", ":a", "0") + done(1, "read", "nil", "[[1 :a]]"), "log") == kBroken);
   const Judgement moved = judged(history(done(0, "append", ":a", "0") + done(1, "read", "nil", "[[1 :a]]")), "log");
-  CHECK(moved.violations.at(0).why == "a value was served at another offset than its append was told");
+  CHECK(moved.violations.at(0).why == "a value was read at a different offset than its append returned");
 }
 
 TEST_CASE("a proof about a log has the read that shows when an append was done") {
@@ -153,7 +153,7 @@ TEST_CASE("rule 9: keys are judged apart, and what concerns several is refused")
   CHECK(both.violations[0].key == formats::Value::integer(1));
   const auto refused = judge(history(done(0, "txn", "[[:append 1 2]]", "[[:append 1 2]]")), {.model = "register"});
   REQUIRE_FALSE(refused);
-  CHECK(refused.error().text.find("knows read, write, not txn") != std::string::npos);
+  CHECK(refused.error().text.find("supports read, write, not txn") != std::string::npos);
 }
 
 TEST_CASE("conventions: a read of nil, and a compare-and-set that failed") {
@@ -215,7 +215,7 @@ TEST_CASE("a violation is told with few operations, an order as far as it goes, 
 TEST_CASE("a lock that two have at once") {
   const std::string twice = done(0, "acquire", "nil", "nil") + done(1, "acquire", "nil", "nil") + done(0, "release", "nil", "nil");
   CHECK(answer(twice, "mutex") == kBroken);
-  CHECK(judged(history(twice), "mutex").violations.at(0).why == "the lock was acquired 2 times, and released 0 times at most");
+  CHECK(judged(history(twice), "mutex").violations.at(0).why == "the lock was acquired 2 times, but released at most 0 times");
   const std::string other = done(0, "acquire", "nil", "nil") + done(1, "release", "nil", "nil") + done(1, "acquire", "nil", "nil");
   CHECK(answer(other, "mutex") == kFine);
   CHECK(answer(other, "owned-mutex") == kBroken);

@@ -14,7 +14,7 @@ struct Slot {  // all operations with one key
 bool is_append(std::uint64_t key) { return (key & 1) != 0; }
 
 LogFinding twice(std::span<const LogOp> ops, std::uint32_t log, std::uint64_t key) {
-  LogFinding found{Answer::violated, "two appends were told the same offset"};
+  LogFinding found{Answer::violated, "two appends returned the same offset"};
   for (const LogOp& op : ops)
     if (op.log == log && op.key == key && found.witness.size() < 2) found.witness.push_back(op);
   return found;
@@ -29,9 +29,10 @@ LogFinding inversion(std::span<const LogOp> ops, std::uint32_t log, std::uint64_
     if (op.key == key && (first_end == nullptr || op.ret < first_end->ret)) first_end = &op;
     if (op.key < key && (last_begin == nullptr || op.call > last_begin->call)) last_begin = &op;
   }
-  const char* why = "an append ended before another began, and has the higher offset";
-  if (!is_append(key)) why = "the log's end was read before an append below it began";
-  if (!is_append(last_begin->key)) why = is_append(key) ? "the log's end was read below an append that had ended before" : "the log's end went back";
+  const char* why = "an append completed before another began, but has the higher offset";
+  if (!is_append(key)) why = "a read of the end offset includes an append that had not begun";
+  if (!is_append(last_begin->key)) why = is_append(key) ? "a read of the end offset misses an append that had "
+                                                          "already completed" : "the end offset regressed";
   return {Answer::violated, why, {*last_begin, *first_end}};
 }
 

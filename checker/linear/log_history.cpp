@@ -84,7 +84,7 @@ class LogReader {
   Result<std::int64_t> offset_of_append(const Operation& operation, const Value& offset) const {
     if (offset.is_nil()) return kNowhere;
     if (offset.number() == nullptr || *offset.number() > formats::kMaxOffset)
-      return fail(bad(operation, "an append returns an offset, a whole number up to 2^60", offset).error());
+      return fail(bad(operation, "an append must return an offset, an integer up to 2^60", offset).error());
     return std::max(*offset.number(), kNowhere);
   }
 
@@ -116,14 +116,15 @@ class LogReader {
     if (f == "append" || f == "send") return plain_append(operation);
     if (f == "end" || f == "tail" || f == "list-end") {
       if (!answered) return {};
-      if (!is_offset(result)) return bad(operation, "the end of a log is an offset up to 2^60", result);
+      if (!is_offset(result)) return bad(operation, "the end of a log must be an offset up to 2^60", result);
       logs_.ops.push_back({operation.invoke, operation.ret, LogOp::end(static_cast<std::uint64_t>(*result.number())), log_of(operation.key), id_});
       return {};
     }
     if (f == "poll" || f == "fetch") return answered ? served(operation, log_of(operation.key), result) : Status{};
     if (f == "read") return answered ? served(operation, log_of(operation.key), result, operation.argument.is_nil()) : Status{};
     if (f == "assign" || f == "subscribe" || f == "crash" || f == "debug-topic-partitions") return {};
-    return fail(Errc::invalid_argument, fmt::format("{}:{}: the model 'log' knows append, end, read, send and poll, not {}. Others: {}",
+    return fail(Errc::invalid_argument, fmt::format("{}:{}: the model 'log' supports append, end, read, send and "
+                                                    "poll, not {}. Other models: {}",
                                                     history_.name, operation.line, f, model_names()));
   }
 
@@ -133,13 +134,13 @@ class LogReader {
       const auto& part = *step.items();
       if (part[0].is_named("send")) {
         if (operation.outcome == Outcome::fail) continue;
-        if (part.size() != 3) return bad(operation, "a send is [:send key value]", step);
+        if (part.size() != 3) return bad(operation, "a send must be [:send key value]", step);
         const bool placed = operation.outcome == Outcome::ok && part[2].is_list(2);
         const auto offset = offset_of_append(operation, placed ? part[2].items()->front() : Value{});
         if (!offset) return fail(offset.error());
         append(log_of(part[1]), placed ? part[2].items()->back() : part[2], *offset);
       } else if (part.size() > 1 && !part[1].is_nil() && operation.outcome == Outcome::ok) {
-        if (part.size() > 2 || part[1].kind != Value::Kind::map) return bad(operation, "a poll returns a map of keys to lists of records", step);
+        if (part.size() > 2 || part[1].kind != Value::Kind::map) return bad(operation, "a poll must return a map of keys to lists of records", step);
         const auto& polled = *part[1].items();
         for (std::size_t i = 0; i + 1 < polled.size(); i += 2) ORDEAL_TRY(served(operation, log_of(polled[i]), polled[i + 1]));
       }
@@ -154,15 +155,15 @@ class LogReader {
 
   // `whole`: it began at the first record, or where its process had come to; otherwise anywhere.
   Status served(const Operation& operation, std::uint32_t log, const Value& records, bool whole = false) {
-    if (records.kind != Value::Kind::list) return bad(operation, "what was read is a list of [offset value]", records);
+    if (records.kind != Value::Kind::list) return bad(operation, "a read must return a list of [offset value]", records);
     for (const Value& record : *records.items()) {
       if (!record.is_list(2) || !is_offset(record.items()->front()))
-        return bad(operation, "a record is [offset value] with an offset up to 2^60", record);
+        return bad(operation, "a record must be [offset value] with an offset up to 2^60", record);
       const std::int64_t offset = *record.items()->front().number();
       offsets_.push_back(offset);
       const std::string value = formats::to_edn(record.items()->back());
       const auto [at, fresh] = seen_[log].try_emplace(offset, Seen{value, operation.ret, id_});
-      if (at->second.value != value) violated("two values were served at one offset", log, offset, {at->second.operation, id_});
+      if (at->second.value != value) violated("two different values were read at one offset", log, offset, {at->second.operation, id_});
       if (operation.ret < at->second.ret) at->second = {value, operation.ret, id_};
     }
     if (offsets_.empty()) return {};
@@ -196,7 +197,7 @@ class LogReader {
       const auto missing = std::find_if(begin, end, [&](const auto& at) {
         return std::ranges::none_of(*served.records->items(), [&](const Value& record) { return *record.items()->front().number() == at.first; });
       });
-      return violated("a read left out a record that stands between those it returned, or before them", served.log, missing->first,
+      return violated("a read skipped a record before or between the records that it returned", served.log, missing->first,
                       {missing->second, served.operation});
     }
   }
@@ -209,13 +210,13 @@ class LogReader {
     if (offset < 0) return;  // nobody saw it, or not which of several it was
     LogOp op{operation.invoke, operation.outcome == Outcome::ok ? operation.ret : kNever, LogOp::append(static_cast<std::uint64_t>(offset)), append.log, append.operation};
     if (const std::int64_t served = where(append); served >= 0 && served != offset && known_[append.log][append.value] == 1)
-      return violated("a value was served at another offset than its append was told", append.log, served,
+      return violated("a value was read at a different offset than its append returned", append.log, served,
                       {append.operation, seen_[append.log].at(served).operation});
     if (const auto seen = seen_[append.log].find(offset); seen != seen_[append.log].end()) {
       if (seen->second.value != append.value)
-        return violated("another value was served at the offset that an append was told", append.log, offset, {append.operation, seen->second.operation});
+        return violated("a different value was read at the offset that an append returned", append.log, offset, {append.operation, seen->second.operation});
       if (seen->second.ret < op.call)
-        return violated("a value was served before its append began", append.log, offset, {seen->second.operation, append.operation});
+        return violated("a value was read before its append began", append.log, offset, {seen->second.operation, append.operation});
       if (seen->second.ret < op.ret) {
         op.ret = seen->second.ret;
         logs_.ended_by[{op.log, op.key}] = seen->second.operation;
@@ -231,10 +232,10 @@ class LogReader {
 
   void check(std::uint32_t log, std::int64_t offset, const Seen& seen) {
     const auto appended = known_[log].find(seen.value);
-    if (appended == known_[log].end()) return violated("a value was served that nobody appended", log, offset, {seen.operation});
+    if (appended == known_[log].end()) return violated("a value was read that no process appended", log, offset, {seen.operation});
     const auto [other, fresh] = places_[log].try_emplace(seen.value, offset);
     if (!fresh && appended->second == 1)
-      violated("one append was served at two offsets", log, offset, {seen_[log].at(other->second).operation, seen.operation});
+      violated("one appended value was read at two offsets", log, offset, {seen_[log].at(other->second).operation, seen.operation});
   }
 
   void violated(std::string why, std::uint32_t log, std::int64_t offset, std::initializer_list<std::uint32_t> operations) {

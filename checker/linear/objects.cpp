@@ -98,7 +98,8 @@ class ObjectReader {
       }
     } else if (f == "enqueue") {
       ORDEAL_TRY(formats::require_argument(history_, operation));
-      if (operation.argument.is_nil()) return fail(bad(operation, "nil cannot be an element: it is what an empty queue returns"));
+      if (operation.argument.is_nil()) return fail(bad(operation, "nil cannot be an element, because an empty queue "
+                                                                  "returns it"));
       if (!failed) push(operation, Action::enqueue, number(operation.argument));
       return {};
     } else if (f == "dequeue") {
@@ -109,7 +110,7 @@ class ObjectReader {
     } else if (f == "drain") {
       return drain(operation);
     }
-    return fail(Errc::invalid_argument, fmt::format("{}:{}: the model '{}' knows {}, not {}. Others: {}", history_.name, operation.line,
+    return fail(Errc::invalid_argument, fmt::format("{}:{}: the model '{}' supports {}, not {}. Other models: {}", history_.name, operation.line,
                                                     model_.name, model_.functions, f, model_names()));
   }
 
@@ -134,7 +135,7 @@ class ObjectReader {
 
   Status compare(const Operation& operation) {
     if (!operation.argument.is_list(2))
-      return fail(bad(operation, "a cas has two values, [expected new], not " + formats::to_edn(operation.argument)));
+      return fail(bad(operation, "a cas must have two values, [expected new], not " + formats::to_edn(operation.argument)));
     const bool refused = operation.outcome == Outcome::ok && operation.result == Value::boolean(false);
     if (operation.outcome == Outcome::fail && !semantics_.failed_cas_observed) return {};
     if (operation.outcome != Outcome::info) objects_[object_].observed = true;
@@ -165,7 +166,7 @@ class ObjectReader {
       return {};
     }
     if (operation.result.items() == nullptr)
-      return fail(bad(operation, "a drain returns a list of elements, not " + formats::to_edn(operation.result)));
+      return fail(bad(operation, "a drain must return a list of elements, not " + formats::to_edn(operation.result)));
     objects_[object_].observed = true;
     for (const Value& element : *operation.result.items()) push(operation, Action::dequeue, number(element));
     return {};

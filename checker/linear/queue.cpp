@@ -38,7 +38,7 @@ class Queue {
     }
     for (const Element& element : elements_) {
       if (element.taken == kNone) continue;
-      if (element.put == kNone) return violated("an element was dequeued that nobody enqueued", {element.taken});
+      if (element.put == kNone) return violated("an element was dequeued that no process enqueued", {element.taken});
       if (ops_[element.taken].ret < ops_[element.put].call)
         return violated("an element was dequeued before it was enqueued", {element.put, element.taken});
     }
@@ -124,7 +124,7 @@ class Queue {
     }
     for (std::uint32_t i = 0; i < ops_.size() && lost > 0; ++i)
       if (ops_[i].action == Action::dequeue && ops_[i].open()) witness.push_back(i), --lost;
-    return violated("an element overtook others that nobody can have taken before", std::move(witness));
+    return violated("an element overtook others that no earlier dequeue can have removed", std::move(witness));
   }
 
   Finding emptiness() const {
@@ -132,7 +132,7 @@ class Queue {
     const std::uint32_t found = covered(lost_.empty());
     if (found != kNone) return never_empty(found, lost_.empty());
     if (lost_.empty() || covered(true) == kNone) return {};
-    return {Answer::unknown, "whether the queue was empty depends on dequeues without an answer"};
+    return {Answer::unknown, "whether the queue was empty depends on dequeues with unknown outcome"};
   }
 
   // When some element was certainly there. `left`: those that nobody took count.
@@ -172,7 +172,7 @@ class Queue {
       witness.push_back(elements_[best->element].taken);
       until = best->to;
     }
-    return violated("the queue was said to be empty, but at no moment it can have been", std::move(witness));
+    return violated("a dequeue found the queue empty, but it was never empty during that operation", std::move(witness));
   }
 
   Finding violated(std::string why, std::vector<std::uint32_t> positions) const {

@@ -25,7 +25,7 @@ std::string what(const Operation& operation) {
   const bool tells = operation.outcome == Outcome::ok && !(operation.result == operation.argument);
   const bool asks = operation.argument.is_nil() && operation.function != "acquire" && operation.function != "release";
   if (tells || (asks && operation.outcome == Outcome::ok)) text += " → " + formats::to_edn(operation.result);
-  if (operation.outcome == Outcome::fail) text += " (refused)";
+  if (operation.outcome == Outcome::fail) text += " (failed)";
   return printable(text);
 }
 
@@ -41,43 +41,46 @@ std::string when(const Operation& operation) {
   const auto ms = [](std::int64_t ns) { return fmt::format("{:.3f}", static_cast<double>(ns) / 1e6); };
   const bool timed = operation.invoke_ns >= 0 && (operation.ret == formats::kNever || operation.ret_ns >= 0);
   const std::string from = timed ? ms(operation.invoke_ns) : std::to_string(operation.invoke);
-  if (operation.ret == formats::kNever) return fmt::format("from {}{}, no answer", from, timed ? " ms" : "");
+  if (operation.ret == formats::kNever) return fmt::format("from {}{}, outcome unknown", from, timed ? " ms" : "");
   return timed ? fmt::format("{} to {} ms", from, ms(operation.ret_ns)) : fmt::format("{} to {}", from, operation.ret);
 }
 
 std::string sentence(const Judgement& judgement, const formats::History& history, const JudgeOptions& options) {
-  if (judgement.answer == Answer::linearizable) return fmt::format("linearizable: one order of all operations explains every answer ({})", options.model);
-  if (judgement.answer == Answer::unknown) return "nothing was found broken, but it cannot be said that the history is linearizable";
+  if (judgement.answer == Answer::linearizable) return fmt::format("linearizable: one order of all operations "
+                                                                   "explains every result ({})", options.model);
+  if (judgement.answer == Answer::unknown) return "no violation was found, but the history could not be shown to be "
+                                                  "linearizable";
   if (judgement.violations.empty()) return fmt::format("not linearizable ({})", options.model);
   const Violation& first = judgement.violations.front();
   if (first.blocked == UINT32_MAX) return fmt::format("not linearizable ({}): {}", options.model, first.why);
   const Operation& blocked = history.operations[first.blocked];
-  return fmt::format("not linearizable ({}): {} in line {} fits nowhere", options.model, what(blocked), blocked.line);
+  return fmt::format("not linearizable ({}): {} in line {} cannot be placed in any order", options.model, what(blocked), blocked.line);
 }
 
 std::string in_words(const Violation& violation, const formats::History& history) {
   const auto& all = history.operations;
   std::string out;
   if (!violation.key.is_nil()) out += "      key " + printable(formats::to_edn(violation.key)) + "\n";
-  if (violation.starts_anywhere) out += "      whatever was there before, these have no order:\n";
+  if (violation.starts_anywhere) out += "      these operations have no valid order, whatever the state before them:\n";
   std::size_t wide = 0, who = 0;
   for (const Evidence& e : violation.evidence) {
     wide = std::max(wide, what(all[e.operation]).size());
     who = std::max(who, process_of(all[e.operation], history).size());
   }
   const std::size_t hidden = violation.evidence.size() <= kLinesMax ? 0 : violation.evidence.size() - kLinesMax;
-  if (hidden > 0) out += fmt::format("        {} operations of the proof, from line {} on, then:\n", hidden, all[violation.evidence.front().operation].line);
+  if (hidden > 0) out += fmt::format("        {} earlier operations of the witness, from line {} on, are not shown; "
+                                     "then:\n", hidden, all[violation.evidence.front().operation].line);
   for (const Evidence& e : std::span(violation.evidence).subspan(hidden)) {
     const Operation& operation = all[e.operation];
     out += fmt::format("        line {:<6} process {:<{}}  {:<{}}  {}{}{}{}\n", operation.line, process_of(operation, history), who, what(operation), wide,
-                       when(operation), e.maybe_before ? " (perhaps before all of these)" : "", e.end_dropped ? " (its end does not matter)" : "", e.compare_dropped ? " (what it compared with does not matter)" : "");
+                       when(operation), e.maybe_before ? " (may precede all of these)" : "", e.end_dropped ? " (its completion is irrelevant)" : "", e.compare_dropped ? " (its expected value is irrelevant)" : "");
   }
   if (violation.blocked == UINT32_MAX) return out;
   std::string order;
   const std::size_t skipped = violation.order.size() <= kLinesMax ? 0 : violation.order.size() - kLinesMax;
   for (const std::uint32_t id : std::span(violation.order).subspan(skipped)) order += (order.empty() ? skipped > 0 ? "..., " : "" : ", ") + what(all[id]);
   const Operation& blocked = all[violation.blocked];
-  return out + fmt::format("      as far as it goes: {}; then {} (line {}) is impossible\n", order.empty() ? "nothing" : order, what(blocked), blocked.line);
+  return out + fmt::format("      longest valid order: {}; then {} (line {}) is impossible\n", order.empty() ? "nothing" : order, what(blocked), blocked.line);
 }
 
 nlohmann::json to_json(const Operation& operation, const formats::History& history) {
@@ -104,11 +107,12 @@ std::string in_words(const Judgement& judgement, const formats::History& history
     out += fmt::format("      and {} more of {} objects\n", judgement.violated - judgement.violations.size(), judgement.objects);
   for (const std::string& reason : judgement.reasons) out += "      " + printable(reason) + "\n";
   if (judgement.unobserved > 0 && judgement.unobserved < judgement.objects)
-    out += fmt::format("      not checked: {} of {} objects, of which no operation returned anything that could be wrong\n", judgement.unobserved, judgement.objects);
+    out += fmt::format("      not checked: {} of {} objects, because none of their operations returned a result that "
+                       "could be wrong\n", judgement.unobserved, judgement.objects);
   if (!judgement.decided_by.empty())
     out += fmt::format("      {} decided this: with --semantics {} the history {} linearizable\n", judgement.decided_by, judgement.otherwise,
                        judgement.answer == Answer::violated ? "is" : "is not");
-  out += fmt::format("      {} operations answered, {} failed, {} without an answer; {} object{}\n", judgement.answered, judgement.failed, judgement.unanswered,
+  out += fmt::format("      {} operations succeeded, {} failed, {} with unknown outcome; {} object{}\n", judgement.answered, judgement.failed, judgement.unanswered,
                      judgement.objects, judgement.objects == 1 ? "" : "s");
   return out;
 }

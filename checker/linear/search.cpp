@@ -342,7 +342,7 @@ class Search {
 Searched search(std::span<const Op> ops, Model& model, const SearchOptions& options) {
   const Timeline time(ops);
   if (time.slots > kMaxOpen)
-    return {Answer::unknown, fmt::format("{} operations were under way at once, the search can follow {}", time.slots, kMaxOpen)};
+    return {Answer::unknown, fmt::format("{} operations were concurrent, but the search supports at most {}", time.slots, kMaxOpen)};
   if (time.slots <= 64) return Search<1>(ops, time, model, options).run();
   return Search<kMaxOpen / 64>(ops, time, model, options).run();
 }

@@ -156,7 +156,7 @@ class Zones {
       }
       break;
     }
-    return violated("compare-and-sets that each need another's value first", std::move(witness));
+    return violated("compare-and-sets form a cycle: each needs the value that another one writes", std::move(witness));
   }
 
   // ---- witnesses: looked up again, since a history has one violation at most that is told
@@ -209,7 +209,7 @@ class Zones {
   }
 
   Finding phantom(std::uint32_t value, Action action) const {
-    const char* const why = action == Action::read ? "a value was read that nobody wrote" : "a compare-and-set found a value that nobody wrote";
+    const char* const why = action == Action::read ? "a value was read that no process wrote" : "a compare-and-set found a value that no process wrote";
     for (const Op& op : ops_)
       if (op.action == action && op.a == value && (action == Action::read ? !op.open() : took_[op.b])) return violated(why, {op});
     return {};
@@ -242,7 +242,7 @@ class Zones {
   Finding exclude(const Zone& a, const Zone& b) const {
     std::vector<Op> witness;
     ends_of(b, ends_of(a, b, witness), witness);
-    return violated("two values exclude each other: whichever was there first, it was found again after the other had replaced it", std::move(witness));
+    return violated("two values conflict: whichever was written first was read again after the other had replaced it", std::move(witness));
   }
 
   Finding disorder(std::uint32_t head, std::uint32_t value) const {
@@ -252,7 +252,7 @@ class Zones {
       if (const Op op = last_begin(at); op.call != kNever && (late.call == kNever || op.call > late.call)) late = op, from = at;
     std::vector<Op> witness{late, first_end(value), writer_of(from)};
     for (std::uint32_t at = from; at != value; at = blocks_[at].next) witness.push_back(writer_of(blocks_[at].next));
-    return violated("a value was still there after a compare-and-set had replaced it", std::move(witness));
+    return violated("a value was still visible after a compare-and-set had replaced it", std::move(witness));
   }
 
   const std::span<const Op> ops_;

@@ -63,14 +63,14 @@ nlohmann::json live_figures(std::uint64_t operations, int repeats) {
         const std::size_t from = at * says[w].size() / says[0].size();
         const std::size_t to = std::min(at + kPiece, says[0].size()) * says[w].size() / says[0].size();
         check.feed(w, std::span(says[w]).subspan(from, to - from));
-        ORDEAL_CHECK(!check.advance(), "a healthy log gave an alarm");
+        ORDEAL_CHECK(!check.advance(), "a valid log raised an alarm");
       }
     wall.push_back(wall_seconds() - wall_before);
     cpu.push_back(cpu_seconds() - cpu_before);
     bytes = check.bytes();
   }
   return {{"name", "live"},
-          {"title", "sends and reads of a log, judged while they come in (one thread)"},
+          {"title", "sends and reads of a log, checked as they arrive (one thread)"},
           {"histories", 1},
           {"operations", operations},
           {"clients", kWriters},

@@ -88,7 +88,7 @@ Result<bool> Follower::grow(const std::string& path) {
     std::memcpy(&head, begin.data(), sizeof head);
     if (head.magic == 0) return false;  // room that was made for what is being written
     if (head.magic != codec::kBlockMagic || head.header_crc != head.compute_crc())
-      return fail(Errc::corrupt, fmt::format("{} at byte {}: no block begins here", path, file.at));
+      return fail(Errc::corrupt, fmt::format("{} at byte {}: expected the start of a block", path, file.at));
     const auto body = read_at(in, file.at + sizeof head, head.body_bytes());
     if (body.size() < head.body_bytes() || crc32c(body) != head.body_crc) return false;  // not all of it is there yet
     std::vector<history::Record> records(head.record_count);

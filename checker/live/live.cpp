@@ -115,7 +115,7 @@ void LiveCheck::judge(const Record& record, std::uint16_t object) {
   const Sent& send = sends_[record.value() & (sends_.size() - 1)];
   if (send.value == record.value() && send.state == State::failed)
     return raise("aborted-read", object, record.offset, record.time_ns,
-                 fmt::format("value {} was served, and its send had provably failed", record.value()));
+                 fmt::format("value {} was read although its send had definitely failed", record.value()));
   stands(record.value(), record.offset, object, record.time_ns);
 }
 
@@ -134,7 +134,7 @@ void LiveCheck::sent(const Record& record, std::uint16_t object) {
     send.state = State::failed;
     if (send.offset >= 0)
       raise("aborted-read", object, send.offset, record.time_ns,
-            fmt::format("value {} had been served when its send provably failed", record.value()));
+            fmt::format("value {} was read, and then its send definitely failed", record.value()));
     return;
   }
   if (record.type != Type::ok) return;
@@ -142,7 +142,7 @@ void LiveCheck::sent(const Record& record, std::uint16_t object) {
   if (record.offset < 0) return;
   if (send.floor > record.offset)
     return raise("real-time-order", object, record.offset, record.time_ns,
-                 fmt::format("value {} was acknowledged at offset {} before value {} was sent, which stands at {}",
+                 fmt::format("value {} was acknowledged at offset {} before value {} was sent, which is at offset {}",
                              send.floor_value, send.floor, record.value(), record.offset));
   if (record.offset > partition.highest) {
     partition.highest = record.offset;
@@ -157,13 +157,13 @@ void LiveCheck::stands(std::uint64_t value, std::int64_t offset, std::uint16_t o
   Slot& slot = partitions_[object].slots[static_cast<std::size_t>(offset) & (options_.offsets - 1)];
   if (slot.offset == offset && slot.value != value)
     return raise("inconsistent-offsets", object, offset, time_ns,
-                 fmt::format("offset {} held value {}, and then value {}", offset, slot.value, value));
+                 fmt::format("offset {} contained value {}, and later value {}", offset, slot.value, value));
   if (slot.offset < offset) slot = {offset, value};
   Sent& send = sends_[value & (sends_.size() - 1)];
   if (send.value != value) return;
   if (send.offset >= 0 && send.offset != offset && send.object == object)
     return raise("duplicate", object, offset, time_ns,
-                 fmt::format("value {} stands at offsets {} and {}", value, send.offset, offset));
+                 fmt::format("value {} appears at offsets {} and {}", value, send.offset, offset));
   send.offset = offset;
 }
 

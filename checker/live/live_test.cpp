@@ -77,7 +77,7 @@ TEST_CASE("live: nothing is judged before every writer has passed it") {
   check.close(a);
   check.close(b);
   CHECK(check.advance());
-  CHECK(check.alarm()->text == "value 0 was acknowledged at offset 7 before value 1 was sent, which stands at 3");
+  CHECK(check.alarm()->text == "value 0 was acknowledged at offset 7 before value 1 was sent, which is at offset 3");
 }
 
 // Healthy logs of many writers, fed in pieces of any size: no alarm, whatever is forgotten and whoever is slow.

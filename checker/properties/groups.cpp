@@ -9,7 +9,7 @@
 namespace ordeal::checker {
 namespace {
 
-constexpr Area kGroupsArea{"Groups", "one owner a partition, and positions that stay"};
+constexpr Area kGroupsArea{"Consumer groups", "each partition has one owner, and committed offsets persist"};
 
 // The request of an accepted commit.
 bool accepted(const Operation& invoke, const Operation& ok) {
@@ -30,7 +30,7 @@ bool two_owners(const Ops& ops) {
 }
 
 void tell_double_ownership(Story& story, const Finding& /*finding*/) {
-  story.title() = fmt::format("two members committed offsets of {} in one generation", story.where());
+  story.title() = fmt::format("two members committed offsets for {} in the same generation", story.where());
   story.course();
 }
 
@@ -170,49 +170,51 @@ bool committed_by_nobody(const Finding& finding, const Journal& /*journal*/) { r
 
 void tell_committed_offset_regression(Story& story, const Finding& finding) {
   if (finding.other_offset < 0)
-    story.title() = fmt::format("offset {} of {} is committed, and nobody committed it", number_text(finding.offset),
-                                story.where());
+    story.title() = fmt::format("offset {} of {} was returned as committed, but no client committed it",
+                                number_text(finding.offset), story.where());
   else
-    story.title() = fmt::format("the committed offset of {} was {} after it had been {}", story.where(),
+    story.title() = fmt::format("the committed offset of {} was returned as {} after it had been {}", story.where(),
                                 number_text(finding.offset), number_text(finding.other_offset));
   story.course();
 }
 
 }  // namespace
 
-constexpr PropertyKind kDoubleOwnership{
-    .name = "double-ownership",
-    .title = "no two members commit for one partition in one generation",
-    .says = "Two members of a group never work on the same partition at the same time.",
-    .broken = "two members committed for one partition in one generation",
-    .area = &kGroupsArea,
-    .needs = &Journal::has_members,
-    .rules = "coordinated",
-    .check = check_ownership,
-    .breaks = two_owners,
-    .tell = tell_double_ownership,
-    .unchecked = coverage::concurrent_members,
-    .secondary = true};
+constexpr PropertyKind kDoubleOwnership{.name = "double-ownership",
+                                        .title = "no two members commit for one partition in the same generation",
+                                        .says =
+                                            "Within one generation, the coordinator accepts offset commits for a "
+                                            "partition from only one member of the group.",
+                                        .broken = "two members committed for one partition in the same generation",
+                                        .area = &kGroupsArea,
+                                        .needs = &Journal::has_members,
+                                        .rules = "coordinated",
+                                        .check = check_ownership,
+                                        .breaks = two_owners,
+                                        .tell = tell_double_ownership,
+                                        .unchecked = coverage::concurrent_members,
+                                        .secondary = true};
 
-constexpr PropertyKind kFencedCommit{
-    .name = "fenced-commit",
-    .title = "no commit is accepted from a member that others have taken over from",
-    .says = "A member that its group has left behind cannot move the group's position.",
-    .broken = "a commit of a fenced generation was accepted",
-    .area = &kGroupsArea,
-    .needs = &Journal::has_members,
-    .rules = "coordinated",
-    .check = check_ownership,
-    .breaks = shows_fenced_commit,
-    .tell = tell_fenced_commit,
-    .unchecked = coverage::stale_commits,
-    .secondary = true};
+constexpr PropertyKind kFencedCommit{.name = "fenced-commit",
+                                     .title = "no commit is accepted from a fenced member",
+                                     .says =
+                                         "The coordinator rejects offset commits from an older generation once a newer "
+                                         "one has committed, and from a static member that was replaced.",
+                                     .broken = "a commit from a fenced member was accepted",
+                                     .area = &kGroupsArea,
+                                     .needs = &Journal::has_members,
+                                     .rules = "coordinated",
+                                     .check = check_ownership,
+                                     .breaks = shows_fenced_commit,
+                                     .tell = tell_fenced_commit,
+                                     .unchecked = coverage::stale_commits,
+                                     .secondary = true};
 
 constexpr PropertyKind kCommittedOffsetRegression{
     .name = "committed-offset-regression",
-    .title = "a committed offset is neither forgotten nor overtaken by an older one",
-    .says = "A group finds the position that it committed last, whichever broker it asks.",
-    .broken = "a committed offset went back",
+    .title = "a committed offset is never lost or replaced by an older one",
+    .says = "An offset fetch returns the offset that the group committed last, even after the coordinator changes.",
+    .broken = "a committed offset regressed",
     .area = &kGroupsArea,
     .needs = &Journal::has_groups,
     .rules = "coordinated",

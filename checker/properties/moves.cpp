@@ -15,7 +15,7 @@
 namespace ordeal::checker {
 namespace {
 
-constexpr Area kMovesArea{"Moves", "replicas come and go at no cost to what is committed"};
+constexpr Area kMovesArea{"Reassignment", "reassigning replicas does not endanger committed records"};
 
 void check_removals(Scope& scope, std::uint16_t object) {
   for (const Removal& removal : scope.evidence.removals(scope.index.partitions[object].name)) {
@@ -30,12 +30,12 @@ void check_removals(Scope& scope, std::uint16_t object) {
 
 void tell_unsafe_move(Story& story, const Finding& finding) {
   const auto placed = [](const Placement& placement) {
-    return fmt::format("replicas {}; in sync {}", fmt::join(placement.replicas, ", "), fmt::join(placement.isr, ", "));
+    return fmt::format("replicas {}; ISR {}", fmt::join(placement.replicas, ", "), fmt::join(placement.isr, ", "));
   };
-  story.title() = fmt::format("a move left too few copies of {} in sync", story.where());
+  story.title() = fmt::format("a reassignment left too few in-sync replicas of {}", story.where());
   for (const Removal& removal : story.evidence().removals(story.index().partitions[finding.object].name)) {
     if (removal.t_ns != finding.from_ns) continue;
-    story.line("before: " + placed(removal.before));
+    story.line("before the change: " + placed(removal.before));
     story.line(fmt::format("at {} the controller committed partition epoch {}: {}", story.at(removal.t_ns),
                            removal.partition_epoch, placed(removal.after)));
   }
@@ -45,9 +45,11 @@ void tell_unsafe_move(Story& story, const Finding& finding) {
 
 constexpr PropertyKind kUnsafeMove{
     .name = "unsafe-move",
-    .title = "replicas leave only when enough others are in sync",
-    .says = "A move does not take the in-sync copies of what is committed below min.insync.replicas.",
-    .broken = "a move left too few replicas in sync",
+    .title = "replicas are removed only when enough others are in sync",
+    .says =
+        "A reassignment never shrinks the ISR below min.insync.replicas, unless the ISR was already that small or "
+        "fewer replicas remain.",
+    .broken = "a reassignment left too few in-sync replicas",
     .area = &kMovesArea,
     .needs = &Journal::has_moves,
     .rules = "moves",

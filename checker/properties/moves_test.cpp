@@ -35,9 +35,9 @@ TEST_CASE("unsafe-move: a replica in sync is given up for one that is not") {
   const Verdict verdict = verdict_on_states({{4, "1,2,3", "1,3", ""}, {5, "1,2", "1", ""}});
   CHECK(verdict.outcome == Outcome::fail);
   REQUIRE(verdict.violations.size() == 1);
-  CHECK(verdict.violations[0].title == "a move left too few copies of t-0 in sync");
-  CHECK(verdict.violations[0].story[0] == "before: replicas 1, 2, 3; in sync 1, 3");
-  CHECK(verdict.violations[0].story[1].ends_with("partition epoch 5: replicas 1, 2; in sync 1"));
+  CHECK(verdict.violations[0].title == "a reassignment left too few in-sync replicas of t-0");
+  CHECK(verdict.violations[0].story[0] == "before the change: replicas 1, 2, 3; ISR 1, 3");
+  CHECK(verdict.violations[0].story[1].ends_with("partition epoch 5: replicas 1, 2; ISR 1"));
   // Traces are read node by node, so a later controller's may come first.
   CHECK(standing_of_moves({{5, "1,2,4", "1", ""}, {4, "1,2,4,3", "1,3", "4"}}) == Standing::violated);
 }

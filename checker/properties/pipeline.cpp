@@ -9,7 +9,7 @@
 namespace ordeal::checker {
 namespace {
 
-constexpr Area kPipelineArea{"Pipeline", "each input has its output, as often as was declared"};
+constexpr Area kPipelineArea{"Pipeline", "each input is processed as often as the declared delivery semantics require"};
 
 bool covered(const Operation& input, const Operation& end) {
   return end.function == Function::audit_offset && end.where == input.where && end.offset > input.offset;
@@ -31,7 +31,7 @@ bool input_skipped_once(const Ops& ops) {
 }
 
 void tell_input_skipped(Story& story, const Finding& finding) {
-  story.title() = fmt::format("the input at offset {} of {} has no output, and the group committed up to {}",
+  story.title() = fmt::format("the input at offset {} of {} has no output, but the group committed offset {}",
                               number_text(finding.offset), story.where(), number_text(finding.other_offset));
   story.course();
 }
@@ -51,7 +51,7 @@ bool twice(const Ops& ops) {
 }
 
 void tell_input_processed_twice(Story& story, const Finding& finding) {
-  story.title() = fmt::format("the input at offset {} of {} was processed twice: values {} and {}",
+  story.title() = fmt::format("the input at offset {} of {} was processed twice, producing values {} and {}",
                               number_text(finding.offset), story.where(), finding.other_value, finding.value);
   story.course();
 }
@@ -65,7 +65,7 @@ bool uncommitted_output(const Ops& ops) {
 
 void tell_output_without_commit(Story& story, const Finding& finding) {
   story.title() =
-      fmt::format("the input at offset {} of {} has output {}, and the group committed only {}",
+      fmt::format("the input at offset {} of {} has output {}, but the group's committed offset is only {}",
                   number_text(finding.offset), story.where(), finding.value, number_text(finding.other_offset));
   story.course();
 }
@@ -79,28 +79,29 @@ bool commit_alone(const Ops& ops) {
 }
 
 void tell_commit_without_output(Story& story, const Finding& finding) {
-  story.title() = fmt::format("the input at offset {} of {} was committed in a transaction whose output is not there",
+  story.title() = fmt::format("the input at offset {} of {} was committed in a transaction whose output is missing",
                               number_text(finding.offset), story.where());
   story.course();
 }
 
 }  // namespace
 
-constexpr PropertyKind kInputSkipped{.name = "input-skipped",
-                                     .title = "every input that the group committed beyond has an output",
-                                     .says = "The pipeline left out no record that it counts as done.",
-                                     .broken = "an input was skipped",
-                                     .area = &kPipelineArea,
-                                     .needs = &Journal::has_pipeline,
-                                     .rules = "input-skipped",
-                                     .check = check_pipeline,
-                                     .breaks = input_skipped_once,
-                                     .tell = tell_input_skipped,
-                                     .unchecked = coverage::audited_inputs};
+constexpr PropertyKind kInputSkipped{
+    .name = "input-skipped",
+    .title = "every committed input has an output",
+    .says = "Every input record below the group's final committed offset has an output record.",
+    .broken = "an input was skipped",
+    .area = &kPipelineArea,
+    .needs = &Journal::has_pipeline,
+    .rules = "input-skipped",
+    .check = check_pipeline,
+    .breaks = input_skipped_once,
+    .tell = tell_input_skipped,
+    .unchecked = coverage::audited_inputs};
 
 constexpr PropertyKind kInputProcessedTwice{.name = "input-processed-twice",
-                                            .title = "no input has two outputs",
-                                            .says = "The pipeline made one output of each record and not two.",
+                                            .title = "no input is processed twice",
+                                            .says = "The pipeline produces at most one output for each input record.",
                                             .broken = "an input was processed twice",
                                             .area = &kPipelineArea,
                                             .needs = &Journal::has_pipeline,
@@ -110,22 +111,25 @@ constexpr PropertyKind kInputProcessedTwice{.name = "input-processed-twice",
                                             .tell = tell_input_processed_twice,
                                             .unchecked = coverage::audited_outputs};
 
-constexpr PropertyKind kOutputWithoutCommit{.name = "output-without-commit",
-                                            .title = "no output is there whose input was not committed with it",
-                                            .says = "No output is there whose input still counts as open.",
-                                            .broken = "an output is there without the commit of its input",
-                                            .area = &kPipelineArea,
-                                            .needs = &Journal::has_pipeline,
-                                            .rules = "exactly-once",
-                                            .check = check_pipeline,
-                                            .breaks = uncommitted_output,
-                                            .tell = tell_output_without_commit,
-                                            .unchecked = coverage::audited_outputs};
+constexpr PropertyKind kOutputWithoutCommit{
+    .name = "output-without-commit",
+    .title = "no output is committed without its input offset",
+    .says = "If an output is committed, the group's committed offset is past the input that produced it.",
+    .broken = "an output was committed without its input offset",
+    .area = &kPipelineArea,
+    .needs = &Journal::has_pipeline,
+    .rules = "exactly-once",
+    .check = check_pipeline,
+    .breaks = uncommitted_output,
+    .tell = tell_output_without_commit,
+    .unchecked = coverage::audited_outputs};
 
 constexpr PropertyKind kCommitWithoutOutput{.name = "commit-without-output",
-                                            .title = "no input is committed without the output of the same transaction",
-                                            .says = "No input counts as done whose output is not there.",
-                                            .broken = "an input was committed without its output",
+                                            .title = "no input offset is committed without its output",
+                                            .says =
+                                                "If a transaction commits the offset of an input, the output that it "
+                                                "produced from that input is committed too.",
+                                            .broken = "an input offset was committed without its output",
                                             .area = &kPipelineArea,
                                             .needs = &Journal::has_pipeline,
                                             .rules = "exactly-once",

@@ -23,7 +23,7 @@ Promise promise_named(const std::string& name) {
   if (name == "promised") return Promise::promised;
   if (name == "allowed") return Promise::allowed;
   if (name == "not-judged") return Promise::not_judged;
-  throw std::runtime_error("no such judgement: " + name);
+  throw std::runtime_error("unknown outcome of a rule: " + name);
 }
 
 }  // namespace
@@ -44,11 +44,11 @@ Result<Promises> Promises::parse(std::string_view json) {
           const auto& known = out.facts_.at(fact);
           for (const std::string& value : next.when[fact])
             if (std::ranges::find(known, value) == known.end())
-              throw std::runtime_error(fact + " is never \"" + value + "\"");
+              throw std::runtime_error(fact + " cannot have the value \"" + value + "\"");
         }
         list.push_back(std::move(next));
       }
-      if (list.empty() || !list.back().when.empty()) throw std::runtime_error("the last rule must hold for all");
+      if (list.empty() || !list.back().when.empty()) throw std::runtime_error("the last rule must have no conditions");
       return list;
     };
     for (const auto& [name, rules] : in.at("rules").items()) out.rules_[name] = read_rules(rules);
@@ -61,7 +61,7 @@ Result<Promises> Promises::parse(std::string_view json) {
       next.properties = set.at("properties").get<std::vector<std::string>>();
       next.charges_clients = set.value("charges_clients", false);
       for (const std::string& property : next.properties)
-        if (find_property(property) == nullptr) throw std::runtime_error("set " + name + " names unknown " + property);
+        if (find_property(property) == nullptr) throw std::runtime_error("set " + name + " names the unknown property " + property);
       out.sets_[name] = std::move(next);
     }
   } catch (const std::exception& problem) {  // nlohmann reports by exception
@@ -108,7 +108,7 @@ Judgement Promises::judge(Prop property, const Facts& facts, std::string_view se
     });
     if (holds) return {rule.then, rule.because};
   }
-  check_failed(__FILE__, __LINE__, "a last rule holds for all", property->name);
+  check_failed(__FILE__, __LINE__, "the last rule has no conditions", property->name);
 }
 
 std::vector<Weakness> Promises::weaknesses(std::string_view set, const Facts& facts) const {

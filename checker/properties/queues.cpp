@@ -16,7 +16,8 @@ namespace {
 using history::Function;
 using history::Type;
 
-constexpr Area kArea{"Queues", "a record goes to one consumer at a time, until one has settled it"};
+constexpr Area kArea{"Share groups",
+                     "a record is delivered to one consumer at a time, until it is accepted or rejected"};
 
 bool handed(const Operation& op) { return is(op, Function::acquire, Type::ok) && op.offset >= 0; }
 bool by_one(const Operation& a, const Operation& b) { return a.writer == b.writer && a.process == b.process; }
@@ -78,45 +79,42 @@ bool locked_twice(const Ops& ops) {
 
 bool no_witness(const Finding& /*finding*/, const Journal& /*journal*/) { return true; }
 
-std::string sentence(const Story& story, const Operation& op) {
+std::string sentence(const Operation& op) {
   const std::string who = fmt::format("{} ({})", op.writer, op.process);
-  const std::string when = story.at(op.time_ns);
-  const std::string broker = op.node == kNoNode ? "" : fmt::format(" by n{}", op.node);
+  const std::string broker = op.node == kNoNode ? "" : fmt::format(" from n{}", op.node);
   if (op.function == Function::audit_queue)
-    return fmt::format("in the end group {} has its start at {}", op.group, number_text(op.offset));
-  if (op.function == Function::lower_limit)
-    return fmt::format("{} was told at {} that the delivery limit is {} now", who, when, op.offset);
+    return fmt::format("the final start offset of share group {} is {}", op.group, number_text(op.offset));
+  if (op.function == Function::lower_limit) return fmt::format("{} lowered the delivery limit to {}", who, op.offset);
   if (handed(op))
-    return fmt::format("{} was handed {}{} at {}: delivery {}", who, offset_text(op.offset), broker, when,
-                       op.deliveries);
-  if (is(op, Function::acquire, Type::ok))
-    return fmt::format("{} was told{} at {} that there is nothing to deliver", who, broker, when);
+    return fmt::format("{} acquired {}{} with delivery count {}", who, offset_text(op.offset), broker, op.deliveries);
+  if (is(op, Function::acquire, Type::ok)) return fmt::format("{} received an empty fetch response{}", who, broker);
   if (op.function != Function::acknowledge) return "";
   if (op.type == Type::invoke)
-    return fmt::format("{} asked to {} {} at {}", who, op.outcome, offset_text(op.offset), when);
-  if (op.type == Type::ok) return fmt::format("{} was told at {} that it is done", who, when);
-  return fmt::format("{} {} at {}: {}", who, op.type == Type::fail ? "was refused" : "got no certain answer", when,
-                     op.error);
+    return fmt::format("{} sent a request to {} {}", who, op.outcome, offset_text(op.offset));
+  if (op.type == Type::ok) return fmt::format("the acknowledgement by {} was confirmed", who);
+  return fmt::format("the acknowledgement by {} {}: {}", who,
+                     op.type == Type::fail ? "failed" : "has an unknown outcome", op.error);
 }
 
 void tell(Story& story, const Finding& finding) {
   story.title() = fmt::format("{}: {} of {}", finding.prop->broken, offset_text(finding.offset), story.where());
   story.send_line(finding.value);
   for (const Operation& op : story.operations())
-    if (std::string line = sentence(story, op); !line.empty()) story.line(std::move(line));
+    if (std::string line = sentence(op); !line.empty()) story.step(op.time_ns, std::move(line));
   if (finding.because == Cause::deposed_leader)
-    story.line("a deposed leader may have delivered it, which Kafka allows");
+    story.line("a deposed leader may have delivered the record, which Kafka allows");
   if (finding.because == Cause::lowered_limit)
-    story.line("allowed: a record that waits when the limit is lowered to its count is delivered once more");
+    story.line(
+        "allowed: a record that is waiting when the limit is lowered to its delivery count is delivered once more");
   if (finding.because == Cause::unseen_deliveries)
-    story.line("allowed: its deliveries may have been used up by fetches whose records no consumer saw");
+    story.line("allowed: fetches whose responses reached no consumer may have used up the record's delivery attempts");
 }
 
 void tell_redelivery(Story& story, const Finding& finding) {
   tell(story, finding);
   story.line(
-      "nothing that was said of it had been confirmed: its lock, its session or its leader ended first, or an answer "
-      "was lost");
+      "no acknowledgement of the record had been confirmed: its lock expired, its session ended, the leader changed or "
+      "a response was lost");
 }
 
 std::string unless_looked(const Scope& scope, Prop prop, const char* reason) {
@@ -147,9 +145,9 @@ std::string unexplained_records(const Scope& scope) {
   const std::uint64_t undecided = scope.findings.of(&kForgottenRecord).unknown;
   if (undecided == 0) return unless_looked(scope, &kForgottenRecord, "no acknowledgement was confirmed");
   return fmt::format(
-      "{} of the records in the log were neither settled nor delivered up to the limit, and the history does not show "
-      "whether the broker forgot them: the drain may have ended too early, or lost fetch responses may have used up "
-      "their deliveries (only the native client reports lost and empty fetches)",
+      "{} of the records in the log were neither accepted, rejected nor delivered up to the limit, and the history "
+      "does not show whether the broker forgot them: the drain may have ended too early, or lost fetch responses may "
+      "have used up their deliveries (only the native client reports lost and empty fetches)",
       grouped(undecided));
 }
 
@@ -173,74 +171,78 @@ constexpr PropertyKind of_queues(PropertyKind kind) {
 
 constexpr PropertyKind kDoubleLock =
     queues::of_queues({.name = "double-lock",
-                       .title = "one leader locks no record for two consumers at once",
-                       .says = "While a consumer's lock lasts, its leader gives the record to no other.",
+                       .title = "no record is locked for two consumers at the same time",
+                       .says = "While a consumer holds the acquisition lock on a record, the leader that granted it "
+                               "delivers the record to no other consumer.",
                        .broken = "a record was locked for two consumers",
                        .rules = "queues",
                        .breaks = queues::locked_twice,
                        .unchecked = queues::no_contention,
                        .secondary = true});
 
-constexpr PropertyKind kDeliveredAfterAck = queues::of_queues(
-    {.name = "delivered-after-ack",
-     .title = "what was accepted or rejected is not delivered again",
-     .says = "Once an acknowledgement is confirmed the record is gone for that group, whoever leads next.",
-     .broken = "a record was delivered after it was settled",
-     .rules = "queues",
-     .breaks = queues::delivered_after_ack,
-     .unchecked = queues::no_settlement});
+constexpr PropertyKind kDeliveredAfterAck =
+    queues::of_queues({.name = "delivered-after-ack",
+                       .title = "an accepted or rejected record is not delivered again",
+                       .says = "Once the broker confirms that a record was accepted or rejected, the share group never "
+                               "receives it again, even after a leader change.",
+                       .broken = "a record was delivered after it was accepted or rejected",
+                       .rules = "queues",
+                       .breaks = queues::delivered_after_ack,
+                       .unchecked = queues::no_settlement});
 
 constexpr PropertyKind kDeliveryLimit =
     queues::of_queues({.name = "delivery-limit",
-                       .title = "no record is delivered beyond its limit",
-                       .says = "No delivery has a count above the group's share.delivery.count.limit, but one after "
-                               "that was lowered.",
-                       .broken = "a record was delivered beyond its limit",
+                       .title = "no record exceeds the delivery limit",
+                       .says = "A delivery count never exceeds the group's share.delivery.count.limit, except for one "
+                               "more delivery after the limit is lowered.",
+                       .broken = "a record exceeded the delivery limit",
                        .rules = "always",
                        .unchecked = queues::limit_not_reached,
                        .secondary = true});
 
-constexpr PropertyKind kDeliveryCountRegression =
-    queues::of_queues({.name = "delivery-count-regression",
-                       .title = "a released record comes back with a higher count",
-                       .says = "A delivery whose release was confirmed counts towards the limit, whoever leads next.",
-                       .broken = "a delivery count went back",
-                       .rules = "queues",
-                       .breaks = queues::count_regressed,
-                       .unchecked = queues::no_release,
-                       .secondary = true});
+constexpr PropertyKind kDeliveryCountRegression = queues::of_queues(
+    {.name = "delivery-count-regression",
+     .title = "a released record is redelivered with a higher delivery count",
+     .says = "A delivery whose release was confirmed counts towards the delivery limit, even after a leader change.",
+     .broken = "a delivery count regressed",
+     .rules = "queues",
+     .breaks = queues::count_regressed,
+     .unchecked = queues::no_release,
+     .secondary = true});
 
 constexpr PropertyKind kForgottenRecord =
     queues::of_queues({.name = "forgotten-record",
-                       .title = "every record of a queue is settled or delivered to its limit",
-                       .says = "From the group's start offset on each record is delivered until a consumer settles it, "
-                               "or its deliveries are used up.",
+                       .title = "every record is accepted, rejected or delivered up to the limit",
+                       .says = "Every record from the share group's start offset onward is delivered until a consumer "
+                               "accepts or rejects it, or it reaches the delivery limit.",
                        .broken = "a record was forgotten",
                        .rules = "queues",
                        .unchecked = queues::unexplained_records});
 
-constexpr PropertyKind kLockNotReturned = queues::of_queues(
-    {.name = "lock-not-returned",
-     .title = "what a silent consumer held comes back",
-     .says = "The records of a consumer that died or stands still are available again when their lock has run out.",
-     .broken = "a lock outlasted its time",
-     .rules = "queues",
-     .unchecked = queues::no_expiry,
-     .secondary = true});
+constexpr PropertyKind kLockNotReturned =
+    queues::of_queues({.name = "lock-not-returned",
+                       .title = "a record becomes available again when its lock expires",
+                       .says = "Records acquired by a consumer that crashed or stalled become available again when "
+                               "their acquisition lock expires.",
+                       .broken = "a record stayed locked after its lock expired",
+                       .rules = "queues",
+                       .unchecked = queues::no_expiry,
+                       .secondary = true});
 
-constexpr PropertyKind kRedelivery =
-    queues::of_queues({.name = "redelivery",
-                       .title = "a record is delivered again only if it was released",
-                       .says = "Share groups do not promise this: a record comes again when its lock ran out, its "
-                               "leader changed or an acknowledgement was lost.",
-                       .broken = "a record was delivered again",
-                       .rules = "at-least-once-unordered",
-                       .tell = queues::tell_redelivery});
+constexpr PropertyKind kRedelivery = queues::of_queues(
+    {.name = "redelivery",
+     .title = "a record is delivered again only if it was released",
+     .says = "A record is delivered again only after a release. Share groups do not guarantee this: they also "
+             "redeliver when a lock expires, the leader changes or an acknowledgement is lost.",
+     .broken = "a record was delivered again",
+     .rules = "at-least-once-unordered",
+     .tell = queues::tell_redelivery});
 
 constexpr PropertyKind kDeliveryOrder =
     queues::of_queues({.name = "delivery-order",
-                       .title = "a consumer of a queue is handed records in order",
-                       .says = "Share groups do not promise this: what others gave back comes between later records.",
+                       .title = "a share consumer receives records in offset order",
+                       .says = "A share consumer receives the records of a partition in offset order. Share groups do "
+                               "not guarantee this: redelivered records arrive among later ones.",
                        .broken = "an earlier record was delivered after this one",
                        .rules = "at-least-once-unordered"});
 

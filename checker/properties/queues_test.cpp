@@ -132,7 +132,7 @@ TEST_CASE("double-lock: only where both sessions and one leader are known to hav
 TEST_CASE("delivered-after-ack: by the same leader or a later one, but not by one that was deposed") {
   const Verdict verdict = Queue().get(7, 0, 1).say(7, 0, accept).get(8, 0, 2).verdict();
   REQUIRE(verdict.find("delivered-after-ack")->status == Standing::violated);
-  CHECK(verdict.violations[0].title == "a record was delivered after it was settled: offset 0 of t-0");
+  CHECK(verdict.violations[0].title == "a record was delivered after it was accepted or rejected: offset 0 of t-0");
   CHECK(verdict.violations[0].operations.size() == 3);
   CHECK(Queue().get(7, 0, 1).say(7, 0, reject).elect(2).get(8, 0, 1, 2).of("delivered-after-ack") ==
         Standing::violated);
@@ -170,7 +170,7 @@ TEST_CASE("delivery-limit: one delivery over a limit that was lowered, but no se
   const Verdict verdict = over(4).get(7, 0, 3).verdict();
   REQUIRE(verdict.find("delivery-limit")->status == Standing::violated);
   CHECK(std::ranges::count_if(verdict.violations[0].story, [](const std::string& line) {
-          return line.contains("the delivery limit is 1 now");
+          return line.contains("lowered the delivery limit to 1");
         }) == 1);
   CHECK(Queue().lower(Type::info).wait(4).get(7, 0, 1).get(7, 0, 2).of("delivery-limit") == Standing::held);
   CHECK(Queue().get(7, 1, 1).say(7, 1, accept).get(7, 0, 1).lower(Type::info).of("forgotten-record") == Standing::held);
@@ -267,7 +267,7 @@ TEST_CASE("forgotten-record: members that ended excuse only what they can have p
 
   const Verdict open = skip_first(adapter_queue().members_end(100, 5)).verdict();
   CHECK(open.outcome == Outcome::unknown);
-  CHECK(open.find("forgotten-record")->why.contains("neither settled nor delivered up to the limit"));
+  CHECK(open.find("forgotten-record")->why.contains("neither accepted, rejected nor delivered up to the limit"));
 }
 
 TEST_CASE("forgotten-record: a fault excuses only what a client can have lost to it") {

@@ -10,7 +10,7 @@
 namespace ordeal::checker {
 namespace {
 
-constexpr Area kReadsArea{"Reads", "consumers get everything in turn"};
+constexpr Area kReadsArea{"Reads", "consumers receive every record, in offset order"};
 
 bool shows_read_before_write(const Ops& ops) {
   return any_pair(ops, [](const Operation& send, const Operation& read) {
@@ -50,7 +50,7 @@ bool end_regressed(const Ops& ops, bool stale_too) {
 }
 
 void tell_end_offset_regression(Story& story, const Finding& finding) {
-  story.title() = fmt::format("the end of {} went back from {} to {}", story.where(),
+  story.title() = fmt::format("the end offset of {} regressed from {} to {}", story.where(),
                               grouped(static_cast<std::uint64_t>(finding.other_offset)),
                               grouped(static_cast<std::uint64_t>(finding.offset)));
   if (finding.value != history::kNoValue) {
@@ -59,7 +59,7 @@ void tell_end_offset_regression(Story& story, const Finding& finding) {
   }
   story.ref_lines();
   if (finding.because == Cause::stale_answer)
-    story.line("the answer came from an older or unknown leader epoch: a stale read, which Kafka allows");
+    story.line("the response came from an older or unknown leader epoch, so it is a stale read, which Kafka allows");
 }
 
 void check_all_polls(Scope& scope) {
@@ -117,8 +117,7 @@ bool skipped(const Ops& ops) {
 }
 
 void tell_poll_skip(Story& story, const Finding& finding) {
-  story.title() =
-      fmt::format("a consumer of {} went past {} without delivering it", story.where(), offset_text(finding.offset));
+  story.title() = fmt::format("a consumer of {} skipped the record at {}", story.where(), offset_text(finding.offset));
   story.ref_lines();
   if (!finding.proof.empty()) story.course();
   story.seen_lines(finding.value, 1);
@@ -135,7 +134,7 @@ bool went_back(const Ops& ops) {
 }
 
 void tell_nonmonotonic_poll(Story& story, const Finding& finding) {
-  story.title() = fmt::format("a consumer of {} went back from {} to {}", story.where(),
+  story.title() = fmt::format("a consumer of {} moved backward from {} to {}", story.where(),
                               offset_text(finding.other_offset), offset_text(finding.offset));
   if (!finding.proof.empty()) story.course();
   story.ref_lines();
@@ -143,34 +142,36 @@ void tell_nonmonotonic_poll(Story& story, const Finding& finding) {
 
 }  // namespace
 
-constexpr PropertyKind kReadBeforeWrite{.name = "read-before-write",
-                                        .title = "no value is read before it was sent",
-                                        .says = "Nobody is given a record before its producer has sent it.",
-                                        .broken = "a value was read before it was sent",
-                                        .area = &kReadsArea,
-                                        .breaks = shows_read_before_write,
-                                        .tell = tell_read_before_write,
-                                        .unchecked = coverage::reads_during_sends,
-                                        .secondary = true};
-
-constexpr PropertyKind kEndOffsetRegression{
-    .name = "end-offset-regression",
-    .title = "the end offset does not go back",
-    .says = "Whoever asks for the end of a partition is never told less than was known before.",
-    .broken = "the end offset went back",
+constexpr PropertyKind kReadBeforeWrite{
+    .name = "read-before-write",
+    .title = "no value is read before it was sent",
+    .says = "A consumer never receives a record before the producer has started to send it.",
+    .broken = "a value was read before it was sent",
     .area = &kReadsArea,
-    .rules = "end-offset-regression",
-    .check_partition = check_one_ends,
-    .breaks = [](const Ops& ops) { return end_regressed(ops, false); },
-    .breaks_if_stale = [](const Ops& ops) { return end_regressed(ops, true); },
-    .tell = tell_end_offset_regression,
-    .unchecked = coverage::end_offsets,
+    .breaks = shows_read_before_write,
+    .tell = tell_read_before_write,
+    .unchecked = coverage::reads_during_sends,
     .secondary = true};
+
+constexpr PropertyKind kEndOffsetRegression{.name = "end-offset-regression",
+                                            .title = "the end offset never regresses",
+                                            .says =
+                                                "The current leader never returns an end offset (ListOffsets) that is "
+                                                "lower than one returned earlier or that excludes a committed write.",
+                                            .broken = "the end offset regressed",
+                                            .area = &kReadsArea,
+                                            .rules = "end-offset-regression",
+                                            .check_partition = check_one_ends,
+                                            .breaks = [](const Ops& ops) { return end_regressed(ops, false); },
+                                            .breaks_if_stale = [](const Ops& ops) { return end_regressed(ops, true); },
+                                            .tell = tell_end_offset_regression,
+                                            .unchecked = coverage::end_offsets,
+                                            .secondary = true};
 
 constexpr PropertyKind kPollSkip{
     .name = "poll-skip",
-    .title = "a consumer skips nothing between two polls",
-    .says = "What a consumer is given next follows what it was given before, with nothing left out.",
+    .title = "a consumer skips no record between polls",
+    .says = "Each poll continues a partition where the consumer's previous poll ended, without skipping a record.",
     .broken = "a consumer skipped a record between polls",
     .area = &kReadsArea,
     .rules = "poll-skip",
@@ -180,22 +181,25 @@ constexpr PropertyKind kPollSkip{
     .unchecked = coverage::skips_between_polls,
     .secondary = true};
 
-constexpr PropertyKind kIntPollSkip{.name = "int-poll-skip",
-                                    .title = "a consumer skips nothing within a poll",
-                                    .says = "The same for the records that one poll delivers.",
-                                    .broken = "a consumer skipped a record within a poll",
-                                    .area = &kReadsArea,
-                                    .rules = "int-poll-skip",
-                                    .check = check_all_polls,
-                                    .breaks = skipped,
-                                    .tell = tell_poll_skip,
-                                    .unchecked = coverage::skips_within_polls,
-                                    .secondary = true};
+constexpr PropertyKind kIntPollSkip{
+    .name = "int-poll-skip",
+    .title = "a consumer skips no record within a poll",
+    .says = "The records that one poll returns from a partition are consecutive, with no record skipped.",
+    .broken = "a consumer skipped a record within a poll",
+    .area = &kReadsArea,
+    .rules = "int-poll-skip",
+    .check = check_all_polls,
+    .breaks = skipped,
+    .tell = tell_poll_skip,
+    .unchecked = coverage::skips_within_polls,
+    .secondary = true};
 
 constexpr PropertyKind kNonmonotonicPoll{.name = "nonmonotonic-poll",
-                                         .title = "a consumer's position does not go back between polls",
-                                         .says = "A consumer is not given again what it has already passed.",
-                                         .broken = "a consumer went back between polls",
+                                         .title = "a consumer never moves backward between polls",
+                                         .says =
+                                             "A poll never returns an offset that the consumer has already passed, "
+                                             "unless a seek or a rebalance reset its position.",
+                                         .broken = "a consumer moved backward between polls",
                                          .area = &kReadsArea,
                                          .rules = "nonmonotonic-poll",
                                          .check = check_all_polls,
@@ -204,15 +208,16 @@ constexpr PropertyKind kNonmonotonicPoll{.name = "nonmonotonic-poll",
                                          .unchecked = coverage::successive_polls,
                                          .secondary = true};
 
-constexpr PropertyKind kIntNonmonotonicPoll{.name = "int-nonmonotonic-poll",
-                                            .title = "a consumer's position does not go back within a poll",
-                                            .says = "The same for the records that one poll delivers.",
-                                            .broken = "a consumer went back within a poll",
-                                            .area = &kReadsArea,
-                                            .rules = "int-nonmonotonic-poll",
-                                            .breaks = went_back,
-                                            .tell = tell_nonmonotonic_poll,
-                                            .unchecked = coverage::polls_of_several_records,
-                                            .secondary = true};
+constexpr PropertyKind kIntNonmonotonicPoll{
+    .name = "int-nonmonotonic-poll",
+    .title = "a consumer never moves backward within a poll",
+    .says = "The records that one poll returns from a partition have strictly increasing offsets.",
+    .broken = "a consumer moved backward within a poll",
+    .area = &kReadsArea,
+    .rules = "int-nonmonotonic-poll",
+    .breaks = went_back,
+    .tell = tell_nonmonotonic_poll,
+    .unchecked = coverage::polls_of_several_records,
+    .secondary = true};
 
 }  // namespace ordeal::checker

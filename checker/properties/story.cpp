@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "checker/evidence/sort.h"
+
 namespace ordeal::checker {
 
 using history::Function;
@@ -32,10 +34,10 @@ Ops smallest(const Finding& finding, Ops ops) {
 
 }  // namespace
 
-std::string epoch_text(LeaderEpoch epoch) { return epoch < 0 ? "" : fmt::format(" (epoch {})", epoch); }
+std::string epoch_text(LeaderEpoch epoch) { return epoch < 0 ? "" : fmt::format(" (leader epoch {})", epoch); }
 
 std::string value_text(std::uint64_t value) {
-  if (value == history::kForeignValue) return "bytes that are no value of this run";
+  if (value == history::kForeignValue) return "a value that no client of this run wrote";
   if (value == history::kNoValue) return "nothing";
   return fmt::format("value {}", value);
 }
@@ -47,9 +49,10 @@ std::string offset_text(std::int64_t offset) {
 std::string number_text(std::int64_t offset) { return offset < 0 ? "nothing" : grouped(static_cast<std::uint64_t>(offset)); }
 
 std::string batch_text(const history::AuditBatch& batch) {
-  return fmt::format("batch at offsets {} to {}: leader epoch {}, producer {} epoch {} from sequence {}{}",
+  return fmt::format("the batch at offsets {} to {} has leader epoch {}, producer id {}, producer epoch {} and base "
+                     "sequence {}{}",
                      batch.base_offset, batch.last_offset, batch.leader_epoch, batch.producer_id,
-                     batch.producer_epoch, batch.base_sequence, batch.crc_ok ? "" : ", wrong checksum");
+                     batch.producer_epoch, batch.base_sequence, batch.crc_ok ? "" : ", and its checksum is wrong");
 }
 
 Story::Story(const StoryTeller& with, const Finding& finding, const Ops& everything, Violation& out)
@@ -58,7 +61,7 @@ Story::Story(const StoryTeller& with, const Finding& finding, const Ops& everyth
     if (op.function != Function::read && op.function != Function::audit) continue;
     if (op.where != name_ || (op.offset != finding_.offset && op.offset != finding_.other_offset)) continue;
     LogRecord record{op.offset, op.value, op.leader_epoch,
-                     op.function == Function::audit ? "audit of " + name_.to_string() : "read by " + op.writer};
+                     op.function == Function::audit ? "final read of " + name_.to_string() : "read by " + op.writer};
     if (out_.records.size() < 12) out_.records.push_back(std::move(record));
   }
 }
@@ -73,34 +76,36 @@ void Story::send_line(std::uint64_t value) {
   if (send == nullptr) return;
   const Operation* invoke = find(everything_, Function::send, Type::invoke, value);
   const std::string who = invoke == nullptr ? "a producer" : invoke->writer;
-  std::string text = fmt::format("{}: value {} sent at {}", who, value, at(send->invoke_ns));
-  if (send->state == Sent::ok)
-    text += send->offset >= 0 ? fmt::format(", acknowledged at {} at {}", offset_text(send->offset), at(send->end_ns))
-                              : fmt::format(", acknowledged without an offset at {}", at(send->end_ns));
-  if (send->state == Sent::open) text += ", outcome unknown";
-  if (send->state == Sent::fail) text += fmt::format(", refused at {}", at(send->end_ns));
+  std::string error;
   for (const Operation& op : everything_)
-    if (op.function == Function::send && op.value == value && !op.error.empty())
-      text += fmt::format(" ({})", op.error);
-  line(text);
+    if (op.function == Function::send && op.value == value && !op.error.empty()) error += fmt::format(" ({})", op.error);
+  if (send->state == Sent::open) {
+    step(send->invoke_ns, fmt::format("{} sent value {}; the outcome is unknown{}", who, value, error));
+    return;
+  }
+  step(send->invoke_ns, fmt::format("{} sent value {}", who, value));
+  if (send->state == Sent::fail) step(send->end_ns, fmt::format("the send of value {} was rejected{}", value, error));
+  if (send->state != Sent::ok) return;
+  const std::string place = send->offset >= 0 ? "at " + offset_text(send->offset) : std::string("without an offset");
+  step(send->end_ns, fmt::format("value {} was acknowledged {}{}", value, place, error));
 }
 
 void Story::seen_lines(std::uint64_t value, std::size_t most) {
   for (const Operation& op : everything_) {
     if ((op.function != Function::read && op.function != Function::audit) || op.value != value) continue;
     if (most-- == 0) return;
-    line(fmt::format("{} {} {} at {} of {}{} at {}{}", op.writer, op.function == Function::read ? "read" : "found",
-                     value_text(value), offset_text(op.offset), op.where.to_string(), epoch_text(op.leader_epoch),
-                     at(op.time_ns), op.error.empty() ? "" : ": " + op.error));
+    const std::string reader = op.function == Function::read ? op.writer + " read" : std::string("the final read found");
+    step(op.time_ns, fmt::format("{} {} at {} of {}{}{}", reader, value_text(value), offset_text(op.offset),
+                                 op.where.to_string(), epoch_text(op.leader_epoch), op.error.empty() ? "" : ": " + op.error));
   }
 }
 
 void Story::audit_line() {
   const Partition& partition = with_.index.partitions[finding_.object];
   if (!partition.audit_end.valid()) return;
-  line(fmt::format("the audit read {} from {} to {} ({}) and did not find it there", name_.to_string(),
+  line(fmt::format("the final read covered {} from {} to {} ({}) and did not find the value", name_.to_string(),
                    offset_text(partition.log_start), offset_text(partition.position),
-                   partition.drained ? "its proven end" : "as far as it came"));
+                   partition.drained ? "the verified end of the log" : "where it stopped early"));
 }
 
 void Story::ref_lines() {
@@ -108,22 +113,27 @@ void Story::ref_lines() {
     if (!ref.valid()) continue;
     const Operation op = operation_at(with_.index, ref);
     if (op.function == Function::list_end && op.type == Type::invoke)
-      line(fmt::format("{} asked for the end of {} at {}", op.writer, op.where.to_string(), at(op.time_ns)));
+      step(op.time_ns, fmt::format("{} requested the end offset of {}", op.writer, op.where.to_string()));
     else if (op.function == Function::list_end)
-      line(fmt::format("{} was told {}{} at {}", op.writer, offset_text(op.offset), epoch_text(op.leader_epoch),
-                       at(op.time_ns)));
+      step(op.time_ns, fmt::format("{} received end {}{}", op.writer, offset_text(op.offset), epoch_text(op.leader_epoch)));
     else if (op.function == Function::assign)
-      line(fmt::format("{} was assigned {} from {} at {}", op.writer, op.where.to_string(), offset_text(op.offset),
-                       at(op.time_ns)));
+      step(op.time_ns, fmt::format("{} was assigned {} from {}", op.writer, op.where.to_string(), offset_text(op.offset)));
     else
-      line(fmt::format("{} read {} at {}{} at {}", op.writer, value_text(op.value), offset_text(op.offset),
-                       epoch_text(op.leader_epoch), at(op.time_ns)));
+      step(op.time_ns, fmt::format("{} read {} at {}{}", op.writer, value_text(op.value), offset_text(op.offset),
+                                   epoch_text(op.leader_epoch)));
   }
 }
 
 void Story::batches_at(std::int64_t offset) {
   for (const history::AuditBatch& batch : with_.index.partitions[finding_.object].batches)
     if (batch.base_offset == offset) return line(batch_text(batch));
+}
+
+void Story::finish() {
+  sort_stably(steps_, [](const std::pair<std::uint64_t, std::string>& entry) { return entry.first; });
+  std::vector<std::string> lines;
+  for (const auto& [t_ns, text] : steps_) lines.push_back(at(t_ns) + " " + text);
+  out_.story.insert(out_.story.begin(), lines.begin(), lines.end());
 }
 
 bool StoryTeller::tell(const Finding& finding, Standing status, const std::string& promise, Violation& out) const {
@@ -138,10 +148,14 @@ bool StoryTeller::tell(const Finding& finding, Standing status, const std::strin
   if (finding.prop->without_witness == nullptr || !finding.prop->without_witness(finding, journal)) {
     out.operations = smallest(finding, everything);
     if (out.operations.empty()) return false;
+    // Markers have no time: the final read found them, so they come last.
+    sort_stably(out.operations,
+                [](const Operation& op) -> std::uint64_t { return op.marker.empty() ? op.time_ns : UINT64_MAX; });
   }
   Story story(*this, finding, everything, out);
   finding.prop->tell(story, finding);
   story.surroundings();
+  story.finish();
   if (!promise.empty()) out.story.push_back(promise);
   return true;
 }

@@ -2,6 +2,8 @@
 // minutes and did not write the trial.
 #pragma once
 
+#include <utility>
+
 #include "checker/evidence/evidence.h"
 #include "checker/properties/witness.h"
 #include "checker/properties/words.h"
@@ -25,6 +27,9 @@ class Story {
   Story(const StoryTeller& with, const Finding& finding, const Ops& everything, Violation& out);
 
   std::string& title() { return out_.title; }
+  // An event of the witness. Steps may be added in any order: finish() sorts them and prefixes each with its time.
+  void step(std::uint64_t t_ns, std::string text) { steps_.emplace_back(t_ns, std::move(text)); }
+  // A remark that has no time. Remarks follow the steps, in the order in which they were added.
   void line(std::string text) { out_.story.push_back(std::move(text)); }
   void send_line(std::uint64_t value);
   void seen_lines(std::uint64_t value, std::size_t most);
@@ -34,6 +39,7 @@ class Story {
   void course();  // of transactions and groups: what was asked and answered in order, and what the markers say
   // When it happened, and what was going on then: late messages, faults, the cluster's own trace (story_surroundings.cpp).
   void surroundings();
+  void finish();  // puts the steps, in time order, before the remarks
 
   const Index& index() const { return with_.index; }
   const Evidence& evidence() const { return with_.evidence; }
@@ -57,6 +63,7 @@ class Story {
   const Ops& everything_;
   Violation& out_;
   const TopicPartition name_;
+  std::vector<std::pair<std::uint64_t, std::string>> steps_;
 };
 
 std::string epoch_text(LeaderEpoch epoch);

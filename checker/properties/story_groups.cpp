@@ -18,13 +18,13 @@ constexpr std::size_t kMostLines = 14;
 std::string_view outcome(const Operation& op) {
   switch (op.type) {
     case Type::invoke:
-      return "asked";
+      return "was requested";
     case Type::ok:
-      return "was told that it is done";
+      return "succeeded";
     case Type::fail:
-      return "was refused";
+      return "was rejected";
     case Type::info:
-      return "got no certain answer";
+      return "has an unknown outcome";
   }
   return "?";
 }
@@ -39,11 +39,11 @@ void Story::course() {
     if (!op.marker.empty() || beside_the_point(op)) continue;
     const std::string text = sentence(op);
     if (text.empty() || lines++ >= kMostLines) continue;
-    out_.story.push_back(text);
+    step(op.time_ns, text);
   }
   for (const Operation& op : everything_)
     if (!op.marker.empty())
-      out_.story.push_back(fmt::format("{} marker of producer {} (epoch {}) at offset {} of {}", op.marker,
+      out_.story.push_back(fmt::format("the {} marker of producer {} (epoch {}) is at offset {} of {}", op.marker,
                                        op.producer_id, op.producer_epoch, number_text(op.offset), op.where.to_string()));
 }
 
@@ -69,49 +69,47 @@ std::string Story::sentence(const Operation& op) const {
   switch (op.function) {
     case Function::send:
       if (op.type == Type::invoke)
-        return fmt::format("{} sent value {}{} at {}", who, op.value,
-                           op.txn < 0 ? std::string() : fmt::format(" in its transaction {}", op.txn), at(op.time_ns));
+        return fmt::format("{} sent value {}{}", who, op.value,
+                           op.txn < 0 ? std::string() : fmt::format(" in its transaction {}", op.txn));
       return {};
     case Function::read:
-      return fmt::format("{} read value {} at offset {} of {} at {}", who, op.value, number_text(op.offset),
-                         op.where.to_string(), at(op.time_ns));
+      return fmt::format("{} read value {} at offset {} of {}", who, op.value, number_text(op.offset), op.where.to_string());
     case Function::txn_init:
       if (op.type == Type::invoke)
-        return fmt::format("{} asked for the transactional id {} at {}", who, op.transactional_id, at(op.time_ns));
-      return fmt::format("{} {} at {}{}", who, op.type == Type::ok ? "had it" : std::string(outcome(op)), at(op.time_ns),
-                         error);
+        return fmt::format("{} began to initialize the transactional id {}", who, op.transactional_id);
+      return fmt::format("the initialization by {} {}{}", who, outcome(op), error);
     case Function::txn_commit:
     case Function::txn_abort:
-      return fmt::format("{} {} to {} its transaction {} at {}{}", who, outcome(op),
-                         op.function == Function::txn_commit ? "commit" : "abort", op.txn, at(op.time_ns), error);
+      return fmt::format("the {} of transaction {} by {} {}{}", op.function == Function::txn_commit ? "commit" : "abort",
+                         op.txn, who, outcome(op), error);
     case Function::offset_commit:
       if (op.type == Type::invoke)
-        return fmt::format("{} committed offset {} of {} as {} of group {}, generation {}{} at {}", who,
-                           number_text(op.offset), op.where.to_string(), op.member.empty() ? "nobody" : op.member,
+        return fmt::format("{} sent a commit of offset {} for {} as {} of group {}, generation {}{}", who,
+                           number_text(op.offset), op.where.to_string(), op.member.empty() ? "a non-member" : op.member,
                            op.group, op.generation,
-                           op.txn < 0 ? std::string() : fmt::format(", in its transaction {},", op.txn), at(op.time_ns));
-      return fmt::format("{} {} (offset {} of {}) at {}{}", who, outcome(op), number_text(op.offset), op.where.to_string(),
-                         at(op.time_ns), error);
+                           op.txn < 0 ? std::string() : fmt::format(", in its transaction {}", op.txn));
+      return fmt::format("the commit of offset {} for {} by {} {}{}", number_text(op.offset), op.where.to_string(), who,
+                         outcome(op), error);
     case Function::offset_fetch:
       if (op.type != Type::ok) return {};
-      return fmt::format("{} was told that {} of {} is committed at {}", who, number_text(op.offset), op.where.to_string(),
-                         at(op.time_ns));
+      return fmt::format("{} fetched the committed offset of {} and received {}", who, op.where.to_string(),
+                         number_text(op.offset));
     case Function::audit_offset:
-      return fmt::format("in the end {} of {} is committed by group {}", number_text(op.offset), op.where.to_string(),
-                         op.group);
+      return fmt::format("the final fetch of group {}'s committed offset for {} returned {}", op.group,
+                         op.where.to_string(), number_text(op.offset));
     case Function::audit_stable:
-      return fmt::format("the last stable offset of {} is {} in the end", op.where.to_string(), number_text(op.offset));
+      return fmt::format("the final last stable offset of {} is {}", op.where.to_string(), number_text(op.offset));
     case Function::gain:
-      return fmt::format("{} was given {} in generation {} at {}", who, op.where.to_string(), op.generation, at(op.time_ns));
+      return fmt::format("{} was assigned {} in generation {}", who, op.where.to_string(), op.generation);
     case Function::made_of:
-      return fmt::format("{} made value {} of offset {} of {} at {}", who, op.value, number_text(op.offset),
-                         op.where.to_string(), at(op.time_ns));
+      return fmt::format("{} produced value {} from the input at offset {} of {}", who, op.value, number_text(op.offset),
+                         op.where.to_string());
     case Function::accept:
-      return fmt::format("{} kept value {} at {}", who, op.value, at(op.time_ns));
+      return fmt::format("{} accepted value {}", who, op.value);
     case Function::audit:
       return op.producer_id < 0
                  ? std::string()
-                 : fmt::format("value {} stands at offset {} of {}, by producer {} (epoch {})", op.value,
+                 : fmt::format("the final read found value {} at offset {} of {}, written by producer {} (epoch {})", op.value,
                                number_text(op.offset), op.where.to_string(), op.producer_id, op.producer_epoch);
     default:
       return {};

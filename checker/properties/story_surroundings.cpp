@@ -19,10 +19,10 @@ void Story::surroundings() {
 void Story::window() {
   if (finding_.because == Cause::protocol_v1)
     line(
-        "transaction version 1: a late request of an earlier transaction of the same epoch can do this on any Kafka "
-        "(KAFKA-17754); version 2 gives each transaction its own epoch");
+        "under transaction version 1, a late request from an earlier transaction with the same producer epoch can "
+        "cause this on any Kafka cluster (KAFKA-17754); version 2 uses a new epoch for each transaction");
   if (finding_.because == Cause::stale_answer && finding_.prop->needs != nullptr)
-    line("a deposed coordinator may have answered from the past, which Kafka allows");
+    line("a deposed coordinator may have returned a stale offset, which Kafka allows");
   out_.from_ns = finding_.from_ns;
   out_.to_ns = finding_.to_ns;
   for (const Operation& op : out_.operations) {
@@ -53,9 +53,9 @@ void Story::late_messages() {
     if (event.event != "fault.message.settled" || event.body.value("fate", "") != "after_close") continue;
     if (!writer.starts_with(event.body.value("from", "") + "-")) continue;
     if (event.t_ns < out_.from_ns || event.t_ns > out_.to_ns || ++told > kMost) continue;
-    line(fmt::format("a late {} of {} reached {} at {}, {:.1f} s after it was sent",
-                     event.body.value("api", "request"), event.body.value("from", "a client"),
-                     event.body.value("to", "a broker"), at(event.t_ns), event.body.value("after_ms", 0.0) / 1000));
+    step(event.t_ns, fmt::format("a late {} from {} reached {}, {:.1f} s after it was sent",
+                                 event.body.value("api", "request"), event.body.value("from", "a client"),
+                                 event.body.value("to", "a broker"), event.body.value("after_ms", 0.0) / 1000));
   }
 }
 
@@ -66,7 +66,7 @@ void Story::faults() {
     out_.faults.push_back(fault.id);
     active += (active.empty() ? "" : " · ") + fault_text(fault, with_.index.t0_ns);
   }
-  line(active.empty() ? "active then: no fault" : "active then: " + active);
+  line(active.empty() ? "faults active then: none" : "faults active then: " + active);
 }
 
 void Story::traces() {

@@ -9,7 +9,7 @@
 namespace ordeal::checker {
 namespace {
 
-constexpr Area kTransactionsArea{"Transactions", "all or nothing, and nothing before its time"};
+constexpr Area kTransactionsArea{"Transactions", "commits are atomic, and there are no dirty reads"};
 
 bool aborted_read(const Ops& ops) {
   return any_pair(ops, [&](const Operation& read, const Operation& there) {
@@ -67,8 +67,8 @@ bool lost_commit(const Ops& ops) {
 }
 
 void tell_lost_commit(Story& story, const Finding& finding) {
-  story.title() =
-      fmt::format("{} was committed, and value {} of it is not", story.txn_name(finding.value), finding.value);
+  story.title() = fmt::format("{} was acknowledged as committed, but its value {} is not committed in the log",
+                              story.txn_name(finding.value), finding.value);
   story.course();
 }
 
@@ -86,7 +86,7 @@ bool torn(const Ops& ops) {
 }
 
 void tell_torn_transaction(Story& story, const Finding& finding) {
-  story.title() = fmt::format("{} is torn: value {} is committed, value {} is not", story.txn_name(finding.value),
+  story.title() = fmt::format("{} is torn: value {} is committed, but value {} is not", story.txn_name(finding.value),
                               finding.other_value, finding.value);
   story.course();
 }
@@ -120,14 +120,16 @@ bool never_asked_for(const Finding& finding, const Journal& journal) {
 
 void tell_fused_transactions(Story& story, const Finding& finding) {
   if (finding.other_value == history::kNoValue)
-    story.title() = fmt::format("value {} of {} is committed, although its client never asked for that or aborted it",
-                                finding.value, story.txn_name(finding.value));
+    story.title() = fmt::format(
+        "value {} of {} is committed, although its client aborted the transaction or never requested a commit",
+        finding.value, story.txn_name(finding.value));
   else
-    story.title() = fmt::format("{} and {} were ended as one in {}", story.txn_name(finding.other_value),
+    story.title() = fmt::format("{} and {} were merged into one transaction in {}", story.txn_name(finding.other_value),
                                 story.txn_name(finding.value), story.where());
   story.course();
   if (finding.other_value != history::kNoValue)
-    story.line(fmt::format("no marker stands between value {} and value {}", finding.other_value, finding.value));
+    story.line(fmt::format("the log has no transaction marker between value {} and value {}", finding.other_value,
+                           finding.value));
 }
 
 bool hanging(const Ops& ops) {
@@ -141,10 +143,12 @@ bool hanging(const Ops& ops) {
 }
 
 void tell_hanging_transaction(Story& story, const Finding& finding) {
-  story.title() = fmt::format("a transaction in {} never ended: it is open from offset {} on", story.where(),
+  story.title() = fmt::format("a transaction in {} never ended: it is still open at offset {}", story.where(),
                               number_text(finding.offset));
   story.course();
-  story.line("the drain ended later than the last heal, the transaction's timeout and the coordinator's scan together");
+  story.line(
+      "after the last fault was healed, the final read waited longer than the transaction timeout plus the "
+      "coordinator's cleanup interval");
 }
 
 bool zombie(const Ops& ops) {
@@ -174,10 +178,11 @@ bool zombie(const Ops& ops) {
 }
 
 void tell_zombie_write(Story& story, const Finding& finding) {
-  story.title() = finding.offset >= 0
-                      ? fmt::format("{} holds a batch of an older producer epoch at offset {}, after a newer one",
-                                    story.where(), number_text(finding.offset))
-                      : fmt::format("a fenced producer was still served ({})", story.where());
+  story.title() =
+      finding.offset >= 0
+          ? fmt::format("{} has a batch with an older producer epoch at offset {}, after a batch with a newer one",
+                        story.where(), number_text(finding.offset))
+          : fmt::format("a request from a fenced producer was accepted ({})", story.where());
   story.course();
 }
 
@@ -185,9 +190,9 @@ void tell_zombie_write(Story& story, const Finding& finding) {
 
 constexpr PropertyKind kAbortedTransactionRead{
     .name = "aborted-transaction-read",
-    .title = "no read_committed reader sees an aborted transaction",
-    .says = "Who asks for committed data is never given records of a transaction that was aborted.",
-    .broken = "a read_committed reader saw an aborted transaction",
+    .title = "no read_committed consumer sees an aborted transaction",
+    .says = "A read_committed consumer never receives a record of an aborted transaction.",
+    .broken = "a read_committed consumer saw an aborted transaction",
     .area = &kTransactionsArea,
     .needs = &Journal::has_txns,
     .rules = "transactions",
@@ -199,9 +204,9 @@ constexpr PropertyKind kAbortedTransactionRead{
 
 constexpr PropertyKind kIntermediateRead{
     .name = "intermediate-read",
-    .title = "no read_committed reader sees a transaction before it is committed",
-    .says = "Who asks for committed data is given nothing of a transaction that still goes on.",
-    .broken = "a read_committed reader saw a transaction before it was committed",
+    .title = "no read_committed consumer sees a transaction before it is committed",
+    .says = "A read_committed consumer never receives a record of a transaction that is still open.",
+    .broken = "a read_committed consumer saw a transaction before it was committed",
     .area = &kTransactionsArea,
     .needs = &Journal::has_txns,
     .rules = "transactions",
@@ -211,9 +216,11 @@ constexpr PropertyKind kIntermediateRead{
     .unchecked = coverage::transactional_reads};
 
 constexpr PropertyKind kLostCommit{.name = "lost-commit",
-                                   .title = "a commit that was answered is kept",
-                                   .says = "The records of a transaction that was reported as committed are there.",
-                                   .broken = "a commit that was answered is gone",
+                                   .title = "no acknowledged commit is lost",
+                                   .says =
+                                       "If a transaction's commit was acknowledged, all of its records are committed "
+                                       "in the log at the end of the run.",
+                                   .broken = "an acknowledged commit was lost",
                                    .area = &kTransactionsArea,
                                    .needs = &Journal::has_txns,
                                    .rules = "transactions",
@@ -223,38 +230,41 @@ constexpr PropertyKind kLostCommit{.name = "lost-commit",
                                    .unchecked = coverage::acknowledged_commits,
                                    .secondary = true};
 
-constexpr PropertyKind kTornTransaction{.name = "torn-transaction",
-                                        .title = "a transaction is committed as a whole or not at all",
-                                        .says = "All partitions agree on whether a transaction was committed.",
-                                        .broken = "only a part of a transaction was committed",
-                                        .area = &kTransactionsArea,
-                                        .needs = &Journal::has_txns,
-                                        .rules = "transactions",
-                                        .check = check_txn_parts,
-                                        .breaks = torn,
-                                        .tell = tell_torn_transaction,
-                                        .unchecked = coverage::transactions_of_several_records,
-                                        .secondary = true};
-
-constexpr PropertyKind kFusedTransactions{
-    .name = "fused-transactions",
-    .title = "every transaction ends for itself, as its client asked",
-    .says = "The end of a transaction decides about its own records and about no others.",
-    .broken = "two transactions were ended as one",
+constexpr PropertyKind kTornTransaction{
+    .name = "torn-transaction",
+    .title = "transactions commit atomically",
+    .says = "Either all records of a transaction are committed, in every partition, or none are.",
+    .broken = "only part of a transaction was committed",
     .area = &kTransactionsArea,
     .needs = &Journal::has_txns,
     .rules = "transactions",
-    .check = check_fused,
-    .breaks = fused,
-    .without_witness = never_asked_for,
-    .tell = tell_fused_transactions,
-    .unchecked = coverage::adjacent_transactions,
+    .check = check_txn_parts,
+    .breaks = torn,
+    .tell = tell_torn_transaction,
+    .unchecked = coverage::transactions_of_several_records,
     .secondary = true};
+
+constexpr PropertyKind kFusedTransactions{.name = "fused-transactions",
+                                          .title = "each transaction ends separately, as its client requested",
+                                          .says =
+                                              "A commit or abort applies only to the records of its own transaction, "
+                                              "and no record is committed unless its client requested the commit.",
+                                          .broken = "two transactions were merged into one",
+                                          .area = &kTransactionsArea,
+                                          .needs = &Journal::has_txns,
+                                          .rules = "transactions",
+                                          .check = check_fused,
+                                          .breaks = fused,
+                                          .without_witness = never_asked_for,
+                                          .tell = tell_fused_transactions,
+                                          .unchecked = coverage::adjacent_transactions,
+                                          .secondary = true};
 
 constexpr PropertyKind kHangingTransaction{
     .name = "hanging-transaction",
-    .title = "every transaction ends after heal",
-    .says = "No transaction stays open for ever and holds up those who read committed data.",
+    .title = "every transaction ends after the faults are healed",
+    .says =
+        "Once the faults are healed, no transaction stays open past its timeout and blocks read_committed consumers.",
     .broken = "a transaction never ended",
     .area = &kTransactionsArea,
     .needs = &Journal::has_txns,
@@ -264,18 +274,19 @@ constexpr PropertyKind kHangingTransaction{
     .tell = tell_hanging_transaction,
     .unchecked = coverage::drained_transactions};
 
-constexpr PropertyKind kZombieWrite{
-    .name = "zombie-write",
-    .title = "a fenced producer changes nothing",
-    .says = "A producer whose place somebody else has taken can neither write nor commit any more.",
-    .broken = "a fenced producer's doing was accepted",
-    .area = &kTransactionsArea,
-    .needs = &Journal::has_txns,
-    .rules = "coordinated",
-    .check = check_zombies,
-    .breaks = zombie,
-    .tell = tell_zombie_write,
-    .unchecked = coverage::fenced_producers,
-    .secondary = true};
+constexpr PropertyKind kZombieWrite{.name = "zombie-write",
+                                    .title = "a fenced producer cannot write or commit",
+                                    .says =
+                                        "Once a newer producer has taken over a transactional id or producer epoch, "
+                                        "the old producer can neither write nor commit.",
+                                    .broken = "a request from a fenced producer was accepted",
+                                    .area = &kTransactionsArea,
+                                    .needs = &Journal::has_txns,
+                                    .rules = "coordinated",
+                                    .check = check_zombies,
+                                    .breaks = zombie,
+                                    .tell = tell_zombie_write,
+                                    .unchecked = coverage::fenced_producers,
+                                    .secondary = true};
 
 }  // namespace ordeal::checker

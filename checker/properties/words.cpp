@@ -26,9 +26,9 @@ std::string_view family(std::string_view kind) {
   if (kind == "proc.restart" || kind == "proc.term") return "restart";
   if (kind == "net.message") return "message fault";
   if (kind == "net.reset") return "connection reset";
-  if (kind == "partition.move") return "move";
-  if (kind.starts_with("net.")) return "partition";
-  if (kind == "node.power_cut" || kind == "node.crash") return "power cut";
+  if (kind == "partition.move") return "reassignment";
+  if (kind.starts_with("net.")) return "network partition";
+  if (kind == "node.power_cut" || kind == "node.crash") return "power failure";
   if (kind.starts_with("disk.")) return "disk fault";
   if (kind.starts_with("clock.")) return "clock fault";
   return "other fault";
@@ -39,10 +39,10 @@ std::string_view did(std::string_view kind) {
   if (of == "kill") return "killed";
   if (of == "pause") return "paused";
   if (of == "restart") return "restarted";
-  if (of == "message fault") return "had single messages touched";
-  if (of == "partition") return "cut off";
-  if (of == "move") return "had a replica moved away";
-  if (of == "power cut") return "lost power";
+  if (of == "message fault") return "had message faults";
+  if (of == "network partition") return "in a network partition";
+  if (of == "reassignment") return "had a replica reassigned";
+  if (of == "power failure") return "lost power";
   return kind;
 }
 
@@ -53,9 +53,10 @@ std::string fault_text(const FaultSpan& fault, std::uint64_t t0_ns) {
   for (const std::int32_t node : fault.nodes) who += fmt::format("{}n{}", who.empty() ? "" : ",", node);
   if (who.empty())
     for (const std::string& target : fault.targets) who += (who.empty() ? "" : ",") + target;
-  std::string text =
-      fmt::format("{} {} {}", who.empty() ? fault.id : who, did(fault.kind), clock_text(fault.begin_ns, t0_ns));
-  if (fault.heal_ns > fault.begin_ns) text += " to " + clock_text(fault.heal_ns, t0_ns);
+  const bool lasted = fault.heal_ns > fault.begin_ns;
+  std::string text = fmt::format("{} {} {} {}", who.empty() ? fault.id : who, did(fault.kind), lasted ? "from" : "at",
+                                 clock_text(fault.begin_ns, t0_ns));
+  if (lasted) text += " to " + clock_text(fault.heal_ns, t0_ns);
   return text;
 }
 

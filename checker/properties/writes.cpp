@@ -11,7 +11,7 @@
 namespace ordeal::checker {
 namespace {
 
-constexpr Area kWritesArea{"Writes", "what was acknowledged is there, once and in order"};
+constexpr Area kWritesArea{"Writes", "acknowledged records are in the log, once and in order"};
 
 void check_all_sends(Scope& scope) { check_sends(scope.index, scope.settings.acks, scope.findings); }
 
@@ -31,20 +31,20 @@ bool lost(const Ops& ops) {
 }
 
 void tell_lost_write(Story& story, const Finding& finding) {
-  story.title() = fmt::format("value {}, acknowledged at {} of {}, is gone", finding.value, offset_text(finding.offset),
-                              story.where());
+  story.title() = fmt::format("value {} was acknowledged at {} of {} and then lost", finding.value,
+                              offset_text(finding.offset), story.where());
   if (finding.offset < 0)
-    story.title() = fmt::format("value {}, acknowledged by {}, is gone", finding.value, story.where());
+    story.title() = fmt::format("value {} was acknowledged by {} and then lost", finding.value, story.where());
   story.send_line(finding.value);
   story.seen_lines(finding.value, 2);
   story.audit_line();
   if (finding.because == Cause::client_sequence)
     story.line(
-        "the client had given up what stands there, and gave its sequence number to this one: the broker took it "
-        "for a repetition");
+        "the client gave up on the record at that offset and reused its sequence number for this one, so the broker "
+        "discarded this one as a duplicate");
   for (const LogRecord& other : story.records()) {
     if (other.offset != finding.offset || other.value == finding.value) continue;
-    story.line(fmt::format("{} holds {}{} ({})", offset_text(finding.offset), value_text(other.value),
+    story.line(fmt::format("{} contains {}{} ({})", offset_text(finding.offset), value_text(other.value),
                            epoch_text(other.leader_epoch), other.where));
     break;
   }
@@ -61,7 +61,7 @@ bool vanished(const Ops& ops) {
 }
 
 void tell_vanished_read(Story& story, const Finding& finding) {
-  story.title() = fmt::format("{} was delivered at {} of {} and is gone", value_text(finding.value),
+  story.title() = fmt::format("{} was delivered at {} of {} and then lost", value_text(finding.value),
                               offset_text(finding.offset), story.where());
   story.seen_lines(finding.value, 3);
   story.audit_line();
@@ -87,13 +87,13 @@ bool inconsistent(const Ops& ops) {
 
 void tell_inconsistent_offsets(Story& story, const Finding& finding) {
   if (finding.other_offset < 0) {
-    story.title() = fmt::format("value {} was acknowledged at {} of {} and stands elsewhere", finding.value,
+    story.title() = fmt::format("value {} was acknowledged at {} of {} but is at a different offset", finding.value,
                                 offset_text(finding.offset), story.where());
     story.send_line(finding.value);
     story.seen_lines(finding.value, 2);
     return;
   }
-  story.title() = fmt::format("{} of {} held {} and {}", offset_text(finding.offset), story.where(),
+  story.title() = fmt::format("{} of {} contained both {} and {}", offset_text(finding.offset), story.where(),
                               value_text(finding.value), value_text(finding.other_value));
   for (const std::uint64_t value : {finding.value, finding.other_value}) {
     story.send_line(value);
@@ -116,16 +116,18 @@ void tell_duplicate(Story& story, const Finding& finding) {
   story.seen_lines(finding.value, 4);
   if (finding.other_offset < 0) {
     story.title() =
-        fmt::format("value {} was refused as out of order although {} holds it", finding.value, story.where());
+        fmt::format("value {} was rejected as out of order although {} contains it", finding.value, story.where());
     if (finding.because == Cause::stale_refusal)
-      story.line("leadership had moved: a deposed leader may have refused what its own log lacked, which Kafka allows");
+      story.line(
+          "the leader had changed, so a deposed leader may have rejected a batch that its own log lacked, which Kafka "
+          "allows");
     if (finding.because == Cause::client_sequence)
       story.line(
-          "the batch that the log holds has another first or last record: the client gave up some of it and sent the "
-          "rest again");
+          "the batch in the log has a different first or last record: the client gave up on some of its records and "
+          "resent the rest");
     return;
   }
-  story.title() = fmt::format("value {} stands at {} and at {} of {}", finding.value, offset_text(finding.offset),
+  story.title() = fmt::format("value {} appears at both {} and {} of {}", finding.value, offset_text(finding.offset),
                               offset_text(finding.other_offset), story.where());
   for (const history::AuditBatch& batch : story.index().partitions[finding.object].batches) {
     const bool holds = (batch.base_offset <= finding.offset && finding.offset <= batch.last_offset) ||
@@ -133,11 +135,14 @@ void tell_duplicate(Story& story, const Finding& finding) {
     if (holds) story.line(batch_text(batch));
   }
   if (finding.because == Cause::client_epoch)
-    story.line("the copies carry different producer ids or epochs: the client sent the value again in a new session");
+    story.line("the copies have different producer ids or epochs: the client resent the value in a new session");
   if (finding.because == Cause::client_sequence)
-    story.line("the copies carry different sequences of one epoch: the client numbered the value again");
+    story.line(
+        "the copies have the same producer epoch but different sequence numbers: the client renumbered the value");
   if (finding.because == Cause::refused_held)
-    story.line("the client began a new epoch because the broker refused as out of order the batch that the log holds");
+    story.line(
+        "the client started a new producer epoch because the broker rejected a batch as out of order although the log "
+        "contains it");
 }
 
 bool shows_aborted_read(const Ops& ops) {
@@ -147,7 +152,7 @@ bool shows_aborted_read(const Ops& ops) {
 }
 
 void tell_aborted_read(Story& story, const Finding& finding) {
-  story.title() = fmt::format("value {} was refused, yet it stands at {} of {}", finding.value,
+  story.title() = fmt::format("value {} was rejected, but it appears at {} of {}", finding.value,
                               offset_text(finding.offset), story.where());
   story.send_line(finding.value);
   story.seen_lines(finding.value, 2);
@@ -167,8 +172,8 @@ bool shows_phantom_value(const Ops& ops) {
 }
 
 void tell_phantom_value(Story& story, const Finding& finding) {
-  story.title() = fmt::format("{} at {} of {}: nobody sent it", value_text(finding.value), offset_text(finding.offset),
-                              story.where());
+  story.title() = fmt::format("{} appears at {} of {}, but no producer sent it", value_text(finding.value),
+                              offset_text(finding.offset), story.where());
   story.seen_lines(finding.value, 3);
 }
 
@@ -179,10 +184,10 @@ bool shows_wrong_partition(const Ops& ops) {
 }
 
 void tell_wrong_partition(Story& story, const Finding& finding) {
-  story.title() = fmt::format("value {} stands at {} of {}, but was sent elsewhere", finding.value,
+  story.title() = fmt::format("value {} appears at {} of {}, but was sent to another partition", finding.value,
                               offset_text(finding.offset), story.where());
   if (const Send* send = story.send_of(finding.value))
-    story.line(fmt::format("it was sent to {}", story.index().partitions[send->object].name.to_string()));
+    story.line(fmt::format("the value was sent to {}", story.index().partitions[send->object].name.to_string()));
   story.send_line(finding.value);
   story.seen_lines(finding.value, 2);
 }
@@ -201,11 +206,11 @@ void tell_corrupt_value(Story& story, const Finding& finding) {
     story.batches_at(finding.offset);
     return;
   }
-  story.title() = fmt::format("damaged bytes were served at {} of {}", offset_text(finding.offset), story.where());
+  story.title() = fmt::format("a corrupt value was returned at {} of {}", offset_text(finding.offset), story.where());
   for (const Operation& op : story.operations())
     if (op.offset == finding.offset && op.value == history::kForeignValue) {
-      story.line(fmt::format("{} read {} at {} of {} at {}: {}", op.writer, "a damaged value", offset_text(op.offset),
-                             story.where(), story.at(op.time_ns), op.error));
+      story.step(op.time_ns, fmt::format("{} read a corrupt value at {} of {}: {}", op.writer, offset_text(op.offset),
+                                         story.where(), op.error));
       return;
     }
 }
@@ -226,7 +231,7 @@ bool sends_reordered(const Ops& ops) {
 }
 
 void tell_nonmonotonic_send(Story& story, const Finding& finding) {
-  story.title() = fmt::format("value {} was sent after value {} by one producer and stands before it in {}",
+  story.title() = fmt::format("one producer sent value {} after value {}, but they are in the opposite order in {}",
                               finding.value, finding.other_value, story.where());
   story.send_line(finding.other_value);
   story.send_line(finding.value);
@@ -244,8 +249,9 @@ bool real_time_broken(const Ops& ops) {
 }
 
 void tell_real_time_order(Story& story, const Finding& finding) {
-  story.title() = fmt::format("value {} was acknowledged before value {} was sent, and stands after it in {}",
-                              finding.other_value, finding.value, story.where());
+  story.title() =
+      fmt::format("value {} was acknowledged before value {} was sent, but they are in the opposite order in {}",
+                  finding.other_value, finding.value, story.where());
   story.send_line(finding.other_value);
   story.send_line(finding.value);
 }
@@ -253,60 +259,64 @@ void tell_real_time_order(Story& story, const Finding& finding) {
 bool by_batches(const Finding& /*finding*/, const Journal& /*journal*/) { return true; }
 
 void tell_log_epoch_order(Story& story, const Finding& finding) {
-  story.title() = fmt::format("leader epochs fall along {} at {}", story.where(), offset_text(finding.offset));
+  story.title() = fmt::format("the leader epoch decreases in {} at {}", story.where(), offset_text(finding.offset));
   story.batches_at(finding.other_offset);
   story.batches_at(finding.offset);
 }
 
 void tell_broken_sequence(Story& story, const Finding& finding) {
-  story.title() = fmt::format("a producer's sequence breaks in {} at {}", story.where(), offset_text(finding.offset));
+  story.title() = fmt::format("a producer's sequence numbers are not consecutive in {} at {}", story.where(),
+                              offset_text(finding.offset));
   story.batches_at(finding.other_offset);
   story.batches_at(finding.offset);
 }
 
 }  // namespace
 
-constexpr PropertyKind kLostWrite{
-    .name = "lost-write",
-    .title = "no acknowledged write is lost",
-    .says = "What a producer was told is written is in the log when everything is read back at the end.",
-    .broken = "an acknowledged write is gone",
-    .area = &kWritesArea,
-    .rules = "lost-write",
-    .check = check_all_sends,
-    .breaks = lost,
-    .tell = tell_lost_write,
-    .unchecked = coverage::acknowledged_writes,
-    .secondary = true};
+constexpr PropertyKind kLostWrite{.name = "lost-write",
+                                  .title = "no acknowledged write is lost",
+                                  .says =
+                                      "Every record that was acknowledged to a producer is in the log when the log is "
+                                      "read back at the end of the run.",
+                                  .broken = "an acknowledged write was lost",
+                                  .area = &kWritesArea,
+                                  .rules = "lost-write",
+                                  .check = check_all_sends,
+                                  .breaks = lost,
+                                  .tell = tell_lost_write,
+                                  .unchecked = coverage::acknowledged_writes,
+                                  .secondary = true};
 
-constexpr PropertyKind kUnseen{
-    .name = "unseen",
-    .title = "every acknowledged write is there after heal and drain",
-    .says = "Each acknowledged write turns up once the cluster is whole again, however late.",
-    .broken = "an acknowledged write was never seen",
-    .area = &kWritesArea,
-    .rules = "unseen",
-    .check = check_all_sends,
-    .unchecked = coverage::acknowledged_writes,
-    .secondary = true};
+constexpr PropertyKind kUnseen{.name = "unseen",
+                               .title = "every acknowledged write is eventually readable",
+                               .says =
+                                   "Every acknowledged record can be read after the faults are healed and the cluster "
+                                   "has recovered, however long that takes.",
+                               .broken = "an acknowledged write was never seen",
+                               .area = &kWritesArea,
+                               .rules = "unseen",
+                               .check = check_all_sends,
+                               .unchecked = coverage::acknowledged_writes,
+                               .secondary = true};
 
-constexpr PropertyKind kVanishedRead{.name = "vanished-read",
-                                     .title = "what was delivered once stays",
-                                     .says = "A record that a consumer was given once is still in the log at the end.",
-                                     .broken = "a delivered record is gone",
-                                     .area = &kWritesArea,
-                                     .rules = "committed",
-                                     .check_partition = check_one_log,
-                                     .breaks = vanished,
-                                     .tell = tell_vanished_read,
-                                     .unchecked = coverage::audited_reads,
-                                     .secondary = true};
+constexpr PropertyKind kVanishedRead{
+    .name = "vanished-read",
+    .title = "no delivered record is lost",
+    .says = "Every record that a consumer received is still in the log at the end of the run.",
+    .broken = "a delivered record was lost",
+    .area = &kWritesArea,
+    .rules = "committed",
+    .check_partition = check_one_log,
+    .breaks = vanished,
+    .tell = tell_vanished_read,
+    .unchecked = coverage::audited_reads,
+    .secondary = true};
 
 constexpr PropertyKind kInconsistentOffsets{
     .name = "inconsistent-offsets",
-    .title = "an offset holds one value for ever",
-    .says = "Everybody who reads an offset finds the same record there, whoever leads.",
-    .broken = "an offset held two values",
+    .title = "the record at an offset never changes",
+    .says = "All reads and acknowledgements agree on which record is at an offset, even across leader changes.",
+    .broken = "an offset contained two different records",
     .area = &kWritesArea,
     .rules = "committed",
     .check = check_all_sends,
@@ -315,35 +325,37 @@ constexpr PropertyKind kInconsistentOffsets{
     .unchecked = coverage::offsets_seen_twice,
     .secondary = true};
 
-constexpr PropertyKind kDuplicate{
-    .name = "duplicate",
-    .title = "no write appears twice",
-    .says = "What was sent once is in the log once, however often the client had to repeat its request.",
-    .broken = "a write appears twice",
+constexpr PropertyKind kDuplicate{.name = "duplicate",
+                                  .title = "no write appears twice",
+                                  .says =
+                                      "A record that the application sent once appears in the log at most once, "
+                                      "however often the client retried the request.",
+                                  .broken = "a write appears twice",
+                                  .area = &kWritesArea,
+                                  .rules = "duplicate",
+                                  .check_partition = check_one_log,
+                                  .check = check_all_sends,
+                                  .breaks = duplicated,
+                                  .tell = tell_duplicate,
+                                  .unchecked = coverage::sent_records,
+                                  .secondary = true};
+
+constexpr PropertyKind kAbortedRead{
+    .name = "aborted-read",
+    .title = "no rejected write is ever read",
+    .says = "A write that failed with an error that proves it was not appended never appears in the log.",
+    .broken = "a rejected write appears in the log",
     .area = &kWritesArea,
-    .rules = "duplicate",
-    .check_partition = check_one_log,
-    .check = check_all_sends,
-    .breaks = duplicated,
-    .tell = tell_duplicate,
-    .unchecked = coverage::sent_records,
+    .rules = "aborted-read",
+    .breaks = shows_aborted_read,
+    .tell = tell_aborted_read,
+    .unchecked = coverage::rejected_writes,
     .secondary = true};
 
-constexpr PropertyKind kAbortedRead{.name = "aborted-read",
-                                    .title = "no refused write is seen",
-                                    .says = "A write that was refused for certain never shows up.",
-                                    .broken = "a refused write is there",
-                                    .area = &kWritesArea,
-                                    .rules = "aborted-read",
-                                    .breaks = shows_aborted_read,
-                                    .tell = tell_aborted_read,
-                                    .unchecked = coverage::rejected_writes,
-                                    .secondary = true};
-
 constexpr PropertyKind kPhantomValue{.name = "phantom-value",
-                                     .title = "no value that nobody sent",
-                                     .says = "Every record in the log was sent by one of the trial's clients.",
-                                     .broken = "a value that nobody sent",
+                                     .title = "every record was sent by a producer",
+                                     .says = "Every record in the log was sent by one of the run's producers.",
+                                     .broken = "a record appears that no producer sent",
                                      .area = &kWritesArea,
                                      .breaks = shows_phantom_value,
                                      .tell = tell_phantom_value,
@@ -351,45 +363,49 @@ constexpr PropertyKind kPhantomValue{.name = "phantom-value",
                                      .secondary = true};
 
 constexpr PropertyKind kWrongPartition{.name = "wrong-partition",
-                                       .title = "no value in another partition",
-                                       .says = "A record stands in the partition it was sent to and in no other.",
-                                       .broken = "a value in another partition than it was sent to",
+                                       .title = "no record appears in the wrong partition",
+                                       .says = "A record appears only in the partition that it was sent to.",
+                                       .broken = "a record appears in the wrong partition",
                                        .area = &kWritesArea,
                                        .breaks = shows_wrong_partition,
                                        .tell = tell_wrong_partition,
                                        .unchecked = coverage::several_partitions,
                                        .secondary = true};
 
-constexpr PropertyKind kCorruptValue{.name = "corrupt-value",
-                                     .title = "no damaged value is served",
-                                     .says = "Bytes come back as they were sent.",
-                                     .broken = "a damaged value was served",
-                                     .area = &kWritesArea,
-                                     .rules = "corrupt-value",
-                                     .check_partition = check_one_batches,
-                                     .breaks = shows_corrupt_value,
-                                     .without_witness = by_checksum,
-                                     .tell = tell_corrupt_value,
-                                     .unchecked = coverage::any_records,
-                                     .secondary = true};
-
-constexpr PropertyKind kNonmonotonicSend{
-    .name = "nonmonotonic-send",
-    .title = "one producer's writes keep their order",
-    .says = "Of two records that one producer sent one after the other, the first comes first.",
-    .broken = "a producer's writes changed order",
+constexpr PropertyKind kCorruptValue{
+    .name = "corrupt-value",
+    .title = "no corrupt value is returned",
+    .says = "Consumers receive exactly the bytes that were sent, and every batch in the log has a valid checksum.",
+    .broken = "a corrupt value was returned",
     .area = &kWritesArea,
-    .rules = "send-order",
-    .check = check_all_order,
-    .breaks = sends_reordered,
-    .tell = tell_nonmonotonic_send,
-    .unchecked = coverage::sequential_sends,
+    .rules = "corrupt-value",
+    .check_partition = check_one_batches,
+    .breaks = shows_corrupt_value,
+    .without_witness = by_checksum,
+    .tell = tell_corrupt_value,
+    .unchecked = coverage::any_records,
     .secondary = true};
+
+constexpr PropertyKind kNonmonotonicSend{.name = "nonmonotonic-send",
+                                         .title = "one producer's writes keep their order",
+                                         .says =
+                                             "If a producer sends a record after its previous record to that partition "
+                                             "has completed, the later record gets the higher offset.",
+                                         .broken = "a producer's writes were reordered",
+                                         .area = &kWritesArea,
+                                         .rules = "send-order",
+                                         .check = check_all_order,
+                                         .breaks = sends_reordered,
+                                         .tell = tell_nonmonotonic_send,
+                                         .unchecked = coverage::sequential_sends,
+                                         .secondary = true};
 
 constexpr PropertyKind kIntNonmonotonicSend{.name = "int-nonmonotonic-send",
                                             .title = "one producer's pipelined writes keep their order",
-                                            .says = "The same for two records that were on their way at the same time.",
-                                            .broken = "a producer's pipelined writes changed order",
+                                            .says =
+                                                "If a producer has two records in flight to one partition at the same "
+                                                "time, the one that it sent first gets the lower offset.",
+                                            .broken = "a producer's pipelined writes were reordered",
                                             .area = &kWritesArea,
                                             .rules = "send-order",
                                             .check = check_all_order,
@@ -399,8 +415,10 @@ constexpr PropertyKind kIntNonmonotonicSend{.name = "int-nonmonotonic-send",
                                             .secondary = true};
 
 constexpr PropertyKind kRealTimeOrder{.name = "real-time-order",
-                                      .title = "a write acknowledged before another began has the lower offset",
-                                      .says = "Whoever writes after somebody else was acknowledged comes behind him.",
+                                      .title = "offsets respect the real-time order of writes",
+                                      .says =
+                                          "If a write is acknowledged before another write to the same partition "
+                                          "begins, it has the lower offset, even across producers.",
                                       .broken = "an acknowledged write was overtaken by a later one",
                                       .area = &kWritesArea,
                                       .rules = "real-time-order",
@@ -410,30 +428,32 @@ constexpr PropertyKind kRealTimeOrder{.name = "real-time-order",
                                       .unchecked = coverage::real_time_pairs,
                                       .secondary = true};
 
-constexpr PropertyKind kLogEpochOrder{
-    .name = "log-epoch-order",
-    .title = "leader epochs never fall along the log",
-    .says = "What a deposed leader wrote never stands behind what its successor wrote.",
-    .broken = "leader epochs fall along the log",
-    .area = &kWritesArea,
-    .rules = "log-epoch-order",
-    .check_partition = check_one_batches,
-    .without_witness = by_batches,
-    .tell = tell_log_epoch_order,
-    .unchecked = coverage::batch_epochs,
-    .secondary = true};
+constexpr PropertyKind kLogEpochOrder{.name = "log-epoch-order",
+                                      .title = "leader epochs never decrease along the log",
+                                      .says =
+                                          "The leader epochs of a partition's batches never decrease, so no write of a "
+                                          "deposed leader follows a write of its successor.",
+                                      .broken = "a leader epoch decreases along the log",
+                                      .area = &kWritesArea,
+                                      .rules = "log-epoch-order",
+                                      .check_partition = check_one_batches,
+                                      .without_witness = by_batches,
+                                      .tell = tell_log_epoch_order,
+                                      .unchecked = coverage::batch_epochs,
+                                      .secondary = true};
 
-constexpr PropertyKind kBrokenSequence{
-    .name = "broken-sequence",
-    .title = "a producer's sequence numbers run on without gap or repeat",
-    .says = "The numbers by which brokers recognise a repeated request run on without a gap.",
-    .broken = "a producer's sequence numbers have a gap or a repeat",
-    .area = &kWritesArea,
-    .rules = "broken-sequence",
-    .check_partition = check_one_batches,
-    .without_witness = by_batches,
-    .tell = tell_broken_sequence,
-    .unchecked = coverage::batch_sequences,
-    .secondary = true};
+constexpr PropertyKind kBrokenSequence{.name = "broken-sequence",
+                                       .title = "a producer's sequence numbers are consecutive",
+                                       .says =
+                                           "Within a partition, the batches of one producer id and epoch have "
+                                           "consecutive sequence numbers, without gaps or repeats.",
+                                       .broken = "a producer's sequence numbers have a gap or a repeat",
+                                       .area = &kWritesArea,
+                                       .rules = "broken-sequence",
+                                       .check_partition = check_one_batches,
+                                       .without_witness = by_batches,
+                                       .tell = tell_broken_sequence,
+                                       .unchecked = coverage::batch_sequences,
+                                       .secondary = true};
 
 }  // namespace ordeal::checker

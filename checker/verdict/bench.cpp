@@ -72,9 +72,8 @@ Status measure(const std::string& folder, std::uint64_t operations, int repeats,
                            .dump());
   } else {
     fmt::print(
-        "{:>12} operations ({} records): load {:.3f} s, check {:.3f} s (processor {:.3f} s, {} ops/s), {:.0f} "
-        "bytes/op, peak {:.2f} GiB "
-        "(median of {}, {} threads)\n",
+        "{:>12} operations ({} records): load {:.3f} s, check {:.3f} s (CPU time {:.3f} s, {} ops/s), {:.0f} "
+        "bytes/op, peak {:.2f} GiB (median of {}, {} threads)\n",
         grouped(verdict.counts.operations), grouped(records), median(load), median(judge), median(cpu),
         grouped(static_cast<std::uint64_t>(rate)), bytes, static_cast<double>(peak_rss()) / (1 << 30), repeats,
         threads);

@@ -100,11 +100,11 @@ Result<Verdict> check(const history::History& history, const Context& given, con
     std::string known;
     for (const std::string& name : Promises::standard().set_names()) known += (known.empty() ? "" : ", ") + name;
     return fail(Errc::invalid_argument,
-                fmt::format("no promise set \"{}\"; there are: {}", context.promise_set, known));
+                fmt::format("unknown guarantee set \"{}\"; choose one of: {}", context.promise_set, known));
   }
   for (const history::FileView& file : history.files)
     if (!context.run_id.empty() && file.header.run_id != context.run_id)
-      return fail(Errc::corrupt, fmt::format("{} is of run \"{}\", the trial is \"{}\"", file.name, file.header.run_id,
+      return fail(Errc::corrupt, fmt::format("{} belongs to run \"{}\", but the trial is \"{}\"", file.name, file.header.run_id,
                                              context.run_id));
   std::vector<std::string> notes;
   auto settings = effective_settings(history, context, notes);

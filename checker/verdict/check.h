@@ -1,7 +1,7 @@
 // The judge's front door: a history and what is known about the trial go in, a verdict comes out.
 //
 // Pure: no clock, no file, no global; the simulator calls it on in-memory histories, ordeal-check on run folders.
-// Soundness rules: docs/checker.md. It never looks at broker code, only at what clients saw and what the log holds.
+// Soundness rules: docs/internals/checker.md. It never looks at broker code, only at what clients saw and what the log holds.
 #pragma once
 
 #include <cstdint>

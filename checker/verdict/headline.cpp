@@ -67,7 +67,7 @@ std::string client_anomaly(const Judged& of, Prop prop) {
   const bool are_inputs = of.journal.has_pipeline && topics.contains(of.context.settings.pipeline_source);
   return fmt::format("{} wrote {} duplicate{} to topic {}{}{}", library, grouped(tally.client), plural,
                      fmt::join(topics, ", "), of.context.settings.idempotence ? " although idempotence was on" : "",
-                     are_inputs ? " (the pipeline reads each copy as an input of its own)" : "");
+                     are_inputs ? " (the pipeline reads each copy as a separate input)" : "");
 }
 
 std::string pass_headline(const Judged& of, const Verdict& verdict) {

@@ -48,14 +48,14 @@ class Judge {
   void weak_settings() {
     const Facts facts = setting_facts(context_.settings);
     for (const Weakness& weak : Promises::standard().weaknesses(context_.promise_set, facts))
-      failures_.push_back(fmt::format("the promise \"{}\" needs {}={}, but the trial ran with {}: {}",
+      failures_.push_back(fmt::format("the guarantee set \"{}\" needs {}={}, but the trial ran with {}: {}",
                                       context_.promise_set, weak.fact, weak.needs, weak.has, weak.because));
     Property property;
     property.name = "settings";
-    property.title = fmt::format("settings are strong enough for the promise \"{}\"", context_.promise_set);
+    property.title = fmt::format("the settings are strong enough for the guarantee set \"{}\"", context_.promise_set);
     property.count = property.violated = failures_.size();
     property.status = failures_.empty() ? Standing::held : Standing::violated;
-    property.why = failures_.empty() ? "effective settings were read back" : failures_.front();
+    property.why = failures_.empty() ? "the effective settings were read back" : failures_.front();
     if (context_.promise_set != "declared") verdict_.properties.push_back(std::move(property));
   }
 
@@ -141,18 +141,19 @@ class Judge {
       property.why = std::move(reason);
     }
     if (doubted) {
-      unknown(fmt::format("the checker's second opinion disagrees about {}: a fault of the checker, please report it",
+      unknown(fmt::format("the checker's cross-check does not confirm a violation of {}; this is a bug in the "
+                          "checker, please report it",
                           property.name));
       if (!property.first_violation && property.status == Standing::violated) property.status = Standing::unknown;
     }
     property.by_client = tally.client;
     if (tally.client > 0)
-      property.why += fmt::format("; {} charged to the client: {}", grouped(tally.client), client_anomaly(of_, prop));
+      property.why += fmt::format("; {} attributed to the client: {}", grouped(tally.client), client_anomaly(of_, prop));
     if (tally.version > 0)
-      property.why += fmt::format("; {} by late requests of transaction version 1, allowed", grouped(tally.version));
+      property.why += fmt::format("; {} caused by late requests under transaction version 1, which is allowed", grouped(tally.version));
     if (tally.unknown > 0 && prop->needs != nullptr && property.checked)
-      property.why += fmt::format("; {} undecided by the drain or the final offsets", grouped(tally.unknown));
-    if (tally.stale > 0) property.why += fmt::format("; {} stale answers, allowed", grouped(tally.stale));
+      property.why += fmt::format("; {} could not be decided from the final read or the final committed offsets", grouped(tally.unknown));
+    if (tally.stale > 0) property.why += fmt::format("; {} from stale responses, which is allowed", grouped(tally.stale));
     if (property.status == Standing::violated) failures_.push_back(headline(prop, tally));
     verdict_.properties.push_back(std::move(property));
   }
@@ -161,7 +162,7 @@ class Judge {
     Violation violation;
     const std::string& because = book_.because.at(finding.prop)[finding.object];
     std::string promise;
-    if (status == Standing::violated) promise = "promised: " + because;
+    if (status == Standing::violated) promise = "guaranteed: " + because;
     if (status == Standing::allowed && finding.because == Cause::matrix) promise = "allowed: " + because;
     if (!teller.tell(finding, status, promise, violation)) return false;
     verdict_.violations.push_back(std::move(violation));
@@ -194,9 +195,10 @@ class Judge {
       if (weaker++ == 0) weaker_text = book_.because.at(prop)[object];
     }
     if (weaker > 0)
-      text += fmt::format("; not promised in {} of {} partitions: {}", weaker, book_.promise.at(prop).size(), weaker_text);
+      text += fmt::format("; not guaranteed in {} of {} partitions: {}", weaker, book_.promise.at(prop).size(), weaker_text);
     if (prop == &kDuplicate && findings_.of(prop).unknown > 0)
-      text += fmt::format("; {} copies without batch evidence, so nobody can be charged", findings_.of(prop).unknown);
+      text += fmt::format("; {} duplicates have no batch metadata, so they cannot be attributed to the client or the "
+                          "broker", findings_.of(prop).unknown);
     return text;
   }
 
@@ -204,7 +206,7 @@ class Judge {
     const Finding& first = tally.kept_violated.front();
     const std::string where = index_.partitions[first.object].name.to_string();
     const std::string& because = book_.because.at(prop)[first.object];
-    return fmt::format("{}: {}, {} time{}, first in {} (promised: {})", prop->name, prop->broken,
+    return fmt::format("{}: {}, {} time{}, first in {} (guaranteed: {})", prop->name, prop->broken,
                        grouped(tally.violated), tally.violated == 1 ? "" : "s", where, because);
   }
 
@@ -216,22 +218,23 @@ class Judge {
     } else if (counts.sends_ok == 0 && counts.reads + counts.audited == 0) {
       unknown("no operation succeeded");
     } else if (counts.sends_ok == 0 && counts.sends_fail + counts.sends_info > 0) {
-      unknown("not one send was acknowledged");
+      unknown("no send was acknowledged");
     }
-    if (counts.polls > 0 && counts.reads == 0 && counts.sends_ok > 0) unknown("the consumers were delivered nothing");
+    if (counts.polls > 0 && counts.reads == 0 && counts.sends_ok > 0) unknown("the consumers received no records");
     drains();
     required_faults();
     if (const std::uint64_t dropped = evidence_.dropped_trace_events(); dropped > 0) {
       const std::string text = fmt::format("the brokers dropped {} trace events", grouped(dropped));
       const bool matters = context_.settings.acks != Acks::all || context_.settings.unclean;
       if (matters)
-        unknown(text + ", and the promises of these settings depend on them");
+        unknown(text + ", which are needed to determine what these settings guarantee");
       else
-        notes_.push_back(text + "; nothing judged depends on them");
+        notes_.push_back(text + "; no check depends on them");
     }
     if (index_.unrecorded > 0)
       notes_.push_back(
-          fmt::format("{} reads of values whose sends are missing because their writer's file is unfinished",
+          fmt::format("{} reads returned values whose sends were not recorded, because the producer's history file "
+                      "is incomplete",
                       grouped(index_.unrecorded)));
     for (const std::string& note : index_.history->notes) notes_.push_back(note);
   }
@@ -247,7 +250,7 @@ class Judge {
       if (missing++ < 4) names += (names.empty() ? "" : ", ") + index_.partitions[p].name.to_string();
     }
     if (missing > 0)
-      unknown(fmt::format("{} of {} partitions were not read to a proven end ({}{})", missing, index_.partitions.size(),
+      unknown(fmt::format("{} of {} partitions were not read to a verified end ({}{})", missing, index_.partitions.size(),
                           names, missing > 4 ? ", ..." : ""));
   }
 
@@ -257,10 +260,10 @@ class Judge {
       if (fault != evidence_.faults().end() && fault->counts()) continue;
       unknown(
           fmt::format("the required fault {} {}", id,
-                      fault == evidence_.faults().end() ? "was never tried" : "did not act (" + fault->status + ")"));
+                      fault == evidence_.faults().end() ? "was never attempted" : "did not take effect (" + fault->status + ")"));
     }
     if (evidence_.counted() < context_.min_faults)
-      unknown(fmt::format("{} of at least {} faults acted", evidence_.counted(), context_.min_faults));
+      unknown(fmt::format("{} faults took effect, but the plan requires at least {}", evidence_.counted(), context_.min_faults));
   }
 
   void outcome() {
@@ -279,7 +282,7 @@ class Judge {
     if (unknowns_.empty() && std::ranges::none_of(verdict_.properties, tested)) unknown("no property was checked");
     verdict_.outcome = !failures_.empty() ? Outcome::fail : !unknowns_.empty() ? Outcome::unknown : Outcome::pass;
     verdict_.sentence = verdict_.outcome == Outcome::fail      ? failures_.front()
-                        : verdict_.outcome == Outcome::unknown ? "cannot tell: " + unknowns_.front()
+                        : verdict_.outcome == Outcome::unknown ? "inconclusive: " + unknowns_.front()
                                                                : pass_headline(of_, verdict_);
     verdict_.reasons = failures_;
     verdict_.reasons.insert(verdict_.reasons.end(), unknowns_.begin(), unknowns_.end());

@@ -34,7 +34,7 @@ TEST_CASE("a guarantee that the run could not have violated is not checked, and 
   CHECK(verdict_with(kNeedsReaders, true).properties.back().status == Standing::held);
   const Verdict verdict = verdict_with(kNeedsReaders, false);
   CHECK(verdict.outcome == Outcome::unknown);
-  CHECK(verdict.sentence == "cannot tell: needs-readers was not checked: no consumer read a record");
+  CHECK(verdict.sentence == "inconclusive: needs-readers was not checked: no consumer read a record");
   const nlohmann::json row = to_json(verdict)["properties"].back();
   CHECK(row["status"] == "unknown");
   CHECK(row["checked"] == false);

@@ -37,17 +37,17 @@ std::string not_checked(const Verdict& verdict) {
 std::string numbers(const Verdict& verdict) {
   const Counts& counts = verdict.counts;
   std::string text =
-      fmt::format("{} · {} · {} · {} unknown write{}", tally_of(verdict, "lost", {"lost-write"}),
+      fmt::format("{} · {} · {} · {} write{} with unknown outcome", tally_of(verdict, "lost", {"lost-write"}),
                   tally_of(verdict, "duplicated", {"duplicate"}),
                   tally_of(verdict, "reordered", {"nonmonotonic-send", "int-nonmonotonic-send", "real-time-order"}),
                   grouped(counts.sends_info), counts.sends_info == 1 ? "" : "s");
   if (counts.sends_info > 0)
-    text += fmt::format(": {} landed, {} did not", grouped(counts.info_landed), grouped(counts.info_absent));
+    text += fmt::format(": {} in the log, {} not", grouped(counts.info_landed), grouped(counts.info_absent));
   return text;
 }
 
 std::string drained(const Counts& counts) {
-  return fmt::format("{}/{} partitions read to their end · {} operations · {} sent, {} read, {} audited",
+  return fmt::format("{}/{} partitions read to their end · {} operations · {} sent, {} read, {} in the final read",
                      counts.partitions_drained, counts.partitions, grouped(counts.operations), grouped(counts.sends_ok),
                      grouped(counts.reads), grouped(counts.audited));
 }
@@ -59,7 +59,7 @@ std::string more_numbers(const Counts& counts) {
     text += fmt::format("      {} transactions: {} committed, {} aborted, {} unknown", grouped(counts.txns),
                         grouped(counts.txns_committed), grouped(counts.txns_aborted), grouped(counts.txns_unknown));
     if (counts.txns_unknown > 0)
-      text += fmt::format(" ({} of them committed, {} aborted by their markers)", grouped(counts.unknown_committed),
+      text += fmt::format(" (the log shows {} of them committed and {} aborted)", grouped(counts.unknown_committed),
                           grouped(counts.unknown_aborted));
     text += "\n";
   }
@@ -68,7 +68,7 @@ std::string more_numbers(const Counts& counts) {
                         grouped(counts.inputs), grouped(counts.outputs));
   if (counts.has_groups)
     text +=
-        fmt::format("      groups: {} offset commits accepted · {} answers about offsets · {} partitions given out\n",
+        fmt::format("      groups: {} offset commits accepted · {} offsets fetched · {} partition assignments\n",
                     grouped(counts.offset_commits), grouped(counts.offset_answers), grouped(counts.gains));
   return text;
 }

@@ -39,7 +39,7 @@ const std::vector<Expected> kExpected{
 
 bool world_disagreed(const Verdict& verdict) {
   return std::ranges::any_of(
-      verdict.reasons, [](const std::string& reason) { return reason.find("second opinion") != std::string::npos; });
+      verdict.reasons, [](const std::string& reason) { return reason.find("cross-check") != std::string::npos; });
 }
 
 }  // namespace

@@ -41,7 +41,7 @@ def test_transactions_are_judged_by_a_profile():
     done = check(skew, "--model", "list-append", "--profile", "serializable")
     assert done.returncode == 1, done.stdout + done.stderr
     assert done.stdout.startswith("FAIL  not serializable: G2-item")
-    assert "T2 read [1] of key savings, which ends before 2, so it precedes T3, which appended 2" in done.stdout
+    assert "T2 read [1] from key savings, which does not include 2, so it precedes T3, which appended 2" in done.stdout
     found = json.loads(check(skew, "--model", "list-append", "--profile", "snapshot-isolation", "--json").stdout)
     assert (found["verdict"], found["anomalies"][0]["status"]) == ("pass", "allowed")
     assert check(skew, "--model", "list-append", "--profile", "kafka-read-committed").returncode == 64
@@ -58,7 +58,7 @@ def test_the_page_draws_what_has_no_order(tmp_path):
     done = check(EXAMPLES / "register-stale.jsonl", "--model", "register", "--report", page)
     assert done.returncode == 1 and "page.html" in done.stdout
     text = page.read_text()
-    assert "read → 1 in line 9 fits nowhere" in text
+    assert "read → 1 in line 9 cannot be placed in any order" in text
     assert text.count('<rect class="done"') == 2 and text.count('<rect class="blocked"') == 1
 
 
@@ -67,7 +67,7 @@ def test_damage_is_refused_with_its_place(tmp_path):
     cut.write_text("".join((EXAMPLES / "cas-register.edn").read_text().splitlines(keepends=True)[:5]))
     done = check(cut, "--model", "cas-register")
     assert done.returncode == 3
-    assert "cut.edn:2:1: this bracket is not closed: the history is cut off" in done.stderr
+    assert "cut.edn:2:1: this bracket is not closed: the history is truncated" in done.stderr
 
 
 @pytest.mark.parametrize("words", [

@@ -19,7 +19,7 @@ def test_the_page_has_a_ring_and_a_sentence_for_each_edge(tmp_path):
     assert done.stdout.startswith("FAIL  not strict-serializable: G2-item")
     text = page.read_text()
     assert text.count('marker-end="url(#tip)"') == 2
-    assert "T2 read [1] of key savings, which ends before 2, so it precedes T3, which appended 2." in text
+    assert "T2 read [1] from key savings, which does not include 2, so it precedes T3, which appended 2." in text
     assert "http" not in text.replace("http-equiv", "")
 
 

@@ -107,16 +107,16 @@ def test_a_key_written_as_a_float_is_the_same_key(check):
         (LOG_READ + "\0\0\0\0", "register", "h:6:1: this line contains a zero byte"),
         (STALE["edn"] + "#jepsen.history.O", "register", "h:7:1: no map follows this tag"),
         ([e | {"time": 0.5} for e in WRITES], "register --semantics order=times", "this time has a fraction"),
-        (operation(0, "append", "a", 2**63 - 1), "log", "h:1: an append returns an offset"),
-        (operation(0, "append", "a", 2**64), "log", "h:1: an append returns an offset"),
-        (operation(0, "append", "a", "5"), "log", "h:1: an append returns an offset"),
-        (operation(0, "end", None, 2**63 - 1), "log", "h:1: the end of a log is an offset"),
-        (read([[2**63 - 1, "a"]]), "log", "h:1: a record is [offset value]"),
-        (txn([["poll"]], [["poll", [[0, 1]]]]), "log", "h:1: a poll returns a map"),
-        (txn([["send", 1, 1]], [["send", 1, [2**63 - 1, 1]]]), "log", "h:1: an append returns an offset"),
-        (txn([["send", 1, 1]], [["send", 1, [2**64, 1]]]), "kafka", "h:1: a record is sent to an offset"),
-        (txn([["poll"]], [["poll", {}]], "pol"), "kafka", "h:1: the function of micro-operations"),
-        (txn([["r", 1]], [["r", 1]]), "list-append", "h:1: a read returns a list"),
+        (operation(0, "append", "a", 2**63 - 1), "log", "h:1: an append must return an offset"),
+        (operation(0, "append", "a", 2**64), "log", "h:1: an append must return an offset"),
+        (operation(0, "append", "a", "5"), "log", "h:1: an append must return an offset"),
+        (operation(0, "end", None, 2**63 - 1), "log", "h:1: the end of a log must be an offset"),
+        (read([[2**63 - 1, "a"]]), "log", "h:1: a record must be [offset value]"),
+        (txn([["poll"]], [["poll", [[0, 1]]]]), "log", "h:1: a poll must return a map"),
+        (txn([["send", 1, 1]], [["send", 1, [2**63 - 1, 1]]]), "log", "h:1: an append must return an offset"),
+        (txn([["send", 1, 1]], [["send", 1, [2**64, 1]]]), "kafka", "h:1: the offset of a sent record must be"),
+        (txn([["poll"]], [["poll", {}]], "pol"), "kafka", "h:1: an operation with micro-operations must"),
+        (txn([["r", 1]], [["r", 1]]), "list-append", "h:1: a read must return a list"),
         ('{"value":' + "[" * 100_000, "register", "the limit is 100 levels"),
         (write(["x", 1])[1:] + read(["x", 1])[1:], "register", "choose --semantics keys=none or keys=tuples"),
     ],
@@ -152,7 +152,7 @@ def test_a_saved_file_gives_the_result_of_the_clean_one(check, kind):
     variants += [text.replace("\n", "\r\n"), text.replace("\n", "\r"), gzip.compress(text.encode("utf-16"))]
     for name, content in [*(("h", variant) for variant in variants), *((n, text) for n in ("h.EDN", "h.log", "h.jsonl"))]:
         code, output = check(content, name=name)
-        assert code == VIOLATION and "read → 1 in line 5 fits nowhere" in output, (name, content, output)
+        assert code == VIOLATION and "read → 1 in line 5 cannot be placed in any order" in output, (name, content, output)
 
 
 def test_completions_alone_show_violations_but_not_real_time_order(check):
@@ -239,10 +239,10 @@ def test_json_is_valid_for_any_value(check, value):
     "index, change, message",
     [
         (1, {"offset": 2**63 - 1}, '"offset" is above the limit'),
-        (1, {"offset": 0.5}, '"offset" must be a whole number'),
-        (1, {"p": 65537}, '"p" must be a whole number from 0 to 65535'),
-        (1, {"t": -1}, '"t" must be a whole number'),
-        (1, {"partition": 2**32}, '"partition" must be a whole number'),
+        (1, {"offset": 0.5}, '"offset" must be an integer'),
+        (1, {"p": 65537}, '"p" must be an integer from 0 to 65535'),
+        (1, {"t": -1}, '"t" must be an integer'),
+        (1, {"partition": 2**32}, '"partition" must be an integer'),
         (1, {"offset": None, "ofset": 0}, 'unknown field "ofset" in an event without "offset"'),
         (3, {"value": None, "val": 0}, 'this audit has no "value"'),
         (3, {"value": json.loads("[" * 200 + "]" * 200)}, "nested too deeply"),

@@ -97,11 +97,11 @@ void put(const AuditBatch& batch, pb::AuditBatch& out) {
 }
 
 Result<AuditBatch> get(const pb::AuditBatch& in) {
-  if (in.object() > kNoObject) return fail(Errc::corrupt, "audit batch names an impossible object");
-  if (in.control_type() > 3) return fail(Errc::corrupt, "audit batch has an unknown control type");
-  if (in.transactional() > 2) return fail(Errc::corrupt, "audit batch is neither transactional nor not");
+  if (in.object() > kNoObject) return fail(Errc::corrupt, "an audit batch refers to an unknown topic-partition");
+  if (in.control_type() > 3) return fail(Errc::corrupt, "an audit batch has an unknown control type");
+  if (in.transactional() > 2) return fail(Errc::corrupt, "an audit batch has an invalid transactional flag");
   if (in.base_offset() < 0 || in.last_offset() < in.base_offset())
-    return fail(Errc::corrupt, "audit batch ends before it begins");
+    return fail(Errc::corrupt, "an audit batch ends before it begins");
   AuditBatch batch;
   batch.object = static_cast<std::uint16_t>(in.object());
   batch.base_offset = in.base_offset();
@@ -183,11 +183,11 @@ Bytes encode_file_header(const Header& header) {
 Result<Header> decode_header(ByteView proto_bytes) {
   pb::Header in;
   if (!in.ParseFromArray(proto_bytes.data(), static_cast<int>(proto_bytes.size())))
-    return fail(Errc::corrupt, "the header does not parse");
-  if (in.schema() == 0) return fail(Errc::corrupt, "the header names no schema");
+    return fail(Errc::corrupt, "the header cannot be parsed");
+  if (in.schema() == 0) return fail(Errc::corrupt, "the header has no schema version");
   if (in.schema() > kSchema)
     return fail(Errc::unsupported,
-                fmt::format("written with history schema {}, this build reads up to {}", in.schema(), kSchema));
+                fmt::format("the file has history schema {}, but this build reads only up to schema {}", in.schema(), kSchema));
   if (in.objects_size() >= kNoObject) return fail(Errc::corrupt, "the header lists too many topic-partitions");
   Header header;
   header.schema = in.schema();
@@ -248,9 +248,9 @@ Bytes encode_side(const Side& side) {
 Status decode_side(ByteView bytes, Side& into) {
   pb::SideBlock in;
   if (!in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    return fail(Errc::corrupt, "the side entries do not parse");
+    return fail(Errc::corrupt, "the side entries cannot be parsed");
   for (const pb::SideEntry& entry : in.entries()) {
-    if (entry.id() > kDetailOverflow) return fail(Errc::corrupt, "a side entry has an impossible id");
+    if (entry.id() > kDetailOverflow) return fail(Errc::corrupt, "a side entry has an invalid id");
     const auto id = static_cast<std::uint16_t>(entry.id());
     switch (entry.entry_case()) {
       case pb::SideEntry::kError: {
@@ -296,14 +296,14 @@ bool needs_object(Function function) {
 }  // namespace
 
 const char* record_problem(const Record& record, std::size_t objects) {
-  if (static_cast<std::uint8_t>(record.function) > static_cast<std::uint8_t>(kLastFunction)) return "unknown function";
-  if (static_cast<std::uint8_t>(record.type) > static_cast<std::uint8_t>(Type::info)) return "unknown type";
-  if (record.object != kNoObject && record.object >= objects) return "object beyond the header's table";
+  if (static_cast<std::uint8_t>(record.function) > static_cast<std::uint8_t>(kLastFunction)) return "an unknown function";
+  if (static_cast<std::uint8_t>(record.type) > static_cast<std::uint8_t>(Type::info)) return "an unknown type";
+  if (record.object != kNoObject && record.object >= objects) return "a topic-partition that is not in the header";
   const bool begins_poll = record.function == Function::acquire && record.type == Type::invoke;
-  if (record.object == kNoObject && needs_object(record.function) && !begins_poll) return "no object";
-  if (record.function == Function::acknowledge && (record.leader_epoch() < 1 || record.leader_epoch() > 4)) return "unknown outcome";
-  if (record.function == Function::lower_limit && (record.offset < 1 || record.offset > INT16_MAX)) return "impossible limit";
-  if (record.offset < -1) return "negative offset";
+  if (record.object == kNoObject && needs_object(record.function) && !begins_poll) return "no topic-partition";
+  if (record.function == Function::acknowledge && (record.leader_epoch() < 1 || record.leader_epoch() > 4)) return "an unknown outcome";
+  if (record.function == Function::lower_limit && (record.offset < 1 || record.offset > INT16_MAX)) return "an invalid limit";
+  if (record.offset < -1) return "a negative offset";
   return nullptr;
 }
 

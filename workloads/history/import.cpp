@@ -114,7 +114,7 @@ struct Importer {
   void header(const ParsedJson& in) {
     Header out;
     out.schema = whole(in, "schema", kSchema);
-    if (out.schema > kSchema) throw std::runtime_error("a newer history schema");
+    if (out.schema > kSchema) throw std::runtime_error("the history schema is newer than this build supports");
     out.run_id = in.value("run_id", "import");
     out.writer = in.value("writer", fmt::format("import-{}", files.size()));
     out.client_kind = in.value("client_kind", "import");
@@ -159,7 +159,7 @@ struct Importer {
   static void special(const ParsedJson& line, Record& record) {
     const bool begins = record.type == Type::invoke;
     const std::int64_t txn = whole(line, "txn", kNoTxn);
-    if (txn < kNoTxn || txn >= static_cast<std::int64_t>(kForeignValue)) throw std::runtime_error("impossible \"txn\"");
+    if (txn < kNoTxn || txn >= static_cast<std::int64_t>(kForeignValue)) throw std::runtime_error("\"txn\" is out of range");
     if ((record.function == Function::send || record.function == Function::poll) && begins)
       record.offset = txn;
     else if (txn >= 0)
@@ -216,7 +216,7 @@ struct Importer {
     check_fields(line, record);
     record.detail = detail(line);
     const LeaderEpoch epoch = whole(line, "epoch", kNoEpoch);
-    if (epoch < -1 || epoch >= (1 << 23)) throw std::runtime_error("\"epoch\" out of range");
+    if (epoch < -1 || epoch >= (1 << 23)) throw std::runtime_error("\"epoch\" is out of range");
     record.set_value(line.contains("foreign") ? kForeignValue : kNoValue, epoch);
     special(line, record);
     if (const char* problem = codec::record_problem(record, file().header.objects.size()))
@@ -227,7 +227,7 @@ struct Importer {
       value = in.is_string() ? "s" + in.get<std::string>() : in.dump();
     }
     if (function->second == Function::send) {
-      if (value.empty()) throw std::runtime_error("a send without \"value\"");
+      if (value.empty()) throw std::runtime_error("this send has no \"value\"");
       sends += type->second == Type::invoke ? 1 : 0;
     }
     records.back()->push_back(record);
@@ -241,7 +241,7 @@ struct Importer {
     batch.base_offset = whole<Offset>(in, "base_offset");
     batch.last_offset = whole<Offset>(in, "last_offset");
     if (batch.base_offset < 0 || batch.last_offset < batch.base_offset || batch.last_offset > kLargestOffset)
-      throw std::runtime_error("impossible offsets");
+      throw std::runtime_error("the offsets are invalid");
     batch.leader_epoch = whole(in, "epoch", kNoEpoch);
     batch.producer_id = whole(in, "producer_id", kNoProducerId);
     batch.producer_epoch = whole(in, "producer_epoch", ProducerEpoch{-1});
@@ -269,7 +269,7 @@ struct Importer {
     const ParsedJson line = json_line::parse_object(text);
     if (line.contains("f")) return operation(line);  // whatever other fields it has
     if (line.size() > 1 && std::ranges::count_if(std::array{"header", "batch", "reset", "note", "end"}, [&](const char* kind) { return line.contains(kind); }) > 1)
-      throw std::runtime_error("a line holds one header, event or side entry");
+      throw std::runtime_error("a line must contain exactly one header, event or side entry");
     if (line.contains("header")) return header(line.at("header"));
     if (line.contains("batch")) return batch(line.at("batch"));
     if (line.contains("reset")) return reset(line.at("reset"));

@@ -36,7 +36,7 @@ inline nlohmann::json parse_object(std::string_view text) {
   }
   if (text.contains('\0')) throw std::runtime_error("the line contains a zero byte");  // The library would stop there.
   nlohmann::json line = parse_json(text);
-  if (!line.is_object()) throw std::runtime_error("not an object");
+  if (!line.is_object()) throw std::runtime_error("the line is not a JSON object");
   if (line.size() != fields) throw std::runtime_error("a field appears twice");
   return line;
 }
@@ -52,7 +52,7 @@ Integer whole(const nlohmann::json& object, const char* name) {
     if (static_cast<double>(number) == value.get<double>() && std::in_range<Integer>(number))
       return static_cast<Integer>(number);
   }
-  throw std::runtime_error(fmt::format("\"{}\" must be a whole number from {} to {}, not {:.40}", name,
+  throw std::runtime_error(fmt::format("\"{}\" must be an integer from {} to {}, not {:.40}", name,
                                        std::numeric_limits<Integer>::min(), std::numeric_limits<Integer>::max(),
                                        value.dump()));
 }

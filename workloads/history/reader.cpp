@@ -61,12 +61,12 @@ struct Parser {
       return {};
     }
     std::memcpy(&head, bytes.data() + at, sizeof head);
-    if (head.magic != codec::kBlockMagic) return damage(name, at, "no block begins here");
+    if (head.magic != codec::kBlockMagic) return damage(name, at, "expected the start of a block");
     if (head.header_crc != head.compute_crc()) return damage(name, at, "the block header's checksum is wrong");
     if (head.record_count > codec::kMaxBlockRecords || head.side_bytes > codec::kMaxSideBytes)
-      return damage(name, at, "an impossible block size");
+      return damage(name, at, "the block size is invalid");
     if (head.sequence != sequence)
-      return damage(name, at, fmt::format("block {} where block {} belongs", head.sequence, sequence));
+      return damage(name, at, fmt::format("found block {} where block {} was expected", head.sequence, sequence));
     if (head.body_bytes() > bytes.size() - at - sizeof head) {
       torn();
       return {};
@@ -100,7 +100,7 @@ struct Parser {
   Status parse() {
     ORDEAL_TRY(header());
     while (at < bytes.size()) {
-      if (view.closed) return damage(name, at, "bytes after the closing block");
+      if (view.closed) return damage(name, at, "unexpected bytes follow the closing block");
       ORDEAL_TRY(block());
     }
     return {};
@@ -157,18 +157,18 @@ Result<History> join(std::vector<FileView> files) {
   std::set<std::string> writers;
   for (const FileView& file : files) {
     if (file.header.run_id != files.front().header.run_id)
-      return fail(Errc::invalid_argument, fmt::format("{} is of run \"{}\", {} is of run \"{}\"", files.front().name,
+      return fail(Errc::invalid_argument, fmt::format("{} belongs to run \"{}\", but {} belongs to run \"{}\"", files.front().name,
                                                       files.front().header.run_id, file.name, file.header.run_id));
     if (!writers.insert(file.header.writer).second)
       return fail(Errc::invalid_argument,
-                  fmt::format("{}: a second file of writer \"{}\"", file.name, file.header.writer));
+                  fmt::format("{}: another file has the same writer \"{}\"", file.name, file.header.writer));
   }
   History history;
   for (const FileView& file : files) {
     if (file.torn_bytes > 0)
       history.notes.push_back(
-          fmt::format("{} ends in an unfinished block: {} bytes left out, operations without a "
-                      "completion count as unknown",
+          fmt::format("{} ends in an incomplete block: {} bytes were ignored, and operations without a completion "
+                      "count as unknown",
                       file.name, file.torn_bytes));
     else if (!file.closed)
       history.notes.push_back(

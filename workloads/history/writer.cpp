@@ -75,7 +75,7 @@ Result<std::unique_ptr<Recorder>> Recorder::create(const std::string& path, Head
   const std::string fresh = path + ".new";
   if (::access(path.c_str(), F_OK) == 0) {
     errno = EEXIST;
-    return fail(io_error(path, "a history is never overwritten"));
+    return fail(io_error(path, "refusing to overwrite an existing history"));
   }
   const int fd = ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0644);
   if (fd < 0) return fail(io_error(fresh, "cannot create the history"));

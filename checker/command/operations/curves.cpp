@@ -86,7 +86,7 @@ struct Engine {
 constexpr Engine kEngines[] = {
     {"log", log, 10'000'000},
     {"register, values written once", written_once, 10'000'000},
-    {"queue, elements put once", [](const Shape& s) { return object("fifo", {.kind = Kind::fifo}, s); }, 100'000},
+    {"queue, elements enqueued once", [](const Shape& s) { return object("fifo", {.kind = Kind::fifo}, s); }, 100'000},
     {"CAS register, 5 values: search", [](const Shape& s) { return object("cas-register", {.values = 5, .cas = true}, s); }, 100'000},
     {"transactions on lists", transactions, 1'000'000},
 };
@@ -105,9 +105,9 @@ Result<Json> curves(bool quick) {
   const Places lengths = quick ? Places{100, 1'000, 10'000} : Places{100, 1'000, 10'000, 100'000, 1'000'000, 10'000'000};
   const Places clients = quick ? Places{1, 5, 10, 20} : Places{1, 2, 5, 10, 20, 30, 40, 50};
   const Axis axes[] = {
-      {"length", "Length", "operations", "10 clients, everything answered", &Shape::operations, {}, lengths},
-      {"concurrency", "Concurrency", "clients at work at once", "10,000 operations, everything answered", &Shape::clients, {}, clients},
-      {"unknowns", "Unknown outcomes", "of 1,000 operations have no answer", "1,000 operations, 5 clients", &Shape::lost_per_thousand,
+      {"length", "Length", "operations", "10 clients, every operation completes", &Shape::operations, {}, lengths},
+      {"concurrency", "Concurrency", "concurrent clients", "10,000 operations, all of which complete", &Shape::clients, {}, clients},
+      {"unknowns", "Unknown outcomes", "of 1,000 operations have an unknown outcome", "1,000 operations, 5 clients", &Shape::lost_per_thousand,
        {.operations = 1'000, .clients = 5}, {0, 2, 5, 10, 20, 50, 100, 200}},
   };
   Json out = Json::array();
@@ -121,7 +121,7 @@ Result<Json> curves(bool quick) {
         if (shape.operations > engine.longest) break;
         const auto cost = engine.cost(shape);
         if (!cost) return fail(cost.error());
-        if (cost->answer == Answer::violated) return fail(Errc::internal, std::string(engine.title) + ": a healthy history was refused");
+        if (cost->answer == Answer::violated) return fail(Errc::internal, std::string(engine.title) + ": a valid history was rejected");
         const bool decided = cost->answer == Answer::linearizable;
         points.push_back({{"x", x}, {"seconds", cost->seconds}, {"verdict", decided ? "pass" : "unknown"}});
         if (!decided) break;

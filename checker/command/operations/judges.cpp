@@ -37,16 +37,16 @@ Result<Judged> transactions(const formats::History& history, const Asked& asked)
 }
 
 constexpr Model kModels[] = {
-    {"register", "linearizable: read, write", linearizable},
-    {"cas-register", "linearizable: read, write, cas", linearizable},
-    {"offsets", "linearizable: commit, fetch (a group's committed offsets)", linearizable},
-    {"mutex", "linearizable: acquire, release by anybody", linearizable},
-    {"owned-mutex", "linearizable: acquire, release by who holds it", linearizable},
-    {"queue", "linearizable: enqueue, dequeue, drain; in any order", linearizable},
-    {"fifo", "linearizable: the same, first in, first out", linearizable},
-    {"log", "linearizable: append, end, read with offsets; sends and polls", linearizable},
-    {"list-append", "transactions over lists: cycles of dependencies and other anomalies, by --profile", transactions},
-    {"kafka", "transactions over logs: the same, of a file or of a trial's folder", transactions, judge_transactions_of_trial},
+    {"register", "linearizability of a register: read, write", linearizable},
+    {"cas-register", "linearizability of a register: read, write, cas", linearizable},
+    {"offsets", "linearizability of a group's committed offsets: commit, fetch", linearizable},
+    {"mutex", "linearizability of a lock that any process may release: acquire, release", linearizable},
+    {"owned-mutex", "linearizability of a lock that only its holder may release: acquire, release", linearizable},
+    {"queue", "linearizability of an unordered queue: enqueue, dequeue, drain", linearizable},
+    {"fifo", "linearizability of a first-in, first-out queue: enqueue, dequeue, drain", linearizable},
+    {"log", "linearizability of a log with offsets: append, end, read, send, poll", linearizable},
+    {"list-append", "transactions on lists: dependency cycles and other anomalies (see --profile)", transactions},
+    {"kafka", "transactions on logs: dependency cycles and other anomalies; also accepts a run directory", transactions, judge_transactions_of_trial},
 };
 
 }  // namespace

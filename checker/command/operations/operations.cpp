@@ -20,27 +20,27 @@ namespace {
 constexpr int kDamaged = 3;
 constexpr int kUsage = 64;
 
-constexpr const char* kHelp = R"(ordeal-check --model M FILE: is there an order of all operations that explains every answer?
+constexpr const char* kHelp = R"(ordeal-check --model M FILE: check a history of operations against a consistency model
 
   --model M         one of:
 {}
-  --format F        jsonl, edn or log (a Jepsen test's history.txt or jepsen.log); default: by the content.
+  --format F        jsonl, edn or log (a Jepsen test's history.txt or jepsen.log); default: detected.
                     FILE may be gzip, UTF-16, a pipe, or - for standard input
-  --semantics S     whose conventions hold (default jepsen):
+  --semantics S     the conventions for interpreting the history (default jepsen):
                     {}
-  --profile P       of transactions, what must hold: read-uncommitted, read-committed, snapshot-isolation,
-                    serializable, strict-serializable (default); of kafka: kafka-read-uncommitted,
+  --profile P       the isolation level. For list-append: read-uncommitted, read-committed, snapshot-isolation,
+                    serializable, strict-serializable (default). For kafka: kafka-read-uncommitted,
                     kafka-read-committed (default), kafka-exactly-once
-  --initial V       what a register held before the first write, as EDN (nil)
-  --seconds N       for each object, then the answer is unknown (60)
-  --megabytes N     likewise (2048)
+  --initial V       the value of a register before the first write, as EDN (default nil)
+  --seconds N       the time limit per object, after which the verdict is unknown (default 60)
+  --megabytes N     the memory limit per object, after which the verdict is unknown (default 2048)
   --json            print JSON instead of text
   --json-file FILE  also write that JSON to FILE
   --export FILE     also write the history as FILE, .jsonl or .edn
-  --witnesses N     violations spelled out (8)
-  --threads N       2, or 1 if only one CPU may be used
+  --witnesses N     the number of violations to explain (default 8)
+  --threads N       the number of threads (default 2, or 1 if only one CPU is available)
 
-Exit: 0 pass, 1 violation, 2 unknown, 3 the file is damaged or missing, 64 bad usage.
+Exit: 0 pass, 1 violation, 2 unknown, 3 the file is corrupt or missing, 64 bad usage.
 Example: ordeal-check --model register docs/examples/register-stale.jsonl
 )";
 
@@ -57,7 +57,7 @@ int usage(std::string_view problem) {
 
 int refuse(const Error& error) {
   if (error.code == Errc::invalid_argument || error.code == Errc::refused) return usage(error.text);
-  fmt::print(stderr, "ordeal-check: {}\nNothing was judged.\n", printable(error.text));
+  fmt::print(stderr, "ordeal-check: {}\nNothing was checked.\n", printable(error.text));
   return kDamaged;
 }
 
@@ -81,7 +81,7 @@ int parse(int argc, char** argv, Arguments& out) {
   }, argc);
   if (!words) return usage(words.error().text);
   if (help || out.asked.model == "help") return fmt::print(fmt::runtime(kHelp), models_help(), formats::kSemanticsHelp), 0;
-  if (words->size() != 1) return usage(words->empty() ? "which history?" : "one history at a time");
+  if (words->size() != 1) return usage(words->empty() ? "name a history file" : "only one history can be checked at a time");
   out.input = words->front();
   return -1;
 }
@@ -119,12 +119,12 @@ void report_skipped(const formats::History& history, Judged& judged) {
 int run(Arguments& arguments) {
   const Model* const model = find_model(arguments.asked.model);
   if (model == nullptr) {
-    fmt::print(stderr, "ordeal-check: '{}' is no model. There are:\n{}", printable(arguments.asked.model), models_help());
+    fmt::print(stderr, "ordeal-check: unknown model '{}'. The models are:\n{}", printable(arguments.asked.model), models_help());
     return kUsage;
   }
   if (const auto prepared = prepare(arguments); !prepared) return refuse(prepared.error());
   if (std::filesystem::is_directory(arguments.input)) {
-    if (model->judge_trial == nullptr) return usage(fmt::format("{} judges a file, and {} is a folder", model->name, arguments.input));
+    if (model->judge_trial == nullptr) return usage(fmt::format("the model {} needs a file, but {} is a directory", model->name, arguments.input));
     arguments.asked.exports = !arguments.export_path.empty();
     const auto judged = model->judge_trial(arguments.input, arguments.asked);
     if (!judged) return refuse(judged.error());

@@ -60,8 +60,8 @@ Result<const cycles::Profile*> profile_of(const Asked& asked) {
   std::string names;
   for (const cycles::Profile& other : cycles::profiles())
     if (other.model == *model) names += (names.empty() ? "" : ", ") + other.name;
-  return fail(Errc::invalid_argument,
-              fmt::format("'{}' is no profile of {}. There are: {}", asked.profile, asked.model, names));
+  return fail(Errc::invalid_argument, fmt::format("'{}' is not a profile of the model {}; choose one of: {}",
+                                                  asked.profile, asked.model, names));
 }
 
 Result<Judged> judged(const Result<cycles::Transactions>& txns, const cycles::Profile& profile, const Asked& asked,
@@ -89,7 +89,7 @@ Result<Judged> judge_transactions_of_trial(const std::string& folder, const Aske
   }
   if (asked.exports && context.settings.compaction)
     return fail(Errc::invalid_argument,
-                folder + ": operations of a compacted log cannot be judged, so none are written");
+                folder + ": the operations of a compacted log cannot be checked, so they are not exported");
   auto txns = cycles::recorded(*history);
   if (!txns) return fail(txns.error());
   const auto verdict = checker::check(*history, context, {.threads = static_cast<unsigned>(asked.threads)});

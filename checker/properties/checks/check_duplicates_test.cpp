@@ -32,7 +32,7 @@ TEST_CASE("duplicate: copies under different producer epochs are charged to the 
   const Verdict verdict = s.judge();
   CHECK(verdict.outcome == Outcome::pass);
   CHECK(verdict.find("duplicate")->status == Standing::allowed);
-  CHECK(verdict.find("duplicate")->why.find("charged to the client") != std::string::npos);
+  CHECK(verdict.find("duplicate")->why.find("attributed to the client") != std::string::npos);
 }
 
 TEST_CASE("duplicate: a trial that is about the client fails over a copy that the client made") {
@@ -45,7 +45,7 @@ TEST_CASE("duplicate: a trial that is about the client fails over a copy that th
     return s.judge(context);
   };
   expect_violated(judged(true), {"duplicate"});
-  CHECK(judged(true).find("duplicate")->why.find("charged to the client") != std::string::npos);
+  CHECK(judged(true).find("duplicate")->why.find("attributed to the client") != std::string::npos);
   CHECK(judged(false).find("duplicate")->status == Standing::allowed);  // it never said that it would not
 }
 

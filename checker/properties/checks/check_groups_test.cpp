@@ -31,7 +31,7 @@ Verdict judged(TxnScript& s, const Context& context = eos()) {
 
 void expect_only(const Verdict& verdict, const Names& names) {
   CHECK_MESSAGE(violated(verdict) == names, verdict.sentence);
-  for (const std::string& reason : verdict.reasons) CHECK(reason.find("second opinion") == std::string::npos);
+  for (const std::string& reason : verdict.reasons) CHECK(reason.find("cross-check") == std::string::npos);
   for (const Violation& violation : verdict.violations) {
     CAPTURE(violation.property);
     CHECK_FALSE(violation.title.empty());
@@ -167,7 +167,7 @@ TEST_CASE("committed-offset-regression: what was refused as fenced can come no m
     s.recorder().offset_commit_done(s.now(), 1, 0, 3, Type::info, &why);
     s.commit(5, member("b", 2), 2).fetch(3).committed_in_the_end(3);
     const Verdict verdict = judged(s);
-    for (const std::string& reason : verdict.reasons) CHECK(reason.find("second opinion") == std::string::npos);
+    for (const std::string& reason : verdict.reasons) CHECK(reason.find("cross-check") == std::string::npos);
     return status(verdict, "committed-offset-regression");
   };
   CHECK(told("ILLEGAL_GENERATION") == Standing::violated);

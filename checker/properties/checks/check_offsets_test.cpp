@@ -15,7 +15,7 @@ Standing judged(TxnScript& s, Offset in_the_end) {
   s.later(60).audit({{0, 0}}, 1);
   s.committed_in_the_end(in_the_end);
   const Verdict verdict = s.judge(eos());
-  for (const std::string& reason : verdict.reasons) CHECK(reason.find("second opinion") == std::string::npos);
+  for (const std::string& reason : verdict.reasons) CHECK(reason.find("cross-check") == std::string::npos);
   return status(verdict, "committed-offset-regression");
 }
 

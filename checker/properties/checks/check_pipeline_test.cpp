@@ -49,7 +49,7 @@ struct Loop : TxnScript {
 
 void expect_only_of_pipeline(const Verdict& verdict, const Names& names) {
   CHECK_MESSAGE(violated(verdict) == names, verdict.sentence);
-  for (const std::string& reason : verdict.reasons) CHECK(reason.find("second opinion") == std::string::npos);
+  for (const std::string& reason : verdict.reasons) CHECK(reason.find("cross-check") == std::string::npos);
   for (const Violation& violation : verdict.violations) {
     CHECK_FALSE(violation.title.empty());
     CHECK_FALSE(violation.operations.empty());

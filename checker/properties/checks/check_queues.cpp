@@ -1,4 +1,5 @@
-// The checks of share groups, record by record. docs/queues.md says what each claims, and why that is sound.
+// The checks of share groups, record by record. docs/broker/share-groups.md says what each claims, and why that is
+// sound.
 //
 // A delivery proves that its record was acquired between two moments, and an answered acknowledgement that its session
 // lasted. Nothing else is assumed of locks: they end unseen, with their time, their connection or their leader.

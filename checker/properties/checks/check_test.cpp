@@ -31,7 +31,7 @@ TEST_CASE("lost-write: acknowledged and not in the audited log") {
   const Verdict verdict = Script().send(0, 0).send(1, 1).audit({{0, 0}}, 2).judge();
   expect_violated(verdict, {"lost-write"});
   CHECK(verdict.find("lost-write")->count == 1);
-  CHECK(verdict.violations.at(0).title == "value 1, acknowledged at offset 1 of t-0, is gone");
+  CHECK(verdict.violations.at(0).title == "value 1 was acknowledged at offset 1 of t-0 and then lost");
   CHECK(verdict.violations.at(0).operations.size() == 2);
   CHECK(exit_code(verdict.outcome) == 1);
 }
@@ -42,8 +42,23 @@ TEST_CASE("lost-write: another value holds the offset, and the story says which"
   CHECK(verdict.find("inconsistent-offsets")->violated == 1);  // two acknowledgements under acks=all for one offset
   bool told = false;
   for (const std::string& line : verdict.violations.at(0).story)
-    told |= line.find("offset 1 holds value 2") != std::string::npos;
+    told |= line.find("offset 1 contains value 2") != std::string::npos;
   CHECK(told);
+}
+
+TEST_CASE("the steps of a witness are in time order, and its remarks follow them") {
+  // The explanation describes one value after the other, but the two sends overlap.
+  const Verdict verdict = Script().invoke(0).invoke(1).ok(1, 0).ok(0, 1).audit({{0, 1}, {1, 0}}, 2).judge();
+  expect_violated(verdict, {"int-nonmonotonic-send"});
+  const std::vector<std::string>& lines = verdict.violations.at(0).story;
+  REQUIRE(lines.size() == 6);
+  CHECK(lines[0].ends_with(" client sent value 0"));
+  CHECK(lines[1].ends_with(" client sent value 1"));
+  CHECK(lines[2].ends_with(" value 1 was acknowledged at offset 0"));
+  CHECK(lines[3].ends_with(" value 0 was acknowledged at offset 1"));
+  CHECK(std::is_sorted(lines.begin(), lines.begin() + 4));  // each step begins with its time
+  CHECK(lines[4] == "faults active then: none");
+  CHECK(lines[5].starts_with("guaranteed: "));
 }
 
 TEST_CASE("lost-write: acknowledged beyond the proven end") {

@@ -29,7 +29,7 @@ Verdict audited(TxnScript& s, bool first = true, bool second = true) {
 
 bool doubted(const Verdict& verdict) {
   return std::ranges::any_of(
-      verdict.reasons, [](const std::string& reason) { return reason.find("second opinion") != std::string::npos; });
+      verdict.reasons, [](const std::string& reason) { return reason.find("cross-check") != std::string::npos; });
 }
 
 void expect_only_told(const Verdict& verdict, const Names& names) {
@@ -98,7 +98,7 @@ TEST_CASE("lost-commit and torn-transaction: by markers, whatever the client was
   TxnScript torn = one();
   const Verdict verdict = audited(torn, true, false);
   expect_only_told(verdict, {"torn-transaction"});
-  CHECK(verdict.violations.at(0).title.find("value 0 is committed, value 1 is not") != std::string::npos);
+  CHECK(verdict.violations.at(0).title.find("value 0 is committed, but value 1 is not") != std::string::npos);
   TxnScript unknown;
   unknown.init(1).begin(0).put(0, 0, 1, 0).put(1, 0, 2, 0).finish(0, true, Type::info);
   expect_only_told(audited(unknown, false, true), {"torn-transaction"});
@@ -190,7 +190,7 @@ TEST_CASE("transaction version 1: what a late request of an earlier transaction 
     for (const Violation& violation : verdict.violations)  // the schedule is shown with it
       if (violation.status == Standing::allowed)
         CHECK(std::ranges::any_of(violation.story, [](const std::string& line) {
-          return line.find("commit its transaction 0") != std::string::npos;
+          return line.find("the commit of transaction 0") != std::string::npos;
         }));
     return status(verdict, "torn-transaction");
   };

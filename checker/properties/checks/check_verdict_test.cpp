@@ -51,7 +51,7 @@ TEST_CASE("acks=1: lost records are named and allowed; --promise durable makes b
   const auto declared = check(script(), context);
   CHECK(declared->outcome == Outcome::pass);
   CHECK(declared->find("lost-write")->status == Standing::allowed);
-  CHECK(declared->violations.at(0).title == "value 1, acknowledged at offset 1 of t-0, is gone");
+  CHECK(declared->violations.at(0).title == "value 1 was acknowledged at offset 1 of t-0 and then lost");
   CHECK(declared->violations.at(0).faults == std::vector<std::string>{"f1"});
   context.promise_set = "durable";
   const auto durable = check(script(), context);

@@ -126,8 +126,9 @@ std::string adjacent_transactions(const Scope& scope) {
   if (std::ranges::any_of(partitions, [&](const Partition& one) { return has_adjacent_transactions(scope, one); }))
     return {};
   const auto aborted = [&](const Txn& txn) { return txn.ended == Ended::aborted && records_in_log(scope, txn) > 0; };
-  return unless_accountable(scope, &kFusedTransactions, aborted,
-                            "no partition holds an aborted transaction, or two of one producer that must stay apart");
+  return unless_accountable(
+      scope, &kFusedTransactions, aborted,
+      "no partition has an aborted transaction, or two transactions of one producer that must stay separate");
 }
 
 std::string drained_transactions(const Scope& scope) {
@@ -138,7 +139,7 @@ std::string drained_transactions(const Scope& scope) {
 
 std::string fenced_producers(const Scope& scope) {
   return unless(std::ranges::any_of(scope.index.partitions, has_two_producer_epochs) || any_zombie_request(scope),
-                "no partition holds two epochs of one producer, and no producer tried to commit after it was replaced");
+                "no partition has two epochs of one producer, and no producer tried to commit after it was replaced");
 }
 
 std::string concurrent_members(const Scope& scope) {

@@ -111,12 +111,12 @@ std::string real_time_pairs(const Scope& scope) {
 
 std::string batch_epochs(const Scope& scope) {
   if (!has_batches(scope)) return kNoBatches;
-  return unless(counted(scope, &kLogEpochOrder), "no partition holds two batches that carry a leader epoch");
+  return unless(counted(scope, &kLogEpochOrder), "no partition has two batches that carry a leader epoch");
 }
 
 std::string batch_sequences(const Scope& scope) {
   if (!has_batches(scope)) return kNoBatches;
-  return unless(counted(scope, &kBrokenSequence), "no partition holds two batches of one producer id and epoch");
+  return unless(counted(scope, &kBrokenSequence), "no partition has two batches of one producer id and epoch");
 }
 
 std::string reads_during_sends(const Scope& scope) {

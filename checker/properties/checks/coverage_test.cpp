@@ -135,7 +135,7 @@ TEST_CASE("coverage: one committed record leaves most properties of transactions
     CHECK(why_not(script, name) == "checked");
   CHECK(why_not(script, "aborted-transaction-read") == Contains("no record of an aborted"));
   CHECK(why_not(script, "torn-transaction") == Contains("two records"));
-  CHECK(why_not(script, "fused-transactions") == Contains("two of one producer"));
+  CHECK(why_not(script, "fused-transactions") == Contains("two transactions of one producer"));
   CHECK(why_not(script, "zombie-write") == Contains("two epochs"));
 }
 

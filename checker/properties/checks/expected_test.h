@@ -27,6 +27,10 @@ inline void expect_violated(const Verdict& verdict, std::vector<std::string> nam
     CAPTURE(violation.property);
     CHECK_FALSE(violation.title.empty());
     CHECK(violation.story.size() >= 2);
+    std::vector<std::string> times;  // a step begins with its time, "01:02.345"
+    for (const std::string& line : violation.story)
+      if (line.size() > 9 && line[2] == ':' && line[5] == '.') times.push_back(line.substr(0, 9));
+    CHECK(std::ranges::is_sorted(times));
     if (violation.operations.empty()) continue;  // proved by batches
     const Prop prop = find_property(violation.property);
     CHECK(prop->breaks(violation.operations));

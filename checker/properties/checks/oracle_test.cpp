@@ -175,7 +175,7 @@ std::uint64_t naive_send_order(const Small& small) {
 
 bool disagreed(const Verdict& verdict) {
   return std::ranges::any_of(
-      verdict.reasons, [](const std::string& reason) { return reason.find("second opinion") != std::string::npos; });
+      verdict.reasons, [](const std::string& reason) { return reason.find("cross-check") != std::string::npos; });
 }
 
 }  // namespace

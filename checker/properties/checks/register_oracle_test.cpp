@@ -100,7 +100,7 @@ history::History record(const std::vector<Op>& ops) {
 
 bool judges_disagreed(const Verdict& verdict) {
   return std::ranges::any_of(
-      verdict.reasons, [](const std::string& reason) { return reason.find("second opinion") != std::string::npos; });
+      verdict.reasons, [](const std::string& reason) { return reason.find("cross-check") != std::string::npos; });
 }
 
 }  // namespace

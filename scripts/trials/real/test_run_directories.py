@@ -53,9 +53,9 @@ def halve(path):
 
 
 PLANTED = {
-    "broker n2 ended by itself with signal 11": lambda run: exited(run, expected=False, signal=11),
-    "broker n2 ended by itself with code 1": lambda run: exited(run, expected=False, code=1),
-    "broker n2 ended by itself with signal 6": lambda run: exited(run, expected=True, signal=6),  # while it was being stopped
+    "broker n2 exited unexpectedly with signal 11": lambda run: exited(run, expected=False, signal=11),
+    "broker n2 exited unexpectedly with code 1": lambda run: exited(run, expected=False, code=1),
+    "broker n2 exited unexpectedly with signal 6": lambda run: exited(run, expected=True, signal=6),  # while it was being stopped
     "the watcher ended early": lambda run: append(run / "faults.jsonl", {"t": 1, "event": "client.exit", "id": "watch", "code": 3}),
     "the cluster was not whole": lambda run: update(run / "trial.json", unmet=[NEVER_RECOVERED]),
     "60 s later": lambda run: update(run / "verdict.json", verdict="unknown", reasons=[NEVER_RECOVERED]),  # as 274856e6 stored it
@@ -66,7 +66,7 @@ PLANTED = {
     "the required fault f99": lambda run: append(
         run / "faults.jsonl", {"t": 1, "event": "plan.done", "summary": {"required_missed": ["f99"]}}
     ),
-    "of at least 99 faults": lambda run: append(run / "faults.jsonl", {"t": 1, "event": "plan.done", "summary": {"min_faults": 99}}),
+    "the plan requires at least 99": lambda run: append(run / "faults.jsonl", {"t": 1, "event": "plan.done", "summary": {"min_faults": 99}}),
     "is not a trace event": lambda run: append(run / "nodes" / "1" / "trace.jsonl", "garbage"),
     "c1-consumer-0.ohist is incomplete": lambda run: halve(run / "history" / "c1-consumer-0.ohist"),
     "c3-consumer-0.ohist is missing": lambda run: update(run / "trial.json", histories=["c3-consumer-0.ohist"]),
@@ -160,7 +160,7 @@ def test_run_and_check_agree_after_a_broker_crashed(tmp_path):
     started = (json.loads(line) for line in (run / "faults.jsonl").read_text().splitlines() if '"node.start"' in line)
     os.kill(next(event["pid"] for event in started if event["id"] == "n2"), signal.SIGSEGV)
     output = child.communicate(timeout=300)[0]
-    assert child.returncode == UNKNOWN and "cannot tell: broker n2 ended by itself with signal 11" in output, output
+    assert child.returncode == UNKNOWN and "inconclusive: broker n2 exited unexpectedly with signal 11" in output, output
     assert any(event["event"] == "node.exit" and not event["expected"] for event in events(tmp_path))
     of_run = verdict(tmp_path)
     done = ordeal(tmp_path, "check", "latest")
