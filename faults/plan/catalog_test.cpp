@@ -29,7 +29,7 @@ TEST_CASE("every fault is found by its name, and what is printed of its paramete
 TEST_CASE("a parameter that real processes cannot be given is refused like a verb") {
   const Result<Plan> plan = parse_plan("steps: [{do: net.message, params: {action: damage}}]", "plan");
   REQUIRE(plan.has_value());
-  CHECK(check_real(*plan).error().text.ends_with("net.message: messages are not damaged there"));
+  CHECK(check_real(*plan).error().text.ends_with("net.message: messages cannot be corrupted on real processes"));
 }
 
 }  // namespace ordeal::plan

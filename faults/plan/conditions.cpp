@@ -20,7 +20,8 @@ class SilentWorld final : public Sight {
 
 Status refuse_client_functions(const Expression& expression) {
   if (expression.kind == Expression::Kind::call && is_about_a_client(expression.word))
-    return fail(Errc::invalid_argument, expression.word + "() is about the clients of a script");
+    return fail(Errc::invalid_argument,
+                expression.word + "() is only available in a script, because it refers to the script's clients");
   for (const Expression& part : expression.parts) ORDEAL_TRY(refuse_client_functions(part));
   return {};
 }
@@ -29,7 +30,7 @@ Status refuse_client_functions(const Expression& expression) {
 Status try_condition(const Expression& condition, std::string_view called) {
   if (condition.kind == Expression::Kind::binary && (condition.word == "and" || condition.word == "or")) {
     for (const Expression& side : condition.parts)
-      ORDEAL_TRY(try_condition(side, "a side of `" + condition.word + "`"));
+      ORDEAL_TRY(try_condition(side, "an operand of `" + condition.word + "`"));
     return {};
   }
   const Result<bool> tried = holds(condition, called, {}, SilentWorld());

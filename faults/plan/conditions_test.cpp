@@ -16,10 +16,10 @@ TEST_CASE("a condition that can never be decided is refused with its place") {
   CHECK(refusal("when: {condition: 'down(n12) or whole() and hw(only(isr(t/0)), t/0) > 3'}").empty());
   CHECK(refusal("when: {condition: 'all(x in nodes(): not fenced(x))'}").empty());
   CHECK(refusal("when: {condition: leader(t/0)}") ==
-        "p:1:51: steps[0].when.condition: leader(t/0) is neither true nor false but a number");
-  CHECK(refusal("when: {condition: whole() and isr(t/0)}").contains("a side of `and` is neither true nor false"));
+        "p:1:51: steps[0].when.condition: leader(t/0) must be a boolean, not a number");
+  CHECK(refusal("when: {condition: whole() and isr(t/0)}").contains("an operand of `and` must be a boolean"));
   CHECK(refusal("until: {condition: hole()}").contains("did you mean"));
-  CHECK(refusal("until: {condition: idle(n1)}").contains("idle() is about the clients of a script"));
+  CHECK(refusal("until: {condition: idle(n1)}").contains("idle() is only available in a script"));
   CHECK(refusal("until: {condition: whole(), event: a}").contains("not both"));
   CHECK(refusal("when: {condition: whole(), time: 1s}").contains("exactly one of"));
   CHECK(refusal("when: {condition: whole(), since: nobody}").contains("there is no step 'nobody'"));

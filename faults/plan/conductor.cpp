@@ -7,7 +7,7 @@
 namespace ordeal::plan {
 
 Conductor::Conductor(Plan drawn) : plan_(std::move(drawn)), progress_(plan_.steps.size()) {
-  ORDEAL_CHECK(!plan_.random, "plan '{}' was not drawn", plan_.name);
+  ORDEAL_CHECK(!plan_.random, "the steps of plan '{}' have not been generated", plan_.name);
   for (std::size_t i = 0; i < plan_.steps.size(); ++i) {
     if (plan_.steps[i].when.kind == Trigger::Kind::time) {
       progress_[i].state = State::armed;

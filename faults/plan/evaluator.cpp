@@ -56,7 +56,7 @@ class Evaluator::RoleSight final : public Sight {
     return function == "leader" || function == "controller" ? Value::number(numbers.front()) : Value::nodes(numbers);
   }
   Result<Value> count(const std::string&, const std::vector<std::pair<std::string, Value>>&) const override {
-    return fail(Errc::unsupported, "count() is seen by scripts and conditions only");
+    return fail(Errc::unsupported, "count() is only available in scripts and conditions");
   }
 
  private:
@@ -69,7 +69,7 @@ Result<Set> Evaluator::evaluate(const std::string& text) {
   const Result<Value> value = plan::evaluate(*expression, {}, RoleSight(*this));
   if (!value) return fail(value.error());
   auto result = hosts_in(*value);
-  if (result && result->empty()) return fail(Errc::not_found, "'" + text + "' is empty now");
+  if (result && result->empty()) return fail(Errc::not_found, "'" + text + "' currently matches no host");
   return result;
 }
 
@@ -102,7 +102,7 @@ Result<TopicPartition> Evaluator::any_partition() {
 Result<Set> Evaluator::hosts_in(const Value& value) const {
   const auto* one = std::get_if<std::int64_t>(&value.is);
   const auto* several = std::get_if<Nodes>(&value.is);
-  if (one == nullptr && several == nullptr) return fail(Errc::invalid_argument, "hosts are expected, not " + value.to_string());
+  if (one == nullptr && several == nullptr) return fail(Errc::invalid_argument, "expected hosts, not " + value.to_string());
   Set hosts;
   for (const std::int64_t host : one != nullptr ? Nodes{*one} : *several) {
     if (host == kClients && std::ranges::count(view_.nodes, node_name(kClients)) == 0) {
@@ -131,7 +131,7 @@ const Resolution* Evaluator::resolution_of(const std::string& id) const {
 
 Result<Set> Evaluator::bound(const std::string& word, const std::string& step) {
   const Resolution* meant = resolution_of(step);
-  if (meant == nullptr) return fail(Errc::not_found, "step '" + step + "' has not acted");
+  if (meant == nullptr) return fail(Errc::not_found, "step '" + step + "' has not taken effect");
   Set hosts = to_set(word == "same"   ? meant->targets
                      : word == "from" ? meant->from
                                                  : meant->to);

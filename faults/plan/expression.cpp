@@ -12,12 +12,12 @@ namespace ordeal::plan {
 namespace {
 
 // The members of a variant in the order of Value::is.
-constexpr const char* kKinds[] = {"a number", "a duration", "a truth value", "a text", "a set", "a partition"};
+constexpr const char* kKinds[] = {"a number", "a duration", "a boolean", "a string", "a set", "a partition"};
 
 Error mistake(std::string text) { return {Errc::invalid_argument, std::move(text)}; }
 
 std::string member_text(std::int64_t member) {
-  if (member > kClients) return fmt::format("the script's client {}", member - kClients);
+  if (member > kClients) return fmt::format("client {} of the script", member - kClients);
   return member == kClients ? "clients" : member == kNobody ? "0" : fmt::format("n{}", member);
 }
 
@@ -53,7 +53,7 @@ class TreeWalker {
       case Expression::Kind::call:
         return call(at);
     }
-    return fail(mistake("an expression of no kind"));
+    return fail(mistake("unknown kind of expression"));
   }
 
  private:
@@ -76,22 +76,22 @@ class TreeWalker {
     if (!value) return value;
     if (const auto* length = std::get_if<Duration>(&value->is)) return Value{-*length};
     const auto* number = std::get_if<std::int64_t>(&value->is);
-    if (number == nullptr) return fail(mistake(fmt::format("'-' cannot take {}", value->kind())));
+    if (number == nullptr) return fail(mistake(fmt::format("'-' cannot be applied to {}", value->kind())));
     return Value::number(-*number);
   }
 
   Result<Value> invert(const Expression& at) {
-    const Result<bool> value = as<bool>(at.parts[0], "a truth value");
+    const Result<bool> value = as<bool>(at.parts[0], "a boolean");
     if (!value) return fail(value.error());
     return Value::truth(!*value);
   }
 
   Result<Value> binary(const Expression& at) {
     if (at.word == "and" || at.word == "or") {
-      const Result<bool> left = as<bool>(at.parts[0], "a truth value");
+      const Result<bool> left = as<bool>(at.parts[0], "a boolean");
       if (!left) return fail(left.error());
       if (*left == (at.word == "or")) return Value::truth(*left);
-      const Result<bool> right = as<bool>(at.parts[1], "a truth value");
+      const Result<bool> right = as<bool>(at.parts[1], "a boolean");
       if (!right) return fail(right.error());
       return Value::truth(*right);
     }
@@ -131,7 +131,7 @@ class TreeWalker {
         return fail(mistake("the number is too large"));
       return Value::number(sum);
     }
-    return fail(mistake(fmt::format("'{}' cannot take {} and {}", op, left.kind(), right.kind())));
+    return fail(mistake(fmt::format("'{}' cannot be applied to {} and {}", op, left.kind(), right.kind())));
   }
 
   static Result<Value> compare(const std::string& op, const Value& left, const Value& right) {
@@ -162,7 +162,8 @@ class TreeWalker {
     const Result<std::int64_t> place = as<std::int64_t>(at.parts[1], "a number");
     if (!place) return fail(place.error());
     if (*place < 0 || *place >= static_cast<std::int64_t>(nodes->size()))
-      return fail(Errc::not_found, fmt::format("there is no [{}] in {}", *place, Value::nodes(*nodes).to_string()));
+      return fail(Errc::not_found, fmt::format(
+          "index {} is out of range for {}", *place, Value::nodes(*nodes).to_string()));
     return Value::number((*nodes)[static_cast<std::size_t>(*place)]);
   }
 
@@ -184,7 +185,7 @@ class TreeWalker {
     const auto hidden = bindings_.find(at.word) != bindings_.end() ? bindings_.extract(at.word) : Bindings::node_type{};
     for (const std::int64_t member : *over) {
       bindings_[at.word] = Value::number(member);
-      const Result<bool> holds = as<bool>(at.parts[1], "a truth value");
+      const Result<bool> holds = as<bool>(at.parts[1], "a boolean");
       if (!holds) answer = fail(holds.error());
       if (!holds || *holds == decides) {
         if (holds) answer = Value::truth(decides);
@@ -225,7 +226,8 @@ class TreeWalker {
     const auto* nodes = std::get_if<Nodes>(&given.is);
     if (nodes == nullptr) return fail(mistake(fmt::format("{} takes a set, not {}", word, given.kind())));
     if (word == "size") return Value::number(static_cast<std::int64_t>(nodes->size()));
-    if (nodes->size() != 1) return fail(Errc::not_found, fmt::format("{} has not just one member", given.to_string()));
+    if (nodes->size() != 1) return fail(Errc::not_found, fmt::format(
+        "{} does not have exactly one member", given.to_string()));
     return Value::number(nodes->front());
   }
 
@@ -269,7 +271,7 @@ Result<bool> holds(const Expression& condition, std::string_view called, const B
   const Result<Value> found = evaluate(condition, bindings, sight);
   if (!found) return fail(found.error());
   if (const bool* is = std::get_if<bool>(&found->is)) return *is;
-  return fail(Errc::invalid_argument, fmt::format("{} is neither true nor false but {}", called, found->kind()));
+  return fail(Errc::invalid_argument, fmt::format("{} must be a boolean, not {}", called, found->kind()));
 }
 
 }  // namespace ordeal::plan

@@ -51,7 +51,7 @@ std::vector<Token> split(std::string_view text) {
       tokens.push_back({number ? Token::Kind::number : Token::Kind::duration, std::move(found), from});
     } else if (c == '\'') {
       const std::size_t close = text.find('\'', at + 1);
-      if (close == std::string_view::npos) throw Wrong{from, "the text that begins here does not end"};
+      if (close == std::string_view::npos) throw Wrong{from, "unterminated string"};
       tokens.push_back({Token::Kind::text, std::string(text.substr(at + 1, close - at - 1)), from});
       at = close + 1;
     } else {
@@ -59,7 +59,7 @@ std::vector<Token> split(std::string_view text) {
       const std::string_view pair = text.substr(at, 2);
       const std::size_t length = std::ranges::find(kTwo, pair) != std::end(kTwo) ? 2 : 1;
       if (length == 1 && std::string_view("<>|&-+()[]{},:/=").find(c) == std::string_view::npos)
-        throw Wrong{from, fmt::format("'{}' means nothing here",
+        throw Wrong{from, fmt::format("unexpected character '{}'",
                                       std::isprint(static_cast<unsigned char>(c)) != 0 ? std::string(1, c) : "?")};
       tokens.push_back({Token::Kind::sign, std::string(text.substr(at, length)), from});
       at += length;
@@ -91,7 +91,8 @@ class ExpressionParser {
 
   Expression parse() {
     Expression out = choice();
-    if (peek().kind != Token::Kind::end) throw Wrong{peek().at, fmt::format("'{}' is one too many", peek().text)};
+    if (peek().kind != Token::Kind::end) throw Wrong{peek().at, fmt::format(
+        "unexpected '{}' after the end of the expression", peek().text)};
     return out;
   }
 
@@ -131,7 +132,7 @@ class ExpressionParser {
     return left;
   }
   Expression inverted() {
-    if (++depth_ > kExpressionDepthMax) throw Wrong{peek().at, "it is nested too deeply"};
+    if (++depth_ > kExpressionDepthMax) throw Wrong{peek().at, "the expression is nested too deeply"};
     Expression out = accept("not") ? one(Expression::Kind::invert, inverted()) : comparison();
     --depth_;
     return out;
@@ -162,7 +163,7 @@ class ExpressionParser {
   }
 
   Expression primary() {
-    if (++depth_ > kExpressionDepthMax) throw Wrong{peek().at, "it is nested too deeply"};
+    if (++depth_ > kExpressionDepthMax) throw Wrong{peek().at, "the expression is nested too deeply"};
     Expression out = unguarded();
     --depth_;
     return out;
@@ -206,7 +207,7 @@ class ExpressionParser {
   Expression partition(const Token& topic) {
     expect("/");
     const Token index = take();
-    if (index.kind != Token::Kind::number) throw Wrong{index.at, "a partition's number is expected, as in t/0"};
+    if (index.kind != Token::Kind::number) throw Wrong{index.at, "a partition number is expected, as in t/0"};
     const auto value = parse_int<PartitionId>(index.text);
     if (!value) throw Wrong{index.at, index.text + " is too large"};
     return constant(Value{TopicPartition{topic.text, *value}});
@@ -239,8 +240,9 @@ class ExpressionParser {
     }
     std::vector<std::string> known(scope_.names.begin(), scope_.names.end());
     const std::string near = nearest(token.text, known);
-    throw Wrong{token.at, fmt::format("nothing is named {} here{}", token.text,
-                                      near.empty() ? "; texts stand in 'quotes'" : "; did you mean " + near + "?")};
+    throw Wrong{token.at, fmt::format("unknown name {}{}", token.text,
+                                      near.empty() ?
+                                          "; put strings in 'single quotes'" : "; did you mean " + near + "?")};
   }
 
   Expression call(const Token& name) {
@@ -254,7 +256,7 @@ class ExpressionParser {
     const auto function = std::ranges::find(functions(), std::string_view(name.text), &Function::name);
     if (name.text != "only" && name.text != "size") {
       if (function == functions().end())
-        throw Wrong{name.at, fmt::format("there is no function {}{}", name.text, suggest(name.text, callable()))};
+        throw Wrong{name.at, fmt::format("unknown function {}{}", name.text, suggest(name.text, callable()))};
       wanted = function->parameters.size();
     }
     for (std::size_t i = 0; !is(")"); ++i) {
@@ -272,7 +274,7 @@ class ExpressionParser {
   Expression hold() {
     const Token token = take();
     if (!scope_.holds.contains(token.text))
-      throw Wrong{token.at, fmt::format("no earlier step holds messages as {}", token.text)};
+      throw Wrong{token.at, fmt::format("no earlier step holds messages under the name {}", token.text)};
     return constant(Value::text(token.text));
   }
 
@@ -281,7 +283,7 @@ class ExpressionParser {
     out.kind = which.text == "all" ? Expression::Kind::all : Expression::Kind::any;
     const Token name = take();
     if (name.kind != Token::Kind::word || !may_be_named(name.text))
-      throw Wrong{name.at, fmt::format("'{}' cannot be a name", name.text)};
+      throw Wrong{name.at, fmt::format("'{}' cannot be used as a name", name.text)};
     out.word = name.text;
     expect("in");
     out.parts.push_back(choice());
@@ -303,7 +305,7 @@ class ExpressionParser {
     out.literal = Value::text(kind.text);
     while (accept(",")) {
       const Token field = take();
-      if (field.kind != Token::Kind::word) throw Wrong{field.at, "a field's name is expected, as in n=1"};
+      if (field.kind != Token::Kind::word) throw Wrong{field.at, "a field name is expected, as in n=1"};
       expect("=");
       out.fields.push_back(field.text);
       out.parts.push_back(sum());

@@ -85,7 +85,7 @@ TEST_CASE("all and any range over a set and hide an outer name") {
 TEST_CASE("what does not exist yet is told from a mistake") {
   CHECK(value_of("elr(t/0)[0]").starts_with("not yet: "));
   CHECK(value_of("only(isr(t/0))").starts_with("not yet: "));
-  CHECK(value_of("leader(t/0) and true").starts_with("error: a truth value"));
+  CHECK(value_of("leader(t/0) and true").starts_with("error: a boolean"));
   CHECK(value_of("1 == true").starts_with("error: '=='"));
   CHECK(value_of("leader(n1)").starts_with("error: leader takes a partition"));
   CHECK(value_of("isr(t/0) < 3").starts_with("error: '<'"));
@@ -102,22 +102,22 @@ TEST_CASE("counting, and messages held") {
 TEST_CASE("mistakes are refused with their place") {
   const std::pair<const char*, const char*> kTable[] = {
       {"", "at character 1: a value is expected"},
-      {"led(t/0)", "at character 1: there is no function led"},
+      {"led(t/0)", "at character 1: unknown function led"},
       {"leader()", "at character 1: leader takes 1 argument, not 0"},
       {"leader(t/0, n1)", "at character 1: leader takes 1 argument, not 2"},
       {"1 + n7", "at character 5: there is no n7: the cluster has 3 nodes"},
-      {"oldd == 1", "at character 1: nothing is named oldd here; did you mean old?"},
-      {"x == 1", "at character 1: nothing is named x here"},
-      {"held(early)", "at character 6: no earlier step holds messages as early"},
-      {"1 2", "at character 3: '2' is one too many"},
+      {"oldd == 1", "at character 1: unknown name oldd; did you mean old?"},
+      {"x == 1", "at character 1: unknown name x"},
+      {"held(early)", "at character 6: no earlier step holds messages under the name early"},
+      {"1 2", "at character 3: unexpected '2' after the end"},
       {"(1", "at character 3: ')' is expected"},
-      {"t/x", "at character 3: a partition's number is expected"},
-      {"'open", "at character 1: the text that begins here does not end"},
-      {"1 ? 2", "at character 3: '?' means nothing here"},
-      {"all(n1 in nodes(): true)", "at character 5: 'n1' cannot be a name"},
+      {"t/x", "at character 3: a partition number is expected"},
+      {"'open", "at character 1: unterminated string"},
+      {"1 ? 2", "at character 3: unexpected character '?'"},
+      {"all(n1 in nodes(): true)", "at character 5: 'n1' cannot be used as a name"},
       {"99999999999999999999", "at character 1: 99999999999999999999 is too large"},
-      {"5parsecs", "at character 1: '5parsecs' is no duration"},
-      {"1 < 2 < 3", "at character 7: '<' is one too many"},
+      {"5parsecs", "at character 1: '5parsecs' is not a duration"},
+      {"1 < 2 < 3", "at character 7: unexpected '<' after the end"},
   };
   for (const auto& [text, expected] : kTable) {
     CAPTURE(text);

@@ -101,15 +101,15 @@ TEST_CASE("a manoeuvre that names what is not above it is refused with its place
   const std::string first = "        - {id: a, do: proc.kill, on: one}\n";
   const std::string unknown = error_in_steps(first + "        - {id: b, when: {after: aa}, do: proc.kill, on: one}\n");
   CHECK_MESSAGE(has(unknown, "p.yaml:6:11: random.choose[0].steps[1]"), unknown);
-  CHECK_MESSAGE(has(unknown, "there is no step 'aa' above it (did you mean a?)"), unknown);
+  CHECK_MESSAGE(has(unknown, "there is no step 'aa' before this one (did you mean a?)"), unknown);
   CHECK(has(error_in_steps(first + "        - {id: b, when: {after: a}, do: proc.kill, on: same(c)}\n"),
-            "no step 'c' above it"));
+            "no step 'c' before this one"));
   const std::string itself = error_in_steps(first + "        - {id: b, when: {after: b}, do: proc.kill, on: one}\n");
   CHECK_MESSAGE(has(itself, "waits for itself"), itself);
-  CHECK(has(error_in_steps("        - {id: a, when: {after: b}, do: proc.kill, on: one}\n" + first), "no when"));
+  CHECK(has(error_in_steps("        - {id: a, when: {after: b}, do: proc.kill, on: one}\n" + first), "cannot have `when`"));
   CHECK(has(error_in_steps(first + first), "'a' is used twice"));
-  CHECK(has(error_in_steps(first + "        - {id: b, do: proc.kill, on: one}\n"), "which step above it"));
-  CHECK(has(error_in_steps(first + "        - {id: b, when: 3s, do: proc.kill, on: one}\n"), "waits for another"));
+  CHECK(has(error_in_steps(first + "        - {id: b, do: proc.kill, on: one}\n"), "name the earlier step"));
+  CHECK(has(error_in_steps(first + "        - {id: b, when: 3s, do: proc.kill, on: one}\n"), "must wait for another"));
   CHECK(has(error_in_steps("        - {do: proc.kill, on: one}\n"), "needs an id"));
   CHECK(has(error_in_steps("        []\n"), "a list of at most"));
 }

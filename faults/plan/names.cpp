@@ -46,8 +46,10 @@ std::vector<Verb> real_verbs() {
 }
 
 std::string_view why_not_real(Verb verb, const Params& params) {
-  if (params.one_in > 0) return "connections are reset at the begin there, not by draw";
-  return params.action == MessageAction::damage ? "messages are not damaged there" : kind_of(verb).not_real;
+  if (params.one_in > 0) return
+      "on real processes, connections are reset once when the fault begins, so one_in is not supported";
+  return params.action == MessageAction::damage ?
+      "messages cannot be corrupted on real processes" : kind_of(verb).not_real;
 }
 
 std::string_view shape_name(Shape shape) { return kShapeNames.at(static_cast<std::size_t>(shape)); }
@@ -82,7 +84,9 @@ Status check_verbs(const Plan& plan, const std::vector<Verb>& world, std::string
   std::string able;
   for (const Verb verb : world) able += (able.empty() ? "" : ", ") + std::string(verb_name(verb));
   return fail(Errc::unsupported,
-              fmt::format("plan '{}' needs {}, which {} cannot do (it can: {})", plan.name, missing, world_name, able));
+              fmt::format(
+                  "plan '{}' needs {}, which {} does not support (supported: {})",
+                  plan.name, missing, world_name, able));
 }
 
 Status check_real(const Plan& plan) {
@@ -92,8 +96,9 @@ Status check_real(const Plan& plan) {
     if (!why.empty()) reasons.insert(fmt::format("\n{}: {}", verb_name(verb), why));
   });
   if (reasons.empty()) return {};
-  const Status able = check_verbs(plan, real_verbs(), "the real world");
-  std::string text = able ? fmt::format("plan '{}' needs what the real world cannot do", plan.name) : able.error().text;
+  const Status able = check_verbs(plan, real_verbs(), "a trial on real processes");
+  std::string text = able ? fmt::format(
+      "plan '{}' needs features that a trial on real processes does not support", plan.name) : able.error().text;
   for (const std::string& reason : reasons) text += reason;
   return fail(Errc::unsupported, text);
 }

@@ -22,17 +22,17 @@ void check_targets(Reader& reader, const YAML::Node& at, const std::string& path
     reader.complain(at, path, fmt::format("{} needs params: {{{}: ...}}", verb_name(verb), missing));
   }
   if (is_request(verb) || verb == Verb::clients_pause) {
-    if (!on.to.empty()) reader.complain(at, path, fmt::format("{} goes nowhere: no to", verb_name(verb)));
+    if (!on.to.empty()) reader.complain(at, path, fmt::format("{} does not take `to`", verb_name(verb)));
     if (verb == Verb::quorum_voters && on.nodes.empty()) {
       reader.complain(at, path, "quorum.voters needs targets, such as on: one");
     }
     if (verb == Verb::clients_pause && (links || !on.nodes.empty())) {
-      reader.complain(at, path, "clients.pause takes no targets: it concerns every producer");
+      reader.complain(at, path, "clients.pause takes no targets, because it applies to every producer");
     }
     return;
   }
   if (verb == Verb::net_message) {  // either end may be left open
-    if (!on.nodes.empty()) reader.complain(at, path, "net.message takes on: {from: ..., to: ...}, or none");
+    if (!on.nodes.empty()) reader.complain(at, path, "net.message takes on: {from: ..., to: ...}, or no targets");
     return;
   }
   if (verb == Verb::net_simplex || is_link_fault(verb)) {

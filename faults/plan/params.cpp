@@ -169,7 +169,7 @@ Params read_params(Reader& reader, const YAML::Node& node, const std::string& pa
     if (name != kRestartAfter) {
       param_named(name).read({reader, *value, fields.path(name)}, params);
     } else if (std::exchange(*hold, reader.duration(*value, fields.path(name)))) {
-      reader.complain(*value, fields.path(name), "it means the same as hold; give one");
+      reader.complain(*value, fields.path(name), "it is an alias of `hold`; give only one of them");
     }
   }
   fields.finish();

@@ -57,7 +57,8 @@ void Parser::check_references(const Node& steps, const Plan& plan) {
     std::size_t hops = 0;
     for (std::size_t at = i; !can_begin[at] && !before(at).empty(); at = index.at(before(at))) {
       if (++hops <= plan.steps.size()) continue;
-      reader_.complain(steps[i], fmt::format("steps[{}].when.after", i), "it waits for itself and would never begin");
+      reader_.complain(steps[i], fmt::format("steps[{}].when.after", i),
+          "the step waits for itself and would never begin");
       return;
     }
     for (std::size_t at = i; !can_begin[at] && !before(at).empty(); at = index.at(before(at))) can_begin[at] = true;

@@ -16,7 +16,7 @@ Verb Parser::verb(const Node& node, const std::string& path, Fields& fields) {
   std::vector<std::string> names;
   for (const FaultKind& kind : kFaultKinds) names.emplace_back(kind.name);
   if (const auto value = fields.get("do")) return kFaultKinds[reader_.choice(*value, fields.path("do"), names)].verb;
-  reader_.complain(node, path, "the verb is missing: do: proc.kill");
+  reader_.complain(node, path, "the fault is missing; add one, such as do: proc.kill");
   return Verb::proc_kill;
 }
 
@@ -41,7 +41,8 @@ Distribution Parser::distribution(const Node& node, const std::string& path) {
     result.kind = Distribution::Kind::uniform;
     result.low = reader_.duration((*uniform)[0], fields.path("uniform[0]"));
     result.high = reader_.duration((*uniform)[1], fields.path("uniform[1]"));
-    if (result.high < result.low) reader_.complain(*uniform, fields.path("uniform"), "low is above high");
+    if (result.high < result.low) reader_.complain(*uniform, fields.path("uniform"),
+        "the lower bound is greater than the upper bound");
   }
   return result;
 }
@@ -89,7 +90,8 @@ std::vector<FieldTest> Parser::field_tests(const Node& node, const std::string& 
       }
     }
     if (test.op != FieldTest::Op::eq && test.op != FieldTest::Op::ne && !parse_int<std::int64_t>(test.value)) {
-      reader_.complain(entry.second, path, "'" + test.value.substr(0, 64) + "' is no whole number to compare with");
+      reader_.complain(entry.second, path, "'" + test.value.substr(0, 64) +
+          "' is not an integer, so it cannot be compared");
     }
     tests.push_back(std::move(test));
   }
@@ -153,7 +155,7 @@ Trigger Parser::trigger(const Node& node, const std::string& path, Distribution*
   fields.finish();
   if (kinds != 1) reader_.complain(node, path, "give exactly one of time, operations, event, condition and after");
   if (result.kind == Trigger::Kind::time && result.delay != Duration::zero()) {
-    reader_.complain(node, path, "a delay after a time is a time: add them up");
+    reader_.complain(node, path, "`delay` cannot be combined with `time`; add the delay to the time");
   }
   return result;
 }
@@ -170,7 +172,7 @@ Until Parser::until(const Node& node, const std::string& path) {
   } else if (given) {
     result.condition = expression(*given, fields.path("condition"), parse_condition);
   } else {
-    reader_.complain(node, path, "the event is missing, or a condition");
+    reader_.complain(node, path, "an event or a condition is required");
   }
   if (const auto value = fields.get("timeout")) result.timeout = reader_.duration(*value, fields.path("timeout"));
   fields.finish();
@@ -192,7 +194,7 @@ Resolution Parser::resolution(const Node& node, const std::string& path) {
   if (const auto value = list("cuts")) {
     for (const auto& entry : *value) {
       if (!entry.IsSequence() || entry.size() != 2) {
-        reader_.complain(entry, fields.path("cuts"), "a cut is [from, to]");
+        reader_.complain(entry, fields.path("cuts"), "each entry must be a link, written as [from, to]");
         break;
       }
       result.cuts.push_back({reader_.text(entry[0], fields.path("cuts")), reader_.text(entry[1], fields.path("cuts"))});

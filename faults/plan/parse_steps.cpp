@@ -19,7 +19,7 @@ Step Parser::step(const Node& node, const std::string& path, std::size_t index) 
   if (const auto value = fields.get("id")) {
     result.id = reader_.text(*value, at("id"));
     if (!is_plan_name(result.id))
-      reader_.complain(*value, at("id"), "lower-case letters, digits, '-', '_' and '.' only");
+      reader_.complain(*value, at("id"), "an id may contain only lower-case letters, digits, '-', '_' and '.'");
   }
   result.verb = verb(node, path, fields);
   if (const auto value = fields.get("when")) result.when = trigger(*value, at("when"));
@@ -69,16 +69,17 @@ Move Parser::move(const Node& node, const std::string& path) {
   const auto at = [&](std::string_view key) { return fields.path(key); };
   if (const auto value = fields.get("id")) {
     step.id = reader_.text(*value, at("id"));
-    if (!is_plan_name(step.id)) reader_.complain(*value, at("id"), "lower-case letters, digits, '-', '_' and '.' only");
+    if (!is_plan_name(step.id)) reader_.complain(*value, at("id"),
+        "an id may contain only lower-case letters, digits, '-', '_' and '.'");
   } else if (fields.ok()) {
-    reader_.complain(node, path, "a step of a manoeuvre needs an id");
+    reader_.complain(node, path, "each step of a sequence needs an id");
   }
   step.verb = verb(node, path, fields);
   if (const auto value = fields.get("when")) {
     step.when = trigger(*value, at("when"), &result.delay);
     if (step.when.kind != Trigger::Kind::after && step.when.since.empty())
       reader_.complain(*value, at("when"),
-                       "a step of a manoeuvre waits for another: {after: ID}, or {event: KIND, since: ID}, or {condition: COND, since: ID}");
+                       "a step of a sequence must wait for another step: {after: ID}, {event: KIND, since: ID} or {condition: COND, since: ID}");
   }
   if (const auto value = fields.get("on")) step.on = targets(*value, at("on"));
   if (const auto value = fields.get("hold")) result.hold = distribution(*value, at("hold"));
@@ -100,13 +101,14 @@ void Parser::check_move(const Node& at, const std::string& path, const std::vect
   if (known(move.step.id)) reader_.complain(at, path + ".id", "'" + move.step.id + "' is used twice");
   const bool waits = move.step.when.kind != Trigger::Kind::time;
   if (earlier.empty() && waits)
-    reader_.complain(at, path + ".when", "the first step begins when the manoeuvre does: no when");
-  if (!earlier.empty() && !waits) reader_.complain(at, path, "say which step above it waits for: when: {after: ID}");
+    reader_.complain(at, path + ".when", "the first step begins with the sequence, so it cannot have `when`");
+  if (!earlier.empty() && !waits) reader_.complain(at, path,
+      "name the earlier step that this one waits for, as in when: {after: ID}");
   for (const std::string& id : steps_needed(move.step)) {
     if (id == move.step.id) {
       reader_.complain(at, path, "'" + id + "' waits for itself and would never begin");
     } else if (!known(id)) {
-      reader_.complain(at, path, "there is no step '" + id.substr(0, 64) + "' above it" + suggest(id, ids));
+      reader_.complain(at, path, "there is no step '" + id.substr(0, 64) + "' before this one" + suggest(id, ids));
     }
   }
 }
@@ -144,10 +146,11 @@ RandomSection Parser::random(const Node& node, const std::string& path) {
     }
   } else if (fields.ok()) {
     reader_.complain(choose ? *choose : node, fields.path("choose"),
-                     "a list of at most 100 faults to draw from is expected");
+                     "a list of at most 100 faults to choose from is expected");
   }
   fields.finish();
-  if (result.every.low < 1ms) reader_.complain(node, fields.path("every"), "at least 1ms must lie between two faults");
+  if (result.every.low < 1ms) reader_.complain(node, fields.path("every"),
+      "the interval between faults must be at least 1ms");
   if (result.stop && *result.stop <= result.start)
     reader_.complain(node, fields.path("stop"), "it is not after `start` (" + format_duration(result.start) + "), so no fault would begin");
   return result;

@@ -70,7 +70,7 @@ TEST_CASE("errors name file, line, column and field, and suggest the nearest nam
         "p.yaml:2:10: steps[0].do: 'proc.kil' is unknown (did you mean proc.kill?)");
   CHECK(error_of("step: []\n") == "p.yaml:1:1: unknown key 'step' (did you mean steps?)");
   CHECK(error_of("steps: [{do: proc.kill, on: n1, hold: 10}]")
-            .starts_with("p.yaml:1:39: steps[0].hold: '10' is no duration: a unit"));
+            .starts_with("p.yaml:1:39: steps[0].hold: '10' is not a duration: a unit"));
   CHECK(error_of("steps: [{do: proc.kill, on: leadr}]").find("did you mean leader?") != std::string::npos);
   CHECK(error_of("steps: [{do: proc.kill, on: leader(t)}]").find("topic/partition") != std::string::npos);
   CHECK(error_of("steps: [{do: proc.kill}]").find("needs targets") != std::string::npos);
@@ -80,7 +80,7 @@ TEST_CASE("errors name file, line, column and field, and suggest the nearest nam
   CHECK(error_of("steps: [{do: proc.kill, on: n1, when: {time: 1s, operations: 3}}]").find("exactly one") !=
         std::string::npos);
   CHECK(error_of("name: a\nname: b\n").find("given twice") != std::string::npos);
-  CHECK(error_of("seed: -1").find("64 bits") != std::string::npos);
+  CHECK(error_of("seed: -1").find("64-bit") != std::string::npos);
   CHECK(error_of("- a list").find("a plan is a mapping") != std::string::npos);
   CHECK(error_of("steps: [").starts_with("p.yaml:1:"));
   CHECK(error_of("random: {choose: []}").find("choose") != std::string::npos);
@@ -127,10 +127,10 @@ TEST_CASE("a plan that needs more than a world can do is refused by name") {
   const auto plan = parse_plan("name: p\nsteps: [{do: node.power_cut, on: n1}, {do: proc.kill, on: n1}]", "p");
   REQUIRE(plan.has_value());
   CHECK(check_verbs(*plan, verbs_of(*plan), "sim").has_value());
-  const Status refused = check_verbs(*plan, {Verb::proc_kill}, "the real world");
+  const Status refused = check_verbs(*plan, {Verb::proc_kill}, "this stage");
   REQUIRE_FALSE(refused.has_value());
   CHECK(refused.error().code == Errc::unsupported);
-  CHECK(refused.error().text.find("node.power_cut, which the real world cannot do") != std::string::npos);
+  CHECK(refused.error().text.find("node.power_cut, which this stage does not support") != std::string::npos);
 }
 
 // One step of every verb that only simulated devices can do, with every parameter it takes.

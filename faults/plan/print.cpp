@@ -180,7 +180,7 @@ std::string describe(const Step& step) {
     text += ", " + step.on.nodes;
   }
   if (step.verb == Verb::net_simplex && step.on.from.empty()) {
-    text += step.params.direction == Direction::out ? ", what it sends" : ", what it receives";
+    text += step.params.direction == Direction::out ? ", outgoing" : ", incoming";
   }
   for (std::size_t i = 0; i < step.params.listeners.size(); ++i) {
     text += (i == 0 ? ", only " : " and ") + std::string(listener_name(step.params.listeners[i]));

@@ -73,7 +73,7 @@ void Reader::complain(const YAML::Node& at, const std::string& field, const std:
 
 std::string Reader::text(const YAML::Node& node, const std::string& field) {
   if (node.IsScalar()) return node.Scalar();
-  complain(node, field, "a text is expected, not " + show(node));
+  complain(node, field, "a string is expected, not " + show(node));
   return {};
 }
 
@@ -91,14 +91,14 @@ std::int64_t Reader::integer(const YAML::Node& node, const std::string& field, s
     if (std::abs(number) < 1e15 && number == std::trunc(number)) value = static_cast<std::int64_t>(number);
   }
   if (value.is_number_integer() && value >= low && value <= high) return value.get<std::int64_t>();
-  complain(node, field, fmt::format("a whole number from {} to {} is expected, not {}", low, high, show(node)));
+  complain(node, field, fmt::format("an integer from {} to {} is expected, not {}", low, high, show(node)));
   return low;
 }
 
 std::uint64_t Reader::unsigned64(const YAML::Node& node, const std::string& field) {
   const auto value = node.IsScalar() ? parse_int<std::uint64_t>(node.Scalar()) : std::nullopt;
   if (value) return *value;
-  complain(node, field, "a whole number of 64 bits is expected, not " + show(node));
+  complain(node, field, "an unsigned 64-bit integer is expected, not " + show(node));
   return 0;
 }
 
@@ -147,7 +147,7 @@ nlohmann::json Reader::convert(const YAML::Node& node, const std::string& field,
     for (const auto& entry : node) {
       if (error_) break;
       if (!entry.first.IsScalar()) {
-        complain(entry.first, field, "a key must be a text, not " + show(entry.first));
+        complain(entry.first, field, "a key must be a string, not " + show(entry.first));
         break;
       }
       const std::string name = key(entry.first, field);
@@ -179,7 +179,7 @@ Fields::Fields(Reader& reader, const YAML::Node& node, std::string path)
   std::set<std::string> seen;
   for (const auto& entry : node) {
     if (!entry.first.IsScalar()) {
-      reader_.complain(entry.first, path_, "a key must be a text, not " + show(entry.first));
+      reader_.complain(entry.first, path_, "a key must be a string, not " + show(entry.first));
       return;
     }
     if (!seen.insert(entry.first.Scalar()).second) {

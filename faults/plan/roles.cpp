@@ -110,7 +110,7 @@ void observe_voters(const TraceEvent& event, WorldView& view) {
 Result<TraceEvent> parse_trace_line(std::string_view line) {
   const nlohmann::json object = try_json(line);
   if (!object.is_object() || !object.contains("k") || !object["k"].is_string()) {
-    return fail(Errc::corrupt, fmt::format("no trace event: '{}'", line.substr(0, 120)));
+    return fail(Errc::corrupt, fmt::format("not a trace event: '{}'", line.substr(0, 120)));
   }
   TraceEvent event;
   for (const auto& [key, value] : object.items()) {

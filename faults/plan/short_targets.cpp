@@ -79,7 +79,7 @@ class ShortTargetParser {
   }
 
   Result<Expression> atom(int depth) {
-    if (depth > kShortTargetDepthMax) return bad("nested too deeply");
+    if (depth > kShortTargetDepthMax) return bad("the expression is nested too deeply");
     if (take('(')) {
       auto inner = sum(depth + 1);
       if (inner && !take(')')) return bad("')' is missing");
@@ -171,7 +171,7 @@ class ShortTargetParser {
       known.insert(known.end(), kCoordinators.begin(), kCoordinators.end());
       known.insert(known.end(), kBound.begin(), kBound.end());
       at_ = from;
-      return bad("'" + word.substr(0, 64) + "' is no host (n1, c1) and no role" + suggest(word, known));
+      return bad("'" + word.substr(0, 64) + "' is neither a host (n1, c1) nor a role" + suggest(word, known));
     }
     return call("host", Value::text(word));
   }
@@ -185,7 +185,7 @@ class ShortTargetParser {
 Status check_seen(const Expression& expression) {
   static const std::set<std::string> seen{"leader", "isr", "followers", "controller", "voters", "nodes", "only", "size"};
   if (expression.kind == Expression::Kind::call && !seen.contains(expression.word)) {
-    return fail(Errc::invalid_argument, expression.word + "() is seen by scripts and conditions only");
+    return fail(Errc::invalid_argument, expression.word + "() is only available in scripts and conditions");
   }
   for (const Expression& part : expression.parts) ORDEAL_TRY(check_seen(part));
   return {};

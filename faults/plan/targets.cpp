@@ -34,7 +34,7 @@ class Cuts {
 Status need_four(const WorldView& view, std::string_view shape) {
   if (view.nodes.size() >= 4) return {};
   return fail(Errc::invalid_argument,
-              fmt::format("a {} needs four nodes or more, there are {}", shape, view.nodes.size()));
+              fmt::format("a {} needs at least four nodes, but the cluster has {}", shape, view.nodes.size()));
 }
 
 Status cut_partition(const Step& step, const WorldView& view, Evaluator& evaluator, const Set& targets, Cuts& cuts) {
@@ -73,7 +73,7 @@ Status cut_partition(const Step& step, const WorldView& view, Evaluator& evaluat
     }
     case Shape::link:
     case Shape::client_broker:
-      return fail(Errc::internal, "links are cut by cut_links");
+      return fail(Errc::internal, "this shape must be resolved by cut_links");
   }
   return fail(Errc::internal, "unknown shape");
 }
@@ -175,13 +175,13 @@ Result<ReplicaMove> move_of(const Resolution& resolution) {
     return one ? parse_int<NodeId>(std::string_view(hosts.front()).substr(1)).value_or(kNoNode) : kNoNode;
   };
   if (!resolution.partition || only_node(resolution.targets) == kNoNode)
-    return fail(Errc::not_found, "a move is resolved to a partition and one node");
+    return fail(Errc::not_found, "a resolved reassignment needs a partition and exactly one node");
   return ReplicaMove{*resolution.partition, only_node(resolution.targets), only_node(resolution.to)};
 }
 
 std::string describe(const ReplicaMove& move) {
   return fmt::format("the replica of {}/{} on {} {}", move.at.topic, move.at.partition, node_name(move.from),
-                     move.to == kNoNode ? "is dropped" : "goes to " + node_name(move.to));
+                     move.to == kNoNode ? "is removed" : "moves to " + node_name(move.to));
 }
 
 std::vector<std::string> steps_needed(const Step& step) {
@@ -225,7 +225,8 @@ Result<Resolution> resolve(const Step& step, const WorldView& view, const std::v
   Resolution resolution = evaluator.resolution();
   resolution.targets.assign(targets->begin(), targets->end());
   resolution.cuts = cuts.list();
-  if (is_network(step.verb) && resolution.cuts.empty()) return fail(Errc::not_found, "there is no link to cut");
+  if (is_network(step.verb) && resolution.cuts.empty()) return fail(Errc::not_found,
+      "the network partition would block no link");
   return resolution;
 }
 

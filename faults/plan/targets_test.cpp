@@ -64,9 +64,9 @@ TEST_CASE("a target may be written as in a script") {
   CHECK(hosts("only(followers(t/0) & isr(t/0))", view) == Names{"n1"});
   CHECK(hosts("{clients}", view) == Names{"c1", "c2"});
   CHECK(hosts("harness | c2 | n3", view) == Names{"c2", "harness", "n3"});
-  CHECK(hosts("isr(t/0)[2]", view).front().contains("there is no [2]"));
-  CHECK(hosts("nodes() == {}", view).front().contains("hosts are expected"));
-  CHECK(parse_targets("{raft_leader(n1)}").error().text == "raft_leader() is seen by scripts and conditions only");
+  CHECK(hosts("isr(t/0)[2]", view).front().contains("index 2 is out of range"));
+  CHECK(hosts("nodes() == {}", view).front().contains("expected hosts"));
+  CHECK(parse_targets("{raft_leader(n1)}").error().text == "raft_leader() is only available in scripts and conditions");
 }
 
 // The ids and where Kafka's clients look for them were worked out with Java's String.hashCode().

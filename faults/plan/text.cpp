@@ -48,7 +48,7 @@ std::string suggest(std::string_view word, const std::vector<std::string>& candi
 Result<Duration> parse_duration(std::string_view text) {
   const auto bad = [&](std::string_view why) {
     return fail(Errc::invalid_argument,
-                fmt::format("'{}' is no duration: {} (write 250ms, 1.5s or 1m30s)", text.substr(0, 64), why));
+                fmt::format("'{}' is not a duration: {} (write 250ms, 1.5s or 1m30s)", text.substr(0, 64), why));
   };
   if (text.empty()) return bad("it is empty");
   std::int64_t total = 0;
@@ -69,7 +69,7 @@ Result<Duration> parse_duration(std::string_view text) {
         fraction = fraction * 10 + (rest[decimals] - '0');
         scale *= 10;
       }
-      if (decimals == 0) return bad("digits must follow the point");
+      if (decimals == 0) return bad("digits must follow the decimal point");
       rest.remove_prefix(decimals);
     }
     const auto* unit = std::find_if(std::begin(kUnits), std::end(kUnits), [&](const Unit& u) {

@@ -52,11 +52,11 @@ void Nemesis::spawn(const json& command, const json& re) {
   managed.supervised = kind == "app";
   managed.app = managed.supervised || managed.spare;
   if (!managed.node && !managed.app && kind != "client") {
-    return journal_.refuse(re, "kind is node or client, or app or spare, not '" + kind + "'");
+    return journal_.refuse(re, "`kind` must be node, client, app or spare, not '" + kind + "'");
   }
   if (managed.node &&
       std::find(world_.view.nodes.begin(), world_.view.nodes.end(), managed.host) == world_.view.nodes.end()) {
-    return journal_.refuse(re, fmt::format("a node runs on a node's host, not on '{}'", managed.host));
+    return journal_.refuse(re, fmt::format("a node must run on a node host, not on '{}'", managed.host));
   }
   managed.port = command.value("port", static_cast<std::uint16_t>(managed.node ? 9092 : 0));
   managed.launcher = command.value("launcher", false);
@@ -97,7 +97,7 @@ void Nemesis::reply_on_exit(const std::string& id, const json& re, Duration time
     Managed* late = world_.find(id);
     if (!kill_late) {
       state->first = true;
-      return journal_.refuse(re, id + " still runs");
+      return journal_.refuse(re, id + " is still running");
     }
     state->second = true;
     if (late->incarnation == incarnation && late->running()) (void)world_.signal(*late, SIGKILL);
@@ -108,7 +108,7 @@ void Nemesis::stop_process(const json& command, const json& re) {
   const std::string id = command.at("id");
   Managed* managed = world_.find(id);
   const auto signal = signal_number(command.value("signal", "TERM"));
-  if (managed == nullptr) return journal_.refuse(re, "no process '" + id + "'");
+  if (managed == nullptr) return journal_.refuse(re, "unknown process '" + id + "'");
   if (!signal) return journal_.refuse(re, "unknown signal");
   world_.set_supervised(*managed, false);
   if (managed->running()) {
@@ -125,7 +125,7 @@ void Nemesis::stop_process(const json& command, const json& re) {
 void Nemesis::wait_process(const json& command, const json& re) {
   const std::string id = command.at("id");
   Managed* managed = world_.find(id);
-  if (managed == nullptr) return journal_.refuse(re, "no process '" + id + "'");
+  if (managed == nullptr) return journal_.refuse(re, "unknown process '" + id + "'");
   reply_on_exit(id, re, std::chrono::milliseconds(command.value("timeout_ms", 3'600'000)), false);
 }
 
@@ -133,7 +133,7 @@ void Nemesis::signal_process(const json& command, const json& re) {
   const std::string id = command.at("id");
   Managed* managed = world_.find(id);
   const auto signal = signal_number(command.at("signal").get<std::string>());
-  if (managed == nullptr || !managed->running()) return journal_.refuse(re, "'" + id + "' does not run");
+  if (managed == nullptr || !managed->running()) return journal_.refuse(re, "'" + id + "' is not running");
   if (!signal) return journal_.refuse(re, "unknown signal");
   if (const Status sent = managed->process->signal(*signal); !sent) return journal_.refuse(re, sent.error().text);
   journal_.reply(re, json::object());
@@ -153,7 +153,7 @@ void Nemesis::exec(const json& command, const json& re) {
 // ---- plans and faults ----
 
 void Nemesis::plan_start(const json& command, const json& re) {
-  if (script_ || !plan_over_) return journal_.refuse(re, "a plan runs already");
+  if (script_ || !plan_over_) return journal_.refuse(re, "a plan is already running");
   auto plan = plan_of(command.at("plan"));
   if (!plan) return journal_.refuse(re, plan.error().text);
   if (const Status able = world_.can_do(*plan); !able) {
@@ -174,7 +174,7 @@ void Nemesis::plan_start(const json& command, const json& re) {
   const plan::Plan drawn = plan::draw(*plan, seed, time);
   if (const Status fits = plan::check_step_count(drawn); !fits) return journal_.refuse(re, fits.error().text);
   if (const json before = injector_.active(); !before.empty()) {
-    return journal_.refuse(re, "faults are active still: " + before.dump());
+    return journal_.refuse(re, "some faults are still active: " + before.dump());
   }
   injector_.forget_finished();
   if (command.contains("traces")) follow(command["traces"]);
@@ -206,10 +206,10 @@ void Nemesis::end_plan_if_done() {
 }
 
 void Nemesis::script_play(const json& command, const json& re) {
-  if (script_ || !plan_over_ || !injector_.active().empty()) return journal_.refuse(re, "faults are scheduled already");
+  if (script_ || !plan_over_ || !injector_.active().empty()) return journal_.refuse(re, "faults are already scheduled");
   const auto read = scenario::parse_scenario(command.at("scenario").get<std::string>(), command.value("origin", "scenario"));
   if (!read) return journal_.refuse(re, read.error().text);
-  if (read->cluster.nodes != std::ssize(world_.view.nodes)) return journal_.refuse(re, "the scenario has another number of nodes");
+  if (read->cluster.nodes != std::ssize(world_.view.nodes)) return journal_.refuse(re, "the scenario has a different number of nodes");
   if (const auto refused = scenario::refusals(*read, plan::Depth::state); !refused.empty()) {
     return journal_.refuse(re, refused[0].what + ": " + refused[0].why);
   }
@@ -240,13 +240,13 @@ void Nemesis::script_play(const json& command, const json& re) {
 }
 
 void Nemesis::script_stop(const json& re) {
-  if (!script_ || script_stop_) return journal_.refuse(re, "no script is played");
+  if (!script_ || script_stop_) return journal_.refuse(re, "no script is running");
   script_stop_.emplace(re);
   script_->interrupt();
 }
 
 void Nemesis::fault_begin(const json& command, const json& re) {
-  if (script_) return journal_.refuse(re, "a script is played");
+  if (script_) return journal_.refuse(re, "a script is running");
   json step = command;
   for (const char* key : {"cmd", "re"}) step.erase(key);
   if (!step.contains("id")) step["id"] = fmt::format("f{}", next_fault_++);
@@ -258,7 +258,7 @@ void Nemesis::fault_begin(const json& command, const json& re) {
   }
   const std::string id = only.id;
   if (const Fault* old = injector_.find(id); old != nullptr && old->state != Fault::State::over) {
-    return journal_.refuse(re, "fault '" + id + "' is active already");
+    return journal_.refuse(re, "fault '" + id + "' is already active");
   }
   const auto answer = [this, re, id](const char* status) {
     const Fault& fault = *injector_.find(id);
@@ -293,7 +293,7 @@ void Nemesis::when_healed(std::vector<std::string> ids, std::function<void()> do
 
 void Nemesis::fault_heal(const json& command, const json& re) {
   const std::string id = command.at("id");
-  if (injector_.find(id) == nullptr) return journal_.refuse(re, "no fault '" + id + "'");
+  if (injector_.find(id) == nullptr) return journal_.refuse(re, "unknown fault '" + id + "'");
   injector_.heal(id);
   when_healed({id}, [this, re, id] {
     const Fault& fault = *injector_.find(id);
@@ -318,7 +318,7 @@ void Nemesis::heal_all(const json& re) {
 }
 
 void Nemesis::converge(const json& command, const json& re) {
-  if (tails_.empty()) return journal_.refuse(re, "no trace is followed, so nobody can tell");
+  if (tails_.empty()) return journal_.refuse(re, "convergence cannot be checked, because no trace is being followed");
   const Instant start = now();
   poll_converge(re, start, start + std::chrono::milliseconds(command.value("timeout_ms", 30'000)));
 }

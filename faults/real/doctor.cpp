@@ -92,12 +92,13 @@ Status try_socket_destroy(const Host& host) {
   if (::bind(listener.get(), reinterpret_cast<sockaddr*>(&at), size) != 0 || ::listen(listener.get(), 1) != 0 ||
       ::getsockname(listener.get(), reinterpret_cast<sockaddr*>(&at), &size) != 0 ||
       ::connect(client.get(), reinterpret_cast<sockaddr*>(&at), size) != 0) {
-    return fail_errno("connecting to oneself");
+    return fail_errno("opening a loopback connection");
   }
   const auto destroyed = destroy_connections(host, {host.address}, {});
   if (!destroyed) return fail(destroyed.error());
   pollfd poll{client.get(), POLLIN, 0};
-  if (*destroyed == 0 || ::poll(&poll, 1, 1000) != 1) return fail(Errc::unsupported, "the connection survived");
+  if (*destroyed == 0 || ::poll(&poll, 1, 1000) != 1) return fail(Errc::unsupported,
+      "the connection was not destroyed");
   return {};
 }
 
@@ -118,7 +119,7 @@ void examine_firewall(Examination& examination, const Switch& network, const std
   const Status partitioned = firewall ? try_partition(network, **firewall) : fail(firewall.error());
   examination.record("network partitions", partitioned, costs);
   examination.record("nftables cuts a bridge link", partitioned ? (*firewall)->on_bridge() : partitioned,
-                     partitioned ? "partitions use rules in each host's namespace, and take effect host by host" : costs,
+                     partitioned ? "network partitions use rules in each host's namespace and take effect one host at a time" : costs,
                      false);
   if (partitioned) examination.set_firewall((*firewall)->placement());
 }
@@ -139,7 +140,7 @@ Status try_process_faults(const Host& host) {
 
 // Each thing stands on the ones before it, so the first failure ends the chain.
 void examine_network(Examination& examination) {
-  const std::string costs = "no trial on real processes; simulated worlds still work";
+  const std::string costs = "trials on real processes cannot run; simulations still work";
   const Status netns = enter_new_netns();
   examination.record("network namespaces", netns, costs);
   if (!netns) return;
@@ -150,15 +151,16 @@ void examine_network(Examination& examination) {
   const Host& one = network->hosts()[1];
   const auto moved = translate_addresses(one, {{{htonl(INADDR_LOOPBACK), 9092}, {network->hosts()[0].address, 9092}}});
   examination.record("nftables translates addresses", moved,
-                     "no plans with net.message, no `bootstrap` or `services` in an app section, and no partitions with "
-                     "--target external",
+                     "net.message, `bootstrap` and `services` in an app section, and network partitions with "
+                     "--target external are not available",
                      false);
   examination.record("socket destroy", try_socket_destroy(one),
-                     "after a heal old connections wait for TCP, up to half a minute after long cuts", false);
+                     "after a network partition heals, old connections wait for TCP retransmission, for up to half a "
+                     "minute after a long one", false);
   const bool capped = network->sysctls().contains("net.ipv4.tcp_rto_max_ms");
   examination.record("tcp_rto_max_ms",
                      capped ? Status() : Status(fail(Errc::unsupported, "this kernel is older than 6.15")),
-                     "TCP backs off beyond one second during cuts", false);
+                     "TCP backs off for more than one second during network partitions", false);
   const auto reaper = start_reaper();
   examination.record("PID namespaces", reaper, costs);
   if (reaper) examination.record("kill and pause", try_process_faults(one), costs);
@@ -168,12 +170,14 @@ json examine_here() {
   Examination examination;
   const auto rootless = become_root();
   examination.record(rootless && !*rootless ? "root" : "user namespaces", rootless,
-                     "no trial on real processes without root");
+                     "trials on real processes need root");
   examination.record("pidfd", try_pidfd(), "processes cannot be supervised safely");
   if (rootless) examine_network(examination);
-  examination.record("FUSE", can_open("/dev/fuse", O_RDWR), "no disk faults through a fault filesystem", false);
-  examination.record("loop devices", can_open("/dev/loop-control", O_RDWR), "no power cuts on real filesystems", false);
-  examination.record("docker", try_docker(), "no containers as targets", false);
+  examination.record("FUSE", can_open("/dev/fuse", O_RDWR),
+      "disk faults cannot be injected through a FUSE filesystem", false);
+  examination.record("loop devices", can_open("/dev/loop-control", O_RDWR),
+      "power failures cannot be injected on real filesystems", false);
+  examination.record("docker", try_docker(), "targets cannot run in containers", false);
   return examination.finish(rootless.value_or(false));
 }
 
@@ -204,7 +208,7 @@ json examine_machine() {
              {{{"name", "examination"},
                {"ok", false},
                {"needed", true},
-               {"detail", fmt::format("it died (wait status {})", status)},
+               {"detail", fmt::format("the check process died (wait status {})", status)},
                {"costs", "everything"}}}}};
   }
   return result;

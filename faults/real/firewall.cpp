@@ -93,7 +93,7 @@ Status Firewall::change(std::size_t table, const std::set<PortCut>& from, const 
   };
   for (const auto& [set, keys] : only_in(from, to)) tables_[table].delete_elements(set, keys);
   for (const auto& [set, keys] : only_in(to, from)) tables_[table].add_elements(set, keys);
-  return tables_[table].commit("change the partition");
+  return tables_[table].commit("change the network partition");
 }
 
 Status Firewall::set(const std::set<PortCut>& cuts) {

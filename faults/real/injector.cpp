@@ -43,7 +43,7 @@ std::string Injector::why_superseded(const plan::Resolution& resolution, const p
   const std::set<PortCut> before = sum_of_cuts(nullptr);
   const std::set<PortCut> cuts = cuts_of(resolution, step);
   const bool all = std::includes(before.begin(), before.end(), cuts.begin(), cuts.end());
-  return all && !cuts.empty() ? "all its links are cut already by other faults" : "";
+  return all && !cuts.empty() ? "other faults already block all of its links" : "";
 }
 
 std::string Injector::who_is_away() const {
@@ -88,13 +88,14 @@ Injector::Effect Injector::effect_of(Verb verb) {
                                               {Verb::proc_start, {&Injector::begin_start, &Injector::heal_start}},
                                               {Verb::partition_move, {&Injector::begin_move, &Injector::heal_move}},
                                               {Verb::proc_restart, {&Injector::begin_restart, &Injector::heal_by_start}}};
-  ORDEAL_CHECK(effects.contains(verb), "{} has no real effect, and no reason for that", plan::verb_name(verb));
+  ORDEAL_CHECK(effects.contains(verb),
+      "{} is not implemented for real processes, and the catalog gives no reason", plan::verb_name(verb));
   return effects.at(verb);
 }
 
 void Injector::begin(const plan::Step& step, FaultEvents events, bool again) {
   auto& slot = faults_[step.id];
-  ORDEAL_CHECK(!slot || slot->state == Fault::State::over, "fault {} is active already", step.id);
+  ORDEAL_CHECK(!slot || slot->state == Fault::State::over, "fault {} is already active", step.id);
   slot = std::make_unique<Fault>();
   Fault& fault = *slot;
   fault.step = step;
@@ -145,7 +146,7 @@ void Injector::begun(Fault& fault, const std::string& evidence) {
   const std::string moved = plan::why_moved(fault.resolution, world_.view);
   if (!moved.empty() && changed != role_changed_.end() && Instant(Duration(changed->second)) < fault.invoked) {
     fault.outcome = Fault::Outcome::missed;
-    event("fault.missed", fault, {{"why", moved + " before the fault acted"}, {"acted", true}});
+    event("fault.missed", fault, {{"why", moved + " before the fault took effect"}, {"acted", true}});
   }
   const std::string id = fault.step.id;
   const bool heal_now = fault.heal_wanted;

@@ -25,7 +25,7 @@ std::string words_of(const json& touched, const plan::Params& params) {
     case MessageAction::drop:
       return words + "dropped";
     case MessageAction::duplicate:
-      return words + "sent twice";
+      return words + "duplicated";
     case MessageAction::damage:
     case MessageAction::hold:
       break;
@@ -34,13 +34,13 @@ std::string words_of(const json& touched, const plan::Params& params) {
 }
 
 std::string end_of(const json& told) {
-  std::string words = fmt::format("{} messages touched", told.at("touched").get<std::uint64_t>());
+  std::string words = fmt::format("{} messages affected", told.at("touched").get<std::uint64_t>());
   const auto more = [&](const char* key, const char* what) {
     if (const std::uint64_t count = told.at(key); count > 0) add(words, fmt::format("{} {}", count, what));
   };
   more("after_close", "arrived after the client had closed the connection");
   more("lost", "never arrived");
-  more("closed", "mute connections reset");
+  more("closed", "blackholed connections reset");
   return words;
 }
 
@@ -49,7 +49,7 @@ std::string end_of(const json& told) {
 void Injector::begin_messages(Fault& fault) {
   const plan::Params& params = fault.step.params;
   if (params.reply && params.action == MessageAction::duplicate) {
-    return missed(fault, "an answer cannot come twice on a connection that keeps its order");
+    return missed(fault, "a response cannot be duplicated on an ordered connection");
   }
   event("fault.invoke", fault, {{"targets", fault.resolution.targets}});
   fault.invoked = now();
@@ -86,7 +86,7 @@ void Injector::on_message(const json& told) {
   Fault& fault = *found->second;
   const std::string what = told.at("event");
   if (what == "disarmed") {
-    if (fault.state == Fault::State::beginning) return missed(fault, "no such message came");
+    if (fault.state == Fault::State::beginning) return missed(fault, "no matching message was seen");
     if (fault.state == Fault::State::healing) healed(fault, true, end_of(told));
     return;
   }

@@ -28,7 +28,8 @@ void Injector::ask_mover(const nlohmann::json& wanted, Duration within,
     } else if (said.contains("unmet") && said["unmet"].is_string()) {
       done(fail(Errc::refused, said["unmet"].get<std::string>()));
     } else {
-      done(fail(Errc::io, fmt::format("the mover ended with {}: {}", ran.status.to_string(), ran.errors)));
+      done(fail(Errc::io,
+                fmt::format("the reassignment program ended with {}: {}", ran.status.to_string(), ran.errors)));
     }
   });
   if (!begun) done(fail(Errc::io, begun.error().text));
@@ -42,7 +43,7 @@ void Injector::begin_move(Fault& fault) {
            other.resolution.partition == fault.resolution.partition;
   });
   if (!move || held) {
-    missed(fault, move ? "another fault moves that partition" : move.error().text, held);
+    missed(fault, move ? "another fault is reassigning that partition" : move.error().text, held);
     return;
   }
   event("fault.invoke", fault, {{"targets", fault.resolution.targets}});
@@ -55,7 +56,7 @@ void Injector::begin_move(Fault& fault) {
       fault.replicas_before = before->get<std::vector<NodeId>>();
       begun(fault, words);
     } else if (before.error().code == Errc::refused) {
-      missed(fault, fmt::format("asked in vain that {}: {}", words, before.error().text));
+      missed(fault, fmt::format("the reassignment ({}) was not accepted: {}", words, before.error().text));
     } else {
       failed_to_begin(fault, before.error().text);
     }
@@ -65,14 +66,14 @@ void Injector::begin_move(Fault& fault) {
 void Injector::heal_move(Fault& fault) {
   const Result<plan::ReplicaMove> move = plan::move_of(fault.resolution);
   if (!move || !fault.step.params.back) {
-    healed(fault, true, "stays as the plan wants");
+    healed(fault, true, "the reassignment stays, as planned");
     return;
   }
   const nlohmann::json wanted{
       {"topic", move->at.topic}, {"partition", move->at.partition}, {"replicas", fault.replicas_before}};
   ask_mover(wanted, fault.step.params.timeout, [this, &fault](const Result<nlohmann::json>& taken) {
     healed(fault, taken.has_value(),
-           taken ? fmt::format("moves back to {}", fmt::join(fault.replicas_before, ", ")) : taken.error().text);
+           taken ? fmt::format("reassigning back to {}", fmt::join(fault.replicas_before, ", ")) : taken.error().text);
   });
 }
 

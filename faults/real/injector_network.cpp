@@ -44,7 +44,7 @@ std::string Injector::why_not_ours(const plan::Resolution& resolution) const {
       if (world_.network().find(host) == nullptr) return "there is no host " + host;
     }
     const bool foreign = world_.network().find(cut.from)->stands_for && world_.network().find(cut.to)->stands_for;
-    if (foreign) return fmt::format("the link {} -> {} is not ours", cut.from, cut.to);
+    if (foreign) return fmt::format("the link {} -> {} is between two external hosts", cut.from, cut.to);
   }
   return {};
 }
@@ -60,7 +60,7 @@ void Injector::begin_network(Fault& fault) {
   }
   // Without this, a link that was broken before would pass as cut by us.
   if (const ProbeReport report = world_.probe(); !report.as_expected) {
-    return failed_to_begin(fault, "before the cut: " + report.evidence);
+    return failed_to_begin(fault, "before the network partition: " + report.evidence);
   }
   fault.invoked = now();
   event("fault.invoke", fault, {{"targets", fault.resolution.targets}, {"listeners", listeners}});
@@ -74,9 +74,10 @@ void Injector::begin_network(Fault& fault) {
   if (!report.as_expected) {
     fault.cuts.clear();
     const Status undone = world_.firewall().set(before);
-    return failed_to_begin(fault, report.evidence + (undone ? "" : "; and the undo failed: " + undone.error().text));
+    return failed_to_begin(fault, report.evidence + (undone ? "" :
+        "; the rollback failed too: " + undone.error().text));
   }
-  begun(fault, fmt::format("{} directed cuts applied in {:.2f} ms; {}", cuts.size(), ms(applied), report.evidence));
+  begun(fault, fmt::format("{} directed links blocked in {:.2f} ms; {}", cuts.size(), ms(applied), report.evidence));
 }
 
 void Injector::begin_reset(Fault& fault) {
@@ -134,7 +135,7 @@ void Injector::heal_network(Fault& fault) {
   std::string evidence =
       fmt::format("links open after {:.2f} ms; {}; {} frames dropped", ms(applied), report.evidence, dropped);
   if (fault.step.params.purge) evidence += fmt::format("; {} connections destroyed", purged);
-  if (!trouble.empty()) evidence += "; old connections kept: " + trouble;
+  if (!trouble.empty()) evidence += "; old connections were not destroyed: " + trouble;
   healed(fault, report.as_expected, evidence, {{"dropped", dropped}, {"purged", purged}});
 }
 

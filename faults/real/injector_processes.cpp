@@ -29,7 +29,7 @@ bool Injector::choose_victims(Fault& fault, bool may_be_paused) {
       fault.victims[managed->id] = managed->incarnation;
       any = true;
     }
-    if (!any) add(idle, host + (world_.view.paused.contains(host) ? " is paused" : " does not run"));
+    if (!any) add(idle, host + (world_.view.paused.contains(host) ? " is paused" : " is not running"));
   }
   if (fault.victims.empty()) {
     missed(fault, idle);
@@ -57,9 +57,10 @@ void Injector::begin_kill(Fault& fault) {
     const Duration patience = managed.launcher ? kLauncherPatience : kProcessPatience;
     if (world_.reap(managed, patience) && !managed.process->escaped() && managed.process->acting().empty()) {
       add(evidence, fmt::format("{}: pid {} {} {:.2f} ms after SIGKILL", id, pids[id],
-                                managed.launcher ? "gone and its launcher left" : "reaped", ms(now() - fault.invoked)));
+                                managed.launcher ?
+                                    "exited along with its launcher" : "reaped", ms(now() - fault.invoked)));
     } else {
-      add(wrong, fmt::format("{}: pid {} is not dead after {} s", id, pids[id], patience / 1s));
+      add(wrong, fmt::format("{}: pid {} is still alive after {} s", id, pids[id], patience / 1s));
     }
   }
   if (!wrong.empty()) return failed_to_begin(fault, wrong);
@@ -105,7 +106,7 @@ void Injector::ask_to_leave(Managed& managed, Duration patience) {
 void Injector::begin_start(Fault& fault) {
   std::vector<Managed*> idle;
   for (const std::string& host : fault.resolution.targets) {
-    if (!world_.view.spare.contains(host)) return missed(fault, host + " has no spare instance that rests");
+    if (!world_.view.spare.contains(host)) return missed(fault, host + " has no idle spare instance");
     std::ranges::copy_if(world_.on_host(host), std::back_inserter(idle), &Managed::spare);
   }
   event("fault.invoke", fault, {{"targets", fault.resolution.targets}});
@@ -156,10 +157,10 @@ void Injector::restart_stopped(const std::string& id, Managed& managed, const Ex
   if (found == faults_.end() || found->second->state != Fault::State::beginning) return;
   Fault& fault = *found->second;
   if (managed.stopped_cleanly(status)) {
-    add(fault.evidence, fmt::format("{}: pid {} left {} {:.1f} ms after SIGTERM", managed.id, managed.process->pid(),
+    add(fault.evidence, fmt::format("{}: pid {} exited {} {:.1f} ms after SIGTERM", managed.id, managed.process->pid(),
                                     managed.app ? "(" + status.to_string() + ")" : "cleanly", ms(now() - fault.invoked)));
   } else {
-    add(fault.trouble, fmt::format("{}: no clean stop, {} after {:.1f} ms", managed.id, status.to_string(),
+    add(fault.trouble, fmt::format("{}: did not shut down cleanly: {} after {:.1f} ms", managed.id, status.to_string(),
                                    ms(now() - fault.invoked)));
   }
   if (--fault.pending > 0) return;
@@ -183,7 +184,7 @@ void Injector::heal_pause(Fault& fault) {
   for (const auto& [id, incarnation] : fault.victims) {
     Managed& managed = *world_.find(id);
     if (!managed.running() || managed.incarnation != incarnation) {
-      add(evidence, id + ": ended meanwhile, so there is nothing to resume");
+      add(evidence, id + ": exited during the pause, so there is nothing to resume");
       continue;
     }
     if (managed.process->paused() && managed.process->tree().can_run()) {
@@ -240,8 +241,8 @@ void Injector::heal_by_start(Fault& fault) {
       Fault* next = holder_of(name, id);
       if (next == nullptr) return returned(id, served.error().text, {});
       next->inherited.push_back([this, id, name, by = next->step.id](bool verified) {
-        const std::string hit = fmt::format("{}: hit again by {} before it served", name, by);
-        returned(id, verified ? "" : hit + ", which did not bring it back", hit + ", which brought it back");
+        const std::string hit = fmt::format("{}: fault {} hit it again before it was serving", name, by);
+        returned(id, verified ? "" : hit + ", and did not bring it back", hit + ", and brought it back");
       });
     };
     if (refused) {

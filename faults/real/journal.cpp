@@ -30,7 +30,7 @@ void Journal::write(int fd, const json& line) {
       output_gone_ = true;
       return;
     }
-    ORDEAL_CHECK(wrote > 0, "faults.jsonl cannot be written: {}; faults without a record make every verdict void",
+    ORDEAL_CHECK(wrote > 0, "faults.jsonl cannot be written: {}; no verdict is valid if a fault is not recorded",
                  std::strerror(errno));
     done += static_cast<std::size_t>(wrote);
   }

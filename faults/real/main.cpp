@@ -21,18 +21,19 @@ using namespace ordeal;
 constexpr int kFailed = 3;
 constexpr int kUsage = 64;
 constexpr const char* kHelp =
-    R"(ordeal-nemesis                      control loop: JSON lines on stdin and stdout (docs/formats/nemesis.md)
-ordeal-nemesis --doctor [--json]    what this machine can do, and what each missing thing costs
-ordeal-nemesis --verbs              the faults this world can inject
-ordeal-nemesis --faults             every kind of fault, as a table in Markdown
-ordeal-nemesis --list-plans         the built-in plans
-ordeal-nemesis --show-plan NAME     one of them
-ordeal-nemesis --check-plan PLAN    is it a plan that this world can carry out? (a file or a built-in name)
-               --watched            with brokers that are seen from outside only
-               --seed 7 --time 60s  also generate the steps of such a run, to check their number
-ordeal-nemesis --read-plan FILE     a validated plan as JSON; "-" reads stdin, and --origin NAME names it in errors
-ordeal-nemesis --read-scenario FILE  a scenario as JSON, with what real processes cannot play of it
-ordeal-nemesis --draw PLAN --seed 7 --time 60s    the concrete steps, as JSON
+    R"(ordeal-nemesis                      read JSON commands on stdin and respond on stdout (docs/formats/nemesis.md)
+ordeal-nemesis --doctor [--json]    check what this machine supports, and the consequence of each missing feature
+ordeal-nemesis --verbs              list the faults that can be injected into real processes
+ordeal-nemesis --faults             print all faults as a Markdown table
+ordeal-nemesis --list-plans         list the built-in plans
+ordeal-nemesis --show-plan NAME     print a built-in plan
+ordeal-nemesis --check-plan PLAN    check that a plan (a file or a built-in name) can run on real processes
+               --watched            assume that the brokers can only be observed through the Kafka protocol
+               --seed 7 --time 60s  also generate the steps for this seed and duration, to check their number
+ordeal-nemesis --read-plan FILE     validate a plan and print it as JSON; "-" reads stdin
+               --origin NAME        use this file name in error messages
+ordeal-nemesis --read-scenario FILE  print a scenario as JSON, with the parts that real processes do not support
+ordeal-nemesis --draw PLAN --seed 7 --time 60s    generate the steps of a plan and print them as JSON
 )";
 
 int usage(const std::string& message) {
@@ -110,7 +111,7 @@ int read_scenario(const std::string& path, const std::string& origin) {
 }
 
 int list_faults() {
-  fmt::print("| fault | parameters | proven by | on real processes |\n|---|---|---|---|\n");
+  fmt::print("| fault | parameters | verified by | on real processes |\n|---|---|---|---|\n");
   for (const plan::FaultKind& kind : plan::kFaultKinds) {
     fmt::print("| `{}` | {} | {} | {}{} |\n", kind.name, kind.params, kind.proof, kind.not_real.empty() ? "yes" : "no: ", kind.not_real);
   }
@@ -134,7 +135,7 @@ int doctor(bool as_json) {
     for (const auto& entry : report["capabilities"]) {
       const bool ok = entry["ok"];
       fmt::print("{:4} {:30} {}{}\n", ok ? "ok" : "no", entry["name"].get<std::string>(),
-                 entry["detail"].get<std::string>(), ok ? "" : "; costs: " + entry["costs"].get<std::string>());
+                 entry["detail"].get<std::string>(), ok ? "" : "; consequence: " + entry["costs"].get<std::string>());
     }
   }
   return report["able"] ? 0 : kFailed;
@@ -193,7 +194,7 @@ int main(int argc, char** argv) {
       fmt::print("{:16} {}\n", name, load(name).value_or(plan::Plan{}).description);
   } else {
     const auto text = plan::builtin_plan_text(show);
-    if (!text) return usage(show.empty() ? "nothing is asked for" : "no built-in plan '" + show + "'");
+    if (!text) return usage(show.empty() ? "no action was given" : "unknown built-in plan '" + show + "'");
     fmt::print("{}", *text);
   }
   return 0;

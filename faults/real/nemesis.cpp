@@ -57,7 +57,7 @@ void Nemesis::read_input() {
   }
   pending_input_.erase(0, from);
   if (pending_input_.size() > kLineMax) {
-    journal_.refuse(nullptr, "an input line of more than 16 MiB");
+    journal_.refuse(nullptr, "an input line is longer than 16 MiB");
     loop_.stop();
   }
 }
@@ -82,7 +82,7 @@ void Nemesis::execute(const std::string& name, const json& command, const json& 
     return loop_.stop();
   }
   if (name == "setup") return setup(command, re);
-  if (!world_.built()) return journal_.refuse(re, name + ": setup comes first");
+  if (!world_.built()) return journal_.refuse(re, name + ": `setup` must be called first");
   if (name == "spawn") return spawn(command, re);
   if (name == "stop") return stop_process(command, re);
   if (name == "wait") return wait_process(command, re);
@@ -125,11 +125,11 @@ json Nemesis::environment() const {
 }
 
 void Nemesis::setup(const json& command, const json& re) {
-  if (world_.built()) return journal_.refuse(re, "setup was done already");
+  if (world_.built()) return journal_.refuse(re, "`setup` was already called");
   const Instant start = now();
   const std::string network = command.value("network", "own");
   if (network != "own" && network != "caller") {
-    return journal_.refuse(re, "network is own or caller, not '" + network + "'");
+    return journal_.refuse(re, "`network` must be own or caller, not '" + network + "'");
   }
   const bool own = network == "own";
   const auto hosts = [&](const char* key) {
@@ -144,24 +144,26 @@ void Nemesis::setup(const json& command, const json& re) {
   for (const char* key : {"nodes", "clients"}) {
     for (const json& host : command.value(key, json::array())) {
       if (!host.contains("stands_for") || place_of(host.value("stands_for", ""))) continue;
-      return journal_.refuse(re, fmt::format("{}: stands_for is an IPv4 address and a port", host.value("id", "")));
+      return journal_.refuse(re, fmt::format(
+          "{}: `stands_for` must be an IPv4 address and a port", host.value("id", "")));
     }
   }
   std::map<Place, Place> aliases;
   for (const auto& [dialled, meant] : command.value("aliases", std::map<std::string, std::string>())) {
     const std::optional<Place> from = place_of(dialled), to = place_of(meant);
-    if (!from || !to) return journal_.refuse(re, "aliases lead from an IPv4 address and a port to another");
+    if (!from || !to) return journal_.refuse(re, "each alias must map an IPv4 address and port to another");
     aliases[*from] = *to;
   }
-  if (!own && !nodes.empty()) return journal_.refuse(re, "nodes need a network of ours");
+  if (!own && !nodes.empty()) return journal_.refuse(re, "`nodes` requires a network that the nemesis creates");
   const bool own_control = command.contains("congestion_control");
-  if (!own && own_control) return journal_.refuse(re, "congestion_control needs a network of ours");
+  if (!own && own_control) return journal_.refuse(re,
+      "`congestion_control` requires a network that the nemesis creates");
   congestion_control_ = command.value("congestion_control", read_sysctl("net.ipv4.tcp_congestion_control"));
   world_.quorum = command.value("quorum", true);
   world_.mover = command.value("mover", std::vector<std::string>());
   tcp_profile_ = command.value("tcp", "fast-heal");
   if (tcp_profile_ != "fast-heal" && tcp_profile_ != "default") {
-    return journal_.refuse(re, "tcp is fast-heal or default, not '" + tcp_profile_ + "'");
+    return journal_.refuse(re, "`tcp` must be fast-heal or default, not '" + tcp_profile_ + "'");
   }
   const auto profile = tcp_profile_ == "fast-heal" ? TcpProfile::fast_heal : TcpProfile::kernel;
   if (const std::string path = command.value("faults", ""); !path.empty()) {
@@ -189,13 +191,14 @@ Status Nemesis::prepare_messages(const json& command) {
   if (std::ranges::find(verbs, plan::Verb::net_message) == verbs.end() && !command.value("messages", false)) return {};
   const std::string controllers = command.value("controllers", "ordeal");
   if (controllers != "ordeal" && controllers != "kafka") {
-    return fail(Errc::invalid_argument, "controllers speak ordeal or kafka, not '" + controllers + "'");
+    return fail(Errc::invalid_argument, "`controllers` must be ordeal or kafka, not '" + controllers + "'");
   }
   return world_.carry_messages(controllers == "kafka" ? sim::Protocol::kafka : sim::Protocol::control);
 }
 
 void Nemesis::matrix(const json& re) {
-  if (!world_.owns_network()) return journal_.refuse(re, "the network is not ours, so there is nothing to probe");
+  if (!world_.owns_network()) return journal_.refuse(re,
+      "the nemesis did not create the network, so there is nothing to probe");
   const ProbeReport report = world_.probe();
   const auto& hosts = world_.network().hosts();
   json names = json::array();

@@ -176,7 +176,7 @@ Status add_address(Netlink& netlink, int index, std::uint32_t ip, std::uint8_t p
   address.ifa_prefixlen = prefix;
   address.ifa_index = static_cast<unsigned>(index);
   message.put(address).attribute(IFA_LOCAL, ip).attribute(IFA_ADDRESS, ip);
-  return netlink.request(message, "giving an interface its address");
+  return netlink.request(message, "assigning an address to an interface");
 }
 
 static rtmsg link_route() {
@@ -213,7 +213,7 @@ Status add_neighbour(Netlink& netlink, int index, std::uint32_t ip, const Mac& m
   neighbour.ndm_ifindex = index;
   neighbour.ndm_state = NUD_PERMANENT;
   message.put(neighbour).attribute(NDA_DST, ip).attribute_bytes(NDA_LLADDR, mac.data(), mac.size());
-  return netlink.request(message, "fixing a neighbour's address");
+  return netlink.request(message, "adding a static neighbour entry");
 }
 
 }  // namespace ordeal::nemesis

@@ -35,7 +35,7 @@ std::string sysctl_path(std::string name) {
 }  // namespace
 
 InNetns::InNetns(int netns) : home_(::open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC)) {
-  ORDEAL_CHECK(home_, "the own network namespace cannot be opened: {}", std::strerror(errno));
+  ORDEAL_CHECK(home_, "the current network namespace cannot be opened: {}", std::strerror(errno));
   ORDEAL_CHECK(::setns(netns, CLONE_NEWNET) == 0, "entering a network namespace: {}", std::strerror(errno));
 }
 
@@ -87,8 +87,9 @@ static std::string advice_on_rights(bool root) {
   if (read_sysctl("kernel.unprivileged_userns_clone") == "0") allow += " kernel.unprivileged_userns_clone=1";
   if (read_sysctl("kernel.apparmor_restrict_unprivileged_userns") == "1")
     allow += " kernel.apparmor_restrict_unprivileged_userns=0";
-  const std::string first = root ? "start the container with --privileged" : "run as root (a container: --privileged)";
-  return allow.empty() ? first : first + ", or allow it: sudo sysctl -w" + allow;
+  const std::string first = root ? "start the container with --privileged" :
+      "run as root (in a container, use --privileged)";
+  return allow.empty() ? first : first + ", or allow user namespaces: sudo sysctl -w" + allow;
 }
 
 Result<bool> become_root() {
@@ -107,12 +108,13 @@ Result<bool> become_root() {
     ORDEAL_TRY(write_text("/proc/self/setgroups", "deny"));
     ORDEAL_TRY(write_text("/proc/self/uid_map", fmt::format("0 {} 1", uid)));
     ORDEAL_TRY(write_text("/proc/self/gid_map", fmt::format("0 {} 1", gid)));
-    if (::unshare(CLONE_NEWUTS) != 0) return fail_errno("using the rights in it");
+    if (::unshare(CLONE_NEWUTS) != 0) return fail_errno("using the namespace's capabilities");
     return {};
   };
   const std::string advice = advice_on_rights(uid == 0);  // inside, the limits are the namespace's own
   if (const Status inside = entered(); !inside)
-    return fail(Errc::unsupported, fmt::format("no user namespace can be had ({}): {}", inside.error().text, advice));
+    return fail(Errc::unsupported, fmt::format(
+        "user namespaces are not available ({}): {}", inside.error().text, advice));
   return true;
 }
 

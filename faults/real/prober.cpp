@@ -126,9 +126,9 @@ ProbeReport Prober::measure(const Expectation& expected, Duration patience) {
   });
   report.as_expected = wrong.empty();
   report.evidence = wrong.empty()
-                        ? fmt::format("probe matrix equals the plan: {} of {} probes closed, {} open ({:.1f} ms)",
+                        ? fmt::format("probes match the plan: {} of {} blocked, {} delivered ({:.1f} ms)",
                                       closed, total, total - closed, took)
-                        : fmt::format("probe matrix differs from the plan: {} ({:.1f} ms)", wrong, took);
+                        : fmt::format("probes do not match the plan: {} ({:.1f} ms)", wrong, took);
   return report;
 }
 

@@ -125,7 +125,7 @@ TreeScan Process::scan() const {
 
 Status Process::signal(int number) {
   if (!running()) return fail(Errc::not_found, "the process has ended");
-  if (starts_ && acting().empty()) return fail(Errc::not_found, "nothing runs in its network namespace");
+  if (starts_ && acting().empty()) return fail(Errc::not_found, "no process is running in its network namespace");
   if (number == SIGKILL || number == SIGCONT) paused_ = false;
   if (number == SIGKILL) {
     if (!starts_) shared_->stop_signal = SIGKILL;

@@ -38,7 +38,8 @@ Status RealStage::play(const scenario::Scenario& scenario) {
   const auto ready = [&] {
     return std::ranges::all_of(wiring_.orders, listens) && std::get<bool>(ask("whole", {})->is);
   };
-  if (!wait(ready, 30s, false)) return fail(Errc::timed_out, "brokers and clients were not ready for the first step");
+  if (!wait(ready, 30s, false))
+    return fail(Errc::timed_out, "the brokers and clients were not ready for the first step");
   const bool says_when = !scenario.script.empty() && scenario.script.front().verb == "clients";
   if (!says_when) ORDEAL_TRY(order({{"verb", "clients"}, {"paused", false}}));
   began_ = now();
@@ -83,7 +84,8 @@ bool RealStage::wait(const std::function<bool()>& done, Duration within, bool cl
 
 Status RealStage::outcome_of(const std::string& id) const {
   const Fault& fault = *injector_.find(id);
-  if (fault.outcome == Fault::Outcome::failed) return fail(Errc::timed_out, "not proven: " + fault.evidence);
+  if (fault.outcome == Fault::Outcome::failed)
+    return fail(Errc::timed_out, "the fault was not verified: " + fault.evidence);
   return {};
 }
 
@@ -126,12 +128,12 @@ Status RealStage::order(const nlohmann::json& order) {
   nlohmann::json line = order;
   line.emplace("via", std::get<std::int64_t>(ask("controller", {})->is));
   std::ofstream file(wiring_.orders[host], std::ios::app);
-  if (!(file << line.dump() << std::endl)) return fail(Errc::io, "the orders of " + host + " cannot be written");
+  if (!(file << line.dump() << std::endl)) return fail(Errc::io, "the commands for " + host + " cannot be written");
   const std::int64_t number = ++ordered_[host];
   const auto reached = [&](const char* key) { return sight_.told(host, "orders").value(key, 0) >= number; };
   const Duration within = Duration(order.value("within", std::int64_t{0})) + 30s;
   if (!wait([&] { return reached(order.value("wait", true) ? "answered" : "taken"); }, within, false)) {
-    return fail(Errc::timed_out, "no answer of " + host);
+    return fail(Errc::timed_out, "no response from " + host);
   }
   if (!reached("answered")) return {};
   const nlohmann::json& answer = sight_.told(host, "orders");

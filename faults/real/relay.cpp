@@ -154,7 +154,8 @@ bool take_order(int control, std::vector<Listener>& listeners) {
 
 Result<Relay> Relay::start() {
   int ends[2];
-  if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) return fail_errno("the relay's socket pair");
+  if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) return fail_errno(
+      "creating the relay's socket pair");
   Relay relay;
   relay.control_ = Fd(ends[0]);
   Fd theirs(ends[1]);
@@ -178,7 +179,7 @@ Status Relay::carry(const Fd& listener, Place to) {
   header->cmsg_len = CMSG_LEN(sizeof(int));
   const int fd = listener.get();
   std::memcpy(CMSG_DATA(header), &fd, sizeof fd);
-  if (::sendmsg(control_.get(), &order.message, MSG_NOSIGNAL) < 0) return fail_errno("telling the relay of a listener");
+  if (::sendmsg(control_.get(), &order.message, MSG_NOSIGNAL) < 0) return fail_errno("passing a listener to the relay");
   return {};
 }
 

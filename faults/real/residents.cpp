@@ -10,7 +10,7 @@ namespace ordeal::nemesis {
 
 Result<Residents> Residents::of(int netns) {
   struct stat facts{};
-  if (::fstat(netns, &facts) != 0) return fail_errno("looking at a network namespace");
+  if (::fstat(netns, &facts) != 0) return fail_errno("inspecting a network namespace");
   Residents result;
   result.device_ = facts.st_dev;
   result.inode_ = facts.st_ino;

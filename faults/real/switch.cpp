@@ -35,7 +35,7 @@ Status Switch::add_host(Netlink& netlink, const HostSpec& spec, int bridge) {
   host.stands_for = stands_for;
   host.port = "p-" + id;
   if (::inet_pton(AF_INET, ip.c_str(), &host.address) != 1) {
-    return fail(Errc::invalid_argument, fmt::format("host {}: '{}' is no IPv4 address", id, ip));
+    return fail(Errc::invalid_argument, fmt::format("host {}: '{}' is not an IPv4 address", id, ip));
   }
   for (const Host& other : hosts_) {
     if (other.id == id || other.address == host.address) {
@@ -102,7 +102,7 @@ Result<Switch> Switch::build(const std::vector<HostSpec>& hosts, TcpProfile prof
   for (const char* name : {"net.bridge.bridge-nf-call-iptables", "net.bridge.bridge-nf-call-ip6tables",
                            "net.bridge.bridge-nf-call-arptables"}) {
     if (!read_sysctl(name).empty() && !write_sysctl(name, "0")) {
-      return fail(Errc::unsupported, fmt::format("{} cannot be switched off in the switch's namespace", name));
+      return fail(Errc::unsupported, fmt::format("{} cannot be disabled in the switch's namespace", name));
     }
   }
   auto netlink = Netlink::open(NETLINK_ROUTE);

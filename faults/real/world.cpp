@@ -40,7 +40,8 @@ Status check_names(const World::Hosts& hosts, char prefix) {
   for (const HostSpec& host : hosts) {
     if (!is_host_name(host.id, prefix)) {
       return fail(Errc::invalid_argument,
-                  fmt::format("'{}' is no host name: nodes are n1, n2, ..., clients c1, c2, ...", host.id));
+                  fmt::format(
+                      "'{}' is not a valid host name: nodes are n1, n2, ... and clients are c1, c2, ...", host.id));
     }
   }
   return {};
@@ -68,23 +69,27 @@ Status World::can_do(const plan::Plan& plan) const {
   ORDEAL_TRY(plan::check_real(plan));
   const std::vector<plan::Verb> needed = plan::verbs_of(plan);
   if (mover.empty() && std::ranges::count(needed, plan::Verb::partition_move) > 0)
-    return fail(Errc::unsupported, "partition.move needs a program that asks for it: give `setup` a mover");
+    return fail(Errc::unsupported,
+        "partition.move needs a program that requests the reassignment: pass `mover` to `setup`");
   if (messages_ || std::ranges::find(needed, plan::Verb::net_message) == needed.end()) return {};
   return fail(Errc::unsupported, in_containers()
-                                     ? "net.message does not reach brokers in containers"
-                                     : "net.message needs a process on the way to the brokers from the start: give "
-                                       "`setup` the plan");
+                                     ?
+                                         "net.message is not supported for brokers in containers: the message proxy "
+                                         "cannot intercept their traffic"
+                                     :
+                                         "net.message needs the message proxy from the start of the trial: pass the "
+                                         "plan to `setup`");
 }
 
 std::string_view World::whose() const {
-  if (!owns_network()) return "a network that is not ours";
-  return owns_brokers() ? "the real world" : "a cluster that is not ours";
+  if (!owns_network()) return "a trial on an external network";
+  return owns_brokers() ? "a trial on real processes" : "a trial on an external cluster";
 }
 
 std::string World::why_not_whole() const {
   if (quorum || !view.controller.empty()) return plan::why_not_converged(view);
   plan::WorldView told = view;
-  told.controller = "nobody that tells";
+  told.controller = "unknown";
   return plan::why_not_converged(told);
 }
 
@@ -106,7 +111,7 @@ Status World::build(const Hosts& nodes, const Hosts& clients, TcpProfile profile
   outside_ = std::move(*outside);
   const auto elsewhere = std::ranges::count_if(nodes, [](const HostSpec& node) { return node.stands_for.has_value(); });
   brokers_elsewhere_ = elsewhere != 0;
-  if (brokers_elsewhere_ && elsewhere != std::ssize(nodes)) return fail(Errc::invalid_argument, "nodes are all elsewhere, or all here");
+  if (brokers_elsewhere_ && elsewhere != std::ssize(nodes)) return fail(Errc::invalid_argument, "the nodes must be either all external or all local");
   if (std::ranges::any_of(all, [](const HostSpec& host) { return host.stands_for.has_value(); })) {
     auto relay = Relay::start();  // while this is still the caller's network
     if (!relay) return fail(relay.error());
@@ -140,7 +145,8 @@ Status World::build(const Hosts& nodes, const Hosts& clients, TcpProfile profile
 }
 
 ProbeReport World::probe(Duration patience) {
-  if (!owns_network()) return {{}, true, "the network is not ours: nothing was cut, nothing to probe"};
+  if (!owns_network()) return {{}, true,
+      "the network is external, so no link was blocked and there is nothing to probe"};
   const std::set<PortCut>& cuts = firewall_->cuts();
   const auto& hosts = network_.hosts();
   const auto expected = [&](std::size_t probe_class, std::size_t from, std::size_t to) {
@@ -156,13 +162,14 @@ Result<Managed*> World::add(Managed managed) {
   const Host* host = network_.find(managed.host);
   if (host == nullptr) return fail(Errc::not_found, fmt::format("there is no host '{}'", managed.host));
   if (managed.launcher && !host->residents) {
-    return fail(Errc::invalid_argument, fmt::format("a launcher needs a host whose namespace setup was given, and "
-                                                    "'{}' is in one of ours",
+    return fail(Errc::invalid_argument, fmt::format(
+        "a launcher needs a host whose namespace was passed to `setup`, but the nemesis created the namespace of '{}'",
                                                     managed.host));
   }
   std::unique_ptr<Managed>& slot = processes_[managed.id];
   if (slot && slot->running()) {
-    return fail(Errc::already_exists, fmt::format("'{}' runs already (pid {})", managed.id, slot->process->pid()));
+    return fail(Errc::already_exists, fmt::format(
+        "'{}' is already running (pid {})", managed.id, slot->process->pid()));
   }
   const int incarnation = slot ? slot->incarnation : 0;
   slot = std::make_unique<Managed>(std::move(managed));
@@ -172,7 +179,7 @@ Result<Managed*> World::add(Managed managed) {
 }
 
 Status World::start(Managed& managed) {
-  ORDEAL_CHECK(!managed.running(), "{} runs already", managed.id);
+  ORDEAL_CHECK(!managed.running(), "{} is already running", managed.id);
   const Host* host = network_.find(managed.host);
   if (managed.launcher) managed.spec.starts = host->residents;
   auto process = Process::spawn(managed.spec, managed.launcher ? outside_.get() : host->netns.get());
@@ -321,7 +328,7 @@ void World::poll_port(const std::shared_ptr<PortWait>& wait) {
   Managed* managed = find(wait->id);
   if (managed == nullptr || managed->incarnation != wait->incarnation || !managed->running()) {
     const bool ended = managed != nullptr && managed->process && managed->process->exit();
-    return wait->done(fail(Errc::closed, fmt::format("{} ended before it served ({})", wait->id,
+    return wait->done(fail(Errc::closed, fmt::format("{} ended before it started serving ({})", wait->id,
                                                      ended ? managed->process->exit()->to_string() : "replaced")));
   }
   if (wait->socket) {

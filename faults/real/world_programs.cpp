@@ -28,7 +28,7 @@ Status World::run(SpawnSpec spec, const std::string& host, const std::string& in
   const auto errors = std::make_shared<Fd>(::memfd_create("stderr", MFD_CLOEXEC));
   const Fd given(::memfd_create("stdin", MFD_CLOEXEC));
   if (!*output || !*errors || !given || ::pwrite(given.get(), input.data(), input.size(), 0) != std::ssize(input))
-    return fail(Errc::io, "exec: no memory file");
+    return fail(Errc::io, "exec: cannot create an in-memory file");
   spec.stdin_fd = given.get();
   spec.stdout_fd = output->get();
   spec.stderr_fd = errors->get();

@@ -20,7 +20,7 @@ Status try_path(const Host& from, Place to) {
   ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
   const sockaddr_in at = socket_address(to);
   if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) != 0) {
-    return fail_errno(fmt::format("{} does not reach the relay for port {}", from.id, to.port));
+    return fail_errno(fmt::format("{} cannot reach the relay for port {}", from.id, to.port));
   }
   return {};
 }
@@ -53,7 +53,7 @@ Status World::lead_outside(std::map<Place, Place> moved) {
     if (!listener) return fail_errno("listening for " + host.id);
     ORDEAL_TRY(relay_->carry(listener, *host.stands_for));
     if (!moved.emplace(*host.stands_for, Place{host.address, kClientPort}).second) {
-      return fail(Errc::invalid_argument, "two hosts stand for one address");
+      return fail(Errc::invalid_argument, "two hosts have the same `stands_for` address");
     }
   }
   for (const Host& host : network_.hosts()) {

@@ -14,7 +14,8 @@ Fault fault_named(const std::string& name, const nlohmann::ordered_json& params 
                   std::string recorded_as = {}) {
   const plan::Verb verb = plan::parse_verb(name).value_or(plan::Verb{});
   const Result<plan::Params> read = plan::parse_params(verb, params.dump());
-  ORDEAL_CHECK(read.has_value() && plan::verb_name(verb) == name, "the parser let {} {} through", name, params.dump());
+  ORDEAL_CHECK(read.has_value() && plan::verb_name(verb) == name, "the parser accepted the invalid fault {} {}", name,
+               params.dump());
   return {.step = {.verb = verb, .params = *read}, .recorded_as = std::move(recorded_as)};
 }
 

@@ -77,7 +77,8 @@ NetworkSpec Parser::network(const Node& node, const std::string& path) {
     } else {
       out.latency_min = reader_.duration((*value)[0], at);
       out.latency_max = reader_.duration((*value)[1], at);
-      if (out.latency_min > out.latency_max) reader_.complain(*value, at, "the first is to be the smaller");
+      if (out.latency_min > out.latency_max) reader_.complain(*value, at,
+          "the minimum must not be greater than the maximum");
     }
   }
   if (const auto value = fields.get("slow_in"))
@@ -103,7 +104,7 @@ ClusterSpec Parser::cluster(const Node& node, const std::string& path) {
       for (const ConfigKey& entry : broker_config_keys()) known.emplace_back(entry.name);
       const std::string near = plan::nearest(key, known);
       reader_.complain(*value, fields.path("set"),
-                       "no broker has a setting " + key + (near.empty() ? "" : "; did you mean " + near + "?"));
+                       "unknown broker setting " + key + (near.empty() ? "" : "; did you mean " + near + "?"));
     }
   }
   if (const auto value = fields.get("network")) out.network = network(*value, fields.path("network"));
@@ -115,7 +116,7 @@ ClusterSpec Parser::cluster(const Node& node, const std::string& path) {
 
 std::string Parser::expression(const Node& node, const std::string& path, bool or_target) {
   if (!node.IsScalar()) {
-    reader_.complain(node, path, "an expression is expected; one that begins with { or [ stands in quotes");
+    reader_.complain(node, path, "an expression is expected; quote an expression that begins with { or [");
     return {};
   }
   const auto parsed = parse_expression(node.Scalar(), scope_);
@@ -126,7 +127,8 @@ std::string Parser::expression(const Node& node, const std::string& path, bool o
 
 std::string Parser::new_name(const Node& node, const std::string& path) {
   std::string name = reader_.text(node, path);
-  if (!may_be_named(name)) reader_.complain(node, path, "'" + name + "' has a meaning already, or is no name");
+  if (!may_be_named(name)) reader_.complain(node, path, "'" + name +
+      "' is reserved, already in use or not a valid name");
   return name;
 }
 
@@ -134,7 +136,7 @@ std::string Parser::client(const Node& node, const std::string& path) {
   std::string name = reader_.text(node, path);
   if (clients_.contains(name)) return name;
   if (!may_be_named(name) || scope_.names.contains(name))
-    reader_.complain(node, path, "'" + name + "' has a meaning already, or is no name");
+    reader_.complain(node, path, "'" + name + "' is reserved, already in use or not a valid name");
   clients_.insert(name);
   scope_.names.insert(name);
   return name;
@@ -148,7 +150,7 @@ nlohmann::ordered_json Parser::counts(const Node& node, const std::string& path)
     const std::string at = entry.first.Scalar();
     const auto parsed = parse_expression(at, {});
     if (!parsed || !std::holds_alternative<TopicPartition>(parsed->literal.is))
-      reader_.complain(entry.first, path, "'" + at + "' is no partition, as t/0 is one");
+      reader_.complain(entry.first, path, "'" + at + "' is not a topic partition such as t/0");
     out[at] = reader_.integer(entry.second, fields.path(at), 0, INT64_MAX);
   }
   return out;
@@ -169,7 +171,7 @@ nlohmann::ordered_json Parser::names(const Node& node, const std::string& path) 
 std::string Parser::choice(const Field& field, const Node& node, const std::string& path) {
   std::string given = reader_.text(node, path);
   if (std::ranges::find(field.choices, given) == field.choices.end())
-    reader_.complain(node, path, fmt::format("'{}' is none of: {}", given, fmt::join(field.choices, ", ")));
+    reader_.complain(node, path, fmt::format("'{}' is not one of: {}", given, fmt::join(field.choices, ", ")));
   return given;
 }
 
@@ -210,7 +212,8 @@ nlohmann::ordered_json Parser::argument(const Field& field, const Node& node, co
     }
     case Kind::hold: {
       std::string name = reader_.text(node, path);
-      if (!scope_.holds.contains(name)) reader_.complain(node, path, "no earlier step holds messages as " + name);
+      if (!scope_.holds.contains(name)) reader_.complain(node, path,
+          "no earlier step holds messages under the name " + name);
       return name;
     }
     case Kind::client:
@@ -248,13 +251,14 @@ Step Parser::step(const Node& node, const std::string& path) {
         spec != nullptr && std::ranges::find(spec->beside, verb.name, &Field::key) != spec->beside.end();
     if (beside || (verb.name == "wait" && wait_is_beside) || !node[std::string(verb.name)].IsDefined())
       continue;
-    if (spec != nullptr) reader_.complain(node, path, fmt::format("{} and {} are two steps", spec->name, verb.name));
+    if (spec != nullptr) reader_.complain(node, path, fmt::format(
+        "{} and {} must be separate steps", spec->name, verb.name));
     spec = &verb;
   }
   if (spec == nullptr) {
     std::string given;
     for (const auto& entry : node) given = given.empty() ? entry.first.Scalar() : given;
-    reader_.complain(node, path, "no verb is '" + given.substr(0, 64) + "'" + plan::suggest(given, known));
+    reader_.complain(node, path, "unknown verb '" + given.substr(0, 64) + "'" + plan::suggest(given, known));
     return out;
   }
   out.verb = spec->name;
@@ -284,7 +288,7 @@ Step Parser::step(const Node& node, const std::string& path) {
     plan::Targets on{out.arguments.value("on", ""), out.arguments.value("from", ""), out.arguments.value("to", "")};
     plan::check_targets(reader_, node, path, fault.verb, fault.params, on);
     if (on.nodes != out.arguments.value("on", "") || on.from != out.arguments.value("from", ""))
-      reader_.complain(node, path, "a script draws no targets: this shape needs " + std::string(on.from.empty() ? "on" : "from and to"));
+      reader_.complain(node, path, "a script does not choose targets at random: this shape needs " + std::string(on.from.empty() ? "on" : "from and to"));
   }
   return out;
 }
@@ -295,9 +299,10 @@ Script Parser::steps(const Node& node, const std::string& path) {
     reader_.complain(node, path, "a list of steps is expected");
     return out;
   }
-  if (++depth_ > kDepthMax) reader_.complain(node, path, "it is nested too deeply");
+  if (++depth_ > kDepthMax) reader_.complain(node, path, "the steps are nested too deeply");
   for (std::size_t i = 0; i < node.size() && !reader_.error(); ++i) {
-    if (++count_ > kStepsMax) reader_.complain(node[i], path, fmt::format("more than {} steps", kStepsMax));
+    if (++count_ > kStepsMax) reader_.complain(node[i], path, fmt::format(
+        "the script has more than {} steps", kStepsMax));
     out.push_back(step(node[i], fmt::format("{}[{}]", path, i)));
   }
   --depth_;
@@ -325,11 +330,11 @@ Status Parser::settle_plan(const Node& document, plan::Plan& plan, Scenario& sce
 
 void Parser::check(const Node& document, const Scenario& scenario) {
   if (!scenario.bug.empty() && !mutation::find_bug(scenario.bug))
-    reader_.complain(document["bug"], "bug", "no known bug is '" + scenario.bug.substr(0, 64) + "'");
+    reader_.complain(document["bug"], "bug", "unknown mutation '" + scenario.bug.substr(0, 64) + "'");
   for (const std::string& name : scenario.with)
-    if (!mutation::find_bug(name)) reader_.complain(document["with"], "with", "no known bug is '" + name.substr(0, 64) + "'");
+    if (!mutation::find_bug(name)) reader_.complain(document["with"], "with", "unknown mutation '" + name.substr(0, 64) + "'");
   if (scenario.plan && !scenario.script.empty())
-    reader_.complain(document["script"], "script", "there is a plan already: one of the two");
+    reader_.complain(document["script"], "script", "a scenario has either a plan or a script, not both");
   if (!scenario.script.empty() && document["time"].IsDefined())
     reader_.complain(document["time"], "time", "it has no effect with a script, which runs until its last step");
   for (const auto& [key, value] : scenario.workload.items())

@@ -62,7 +62,7 @@ bool Player::flow(const Step& step, const Given& given) {
   } else if (step.verb == "wait") {
     reach(given, duration_in(step.arguments, "within", 20s), step.arguments.contains("every"), said());
   } else if (step.verb == "expect") {
-    if (!must(truth(given))) stop(Errc::timed_out, "does not hold: " + said());
+    if (!must(truth(given))) stop(Errc::timed_out, "expectation failed: " + said());
   } else if (step.verb == "repeat") {
     for (std::int64_t left = number(given["times"]); left > 0; --left) play_steps(step.steps);
   } else if (step.verb == "each") {
@@ -86,7 +86,7 @@ void Player::reach(const std::string& condition, Duration within, bool closely, 
     return last ? *last : last.error().code != Errc::not_found;
   };
   if (!stage_.wait(decided, within, closely)) {
-    stop(Errc::timed_out, "never came to pass: " + say + (last ? "" : " (" + last.error().text + ")"));
+    stop(Errc::timed_out, "timed out waiting for: " + say + (last ? "" : " (" + last.error().text + ")"));
   }
   must(last);
 }
@@ -118,8 +118,8 @@ void Player::order(const Step& step, const Given& given) {
     } else if (key == "member") {
       const nlohmann::json member = stage_.client(static_cast<int>(number(text) - kClients));
       if (member.is_null())
-        stop(Errc::invalid_argument, text.get<std::string>() + " is no client that has done anything yet");
-      if (!member.contains("member")) stop(Errc::invalid_argument, "its `member` is in no group");
+        stop(Errc::invalid_argument, text.get<std::string>() + " is not a client that an earlier step has used");
+      if (!member.contains("member")) stop(Errc::invalid_argument, "its `member` is not in a group");
       order[key] = member["member"];
     } else {
       order[key] = text;
@@ -127,7 +127,7 @@ void Player::order(const Step& step, const Given& given) {
   }
   if (order.contains("first")) {
     auto to = order.value("to", std::vector<NodeId>());
-    if (std::erase(to, order["first"].get<NodeId>()) == 0) stop(Errc::invalid_argument, "`first` is none of `to`");
+    if (std::erase(to, order["first"].get<NodeId>()) == 0) stop(Errc::invalid_argument, "`first` is not one of `to`");
     to.insert(to.begin(), order["first"].get<NodeId>());
     order["to"] = to;
   }
@@ -140,7 +140,7 @@ void Player::order(const Step& step, const Given& given) {
   constexpr Duration kBound = 120s;  // what it does has bounds of its own
   const auto idle = [&] { return stage_.client(place).value("idle", true); };
   if (order["wait"] == true && !stage_.wait(idle, kBound, false))
-    stop(Errc::timed_out, name + " did not end what it was told to do");
+    stop(Errc::timed_out, name + " did not finish its operation");
 }
 
 Result<Value> Player::ask(std::string_view function, std::span<const Value> arguments) const {
@@ -188,7 +188,7 @@ std::vector<NodeId> Player::nodes(const std::string& text, bool or_clients) {
   for (const std::int64_t member : one != nullptr ? Nodes{*one} : value<Nodes>(text, "nodes are expected")) {
     const bool client = or_clients && member >= kClients && member <= kClients + std::ssize(clients_);
     if (!client && (member < 1 || member > scope_.nodes))
-      stop(Errc::invalid_argument, fmt::format("{} is {}: no node", text, member));
+      stop(Errc::invalid_argument, fmt::format("{} is {}, which is not a node", text, member));
     out.push_back(static_cast<NodeId>(member));
   }
   return out;

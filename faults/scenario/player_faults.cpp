@@ -81,7 +81,7 @@ void Player::begin_on_node(const Fault& fault, NodeId node) {
   using enum plan::Verb;
   const plan::Verb verb = fault.step.verb;
   if (verb == node_crash && is_down(node))
-    stop(Errc::invalid_argument, fmt::format("n{} is down and makes no file call", node));
+    stop(Errc::invalid_argument, fmt::format("n{} is down, so it performs no file operation", node));
   if ((verb == proc_kill || verb == proc_restart || verb == proc_pause) && is_down(node)) return;
   if (verb == proc_pause && std::ranges::any_of(open_, verb_on(verb, node))) return;
   begin(fault, {.targets = {plan::node_name(node)}});
@@ -114,7 +114,7 @@ void Player::begin_anywhere(Fault fault, const Given& beside) {
   for (std::string* side : {&named.on.nodes, &named.on.from, &named.on.to}) {
     if (side->empty()) continue;
     const Hosts meant = hosts(*side);
-    if (meant.empty()) stop(Errc::timed_out, *side + " is empty now");
+    if (meant.empty()) stop(Errc::timed_out, *side + " currently matches no host");
     *side = fmt::format("{}", fmt::join(meant, "|"));
   }
   plan::WorldView view{.nodes = hosts("nodes()")};
@@ -186,11 +186,11 @@ void Player::make_leader(const Fault& kill, NodeId wanted, const TopicPartition&
   for (int i = 0; i < kAttempts && number(leader) != wanted; ++i) {
     const auto old = static_cast<NodeId>(number(leader));
     if (old != kNobody) begin_on_node(kill, old);
-    reach(fmt::format("not {} in {{0, {}}}", leader, old), 20s, false, "another leader");
+    reach(fmt::format("not {} in {{0, {}}}", leader, old), 20s, false, "a new leader");
     if (old != kNobody) start_node(old);
-    reach("whole()", 30s, false, "a whole cluster after a kill");
+    reach("whole()", 30s, false, "a healthy cluster after a kill");
   }
-  if (number(leader) != wanted) stop(Errc::timed_out, fmt::format("never came to pass: n{} leads", wanted));
+  if (number(leader) != wanted) stop(Errc::timed_out, fmt::format("timed out waiting for: n{} leads", wanted));
 }
 
 }  // namespace ordeal::scenario

@@ -10,7 +10,7 @@ constexpr Duration kConditionsEvery = 5ms;
 }  // namespace
 
 void Player::start(plan::Plan drawn, std::size_t written) {
-  ORDEAL_CHECK(!conductor_, "one plan a player");
+  ORDEAL_CHECK(!conductor_, "a player runs only one plan");
   conductor_ = std::make_unique<plan::Conductor>(std::move(drawn));
   written_ = written;
   zero_ = stage_.now();

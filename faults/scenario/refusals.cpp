@@ -13,7 +13,7 @@ namespace ordeal::scenario {
 namespace {
 
 using Refuse = std::function<void(const std::string& what, std::string_view why)>;
-constexpr std::string_view kOnlyOurs = "only Ordeal's own broker tells it";
+constexpr std::string_view kOnlyOurs = "only Ordeal's own broker reports this";
 
 // Each thing once, with the place of its first use.
 Refuse into(std::vector<Refusal>& found, const std::string& where) {
@@ -50,7 +50,8 @@ void refuse_unseen(const Expression& expression, Depth seen, const Refuse& refus
     refuse(expression.word.substr(1), kOnlyOurs);
   const auto function = std::ranges::find(functions(), expression.word, &Function::name);
   if (function == functions().end() || function->depth <= seen) return;
-  refuse(expression.word + "()", function->depth == Depth::state ? kOnlyOurs : "only a simulated world sees it");
+  refuse(expression.word + "()",
+         function->depth == Depth::state ? kOnlyOurs : "this is only observable in a simulation");
 }
 
 }  // namespace
@@ -75,7 +76,7 @@ std::vector<Refusal> refusals(const Scenario& scenario, Depth seen) {
         refuse(api, "only Ordeal's own controllers send that message");
       }
     }
-    if (step.verb == "voters") refuse("quorum.voters", "the voters of a real trial are fixed");
+    if (step.verb == "voters") refuse("quorum.voters", "the voters cannot change in a trial on real processes");
     for (const std::string& text : expressions_of(step)) {
       const Result<Expression> whole = parse_expression(text, scope);
       refuse_unseen(whole ? *whole : plan::parse_script_target(text, scope.nodes).value_or(Expression{}), seen, refuse);

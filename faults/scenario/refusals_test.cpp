@@ -51,9 +51,9 @@ TEST_CASE("a fault in a script is checked as in a plan") {
   CHECK(refusal("{fault: disk.slow, on: n1, params: {by: 1s}, as: x}, {release: x}").empty());
   CHECK(refusal("{fault: disk.slow, on: n1}").contains("needs params: {by"));
   CHECK(refusal("{fault: disk.slow, on: n1, params: {bx: 1s}}").contains("bx"));
-  CHECK(refusal("{fault: disk.melt, on: n1, params: {by: 1s}}").contains("'disk.melt' is none of"));
+  CHECK(refusal("{fault: disk.melt, on: n1, params: {by: 1s}}").contains("'disk.melt' is not one of"));
   CHECK(refusal("{fault: proc.kill}").contains("needs targets"));
-  CHECK(refusal("{fault: net.partition, params: {shape: halves}}").contains("draws no targets"));
+  CHECK(refusal("{fault: net.partition, params: {shape: halves}}").contains("does not choose targets"));
 }
 
 }  // namespace ordeal::scenario

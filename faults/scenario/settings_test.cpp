@@ -14,7 +14,7 @@ TEST_CASE("a key that would have no effect in a scenario is rejected") {
       {"plan: {name: x}", "1:7: plan: it has no faults"},
       {"time: 5s\nscript: [run: 1s]", "1:7: time: it has no effect"},
       {"workload: {client: java}", "1:20: workload.client: it is not supported"},
-      {"workload:\n  rate: 6,000", "2:9: workload.rate: a whole number"}};
+      {"workload:\n  rate: 6,000", "2:9: workload.rate: an integer"}};
   for (const auto& [text, expected] : cases) {
     const auto read = parse_scenario(text, "s");
     REQUIRE_FALSE_MESSAGE(read.has_value(), text);

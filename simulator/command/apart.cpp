@@ -35,7 +35,7 @@ constexpr std::string_view kThrew = kTaskThrew;
 class SharedStep {
  public:
   SharedStep() : page_(::mmap(nullptr, sizeof(LastStep), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0)) {
-    ORDEAL_CHECK(page_ != MAP_FAILED, "no memory to share: {}", std::strerror(errno));
+    ORDEAL_CHECK(page_ != MAP_FAILED, "cannot map shared memory: {}", std::strerror(errno));
     step_ = new (page_) LastStep;
   }
   ~SharedStep() { ::munmap(page_, sizeof(LastStep)); }
@@ -52,7 +52,7 @@ class SharedStep {
 class Words {
  public:
   Words() : file_(std::tmpfile(), &std::fclose) {
-    ORDEAL_CHECK(file_ != nullptr, "no temporary file: {}", std::strerror(errno));
+    ORDEAL_CHECK(file_ != nullptr, "cannot create a temporary file: {}", std::strerror(errno));
   }
   [[nodiscard]] int descriptor() const { return ::fileno(file_.get()); }
   [[nodiscard]] std::string read() const {
@@ -116,8 +116,8 @@ class Watch {
       return;
     }
     if (bytes > bytes_ + limits_.step_bytes)
-      return end(ended, "OutOfMemory", "it takes more and more memory in one step");
-    if (cpu > cpu_ + limits_.step_cpu_s) return end(ended, "BrokerStuck", "it does not come back from a step");
+      return end(ended, "OutOfMemory", "its memory grew without bound within one step");
+    if (cpu > cpu_ + limits_.step_cpu_s) return end(ended, "BrokerStuck", "it did not return from a step");
   }
 
  private:
@@ -148,8 +148,8 @@ void await_end(pid_t child, const LastStep& last, const ApartLimits& limits, End
   if (handle >= 0) ::close(handle);
   if (ended.killed) return;
   ended.how = WIFSIGNALED(status)
-                  ? fmt::format("it ended with signal {} ({})", WTERMSIG(status), ::strsignal(WTERMSIG(status)))
-                  : fmt::format("it ended with code {}", WEXITSTATUS(status));
+                  ? fmt::format("it was killed by signal {} ({})", WTERMSIG(status), ::strsignal(WTERMSIG(status)))
+                  : fmt::format("it exited with code {}", WEXITSTATUS(status));
   // Nobody but the machine and its users sends these.
   const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
   if (signal != SIGKILL && signal != SIGTERM && signal != SIGINT && signal != SIGHUP) ended.invariant = "Fatal";
@@ -212,7 +212,7 @@ std::optional<std::string> brokers_fault(const LastStep& last, const std::string
   if (threw != std::string_view::npos)
     return fmt::format("it threw an exception: {}", check.substr(threw + kThrew.size() + 2));
   if (!check.starts_with("broker/")) return std::nullopt;
-  return fmt::format("it ended itself, CHECK failed at {}", check);
+  return fmt::format("it aborted: CHECK failed at {}", check);
 }
 
 Result<std::string> apart(const std::function<std::string(const Watched&)>& work, const ApartLimits& limits) {
@@ -235,7 +235,7 @@ Result<std::string> apart(const std::function<std::string(const Watched&)>& work
   const Ended again = run(work, {&last, ending}, limits);
   if (!again.answer || !last.ended)
     return harness(
-        fmt::format("node {} was done for ({}), but when the world was played again it was not", ending.node, *why));
+        fmt::format("node {} failed ({}), but it did not fail when the simulation was repeated", ending.node, *why));
   std::fputs(again.said.c_str(), stderr);
   return *again.answer;
 }

@@ -100,16 +100,16 @@ TEST_CASE(
     "what a broker's own task does to the process is charged to that broker, and seen when the world is played again") {
   CHECK(world_with(behave) == "went on");
   CHECK(world_with(fail_own_check) ==
-        "Fatal of node 1: it ended itself, CHECK failed at broker/log/segment.cpp:12: sorted: 3 after 5");
+        "Fatal of node 1: it aborted: CHECK failed at broker/log/segment.cpp:12: sorted: 3 after 5");
   CHECK(world_with(throw_up) == "Fatal of node 1: it threw an exception: mischief: too long");
-  CHECK(world_with(abort_without_a_word) == "Fatal of node 1: it ended with signal 6 (Aborted)");
-  CHECK(world_with(never_return) == "BrokerStuck of node 1: it does not come back from a step");
+  CHECK(world_with(abort_without_a_word) == "Fatal of node 1: it was killed by signal 6 (Aborted)");
+  CHECK(world_with(never_return) == "BrokerStuck of node 1: it did not return from a step");
   CHECK(world_with(go_in_circles) == "BrokerStuck of node 1: livelock: 20000 steps within one second");
-  CHECK(world_with(eat) == "OutOfMemory of node 1: it takes more and more memory in one step");
+  CHECK(world_with(eat) == "OutOfMemory of node 1: its memory grew without bound within one step");
 }
 
 TEST_CASE("a mistake of the harness accuses no broker, wherever it happens") {
-  const std::string died = "harness: the simulator's process died: it ended with signal 6 (Aborted)";
+  const std::string died = "harness: the simulator's process died: it was killed by signal 6 (Aborted)";
   CHECK(world_with(fail_check_of_harness) == died);
   CHECK(world_with(fail_check_while_looked_at) == died);
   CHECK(world_with(fail_own_check, 0) == died);
@@ -136,7 +136,7 @@ TEST_CASE("a broker that kills itself breaks a promise of its world, which leave
     return fmt::format("{}{}", result.sentence(), evidence ? "" : " without evidence");
   }));
   REQUIRE_MESSAGE(told.has_value(), told.error().text);
-  CHECK(*told == "Fatal: node 2: it ended itself, CHECK failed at broker/log/segment.cpp:12: sorted: 3 after 5");
+  CHECK(*told == "Fatal: node 2: it aborted: CHECK failed at broker/log/segment.cpp:12: sorted: 3 after 5");
 }
 
 }  // namespace

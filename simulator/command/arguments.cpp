@@ -33,55 +33,56 @@ std::string take_plan(Arguments& into, const std::string& name) {
 std::string take_mutation(Arguments& into, const std::string& value) {
   if (value.empty()) return into.mutate_scenario = true, "";
   const auto bug = mutation::find_bug(value);
-  if (!bug) return fmt::format("--mutate: {} is no known bug; --list bugs has them all", value);
+  if (!bug) return fmt::format("--mutate: {} is not a known bug; --list bugs lists them", value);
   mutation::Switches probe;
   probe.turn_on(*bug);
-  if (!probe.is_on(*bug)) return "--mutate: this build leaves the bug switches out";
+  if (!probe.is_on(*bug)) return "--mutate: this build does not include mutations";
   into.mutations.push_back(*bug);
   return "";
 }
 
 std::string take_duration(const std::string& flag, const std::string& value, Duration& out) {
   const auto time = plan::parse_duration(value);
-  if (!time || *time <= Duration::zero()) return complain(flag, value) + ": a duration is 60s, 2m or 500ms";
+  if (!time || *time <= Duration::zero()) return complain(flag, value) + ": give a duration such as 60s, 2m or 500ms";
   out = *time;
   return "";
 }
 
 std::string take_set(Arguments& into, const std::string& value) {
   const auto equals = value.find('=');
-  if (equals == std::string::npos) return complain("--set", value) + ": it is key=value";
+  if (equals == std::string::npos) return complain("--set", value) + ": give key=value";
   into.world.set.insert_or_assign(value.substr(0, equals), value.substr(equals + 1));
   return "";
 }
 
 std::string take_nodes(Arguments& into, const std::string& value) {
   int& nodes = into.world.nodes.emplace();
-  return cli::number("--nodes", nodes, 1).take(value).empty() && nodes <= 7 ? "" : "--nodes is 1 to 7";
+  return cli::number("--nodes", nodes, 1).take(value).empty() && nodes <= 7 ? "" : "--nodes must be from 1 to 7";
 }
 
 std::string take_focus(Arguments& into, const std::string& value) {
   into.world.focus = value;
-  return value.size() == 1 && value.find_first_of("ABCDEFGHI") == 0 ? "" : complain("--focus", value) + ": A to I";
+  return value.size() == 1 && value.find_first_of("ABCDEFGHI") == 0 ? "" : complain("--focus", value) +
+      ": give a letter from A to I";
 }
 
 std::string workload_names() { return fmt::format("log, {}", fmt::join(workload::section_names(), ", ")); }
 
 std::string protocol_without_members(const Overrides& world) {
   if (!world.group_protocol || has_group_protocol(world.workload_name.value_or("group"))) return "";
-  return "--group-protocol is for --workload group and eos, not " + *world.workload_name;
+  return "--group-protocol applies only to --workload group and eos, not " + *world.workload_name;
 }
 
 std::string take_workload(Arguments& into, const std::string& value) {
   into.world.workload_name = value;
-  if (!workload::find_workload(value)) return complain("--workload", value) + ": it is one of " + workload_names();
+  if (!workload::find_workload(value)) return complain("--workload", value) + ": give one of " + workload_names();
   return protocol_without_members(into.world);
 }
 
 std::string take_group_protocol(Arguments& into, const std::string& value) {
   into.world.group_protocol = value;
   if (value != "classic" && value != "consumer" && value != "mixed")
-    return complain("--group-protocol", value) + ": it is one of classic, consumer, mixed";
+    return complain("--group-protocol", value) + ": give one of classic, consumer, mixed";
   return protocol_without_members(into.world);
 }
 
@@ -147,7 +148,7 @@ std::string check(const Arguments& given) {
   if (given.mutate_scenario && given.scenario.empty()) return "--mutate needs a name unless --scenario is given";
   if (given.mode == Mode::shrink && given.out.empty()) return "--shrink needs --out FILE";
   if (given.mode == Mode::search && !mutation::find_bug(given.search))
-    return fmt::format("--search: {} is no known bug; --list bugs has them all", given.search);
+    return fmt::format("--search: {} is not a known bug; --list bugs lists them", given.search);
   if (given.variant > 0 && given.mutations.size() != 1) return "--variant needs one --mutate NAME";
   if (given.keep && given.out.empty()) return "--keep needs --out DIR";
   return "";
@@ -158,31 +159,30 @@ std::string check(const Arguments& given) {
 void print_usage(std::FILE* to) {
   fmt::print(
       to,
-      "usage: ordeal-sim --seed N [options]               one world, drawn from the seed\n"
-      "       ordeal-sim --seeds K [--first N] [options]  K worlds from seed N on (default 1)\n"
-      "       ordeal-sim --scenario NAME|ID|FILE|all [--mutate] [--seed N]  a scripted known bug, or a stored world\n"
-      "       ordeal-sim --show-world --seed N [options]  the drawn world as a scenario (YAML), not run\n"
-      "       ordeal-sim --shrink FILE --out FILE [--budget 120s] [--mutate NAME]  a smaller scenario that still "
-      "fails\n"
-      "       ordeal-sim --search BUG [--budget 120s] [--first N]  worlds until the bug is caught\n"
-      "       ordeal-sim --bench [--seeds N]              how fast worlds of one shape run\n"
+      "usage: ordeal-sim --seed N [options]               run one simulation, generated from the seed\n"
+      "       ordeal-sim --seeds K [--first N] [options]  run K simulations, starting at seed N (default: 1)\n"
+      "       ordeal-sim --scenario NAME|ID|FILE|all [--mutate] [--seed N]  run a known bug's scenario or a stored one\n"
+      "       ordeal-sim --show-world --seed N [options]  print the generated scenario as YAML without running it\n"
+      "       ordeal-sim --shrink FILE --out FILE [--budget 120s] [--mutate NAME]  shrink a failing scenario\n"
+      "       ordeal-sim --search BUG [--budget 120s] [--first N]  run simulations until one catches the bug\n"
+      "       ordeal-sim --bench [--seeds N]              measure the simulator's speed on a fixed configuration\n"
       "       ordeal-sim --list bugs|scenarios|plans\n"
-      "  --time D        simulated length of the driven phase, as 60s or 2m (default: drawn)\n"
-      "  --plan P        a fault plan: a file, or one of: sim {} (default: drawn)\n"
-      "  --workload W    what clients do: {} (default: drawn)\n"
-      "  --group-protocol P  of the members of group and eos: classic, consumer (KIP-848) or mixed (default: drawn)\n"
-      "  --nodes N       brokers (default: drawn)\n"
-      "  --set key=value a broker setting under Kafka's name; may be repeated\n"
-      "  --mutate NAME   switches a known bug on in every broker; may be repeated\n"
-      "  --plain         three nodes and default settings instead of a drawn world\n"
-      "  --small         short worlds with strong faults\n"
-      "  --variant V     with --mutate: the world of the seed, to which more happens once the bug's branch ran\n"
-      "  --focus GROUP   odds of faults and settings that suit a group of known bugs, A to I\n"
-      "  --twice         runs every world twice and compares (default: one in twenty)\n"
-      "  --trace         prints a line an event\n"
-      "  --json          prints one JSON line a world\n"
-      "  --out DIR       stores each world that did not pass as DIR/seed-N; --keep: every world\n"
-      "  --marks FILE    writes which rare branches were reached, and how often\n"
+      "  --time D        simulated duration of the workload, such as 60s or 2m (default: random)\n"
+      "  --plan P        fault plan: a file, or one of: sim {} (default: random)\n"
+      "  --workload W    client workload: {} (default: random)\n"
+      "  --group-protocol P  for the group and eos workloads: classic, consumer (KIP-848) or mixed (default: random)\n"
+      "  --nodes N       number of brokers (default: random)\n"
+      "  --set key=value set a broker setting by its Kafka name; may be repeated\n"
+      "  --mutate NAME   enable a known bug in every broker; may be repeated\n"
+      "  --plain         use three nodes and default settings instead of a random configuration\n"
+      "  --small         run short simulations with severe faults\n"
+      "  --variant V     with --mutate: run variant V of the seed, which adds faults after the mutated branch runs\n"
+      "  --focus GROUP   bias faults and settings towards one group of known bugs, A to I\n"
+      "  --twice         run every simulation twice to check determinism (default: one in twenty)\n"
+      "  --trace         print one line per event\n"
+      "  --json          print one JSON line per simulation\n"
+      "  --out DIR       store each simulation that did not pass in DIR/seed-N; with --keep, store all of them\n"
+      "  --marks FILE    write which rare branches were reached, and how often\n"
       "example: ordeal-sim --seeds 20 --time 30s\n",
       fmt::join(plan::builtin_plan_names(), " "), workload_names());
 }

@@ -19,7 +19,7 @@ constexpr std::uint64_t kAcknowledged = 3'000;
 
 constexpr std::string_view kPlan = R"(
 name: bench
-description: a kill, a power cut and a partition
+description: a kill, a power failure and a network partition
 min_faults: 3
 steps:
   - {id: f1, when: 8s, do: proc.kill, on: leader(t/0), hold: 3s}
@@ -28,7 +28,7 @@ steps:
 )";
 
 scenario::Scenario bench_world(std::uint64_t seed) {
-  auto plan = plan::parse_plan(kPlan, "the bench's plan");
+  auto plan = plan::parse_plan(kPlan, "the benchmark plan");
   ORDEAL_CHECK(plan.has_value(), "{}", plan.error().to_string());
   Overrides shape;
   shape.time = 60s;
@@ -92,8 +92,8 @@ int run_bench(const Arguments& arguments) {
     fmt::print("{}\n", told.dump());
   else
     fmt::print(
-        "{} worlds of 60 s, {} passed: {:.2f} s of CPU each (slowest {:.2f}), {:.0f} worlds a minute, {:.0f} times "
-        "real time, {:.0f} events/s, at least {} records acknowledged\n",
+        "{} simulations of 60 s, {} passed: {:.2f} s of CPU time each (slowest {:.2f}), {:.0f} simulations per "
+        "minute, {:.0f} times real time, {:.0f} events/s, at least {} records acknowledged\n",
         totals.worlds, totals.passed, told["cpu_s_per_world"].get<double>(), totals.slowest_cpu_s,
         told["worlds_per_minute"].get<double>(), told["simulated_to_real"].get<double>(),
         told["events_per_s"].get<double>(), totals.acknowledged_least);

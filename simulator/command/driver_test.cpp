@@ -78,11 +78,11 @@ TEST_CASE("a wrong word is refused with its reason") {
     Arguments given;
     return parsed(std::move(words), given);
   };
-  CHECK(refusal({"--nodes", "9"}) == "--nodes is 1 to 7");
+  CHECK(refusal({"--nodes", "9"}) == "--nodes must be from 1 to 7");
   CHECK(refusal({"--time", "10"}).find("--time cannot be \"10\"") == 0);
   CHECK(refusal({"--set", "group.consumer.session.timeout.ms=9000", "--set", "group.consumer.min.session.timeout.ms=9000"}) == "");
   CHECK(refusal({"--set", "log.segment.byte=1"}).find("did you mean 'log.segment.bytes'") != std::string::npos);
-  CHECK(refusal({"--mutate", "nonsense"}).find("no known bug") != std::string::npos);
+  CHECK(refusal({"--mutate", "nonsense"}).find("not a known bug") != std::string::npos);
   CHECK(refusal({"--plan", "nonsense"}).find("neither a file nor a built-in plan") != std::string::npos);
   CHECK(refusal({"--frobnicate"}) == "unknown option --frobnicate");
   CHECK(refusal({"--seed"}) == "--seed needs a value");

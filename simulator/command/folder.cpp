@@ -93,7 +93,7 @@ checker::Verdict whole_verdict(const TrialResult& result) {
     checker::Violation out;
     out.property = violation.invariant;
     out.title = violation.text;
-    out.story = {fmt::format("seen at {:.3f} s of the simulated time", static_cast<double>(ns(violation.at)) / 1e9)};
+    out.story = {fmt::format("Detected at {:.3f} s of simulated time.", static_cast<double>(ns(violation.at)) / 1e9)};
     out.from_ns = out.to_ns = static_cast<std::uint64_t>(ns(violation.at));
     auto known = std::ranges::find(properties, violation.invariant, &checker::Property::name);
     if (known == properties.end()) {
@@ -195,7 +195,7 @@ std::string messages_jsonl(const TrialResult& result, int nodes) {
 
 Status write_world(const std::string& folder, const scenario::Scenario& scenario, const Played& played,
                    const std::vector<std::string>& words) {
-  ORDEAL_CHECK(played.trial.evidence != nullptr, "a world is stored with its evidence");
+  ORDEAL_CHECK(played.trial.evidence != nullptr, "a simulation can only be stored with its evidence");
   const Evidence& evidence = *played.trial.evidence;
   // This file comes first because it identifies the directory as a simulated run.
   ORDEAL_TRY(checker::write_file(folder + "/trial.json", text_of(trial_json(scenario, played, words))));

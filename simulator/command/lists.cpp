@@ -70,7 +70,7 @@ int show_list(const Arguments& arguments) {
   } else if (arguments.list == "plans") {
     list = plans();
   } else {
-    return exit_with(kExitUsage, "--list bugs, scenarios or plans, not " + arguments.list);
+    return exit_with(kExitUsage, "--list takes bugs, scenarios or plans, not " + arguments.list);
   }
   if (arguments.json)
     fmt::print("{}\n", list.dump(1));

@@ -59,8 +59,8 @@ Status apply_load(const plan::PlanFile& file, nlohmann::json load, Overrides& wo
   const int min_isr = cluster.value("min_isr", std::min(rf, nodes >= 3 ? 2 : 1));
   if (rf > nodes)
     return reject_key(file, cluster.contains("rf") ? "cluster.rf" : "workload.rf",
-                      fmt::format("there are {} brokers", nodes));
-  if (min_isr > rf) return reject_key(file, "cluster.min_isr", fmt::format("there are {} replicas", rf));
+                      fmt::format("the cluster has only {} brokers", nodes));
+  if (min_isr > rf) return reject_key(file, "cluster.min_isr", fmt::format("the replication factor is only {}", rf));
   world.set.try_emplace("min.insync.replicas", std::to_string(min_isr));
   if (cluster.contains("durability"))
     world.set.try_emplace("log.flush.interval.messages",

@@ -32,8 +32,8 @@ std::string judged(const scenario::Scenario& scenario, const Played& played, boo
   if (played.caught) return fmt::format("caught: {} is violated", played.named);
   const auto& ran = played.trial.mutations_ran;
   if (std::ranges::all_of(ran, [](const auto& one) { return one.second == 0; }))
-    return fmt::format("not exercised: {} never decided anything", scenario.bug);
-  return fmt::format("missed: reported was {}", played.named.empty() ? "nothing" : played.named);
+    return fmt::format("not exercised: {} never changed the broker's behaviour", scenario.bug);
+  return fmt::format("missed: the simulation reported {}", played.named.empty() ? "nothing" : played.named);
 }
 
 // A scenario's own name says how to see it again; with the seed, if it is not the scenario's.
@@ -78,7 +78,8 @@ int run_one(const Arguments& arguments, const scenario::Scenario& scenario) {
   if (arguments.json) {
     fmt::print("{}\n", line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
   } else {
-    fmt::print("{} {}: {}\n", scenario.name, mutated ? "switched on" : "switched off", line["said"].get<std::string>());
+    fmt::print("{} {}: {}\n", scenario.name, mutated ? "with the mutation" :
+        "without the mutation", line["said"].get<std::string>());
     print_world(*played);
   }
   if (arguments.trace)
@@ -86,7 +87,9 @@ int run_one(const Arguments& arguments, const scenario::Scenario& scenario) {
   if (arguments.twice) {
     const auto again = play(scenario, options);
     if (!again || again->trial.digest != played->trial.digest || again->trial.last_draw != played->trial.last_draw) {
-      fmt::print(stderr, "ordeal-sim: {} gave digest {:016x}, then another\n", scenario.name, played->trial.digest);
+      fmt::print(stderr,
+          "ordeal-sim: {} is not deterministic: it gave digest {:016x}, then a different one\n",
+          scenario.name, played->trial.digest);
       code = worst(code, kExitHarness);
     }
   }
@@ -112,7 +115,7 @@ Result<scenario::Scenario> load_scenario(const std::string& name) {
   std::string known = name;
   if (const auto bug = mutation::find_bug(name)) known = mutation::info_of(*bug).name;
   if (const auto text = scenario::corpus_text(known)) return scenario::parse_scenario(*text, known);
-  return fail(Errc::not_found, name + ": no such file, and no scenario of that name; --list scenarios has them all");
+  return fail(Errc::not_found, name + ": neither a file nor a built-in scenario; --list scenarios lists them");
 }
 
 int run_scenarios(const Arguments& arguments) {

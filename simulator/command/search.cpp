@@ -165,7 +165,8 @@ Status Search::judge(const scenario::Scenario& world, const Played& played, std:
   const auto again = play(world, options);
   if (!again) return fail(again.error());
   if (again->trial.digest != played.trial.digest)
-    return fail(Errc::corrupt, fmt::format("seed {}, variant {}: played again it was another world", seed, variant));
+    return fail(Errc::corrupt, fmt::format(
+        "seed {}, variant {}: repeating the simulation gave a different digest", seed, variant));
   seed_ = seed;
   variant_ = variant;
   named_ = std::move(blamed->bug);
@@ -211,14 +212,16 @@ nlohmann::ordered_json Search::json() const {
 }
 
 std::string Search::text() const {
-  std::string spent = fmt::format("{} seeds, {} variants and {:.1f} s of CPU", tried_, varied_, cpu());
+  std::string spent = fmt::format("{} seeds, {} variants and {:.1f} s of CPU time", tried_, varied_, cpu());
   for (const auto& alarm : alarms_)
-    spent += fmt::format(" (seed {}{} breaks {} without it)", alarm.at("seed").get<std::uint64_t>(),
+    spent += fmt::format(" (seed {}{} violates {} without the mutation)", alarm.at("seed").get<std::uint64_t>(),
                          alarm.at("variant") == 0 ? "" : fmt::format(", variant {},", alarm.at("variant").get<std::uint64_t>()),
                          alarm.at("named").get<std::string>());
   if (!seed_)
-    return fmt::format("{}: not found in {}; it decided something in {} of the seeds", bug_.name, spent, exercised_);
-  return fmt::format("{}: found by seed {}{} after {}: {} ({})\n  again: ordeal-sim {}", bug_.name, *seed_,
+    return fmt::format(
+        "{}: not found in {}; the mutation changed the broker's behaviour in {} of the seeds",
+        bug_.name, spent, exercised_);
+  return fmt::format("{}: found by seed {}{} after {}: {} ({})\n  to reproduce: ordeal-sim {}", bug_.name, *seed_,
                      variant_ > 0 ? fmt::format(", variant {},", variant_) : "", spent, named_, sentence_,
                      shell_words(words()));
 }

@@ -27,7 +27,7 @@ PlayOptions play_options(const Arguments& arguments) {
 
 // What the two runs drew differently first; else what their nodes said; else their fingerprints.
 std::string first_difference(const TrialResult& a, const TrialResult& b) {
-  if (!a.evidence || !b.evidence) return "no evidence was kept";
+  if (!a.evidence || !b.evidence) return "an unknown point (no evidence was recorded)";
   if (const std::string draw = DrawLog::first_difference(a.evidence->draws, b.evidence->draws); !draw.empty())
     return draw;
   const auto& one = a.evidence->traces;
@@ -37,7 +37,8 @@ std::string first_difference(const TrialResult& a, const TrialResult& b) {
     const std::string second = trace_line(two[i]);
     if (first != second) return fmt::format("event {}:\n  {}\n  {}", i + 1, first, second);
   }
-  return fmt::format("no draw and no event; last draws {:016x} and {:016x}", a.last_draw, b.last_draw);
+  return fmt::format(
+      "no logged random number or event; the last random numbers were {:016x} and {:016x}", a.last_draw, b.last_draw);
 }
 
 // 0, or the exit code of a harness that does not repeat itself.
@@ -48,7 +49,9 @@ int compare(const Arguments& arguments, const scenario::Scenario& world, const P
   options.log_draws = true;
   const auto one = play(world, options);
   const auto two = play(world, options);
-  fmt::print(stderr, "ordeal-sim: seed {} gave digest {:016x}, then {:016x}; two more runs differ first at {}\n",
+  fmt::print(stderr,
+      "ordeal-sim: seed {} is not deterministic: it gave digest {:016x}, then {:016x}; two more runs first differ at "
+      "{}\n",
              world.seed, first.trial.digest, again.trial.digest,
              one && two ? first_difference(one->trial, two->trial) : "the start");
   return kExitHarness;
@@ -95,10 +98,10 @@ int run_seed(const Arguments& arguments, std::uint64_t seed) {
   if (twice && !stored) {
     const auto again = play(world, play_options(arguments));
     const int same = again ? compare(arguments, world, *played, *again) : kExitHarness;
-    if (same == 0 && !arguments.json) fmt::print("  again: the same digest and the same last draw\n");
+    if (same == 0 && !arguments.json) fmt::print("  repeated: the digest and the last random number are the same\n");
     code = worst(code, same);
   }
-  if (code != 0 && !arguments.json) fmt::print("  again: ordeal-sim {}\n", shell_words(words));
+  if (code != 0 && !arguments.json) fmt::print("  to reproduce: ordeal-sim {}\n", shell_words(words));
   std::fflush(stdout);
   return code;
 }
@@ -121,7 +124,7 @@ Result<scenario::Scenario> variant_of(const Arguments& arguments, std::uint64_t 
   const auto played = play(world, play_options(arguments));
   if (!played) return fail(played.error());
   if (played->trial.branch_runs.empty())
-    return fail(Errc::invalid_argument, "the branch never ran in it: there is nothing to vary");
+    return fail(Errc::invalid_argument, "the mutated branch never ran in this simulation, so it has no variants");
   return aftermath(world, played->trial.branch_runs, arguments.variant);
 }
 
@@ -141,7 +144,7 @@ int run_seeds(const Arguments& arguments) {
     passed += its == 0 ? 1 : 0;
     code = worst(code, its);
   }
-  if (arguments.count > 1 && !arguments.json) fmt::print("{} of {} worlds passed\n", passed, arguments.count);
+  if (arguments.count > 1 && !arguments.json) fmt::print("{} of {} simulations passed\n", passed, arguments.count);
   return code;
 }
 

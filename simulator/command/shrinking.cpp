@@ -63,7 +63,7 @@ bool breaks(const scenario::Scenario& scenario, const PlayOptions& options, cons
 // The same failure with frozen targets, if it is still there: else the plan stays as it was drawn.
 scenario::Scenario frozen(const scenario::Scenario& failing, const Seen& seen, const PlayOptions& options) {
   if (!failing.plan || seen.plan.empty()) return failing;
-  auto plan = plan::parse_plan(seen.plan, "the plan as it was played");
+  auto plan = plan::parse_plan(seen.plan, "the plan as it was run");
   if (!plan) return failing;
   scenario::Scenario candidate = failing;
   candidate.plan = std::move(*plan);
@@ -72,9 +72,10 @@ scenario::Scenario frozen(const scenario::Scenario& failing, const Seen& seen, c
 
 std::string header(const scenario::Scenario& from, const Seen& seen, const Shrunk& shrunk) {
   std::string text = fmt::format("# {} is violated", seen.named);
-  text += seen.mutations.empty() ? " by the broker as it is.\n"
-                                 : fmt::format(" with {} switched on.\n", fmt::join(seen.mutations, ", "));
-  text += fmt::format("# Shrunk from {} (seed {}) in {} tries. First seen as:\n#   {}\n", from.name, from.seed,
+  text += seen.mutations.empty() ? " without any mutation.\n"
+                                 : fmt::format(" with {} enabled.\n", fmt::join(seen.mutations, ", "));
+  text += fmt::format(
+      "# Shrunk from {} (seed {}) in {} attempts. The original failure was:\n#   {}\n", from.name, from.seed,
                       shrunk.tries, seen.sentence);
   return text;
 }
@@ -107,7 +108,7 @@ int run_shrink(const Arguments& arguments) {
     };
   Shrunk shrunk = shrink(frozen(failing, *seen, options), how);
   shrunk.scenario.property = seen->named;
-  shrunk.scenario.title = fmt::format("{}, the smallest found", seen->named);
+  shrunk.scenario.title = fmt::format("{}, the smallest failing scenario found", seen->named);
   const std::string text = header(failing, *seen, shrunk) + scenario::to_yaml(shrunk.scenario);
   if (const Status written = checker::write_file(arguments.out, text); !written)
     return exit_with(kExitHarness, written.error().to_string());
@@ -123,7 +124,7 @@ int run_shrink(const Arguments& arguments) {
   if (arguments.json)
     fmt::print("{}\n", line.dump());
   else
-    fmt::print("{} tries in {:.1f} s: {} -> {}\n  {}\n", shrunk.tries, static_cast<double>(took) / 1000,
+    fmt::print("{} attempts in {:.1f} s: {} -> {}\n  {}\n", shrunk.tries, static_cast<double>(took) / 1000,
                line["before"].dump(), line["after"].dump(), arguments.out);
   return 0;
 }

@@ -18,7 +18,7 @@ class BareStage final : public FaultStage {
   scenario::Player player{*this};
 
  private:
-  static std::unexpected<Error> no_brokers() { return fail(Errc::unsupported, "this world has no brokers"); }
+  static std::unexpected<Error> no_brokers() { return fail(Errc::unsupported, "this simulation has no brokers"); }
   bool wait(const std::function<bool()>& done, Duration, bool) override { return done(); }
   Status begin(const scenario::Fault&) override { return no_brokers(); }
   Status heal(const scenario::Fault&) override { return no_brokers(); }

@@ -39,7 +39,7 @@ Result<std::string> flip_named_bit(SimDisk& disk, NodeId node, const plan::Param
   if (path == files.end())
     return fail(Errc::not_found, fmt::format("n{} has no file whose path contains '{}'", node, params.path));
   const auto bytes = disk.cached(*path);
-  if (!bytes) return fail(Errc::not_found, *path + " is gone");
+  if (!bytes) return fail(Errc::not_found, *path + " no longer exists");
   Result<std::uint64_t> place = static_cast<std::uint64_t>(params.byte + (params.byte < 0 ? std::ssize(*bytes) : 0));
   if (params.at == plan::FlipAt::value) place = place_of_value(*bytes, *path);
   if (!place) return fail(place.error());
@@ -73,7 +73,8 @@ void Effects::each_link(const plan::Step& step, const OnLink& act) const {
 // NOLINTNEXTLINE(readability-function-size): a table, one case for each fault
 Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
   using enum plan::Verb;
-  if (plan::is_request(step.verb) && !hands_.ask) return fail(Errc::unsupported, "this world has no controller to ask");
+  if (plan::is_request(step.verb) && !hands_.ask)
+    return fail(Errc::unsupported, "this simulation has no controller to send the request to");
   for (const plan::Cut& link : resolved(step).cuts) {
     for (const std::string& host : {link.from, link.to}) {
       if (!addresses_.contains(host)) return fail(Errc::not_found, "there is no host " + host);
@@ -84,25 +85,26 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
   const std::vector<NodeId> nodes = nodes_of(step);
   const auto links = [&](const OnLink& act) {
     each_link(step, act);
-    return begins ? fmt::format("{} directed links", resolved(step).cuts.size()) : "links as before";
+    return begins ? fmt::format("{} directed links", resolved(step).cuts.size()) : "links restored";
   };
   const auto each_node = [&](const std::string& done, const std::function<void(NodeId)>& act) {
     std::ranges::for_each(nodes, act);
-    return begins ? done : "over";
+    return begins ? done : "ended";
   };
   const auto once = [&](const std::string& done, const std::function<void(NodeId)>& act) {
-    return begins ? each_node(done, act) : "over";
+    return begins ? each_node(done, act) : "ended";
   };
   const auto clocks = [&](const std::function<void(NodeId)>& act) -> std::string {
     std::ranges::for_each(nodes, act);
-    if (!begins || nodes.empty()) return "over";
-    return fmt::format("clock {} ms ahead, {} ppm fast", world_.wall_offset(nodes.back()) / 1ms,
+    if (!begins || nodes.empty()) return "ended";
+    return fmt::format("clock offset {} ms, drift {} ppm", world_.wall_offset(nodes.back()) / 1ms,
                        world_.clock_drift(nodes.back()));
   };
   switch (step.verb) {
     case net_partition:
     case net_simplex:
-      if (begins) return links([&](auto& from, auto& to, auto port) { world_.cut_one_way(from, to, port); }) + " cut";
+      if (begins)
+        return links([&](auto& from, auto& to, auto port) { world_.cut_one_way(from, to, port); }) + " blocked";
       each_link(step, [&](auto& from, auto& to, auto port) {
         world_.heal_one_way(from, to, port);
         if (params.purge) network.reset_connections(from, to, port);
@@ -121,9 +123,9 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
       if (begins) return end_connections(step);
       for (const plan::Cut& link : resolved(step).cuts)
         network.lose(addresses_.at(link.from), addresses_.at(link.to), 0);
-      return "links as before";
+      return "links restored";
     case net_half_open:
-      return begins ? end_connections(step) : "links as before";
+      return begins ? end_connections(step) : "links restored";
     case net_refuse:
       return each_node("connections are refused", [&](NodeId id) {
         for (const std::uint16_t port : ports_of(step)) {
@@ -133,7 +135,7 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
     case net_message:
       if (!begins) {
         network.remove_message_fault(step.id);
-        return fmt::format("acted on {} messages", network.message_hits(step.id));
+        return fmt::format("{} messages affected", network.message_hits(step.id));
       }
       static_assert(std::to_underlying(plan::MessageAction::damage) ==
                     std::to_underlying(MessageFault::Action::damage));
@@ -147,23 +149,23 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
       for (const NodeId id : nodes) begins ? world_.pause(id) : world_.resume(id);
       return begins ? "paused" : "resumed";
     case proc_restart:
-      return once("asked to stop", stop_);
+      return once("shutdown requested", stop_);
     case node_crash:
-      return once("dies inside a file call", [&](NodeId id) {
+      return once("crashes during a file operation", [&](NodeId id) {
         const std::uint64_t call = params.call > 0 ? params.call : 1 + draw_for(step, id).below(20);
         world_.disk(id).crash_in_call(call, params.process ? CrashKind::process : CrashKind::power, params.path);
       });
     case node_power_cut:
-      return once("without power", [&](NodeId id) { world_.power_cut(id); });
+      return once("power lost", [&](NodeId id) { world_.power_cut(id); });
     case node_amnesia:
-      return once("without power, and wiped", [&](NodeId id) {
+      return once("power lost and disk wiped", [&](NodeId id) {
         world_.power_cut(id);
         world_.wipe(id);
       });
     case disk_wipe:
       for (const NodeId id : nodes) {
         if (!begins || world_.state(id) == NodeState::down) continue;
-        return fail(Errc::invalid_argument, fmt::format("node {} runs: its disk cannot be wiped", id));
+        return fail(Errc::invalid_argument, fmt::format("node {} is running, so its disk cannot be wiped", id));
       }
       return once("wiped", [&](NodeId id) { world_.disk(id).wipe(); });
     case disk_eio:
@@ -180,7 +182,7 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
       if (begins && !params.transient) return flip_bits(step);
       return strike_calls(step, begins, DiskFault::Kind::corrupt_read, FileOp::read, 1);
     case disk_full:
-      return each_node(fmt::format("{} bytes left", params.room), [&](NodeId id) {
+      return each_node(fmt::format("{} bytes free", params.room), [&](NodeId id) {
         world_.disk(id).set_capacity(begins ? world_.disk(id).used_bytes() + params.room : UINT64_MAX);
       });
     case clock_jump:
@@ -190,17 +192,17 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
     case clock_drift:
       return clocks([&](NodeId id) { world_.set_clock_drift(id, begins ? params.ppm : 0, begins && params.timers); });
     case partition_elect:
-      return begins ? ask_election(step) : "over";
+      return begins ? ask_election(step) : "ended";
     case partition_move:
       return begins ? ask_move(step) : ask_move_back(step);
     case quorum_voters:
-      return begins ? ask_voters(step) : "over";
+      return begins ? ask_voters(step) : "ended";
     case topic_set:
       return begins ? ask_settings(step) : restore_settings(step);
     case clients_pause:
       return pause_clients(begins);
     case proc_start:
-      return fail(Errc::unsupported, "no user's program runs in a simulated world");
+      return fail(Errc::unsupported, "applications cannot run in a simulation");
   }
   std::unreachable();
 }
@@ -215,7 +217,7 @@ Result<std::string> Effects::end_connections(const plan::Step& step) {
                                                 : network.half_open(from, to, port);
   });
   if (one_in == 0 && ended == 0) return fail(Errc::not_found, "there was no connection");
-  return fmt::format("{} connections ended", ended);
+  return fmt::format("{} connections terminated", ended);
 }
 
 // `op` and `count` are for a step that names none.
@@ -234,7 +236,7 @@ std::string Effects::strike_calls(const plan::Step& step, bool begins, DiskFault
     }
   }
   if (begins) return fmt::format("{} armed", plan::verb_name(step.verb));
-  return hits > 0 ? fmt::format("struck {} calls", hits) : "over";
+  return hits > 0 ? fmt::format("{} file operations affected", hits) : "ended";
 }
 
 Result<std::string> Effects::flip_bits(const plan::Step& step) {

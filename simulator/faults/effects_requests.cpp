@@ -68,11 +68,11 @@ meta::ControllerRequest voters_request(NodeId node, const std::string& host, boo
 }
 
 Result<std::string> Effects::pause_clients(bool begins) {
-  if (!hands_.pause_clients) return fail(Errc::unsupported, "this world has no clients");
+  if (!hands_.pause_clients) return fail(Errc::unsupported, "this simulation has no clients");
   const int before = pauses_;
   pauses_ += begins ? 1 : -1;
   if ((before == 0) != (pauses_ == 0)) hands_.pause_clients(pauses_ > 0);
-  return begins ? "producers rest" : "producers go on";
+  return begins ? "producers paused" : "producers resumed";
 }
 
 Status Effects::ask(const plan::Step& step, const meta::ControllerRequest& request) const {
@@ -86,28 +86,28 @@ Status Effects::ask(const plan::Step& step, const meta::ControllerRequest& reque
 Result<std::string> Effects::ask_election(const plan::Step& step) {
   const TopicPartition& at = *step.resolved->partition;
   ORDEAL_TRY(ask(step, election_request(at, step.params.unclean)));
-  return fmt::format("asked for an election of {}/{}", at.topic, at.partition);
+  return fmt::format("requested a leader election for {}/{}", at.topic, at.partition);
 }
 
 Result<std::string> Effects::ask_move(const plan::Step& step) {
-  if (!hands_.replicas) return fail(Errc::unsupported, "this world has no brokers");
+  if (!hands_.replicas) return fail(Errc::unsupported, "this simulation has no brokers");
   const Result<plan::ReplicaMove> move = plan::move_of(*step.resolved);
   if (!move) return fail(move.error());
   const auto [before, min_isr] = hands_.replicas(move->at);
   if (before.empty() || replicas_before_.contains(move->at))
-    return fail(Errc::not_found, move->at.to_string() + " is being moved already, or is gone");
+    return fail(Errc::not_found, move->at.to_string() + " is already being reassigned, or no longer exists");
   const auto after = balance::with_one_moved(before, move->from, move->to, min_isr);
   if (!after) return fail(after.error());
   ORDEAL_TRY(ask(step, move_request(move->at, *after)));
   replicas_before_[move->at] = before;
-  return "asked that " + plan::describe(*move);
+  return "requested a reassignment: " + plan::describe(*move);
 }
 
 std::string Effects::ask_move_back(const plan::Step& step) {
   const auto before = replicas_before_.extract(step.resolved->partition.value_or(TopicPartition{}));
   if (!before || !step.params.back) return "over";
   const Status asked = hands_.ask(move_request(before.key(), before.mapped()), kNoNode);
-  return asked ? "asked for the replicas from before" : "not moved back: " + asked.error().text;
+  return asked ? "requested the original replicas" : "not reassigned back: " + asked.error().text;
 }
 
 Result<std::string> Effects::ask_voters(const plan::Step& step) {
@@ -119,10 +119,10 @@ Result<std::string> Effects::ask_voters(const plan::Step& step) {
     if (votes != step.params.remove || (step.params.remove && left <= kVotersLeast)) continue;
     ORDEAL_TRY(ask(step, voters_request(id, world_.host(id), step.params.remove)));
     left -= step.params.remove ? 1 : 0;
-    said += fmt::format("{} {}", said.empty() ? (step.params.remove ? "asked to remove" : "asked to add") : ",",
+    said += fmt::format("{} {}", said.empty() ? (step.params.remove ? "requested to remove" : "requested to add") : ",",
                         plan::node_name(id));
   }
-  if (said.empty()) return fail(Errc::not_found, "nobody to add or to remove");
+  if (said.empty()) return fail(Errc::not_found, "there is no voter to add or remove");
   return said;
 }
 
@@ -133,7 +133,7 @@ Result<std::string> Effects::ask_settings(const plan::Step& step) {
   for (const auto& [key, value] : step.params.set) set[key] = value;
   ORDEAL_TRY(ask(step, settings_request(topic, set)));
   settings_before_[step.id] = before;
-  return "asked to change the settings of " + topic;
+  return "requested new settings for " + topic;
 }
 
 std::string Effects::restore_settings(const plan::Step& step) {
@@ -145,7 +145,7 @@ std::string Effects::restore_settings(const plan::Step& step) {
     set[key] = old == before->second.end() ? std::nullopt : std::optional(old->second);
   }
   const Status asked = hands_.ask(settings_request(topic_of(step), set), kNoNode);
-  return asked ? "asked for the settings from before" : "not restored: " + asked.error().text;
+  return asked ? "requested the original settings" : "not restored: " + asked.error().text;
 }
 
 }  // namespace ordeal::sim

@@ -99,8 +99,10 @@ Status FaultStage::within_envelope(const Cue& cue) {
   if (effects_.hands().voters) whole = std::min(whole, effects_.hands().voters().size());
   const std::size_t minority = (whole - 1) / 2;
   if (loss != plan::Loss::any && damaged.size() > (loss == plan::Loss::minority ? minority : 0))
-    return fail(Errc::unsupported, fmt::format("it would damage {} of {} nodes, more than the plan's loss allows",
-                                               damaged.size(), world_.nodes().size()));
+    return fail(
+        Errc::unsupported,
+        fmt::format("the fault would corrupt or lose data on {} of {} nodes, more than the plan's `loss` allows",
+                    damaged.size(), world_.nodes().size()));
   damaged_ = std::move(damaged);
   return {};
 }
@@ -137,7 +139,7 @@ void FaultStage::await_struck(const Cue& cue) {
       if (!done && power) world_.power_cut(id);
       if (!done && !power) world_.kill(id);
     }
-    began(cue, done ? "seen down or stopped" : "ended by force after the timeout");
+    began(cue, done ? "observed down or stopped" : "killed after the timeout");
   });
 }
 
@@ -155,13 +157,13 @@ void FaultStage::heal_and_prove(const Cue& cue) {
   const plan::Subject subject = plan::subject_of(step.verb);
   std::vector<NodeId> nodes = effects_.nodes_of(step);
   if (subject == plan::Subject::process && step.verb != plan::Verb::proc_pause) {
-    if (!step.params.restart) return healed(cue, true, "stays down as the plan wants");
+    if (!step.params.restart) return healed(cue, true, "it stays down, as planned");
     return await_serving(cue, std::move(nodes), "serving again");
   }
   // A broker may have ended itself over what its disk did to it: then it is started again on the healed disk.
   std::erase_if(nodes, [&](NodeId id) { return world_.state(id) != NodeState::down || kept_down(step, id); });
   if (subject != plan::Subject::disk || !step.params.restart || nodes.empty()) return healed(cue, true, *done);
-  await_serving(cue, std::move(nodes), *done + ", started again");
+  await_serving(cue, std::move(nodes), *done + ", restarted");
 }
 
 // Whether another step that still holds has taken this node down.
@@ -182,7 +184,7 @@ void FaultStage::await_serving(const Cue& cue, std::vector<NodeId> nodes, std::s
     });
   };
   when(serving, cue.step.params.timeout, [this, cue, done = std::move(done)](bool ready) {
-    healed(cue, ready, ready ? done : "did not serve again within the timeout");
+    healed(cue, ready, ready ? done : "did not resume serving within the timeout");
   });
 }
 

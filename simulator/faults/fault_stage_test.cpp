@@ -118,7 +118,7 @@ TEST_CASE("a node that does not stop in time is ended by force") {
   CHECK(test.stage->events().size() == 1);
   test.world.run_for(5s);
   REQUIRE(test.stage->events().size() == 3);
-  CHECK(test.stage->events()[1].evidence.find("force") != std::string::npos);
+  CHECK(test.stage->events()[1].evidence.find("killed after the timeout") != std::string::npos);
 }
 
 TEST_CASE("no node is ended by force once the world is revived") {

@@ -54,11 +54,14 @@ void ControllerInvariants::epochs_rise(const TopicPartition& at, const Committed
   if (now.partition_epoch == before.partition_epoch &&
       (now.leader != before.leader || now.leader_epoch != before.leader_epoch || now.isr != before.isr))
     breaches_.report("OnePartitionState",
-                     fmt::format("{}: partition epoch {} is leader {} epoch {} ISR {} and leader {} epoch {} ISR {}",
+                     fmt::format(
+                         "{}: partition epoch {} has two different states: leader {} epoch {} ISR {}, and leader {} "
+                         "epoch {} ISR {}",
                                  at.to_string(), now.partition_epoch, before.leader, before.leader_epoch,
                                  joined(before.isr), now.leader, now.leader_epoch, joined(now.isr)));
   if (now.partition_epoch < before.partition_epoch || now.leader_epoch < before.leader_epoch)
-    breaches_.report("EpochsRise", fmt::format("{}: partition epoch {} with leader epoch {} committed after {} with {}",
+    breaches_.report("EpochsRise", fmt::format(
+        "{}: partition epoch {} with leader epoch {} was committed after partition epoch {} with leader epoch {}",
                                                at.to_string(), now.partition_epoch, now.leader_epoch,
                                                before.partition_epoch, before.leader_epoch));
 }
@@ -67,7 +70,7 @@ void ControllerInvariants::epochs_rise(const TopicPartition& at, const Committed
 void ControllerInvariants::isr_and_elr_disjoint(const TopicPartition& at, const CommittedPartition& now) {
   for (const NodeId id : now.elr)
     if (now.isr.contains(id))
-      breaches_.report("IsrElrDisjoint", fmt::format("{}: node {} is in ISR {} and ELR {}", at.to_string(), id,
+      breaches_.report("IsrElrDisjoint", fmt::format("{}: node {} is in both ISR {} and ELR {}", at.to_string(), id,
                                                      joined(now.isr), joined(now.elr)));
 }
 

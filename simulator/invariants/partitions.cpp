@@ -178,7 +178,8 @@ void PartitionInvariants::one_isr_per_epoch(const TraceEvent& event, const Topic
   const auto epoch = static_cast<PartitionEpoch>(event.number("partition_epoch").value_or(-1));
   const auto [known, first] = partitions_[at].isr.emplace(epoch, isr);
   if (!first && known->second != isr)
-    breaches_.report("OneIsrPerEpoch", fmt::format("{}: two ISRs in partition epoch {}: {} and {}", at.to_string(),
+    breaches_.report("OneIsrPerEpoch", fmt::format(
+        "{}: partition epoch {} has two different ISRs: {} and {}", at.to_string(),
                                                    epoch, joined(known->second), joined(isr)));
 }
 
@@ -187,7 +188,8 @@ void PartitionInvariants::readers_in_sync(const TraceEvent& event, const TopicPa
   const std::set<NodeId>& isr = nodes_[event.node].isr[at];
   const auto to = static_cast<NodeId>(event.number("to").value_or(kNoNode));
   if (!isr.contains(to))
-    breaches_.report("ReadersInSync", fmt::format("{}: leader {} sent a consumer to node {}, outside its ISR {}",
+    breaches_.report("ReadersInSync", fmt::format(
+        "{}: leader {} redirected a consumer to node {}, which is outside its ISR {}",
                                                   at.to_string(), event.node, to, joined(isr)));
 }
 
@@ -198,7 +200,8 @@ void PartitionInvariants::monotonic_high_watermark(const TopicPartition& at, Nod
                                                    Offset hw) {
   auto [known, first] = nodes_[node].high_watermark.emplace(std::pair(at, epoch), hw);
   if (!first && hw < known->second)
-    breaches_.report("MonotonicHighWatermark", fmt::format("{}: node {} in epoch {} lowered the HW from {} to {}",
+    breaches_.report("MonotonicHighWatermark", fmt::format(
+        "{}: node {} in epoch {} lowered the high watermark from {} to {}",
                                                            at.to_string(), node, epoch, known->second, hw));
   known->second = std::max(known->second, hw);
 }
@@ -209,7 +212,8 @@ void PartitionInvariants::offsets_ordered(const TraceEvent& event, const TopicPa
   const Offset start = event.number("log_start").value_or(0);
   const Offset end = event.number("end").value_or(hw);
   if (start > hw || hw > end)
-    breaches_.report("OffsetsOrdered", fmt::format("{}: node {} has log start {}, HW {}, end {}", at.to_string(),
+    breaches_.report("OffsetsOrdered", fmt::format(
+        "{}: node {} has offsets out of order: log start {}, high watermark {}, log end {}", at.to_string(),
                                                    event.node, start, hw, end));
 }
 
@@ -219,7 +223,9 @@ void PartitionInvariants::high_watermark_needs_min_isr(const TopicPartition& at,
   const std::set<NodeId>& isr = nodes_[node].isr[at];
   if (static_cast<int>(isr.size()) < view.min_isr)
     breaches_.report("HighWatermarkNeedsMinIsr",
-                     fmt::format("{}: leader {} raised the HW from {} to {} with ISR {}, below the minimum of {}",
+                     fmt::format(
+                         "{}: leader {} raised the high watermark from {} to {} with ISR {}, which is below the "
+                         "minimum size of {}",
                                  at.to_string(), node, from, to, joined(isr), view.min_isr));
 }
 
@@ -228,7 +234,8 @@ void PartitionInvariants::committed_stays(const TraceEvent& event, const TopicPa
   const Offset to = event.number("to").value_or(0);
   const Offset own = nodes_[event.node].own_high_watermark[at];
   if (to < own && !forgiven(partitions_[at]))
-    breaches_.report("CommittedStays", fmt::format("{}: node {} truncated to {}, below the HW {} it had announced",
+    breaches_.report("CommittedStays", fmt::format(
+        "{}: node {} truncated its log to {}, below the high watermark {} that it had reported",
                                                    at.to_string(), event.node, to, own));
 }
 

@@ -43,7 +43,9 @@ std::string PartitionInvariants::first_difference(const PartitionView& view, con
   const ReplicaModel* model = models_.find(node, at);
   const std::size_t found = model == nullptr ? 0 : model->find(wanted.base_offset);
   if (model == nullptr || found == model->size())
-    return fmt::format("ends at {}, without the committed {}", model == nullptr ? 0 : model->end(), wanted.to_string());
+    return fmt::format(
+        "has a log that ends at {} and lacks the committed batch {}",
+        model == nullptr ? 0 : model->end(), wanted.to_string());
   return fmt::format("has {} where {} was committed", model->batch(found).to_string(), wanted.to_string());
 }
 
@@ -102,7 +104,9 @@ void PartitionInvariants::isr_complete(const TopicPartition& at, const std::set<
     if (agreement == Agreement::holds && promises_.fsync && model != nullptr && !model->empty() &&
         model->synced_end() < view.truth_end())
       breaches_.report("CommittedIsSynced",
-                       fmt::format("{}: node {} in {} ISR has synced up to {} only, {} is committed", at.to_string(),
+                       fmt::format(
+                           "{}: node {} in {} ISR has synced its log only up to {}, but it is committed up to {}",
+                           at.to_string(),
                                    id, view_of, model->synced_end(), view.truth_end()));
   }
 }
@@ -131,7 +135,8 @@ void PartitionInvariants::move_keeps_committed(const TopicPartition& at, const s
   const auto after = std::ranges::count_if(replicas, [&](NodeId id) { return view.lossy.contains(id) || holds(id); });
   if (after < std::min<std::ptrdiff_t>({before, view.least_min_isr, std::ssize(replicas)}))
     breaches_.report("MoveKeepsCommitted",
-                     fmt::format("{}: moved from {} to {}, of which {} hold what is committed; {} did before",
+                     fmt::format(
+                         "{}: reassigned from {} to {}, of which {} have all committed records; {} had them before",
                                  at.to_string(), joined(view.committed_replicas), joined(replicas), after, before));
 }
 

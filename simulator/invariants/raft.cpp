@@ -73,7 +73,8 @@ void RaftInvariants::metadata_durable(const TraceEvent& event) {
   for (const auto& [in_term, index] : committed_)
     if (in_term < term) before = std::max(before, index);
   if (end && *end < before && !disks_lied())
-    breaches_.report("MetadataDurable", fmt::format("node {} leads term {} with a log that ends at {}; {} is committed",
+    breaches_.report("MetadataDurable", fmt::format(
+        "node {} leads term {} with a log that ends at {}, but index {} is committed",
                                                     event.node, term, *end, before));
 }
 
@@ -84,7 +85,8 @@ void RaftInvariants::observe_controller(const TraceEvent& event, NodeView& node)
   const auto [held, first] = active_controllers_.emplace(term, event.node);
   if (!first && held->second != event.node)
     breaches_.report("ElectionSafety",
-                     fmt::format("nodes {} and {} are both controller of term {}", held->second, event.node, term));
+                     fmt::format(
+                         "nodes {} and {} are both the active controller in term {}", held->second, event.node, term));
   for (const auto& [id, other] : nodes_) {
     if (id == event.node || !other.controls) continue;
     const NodeId deposed = other.term < term ? id : event.node;  // who wins an old term late has lost it already
@@ -105,7 +107,7 @@ void RaftInvariants::one_active_controller(NodeId deposed, std::int64_t its_term
   if (ran >= promises_.controller_step_down) {
     const auto& [term, successor] = *active_controllers_.rbegin();
     breaches_.report("OneActiveController",
-                     fmt::format("node {} still acts as controller of term {}, {} s after node {} took over in {}",
+                     fmt::format("node {} still acts as controller of term {}, {} s after node {} took over in term {}",
                                  deposed, its_term, promises_.controller_step_down / 1s, successor, term));
     return;
   }
@@ -121,8 +123,9 @@ void RaftInvariants::metadata_log_matching(const TraceEvent& event, std::int64_t
   const auto [known, first] = entries_.emplace(index, Entry{*hash, event.node});
   if (!first && known->second.hash != *hash)
     breaches_.report("MetadataLogMatching",
-                     fmt::format("nodes {} and {} have different metadata up to index {} ({:x} and {:x}), and node {} "
-                                 "calls it {}",
+                     fmt::format(
+                         "nodes {} and {} have different metadata up to index {} ({:x} and {:x}), and node {} "
+                         "considers it {}",
                                  known->second.first, event.node, index, static_cast<std::uint64_t>(known->second.hash),
                                  static_cast<std::uint64_t>(*hash), event.node,
                                  event.kind == "raft.commit" ? "committed" : "applied"));
@@ -135,7 +138,7 @@ void RaftInvariants::applied_metadata_matching(const TraceEvent& event, std::int
   const auto [known, first] = images_.emplace(index, Entry{*digest, event.node});
   if (!first && known->second.hash != *digest)
     breaches_.report("MetadataLogMatching",
-                     fmt::format("nodes {} and {} have both applied index {}, and their images differ",
+                     fmt::format("nodes {} and {} have both applied index {}, but their metadata images differ",
                                  known->second.first, event.node, index));
 }
 
@@ -166,8 +169,8 @@ void RaftInvariants::observe_applied(const TraceEvent& event, NodeView& node) {
 void RaftInvariants::committed_metadata_stays(const TraceEvent& event, const NodeView& node) {
   const std::int64_t to = event.number("to").value_or(0);
   if (to < node.commit)
-    breaches_.report("CommittedMetadataStays", fmt::format("node {} cut its metadata log back to {}, below {}, which "
-                                                           "it knows to be committed",
+    breaches_.report("CommittedMetadataStays", fmt::format(
+        "node {} truncated its metadata log to {}, below index {}, which it knows to be committed",
                                                            event.node, to, node.commit));
 }
 
@@ -181,7 +184,8 @@ void RaftInvariants::leader_loads_no_snapshot(const TraceEvent& event, const Nod
 void RaftInvariants::snapshot_at_log_start(const TraceEvent& event, const NodeView& node) {
   const std::int64_t index = event.number("index").value_or(0);
   if (node.applied >= 0 && index > node.applied)
-    breaches_.report("SnapshotAtLogStart", fmt::format("node {} dropped its log up to {}, but has applied only {}",
+    breaches_.report("SnapshotAtLogStart", fmt::format(
+        "node {} deleted its metadata log up to {}, but has applied only {}",
                                                        event.node, index, node.applied));
 }
 
@@ -198,7 +202,8 @@ void RaftInvariants::one_voter_change_at_a_time(const TraceEvent& event, NodeVie
                                                           fmt::join(node.voters, ","), fmt::join(now, ",")));
   if (appended && !changed.empty() && node.voters_index > node.commit)
     breaches_.report("OneVoterChangeAtATime",
-                     fmt::format("node {} changed the voters at {} while the change at {} was not committed",
+                     fmt::format(
+                         "node {} changed the voters at index {} while the change at index {} was not committed",
                                  event.node, index, node.voters_index));
   node.voters = now;
   node.voters_index = index;

@@ -62,7 +62,9 @@ void StorageInvariants::crash_prefix(const TraceEvent& event, const TopicPartiti
 // An index entry at or below the wanted offset leads to a position at or before it.
 void StorageInvariants::index_within_target(const TraceEvent& event) {
   breaches_.report("IndexWithinTarget",
-                   fmt::format("{}-{}: node {} looked up {} and its index led to {}", event.text("topic").value_or("?"),
+                   fmt::format(
+                       "{}-{}: node {} looked up offset {}, but its index returned the later offset {}",
+                       event.text("topic").value_or("?"),
                                event.number("partition").value_or(-1), event.node, event.number("target").value_or(-1),
                                event.number("found").value_or(-1)));
 }
@@ -72,7 +74,8 @@ void StorageInvariants::retention_below_high_watermark(const TraceEvent& event) 
   const Offset to = event.number("to").value_or(0);
   const Offset hw = event.number("hw").value_or(to);
   if (to > hw)
-    breaches_.report("OffsetsOrdered", fmt::format("{}-{}: node {} moved its log start to {}, past the HW {}",
+    breaches_.report("OffsetsOrdered", fmt::format(
+        "{}-{}: node {} moved its log start offset to {}, past the high watermark {}",
                                                    event.text("topic").value_or("?"),
                                                    event.number("partition").value_or(-1), event.node, to, hw));
 }

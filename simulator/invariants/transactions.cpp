@@ -51,7 +51,9 @@ void TransactionInvariants::follow(const TopicPartition& at, const BatchId& batc
 void TransactionInvariants::marker(const TopicPartition& at, const BatchId& batch, Producer& producer, bool silent) {
   if (!silent && !promises_.unclean && batch.coordinator_epoch < producer.coordinator_epoch)
     breaches_.report("CoordinatorEpoch",
-                     fmt::format("{}: producer {}: a marker of coordinator epoch {} after one of {}", at.to_string(),
+                     fmt::format(
+                         "{}: producer {}: a marker with coordinator epoch {} follows one with coordinator epoch {}",
+                         at.to_string(),
                                  batch.producer_id, batch.coordinator_epoch, producer.coordinator_epoch));
   producer.coordinator_epoch = std::max(producer.coordinator_epoch, batch.coordinator_epoch);
   // Under the epoch of the data, which the marker of the transaction before had as well.
@@ -78,12 +80,13 @@ void TransactionInvariants::stable(const TopicPartition& at, NodeId node, Leader
                                    Offset high_watermark, Offset log_start) {
   Partition& partition = partitions_.at(at);
   if (last_stable > high_watermark)
-    breaches_.report("StableWithinCommitted", fmt::format("{}: node {} has last stable offset {} and HW {}",
+    breaches_.report("StableWithinCommitted", fmt::format(
+        "{}: node {} has last stable offset {} above its high watermark {}",
                                                           at.to_string(), node, last_stable, high_watermark));
   for (const auto& [id, producer] : partition.producers) {
     if (!producer.open || std::max(*producer.open, log_start) >= last_stable || promises_.unclean) continue;
     breaches_.report("StableBelowOpen",
-                     fmt::format("{}: node {} has last stable offset {}, but producer {} has a transaction open from {}",
+                     fmt::format("{}: node {} has last stable offset {}, but producer {} has a transaction open since offset {}",
                                  at.to_string(), node, last_stable, id, *producer.open));
   }
   const auto [known, first] = partition.stable.emplace(std::pair(node, epoch), last_stable);

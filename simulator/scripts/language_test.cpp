@@ -52,7 +52,7 @@ TEST_CASE("a script names hosts as a plan does") {
 )yaml");
   const TrialResult nobody = play_text("  - resume: paused\n");
   CHECK(nobody.unmet);
-  CHECK(nobody.trouble.ends_with("resume: 'paused' is empty now"));
+  CHECK(nobody.trouble.ends_with("resume: 'paused' currently matches no host"));
 }
 
 }  // namespace ordeal::sim

@@ -174,12 +174,12 @@ TEST_CASE("loops and choices") {
 TEST_CASE("a situation that does not come about makes the world unknown, with its place") {
   const TrialResult waited = play_text("  - {wait: down(n1), within: 1s, say: n1 dies}\n");
   CHECK(waited.outcome() == checker::Outcome::unknown);
-  CHECK(waited.trouble == "test:6:5: wait: never came to pass: n1 dies");
+  CHECK(waited.trouble == "test:6:5: wait: timed out waiting for: n1 dies");
   CHECK(exit_code(waited) == checker::exit_code(checker::Outcome::unknown));
   const TrialResult expected = play_text("  - if: \"true\"\n    then: [{expect: down(n1)}]\n");
-  CHECK(expected.trouble == "test:7:12: expect: does not hold: down(n1)");
+  CHECK(expected.trouble == "test:7:12: expect: expectation failed: down(n1)");
   const TrialResult wanting = play_text("  - {wait: \"elr(t/0)[0] == n1\", within: 1s}\n");
-  CHECK(wanting.trouble.ends_with("(there is no [0] in {})"));
+  CHECK(wanting.trouble.ends_with("(index 0 is out of range for {})"));
 }
 
 TEST_CASE("a script schedules any fault by its name, and releases it") {
@@ -197,13 +197,13 @@ TEST_CASE("a script schedules any fault by its name, and releases it") {
 
 TEST_CASE("a step that makes no sense here is told from a situation that did not come about") {
   const std::pair<const char*, const char*> kTable[] = {
-      {"  - kill: leader(t/9)\n", "test:6:5: kill: leader(t/9) is 0: no node"},
-      {"  - {wait: leader(t/0)}\n", "test:6:5: wait: leader(t/0) is neither true nor false"},
-      {"  - disk: {node: n1, fault: wipe}\n", "test:6:5: disk: node 1 runs: its disk cannot be wiped"},
+      {"  - kill: leader(t/9)\n", "test:6:5: kill: leader(t/9) is 0, which is not a node"},
+      {"  - {wait: leader(t/0)}\n", "test:6:5: wait: leader(t/0) must be a boolean"},
+      {"  - disk: {node: n1, fault: wipe}\n", "test:6:5: disk: node 1 is running, so its disk cannot be wiped"},
       {"  - send: {topic: other}\n", "test:6:5: send: other-0 is not a partition of the workload"},
       {"  - txn: {client: a, send: {t/0: 1}}\n", "test:6:5: txn: a producer needs a transactional id first"},
       {"  - txn: {client: a, id: x, send: {t/7: 1}}\n", "test:6:5: txn: t-7 is not a partition of the workload"},
-      {"  - alter: {topic: t, set: {retention.bytes: lots}}\n", "test:6:5: alter: the controller refused"},
+      {"  - alter: {topic: t, set: {retention.bytes: lots}}\n", "test:6:5: alter: the controller rejected"},
       {"  - member: {client: a, group: g, topics: [u]}\n", "test:6:5: member: u is not a topic of the workload"},
       {"  - member: {client: a, polls: true}\n", "test:6:5: member: a member needs a group and topics first"},
   };

@@ -222,7 +222,8 @@ bool waits_for_branch(const plan::Step& step) { return step.id.starts_with("v");
 }  // namespace
 
 scenario::Scenario aftermath(const scenario::Scenario& world, std::span<const BranchRun> runs, std::uint64_t variant) {
-  ORDEAL_CHECK(!runs.empty() && world.plan.has_value(), "{}: a variant needs a plan and a run of the branch",
+  ORDEAL_CHECK(!runs.empty() && world.plan.has_value(),
+      "{}: a variant needs a plan and a simulation in which the mutated branch ran",
                world.name);
   Random random = Random(world.seed).fork("aftermath").fork(std::to_string(variant));
   const BranchRun& run = choose(runs, random);
@@ -230,7 +231,7 @@ scenario::Scenario aftermath(const scenario::Scenario& world, std::span<const Br
   Draft draft(random.fork("moves"), run, variant);
   std::string text = "name: aftermath\nsteps:\n";
   for (std::uint64_t i = one_of<std::uint64_t>(random, {1, 1, 2, 2, 3}); i > 0; --i) text += draft.add_move();
-  Result<plan::Plan> parsed = plan::parse_plan(text, "the aftermath");
+  Result<plan::Plan> parsed = plan::parse_plan(text, "the faults of the variant");
   ORDEAL_CHECK(parsed.has_value(), "{}:\n{}", parsed.error().to_string(), text);
 
   scenario::Scenario out = world;

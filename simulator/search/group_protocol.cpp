@@ -87,7 +87,7 @@ void aim_at_members(Random random, const Members& members, plan::Plan& drawn) {
   }
   if (members.temper == Temper::fickle) return;
   if (members.temper != Temper::cut_off && !random.chance(1, 2)) return;
-  Result<plan::Plan> unheard = plan::parse_plan(std::string(kUnheard), "members that are not heard");
+  Result<plan::Plan> unheard = plan::parse_plan(std::string(kUnheard), "the plan that drops member heartbeats");
   ORDEAL_CHECK(unheard.has_value(), "{}", unheard.error().to_string());
   if (members.temper == Temper::cut_off && random.chance(3, 4)) {  // and nothing else, so that the others go on
     drawn = std::move(*unheard);

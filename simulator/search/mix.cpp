@@ -231,7 +231,7 @@ plan::Plan draw_faults(Random random, int nodes, bool small, std::string_view fo
       "  overlap: {}\n  choose:{}",
       drawn.names, drawn.damage ? "loss: minority\n" : "", duration_ms(rates.between(200, 3'000)), duration_ms(every),
       duration_ms(hold_min), duration_ms(hold_max), rates.between(1, 3), drawn.choices);
-  Result<plan::Plan> parsed = plan::parse_plan(text, "the drawn mix of faults");
+  Result<plan::Plan> parsed = plan::parse_plan(text, "the generated fault plan");
   ORDEAL_CHECK(parsed.has_value(), "{}", parsed.error().to_string());
   return std::move(*parsed);
 }

@@ -128,7 +128,7 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& given) {
 
 scenario::Scenario plain_world(std::uint64_t seed, const Overrides& overrides) {
   scenario::Scenario world = world_named(seed, overrides);
-  world.title = "the plain world";
+  world.title = "three nodes with default settings";
   world.cluster.nodes = overrides.nodes.value_or(3);
   world.cluster.set = overrides.set;
   world.cluster.buggify = overrides.buggify.value_or(false);

@@ -236,7 +236,7 @@ class Shrinker {
       if (!hold || *hold < 100ms) continue;
       Scenario candidate = now();
       candidate.plan->steps[i].hold = std::chrono::floor<std::chrono::milliseconds>(*hold / 2);
-      keep(std::move(candidate), fmt::format("{} held half as long", now().plan->steps[i].id));
+      keep(std::move(candidate), fmt::format("{} lasts half as long", now().plan->steps[i].id));
     }
   }
 
@@ -246,11 +246,11 @@ class Shrinker {
     if (given.empty()) return;
     Scenario bare = now();
     bare.cluster.set.clear();
-    if (keep(std::move(bare), "no setting but the defaults")) return;
+    if (keep(std::move(bare), "default settings only")) return;
     for (const auto& [key, value] : given) {
       Scenario candidate = now();
       candidate.cluster.set.erase(key);
-      keep(std::move(candidate), "the default of " + key);
+      keep(std::move(candidate), "the default value of " + key);
     }
   }
 
@@ -263,7 +263,7 @@ class Shrinker {
     if (now().cluster.buggify) {
       Scenario candidate = now();
       candidate.cluster.buggify = false;
-      keep(std::move(candidate), "no rare behaviour asked for");
+      keep(std::move(candidate), "buggify disabled");
     }
     for (const char* key : {"max_in_flight", "outstanding_max", "request_timeout_ms", "delivery_timeout_ms",
                             "poll_interval_ms", "isolation"})

@@ -35,7 +35,7 @@ std::optional<Violation> first_of(const meta::ImagePtr& image, const Look& look)
 
 std::optional<Violation> missing_leader(SimCluster& cluster) {
   for (const NodeId id : cluster.world().nodes())
-    if (!cluster.serving(id)) return violation(cluster, "NotServing", fmt::format("node {} does not serve", id));
+    if (!cluster.serving(id)) return violation(cluster, "NotServing", fmt::format("node {} is not serving", id));
   return first_of(cluster.newest_image(), [&](const TopicPartition& at, const meta::PartitionImage& partition) {
     const bool led = partition.leader != kNoNode || electable(partition).empty();
     return led ? std::nullopt : std::optional(violation(cluster, "NoLeader", at.to_string() + " has no leader"));
@@ -51,26 +51,30 @@ std::optional<Violation> missing_member(SimCluster& cluster) {
         const auto leads = cluster.status(partition.leader, at);
         if (!leads || !leads->leading || leads->leader_epoch != partition.leader_epoch)
           return violation(cluster, "NotWhole",
-                           fmt::format("{}: node {} does not know its leadership", at.to_string(), partition.leader));
+                           fmt::format(
+                               "{}: node {} does not know that it is the leader", at.to_string(), partition.leader));
         if (leads->isr.size() != leads->maximal_isr.size())
           return violation(
               cluster, "AlterPartitionStuck",
-              fmt::format("{}: node {} still waits for the answer to a changed ISR", at.to_string(), partition.leader));
+              fmt::format(
+                  "{}: node {} is still waiting for the response to an ISR change", at.to_string(), partition.leader));
         if (partition.isr.size() != partition.replicas.size() || leads->isr.size() != partition.isr.size())
           return violation(cluster, "NotWhole",
                            fmt::format("{}: the ISR has {} of {} replicas", at.to_string(),
                                        std::min(partition.isr.size(), leads->isr.size()), partition.replicas.size()));
-        if (partition.moving()) return violation(cluster, "HalfMoved", at.to_string() + " is still being moved");
+        if (partition.moving()) return violation(cluster, "HalfMoved", at.to_string() + " is still being reassigned");
         for (const NodeId id : cluster.world().nodes())
           if (!partition.has_replica(id) && cluster.status(id, at))
-            return violation(cluster, "HalfMoved", fmt::format("{}: node {} keeps a replica", at.to_string(), id));
+            return violation(cluster, "HalfMoved", fmt::format(
+                "{}: node {} still has a replica that was reassigned away", at.to_string(), id));
         return std::nullopt;
       });
 }
 
 std::optional<Violation> missing_in_core(SimCluster& cluster) {
   if (cluster.controller() == kNoNode)
-    return violation(cluster, "NoController", "a majority of the nodes is up and linked, and none is controller");
+    return violation(cluster, "NoController",
+        "a majority of the nodes is up and connected, but there is no active controller");
   return first_of(
       cluster.newest_image(),
       [&](const TopicPartition& at, const meta::PartitionImage& partition) -> std::optional<Violation> {
@@ -79,7 +83,7 @@ std::optional<Violation> missing_in_core(SimCluster& cluster) {
         if (partition.leader != kNoNode && up(partition.leader)) return std::nullopt;
         return violation(
             cluster, "NoLeader",
-            fmt::format("{} has no leader among the nodes that are up, though one of them may lead", at.to_string()));
+            fmt::format("{} has no leader among the running nodes, although one of them is eligible", at.to_string()));
       });
 }
 
@@ -135,7 +139,7 @@ std::optional<Violation> ShutOut::for_longer_than(Duration bound) const {
     for (const auto& [id, since] : seen.since) {
       if (now - since <= bound) continue;
       return violation(cluster_, "NotWhole",
-                       fmt::format("{}: node {} has kept up with its leader for {} s, and is not in the ISR",
+                       fmt::format("{}: node {} has kept up with its leader for {} s, but is not in the ISR",
                                    at.to_string(), id, (now - since) / 1s));
     }
   }
@@ -155,7 +159,7 @@ std::optional<Violation> await_none(SimCluster& cluster, Duration bound,
     if (cluster.wait_until(none, bound)) return std::nullopt;
     if (held_by_all(cluster) <= before) break;
   }
-  found->text = fmt::format("{} s later {}", bound / 1s, found->text);
+  found->text = fmt::format("after {} s, {}", bound / 1s, found->text);
   return found;
 }
 

@@ -22,7 +22,8 @@ Result<NodeId> SimCluster::asker(NodeId via) {
   if (via == kNoNode) via = controller();
   for (const NodeId id : world_.nodes())
     if (via == kNoNode && serving(id) && world_.state(id) == NodeState::running) via = id;
-  if (via == kNoNode || !serving(via)) return fail(Errc::unreachable, "no node serves that could ask the controller");
+  if (via == kNoNode || !serving(via)) return fail(Errc::unreachable,
+      "no node is serving that could forward the request to the controller");
   return via;
 }
 
@@ -30,18 +31,18 @@ Result<meta::ControllerResponse> SimCluster::ask_controller(meta::ControllerRequ
                                                             NodeId via) {
   const Result<NodeId> from = asker(via);
   if (!from) return fail(from.error());
-  auto answer = std::make_shared<Result<meta::ControllerResponse>>(fail(Errc::timed_out, "no answer"));
+  auto answer = std::make_shared<Result<meta::ControllerResponse>>(fail(Errc::timed_out, "no response"));
   const bool ended =
       finish(world_.env(*from), ask(&broker(*from)->node(), std::move(request), world_.now() + bound, answer),
              "scenario.request", bound + 1s);
-  if (!ended) return fail(Errc::timed_out, "the controller did not answer in time");
+  if (!ended) return fail(Errc::timed_out, "the controller did not respond in time");
   return std::move(*answer);
 }
 
 Status SimCluster::tell_controller(meta::ControllerRequest request, Duration bound, NodeId via) {
   const Result<NodeId> from = asker(via);
   if (!from) return fail(from.error());
-  auto answer = std::make_shared<Result<meta::ControllerResponse>>(fail(Errc::timed_out, "no answer"));
+  auto answer = std::make_shared<Result<meta::ControllerResponse>>(fail(Errc::timed_out, "no response"));
   world_.env(*from).scheduler.spawn(
       ask(&broker(*from)->node(), std::move(request), world_.now() + bound, std::move(answer)), "scenario.request");
   return {};

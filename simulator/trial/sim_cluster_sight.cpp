@@ -76,20 +76,20 @@ std::optional<replica::PartitionStatus> SimCluster::status(NodeId node, const To
 
 std::string SimCluster::why_not_whole() {
   for (const NodeId id : world_.nodes())
-    if (!serving(id)) return fmt::format("node {} does not serve", id);
+    if (!serving(id)) return fmt::format("node {} is not serving", id);
   const meta::ImagePtr image = newest_image();
   for (const auto& [name, topic] : image->topics()) {
     for (std::size_t i = 0; i < topic->partitions.size(); ++i) {
       const meta::PartitionImage& found = topic->partitions[i];
       const TopicPartition at{name, static_cast<PartitionId>(i)};
       if (found.leader == kNoNode) return at.to_string() + " has no leader";
-      if (found.moving()) return at.to_string() + " is being moved";
+      if (found.moving()) return at.to_string() + " is being reassigned";
       if (found.isr.size() != found.replicas.size())
         return fmt::format("{}: the ISR has {} of {} replicas", at.to_string(), found.isr.size(),
                            found.replicas.size());
       const auto leads = status(found.leader, at);
       if (!leads || !leads->leading || leads->isr.size() != found.isr.size())
-        return fmt::format("{}: node {} does not know its leadership yet", at.to_string(), found.leader);
+        return fmt::format("{}: node {} does not yet know that it is the leader", at.to_string(), found.leader);
     }
   }
   return {};

@@ -39,7 +39,8 @@ Result<TrialOptions> trial_options(const scenario::Scenario& scenario, bool with
   ClusterOptions& cluster = options.cluster;
   cluster.seed = scenario.seed;
   cluster.nodes = scenario.cluster.nodes;
-  if (cluster.nodes < 1 || cluster.nodes > 7) return fail(Errc::invalid_argument, "a world has 1 to 7 nodes");
+  if (cluster.nodes < 1 || cluster.nodes > 7) return fail(Errc::invalid_argument,
+      "a simulation must have 1 to 7 nodes");
   cluster.config = scenario.cluster.set;
   const scenario::NetworkSpec& network = scenario.cluster.network;
   cluster.network.latency_min = network.latency_min;
@@ -55,7 +56,7 @@ Result<TrialOptions> trial_options(const scenario::Scenario& scenario, bool with
     names.insert(names.begin(), scenario.bug);
     for (const std::string& name : names) {
       const auto bug = mutation::find_bug(name);
-      if (!bug) return fail(Errc::invalid_argument, name + " is no known bug");
+      if (!bug) return fail(Errc::invalid_argument, name + " is not a known bug");
       cluster.mutations.push_back(*bug);
     }
   }

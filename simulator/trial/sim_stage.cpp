@@ -44,8 +44,8 @@ Status accepted(const meta::ControllerResponse& answer) {
   Status status;
   const auto look = [&status](const auto& item) {
     if (item.error_code() == 0 || item.error_code() == std::to_underlying(wire::ErrorCode::election_not_needed)) return;
-    status = fail(Errc::refused,
-                  fmt::format("the controller refused with error {}: {}", item.error_code(), item.error_message()));
+    status = fail(Errc::refused, fmt::format("the controller rejected the request with error {}: {}", item.error_code(),
+                                             item.error_message()));
   };
   for (const auto& item : answer.elect_leaders().partitions()) look(item);
   for (const auto& item : answer.alter_topic_configs().topics()) look(item);
@@ -121,7 +121,7 @@ Status SimStage::send(const nlohmann::json& order) {
   const auto burst = trial_.clients().send(wanted.to, wanted.count, wanted.acks, wanted.within);
   if (!burst) return fail(burst.error());
   if (order["wait"] == false || wait([&] { return (*burst)->done; }, wanted.within + 5s, false)) return {};
-  return fail(Errc::timed_out, "the outcomes did not come");
+  return fail(Errc::timed_out, "the outcomes of the writes did not arrive in time");
 }
 
 Status SimStage::ask_controller(const nlohmann::json& order) {

@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::string_view kDefaultPlan = R"(
 name: sim
-description: Everything a simulated world can do to its nodes and links, drawn from the seed.
+description: Injects random node and network faults. Simulation only.
 min_faults: 1
 random:
   start: 2s
@@ -119,7 +119,7 @@ Trial::~Trial() {
 Status Trial::prepare() {
   cluster_->start_all();
   if (!cluster_->wait_ready(kReadyBound))
-    return fail(Errc::timed_out, "the cluster did not come up: " + cluster_->why_not_whole());
+    return fail(Errc::timed_out, "the cluster did not start: " + cluster_->why_not_whole());
   const workload::MakeRecorder make = [](history::Header header) -> Result<std::unique_ptr<history::Recorder>> {
     return history::Recorder::in_memory(std::move(header));
   };
@@ -134,7 +134,7 @@ Status Trial::prepare() {
   ORDEAL_TRY(*created);
   if (workers_) ORDEAL_TRY(prepare_workers());
   if (!cluster_->wait_whole(kReadyBound))
-    return fail(Errc::timed_out, "the topics did not become whole: " + cluster_->why_not_whole());
+    return fail(Errc::timed_out, "the topics did not become fully replicated: " + cluster_->why_not_whole());
   return {};
 }
 
@@ -152,7 +152,7 @@ void Trial::pause_clients(bool paused) {
 }
 
 void Trial::start_clients() {
-  ORDEAL_CHECK(driver_ != nullptr, "prepare() comes first");
+  ORDEAL_CHECK(driver_ != nullptr, "prepare() must be called first");
   begin_phase("drive");
   driven_ = world().now();
   driver_->start();
@@ -229,7 +229,7 @@ PlanHands Trial::hands() {
 
 void Trial::set_stage(const std::vector<std::string>& client_hosts, std::optional<mutation::Bug> bug,
                       std::function<void(NodeId)> stop) {
-  ORDEAL_CHECK(stage_ == nullptr, "one plan or script a trial");
+  ORDEAL_CHECK(stage_ == nullptr, "a simulation runs only one plan or script");
   stage_ = std::make_unique<SimStage>(*this, bug, client_hosts, std::move(stop), hands());
   player_ = std::make_unique<scenario::Player>(*stage_);
 }

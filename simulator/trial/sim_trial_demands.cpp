@@ -71,7 +71,7 @@ void Trial::demand_stable_ends() {
       const auto seen = leader == kNoNode ? std::nullopt : cluster_->status(leader, at);
       if (!seen || seen->last_stable >= seen->high_watermark) continue;
       result_.violations.push_back({"NoHangingTxn",
-                                    fmt::format("{}: a transaction is open from {} on, and the log is committed up to {}",
+                                    fmt::format("{}: a transaction is still open since offset {}, although the log is committed up to {}",
                                                 at.to_string(), seen->last_stable, seen->high_watermark),
                                     world().now()});
     }
@@ -142,7 +142,7 @@ void Trial::demand_liveness() {
   const Duration rests = workers_ ? 2 * workers_->longest_rest() : Duration{0};
   demand(kBounds.progress + rests, [this, before]() -> std::optional<Violation> {
     if (progress_.ok > before) return std::nullopt;
-    return Violation{"NoProgress", "no write was acknowledged since the cluster was whole", world().now()};
+    return Violation{"NoProgress", "no write was acknowledged after the cluster became healthy", world().now()};
   });
 }
 

@@ -64,7 +64,7 @@ bool Trial::end_guests() {
   for (const auto& guest : guests_) {
     const auto left = cluster_->result_of(guest->env(), guest->leave(), "leave", kBound);
     if (!left) {
-      result_.trouble = "a client of the script did not end";
+      result_.trouble = "a client of the script did not finish";
       result_.violations.push_back({"ClientsStuck", result_.trouble, world().now()});
       return false;
     }
@@ -96,14 +96,14 @@ bool Trial::end_workers() {
 void Trial::end_clients() {
   if (!end_guests()) return;
   if (workers_ && !end_workers()) {
-    result_.trouble = "the workers did not end";
+    result_.trouble = "the workers did not finish";
     result_.violations.push_back({"ClientsStuck", result_.trouble, world().now()});
     return;
   }
   const Duration bound = std::chrono::milliseconds(static_cast<std::int64_t>(workload_.stop_grace_s * 1000)) + 30s;
   const auto stopped = cluster_->result_of(*client_, driver_->stop(), "stop clients", bound);
   if (!stopped) {
-    result_.trouble = "the clients did not end";
+    result_.trouble = "the clients did not finish";
     result_.violations.push_back({"ClientsStuck", result_.trouble, world().now()});
     return;
   }
@@ -125,7 +125,7 @@ void Trial::audit() {
   const double budget_s = workload_.audit_budget_s + workload_.audit_stable_s;
   const Duration bound = std::chrono::milliseconds(static_cast<std::int64_t>(budget_s * 1000)) + 30s;
   if (!cluster_->result_of(*client_, auditor_->run(), "audit", bound)) {
-    result_.trouble = "the audit did not end";
+    result_.trouble = "the audit did not finish";
     result_.violations.push_back({"AuditStuck", result_.trouble, world().now()});
     return;
   }
@@ -139,7 +139,7 @@ void Trial::audit_offsets() {
   const auto stable = std::chrono::milliseconds(static_cast<std::int64_t>(workload_.audit_stable_s * 1000));
   env::Task<> task = workers_->audit(kAuditProcess, audit_recorder_.get());
   if (cluster_->finish(workers_->env(), std::move(task), "audit offsets", stable + kSlack)) return;
-  result_.trouble = "the audit of committed offsets did not end";
+  result_.trouble = "the audit of committed offsets did not finish";
   result_.violations.push_back({"AuditStuck", result_.trouble, world().now()});
 }
 
@@ -164,7 +164,7 @@ void Trial::judge() {
   if (verdict)
     result_.verdict = std::move(*verdict);
   else
-    result_.trouble = "the checker refused the history: " + verdict.error().to_string();
+    result_.trouble = "the checker rejected the history: " + verdict.error().to_string();
 }
 
 std::vector<FaultEvent> Trial::fault_events() const {

@@ -54,7 +54,7 @@ class SimWorkers {
   workload::Progress& progress_;
   EndOf end_of_;
   bool drains_ = false;  // the workers end when their group has committed everything
-  Result<std::int64_t> left_ = fail(Errc::timed_out, "nobody has asked yet");
+  Result<std::int64_t> left_ = fail(Errc::timed_out, "no request has been made yet");
   std::vector<Host> hosts_;
 };
 

@@ -51,7 +51,7 @@ Result<Value> WorldSight::ask(std::string_view function, std::span<const Value> 
                                    : of_node(function, node);
   }
   if (answer) return std::move(*answer);
-  return fail(Errc::internal, fmt::format("the simulator cannot answer {}", function));
+  return fail(Errc::internal, fmt::format("the simulator cannot evaluate {}", function));
 }
 
 std::optional<Value> WorldSight::of_partition(std::string_view function, const TopicPartition& at) const {

@@ -1,7 +1,8 @@
 name: acks1-loss
 description: >-
-  A scripted loss: the leader goes on acknowledging alone (acks=1) until the others have elected another one. What it
-  acknowledged meanwhile is gone after the heal; acks=1 allows that, the promise set `durable` does not.
+  Loses writes on purpose. A leader that is isolated from the other brokers keeps acknowledging writes (acks=1) until
+  they elect a new leader, and those writes are lost when the network heals. acks=1 allows this; the `durable`
+  guarantees do not.
 min_faults: 1
 workload:
   acks: 1

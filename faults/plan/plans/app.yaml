@@ -1,13 +1,16 @@
 name: app
-description: Kills, pauses, cuts and scales the instances of a program, and breaks brokers meanwhile; the default with --app.
+description: >-
+  Kills, pauses, isolates and scales the instances of an application, and injects broker faults at the same time. This
+  is the default plan with --app.
 app: {}
 min_faults: 1
-# Faults at random mostly find a group that stands still after the last one. These come first, each when it is at work again.
+# A random fault often hits a group that is still stalled by the previous one. These fixed steps come first, and are
+# spaced so that the group is processing records again before each.
 steps:
-  # Longer than a session of 6 s: the instance comes back with records that are another one's by then.
+  # The pause outlasts the 6 s session timeout, so the instance resumes with records that another instance now owns.
   - {id: zombie, when: 1s, do: proc.pause, on: one(app), hold: 8s}
-  # Without one broker an instance gets stuck between its outputs and its commit, in whichever order it has them.
-  # Twice, so that once that broker is not the group's coordinator.
+  # An instance that cannot reach one broker stalls between writing its output and committing, in either order.
+  # This is done with two different brokers, so that at least one of them is not the group coordinator.
   - {id: stuck, when: 13s, do: net.partition, on: {from: one(app), to: one}, params: {shape: link}, hold: 1500ms}
   - {id: dies, when: {after: stuck, phase: begin, delay: 1s}, do: proc.kill, on: from(stuck), hold: 500ms}
   - {id: stuck2, when: 23s, do: net.partition, on: {from: one(app), to: one(all - to(stuck))}, params: {shape: link}, hold: 1500ms}

@@ -1,5 +1,5 @@
 name: bridge
-description: Two halves that meet in one broker only, and rings; needs four brokers or more.
+description: Splits the network into two halves that share one broker, or into a ring. Needs at least four brokers.
 min_faults: 2
 cluster:
   nodes: 5

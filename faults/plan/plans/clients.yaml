@@ -1,5 +1,7 @@
 name: clients
-description: One client host or all of them stopped, or cut off from one broker or from every one, in one direction or in both; all that can be done to a cluster that is not ours.
+description: >-
+  Pauses one or all client hosts, or blocks their traffic to one or all brokers, in one or both directions. These are
+  the only faults that can be injected when the cluster is external.
 min_faults: 2
 random:
   start: 3s

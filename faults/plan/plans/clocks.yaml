@@ -1,5 +1,5 @@
 name: clocks
-description: Wall clocks that jump and drift, and timeouts that run fast or slow, between kills; simulated worlds only.
+description: Makes wall clocks jump and drift and timers run fast or slow, along with kills and pauses. Simulation only.
 min_faults: 2
 random:
   start: 3s

@@ -1,5 +1,7 @@
 name: controller-link
-description: One broker loses only its link to the controller; on three nodes that alone makes zombies.
+description: >-
+  Blocks only the link between one broker and the controller. With three nodes, that is enough to create a zombie
+  leader.
 min_faults: 1
 steps:
   - id: link

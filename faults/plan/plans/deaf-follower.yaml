@@ -1,7 +1,8 @@
 name: deaf-follower
 description: >-
-  A replica hears nothing from the controller while its leader loses the lead, cuts its log, and leads again. Fetching on as if
-  nothing had happened it would keep records that the others have given up; at the end it leads itself.
+  A replica receives no metadata from the controller while its leader loses leadership, truncates its log and becomes
+  leader again. If the replica keeps fetching without truncating, it retains records that the others have discarded.
+  Finally it becomes the leader.
 min_faults: 5
 workload: {partitions: 1, rf: 3, rate: 100, value_size: 200, linger_ms: 0, idempotence: false, delivery_timeout_ms: 1000, librdkafka: {batch.num.messages: 1}}
 cluster:

@@ -1,5 +1,5 @@
 name: disks
-description: Failing, full, slow and stuck disks under power cuts; simulated worlds only.
+description: Makes disks fail, fill up, slow down and stall, along with power failures and crashes. Simulation only.
 min_faults: 2
 random:
   start: 3s

@@ -1,7 +1,8 @@
 name: double-failover
 description: >-
-  Two leaders die in a row while the two followers cannot copy from one another, so the second heir never caught up with
-  the first. Truncation by epoch keeps every acknowledged record (KIP-101); truncation to the high watermark does not.
+  Kills two leaders in a row while the two followers cannot replicate from each other, so the last leader never catches
+  up with its predecessor. Truncation by leader epoch preserves every acknowledged record (KIP-101); truncation to the
+  high watermark does not.
 min_faults: 3
 workload: {rate: 60}
 steps:

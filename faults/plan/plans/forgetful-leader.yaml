@@ -1,7 +1,7 @@
 name: forgetful-leader
 description: >-
-  The only in-sync replica restarts and leads without knowing how far records are committed; another one, far behind, asks to
-  join. The leader dies as soon as it has let it in.
+  The only in-sync replica restarts and becomes leader without knowing its high watermark, and a replica that is far
+  behind tries to join the ISR. The leader is killed as soon as it admits that replica.
 min_faults: 3
 workload: {partitions: 1, rf: 3, rate: 4000, value_size: 1000}
 cluster:

@@ -1,5 +1,7 @@
 name: gray-links
-description: Slow, clogged and failing links, half-open and refused connections; simulated worlds only.
+description: >-
+  Delays and stalls links, and causes reset, half-open and refused connections, along with leader kills. Simulation
+  only.
 min_faults: 2
 random:
   start: 3s

@@ -1,7 +1,8 @@
 name: hard-of-hearing
 description: >-
-  An in-sync replica hears nothing from the controller and goes on fetching in the first leader's epoch, with a tail that the others
-  have given up, while the lead moves away and back. What it fetches then is no progress; at the end it leads itself.
+  An in-sync replica receives no metadata from the controller while leadership moves away and back. It keeps fetching in
+  the first leader epoch, with a log tail that the others have discarded, so its fetches must not count as progress.
+  Finally it becomes the leader.
 min_faults: 5
 workload: {partitions: 1, rf: 3, rate: 100, value_size: 200, linger_ms: 0, idempotence: false, max_in_flight: 100, delivery_timeout_ms: 1000, librdkafka: {batch.num.messages: 1}}
 cluster:

@@ -1,5 +1,5 @@
 name: kills
-description: SIGKILL of leaders, the controller and random brokers, each started again after a while.
+description: Kills leaders, the controller and random brokers with SIGKILL, and restarts each after a few seconds.
 min_faults: 2
 random:
   start: 3s

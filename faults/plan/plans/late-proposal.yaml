@@ -1,7 +1,7 @@
 name: late-proposal
 description: >-
-  A leader that lost its followers asks for a smaller ISR, but what it says to the other brokers is stuck. Its successor is
-  elected and goes on; when the link is whole again the old request arrives.
+  A leader that has lost its followers requests a smaller ISR, but its traffic to the other brokers is blocked. A new
+  leader is elected and makes progress. The stale request arrives when the link heals.
 min_faults: 3
 workload: {partitions: 1, rf: 3, rate: 500, request_timeout_ms: 1000}
 cluster:

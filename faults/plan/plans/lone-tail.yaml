@@ -1,7 +1,8 @@
 name: lone-tail
 description: >-
-  A leader is cut off, writes what nobody copies, and dies. When it is back its tail must go, although it never led or followed in
-  another epoch; as the preferred replica it leads again soon.
+  A leader is isolated, appends records that no follower replicates, and is killed. After its restart it must truncate
+  those records, although it never led or followed in another epoch. As the preferred replica, it soon becomes leader
+  again.
 min_faults: 2
 workload: {partitions: 1, rate: 200, value_size: 200, linger_ms: 0, idempotence: false, max_in_flight: 100, delivery_timeout_ms: 1000, librdkafka: {batch.num.messages: 1}}
 cluster:

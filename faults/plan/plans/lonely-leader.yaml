@@ -1,7 +1,7 @@
 name: lonely-leader
 description: >-
-  The leader loses both followers, and dies a while after its ISR has shrunk below the minimum. What it had then and the others
-  had not must never have been shown to anybody.
+  The leader loses both followers and is killed shortly after its ISR shrinks below the minimum. No consumer may have
+  seen the records that only this leader had.
 min_faults: 2
 workload: {rate: 2000, partitions: 3}
 cluster:

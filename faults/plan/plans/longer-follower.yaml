@@ -1,7 +1,8 @@
 name: longer-follower
 description: >-
-  The preferred replica takes the lead back from one that has a long tail of its own. The old leader must cut that tail
-  where the logs part; the moment it does, the new leader dies. Cutting too much, or counting the tail as progress, loses records.
+  The preferred replica takes leadership back from a replica with a long unreplicated log tail. The old leader must
+  truncate its log where the two diverge, and the new leader is killed as soon as it does. Truncating too much, or
+  counting the tail as replication progress, loses records.
 min_faults: 3
 workload: {partitions: 1, rf: 2, rate: 4000, value_size: 1000, idempotence: false, max_in_flight: 100, delivery_timeout_ms: 4000}
 cluster:

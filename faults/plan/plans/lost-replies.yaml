@@ -1,7 +1,7 @@
 name: lost-replies
 description: >-
-  Clients are cut from single brokers for a moment, again and again, while leadership stays: replies to appended batches
-  are lost, and the retries must be recognised as duplicates.
+  Repeatedly blocks the traffic between the clients and one leader for a second or two, without a leader change.
+  Responses to appended batches are lost, so the broker must recognise the retries as duplicates.
 workload: {name: log}
 min_faults: 3
 random:

@@ -1,5 +1,7 @@
 name: members
-description: Single requests of consumer groups (KIP-848) and share groups come late, twice or never, and so do answers to them.
+description: >-
+  Delays, duplicates and drops individual requests of consumer groups (KIP-848) and share groups, and drops their
+  responses.
 min_faults: 3
 random:
   start: 2s

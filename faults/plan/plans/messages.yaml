@@ -1,5 +1,6 @@
 name: messages
-description: Single requests and replies come late, twice or never, between kills, also those among the brokers.
+description: >-
+  Delays, duplicates and drops individual requests and responses, including those between brokers, along with kills.
 min_faults: 2
 random:
   start: 3s

@@ -1,5 +1,5 @@
 name: mixed
-description: Kills, partitions, pauses and clean restarts, drawn from the seed; the default.
+description: Injects random kills, network partitions, pauses and clean restarts. This is the default plan.
 min_faults: 2
 random:
   start: 3s

@@ -1,5 +1,7 @@
 name: moves
-description: replicas move to another broker and back, and consumers read in their rack, under kills, pauses and cuts
+description: >-
+  Reassigns replicas to another broker and back during kills, pauses and network partitions, while consumers fetch from
+  the replica in their rack.
 cluster:
   nodes: 4
   config: {replica.selector.class: org.apache.kafka.common.replica.RackAwareReplicaSelector}

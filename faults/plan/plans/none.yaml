@@ -1,3 +1,3 @@
 name: none
-description: No fault at all; whatever is found then is the system's own doing.
+description: Injects no faults, so any violation occurs in normal operation.
 steps: []

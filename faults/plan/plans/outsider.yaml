@@ -1,7 +1,8 @@
 name: outsider
 description: >-
-  The followers of one leader hear nothing more from it until it is its own whole in-sync set; then it is killed and stays away.
-  Only a replica outside that set could lead now: an unclean election loses what was acknowledged alone, without one writes stop.
+  Blocks replication from one leader until it is the only member of its ISR, then kills it and keeps it down. Only an
+  out-of-sync replica could take over. An unclean election loses the writes that only the leader had acknowledged;
+  without one, writes stop.
 workload: {name: log}
 min_faults: 3
 cluster:

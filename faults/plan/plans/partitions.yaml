@@ -1,5 +1,5 @@
 name: partitions
-description: Network cuts of every shape that three brokers allow, one at a time.
+description: Injects network partitions of every shape that is possible with three brokers, one at a time.
 min_faults: 2
 random:
   start: 3s

@@ -1,5 +1,6 @@
 name: pauses
-description: SIGSTOP of leaders, the controller and random brokers, longer and shorter than their sessions.
+description: >-
+  Pauses leaders, the controller and random brokers with SIGSTOP, for both more and less than their session timeout.
 min_faults: 2
 random:
   start: 3s

@@ -1,5 +1,5 @@
 name: power
-description: Machine crashes and power cuts that lose what was not synced; only worlds with such disks can do them.
+description: Injects machine crashes and power failures, which lose data that was not synced to disk. Simulation only.
 min_faults: 1
 random:
   start: 3s

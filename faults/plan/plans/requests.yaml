@@ -1,5 +1,6 @@
 name: requests
-description: Single requests of transactions and groups come late, twice or never, and so do answers to them.
+description: >-
+  Delays, duplicates and drops individual requests of transactions and consumer groups, and drops their responses.
 min_faults: 3
 random:
   start: 2s

@@ -1,7 +1,8 @@
 name: short-heir
 description: >-
-  Two leaders die in a row, and the third replica, in sync by name, has long not been able to copy from either. What the second
-  leader held when it took over was not committed, so it must not count before the third one has it.
+  Kills two leaders in a row while the third replica stays in the ISR but cannot replicate from either. The records that
+  the second leader had when it took over were not committed, and must not count as committed until the third replica
+  has them.
 min_faults: 4
 workload: {partitions: 1, rf: 3, rate: 1000}
 cluster:

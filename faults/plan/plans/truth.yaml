@@ -1,7 +1,8 @@
 name: truth
 description: >-
-  A leader is cut off from the other brokers, one is frozen beyond its session, one is killed; then more of each, drawn from the
-  seed. Every configuration of the ground truth goes through it, so that only the settings differ. acks=1 loses in the first step.
+  Isolates a leader from the other brokers, pauses one for longer than its session timeout and kills one, then injects
+  more of these faults at random. Every ground-truth configuration runs this plan, so that only the settings differ.
+  acks=1 loses writes in the first step.
 workload: {name: log}
 min_faults: 3
 steps:

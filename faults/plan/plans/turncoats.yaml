@@ -1,7 +1,7 @@
 name: turncoats
 description: >-
-  Two replicas lead in turns without ever having followed each other, so each has records where the other has different ones.
-  The one that comes back last must give up its own, although the other never saw their epoch.
+  Two replicas take turns as leader without ever following each other, so their logs diverge. The replica that returns
+  last must truncate its divergent records, although the other never saw their leader epoch.
 min_faults: 4
 workload: {partitions: 1, rf: 2, rate: 500, acks: 1, idempotence: false, delivery_timeout_ms: 1000, librdkafka: {batch.num.messages: 1}}
 cluster:

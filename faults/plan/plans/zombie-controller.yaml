@@ -1,7 +1,8 @@
 name: zombie-controller
 description: >-
-  The controller is cut from all other brokers, not from its clients. It may write down a smaller ISR for what it leads itself,
-  but nobody hears of it, so it must not act on it: another broker leads with the old one. Only one replica need be in sync.
+  Isolates the controller from the other brokers, but not from clients. It may record a smaller ISR for the partitions
+  that it leads, but cannot commit that change and must not act on it, because another broker takes over with the old
+  ISR. The minimum ISR size is 1.
 min_faults: 1
 workload: {rate: 1000}
 cluster:

@@ -1,5 +1,5 @@
 name: zombie-leader
-description: The leader is cut from the other brokers but not from its clients, who keep believing it.
+description: Isolates the leader from the other brokers, but not from its clients, which still treat it as the leader.
 min_faults: 1
 steps:
   - id: zombie

@@ -29,7 +29,7 @@ Result<std::vector<Door>> open_doors(const std::vector<Host>& hosts, sim::Protoc
     for (const ListenerClass listener : kListeners) {
       const std::uint16_t port = plan::listener_port(listener);
       Fd socket = listen_at({host.address, door_port(port)});
-      if (!socket) return fail_errno(fmt::format("listening in front of {}", host.id));
+      if (!socket) return fail_errno(fmt::format("opening the message proxy's listener for {}", host.id));
       doors.push_back({.listener = std::move(socket),
                        .netns = host.netns.get(),
                        .node = host.id,
@@ -81,13 +81,13 @@ Result<std::unique_ptr<MessageFaults>> MessageFaults::start(const std::vector<Ho
   if (!doors) return fail(doors.error());
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
-    return fail_errno("the carrier's socket pair");
+    return fail_errno("creating the message proxy's socket pair");
   }
   auto made = std::make_unique<MessageFaults>();
   made->control_ = Fd(ends[0]);
   const Fd theirs(ends[1]);
   const pid_t pid = ::fork();
-  if (pid < 0) return fail_errno("starting the process that carries messages");
+  if (pid < 0) return fail_errno("starting the message proxy");
   if (pid == 0) {
     ::prctl(PR_SET_NAME, "ordeal-messages");
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -108,7 +108,7 @@ Result<std::unique_ptr<MessageFaults>> MessageFaults::start(const std::vector<Ho
 Status MessageFaults::order(const json& what) const {
   const std::string text = what.dump();
   if (::send(control_.get(), text.data(), text.size(), MSG_NOSIGNAL) < 0) {
-    return fail_errno("telling the process that carries messages");
+    return fail_errno("sending a command to the message proxy");
   }
   return {};
 }

@@ -103,7 +103,7 @@ def test_answers_and_requests_are_lost_or_doubled(binary):
     missed = room.arm(api="Fetch", action="drop")
     room.n.call("fault.heal", id="m")
     told = room.n.answer(missed)
-    assert told["status"] == "missed" and "no such message" in told["evidence"], told
+    assert told["status"] == "missed" and "no matching message" in told["evidence"], told
     room.n.close()
 
 

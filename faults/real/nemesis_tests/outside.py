@@ -16,11 +16,11 @@ def check_callers_network(binary, prefix=()):
     try:
         port = int(server.stdout.readline())
         n = Nemesis(binary, prefix, setup=False)
-        assert "a network of ours" in n.refused("setup", network="caller", nodes=[{"id": "n1", "ip": "10.77.0.11"}])
+        assert "a network that the nemesis creates" in n.refused("setup", network="caller", nodes=[{"id": "n1", "ip": "10.77.0.11"}])
         n.call("setup", network="caller", quorum=False, faults=n.faults, clients=[{"id": "c1"}, {"id": "c2"}])
         assert n.reaches("c1", "127.0.0.1", port), "clients see what the caller sees"
         for do, on in (("net.partition", "c1"), ("proc.kill", "c1")):
-            assert "cannot" in n.refused("fault.begin", id="no", do=do, on=on)
+            assert "does not support" in n.refused("fault.begin", id="no", do=do, on=on)
         n.refused("matrix")
         n.call("spawn", id="c1", kind="client", host="c1", argv=["sleep", "600"])
         assert n.call("fault.begin", id="p", do="proc.pause", on="c1", hold="50ms")["verified"]
@@ -62,7 +62,7 @@ def check_foreign_brokers(binary, prefix=(), whole=True):
     try:
         first, second = map(int, brokers.stdout.readline().split())
         n = Nemesis(binary, prefix, setup=False)
-        assert "stands_for is" in n.refused("setup", nodes=[{"id": "n1", "ip": "10.77.0.11", "stands_for": "broker:9092"}])
+        assert "`stands_for` must be" in n.refused("setup", nodes=[{"id": "n1", "ip": "10.77.0.11", "stands_for": "broker:9092"}])
         n.call("setup", faults=n.faults, quorum=False, clients=[{"id": f"c{i}", "ip": f"10.77.0.{100 + i}"} for i in (1, 2)],
                nodes=[{"id": f"n{100 + i}", "ip": f"10.77.0.{10 + i}", "stands_for": f"127.0.0.1:{port}"} for i, port in ((1, first), (2, second))])
 
@@ -87,8 +87,8 @@ def check_foreign_brokers(binary, prefix=(), whole=True):
         assert n.call("fault.heal", id="cut")["verified"] and "reset" in n.answer(held)["stdout"]
 
         foreign = n.call("fault.begin", do="net.partition", on="n101")
-        assert foreign["status"] == "missed" and "not ours" in foreign["evidence"], foreign
-        assert "a cluster that is not ours cannot" in n.refused("fault.begin", do="proc.kill", on="n101")
+        assert foreign["status"] == "missed" and "two external hosts" in foreign["evidence"], foreign
+        assert "an external cluster does not support" in n.refused("fault.begin", do="proc.kill", on="n101")
         n.call("spawn", id="c1", kind="client", host="c1", argv=["sleep", "600"])
         assert n.call("fault.begin", id="p", do="proc.pause", on="client", hold="50ms")["status"] in ("begun", "missed")
         brokers.kill()

@@ -88,8 +88,8 @@ steps:
 def test_bad_input_is_refused_and_survived(binary):
     n = Nemesis(binary, setup=False)
     n.process.stdin.write("garbage\n[1]\n{\"cmd\":3}\n\xff\n")
-    assert "setup comes first" in n.refused("spawn", id="n1", argv=["true"])
-    assert "no host name" in n.refused("setup", nodes=[{"id": "broker", "ip": "10.77.0.11"}])
+    assert "`setup` must be called first" in n.refused("spawn", id="n1", argv=["true"])
+    assert "not a valid host name" in n.refused("setup", nodes=[{"id": "broker", "ip": "10.77.0.11"}])
     n.close()
     n = Nemesis(binary, nodes=1, clients=0)
     assert "unknown command" in n.refused("explode")
@@ -102,7 +102,7 @@ def test_bad_input_is_refused_and_survived(binary):
     assert late["timed_out"] and late["signal"] == 9
     n.process.stdin.close()  # the end of input is a shutdown
     assert n.process.wait(10) == 0
-    for arguments, text in ((["--check-plan", "power"], "cannot do"), (["--check-plan", "nosuch"], "neither")):
+    for arguments, text in ((["--check-plan", "power"], "does not support"), (["--check-plan", "nosuch"], "neither")):
         done = subprocess.run([binary, *arguments], capture_output=True, text=True)
         assert done.returncode == 64 and text in done.stderr, done
     drawn = subprocess.run([binary, "--draw", "mixed", "--seed", "7", "--time", "60s"], capture_output=True, text=True)

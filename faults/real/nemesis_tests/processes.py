@@ -28,23 +28,23 @@ def test_kill_pause_and_restart_are_proven(binary):
     assert n.call("fault.heal", id="p")["verified"] and n.reaches("c1", "10.77.0.13")
 
     restart = n.call("fault.begin", id="r", do="proc.restart", on="n1")
-    assert restart["verified"] and "left cleanly" in restart["evidence"], restart
+    assert restart["verified"] and "exited cleanly" in restart["evidence"], restart
     n.event("fault.heal", id="r", verified=True)
 
     n.call("stop", id="n1")
     n.node(1, "stubborn")
     failed = n.call("fault.begin", id="s", do="proc.restart", on="n1", params={"timeout": "300ms"})
-    assert failed["status"] == "failed" and "no clean stop" in failed["evidence"], failed
+    assert failed["status"] == "failed" and "did not shut down cleanly" in failed["evidence"], failed
     wait_until(lambda: n.call("status")["processes"]["n1"]["state"] == "running", "the stubborn node again")
     assert n.call("stop", id="n3")["code"] == 0
 
     n.node(3, "jvm", clean_codes=[0, 143])  # a JVM leaves like this when it is asked to, in good order
     restart = n.call("fault.begin", id="j", do="proc.restart", on="n3")
-    assert restart["verified"] and "left cleanly" in restart["evidence"], restart
+    assert restart["verified"] and "exited cleanly" in restart["evidence"], restart
     n.event("fault.heal", id="j", verified=True)
     n.call("stop", id="n3")
     n.node(3, "jvm")
-    assert "no clean stop, exit code 143" in n.call("fault.begin", id="k", do="proc.restart", on="n3")["evidence"]
+    assert "did not shut down cleanly: exit code 143" in n.call("fault.begin", id="k", do="proc.restart", on="n3")["evidence"]
     n.close()
 
 
@@ -83,7 +83,7 @@ def test_a_node_that_is_still_starting_is_not_drawn_and_a_second_hit_brings_back
     assert n.call("fault.begin", id="named", do="proc.kill", on="n1")["verified"], "whoever names it may have it"
     assert n.call("fault.heal", id="named")["verified"]
     reply = n.answer(healed)
-    assert reply["verified"] and "hit again by named before it served, which brought it back" in reply["evidence"], reply
+    assert reply["verified"] and "fault named hit it again before it was serving, and brought it back" in reply["evidence"], reply
     n.close()
 
 
@@ -105,7 +105,7 @@ def test_an_exit_that_nobody_asked_for_is_told(binary):
     gone = n.event("node.exit", id="n1")
     assert gone["expected"] is False and gone["code"] == 7, gone
     re = n.send("spawn", id="n2", argv=[PYTHON, "-c", ECHO, "die"], wait=True)
-    assert "ended before it served (exit code 7)" in n.answer(re)["error"]
+    assert "ended before it started serving (exit code 7)" in n.answer(re)["error"]
     assert "cannot start /no/such" in n.refused("spawn", id="n1", argv=["/no/such/program"])
     pid = n.node(1)["pid"]
     os.kill(pid, signal.SIGSEGV)

@@ -131,7 +131,7 @@ def test_faults_reach_a_wrapped_broker_and_its_own_exit_status_is_reported(binar
         program = Program(n, "n1", "node", [*wrapped(wrapper), PYTHON, "-S", "-c", ECHO])
         check_pause_and_kill(n, "n1", program, name)
         restart = n.call("fault.begin", id="restart", do="proc.restart", on="n1", hold="60s")
-        assert restart["verified"] and "left cleanly" in restart["evidence"] and not program.states(), (name, restart)
+        assert restart["verified"] and "exited cleanly" in restart["evidence"] and not program.states(), (name, restart)
         assert n.call("fault.heal", id="restart")["verified"] and n.call("stop", id="n1")["code"] == 0, name
     program = Program(n, "n1", "node", [*wrapped('sleep 600 & setsid --fork "$@"'), PYTHON, "-S", "-c", ECHO])
     wait_until(lambda: len(program.states()) == 2, "the launcher's exit")

@@ -39,8 +39,8 @@ def test_containers_are_cut_killed_paused_and_restarted_by_the_same_code(docker,
     begun = {e["id"]: e["evidence"] for e in events(tmp_path) if e["event"] == "fault.begin" and e["verified"]}
     healed = {e["id"]: e["evidence"] for e in events(tmp_path) if e["event"] == "fault.heal" and e["verified"]}
     assert set(begun) == set(healed) == {"cut", "kill", "pause", "again"}
-    assert "probe matrix equals the plan" in begun["cut"] and "gone and its launcher left" in begun["kill"]
-    assert "in state T" in begun["pause"] and "port 9092 open" in healed["kill"] and "left cleanly" in begun["again"]
+    assert "probes match the plan" in begun["cut"] and "exited along with its launcher" in begun["kill"]
+    assert "in state T" in begun["pause"] and "port 9092 open" in healed["kill"] and "exited cleanly" in begun["again"]
     found = verdict(tmp_path)
     assert found["counts"]["sends_ok"] > 1000 and row(found, "lost-write")["status"] == "held"
     assert any(e["event"] == "role.change" for e in events(tmp_path)), "the brokers' traces are read from outside"

@@ -43,7 +43,7 @@ def test_a_known_bug_shows_by_its_script(tmp_path):
 @pytest.mark.parametrize(
     ("step", "more", "why"),
     [
-        ("{wait: down(n2), within: 300ms, say: n2 dies}", [], "mine.yaml:1:32: wait: never came to pass: n2 dies"),
+        ("{wait: down(n2), within: 300ms, say: n2 dies}", [], "mine.yaml:1:32: wait: timed out waiting for: n2 dies"),
         pytest.param("{run: 1h}", ["--time", "2s"], "the script had not ended", marks=pytest.mark.long),
     ],
 )
@@ -59,9 +59,9 @@ def test_a_script_that_does_not_end_is_unknown_also_when_judged_or_played_again(
     ("text", "more", "code", "said"),
     [
         ("script: [power_cut: n1, wait: ran() > 0]", [], 64, "needs node.power_cut, ran()"),
-        ("script: [wait: raft_term(n1) > 1]", ["--target", "kafka"], 64, "mine.yaml:1:10: raft_term(): only Ordeal's own broker tells it"),
-        ("plan: {steps: [{do: disk.stall, on: n1}]}", [], 64, "disk.stall: real disks"),
-        ("plan: {steps: [{do: proc.kill, on: n1, when: {condition: ran() > 0}}]}", [], 64, "step s1: ran(): only a simulated world"),
+        ("script: [wait: raft_term(n1) > 1]", ["--target", "kafka"], 64, "mine.yaml:1:10: raft_term(): only Ordeal's own broker reports this"),
+        ("plan: {steps: [{do: disk.stall, on: n1}]}", [], 64, "disk.stall: disk faults are not implemented"),
+        ("plan: {steps: [{do: proc.kill, on: n1, when: {condition: ran() > 0}}]}", [], 64, "step s1: ran(): this is only observable in a simulation"),
         ("script: [kil: n1]", [], 64, "mine.yaml:1:10"),
         ("workload: {rat: 1}", [], 64, "rat"),
         ("script: [run: 1s]", ["--nodes", "5"], 64, "--nodes: the scenario decides"),
@@ -78,7 +78,7 @@ def test_what_cannot_be_played_is_named_and_gets_no_verdict(tmp_path, text, more
 
 @pytest.mark.parametrize(
     ("target", "said"),
-    [("kafka", "step s1: elr(): only Ordeal's own broker tells it"), ("compose", "a condition needs brokers that the trial starts")],
+    [("kafka", "step s1: elr(): only Ordeal's own broker reports this"), ("compose", "a condition needs brokers that the trial starts")],
 )
 def test_a_plan_whose_condition_cannot_be_seen_is_refused(tmp_path, target, said):
     (tmp_path / "mine.yaml").write_text("steps: [{do: proc.kill, on: n1, until: {condition: size(elr(t/0)) > 0}}]")

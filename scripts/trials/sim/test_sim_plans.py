@@ -48,7 +48,7 @@ def test_every_built_in_plan_but_that_of_programs_can_be_simulated():
         ("--plan", "workload:\n  rat: 5", (), "p.yaml:2:3: workload: unknown field 'rat' (did you mean rate?)"),
         ("--plan", "workload: {name: eos,\n  batch_max: 0}", (), "p.yaml:2:3: workload: eos: batch_max must be between"),
         ("--plan", "cluster: {config: {\n  num.partition: 1}}", (), "p.yaml:2:3: "),
-        ("--plan", "cluster:\n  rf: 4", (), "p.yaml:2:3: cluster.rf: there are 3 brokers"),
+        ("--plan", "cluster:\n  rf: 4", (), "p.yaml:2:3: cluster.rf: the cluster has only 3 brokers"),
         ("--plan", "random: {every: 1ms, hold: 0s, choose: [{do: clients.pause}]}", ("--time", "24h"), "more than 100,000 steps"),
         ("--scenario", "workload:\n  rat: 5", (), "p.yaml:2:3: workload: unknown field 'rat' (did you mean rate?)"),
         ("--scenario", "script: [run: 1s]", ("--nodes", "5"), "--nodes has no effect with --scenario"),
@@ -84,7 +84,7 @@ def test_a_generated_simulation_that_is_too_short_for_a_fault_is_unknown():
     ("arguments", "message"),
     [
         (("1", "--plan", "{}"), "p.yaml:2:10: steps[0].do: 'proc.kil' is unknown"),
-        (("--nodes", "8", "--seeds", "1"), "ordeal: --nodes is 1 to 7"),
+        (("--nodes", "8", "--seeds", "1"), "ordeal: --nodes must be from 1 to 7"),
     ],
 )
 def test_sim_reports_the_cause_of_a_usage_error(tmp_path, arguments, message):
