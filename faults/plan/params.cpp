@@ -152,6 +152,12 @@ const Param& param_named(std::string_view name) {
 
 constexpr std::string_view kRestartAfter = "restart_after";  // another word for the step's hold
 
+// Returns the other name under which a parameter is accepted, or an empty string.
+std::string param_alias(std::string_view name) {
+  if (name == "room") return "free_bytes";
+  return name == "back" ? "move_back" : "";
+}
+
 bool is_given(const Params& params, std::string_view name) {
   return param_named(name).print(params) != param_named(name).print({});
 }
@@ -164,7 +170,7 @@ Params read_params(Reader& reader, const YAML::Node& node, const std::string& pa
   Fields fields(reader, node, path);
   for (const std::string& name : config_text::split(kind_of(verb).params, ' ')) {
     if (name == kRestartAfter && hold == nullptr) continue;
-    const auto value = fields.get(name);
+    const auto value = fields.get(name, param_alias(name));
     if (!value) continue;
     if (name != kRestartAfter) {
       param_named(name).read({reader, *value, fields.path(name)}, params);

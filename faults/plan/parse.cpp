@@ -81,7 +81,8 @@ Result<Plan> Parser::parse(const Node& document) {
   if (const auto value = fields.get("description")) plan.description = reader_.text(*value, "description");
   if (const auto value = fields.get("seed")) plan.seed = reader_.unsigned64(*value, "seed");
   if (const auto value = fields.get("time")) plan.time = reader_.duration(*value, "time");
-  if (const auto value = fields.get("promises")) plan.promises = reader_.text(*value, "promises");
+  if (const auto value = fields.get("promises", "guarantees"))
+    plan.promises = reader_.text(*value, fields.path("promises"));
   if (const auto value = fields.get("workload")) plan.workload = reader_.passthrough(*value, "workload");
   if (const auto value = fields.get("cluster")) plan.cluster = reader_.passthrough(*value, "cluster");
   if (const auto value = fields.get("app")) reader_.passthrough(*value, "app");  // the harness reads it

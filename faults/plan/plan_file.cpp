@@ -64,6 +64,8 @@ Result<PlanFile> parse_plan_file(std::string_view bytes, const std::string& orig
   if (!plan) return fail(plan.error());
   ORDEAL_TRY(settle_faults(*plan, root, origin));
   PlanFile file{.plan = std::move(*plan), .text = document->text, .places = places_of(root, origin)};
+  // Later checks look the position up under the original key.
+  if (file.places.contains("guarantees")) file.places.emplace("promises", file.places.at("guarantees"));
   file.needs_default_faults = !names_faults(file.plan) && file.plan.min_faults > 0;
   Reader reader(origin);
   if (root["workload"].IsDefined()) file.plan.workload = read_workload(reader, root["workload"]);

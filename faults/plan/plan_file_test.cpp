@@ -76,6 +76,22 @@ steps: [{do: proc.kill, on: n1, required: True}]
   CHECK(file.places.at("cluster.config.b") == "p.yaml:4:32");
 }
 
+TEST_CASE("an alias means the same as its key, is printed as that key, and cannot be combined with it") {
+  const PlanFile aliased = accepted_file(
+      "guarantees: durable\nsteps: [{do: disk.full, on: n1, params: {free_bytes: 5}}, "
+      "{do: partition.move, on: leader, params: {move_back: false}}]");
+  const PlanFile original = accepted_file(
+      "promises: durable\nsteps: [{do: disk.full, on: n1, params: {room: 5}}, "
+      "{do: partition.move, on: leader, params: {back: false}}]");
+  CHECK(to_json(aliased.plan) == to_json(original.plan));
+  CHECK(to_json(aliased.plan).contains("promises"));
+  CHECK(aliased.places.at("promises") == "p.yaml:1:1");
+  CHECK(rejection_of("promises: durable\nguarantees: durable")
+            .ends_with("guarantees: it is an alias of `promises`; give only one of them"));
+  CHECK(rejection_of("steps: [{do: disk.full, on: n1, params: {free_bytes: lots}}]")
+            .contains("params.free_bytes: an integer"));
+}
+
 TEST_CASE("a merge key adds the entries that a mapping lacks") {
   const PlanFile file = accepted_file("steps:\n- &kill {do: proc.kill, on: n1, hold: 1s}\n- {<<: *kill, on: n2}");
   CHECK(file.plan.steps.at(1).on.nodes == "n2");

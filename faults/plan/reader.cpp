@@ -199,8 +199,20 @@ std::optional<YAML::Node> Fields::get(const std::string& key) {
   return value;
 }
 
+std::optional<YAML::Node> Fields::get(const std::string& key, const std::string& alias) {
+  std::optional<YAML::Node> by_key = get(key);
+  if (alias.empty()) return by_key;
+  std::optional<YAML::Node> by_alias = get(alias);
+  if (!by_alias) return by_key;
+  if (by_key) reader_.complain(*by_alias, path(alias), "it is an alias of `" + key + "`; give only one of them");
+  used_aliases_[key] = alias;
+  return by_alias;
+}
+
 std::string Fields::path(std::string_view key) const {
-  return path_.empty() ? std::string(key) : path_ + "." + std::string(key);
+  const auto alias = used_aliases_.find(std::string(key));
+  const std::string name = alias == used_aliases_.end() ? std::string(key) : alias->second;
+  return path_.empty() ? name : path_ + "." + name;
 }
 
 void Fields::finish() {

@@ -7,6 +7,7 @@
 
 #include <yaml-cpp/yaml.h>
 
+#include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -62,6 +63,8 @@ class Fields {
 
   bool ok() const { return ok_; }  // it is a mapping with scalar keys, each once
   std::optional<YAML::Node> get(const std::string& key);
+  // Accepts `alias`, unless it is empty, in place of `key`. Giving both is an error. path() returns the name that was used.
+  std::optional<YAML::Node> get(const std::string& key, const std::string& alias);
   std::string path(std::string_view key) const;
   void finish();
 
@@ -70,6 +73,7 @@ class Fields {
   YAML::Node node_;
   std::string path_;
   std::vector<std::string> known_;
+  std::map<std::string, std::string> used_aliases_;  // by key
   bool ok_ = false;
 };
 

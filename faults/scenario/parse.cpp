@@ -81,11 +81,11 @@ NetworkSpec Parser::network(const Node& node, const std::string& path) {
           "the minimum must not be greater than the maximum");
     }
   }
-  if (const auto value = fields.get("slow_in"))
+  if (const auto value = fields.get("slow_in", "slow_one_in"))
     out.slow_in = reader_.integer(*value, fields.path("slow_in"), 0, 1'000'000'000);
   if (const auto value = fields.get("slow_max")) out.slow_max = reader_.duration(*value, fields.path("slow_max"));
   if (const auto value = fields.get("window")) out.window = reader_.integer(*value, fields.path("window"), 1, 1 << 30);
-  if (const auto value = fields.get("split_in"))
+  if (const auto value = fields.get("split_in", "split_one_in"))
     out.split_in = reader_.integer(*value, fields.path("split_in"), 0, 1'000'000'000);
   fields.finish();
   return out;
@@ -264,7 +264,7 @@ Step Parser::step(const Node& node, const std::string& path) {
   out.verb = spec->name;
   out.arguments = nlohmann::ordered_json::object();
   const auto take = [&](Fields& from, const Field& field, nlohmann::ordered_json& to) {
-    const auto value = from.get(std::string(field.key));
+    const auto value = from.get(std::string(field.key), std::string(field.alias));
     if (!value && field.required) reader_.complain(node, path, fmt::format("{} needs {}", spec->name, field.key));
     if (!value) return;
     nlohmann::ordered_json read = argument(field, *value, from.path(field.key), out);
@@ -318,7 +318,7 @@ Status Parser::settle_plan(const Node& document, plan::Plan& plan, Scenario& sce
   if (is_generated(plan)) return {};
   for (const std::string key : {"workload", "cluster"})
     if (node[key].IsDefined()) reader_.complain(node[key], "plan." + key, "move this section to the top level of the scenario");
-  for (const std::string key : {"app", "promises"})
+  for (const std::string key : {"app", "promises", "guarantees"})
     if (node[key].IsDefined()) reader_.complain(node[key], "plan." + key, "it is not supported in a scenario");
   if (plan.time.value_or(scenario.time) != scenario.time) reader_.complain(node["time"], "plan.time", "it contradicts the scenario's time");
   if (plan.seed.value_or(scenario.seed) != scenario.seed) reader_.complain(node["seed"], "plan.seed", "it contradicts the scenario's seed");

@@ -32,6 +32,7 @@ struct Field {
   Kind kind = Kind::expression;
   bool required = false;
   std::vector<std::string_view> choices;
+  std::string_view alias{};  // is accepted in place of `key`, which is what gets stored
 };
 
 struct VerbSpec {
