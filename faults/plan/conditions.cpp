@@ -1,5 +1,5 @@
-// Finds mistakes in a plan's conditions before anything starts, by evaluating them in a world where nobody tells
-// anything.
+// Finds errors in a plan's conditions before the run starts, by evaluating them with the default value of every
+// function.
 #include "faults/plan/conditions.h"
 
 #include <algorithm>
@@ -7,7 +7,7 @@
 namespace ordeal::plan {
 namespace {
 
-class SilentWorld final : public Sight {
+class DefaultStateView final : public Sight {
  public:
   [[nodiscard]] Result<Value> ask(std::string_view function, std::span<const Value> /*arguments*/) const override {
     return std::ranges::find(functions(), function, &Function::name)->otherwise;
@@ -26,14 +26,14 @@ Status refuse_client_functions(const Expression& expression) {
   return {};
 }
 
-// Both sides of `and` and `or` are tried, although an evaluation may end after the first.
+// Checks both operands of `and` and `or`, although an evaluation may short-circuit.
 Status try_condition(const Expression& condition, std::string_view called) {
   if (condition.kind == Expression::Kind::binary && (condition.word == "and" || condition.word == "or")) {
     for (const Expression& side : condition.parts)
       ORDEAL_TRY(try_condition(side, "an operand of `" + condition.word + "`"));
     return {};
   }
-  const Result<bool> tried = holds(condition, called, {}, SilentWorld());
+  const Result<bool> tried = holds(condition, called, {}, DefaultStateView());
   if (!tried && tried.error().code != Errc::not_found) return fail(tried.error());
   return {};
 }

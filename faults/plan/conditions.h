@@ -1,4 +1,5 @@
-// Checks and lists the conditions that steps of a plan wait for: expressions, as a script's `wait` takes them.
+// Validates and lists the conditions that the steps of a plan wait for. They use the same expressions as a script's
+// `wait`.
 #pragma once
 
 #include "faults/plan/expression.h"
@@ -6,13 +7,13 @@
 
 namespace ordeal::plan {
 
-// Refuses what is neither true nor false whatever the world answers, and questions about the clients of a script.
+// Rejects expressions that can never be boolean, and functions that refer to the clients of a script.
 Result<Expression> parse_condition(std::string_view text);
 
 struct Condition {
   std::string step;  // its id
   std::string text;
 };
-std::vector<Condition> conditions_of(const Plan& plan);  // those of manoeuvres too
+std::vector<Condition> conditions_of(const Plan& plan);  // includes the steps of random sequences
 
 }  // namespace ordeal::plan

@@ -8,7 +8,7 @@
 
 namespace ordeal::plan {
 
-TEST_CASE("a condition that can never be decided is refused with its place") {
+TEST_CASE("a condition that can never be evaluated is rejected with its position") {
   const auto refusal = [](const std::string& key) {
     const auto read = parse_plan("steps: [{do: proc.kill, on: n1, " + key + "}]", "p");
     return read ? "" : read.error().text;
@@ -25,7 +25,7 @@ TEST_CASE("a condition that can never be decided is refused with its place") {
   CHECK(refusal("when: {condition: whole(), since: nobody}").contains("there is no step 'nobody'"));
 }
 
-TEST_CASE("the conditions of a manoeuvre are drawn and stored with its steps") {
+TEST_CASE("the conditions of a sequence are generated and stored with its steps") {
   const auto read = parse_plan(R"yaml(
 random:
   every: 1h
@@ -47,7 +47,7 @@ random:
   }
 }
 
-TEST_CASE("a step begins and heals by its conditions, which are not asked before their turn") {
+TEST_CASE("a step begins and heals by its conditions, which are not evaluated early") {
   const auto read = parse_plan(R"yaml(
 steps:
   - {id: a, do: proc.pause, on: n1, when: 1s}

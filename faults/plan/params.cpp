@@ -150,7 +150,7 @@ const Param& param_named(std::string_view name) {
   return table.at(name);
 }
 
-constexpr std::string_view kRestartAfter = "restart_after";  // another word for the step's hold
+constexpr std::string_view kRestartAfter = "restart_after";  // an alias of the step's `hold`
 
 // Returns the other name under which a parameter is accepted, or an empty string.
 std::string param_alias(std::string_view name) {

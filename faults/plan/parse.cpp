@@ -69,7 +69,7 @@ void Parser::check_references(const Node& steps, const Plan& plan) {
 void Parser::check_loss(const Node& document, const Plan& plan) {
   if (plan.loss != Loss::none) return;
   for (const Verb verb : verbs_of(plan)) {
-    if (kind_of(verb).damages)
+    if (kind_of(verb).corrupts)
       reader_.complain(document, "loss", fmt::format("{} needs loss: minority, or loss: any", verb_name(verb)));
   }
 }

@@ -8,11 +8,11 @@
 
 namespace ordeal::plan {
 
-// None if the text is no short target, names a node beyond `nodes`, or a step of a plan.
+// Returns nullopt if the text is not a short target, or refers to a node beyond `nodes` or to a step of a plan.
 std::optional<Expression> parse_script_target(std::string_view text, int nodes);
 
-// What such a text means now, in the numbers of a script: one host where it cannot mean more, else a set. Choices are
-// drawn from `seed`. Errc::not_found: nobody holds the role.
+// Resolves a short target to a script's host numbers: a single number if the target can only match one host, and
+// otherwise a set. `seed` decides random choices. Returns Errc::not_found if no host has the role.
 Result<Value> resolve_script_target(const std::string& text, const WorldView& view, std::uint64_t seed);
 
 }  // namespace ordeal::plan

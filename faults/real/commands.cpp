@@ -229,7 +229,7 @@ void Nemesis::script_play(const json& command, const json& re) {
     while (!script_stop_) {
       if (!loop_.round(kForever)) return;
     }
-    const Status whole = script_->make_whole();
+    const Status whole = script_->heal_and_resume();
     json unproven = whole ? json::array() : json::array({whole.error().text});
     for (const auto& [id, fault] : injector_.faults()) {
       if (fault->outcome == Fault::Outcome::failed) unproven.push_back(plan::describe(fault->step) + ": " + fault->evidence);

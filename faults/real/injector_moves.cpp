@@ -1,4 +1,4 @@
-// Moves replicas as a fault. A program in the harness's host asks the cluster, and its answer is the proof.
+// Injects replica reassignments. A program on the harness host sends the request, and the response verifies the fault.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -10,8 +10,8 @@
 namespace ordeal::nemesis {
 namespace {
 
-constexpr Duration kMoveTaken = 5s;   // a cluster that takes longer is under other faults: the step misses
-constexpr Duration kMoverGrace = 8s;  // for an attempt that begins at the deadline
+constexpr Duration kReassignmentTimeout = 5s;  // a slower cluster is under other faults, so the step is missed
+constexpr Duration kMoverGrace = 8s;           // for an attempt that begins at the deadline
 
 }  // namespace
 
@@ -22,11 +22,11 @@ void Injector::ask_mover(const nlohmann::json& wanted, Duration within,
   SpawnSpec spec{.argv = world_.mover};
   spec.argv.push_back(timed.dump());
   const Status begun = world_.run(spec, "harness", "", within + kMoverGrace, [done](const World::Ran& ran) {
-    const nlohmann::json said = try_json(ran.output);
-    if (said.contains("before")) {
-      done(said["before"]);
-    } else if (said.contains("unmet") && said["unmet"].is_string()) {
-      done(fail(Errc::refused, said["unmet"].get<std::string>()));
+    const nlohmann::json response = try_json(ran.output);
+    if (response.contains("before")) {
+      done(response["before"]);
+    } else if (response.contains("unmet") && response["unmet"].is_string()) {
+      done(fail(Errc::refused, response["unmet"].get<std::string>()));
     } else {
       done(fail(Errc::io,
                 fmt::format("the reassignment program ended with {}: {}", ran.status.to_string(), ran.errors)));
@@ -50,17 +50,19 @@ void Injector::begin_move(Fault& fault) {
   fault.invoked = now();
   const nlohmann::json wanted{
       {"topic", move->at.topic}, {"partition", move->at.partition}, {"from", move->from}, {"to", move->to}};
-  // A fault is not forgotten before it is over.
-  ask_mover(wanted, kMoveTaken, [this, &fault, words = plan::describe(*move)](const Result<nlohmann::json>& before) {
-    if (before) {
-      fault.replicas_before = before->get<std::vector<NodeId>>();
-      begun(fault, words);
-    } else if (before.error().code == Errc::refused) {
-      missed(fault, fmt::format("the reassignment ({}) was not accepted: {}", words, before.error().text));
-    } else {
-      failed_to_begin(fault, before.error().text);
-    }
-  });
+  // Capturing `fault` by reference is safe, because a fault is not destroyed before it has ended.
+  ask_mover(wanted, kReassignmentTimeout,
+            [this, &fault, description = plan::describe(*move)](const Result<nlohmann::json>& before) {
+              if (before) {
+                fault.replicas_before = before->get<std::vector<NodeId>>();
+                begun(fault, description);
+              } else if (before.error().code == Errc::refused) {
+                missed(fault,
+                       fmt::format("the reassignment ({}) was not accepted: {}", description, before.error().text));
+              } else {
+                failed_to_begin(fault, before.error().text);
+              }
+            });
 }
 
 void Injector::heal_move(Fault& fault) {

@@ -113,7 +113,7 @@ int read_scenario(const std::string& path, const std::string& origin) {
 int list_faults() {
   fmt::print("| fault | parameters | verified by | on real processes |\n|---|---|---|---|\n");
   for (const plan::FaultKind& kind : plan::kFaultKinds) {
-    fmt::print("| `{}` | {} | {} | {}{} |\n", kind.name, kind.params, kind.proof, kind.not_real.empty() ? "yes" : "no: ", kind.not_real);
+    fmt::print("| `{}` | {} | {} | {}{} |\n", kind.name, kind.params, kind.verification, kind.not_real.empty() ? "yes" : "no: ", kind.not_real);
   }
   return 0;
 }

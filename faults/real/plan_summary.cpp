@@ -1,4 +1,5 @@
-// Counts what became of the steps of a plan on real processes, and whether that is enough for a verdict.
+// Counts the outcomes of a plan's steps on real processes, and decides whether enough faults were verified for a
+// verdict.
 #include "faults/real/nemesis.h"
 
 namespace ordeal::nemesis {
@@ -37,7 +38,7 @@ nlohmann::json Nemesis::plan_summary() {
                   {"min_faults", plan.min_faults},
                   {"enough", steps[verified] >= plan.min_faults && required_missed.empty()},
                   {"kinds", kinds}};
-  if (const Status& sound = plan_->player().mistake(); !sound) summary["mistake"] = sound.error().text;
+  if (const Status& sound = plan_->player().condition_error(); !sound) summary["mistake"] = sound.error().text;
   return summary;
 }
 

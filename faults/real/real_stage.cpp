@@ -1,4 +1,4 @@
-// What each step does to real processes, and how it waits for them.
+// Applies the steps of plans and scripts to real processes, and waits for their effects.
 #include "faults/real/real_stage.h"
 
 #include <fmt/format.h>
@@ -11,7 +11,7 @@
 namespace ordeal::nemesis {
 
 RealStage::RealStage(Loop& loop, World& world, Injector& injector, Wiring wiring)
-    : loop_(loop), world_(world), injector_(injector), wiring_(std::move(wiring)), sight_(world.view) {
+    : loop_(loop), world_(world), injector_(injector), wiring_(std::move(wiring)), state_view_(world.view) {
   for (const std::string& path : wiring_.states) states_.emplace_back(path);
 }
 
@@ -30,11 +30,11 @@ Instant RealStage::tick() {
 }
 
 void RealStage::read_states() {
-  for (Tail& tail : states_) tail.poll([this](std::string_view line) { sight_.take(line); });
+  for (Tail& tail : states_) tail.poll([this](std::string_view line) { state_view_.take(line); });
 }
 
 Status RealStage::play(const scenario::Scenario& scenario) {
-  const auto listens = [&](const auto& host) { return !sight_.told(host.first, "orders").empty(); };
+  const auto listens = [&](const auto& host) { return !state_view_.reported(host.first, "orders").empty(); };
   const auto ready = [&] {
     return std::ranges::all_of(wiring_.orders, listens) && std::get<bool>(ask("whole", {})->is);
   };
@@ -47,11 +47,11 @@ Status RealStage::play(const scenario::Scenario& scenario) {
   Status played = player_.play(scenario);
   injector_.cuts_add_up = false;
   if (!played && played.error().code == Errc::not_found)
-    played.error().code = Errc::timed_out;  // it depends on real time
+    played.error().code = Errc::timed_out;  // a missing target depends on timing, so it is not an error in the script
   return played;
 }
 
-Status RealStage::make_whole() {
+Status RealStage::heal_and_resume() {
   interrupted_ = false;
   for (const std::string& id : injector_.active()) injector_.heal(id);
   if (!wait([&] { return injector_.active().empty(); }, 60s, false))
@@ -59,10 +59,10 @@ Status RealStage::make_whole() {
   return order({{"verb", "clients"}, {"paused", false}});
 }
 
-// Traces are read from their beginning; what happened before the first step counts for nothing.
+// Traces are read from their beginning, so events before the first step are ignored.
 void RealStage::observe(const TraceEvent& event) {
   if (event.at < began_) return;
-  if (!states_.empty()) sight_.observe(event);
+  if (!states_.empty()) state_view_.observe(event);
   if (on_event) on_event(event);
   tick();
 }
@@ -74,7 +74,7 @@ Status RealStage::pass(Duration time) {
 }
 
 bool RealStage::wait(const std::function<bool()>& done, Duration within, bool closely) {
-  const Instant limit = now() + within * wiring_.patience;
+  const Instant limit = now() + within * wiring_.timeout_factor;
   do {
     read_states();
     if (done()) return true;
@@ -91,7 +91,7 @@ Status RealStage::outcome_of(const std::string& id) const {
 
 Status RealStage::begin(const scenario::Fault& fault) {
   plan::Step step = fault.step;
-  step.params.timeout *= wiring_.patience;
+  step.params.timeout *= wiring_.timeout_factor;
   injector_.begin(step, {});
   const Fault& begun = *injector_.find(step.id);
   if (begun.outcome == Fault::Outcome::missed) return fail(Errc::not_found, begun.evidence);
@@ -110,15 +110,16 @@ Status RealStage::heal_all(const std::vector<scenario::Fault>& of_links_and_disk
 
 Status RealStage::start(NodeId node) {
   const std::string host = plan::node_name(node);
-  sight_.started(host, now());
+  state_view_.started(host, now());
   for (const std::string& id : injector_.active()) {
     if (injector_.find(id)->victims.contains(host)) injector_.heal(id);
   }
   Managed* const process = world_.find(host);
   if (process == nullptr) return fail(Errc::invalid_argument, host + " was never started");
   if (process->running()) return {};
-  ORDEAL_TRY(world_.start(*process));                                                     // it had ended by itself
-  world_.when_serving(*process, process->ready_timeout, [](const Result<Duration>&) {});  // told by its own events
+  ORDEAL_TRY(world_.start(*process));  // it had exited without a fault
+  world_.when_serving(*process, process->ready_timeout,
+                      [](const Result<Duration>&) {});  // its trace reports when it is ready
   return {};
 }
 
@@ -130,26 +131,26 @@ Status RealStage::order(const nlohmann::json& order) {
   std::ofstream file(wiring_.orders[host], std::ios::app);
   if (!(file << line.dump() << std::endl)) return fail(Errc::io, "the commands for " + host + " cannot be written");
   const std::int64_t number = ++ordered_[host];
-  const auto reached = [&](const char* key) { return sight_.told(host, "orders").value(key, 0) >= number; };
+  const auto reached = [&](const char* key) { return state_view_.reported(host, "orders").value(key, 0) >= number; };
   const Duration within = Duration(order.value("within", std::int64_t{0})) + 30s;
   if (!wait([&] { return reached(order.value("wait", true) ? "answered" : "taken"); }, within, false)) {
     return fail(Errc::timed_out, "no response from " + host);
   }
   if (!reached("answered")) return {};
-  const nlohmann::json& answer = sight_.told(host, "orders");
+  const nlohmann::json& answer = state_view_.reported(host, "orders");
   if (answer.contains("mistake")) return fail(Errc::invalid_argument, answer["mistake"]);
   if (answer.contains("unmet") && order.value("wait", true)) return fail(Errc::timed_out, answer["unmet"]);
   return {};
 }
 
 nlohmann::json RealStage::client(int number) const {
-  const nlohmann::json& state = sight_.told(fmt::format("c{}", 1 + number), "client");
+  const nlohmann::json& state = state_view_.reported(fmt::format("c{}", 1 + number), "client");
   return state.empty() ? nlohmann::json() : state;
 }
 
 Result<plan::Value> RealStage::ask(std::string_view function, std::span<const plan::Value> arguments) const {
   if (function == "held") return plan::Value::number(injector_.find(std::get<std::string>(arguments[0].is))->touched);
-  return sight_.ask(function, arguments);
+  return state_view_.ask(function, arguments);
 }
 
 Result<plan::Value> RealStage::count(const std::string& kind,
@@ -159,7 +160,7 @@ Result<plan::Value> RealStage::count(const std::string& kind,
     const auto* text = std::get_if<std::string>(&value.is);
     pattern.where.push_back({.field = field, .value = text != nullptr ? *text : value.to_string()});
   }
-  return plan::Value::number(sight_.count(pattern));
+  return plan::Value::number(state_view_.count(pattern));
 }
 
 }  // namespace ordeal::nemesis

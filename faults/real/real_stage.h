@@ -1,10 +1,11 @@
-// The stage of plans and scripts on real processes: faults go to the injector, orders into the files of client hosts.
+// Runs plans and scripts on real processes. Faults go to the injector, and orders are appended to a file per client
+// host.
 //
-// Whatever waits here lets the loop go on meanwhile.
+// The event loop keeps running while a method of this class waits.
 #pragma once
 
 #include "faults/real/injector.h"
-#include "faults/real/state_sight.h"
+#include "faults/real/real_state_view.h"
 #include "faults/real/tail.h"
 #include "faults/scenario/player.h"
 
@@ -13,27 +14,27 @@ namespace ordeal::nemesis {
 class RealStage final : private scenario::Stage {
  public:
   struct Wiring {
-    std::vector<std::string> states;            // files; none: no condition is seen
-    std::map<std::string, std::string> orders;  // a file for each client host
-    int patience = 1;                           // waits last so many times as long as the script says
+    std::vector<std::string> states;            // state files; without them conditions cannot be evaluated
+    std::map<std::string, std::string> orders;  // one file per client host
+    int timeout_factor = 1;                     // multiplies the timeouts of the script
   };
   RealStage(Loop& loop, World& world, Injector& injector, Wiring wiring);
 
   scenario::Player& player() { return player_; }
   void start_plan(plan::Plan drawn, std::size_t written);
-  Instant tick();  // does what is due; when there is more to do
+  Instant tick();  // runs the actions that are due, and returns when the next one is
 
   Status play(const scenario::Scenario& scenario);
-  void interrupt() { interrupted_ = true; }  // play() ends at its next wait
-  Status make_whole();                       // afterwards: heals every fault, and lets producers go on
+  void interrupt() { interrupted_ = true; }  // makes play() return at its next wait
+  Status heal_and_resume();                  // heals every fault and resumes the producers
   void observe(const TraceEvent& event);
 
  private:
   [[nodiscard]] Instant now() const override;
   void at(Instant time, std::function<void()> act) override { due_.emplace(time, std::move(act)); }
   const plan::WorldView& view() override { return world_.view; }
-  void begin_and_prove(const scenario::Cue& cue) override { injector_.begin(cue.step, cue.events, cue.drawn); }
-  void heal_and_prove(const scenario::Cue& cue) override { injector_.heal(cue.step.id); }
+  void begin_and_verify(const scenario::Cue& cue) override { injector_.begin(cue.step, cue.events, cue.drawn); }
+  void heal_and_verify(const scenario::Cue& cue) override { injector_.heal(cue.step.id); }
   Status pass(Duration time) override;
   bool wait(const std::function<bool()>& done, Duration within, bool closely) override;
   Status begin(const scenario::Fault& fault) override;
@@ -54,11 +55,11 @@ class RealStage final : private scenario::Stage {
   Injector& injector_;
   Wiring wiring_;
   std::vector<Tail> states_;
-  StateSight sight_;
+  RealStateView state_view_;
   std::map<std::string, std::int64_t> ordered_;  // by host
   Instant began_ = kForever;
   bool interrupted_ = false;
-  std::multimap<Instant, std::function<void()>> due_;  // not the loop's timers: these end with the stage
+  std::multimap<Instant, std::function<void()>> due_;  // unlike the loop's timers, these end with the stage
   scenario::Player player_{*this};
 };
 

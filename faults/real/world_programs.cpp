@@ -1,4 +1,4 @@
-// Runs short programs in a host's network, and keeps what they print.
+// Runs short-lived programs in a host's network namespace and captures their output.
 #include <sys/mman.h>
 
 #include <csignal>

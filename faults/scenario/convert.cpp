@@ -1,4 +1,4 @@
-// The short verbs of scripts (kill, cut, drop, disk), converted to faults with their parameters.
+// Converts the short verbs of scripts (kill, cut, drop, disk) to faults and their parameters.
 #include "faults/scenario/convert.h"
 
 #include <algorithm>
@@ -9,7 +9,8 @@
 namespace ordeal::scenario {
 namespace {
 
-// The parser has checked the words. Numbers are set afterwards: scripts allow larger ones than plans.
+// The parser has already validated the name and parameters. Callers set numbers afterwards, because scripts allow
+// larger values than plans.
 Fault fault_named(const std::string& name, const nlohmann::ordered_json& params = nlohmann::ordered_json::object(),
                   std::string recorded_as = {}) {
   const plan::Verb verb = plan::parse_verb(name).value_or(plan::Verb{});

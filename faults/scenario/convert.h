@@ -1,4 +1,4 @@
-// Says which faults of faults/plan/catalog.h the steps of a script stand for.
+// Converts the steps of a script to the faults of faults/plan/catalog.h.
 #pragma once
 
 #include "faults/plan/plan.h"
@@ -8,11 +8,12 @@ namespace ordeal::scenario {
 
 struct Fault {
   plan::Step step;
-  std::string name;         // by which the script releases it
-  std::string recorded_as;  // the kind that a simulated world writes for a short verb, where it is not the fault's name
+  std::string name;         // the name that the script uses to release it
+  std::string recorded_as;  // the kind that a simulation records, if it differs from the fault's name
 };
 
-// None for a step that breaks and heals nothing. Targets, and parameters that are expressions, are left to the player.
+// Returns nothing for a step that neither injects nor heals a fault. The player resolves targets and evaluates
+// parameters that are expressions.
 std::vector<Fault> faults_of(const Step& step);
 
 Duration duration_in(const nlohmann::ordered_json& given, const std::string& key, Duration otherwise = {});

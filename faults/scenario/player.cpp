@@ -1,4 +1,4 @@
-// The flow of a script, its expressions, and its orders to clients.
+// Implements a script's control flow, its expressions and its orders to clients.
 #include "faults/scenario/player.h"
 
 #include <fmt/format.h>
@@ -39,7 +39,7 @@ void Player::play_steps(const Script& steps) {
   for (const Step& step : steps) {
     try {
       const Given& given = step.arguments[step.verb];
-      if (!flow(step, given) && !break_or_heal(step, given)) order(step, given);
+      if (!flow(step, given) && !inject_or_heal(step, given)) order(step, given);
     } catch (Stopped& stopped) {
       const bool nests = step.verb == "repeat" || step.verb == "each" || step.verb == "if";
       if (!std::exchange(stopped.placed, true))
@@ -50,7 +50,7 @@ void Player::play_steps(const Script& steps) {
 }
 
 bool Player::flow(const Step& step, const Given& given) {
-  const auto said = [&] { return step.arguments.value("say", given.get<std::string>()); };
+  const auto message = [&] { return step.arguments.value("say", given.get<std::string>()); };
   if (step.verb == "run") {
     must(stage_.pass(duration_in(step.arguments, "run")));
   } else if (step.verb == "let") {
@@ -60,9 +60,9 @@ bool Player::flow(const Step& step, const Given& given) {
       bindings_[name] = std::move(*found);
     }
   } else if (step.verb == "wait") {
-    reach(given, duration_in(step.arguments, "within", 20s), step.arguments.contains("every"), said());
+    reach(given, duration_in(step.arguments, "within", 20s), step.arguments.contains("every"), message());
   } else if (step.verb == "expect") {
-    if (!must(truth(given))) stop(Errc::timed_out, "expectation failed: " + said());
+    if (!must(truth(given))) stop(Errc::timed_out, "expectation failed: " + message());
   } else if (step.verb == "repeat") {
     for (std::int64_t left = number(given["times"]); left > 0; --left) play_steps(step.steps);
   } else if (step.verb == "each") {
@@ -78,15 +78,16 @@ bool Player::flow(const Step& step, const Given& given) {
   return true;
 }
 
-// A condition that stays false for want of something says what is wanting.
-void Player::reach(const std::string& condition, Duration within, bool closely, const std::string& say) {
+// Waits for a condition. If it cannot be evaluated because something is missing, the timeout error names what is
+// missing.
+void Player::reach(const std::string& condition, Duration within, bool closely, const std::string& message) {
   Result<bool> last = false;
   const auto decided = [&] {
     last = truth(condition);
     return last ? *last : last.error().code != Errc::not_found;
   };
   if (!stage_.wait(decided, within, closely)) {
-    stop(Errc::timed_out, "timed out waiting for: " + say + (last ? "" : " (" + last.error().text + ")"));
+    stop(Errc::timed_out, "timed out waiting for: " + message + (last ? "" : " (" + last.error().text + ")"));
   }
   must(last);
 }
@@ -137,7 +138,7 @@ void Player::order(const Step& step, const Given& given) {
   order["number"] = place;
   must(stage_.order(order));
   if (step.verb == "member" && order.contains("group")) groups_.insert(order["group"].get<std::string>());
-  constexpr Duration kBound = 120s;  // what it does has bounds of its own
+  constexpr Duration kBound = 120s;  // the client's operations have their own timeouts
   const auto idle = [&] { return stage_.client(place).value("idle", true); };
   if (order["wait"] == true && !stage_.wait(idle, kBound, false))
     stop(Errc::timed_out, name + " did not finish its operation");
@@ -167,7 +168,7 @@ const Result<Expression>& Player::parsed(const std::string& text) {
   return known->second;
 }
 
-// What is no expression is a short target: the parser of scenarios lets nothing else pass.
+// Text that is not an expression must be a short target, because the scenario parser rejects anything else.
 Result<Value> Player::evaluated(const std::string& text) {
   if (const Result<Expression>& expression = parsed(text)) return evaluate(*expression, bindings_, *this);
   Result<Value> hosts = plan::resolve_script_target(text, stage_.view(), choices_.next());

@@ -1,5 +1,5 @@
-// Plays a schedule on a Stage, simulated or real: the steps of a script one after another, or those of a plan side by
-// side. Conditions and roles mean the same in both.
+// Runs a schedule on a simulated or real Stage. The steps of a script run in sequence, and those of a plan run
+// concurrently. Conditions and roles have the same meaning in both.
 #pragma once
 
 #include <map>
@@ -19,24 +19,24 @@ class Player final : private Sight {
   Player(const Player&) = delete;
   Player& operator=(const Player&) = delete;
 
-  // The scenario's script, to its end. Errc::timed_out says that a situation did not come about, others that a step
-  // makes no sense. The text begins with the place of the step in its file.
+  // Runs the scenario's script to its end. Errc::timed_out means that an awaited situation did not occur, and any other
+  // error means that a step is invalid. The message begins with the step's position in its file.
   Status play(const Scenario& scenario);
 
-  // A plan, whose time begins now; it goes on as the stage's time passes. The first `written` steps stood in the plan,
-  // the others came from its seed.
+  // Starts a plan at the current time. It advances with the stage's clock. The first `written` steps come from the plan
+  // file, and the others were generated from its seed.
   void start(plan::Plan drawn, std::size_t written = 0);
-  // With what its roles resolved to. Null before start(), and the four below need it.
+  // Returns the plan with its resolved targets, or null before start(). The next four methods also require start().
   [[nodiscard]] const plan::Plan* plan() const { return conductor_ ? &conductor_->plan() : nullptr; }
-  void operations(std::int64_t completed);  // of the clients so far, for triggers that count them
-  void finish();                            // heals what is held, begins nothing more
+  void operations(std::int64_t completed);  // reports the client operations so far, for triggers that count them
+  void finish();                            // heals the active faults and starts no new ones
   [[nodiscard]] bool done() const { return conductor_->done(); }
-  [[nodiscard]] const Status& mistake() const { return mistake_; }  // a condition made no sense, and counted as false
+  [[nodiscard]] const Status& condition_error() const { return condition_error_; }  // such a condition is false
 
  private:
   using Given = nlohmann::ordered_json;
   using Hosts = std::vector<std::string>;
-  // Thrown by a step that cannot be done, and caught by play().
+  // A step that fails throws this, and play() catches it.
   struct Stopped {
     Error error;
     bool placed = false;
@@ -49,10 +49,10 @@ class Player final : private Sight {
   }
 
   void play_steps(const Script& steps);
-  bool flow(const Step& step, const Given& given);  // these two: whether the verb is theirs
-  bool break_or_heal(const Step& step, const Given& given);
+  bool flow(const Step& step, const Given& given);  // returns false if it does not handle the verb
+  bool inject_or_heal(const Step& step, const Given& given);
   void order(const Step& step, const Given& given);
-  void reach(const std::string& condition, Duration within, bool closely, const std::string& say);
+  void reach(const std::string& condition, Duration within, bool closely, const std::string& message);
 
   // player_faults.cpp
   void begin(Fault fault, plan::Resolution on);
@@ -103,13 +103,13 @@ class Player final : private Sight {
   std::unique_ptr<plan::Conductor> conductor_;
   std::size_t written_ = 0;
   Instant zero_{};
-  Status mistake_;
+  Status condition_error_;
 
-  std::vector<std::string> clients_;  // of the script
-  Random choices_{0};                 // among hosts
-  std::vector<Fault> open_;           // begun and not healed, oldest first
+  std::vector<std::string> clients_;  // the names of the script's clients
+  Random choices_{0};                 // chooses among hosts
+  std::vector<Fault> open_;           // the active faults, oldest first
   int faults_begun_ = 0;
-  std::set<std::string> groups_;  // of the script's members
+  std::set<std::string> groups_;  // the groups of the script's members
 };
 
 }  // namespace ordeal::scenario

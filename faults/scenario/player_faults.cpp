@@ -1,4 +1,4 @@
-// Gives a script's faults their targets, and finds those that a later step ends.
+// Resolves the targets of a script's faults, and finds the faults that a later step heals.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -24,7 +24,7 @@ bool of_links(const Fault& fault) { return plan::is_network(fault.step.verb) || 
 
 }  // namespace
 
-bool Player::break_or_heal(const Step& step, const Given& given) {
+bool Player::inject_or_heal(const Step& step, const Given& given) {
   if (step.verb == "start") {
     for (const NodeId id : nodes(given)) start_node(id);
   } else if (step.verb == "resume") {
@@ -76,7 +76,7 @@ void Player::begin(Fault fault, plan::Resolution on) {
   open_.push_back(std::move(fault));
 }
 
-// What is so already stays so: killing a node that is down is nothing.
+// Does nothing if the node is already in the requested state, such as a kill of a node that is down.
 void Player::begin_on_node(const Fault& fault, NodeId node) {
   using enum plan::Verb;
   const plan::Verb verb = fault.step.verb;
@@ -97,12 +97,12 @@ void Player::begin_on_nodes(const Step& step, const Given& given, Fault fault) {
     params.offset = value<Duration>(given["offset"], "offset: a duration is expected");
   if (verb == plan::Verb::disk_bitflip && given.contains("offset")) params.byte = number(given["offset"]);
   for (const NodeId id : targets) {
-    if (step.verb == "clock") heal(verb_on(verb, id));  // it is set, not moved further
+    if (step.verb == "clock") heal(verb_on(verb, id));  // replaces the earlier offset or drift
     begin_on_node(fault, id);
   }
 }
 
-// Shapes are formed as in a plan, of the hosts that the expressions mean now.
+// Evaluates the target expressions, then forms partition shapes from those hosts as a plan does.
 void Player::begin_anywhere(Fault fault, const Given& beside) {
   plan::Targets& on = fault.step.on;
   on = {beside.value("on", ""), beside.value("from", ""), beside.value("to", "")};
@@ -122,7 +122,7 @@ void Player::begin_anywhere(Fault fault, const Given& beside) {
   begin(std::move(fault), must(plan::resolve(named, view)));
 }
 
-// A link may be named twice, and is then cut twice.
+// A link that is named twice is blocked twice.
 plan::Resolution Player::links_of(plan::Step& fault, const Given& given) {
   fault.on = {given.value("node", ""), given.value("from", ""), given.value("to", "")};
   const bool around = !fault.on.nodes.empty();
@@ -144,7 +144,8 @@ plan::Resolution Player::links_of(plan::Step& fault, const Given& given) {
   return links;
 }
 
-// Each link is taken from the latest cut that has it. What is left of a cut goes on as a fault of its own.
+// Removes each link from the most recent network partition that blocks it. The remaining links of that partition
+// continue as a new fault.
 void Player::open_links(const plan::Step& like, const std::vector<plan::Cut>& links) {
   std::multiset<plan::Cut> wanted(links.begin(), links.end());
   const std::vector<Fault> latest_first(open_.rbegin(), open_.rend());
@@ -179,7 +180,7 @@ void Player::start_node(NodeId node) {
   must(stage_.start(node));
 }
 
-// By killing whoever else leads, and starting it again.
+// Kills and restarts each other leader until the wanted node is elected.
 void Player::make_leader(const Fault& kill, NodeId wanted, const TopicPartition& at) {
   constexpr int kAttempts = 8;
   const std::string leader = fmt::format("leader('{}'/{})", at.topic, at.partition);

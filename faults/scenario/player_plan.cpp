@@ -1,4 +1,4 @@
-// Plays the steps of a plan side by side: tells the conductor what happens, and cues the steps that it finds due.
+// Runs the steps of a plan concurrently. It reports events to the conductor and starts the steps that become due.
 #include "broker/base/check.h"
 #include "faults/scenario/player.h"
 
@@ -23,7 +23,7 @@ void Player::operations(std::int64_t completed) { perform(conductor_->operations
 
 void Player::finish() { perform(conductor_->finish()); }
 
-// May be called inside the emitting node's step: what follows from the event happens between steps.
+// This may be called during the emitting node's step, so the resulting actions are deferred until that step ends.
 void Player::observe(const TraceEvent& event) {
   const std::vector<plan::Action> actions = conductor_->observe(elapsed(), event);
   if (actions.empty()) return arm();
@@ -34,7 +34,8 @@ void Player::watch_conditions() {
   if (!conductor_->has_conditions()) return;
   const auto holds = [this](const std::string& condition) {
     const Result<bool> found = truth(condition);
-    if (!found && found.error().code != Errc::not_found) mistake_ = fail(found.error().at("condition " + condition));
+    if (!found && found.error().code != Errc::not_found)
+      condition_error_ = fail(found.error().at("condition " + condition));
     return found.value_or(false);
   };
   const std::optional<Duration> deadline = conductor_->next_deadline();
@@ -46,15 +47,15 @@ void Player::watch_conditions() {
 void Player::perform(const std::vector<plan::Action>& actions) {
   for (const plan::Action& action : actions) {
     if (action.kind == plan::Action::Kind::begin) {
-      stage_.begin_and_prove(cue(action.step));
+      stage_.begin_and_verify(cue(action.step));
     } else {
-      stage_.heal_and_prove(cue(action.step));
+      stage_.heal_and_verify(cue(action.step));
     }
   }
   arm();
 }
 
-// One wake-up for the conductor's next deadline; superfluous ones find nothing due.
+// Schedules a wake-up for the conductor's next deadline. A wake-up for an outdated deadline does nothing.
 void Player::arm() {
   const std::optional<Duration> next = conductor_->next_deadline();
   if (!next) return;

@@ -1,4 +1,4 @@
-// Looks at every fault, request and expression of a script for what only a simulated world has.
+// Checks every fault, request and expression of a script for features that only a simulation supports.
 #include "faults/scenario/refusals.h"
 
 #include <algorithm>
@@ -15,7 +15,7 @@ namespace {
 using Refuse = std::function<void(const std::string& what, std::string_view why)>;
 constexpr std::string_view kOnlyOurs = "only Ordeal's own broker reports this";
 
-// Each thing once, with the place of its first use.
+// Records each unsupported feature once, with the position of its first use.
 Refuse into(std::vector<Refusal>& found, const std::string& where) {
   return [&found, where](const std::string& what, std::string_view why) {
     if (!why.empty() && std::ranges::count(found, what, &Refusal::what) == 0)

@@ -1,4 +1,4 @@
-// Finds what a script or the conditions of a plan need and real processes do not offer, before anything starts.
+// Finds the features of a script, or of a plan's conditions, that real processes do not support, before the run starts.
 #pragma once
 
 #include "faults/scenario/scenario.h"
@@ -8,11 +8,11 @@ namespace ordeal::scenario {
 struct Refusal {
   std::string what;  // "disk.stall", "raft_term()"
   std::string why;
-  std::string where;  // of its first use
+  std::string where;  // the position of its first use
 };
 
 std::vector<Refusal> refusals(const Scenario& scenario, Depth seen);
-std::vector<Refusal> refusals(const plan::Plan& plan, Depth seen);  // plan::check_real() looks at its faults
+std::vector<Refusal> refusals(const plan::Plan& plan, Depth seen);  // plan::check_real() checks the faults
 std::set<plan::Verb> verbs_of(const Script& script);
 
 }  // namespace ordeal::scenario

@@ -1,4 +1,4 @@
-// Tests that what real processes cannot play is found wherever it stands in a script.
+// Tests that features which real processes do not support are found anywhere in a script.
 #include "faults/scenario/refusals.h"
 
 #include <doctest/doctest.h>
@@ -23,7 +23,7 @@ TEST_CASE("faults and conditions are refused by name, each once, with their plac
   CHECK(refusals(*read, Depth::state)[1].where == "s:3:33");
 }
 
-TEST_CASE("so are the conditions of a plan, and roles that no watcher sees") {
+TEST_CASE("the conditions of a plan, and roles that the watcher cannot observe, are refused too") {
   const auto first = [](const std::string& text, Depth seen) {
     const auto read = parse_scenario(text, "s");
     REQUIRE_MESSAGE(read.has_value(), read.error().text);

@@ -48,10 +48,10 @@ class SharedStep {
   LastStep* step_ = nullptr;
 };
 
-// A file without a name, through which a process that may die leaves its words.
-class Words {
+// An unnamed file that preserves the output of a process even if the process dies.
+class CapturedOutput {
  public:
-  Words() : file_(std::tmpfile(), &std::fclose) {
+  CapturedOutput() : file_(std::tmpfile(), &std::fclose) {
     ORDEAL_CHECK(file_ != nullptr, "cannot create a temporary file: {}", std::strerror(errno));
   }
   [[nodiscard]] int descriptor() const { return ::fileno(file_.get()); }
@@ -68,18 +68,18 @@ class Words {
 };
 
 struct Ended {
-  std::optional<std::string> answer;
-  std::string how;        // "ended by signal 11 (Segmentation fault)"
-  std::string said;       // on stderr
-  std::string invariant;  // that a broker breaks by this
-  bool killed = false;    // by the watch, over what a broker's step did
+  std::optional<std::string> result;
+  std::string how;          // "it was killed by signal 11 (Segmentation fault)"
+  std::string stderr_text;  // everything that the child wrote to stderr
+  std::string invariant;    // the invariant that is violated if a broker caused the exit
+  bool killed = false;      // the watchdog killed it during a broker's step
 };
 
 void write_all(int to, std::string_view text) {
   while (!text.empty()) {
     const ssize_t count = ::write(to, text.data(), text.size());
     if (count < 0 && errno == EINTR) continue;
-    if (count <= 0) std::abort();  // a full disk: no answer, which is told
+    if (count <= 0) std::abort();  // the disk is full; the parent reports the missing result
     text.remove_prefix(static_cast<std::size_t>(count));
   }
 }
@@ -99,7 +99,7 @@ std::uint64_t resident_bytes(pid_t process) {
   return resident * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
 }
 
-// Looks at the step that a process is in, and ends the process when a broker does not come back from it.
+// Monitors the current step of a process, and kills the process if a broker's step exceeds a limit.
 class Watch {
  public:
   Watch(pid_t process, const LastStep& last, const ApartLimits& limits)
@@ -150,14 +150,14 @@ void await_end(pid_t child, const LastStep& last, const ApartLimits& limits, End
   ended.how = WIFSIGNALED(status)
                   ? fmt::format("it was killed by signal {} ({})", WTERMSIG(status), ::strsignal(WTERMSIG(status)))
                   : fmt::format("it exited with code {}", WEXITSTATUS(status));
-  // Nobody but the machine and its users sends these.
+  // These signals come from the operating system or a user, and are not the broker's fault.
   const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
   if (signal != SIGKILL && signal != SIGTERM && signal != SIGINT && signal != SIGHUP) ended.invariant = "Fatal";
 }
 
 Ended run(const std::function<std::string(const Watched&)>& work, const Watched& watched, const ApartLimits& limits) {
-  const Words answer;
-  const Words errors;
+  const CapturedOutput result;
+  const CapturedOutput errors;
   std::fflush(nullptr);
   const pid_t parent = ::getpid();
   const pid_t child = ::fork();
@@ -168,46 +168,46 @@ Ended run(const std::function<std::string(const Watched&)>& work, const Watched&
     ::dup2(errors.descriptor(), STDERR_FILENO);
     const std::string text = work(watched);
     std::fflush(nullptr);
-    write_all(answer.descriptor(), text + "\n");
+    write_all(result.descriptor(), text + "\n");
     ::_exit(0);
   }
   Ended ended;
   await_end(child, *watched.last_step, limits, ended);
-  ended.said = errors.read();
-  std::string text = answer.read();
+  ended.stderr_text = errors.read();
+  std::string text = result.read();
   if (!text.empty()) {
     text.pop_back();
-    ended.answer = std::move(text);
+    ended.result = std::move(text);
   }
   return ended;
 }
 
-// "broker/log/segment.cpp:12: condition: text", wherever it was compiled.
-std::string_view failed_check(std::string_view said) {
+// Returns "broker/log/segment.cpp:12: condition: text", with a path that is relative to the source root.
+std::string_view failed_check(std::string_view stderr_text) {
   static constexpr std::string_view kHere = __FILE__;
   static constexpr std::string_view kRoot =
       kHere.substr(0, kHere.size() - std::string_view("simulator/command/apart.cpp").size());
-  const auto at = said.rfind(kCheckFailed);
+  const auto at = stderr_text.rfind(kCheckFailed);
   if (at == std::string_view::npos) return {};
-  std::string_view check = said.substr(at + kCheckFailed.size());
+  std::string_view check = stderr_text.substr(at + kCheckFailed.size());
   check = check.substr(0, check.find('\n'));
   if (check.starts_with(kRoot)) check.remove_prefix(kRoot.size());
   return check;
 }
 
-// What a library said before it gave up.
-std::string last_line(std::string_view said) {
-  while (said.ends_with('\n')) said.remove_suffix(1);
-  const auto before = said.rfind('\n');
-  return std::string(before == std::string_view::npos ? said : said.substr(before + 1));
+// Returns the last line of stderr, which is where a library explains why it aborted.
+std::string last_line(std::string_view stderr_text) {
+  while (stderr_text.ends_with('\n')) stderr_text.remove_suffix(1);
+  const auto before = stderr_text.rfind('\n');
+  return std::string(before == std::string_view::npos ? stderr_text : stderr_text.substr(before + 1));
 }
 
 }  // namespace
 
-std::optional<std::string> brokers_fault(const LastStep& last, const std::string& said, const std::string& how) {
+std::optional<std::string> brokers_fault(const LastStep& last, const std::string& stderr_text, const std::string& how) {
   if (last.node <= 0 || last.aside != 0) return std::nullopt;
-  const std::string_view check = failed_check(said);
-  if (check.empty()) return said.empty() ? how : fmt::format("{}: {}", how, last_line(said));
+  const std::string_view check = failed_check(stderr_text);
+  if (check.empty()) return stderr_text.empty() ? how : fmt::format("{}: {}", how, last_line(stderr_text));
   const auto threw = check.find(kThrew);
   if (threw != std::string_view::npos)
     return fmt::format("it threw an exception: {}", check.substr(threw + kThrew.size() + 2));
@@ -219,25 +219,25 @@ Result<std::string> apart(const std::function<std::string(const Watched&)>& work
   const SharedStep shared;
   LastStep& last = *shared;
   const Ended first = run(work, {&last}, limits);
-  if (first.answer) {
-    std::fputs(first.said.c_str(), stderr);
-    return *first.answer;
+  if (first.result) {
+    std::fputs(first.stderr_text.c_str(), stderr);
+    return *first.result;
   }
   const auto why =
-      first.invariant.empty() ? std::nullopt : brokers_fault(last, first.killed ? "" : first.said, first.how);
+      first.invariant.empty() ? std::nullopt : brokers_fault(last, first.killed ? "" : first.stderr_text, first.how);
   const auto harness = [&](const std::string& what) {
-    std::fputs(first.said.c_str(), stderr);
+    std::fputs(first.stderr_text.c_str(), stderr);
     return fail(Errc::internal, what);
   };
   if (!why) return harness("the simulator's process died: " + first.how);
   const Ending ending{last.number, last.digest, last.node, first.invariant, *why};
   last.ended = false;
   const Ended again = run(work, {&last, ending}, limits);
-  if (!again.answer || !last.ended)
+  if (!again.result || !last.ended)
     return harness(
         fmt::format("node {} failed ({}), but it did not fail when the simulation was repeated", ending.node, *why));
-  std::fputs(again.said.c_str(), stderr);
-  return *again.answer;
+  std::fputs(again.stderr_text.c_str(), stderr);
+  return *again.result;
 }
 
 }  // namespace ordeal::sim

@@ -1,11 +1,11 @@
-// Work that may end its process: done in a process of its own, so that what a simulated broker does to it is a finding.
+// Runs a simulation in a child process, so that a simulated broker that crashes the process is reported as a violation.
 //
-// Worlds repeat exactly. So when the process dies, hangs or eats its memory in a step of a broker, the work is done
-// once more, and its world ends before that step, with the breach and all that was seen up to then. Whose fault it was
-// is decided by whose task ran (broker/simulated/last_step.h) and where a failed check stands. Everything else, and
-// whatever does not happen again, is a failure of the harness and accuses nobody.
+// Simulations are deterministic. If the process dies, hangs or exhausts its memory during a broker's step, the work is
+// repeated and the simulation stops just before that step, with the violation and all evidence up to that point. The
+// failure is attributed by which task was running (broker/simulated/last_step.h) and by the source file of a failed
+// check. Any other failure, including one that does not recur, is a failure of the harness.
 //
-// The caller must be a process that has not played any world itself: a child has none of its threads.
+// The calling process must not have run a simulation itself, because a forked child does not inherit its threads.
 #pragma once
 
 #include <functional>
@@ -17,22 +17,22 @@
 
 namespace ordeal::sim {
 
-// For the loops of the worlds that are played (PlayOptions::watched).
+// Is passed to the event loop of each simulation through PlayOptions::watched.
 struct Watched {
   LastStep* last_step = nullptr;
   std::optional<Ending> ending{};
 };
 
 struct ApartLimits {
-  double step_cpu_s = 20;                             // of processor time, in one step of a broker
-  std::uint64_t step_bytes = std::uint64_t{1} << 30;  // of memory, taken in one step of a broker
+  double step_cpu_s = 20;                             // CPU time within one step of a broker
+  std::uint64_t step_bytes = std::uint64_t{1} << 30;  // memory growth within one step of a broker
 };
 
-// What `work` returned. Else Errc::internal, in words: the harness failed.
+// Returns the result of `work`, or Errc::internal with a description if the harness failed.
 Result<std::string> apart(const std::function<std::string(const Watched&)>& work, const ApartLimits& limits = {});
 
-// What the death of a process says of the broker whose step it died in; nullopt: that it was the harness' own.
-// `said`: what the process wrote to stderr.
-std::optional<std::string> brokers_fault(const LastStep& last, const std::string& said, const std::string& how);
+// Describes the failure of the broker in whose step the process died. Returns nullopt if the harness was at fault.
+// `stderr_text` is what the process wrote to stderr.
+std::optional<std::string> brokers_fault(const LastStep& last, const std::string& stderr_text, const std::string& how);
 
 }  // namespace ordeal::sim

@@ -1,4 +1,4 @@
-// Who is to blame when a world ends the process that plays it, and what is left of that world.
+// Tests how the death of a simulation's process is attributed, and which evidence remains.
 #include "simulator/command/apart.h"
 
 #include <doctest/doctest.h>
@@ -60,7 +60,7 @@ env::Task<> go_in_circles(env::Env* env) {
 }
 env::Task<> behave(env::Env* env) { co_await env->scheduler.sleep_for(1ms); }
 
-// Work that dies without this test program's own report of it.
+// Wraps work so that the test framework does not report its crash.
 std::function<std::string(const Watched&)> quietly(const std::function<std::string(const Watched&)>& work) {
   return [work](const Watched& watched) {
     (void)std::signal(SIGABRT, SIG_DFL);
@@ -68,7 +68,7 @@ std::function<std::string(const Watched&)> quietly(const std::function<std::stri
   };
 }
 
-// What becomes of a small world in which a task behaves like that, on a node or (0) a client.
+// Returns the outcome of a small simulation in which a task misbehaves on a node, or on a client (node 0).
 std::string world_with(Mischief task, NodeId where = 1) {
   const auto told = apart(quietly([&](const Watched& watched) {
                             WorldOptions options;
@@ -96,8 +96,7 @@ std::string world_with(Mischief task, NodeId where = 1) {
   return told ? *told : "harness: " + told.error().text;
 }
 
-TEST_CASE(
-    "what a broker's own task does to the process is charged to that broker, and seen when the world is played again") {
+TEST_CASE("a crash in a broker's task is attributed to that broker, and recurs when the simulation is repeated") {
   CHECK(world_with(behave) == "went on");
   CHECK(world_with(fail_own_check) ==
         "Fatal of node 1: it aborted: CHECK failed at broker/log/segment.cpp:12: sorted: 3 after 5");
@@ -108,14 +107,14 @@ TEST_CASE(
   CHECK(world_with(eat) == "OutOfMemory of node 1: its memory grew without bound within one step");
 }
 
-TEST_CASE("a mistake of the harness accuses no broker, wherever it happens") {
+TEST_CASE("a failure of the harness is never attributed to a broker") {
   const std::string died = "harness: the simulator's process died: it was killed by signal 6 (Aborted)";
   CHECK(world_with(fail_check_of_harness) == died);
   CHECK(world_with(fail_check_while_looked_at) == died);
   CHECK(world_with(fail_own_check, 0) == died);
 }
 
-TEST_CASE("a broker that kills itself breaks a promise of its world, which leaves its evidence") {
+TEST_CASE("a broker that aborts violates an invariant, and the simulation keeps its evidence") {
   const auto told = apart(quietly([](const Watched& watched) {
     TrialOptions options;
     options.cluster.loop.last_step = watched.last_step;

@@ -1,4 +1,4 @@
-// Adds a made-up workload to the list: the command line takes it, worlds draw it, and its workers run.
+// Registers a test workload, and checks that the command line accepts it, seeds select it, and its workers run.
 #include <doctest/doctest.h>
 
 #include "simulator/command/arguments.h"
@@ -36,7 +36,7 @@ struct WithIdlers {
   ~WithIdlers() { workload::workload_kinds().pop_back(); }
 };
 
-TEST_CASE_FIXTURE(WithIdlers, "a made-up workload is named, drawn and played") {
+TEST_CASE_FIXTURE(WithIdlers, "a registered workload can be named, generated and run") {
   std::array words{"ordeal-sim", "--workload", "idle", "--time", "3s", "--small"};
   Arguments arguments;
   REQUIRE(parse_arguments(words.size(), words.data(), arguments) == "");

@@ -1,4 +1,4 @@
-// A stage for tests of plans in a world that has no brokers: nobody answers questions or takes orders there.
+// A stage for testing plans in a simulation without brokers. Expressions and orders fail.
 #pragma once
 
 #include <algorithm>

@@ -1,6 +1,6 @@
-// The effects on simulated links, processes, disks and clocks.
+// Implements the faults of simulated links, processes, disks and clocks.
 //
-// Each fault carries its step's id as its name, so that a heal ends exactly what its begin had set up.
+// Each injected fault is named after its step's id, so that healing a step removes exactly what that step injected.
 #include "simulator/faults/effects.h"
 
 #include <fmt/format.h>
@@ -11,7 +11,7 @@
 namespace ordeal::sim {
 namespace {
 
-constexpr Duration kClogMax = 24h;  // ends with the step
+constexpr Duration kClogMax = 24h;  // healing the step ends the clog earlier
 
 std::vector<std::uint16_t> ports_of(const plan::Step& step) {
   std::vector<std::uint16_t> ports;
@@ -20,10 +20,10 @@ std::vector<std::uint16_t> ports_of(const plan::Step& step) {
   return ports;
 }
 
-// A place inside the last value of the batch in the middle of a segment.
+// Returns a position inside the last record value of a segment's middle batch.
 Result<std::uint64_t> place_of_value(const Bytes& bytes, const std::string& path) {
   constexpr std::size_t kHead = 12;    // base offset and length
-  constexpr std::size_t kFromEnd = 8;  // after the value comes only the headers' count
+  constexpr std::size_t kFromEnd = 8;  // only the header count follows the value
   std::vector<std::size_t> ends;
   for (std::size_t at = 0; at + kHead <= bytes.size();) {
     at += kHead + load_be<std::uint32_t>(bytes.data() + at + 8);
@@ -34,7 +34,7 @@ Result<std::uint64_t> place_of_value(const Bytes& bytes, const std::string& path
 }
 
 Result<std::string> flip_named_bit(SimDisk& disk, NodeId node, const plan::Params& params) {
-  const std::vector<std::string> files = disk.files();  // by name: of a log's segments the first comes first
+  const std::vector<std::string> files = disk.files();  // sorted by name, so a log's first segment comes first
   const auto path = std::ranges::find_if(files, [&](const std::string& name) { return name.contains(params.path); });
   if (path == files.end())
     return fail(Errc::not_found, fmt::format("n{} has no file whose path contains '{}'", node, params.path));
@@ -51,8 +51,8 @@ Result<std::string> flip_named_bit(SimDisk& disk, NodeId node, const plan::Param
 }  // namespace
 
 Effects::Effects(World& world, const std::vector<std::string>& client_hosts, std::function<void(NodeId)> stop,
-                 PlanHands hands)
-    : world_(world), stop_(std::move(stop)), hands_(std::move(hands)), draw_(world.random().fork("plan runner")) {
+                 ClusterHooks hooks)
+    : world_(world), stop_(std::move(stop)), hooks_(std::move(hooks)), random_(world.random().fork("plan runner")) {
   addresses_["*"] = "";
   for (const NodeId id : world_.nodes()) addresses_[plan::node_name(id)] = world_.host(id);
   for (std::size_t i = 0; i < client_hosts.size(); ++i) addresses_[fmt::format("c{}", i + 1)] = client_hosts[i];
@@ -73,7 +73,7 @@ void Effects::each_link(const plan::Step& step, const OnLink& act) const {
 // NOLINTNEXTLINE(readability-function-size): a table, one case for each fault
 Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
   using enum plan::Verb;
-  if (plan::is_request(step.verb) && !hands_.ask)
+  if (plan::is_request(step.verb) && !hooks_.send_request)
     return fail(Errc::unsupported, "this simulation has no controller to send the request to");
   for (const plan::Cut& link : resolved(step).cuts) {
     for (const std::string& host : {link.from, link.to}) {
@@ -152,7 +152,7 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
       return once("shutdown requested", stop_);
     case node_crash:
       return once("crashes during a file operation", [&](NodeId id) {
-        const std::uint64_t call = params.call > 0 ? params.call : 1 + draw_for(step, id).below(20);
+        const std::uint64_t call = params.call > 0 ? params.call : 1 + random_for(step, id).below(20);
         world_.disk(id).crash_in_call(call, params.process ? CrashKind::process : CrashKind::power, params.path);
       });
     case node_power_cut:
@@ -169,18 +169,18 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
       }
       return once("wiped", [&](NodeId id) { world_.disk(id).wipe(); });
     case disk_eio:
-      return strike_calls(step, begins, DiskFault::Kind::error, FileOp::write, 1);
+      return apply_disk_fault(step, begins, DiskFault::Kind::error, FileOp::write, 1);
     case disk_short_write:
-      return strike_calls(step, begins, DiskFault::Kind::short_write, FileOp::write, 1);
+      return apply_disk_fault(step, begins, DiskFault::Kind::short_write, FileOp::write, 1);
     case disk_slow:
-      return strike_calls(step, begins, DiskFault::Kind::slow, FileOp::sync, kUntilHealed);
+      return apply_disk_fault(step, begins, DiskFault::Kind::slow, FileOp::sync, kUntilHealed);
     case disk_stall:
-      return strike_calls(step, begins, DiskFault::Kind::stall, FileOp::sync, kUntilHealed);
+      return apply_disk_fault(step, begins, DiskFault::Kind::stall, FileOp::sync, kUntilHealed);
     case disk_fsync_lie:
-      return strike_calls(step, begins, DiskFault::Kind::lie, FileOp::any, kUntilHealed);
+      return apply_disk_fault(step, begins, DiskFault::Kind::lie, FileOp::any, kUntilHealed);
     case disk_bitflip:
       if (begins && !params.transient) return flip_bits(step);
-      return strike_calls(step, begins, DiskFault::Kind::corrupt_read, FileOp::read, 1);
+      return apply_disk_fault(step, begins, DiskFault::Kind::corrupt_read, FileOp::read, 1);
     case disk_full:
       return each_node(fmt::format("{} bytes free", params.room), [&](NodeId id) {
         world_.disk(id).set_capacity(begins ? world_.disk(id).used_bytes() + params.room : UINT64_MAX);
@@ -192,13 +192,13 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
     case clock_drift:
       return clocks([&](NodeId id) { world_.set_clock_drift(id, begins ? params.ppm : 0, begins && params.timers); });
     case partition_elect:
-      return begins ? ask_election(step) : "ended";
+      return begins ? request_election(step) : "ended";
     case partition_move:
-      return begins ? ask_move(step) : ask_move_back(step);
+      return begins ? request_reassignment(step) : revert_reassignment(step);
     case quorum_voters:
-      return begins ? ask_voters(step) : "ended";
+      return begins ? request_voter_change(step) : "ended";
     case topic_set:
-      return begins ? ask_settings(step) : restore_settings(step);
+      return begins ? request_settings(step) : restore_settings(step);
     case clients_pause:
       return pause_clients(begins);
     case proc_start:
@@ -220,9 +220,9 @@ Result<std::string> Effects::end_connections(const plan::Step& step) {
   return fmt::format("{} connections terminated", ended);
 }
 
-// `op` and `count` are for a step that names none.
-std::string Effects::strike_calls(const plan::Step& step, bool begins, DiskFault::Kind kind, FileOp op,
-                                  std::uint64_t count) {
+// `op` and `count` are the defaults for a step that does not give them.
+std::string Effects::apply_disk_fault(const plan::Step& step, bool begins, DiskFault::Kind kind, FileOp op,
+                                      std::uint64_t count) {
   const plan::Params& params = step.params;
   std::uint64_t hits = 0;
   for (const NodeId id : nodes_of(step)) {
@@ -242,7 +242,7 @@ std::string Effects::strike_calls(const plan::Step& step, bool begins, DiskFault
 Result<std::string> Effects::flip_bits(const plan::Step& step) {
   std::string said;
   for (const NodeId id : nodes_of(step)) {
-    Random random = draw_for(step, id);
+    Random random = random_for(step, id);
     const Result<std::string> flipped = step.params.at == plan::FlipAt::drawn
                                             ? world_.disk(id).flip_drawn_bit(step.params.path, random)
                                             : flip_named_bit(world_.disk(id), id, step.params);

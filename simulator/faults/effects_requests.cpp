@@ -47,7 +47,7 @@ meta::ControllerRequest election_request(const TopicPartition& at, bool unclean)
   return request;
 }
 
-meta::ControllerRequest move_request(const TopicPartition& at, const std::vector<NodeId>& replicas) {
+meta::ControllerRequest reassignment_request(const TopicPartition& at, const std::vector<NodeId>& replicas) {
   meta::ControllerRequest request;
   auto* one = request.mutable_move_partitions()->add_partitions();
   one->set_topic(at.topic);
@@ -68,56 +68,56 @@ meta::ControllerRequest voters_request(NodeId node, const std::string& host, boo
 }
 
 Result<std::string> Effects::pause_clients(bool begins) {
-  if (!hands_.pause_clients) return fail(Errc::unsupported, "this simulation has no clients");
+  if (!hooks_.pause_clients) return fail(Errc::unsupported, "this simulation has no clients");
   const int before = pauses_;
   pauses_ += begins ? 1 : -1;
-  if ((before == 0) != (pauses_ == 0)) hands_.pause_clients(pauses_ > 0);
+  if ((before == 0) != (pauses_ == 0)) hooks_.pause_clients(pauses_ > 0);
   return begins ? "producers paused" : "producers resumed";
 }
 
-Status Effects::ask(const plan::Step& step, const meta::ControllerRequest& request) const {
+Status Effects::send_request(const plan::Step& step, const meta::ControllerRequest& request) const {
   NodeId via = kNoNode;
   for (const NodeId id : world_.nodes()) {
     if (std::ranges::count(step.resolved->from, plan::node_name(id)) > 0) via = id;
   }
-  return hands_.ask(request, via);
+  return hooks_.send_request(request, via);
 }
 
-Result<std::string> Effects::ask_election(const plan::Step& step) {
+Result<std::string> Effects::request_election(const plan::Step& step) {
   const TopicPartition& at = *step.resolved->partition;
-  ORDEAL_TRY(ask(step, election_request(at, step.params.unclean)));
+  ORDEAL_TRY(send_request(step, election_request(at, step.params.unclean)));
   return fmt::format("requested a leader election for {}/{}", at.topic, at.partition);
 }
 
-Result<std::string> Effects::ask_move(const plan::Step& step) {
-  if (!hands_.replicas) return fail(Errc::unsupported, "this simulation has no brokers");
+Result<std::string> Effects::request_reassignment(const plan::Step& step) {
+  if (!hooks_.replicas) return fail(Errc::unsupported, "this simulation has no brokers");
   const Result<plan::ReplicaMove> move = plan::move_of(*step.resolved);
   if (!move) return fail(move.error());
-  const auto [before, min_isr] = hands_.replicas(move->at);
+  const auto [before, min_isr] = hooks_.replicas(move->at);
   if (before.empty() || replicas_before_.contains(move->at))
     return fail(Errc::not_found, move->at.to_string() + " is already being reassigned, or no longer exists");
   const auto after = balance::with_one_moved(before, move->from, move->to, min_isr);
   if (!after) return fail(after.error());
-  ORDEAL_TRY(ask(step, move_request(move->at, *after)));
+  ORDEAL_TRY(send_request(step, reassignment_request(move->at, *after)));
   replicas_before_[move->at] = before;
   return "requested a reassignment: " + plan::describe(*move);
 }
 
-std::string Effects::ask_move_back(const plan::Step& step) {
+std::string Effects::revert_reassignment(const plan::Step& step) {
   const auto before = replicas_before_.extract(step.resolved->partition.value_or(TopicPartition{}));
   if (!before || !step.params.back) return "over";
-  const Status asked = hands_.ask(move_request(before.key(), before.mapped()), kNoNode);
+  const Status asked = hooks_.send_request(reassignment_request(before.key(), before.mapped()), kNoNode);
   return asked ? "requested the original replicas" : "not reassigned back: " + asked.error().text;
 }
 
-Result<std::string> Effects::ask_voters(const plan::Step& step) {
-  const std::vector<NodeId> voters = hands_.voters();
+Result<std::string> Effects::request_voter_change(const plan::Step& step) {
+  const std::vector<NodeId> voters = hooks_.voters();
   std::string said;
   std::size_t left = voters.size();
   for (const NodeId id : nodes_of(step)) {
     const bool votes = std::ranges::find(voters, id) != voters.end();
     if (votes != step.params.remove || (step.params.remove && left <= kVotersLeast)) continue;
-    ORDEAL_TRY(ask(step, voters_request(id, world_.host(id), step.params.remove)));
+    ORDEAL_TRY(send_request(step, voters_request(id, world_.host(id), step.params.remove)));
     left -= step.params.remove ? 1 : 0;
     said += fmt::format("{} {}", said.empty() ? (step.params.remove ? "requested to remove" : "requested to add") : ",",
                         plan::node_name(id));
@@ -126,12 +126,12 @@ Result<std::string> Effects::ask_voters(const plan::Step& step) {
   return said;
 }
 
-Result<std::string> Effects::ask_settings(const plan::Step& step) {
+Result<std::string> Effects::request_settings(const plan::Step& step) {
   const std::string topic = topic_of(step);
-  const std::map<std::string, std::string> before = hands_.topic_settings(topic);
+  const std::map<std::string, std::string> before = hooks_.topic_settings(topic);
   std::map<std::string, std::optional<std::string>> set;
   for (const auto& [key, value] : step.params.set) set[key] = value;
-  ORDEAL_TRY(ask(step, settings_request(topic, set)));
+  ORDEAL_TRY(send_request(step, settings_request(topic, set)));
   settings_before_[step.id] = before;
   return "requested new settings for " + topic;
 }
@@ -144,7 +144,7 @@ std::string Effects::restore_settings(const plan::Step& step) {
     const auto old = before->second.find(key);
     set[key] = old == before->second.end() ? std::nullopt : std::optional(old->second);
   }
-  const Status asked = hands_.ask(settings_request(topic_of(step), set), kNoNode);
+  const Status asked = hooks_.send_request(settings_request(topic_of(step), set), kNoNode);
   return asked ? "requested the original settings" : "not restored: " + asked.error().text;
 }
 

@@ -1,4 +1,4 @@
-// Acts on a simulated world for the steps of a plan, and waits until the world shows it.
+// Applies the steps of a plan to a simulation, and waits until their effects are visible.
 #include "simulator/faults/fault_stage.h"
 
 #include <fmt/format.h>
@@ -28,11 +28,11 @@ std::string FaultEvent::to_json() const {
 }
 
 FaultStage::FaultStage(World& world, const std::vector<std::string>& client_hosts, std::function<void(NodeId)> stop,
-                       PlanHands hands)
-    : world_(world), effects_(world, client_hosts, std::move(stop), std::move(hands)) {
+                       ClusterHooks hooks)
+    : world_(world), effects_(world, client_hosts, std::move(stop), std::move(hooks)) {
   for (const NodeId id : world_.nodes()) view_.nodes.push_back(plan::node_name(id));
   for (std::size_t i = 0; i < client_hosts.size(); ++i) view_.clients.push_back(fmt::format("c{}", i + 1));
-  for (const TraceEvent& event : world_.trace().events()) observe(event);  // what the nodes said before
+  for (const TraceEvent& event : world_.trace().events()) observe(event);  // events from before the stage existed
   world_.trace().observe([this](const TraceEvent& event) { observe(event); });
 }
 
@@ -69,14 +69,14 @@ void FaultStage::observe(const TraceEvent& event) {
   if (on_event) on_event(event);
 }
 
-void FaultStage::when(std::function<bool()> condition, Duration patience, std::function<void(bool)> then) {
+void FaultStage::when(std::function<bool()> condition, Duration timeout, std::function<void(bool)> then) {
   const bool holds = condition();
-  if (holds || patience <= Duration::zero()) {
+  if (holds || timeout <= Duration::zero()) {
     then(holds);
     return;
   }
-  world_.at(world_.now() + kPoll, [this, condition = std::move(condition), patience, then = std::move(then)] {
-    when(condition, patience - kPoll, then);
+  world_.at(world_.now() + kPoll, [this, condition = std::move(condition), timeout, then = std::move(then)] {
+    when(condition, timeout - kPoll, then);
   });
 }
 
@@ -88,22 +88,23 @@ void FaultStage::note(std::string event, const plan::Step& step, bool verified, 
   events_.push_back(std::move(line));
 }
 
-// No plan damages more nodes than it declares: beyond that nothing is promised, and nothing would be learnt.
-Status FaultStage::within_envelope(const Cue& cue) {
-  if (!plan::kind_of(cue.step.verb).damages) return {};
-  std::set<NodeId> damaged = damaged_;
-  for (const NodeId id : effects_.nodes_of(cue.step)) damaged.insert(id);
+// A plan may not corrupt more nodes than its `loss` declares. Beyond that no guarantee applies, so the run would show
+// nothing.
+Status FaultStage::within_loss_limit(const Cue& cue) {
+  if (!plan::kind_of(cue.step.verb).corrupts) return {};
+  std::set<NodeId> corrupted = corrupted_;
+  for (const NodeId id : effects_.nodes_of(cue.step)) corrupted.insert(id);
   const plan::Loss loss = cue.plan.loss;
-  std::size_t whole = world_.nodes().size();
-  // What few nodes vote on must survive too.
-  if (effects_.hands().voters) whole = std::min(whole, effects_.hands().voters().size());
-  const std::size_t minority = (whole - 1) / 2;
-  if (loss != plan::Loss::any && damaged.size() > (loss == plan::Loss::minority ? minority : 0))
+  std::size_t node_count = world_.nodes().size();
+  // A majority of the metadata quorum must survive too, and it can be smaller than the cluster.
+  if (effects_.hooks().voters) node_count = std::min(node_count, effects_.hooks().voters().size());
+  const std::size_t minority = (node_count - 1) / 2;
+  if (loss != plan::Loss::any && corrupted.size() > (loss == plan::Loss::minority ? minority : 0))
     return fail(
         Errc::unsupported,
         fmt::format("the fault would corrupt or lose data on {} of {} nodes, more than the plan's `loss` allows",
-                    damaged.size(), world_.nodes().size()));
-  damaged_ = std::move(damaged);
+                    corrupted.size(), world_.nodes().size()));
+  corrupted_ = std::move(corrupted);
   return {};
 }
 
@@ -112,19 +113,19 @@ void FaultStage::miss(const Cue& cue, std::string why) {
   cue.events.gave_up();
 }
 
-void FaultStage::begin_and_prove(const Cue& cue) {
+void FaultStage::begin_and_verify(const Cue& cue) {
   const Result<plan::Resolution> resolved = plan::resolve(cue.step, view(), cue.plan.steps);
   if (!resolved) return miss(cue, resolved.error().text);
   cue.events.resolved(*resolved);
   note("fault.resolve", cue.step, true, resolved->role);
-  if (const Status allowed = within_envelope(cue); !allowed) return miss(cue, allowed.error().text);
+  if (const Status allowed = within_loss_limit(cue); !allowed) return miss(cue, allowed.error().text);
   Result<std::string> struck = effects_.begin(cue.step);
   if (!struck) return miss(cue, struck.error().text);
-  if (plan::subject_of(cue.step.verb) == plan::Subject::process) return await_struck(cue);
+  if (plan::subject_of(cue.step.verb) == plan::Subject::process) return await_node_state(cue);
   began(cue, std::move(*struck));
 }
 
-void FaultStage::await_struck(const Cue& cue) {
+void FaultStage::await_node_state(const Cue& cue) {
   const plan::Step& step = cue.step;
   const std::vector<NodeId> nodes = effects_.nodes_of(step);
   const NodeState wanted = step.verb == plan::Verb::proc_pause ? NodeState::paused : NodeState::down;
@@ -134,8 +135,8 @@ void FaultStage::await_struck(const Cue& cue) {
   const bool crash = step.verb == plan::Verb::node_crash;
   const bool power = crash && !step.params.process;
   when(struck, crash ? Duration(1s) : step.params.timeout, [this, cue, nodes, power](bool done) {
-    if (!done && revived_) return;   // nobody would start the nodes again
-    for (const NodeId id : nodes) {  // neither a file call nor an orderly end came: by force
+    if (!done && revived_) return;   // the plan has ended, so nothing would restart the nodes
+    for (const NodeId id : nodes) {  // after a timeout, the nodes are taken down by force
       if (!done && power) world_.power_cut(id);
       if (!done && !power) world_.kill(id);
     }
@@ -144,12 +145,12 @@ void FaultStage::await_struck(const Cue& cue) {
 }
 
 void FaultStage::began(const Cue& cue, std::string evidence) {
-  holding_.push_back(&cue.step);
+  active_.push_back(&cue.step);
   note("fault.begin", cue.step, true, std::move(evidence));
   cue.events.begun();
 }
 
-void FaultStage::heal_and_prove(const Cue& cue) {
+void FaultStage::heal_and_verify(const Cue& cue) {
   const plan::Step& step = cue.step;
   if (!step.resolved) return healed(cue, false, "it never began");
   const Result<std::string> done = effects_.heal(step);
@@ -160,21 +161,21 @@ void FaultStage::heal_and_prove(const Cue& cue) {
     if (!step.params.restart) return healed(cue, true, "it stays down, as planned");
     return await_serving(cue, std::move(nodes), "serving again");
   }
-  // A broker may have ended itself over what its disk did to it: then it is started again on the healed disk.
-  std::erase_if(nodes, [&](NodeId id) { return world_.state(id) != NodeState::down || kept_down(step, id); });
+  // A broker may have exited because of the disk fault. It is then restarted on the healed disk.
+  std::erase_if(nodes, [&](NodeId id) { return world_.state(id) != NodeState::down || down_for_other_step(step, id); });
   if (subject != plan::Subject::disk || !step.params.restart || nodes.empty()) return healed(cue, true, *done);
   await_serving(cue, std::move(nodes), *done + ", restarted");
 }
 
-// Whether another step that still holds has taken this node down.
-bool FaultStage::kept_down(const plan::Step& by_others_than, NodeId id) const {
-  return std::ranges::any_of(holding_, [&](const plan::Step* step) {
+// Returns whether another active step has taken this node down.
+bool FaultStage::down_for_other_step(const plan::Step& by_others_than, NodeId id) const {
+  return std::ranges::any_of(active_, [&](const plan::Step* step) {
     return step != &by_others_than && plan::subject_of(step->verb) == plan::Subject::process &&
            std::ranges::count(effects_.nodes_of(*step), id) > 0;
   });
 }
 
-// Starts those of the nodes that are down, and calls the step healed when all of them have said that they are ready.
+// Starts the nodes that are down, and reports the step as healed when all nodes are ready.
 void FaultStage::await_serving(const Cue& cue, std::vector<NodeId> nodes, std::string done) {
   for (const NodeId id : nodes)
     if (world_.state(id) == NodeState::down) world_.start(id);
@@ -189,7 +190,7 @@ void FaultStage::await_serving(const Cue& cue, std::vector<NodeId> nodes, std::s
 }
 
 void FaultStage::healed(const Cue& cue, bool verified, std::string evidence) {
-  std::erase(holding_, &cue.step);
+  std::erase(active_, &cue.step);
   note("fault.heal", cue.step, verified, std::move(evidence));
   cue.events.healed();
 }

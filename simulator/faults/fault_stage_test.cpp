@@ -7,7 +7,8 @@
 namespace ordeal::sim {
 namespace {
 
-// Three nodes that only speak: enough roles for a plan to aim at. Node 2 leads t/0, node 1 is the controller.
+// Three nodes that only emit trace events, so that a plan has roles to target. Node 2 leads t/0, and node 1 is the
+// controller.
 struct PlanSpeaker {
   explicit PlanSpeaker(NodeContext& context) {
     env::Env& env = context.env;
@@ -46,7 +47,7 @@ struct PlanFixture {
       ++stops;
       if (stoppable) world.kill(id);
     };
-    stage = std::make_unique<BareStage>(world, std::vector<std::string>{"10.77.0.101"}, stop, PlanHands{});
+    stage = std::make_unique<BareStage>(world, std::vector<std::string>{"10.77.0.101"}, stop, ClusterHooks{});
     for (NodeId id = 1; id <= 3; ++id) world.start(id);
     world.run_for(1s);
     stage->player.start(plan::draw(parsed(text), seed, 30s));
@@ -68,7 +69,7 @@ struct PlanFixture {
 
 }  // namespace
 
-TEST_CASE("a kill aims at the leader, and its heal is the node saying that it is ready again") {
+TEST_CASE("a kill targets the leader, and is healed when the node reports that it is ready") {
   PlanFixture test("name: k\nsteps: [{id: a, when: 1s, do: proc.kill, on: leader(t/0), hold: 2s}]");
   test.world.run_for(1500ms);
   CHECK(test.world.state(2) == NodeState::down);
@@ -82,7 +83,7 @@ TEST_CASE("a kill aims at the leader, and its heal is the node saying that it is
   CHECK(test.stage->verified_faults() == 1);
 }
 
-TEST_CASE("a link cut by listener stands until its time is over") {
+TEST_CASE("a link that is blocked for one listener stays blocked for the hold time") {
   PlanFixture test(
       "name: l\nsteps: [{id: a, when: 1s, do: net.partition, on: {from: n1, to: n2}, hold: 1s, "
       "params: {shape: link, listeners: [replication]}}]");
@@ -94,7 +95,7 @@ TEST_CASE("a link cut by listener stands until its time is over") {
   CHECK_FALSE(test.world.network().is_cut("10.77.0.11", "10.77.0.12", 9093));
 }
 
-TEST_CASE("pause, clean restart, power cut and crash each take hold and end") {
+TEST_CASE("pause, clean restart, power cut and crash each take effect and end") {
   PlanFixture test(
       "name: p\nsteps: [{id: a, when: 1s, do: proc.pause, on: n1, hold: 1s},"
       "{id: b, when: {after: a}, do: proc.restart, on: n2}, {id: c, when: {after: b}, do: node.power_cut, on: n3, "
@@ -121,7 +122,7 @@ TEST_CASE("a node that does not stop in time is ended by force") {
   CHECK(test.stage->events()[1].evidence.find("killed after the timeout") != std::string::npos);
 }
 
-TEST_CASE("no node is ended by force once the world is revived") {
+TEST_CASE("no node is ended by force after revive()") {
   PlanFixture test("name: f\nsteps: [{id: a, when: 1s, do: proc.restart, on: n1, params: {timeout: 3s}}]");
   test.stoppable = false;
   test.world.run_for(2s);
@@ -132,7 +133,7 @@ TEST_CASE("no node is ended by force once the world is revived") {
   CHECK(test.stage->verified_faults() == 0);
 }
 
-TEST_CASE("a role nobody holds is a miss, operations trigger, and finish heals what is held") {
+TEST_CASE("a vacant role is a miss, operation counts trigger steps, and finish heals active faults") {
   PlanFixture test(
       "name: m\nsteps: [{id: a, when: 1s, do: proc.kill, on: leader(x/0), hold: 1s},"
       "{id: b, when: {operations: 3}, do: net.partition, on: controller}]");
@@ -166,7 +167,7 @@ TEST_CASE("a built-in plan runs, the same way for the same seed") {
   CHECK(digests[0] == digests[1]);
 }
 
-TEST_CASE("faults on links and messages stand while they hold, and end with their step") {
+TEST_CASE("faults on links and messages last as long as their step") {
   PlanFixture test(
       "name: l\nsteps: [{when: 1s, id: a, do: net.delay, on: {from: n1, to: n2}, params: {by: 20ms}, hold: 2s},"
       "{when: 1s, id: b, do: net.clog, on: n3, hold: 2s},"
@@ -193,7 +194,7 @@ TEST_CASE("faults on links and messages stand while they hold, and end with thei
   CHECK(test.story().find("missed(f n1 n2 unverified)") != std::string::npos);  // there was no connection to forget
 }
 
-TEST_CASE("faults on disks and clocks stand while they hold, and a node that ended over its disk is started again") {
+TEST_CASE("faults on disks and clocks last as long as their step, and a node that exited on a disk fault restarts") {
   PlanFixture test(
       "name: d\nsteps: [{when: 1s, id: a, do: disk.eio, on: n1, params: {op: any, count: 5}, hold: 2s},"
       "{when: 1s, id: b, do: disk.full, on: n2, hold: 2s},"
@@ -219,7 +220,7 @@ TEST_CASE("faults on disks and clocks stand while they hold, and a node that end
   CHECK(test.stage->player.done());
 }
 
-TEST_CASE("damage stays within what the plan declares") {
+TEST_CASE("corruption stays within what the plan declares") {
   for (const bool any : {false, true}) {
     PlanFixture test(
         fmt::format("name: w\nloss: {}\nsteps: [{{when: 1s, id: a, do: node.amnesia, on: n2, hold: 1s}},"

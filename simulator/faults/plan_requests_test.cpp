@@ -29,22 +29,22 @@ struct Fixture {
       world.start(id);
     }
     world.run_for(100ms);
-    PlanHands hands;
+    ClusterHooks hooks;
     if (with_hands) {
-      hands.ask = [this](const meta::ControllerRequest& request, NodeId via) -> Status {
+      hooks.send_request = [this](const meta::ControllerRequest& request, NodeId via) -> Status {
         asked.push_back(request);
         asker.push_back(via);
         return {};
       };
-      hands.pause_clients = [this](bool off) { pauses += off ? "off " : "on "; };
-      hands.voters = [this] { return voters; };
-      hands.topic_settings = [](const std::string&) {
+      hooks.pause_clients = [this](bool off) { pauses += off ? "off " : "on "; };
+      hooks.voters = [this] { return voters; };
+      hooks.topic_settings = [](const std::string&) {
         return std::map<std::string, std::string>{{"retention.ms", "7"}};
       };
     }
     auto plan = plan::parse_plan(text, "test");
     REQUIRE_MESSAGE(plan.has_value(), plan.error().text);
-    stage = std::make_unique<BareStage>(world, std::vector<std::string>{}, [](NodeId) {}, std::move(hands));
+    stage = std::make_unique<BareStage>(world, std::vector<std::string>{}, [](NodeId) {}, std::move(hooks));
     stage->player.start(plan::draw(*plan, 1, 30s));
     world.run_for(20s);
   }

@@ -5,7 +5,7 @@
 
 namespace ordeal::sim {
 
-TEST_CASE("a plan cuts a follower off until it has left the ISR, and only then kills the leader") {
+TEST_CASE("a plan isolates a follower until it has left the ISR, and only then kills the leader") {
   const TrialResult trial = play_text(R"yaml(
 cluster: {set: {replica.lag.time.max.ms: 2000}}
 workload: {rate: 50, topics: [{name: t, partitions: 1, replication: 3}]}
@@ -31,7 +31,7 @@ plan:
   CHECK(trial.faults == 2);
 }
 
-TEST_CASE("a mistake that shows only when a condition is asked is no verdict") {
+TEST_CASE("an error that appears only when a condition is evaluated gives no verdict") {
   const TrialResult trial =
       play_text("{time: 1s, plan: {steps: [{do: proc.kill, on: n1, when: {condition: 'all(x in nodes(): x)'}}]}}", "");
   CHECK(exit_code(trial) == 3);

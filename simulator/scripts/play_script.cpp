@@ -1,4 +1,4 @@
-// Sets up a trial for the clients of a script, and tells a situation that did not come about from a mistake.
+// Sets up a simulation for the clients of a script, and distinguishes an unmet wait from an error in the script.
 #include "simulator/scripts/play_script.h"
 
 namespace ordeal::sim {
@@ -7,7 +7,7 @@ TrialResult play_script(TrialOptions options, const scenario::Scenario& scenario
   if (const std::size_t own = scenario::clients_of(scenario.script).size(); own > 0) {
     workload::LogConfig& load =
         options.workload.emplace(options.workload.value_or(workload::modest_workload(options.cluster.nodes)));
-    load.value_stride = static_cast<std::uint32_t>(1 + own);  // each client has values of its own
+    load.value_stride = static_cast<std::uint32_t>(1 + own);  // each client writes distinct values
     constexpr double kLongerThanTheyLast = 40;
     if (load.audit_stable_s == 0) load.audit_stable_s = kLongerThanTheyLast;
   }

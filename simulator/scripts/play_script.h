@@ -1,4 +1,4 @@
-// Plays a scenario's script in a simulated world.
+// Runs a scenario's script in a simulation.
 #pragma once
 
 #include "faults/scenario/scenario.h"
@@ -6,7 +6,7 @@
 
 namespace ordeal::sim {
 
-// A whole trial around the script: TrialResult::trouble says it when a situation did not come about.
+// Runs a complete simulation around the script. TrialResult::trouble reports an awaited situation that did not occur.
 TrialResult play_script(TrialOptions options, const scenario::Scenario& scenario);
 
 }  // namespace ordeal::sim

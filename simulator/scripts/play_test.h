@@ -1,4 +1,4 @@
-// Plays the steps of a script in a small simulated cluster, for tests.
+// Runs the steps of a script in a small simulated cluster, for tests.
 #pragma once
 
 #include <doctest/doctest.h>

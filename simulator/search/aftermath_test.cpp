@@ -59,7 +59,7 @@ TEST_CASE(
     for (const plan::Step& step : varied.plan->steps) {
       if (!added(step)) continue;
       verbs.insert(step.verb);
-      CHECK(!plan::kind_of(step.verb).damages);
+      CHECK(!plan::kind_of(step.verb).corrupts);
       CHECK(step.seed.has_value());
       CHECK(step.hold.has_value());
     }

@@ -1,4 +1,4 @@
-// Draws the protocol of a world's members.
+// Chooses the group protocol of a simulation's members.
 #include "simulator/search/group_protocol.h"
 
 #include <nlohmann/json.hpp>
@@ -10,7 +10,7 @@
 namespace ordeal::sim {
 namespace {
 
-// For longer than sessions last, and whatever they ask: also to join.
+// Blocks members for longer than their session timeout. It affects all their requests, including those to join.
 constexpr std::string_view kUnheard = R"yaml(
 name: unheard
 description: unheard members
@@ -23,10 +23,10 @@ random:
     - {do: net.message, on: {from: group_coordinator}, weight: 4, params: {api: ConsumerGroupHeartbeat, reply: true, action: drop, count: 8}}
 )yaml";
 
-// Applications stand still for longer than a session, but not than they may. Only commits show who owns what, so all
-// that is read is committed.
-void make_drowsy(Random random, Temper temper, nlohmann::json& section, workload::LogConfig& workload) {
-  const bool fickle = temper == Temper::fickle;
+// Makes applications stall for longer than the session timeout, but within max.poll.interval.ms. Only commits reveal
+// which member owns a partition, so members commit everything that they read.
+void make_members_stall(Random random, MemberProfile profile, nlohmann::json& section, workload::LogConfig& workload) {
+  const bool churning = profile == MemberProfile::churning;
   section.update({{"workers", random.between(3, 4)},
                   {"static_share", 0.0},
                   {"commit_share", 1.0},
@@ -34,9 +34,9 @@ void make_drowsy(Random random, Temper temper, nlohmann::json& section, workload
                   {"max_poll_ms", 15'000},
                   {"session_timeout_ms", 1500},
                   {"crash_every_s", 0},
-                  {"slow_every_s", fickle ? 3 : 8},
-                  {"slow_s", fickle ? 2 : 6},
-                  {"leave_every_s", fickle ? 1 : one_of(random, {0, 8, 8})},
+                  {"slow_every_s", churning ? 3 : 8},
+                  {"slow_s", churning ? 2 : 6},
+                  {"leave_every_s", churning ? 1 : one_of(random, {0, 8, 8})},
                   {"back_after_s", 1}});
   workload.topics.front().partitions = static_cast<std::int32_t>(random.between(3, 5));
 }
@@ -54,27 +54,28 @@ Overrides with_protocol_settled(Random random, Overrides given) {
   return given;
 }
 
-Members draw_members(Random random, const Overrides& overrides, const std::string& name, workload::LogConfig& workload,
-                     ConfigMap& set) {
+Members generate_members(Random random, const Overrides& overrides, const std::string& name,
+                         workload::LogConfig& workload, ConfigMap& set) {
   const auto drawn = one_of<std::string>(random, {"classic", "classic", "classic", "consumer", "consumer", "mixed"});
   Members members{overrides.group_protocol.value_or(overrides.focus.empty() ? drawn : "classic")};
   if (members.protocol == "classic" || !has_group_protocol(name)) return {};
   nlohmann::json section = parse_json(workload.sections.at(name));
   section["protocol"] = members.protocol;
   if (name == "group" && members.protocol == "consumer" && random.chance(overrides.focus.empty() ? 4 : 7, 8))
-    members.temper = one_of(random, {Temper::full, Temper::fickle, Temper::fickle, Temper::cut_off, Temper::cut_off});
-  if (members.temper == Temper::full) {
+    members.profile = one_of(random, {MemberProfile::full, MemberProfile::churning, MemberProfile::churning,
+                                      MemberProfile::isolated, MemberProfile::isolated});
+  if (members.profile == MemberProfile::full) {
     section["static_share"] = 1.0;
     set["group.consumer.max.size"] = section["workers"].dump();
-  } else if (members.temper != Temper::plain) {
-    make_drowsy(random.fork("drowsy"), members.temper, section, workload);
+  } else if (members.profile != MemberProfile::plain) {
+    make_members_stall(random.fork("drowsy"), members.profile, section, workload);
   }
   workload.sections[name] = section.dump();
   set["group.consumer.assignment.interval.ms"] = std::to_string(one_of(random, {0, 0, 300, 1000}));
   return members;
 }
 
-void aim_at_members(Random random, const Members& members, plan::Plan& drawn) {
+void target_member_requests(Random random, const Members& members, plan::Plan& drawn) {
   const std::string& protocol = members.protocol;
   if (protocol == "classic" || !drawn.random) return;
   const auto aim = [&](plan::Params& params) {
@@ -85,11 +86,12 @@ void aim_at_members(Random random, const Members& members, plan::Plan& drawn) {
     aim(choice.params);
     for (plan::Move& move : choice.moves) aim(move.step.params);
   }
-  if (members.temper == Temper::fickle) return;
-  if (members.temper != Temper::cut_off && !random.chance(1, 2)) return;
+  if (members.profile == MemberProfile::churning) return;
+  if (members.profile != MemberProfile::isolated && !random.chance(1, 2)) return;
   Result<plan::Plan> unheard = plan::parse_plan(std::string(kUnheard), "the plan that drops member heartbeats");
   ORDEAL_CHECK(unheard.has_value(), "{}", unheard.error().to_string());
-  if (members.temper == Temper::cut_off && random.chance(3, 4)) {  // and nothing else, so that the others go on
+  if (members.profile == MemberProfile::isolated &&
+      random.chance(3, 4)) {  // no other faults, so other members progress
     drawn = std::move(*unheard);
     return;
   }

@@ -1,4 +1,4 @@
-// Which protocol the members of a drawn world speak, and what follows from it for its workload and its faults.
+// Chooses the group protocol of a generated simulation, and adapts its workload and faults to that protocol.
 #pragma once
 
 #include <string>
@@ -10,27 +10,27 @@
 
 namespace ordeal::sim {
 
-enum class Temper : std::uint8_t {
+enum class MemberProfile : std::uint8_t {
   plain,
-  full,     // the group has no room but for the successors of its static members
-  fickle,   // members come and go quickly, while others stand still with partitions that they are to give up
-  cut_off,  // members are not heard, and lose their place while they stand still
+  full,      // the group is at its maximum size, so only replacements of static members can join
+  churning,  // members join and leave quickly, while others stall with partitions that they must revoke
+  isolated,  // heartbeats are lost, so stalled members are removed from the group
 };
 
 struct Members {
   std::string protocol = "classic";  // or consumer, mixed
-  Temper temper = Temper::plain;
+  MemberProfile profile = MemberProfile::plain;
 };
 
-// Whether that workload's members can speak the consumer protocol.
+// Returns whether the members of this workload support the consumer protocol.
 bool has_group_protocol(const std::string& workload);
-// A search for bugs of consumer groups (H) is one for bugs of groups (D) with that protocol; a protocol that is asked
-// for needs a workload that has one.
+// Turns focus H (KIP-848 groups) into focus D (groups) with the consumer protocol. If a protocol is requested without a
+// workload, chooses a workload that supports it.
 Overrides with_protocol_settled(Random random, Overrides given);
-// Enters what they are like into the workload's section.
-Members draw_members(Random random, const Overrides& overrides, const std::string& name, workload::LogConfig& workload,
-                     ConfigMap& set);
-// Faults that wait for requests of the classic protocol meet those that members do send.
-void aim_at_members(Random random, const Members& members, plan::Plan& drawn);
+// Chooses the members' protocol and profile, and writes them into the workload's section.
+Members generate_members(Random random, const Overrides& overrides, const std::string& name,
+                         workload::LogConfig& workload, ConfigMap& set);
+// Redirects faults on requests of the classic protocol to the requests that these members send.
+void target_member_requests(Random random, const Members& members, plan::Plan& drawn);
 
 }  // namespace ordeal::sim

@@ -106,7 +106,7 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& given) {
     draw_compaction(root.fork("compaction"), workload, set);
     forget_topic_settings(overrides, workload.topics);
   }
-  const Members members = draw_members(root.fork("protocol"), overrides, name, workload, set);
+  const Members members = generate_members(root.fork("protocol"), overrides, name, workload, set);
   draw_racks(root.fork("racks"), nodes, overrides.focus, wants_racks(overrides), workload, set);
   fit_segments(workload, name != "log", set, workload.topics);
   world.cluster.network = draw_network(root.fork("network"));
@@ -119,7 +119,7 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& given) {
   world.workload.update(overrides.workload);
   plan::Plan mix = overrides.plan ? *overrides.plan
                                   : draw_faults(root.fork("faults"), nodes, overrides.small, overrides.focus, name);
-  if (!overrides.plan) aim_at_members(root.fork("unheard"), members, mix);
+  if (!overrides.plan) target_member_requests(root.fork("unheard"), members, mix);
   world.plan = plan::draw(mix, seed, world.time);
   world.title = title_of(world, workload,
                          members.protocol == "classic" ? name : fmt::format("{} ({} protocol)", name, members.protocol));

@@ -1,4 +1,4 @@
-// What the steps of a script do to a simulated cluster and its clients.
+// Applies the steps of a script to a simulated cluster and its clients.
 #include "simulator/trial/sim_stage.h"
 
 #include <fmt/format.h>
@@ -15,7 +15,7 @@ Result<meta::ControllerRequest> request_of(const nlohmann::json& order) {
   const auto set = order.value("set", std::map<std::string, std::string>());
   if (verb == "elect") return election_request({order["topic"], order["partition"]}, order.value("unclean", false));
   if (verb == "move")
-    return move_request({order["topic"], order["partition"]}, order.value("to", std::vector<NodeId>()));
+    return reassignment_request({order["topic"], order["partition"]}, order.value("to", std::vector<NodeId>()));
   if (verb == "alter") return settings_request(order["topic"], {set.begin(), set.end()});
   if (verb == "voters") {
     const bool remove = order.contains("remove");
@@ -40,20 +40,20 @@ Result<meta::ControllerRequest> request_of(const nlohmann::json& order) {
   return request;
 }
 
-Status accepted(const meta::ControllerResponse& answer) {
+Status accepted(const meta::ControllerResponse& response) {
   Status status;
   const auto look = [&status](const auto& item) {
     if (item.error_code() == 0 || item.error_code() == std::to_underlying(wire::ErrorCode::election_not_needed)) return;
     status = fail(Errc::refused, fmt::format("the controller rejected the request with error {}: {}", item.error_code(),
                                              item.error_message()));
   };
-  for (const auto& item : answer.elect_leaders().partitions()) look(item);
-  for (const auto& item : answer.alter_topic_configs().topics()) look(item);
-  for (const auto& item : answer.create_topics().topics()) look(item);
-  for (const auto& item : answer.delete_topics().topics()) look(item);
-  for (const auto& item : answer.move_partitions().partitions())
+  for (const auto& item : response.elect_leaders().partitions()) look(item);
+  for (const auto& item : response.alter_topic_configs().topics()) look(item);
+  for (const auto& item : response.create_topics().topics()) look(item);
+  for (const auto& item : response.delete_topics().topics()) look(item);
+  for (const auto& item : response.move_partitions().partitions())
     if (item.error_code() != std::to_underlying(wire::ErrorCode::no_reassignment_in_progress)) look(item);
-  look(answer.alter_voters());
+  look(response.alter_voters());
   return status;
 }
 
@@ -80,7 +80,7 @@ Status SimStage::start(NodeId node) {
 }
 
 Status SimStage::order(const nlohmann::json& order) {
-  if (order.contains("client")) return tell_client(order);
+  if (order.contains("client")) return order_client(order);
   if (order["verb"] == "send") return send(order);
   if (order["verb"] != "clients") return ask_controller(order);
   trial_.pause_clients(order["paused"]);
@@ -96,14 +96,14 @@ Status SimStage::record(const std::string& event, const scenario::Fault& fault, 
   const plan::Step& step = fault.step;
   const std::string kind = fault.recorded_as.empty() ? std::string(plan::verb_name(step.verb)) : fault.recorded_as;
   const bool links = event == "fault.begin" && !resolved(step).cuts.empty();
-  const bool cuts_nobody_off = plan::subject_of(step.verb) == plan::Subject::messages;
+  const bool is_message_fault = plan::subject_of(step.verb) == plan::Subject::messages;
   trial_.cluster().note({now(), event, step.id, kind,
-                         cuts_nobody_off ? std::vector<std::string>() : resolved(step).targets, true,
+                         is_message_fault ? std::vector<std::string>() : resolved(step).targets, true,
                          links ? plan::describe(step) + ": " + plan::describe(resolved(step)) : *done});
   return {};
 }
 
-Status SimStage::tell_client(const nlohmann::json& order) {
+Status SimStage::order_client(const nlohmann::json& order) {
   const int number = order["number"];
   if (!clients_.contains(number)) {
     const auto made = workload::ScriptedClient::make(
@@ -125,13 +125,13 @@ Status SimStage::send(const nlohmann::json& order) {
 }
 
 Status SimStage::ask_controller(const nlohmann::json& order) {
-  constexpr Duration kAnswered = 10s;
+  constexpr Duration kResponseTimeout = 10s;
   const auto request = request_of(order);
   if (!request) return fail(request.error());
   const NodeId via = order.value("via", kNoNode);
-  if (order["wait"] == false) return trial_.cluster().tell_controller(*request, kAnswered, via);
-  const auto answer = trial_.cluster().ask_controller(*request, kAnswered, via);
-  return answer ? accepted(*answer) : fail(answer.error());
+  if (order["wait"] == false) return trial_.cluster().tell_controller(*request, kResponseTimeout, via);
+  const auto response = trial_.cluster().ask_controller(*request, kResponseTimeout, via);
+  return response ? accepted(*response) : fail(response.error());
 }
 
 }  // namespace ordeal::sim

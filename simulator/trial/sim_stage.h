@@ -1,13 +1,13 @@
-// The stage of a trial in a simulated world: faults go to Effects, orders to clients and the controller.
+// The stage of a simulation. Faults go to Effects, and orders go to the clients and the controller.
 #pragma once
 
-#include "simulator/trial/world_sight.h"
+#include "simulator/trial/sim_state_view.h"
 
 namespace ordeal::sim {
 
-class SimStage final : public WorldSight {
+class SimStage final : public SimStateView {
  public:
-  using WorldSight::WorldSight;
+  using SimStateView::SimStateView;
 
   bool wait(const std::function<bool()>& done, Duration within, bool closely) override;
   Status begin(const scenario::Fault& fault) override;
@@ -19,7 +19,7 @@ class SimStage final : public WorldSight {
 
  private:
   Status record(const std::string& event, const scenario::Fault& fault, const Result<std::string>& done);
-  Status tell_client(const nlohmann::json& order);
+  Status order_client(const nlohmann::json& order);
   Status send(const nlohmann::json& order);
   Status ask_controller(const nlohmann::json& order);
 

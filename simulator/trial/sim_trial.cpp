@@ -202,20 +202,20 @@ workload::LogConfig with_settings_of(const plan::Plan& drawn, workload::LogConfi
 
 }  // namespace
 
-PlanHands Trial::hands() {
-  PlanHands hands;
-  hands.ask = [this](const meta::ControllerRequest& request, NodeId via) {
+ClusterHooks Trial::hooks() {
+  ClusterHooks hooks;
+  hooks.send_request = [this](const meta::ControllerRequest& request, NodeId via) {
     return cluster_->tell_controller(request, kRequestBound, via);
   };
-  hands.pause_clients = [this](bool off) { pause_clients(off); };
-  hands.voters = [this] { return cluster_->voters().value_or(world().nodes()); };
-  hands.topic_settings = [this](const std::string& name) {
+  hooks.pause_clients = [this](bool off) { pause_clients(off); };
+  hooks.voters = [this] { return cluster_->voters().value_or(world().nodes()); };
+  hooks.topic_settings = [this](const std::string& name) {
     const meta::ImagePtr image = cluster_->newest_image();
     std::map<std::string, std::string> set;
     if (const auto topic = image ? image->topic(name) : nullptr) set.insert(topic->configs.begin(), topic->configs.end());
     return set;
   };
-  hands.replicas = [this, settings = hands.topic_settings](const TopicPartition& at) {
+  hooks.replicas = [this, settings = hooks.topic_settings](const TopicPartition& at) {
     const auto own = settings(at.topic);
     const auto set = own.find("min.insync.replicas");
     const auto broker = cluster_config(1, options_.cluster.nodes, options_.cluster.config);
@@ -224,13 +224,13 @@ PlanHands Trial::hands() {
     return std::pair(partition == nullptr || partition->moving() ? std::vector<NodeId>() : partition->replicas,
                      set == own.end() ? broker->topic_defaults.min_insync_replicas : std::stoi(set->second));
   };
-  return hands;
+  return hooks;
 }
 
 void Trial::set_stage(const std::vector<std::string>& client_hosts, std::optional<mutation::Bug> bug,
                       std::function<void(NodeId)> stop) {
   ORDEAL_CHECK(stage_ == nullptr, "a simulation runs only one plan or script");
-  stage_ = std::make_unique<SimStage>(*this, bug, client_hosts, std::move(stop), hands());
+  stage_ = std::make_unique<SimStage>(*this, bug, client_hosts, std::move(stop), hooks());
   player_ = std::make_unique<scenario::Player>(*stage_);
 }
 
@@ -289,7 +289,7 @@ TrialResult Trial::run(TrialOptions options, plan::Plan drawn, Duration time) {
     }
     trial.start_clients();
     trial.drive(std::move(drawn), time);
-    if (const Status& sound = trial.player_->mistake(); !sound) return trial.give_up(sound.error().text);
+    if (const Status& sound = trial.player_->condition_error(); !sound) return trial.give_up(sound.error().text);
     return trial.finish();
   });
 }

@@ -105,7 +105,7 @@ class Trial {
   static TrialResult run(TrialOptions options, plan::Plan drawn, Duration time);
 
  private:
-  PlanHands hands();
+  ClusterHooks hooks();
   void set_stage(const std::vector<std::string>& client_hosts, std::optional<mutation::Bug> bug, std::function<void(NodeId)> stop);
   const plan::Plan* plan() const { return player_ ? player_->plan() : nullptr; }
   std::vector<FaultEvent> fault_events() const;

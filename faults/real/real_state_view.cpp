@@ -1,5 +1,5 @@
-// Keeps the last state of each host, and decides whose word counts where they differ.
-#include "faults/real/state_sight.h"
+// Stores the latest state of each host, and decides which report to use when hosts disagree.
+#include "faults/real/real_state_view.h"
 
 #include <algorithm>
 
@@ -14,19 +14,19 @@ std::string key_of(const plan::Value& partition) { return partition.to_string();
 
 }  // namespace
 
-void StateSight::take(std::string_view line) {
-  const nlohmann::json news = try_json(line);
-  if (!news.is_object()) return;  // torn by a kill
-  HostState& host = hosts_[news.at("host")];
-  host.seen = Instant(Duration(news.at("t").get<std::int64_t>()));
-  if (news.at("first") == true) host.state.clear();
-  for (const auto& [key, value] : news.at("changed").items()) {
+void RealStateView::take(std::string_view line) {
+  const nlohmann::json update = try_json(line);
+  if (!update.is_object()) return;  // a kill left the line incomplete
+  HostState& host = hosts_[update.at("host")];
+  host.seen = Instant(Duration(update.at("t").get<std::int64_t>()));
+  if (update.at("first") == true) host.state.clear();
+  for (const auto& [key, value] : update.at("changed").items()) {
     host.state.erase(key);
     if (value.is_object()) host.state.emplace(key, value);
   }
 }
 
-const nlohmann::json& StateSight::told(const std::string& host, const std::string& key) const {
+const nlohmann::json& RealStateView::reported(const std::string& host, const std::string& key) const {
   static const nlohmann::json nothing = nlohmann::json::object();
   const auto found = hosts_.find(host);
   if (found == hosts_.end() || view_.killed.contains(host) || found->second.seen < found->second.started)
@@ -35,24 +35,24 @@ const nlohmann::json& StateSight::told(const std::string& host, const std::strin
   return row == found->second.state.end() ? nothing : row->second;
 }
 
-// By the newest metadata. Brokers that do not tell how new theirs is: by the leader epoch, then the controller, then
-// the leader.
-const nlohmann::json& StateSight::newest(const std::string& key) const {
+// Returns the report of the broker with the newest metadata. If brokers do not report a metadata offset, the highest
+// leader epoch wins, then the controller, then the partition's leader.
+const nlohmann::json& RealStateView::newest(const std::string& key) const {
   const auto rank = [&](const std::string& host) {
-    const nlohmann::json& row = told(host, key);
-    return std::tuple(told(host, "node").value("image", std::int64_t{-1}), !row.empty(), row.value("epoch", -1),
+    const nlohmann::json& row = reported(host, key);
+    return std::tuple(reported(host, "node").value("image", std::int64_t{-1}), !row.empty(), row.value("epoch", -1),
                       host == view_.controller, row.value("leads", false));
   };
-  return told(*std::ranges::max_element(view_.nodes, {}, rank), key);
+  return reported(*std::ranges::max_element(view_.nodes, {}, rank), key);
 }
 
-bool StateSight::whole() const {
+bool RealStateView::is_healthy() const {
   for (const std::string& node : view_.nodes) {
-    if (!told(node, "node").contains("serving")) return false;
+    if (!reported(node, "node").contains("serving")) return false;
     for (const auto& [key, own] : hosts_.at(node).state) {
       const nlohmann::json& known = newest(key);
       if (!known.contains("replicas")) continue;
-      const nlohmann::json& leader = told(host_of(known["leader"]), key);
+      const nlohmann::json& leader = reported(host_of(known["leader"]), key);
       const std::size_t all = known["replicas"].size();
       if (known["isr"].size() != all || !leader.value("leads", false) || leader["isr"].size() != all) return false;
     }
@@ -60,33 +60,33 @@ bool StateSight::whole() const {
   return true;
 }
 
-plan::Value StateSight::of_world(std::string_view function) const {
+plan::Value RealStateView::of_cluster(std::string_view function) const {
   using plan::Value;
-  if (function == "whole") return Value::truth(whole());
+  if (function == "whole") return Value::truth(is_healthy());
   if (function == "voters") return scenario::value_in(newest("node"), function);
   if (function == "controller")
-    return Value::number(told(view_.controller, "node").contains("serving") ? number_of(view_.controller)
-                                                                            : plan::kNobody);
+    return Value::number(reported(view_.controller, "node").contains("serving") ? number_of(view_.controller)
+                                                                                : plan::kNobody);
   if (function == "nodes") {
     plan::Nodes nodes;
     std::ranges::transform(view_.nodes, std::back_inserter(nodes), number_of);
     return Value::nodes(nodes);
   }
   std::int64_t records = 0;
-  for (const std::string& host : view_.clients) records += told(host, "records").value(function, std::int64_t{0});
+  for (const std::string& host : view_.clients) records += reported(host, "records").value(function, std::int64_t{0});
   return Value::number(records);
 }
 
-Result<plan::Value> StateSight::ask(std::string_view function, std::span<const plan::Value> arguments) const {
+Result<plan::Value> RealStateView::ask(std::string_view function, std::span<const plan::Value> arguments) const {
   using plan::Value;
-  if (arguments.empty()) return of_world(function);
+  if (arguments.empty()) return of_cluster(function);
   if (const auto* node = std::get_if<std::int64_t>(&arguments[0].is)) {
     const std::string host = host_of(*node);
     if (function == "down")
       return Value::truth(view_.killed.contains(host) || std::ranges::count(view_.nodes, host) == 0);
     if (function == "fenced")
       return Value::truth(std::ranges::count(newest("node").value("unfenced", plan::Nodes{}), *node) == 0);
-    return scenario::value_in(told(host, arguments.size() == 2 ? key_of(arguments[1]) : "node"), function);
+    return scenario::value_in(reported(host, arguments.size() == 2 ? key_of(arguments[1]) : "node"), function);
   }
   const nlohmann::json& partition = newest(key_of(arguments[0]));
   if (function != "followers" && function != "isr") return scenario::value_in(partition, function);
@@ -96,7 +96,7 @@ Result<plan::Value> StateSight::ask(std::string_view function, std::span<const p
   return Value::nodes(nodes);
 }
 
-std::int64_t StateSight::count(const plan::EventPattern& pattern) const {
+std::int64_t RealStateView::count(const plan::EventPattern& pattern) const {
   if (!events_.contains(pattern.kind)) return 0;
   return std::ranges::count_if(events_.at(pattern.kind),
                                [&](const auto& event) { return plan::matches(pattern, event); });

@@ -1,4 +1,4 @@
-#include "simulator/trial/world_sight.h"
+#include "simulator/trial/sim_state_view.h"
 
 #include <fmt/format.h>
 
@@ -28,33 +28,33 @@ bool has_field(const TraceEvent& event, const std::string& field, const Value& w
 
 }  // namespace
 
-WorldSight::WorldSight(Trial& trial, std::optional<mutation::Bug> bug, const std::vector<std::string>& client_hosts,
-                       std::function<void(NodeId)> stop, PlanHands hands)
-    : FaultStage(trial.world(), client_hosts, std::move(stop), std::move(hands)),
+SimStateView::SimStateView(Trial& trial, std::optional<mutation::Bug> bug, const std::vector<std::string>& client_hosts,
+                           std::function<void(NodeId)> stop, ClusterHooks hooks)
+    : FaultStage(trial.world(), client_hosts, std::move(stop), std::move(hooks)),
       trial_(trial),
       bug_(bug),
       began_(trial.world().trace().events().size()) {}
 
-Result<Value> WorldSight::ask(std::string_view function, std::span<const Value> arguments) const {
-  std::optional<Value> answer;
+Result<Value> SimStateView::ask(std::string_view function, std::span<const Value> arguments) const {
+  std::optional<Value> result;
   if (arguments.empty()) {
-    answer = of_world(function);
+    result = of_cluster(function);
   } else if (const auto* at = std::get_if<TopicPartition>(&arguments[0].is)) {
-    answer = of_partition(function, *at);
+    result = of_partition(function, *at);
   } else if (const auto* name = std::get_if<std::string>(&arguments[0].is)) {
-    answer = Value::number(static_cast<std::int64_t>(trial_.world().network().held(*name)));
+    result = Value::number(static_cast<std::int64_t>(trial_.world().network().held(*name)));
   } else {
     const std::int64_t number = std::get<std::int64_t>(arguments[0].is);
     const bool known = number >= 1 && number <= trial_.cluster().options().nodes;
     const NodeId node = known ? static_cast<NodeId>(number) : kNoNode;
-    answer = arguments.size() == 2 ? of_replica(function, node, std::get<TopicPartition>(arguments[1].is))
+    result = arguments.size() == 2 ? of_replica(function, node, std::get<TopicPartition>(arguments[1].is))
                                    : of_node(function, node);
   }
-  if (answer) return std::move(*answer);
+  if (result) return std::move(*result);
   return fail(Errc::internal, fmt::format("the simulator cannot evaluate {}", function));
 }
 
-std::optional<Value> WorldSight::of_partition(std::string_view function, const TopicPartition& at) const {
+std::optional<Value> SimStateView::of_partition(std::string_view function, const TopicPartition& at) const {
   SimCluster& cluster = trial_.cluster();
   if (function == "leader") return Value::number(shown(cluster.leader(at)));
   if (function == "epoch") return Value::number(cluster.leader_epoch(at));
@@ -68,7 +68,7 @@ std::optional<Value> WorldSight::of_partition(std::string_view function, const T
   return std::nullopt;
 }
 
-std::optional<Value> WorldSight::of_replica(std::string_view function, NodeId node, const TopicPartition& at) const {
+std::optional<Value> SimStateView::of_replica(std::string_view function, NodeId node, const TopicPartition& at) const {
   const auto own = node == kNoNode ? std::nullopt : trial_.cluster().status(node, at);
   if (function == "follows") return Value::number(own && !own->leading ? shown(own->leader) : plan::kNobody);
   if (function == "leads") return Value::truth(own && own->leading);
@@ -81,7 +81,7 @@ std::optional<Value> WorldSight::of_replica(std::string_view function, NodeId no
   return std::nullopt;
 }
 
-std::optional<Value> WorldSight::of_node(std::string_view function, NodeId node) const {
+std::optional<Value> SimStateView::of_node(std::string_view function, NodeId node) const {
   SimCluster& cluster = trial_.cluster();
   const bool known = node != kNoNode;
   if (function == "serving") return Value::truth(known && cluster.serving(node));
@@ -99,7 +99,7 @@ std::optional<Value> WorldSight::of_node(std::string_view function, NodeId node)
   return std::nullopt;
 }
 
-std::optional<Value> WorldSight::of_world(std::string_view function) const {
+std::optional<Value> SimStateView::of_cluster(std::string_view function) const {
   SimCluster& cluster = trial_.cluster();
   const workload::Progress& progress = trial_.progress();
   if (function == "controller") return Value::number(shown(cluster.controller()));
@@ -116,8 +116,8 @@ std::optional<Value> WorldSight::of_world(std::string_view function) const {
   return std::nullopt;
 }
 
-Result<Value> WorldSight::count(const std::string& kind,
-                                const std::vector<std::pair<std::string, Value>>& fields) const {
+Result<Value> SimStateView::count(const std::string& kind,
+                                  const std::vector<std::pair<std::string, Value>>& fields) const {
   std::string query = kind;
   for (const auto& [field, value] : fields) query += fmt::format(",{}={}", field, value.to_string());
   Counted& counted = counts_.try_emplace(query, Counted{began_, 0}).first->second;

@@ -1,4 +1,4 @@
-// Answers the functions of a script from what real brokers, their watcher and the clients tell of themselves.
+// Evaluates the functions of expressions from the state that real brokers, their watcher and the clients report.
 #pragma once
 
 #include "faults/plan/roles.h"
@@ -6,17 +6,17 @@
 
 namespace ordeal::nemesis {
 
-class StateSight {
+class RealStateView {
  public:
-  explicit StateSight(const plan::WorldView& view) : view_(view) {}
+  explicit RealStateView(const plan::WorldView& view) : view_(view) {}
 
-  void take(std::string_view line);  // of a state file
+  void take(std::string_view line);  // one line of a state file
   void observe(const TraceEvent& event) { events_[event.kind].push_back(event); }
-  void started(const std::string& host, Instant at) { hosts_[host].started = at; }  // what it told before is void
+  void started(const std::string& host, Instant at) { hosts_[host].started = at; }  // invalidates earlier reports
 
   [[nodiscard]] Result<plan::Value> ask(std::string_view function, std::span<const plan::Value> arguments) const;
   [[nodiscard]] std::int64_t count(const plan::EventPattern& pattern) const;
-  [[nodiscard]] const nlohmann::json& told(const std::string& host, const std::string& key) const;  // empty: nothing
+  [[nodiscard]] const nlohmann::json& reported(const std::string& host, const std::string& key) const;  // or {}
 
  private:
   struct HostState {
@@ -25,8 +25,8 @@ class StateSight {
     Instant started;
   };
   [[nodiscard]] const nlohmann::json& newest(const std::string& key) const;
-  [[nodiscard]] bool whole() const;
-  [[nodiscard]] plan::Value of_world(std::string_view function) const;
+  [[nodiscard]] bool is_healthy() const;
+  [[nodiscard]] plan::Value of_cluster(std::string_view function) const;
 
   const plan::WorldView& view_;
   std::map<std::string, HostState> hosts_;

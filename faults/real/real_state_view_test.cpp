@@ -1,13 +1,13 @@
-// Tests whose word counts when real brokers tell different things.
-#include "faults/real/state_sight.h"
+// Tests which report is used when real brokers disagree.
+#include "faults/real/real_state_view.h"
 
 #include <doctest/doctest.h>
 
 namespace ordeal::nemesis {
 
-TEST_CASE("the newest metadata of a running node counts, and nothing that a node told before its start") {
+TEST_CASE("the newest metadata of a running node is used, and reports from before a restart are ignored") {
   plan::WorldView view{.nodes = {"n1", "n2"}};
-  StateSight sight(view);
+  RealStateView sight(view);
   const auto ask = [&](const char* function, const std::vector<plan::Value>& arguments) {
     return sight.ask(function, arguments)->to_string();
   };

@@ -1,4 +1,4 @@
-// What expressions see: the simulated cluster and its clients, looked at without disturbing anything.
+// Evaluates the functions of expressions from the state of the simulated cluster and its clients, without side effects.
 #pragma once
 
 #include <map>
@@ -12,11 +12,11 @@
 
 namespace ordeal::sim {
 
-class WorldSight : public FaultStage {
+class SimStateView : public FaultStage {
  public:
-  // Counts trace events from now on. `bug`: what ran() tells of.
-  WorldSight(Trial& trial, std::optional<mutation::Bug> bug, const std::vector<std::string>& client_hosts,
-             std::function<void(NodeId)> stop, PlanHands hands);
+  // count() includes the trace events from now on. `bug` is the mutation that ran() refers to.
+  SimStateView(Trial& trial, std::optional<mutation::Bug> bug, const std::vector<std::string>& client_hosts,
+               std::function<void(NodeId)> stop, ClusterHooks hooks);
 
   Result<plan::Value> ask(std::string_view function, std::span<const plan::Value> arguments) const override;
   Result<plan::Value> count(const std::string& kind,
@@ -27,18 +27,18 @@ class WorldSight : public FaultStage {
 
  private:
   struct Counted {
-    std::size_t next = 0;  // the first event not looked at
+    std::size_t next = 0;  // the first event that has not been examined
     std::int64_t found = 0;
   };
 
   std::optional<plan::Value> of_partition(std::string_view function, const TopicPartition& at) const;
   std::optional<plan::Value> of_replica(std::string_view function, NodeId node, const TopicPartition& at) const;
   std::optional<plan::Value> of_node(std::string_view function, NodeId node) const;
-  std::optional<plan::Value> of_world(std::string_view function) const;
+  std::optional<plan::Value> of_cluster(std::string_view function) const;
 
   std::optional<mutation::Bug> bug_;
   std::size_t began_;
-  mutable std::map<std::string, Counted> counts_;  // by query: events are only ever added
+  mutable std::map<std::string, Counted> counts_;  // cached per query, because the trace is append-only
 };
 
 }  // namespace ordeal::sim
