@@ -1,4 +1,4 @@
-# promises.json is the matrix; it travels inside the binary, so ordeal-check stands alone.
+# promises.json is the guarantee matrix. It is embedded in the binary, so ordeal-check needs no other file.
 set(promises_cpp ${CMAKE_BINARY_DIR}/generated/checker/promises_data.cpp)
 add_custom_command(
   OUTPUT ${promises_cpp}

@@ -24,17 +24,17 @@ struct ExportStep {
   std::uint16_t key = 0;
   std::int64_t offset = -1;
   std::uint64_t value = history::kNoValue;
-  std::uint32_t poll = 0;  // reads of one poll have one number
+  std::uint32_t poll = 0;  // reads of the same poll share a number
   bool refused = false;
 };
 
 struct ExportedOperation {
   std::int64_t process = 0;
   std::uint64_t from = 0, to = formats::kNever;
-  std::size_t rank = 0;  // of those that began at the same time
+  std::size_t rank = 0;  // orders operations that began at the same time
   formats::Outcome outcome = formats::Outcome::info;
   std::vector<ExportStep> steps;
-  std::optional<Value> follows;  // of an assignment: the keys
+  std::optional<Value> follows;  // the keys, if this is an assignment
   bool moved = false;
 };
 
@@ -126,7 +126,7 @@ class Exporter {
     }
   }
 
-  // Who reads what is not committed proves nothing about transactions.
+  // A read_uncommitted consumer proves nothing about transactions.
   [[nodiscard]] bool proves() const { return !journal_.has_txns || journal_.read_committed[file_]; }
 
   void audit(const Record& r, ExportStep::What what) {
@@ -201,8 +201,8 @@ class Exporter {
     operations_[at].moved |= std::exchange(moved_[{file_, r.process}], false);
   }
 
-  // A consumer goes on elsewhere: it leaves the key, and comes back to it. In the middle of an operation that cannot be
-  // said, so nothing is said of what it reads there and next.
+  // A seek is exported as unassigning the key and assigning it again. The format cannot express that in the middle of
+  // an operation, so the consumer's reads in that operation and the next are omitted.
   void moved(const Record& r) {
     const auto transaction = transactions_.find(r.process);
     const auto polled = polls_.find(r.process);
@@ -230,7 +230,7 @@ class Exporter {
     }
   }
 
-  // ---- in the words of jepsen.tests.kafka
+  // ---- conversion to the format of jepsen.tests.kafka
 
   [[nodiscard]] Value name(std::size_t key) const { return Value::text(index_.partitions[key].name.to_string()); }
   static Value value_of(const ExportStep& step) {
@@ -293,8 +293,8 @@ class Exporter {
   std::map<std::tuple<std::uint32_t, std::uint16_t, Role>, std::int64_t> processes_;
   std::int64_t next_process_ = 0;
   std::uint32_t polls_begun_ = 0;
-  // Of the current file, by process: its transaction's number and operation; its last poll; what it sent outside of
-  // any.
+  // Per process of the current file: the number and operation of its transaction, its last poll, and its sends outside
+  // of transactions.
   std::map<std::uint16_t, std::pair<std::int64_t, std::size_t>> transactions_;
   std::map<std::uint16_t, Poll> polls_;
   std::map<std::uint16_t, std::vector<std::uint64_t>> alone_;

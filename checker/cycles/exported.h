@@ -1,4 +1,4 @@
-// A trial's own history as other tools have theirs: operations of jepsen.tests.kafka, one of a process at a time.
+// Exports a trial's history as operations of jepsen.tests.kafka, in which a process runs one operation at a time.
 #pragma once
 
 #include "broker/base/result.h"
@@ -7,9 +7,10 @@
 
 namespace ordeal::cycles {
 
-// What a producer had under way at the same time becomes one operation, what it was refused or got no answer for
-// another process' (as Jepsen retires processes). The audit becomes the last polls, of what is committed: each reads a
-// whole partition. Transactions of readers at read_uncommitted are left out. corrupt: as Index.
+// Sends that a producer had in flight together become one operation. Sends that failed or have an unknown outcome move
+// to another process, as Jepsen retires processes. The final read becomes the last polls, each of which returns the
+// committed records of an entire partition. Transactions of read_uncommitted consumers are omitted. Returns `corrupt`
+// in the same cases as Index.
 Result<formats::History> exported(const history::History& history);
 
 }  // namespace ordeal::cycles

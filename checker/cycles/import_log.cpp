@@ -1,5 +1,5 @@
-// Reads the operations of jepsen.tests.kafka: transactions, and which keys a process reads from then on. Crashes and
-// questions about partitions are neither.
+// Reads the operations of jepsen.tests.kafka: transactions, assignments and subscriptions. Crashes and queries about
+// partitions are skipped.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -55,7 +55,7 @@ class LogImporter {
                        .since = process.assignment,
                        .given_up = process.given_up,
                        .first = static_cast<std::uint32_t>(told_.deeds.size())};
-    // What never ended says in its invocation what it wanted; some clients say at the end how far they came.
+    // Without a completion only the invocation is known. Some clients report partial progress in the completion.
     const Value& value = operation.result.kind == Value::Kind::list ? operation.result : operation.argument;
     if (seeks) {
       told.kind = f == "assign" ? ToldOperation::Kind::assign : ToldOperation::Kind::subscribe;
@@ -99,7 +99,7 @@ class LogImporter {
     return {};
   }
 
-  // [:send key value], or with an answer [:send key [offset value]].
+  // [:send key value], or [:send key [offset value]] once acknowledged.
   Status send(const Value& mop, const std::vector<Value>& parts, bool told_offset) {
     const bool answered = parts[2].is_list(2);
     const std::int64_t* offset = answered ? parts[2].items()->front().number() : nullptr;
@@ -140,10 +140,10 @@ class LogImporter {
     return key;
   }
 
-  // Whoever was given one of its records proves of an unanswered transaction that it happened, with all that it says.
-  // Of one that nobody saw not even the offsets count.
+  // A read of one of its records proves that an indeterminate transaction happened, with all its micro-operations. If
+  // none of its records was read, not even its offsets count.
   void find_happened() {
-    std::map<std::pair<std::uint32_t, std::int64_t>, std::uint32_t> in_doubt;  // who sent that value to that key
+    std::map<std::pair<std::uint32_t, std::int64_t>, std::uint32_t> in_doubt;  // the sender, by key and value
     const auto each = [&](const auto& visit) {
       for (std::uint32_t i = 0; i < told_.operations.size(); ++i)
         for (std::uint32_t d = told_.operations[i].first; d < told_.end_of(i); ++d)

@@ -1,4 +1,4 @@
-// What lists and logs have in common when they are read from lines: names of keys and elements, and complaints.
+// Code shared by the importers of lists and logs: the names of keys and elements, and error messages.
 #pragma once
 
 #include "checker/cycles/builder.h"
@@ -9,7 +9,7 @@ namespace ordeal::cycles {
 std::int64_t element_of(Builder& builder, const formats::Value& value);
 std::uint32_t key_of(Builder& builder, const formats::Value& value);
 
-// `corrupt`: "rule, not value".
+// Returns a `corrupt` error with the message "<rule>, not <value>".
 std::unexpected<Error> unreadable(const char* rule, const formats::Value& value);
 // A list of lists, each of which begins with a name.
 Status must_be_transaction(const formats::Value& value);

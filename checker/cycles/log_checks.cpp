@@ -24,7 +24,7 @@ using history::Function;
 using history::Record;
 using history::Type;
 
-constexpr std::size_t kSpelledOut = 32;          // of each property
+constexpr std::size_t kSpelledOut = 32;          // explained findings per property
 constexpr std::uint32_t kProcessesMax = 60'000;  // in one file of a history
 
 constexpr Prop kAll[] = {&checker::kLostWrite,           &checker::kVanishedRead,       &checker::kInconsistentOffsets,
@@ -36,9 +36,9 @@ constexpr Prop kLost[] = {&checker::kLostWrite};
 struct KeyDeed {
   std::uint32_t operation = 0, deed = 0;
 };
-using LastPolls = std::map<std::int64_t, std::uint32_t>;  // by process: the last operation that polled and was answered
+using LastPolls = std::map<std::int64_t, std::uint32_t>;  // by process: its last successful operation that polled
 
-// What is found, over all keys: a few in words, the rest as a number.
+// Collects the findings of all keys. The first few of each kind are explained, and the rest are only counted.
 class FlawList {
  public:
   explicit FlawList(Transactions& txns) : txns_(txns) {}
@@ -56,13 +56,13 @@ class FlawList {
     flaws_.push_back({.name = std::string(name), .text = words(), .txns = std::move(once), .undecided = undecided});
   }
 
-  // As many again of what was told last under this name.
+  // Counts `many` more findings of a kind that was already added.
   void add_more(std::string_view name, std::uint64_t many) {
     if (const auto found = told_.find(std::string(name)); found != told_.end())
       flaws_[found->second.first].count += many;
   }
 
-  // What Builder found of the same kind is among them.
+  // The findings include those of the same kind that Builder made.
   void hand_over() {
     std::erase_if(txns_.flaws, [&](const Flaw& flaw) { return told_.contains(flaw.name); });
     txns_.flaws.insert(txns_.flaws.end(), std::move_iterator(flaws_.begin()), std::move_iterator(flaws_.end()));
@@ -99,12 +99,12 @@ class OneLog {
     files_[who.file].operations.push_back(operation);
   }
 
-  // kNone: of none, it was added last.
+  // Returns kNone for a record that was appended last and belongs to no operation.
   [[nodiscard]] std::uint32_t operation_of(const checker::RecordRef& ref) const {
     return ref.file < files_.size() ? files_[ref.file].operations[ref.index] : kNone;
   }
 
-  // With `last` at the end.
+  // Returns the history with the records of `last` appended.
   [[nodiscard]] history::History view(const std::vector<Record>& last) const {
     history::History out;
     for (const File& file : files_) out.files.push_back(view_of(file.records));
@@ -115,7 +115,7 @@ class OneLog {
  private:
   struct File {
     std::vector<Record> records;
-    std::vector<std::uint32_t> operations;  // by record: of which it is a part
+    std::vector<std::uint32_t> operations;  // by record: the operation that it belongs to
   };
   static history::FileView view_of(const std::vector<Record>& records) {
     history::FileView view;
@@ -149,9 +149,9 @@ class KeyChecks {
   struct Value {
     std::int64_t element = 0;
     std::uint32_t sender = kNone;  // operation
-    std::int64_t told = -1;        // the offset that its sender was told
-    std::int64_t offset = -1;      // the first where it stands, as far as anybody tells
-    bool read = false;             // by somebody who was answered
+    std::int64_t told = -1;        // the offset that its sender received
+    std::int64_t offset = -1;      // the first offset at which it was observed
+    bool read = false;             // by an operation that succeeded
   };
   struct Position {
     std::uint32_t operation = kNone;
@@ -161,7 +161,7 @@ class KeyChecks {
   [[nodiscard]] const ToldOperation& operation(std::uint32_t i) const { return told_.operations[i]; }
   static std::uint64_t end_of(const ToldOperation& of) { return of.returned == kNever ? of.invoked : of.returned; }
 
-  // What was sent has the first numbers, in the order of the sends: they must be dense.
+  // Sent values get the first numbers, in the order of the sends, because value ids must be consecutive.
   void number_values() {
     for (const bool sends : {true, false})
       for (const KeyDeed& at : deeds_) {
@@ -179,7 +179,7 @@ class KeyChecks {
       }
   }
 
-  // ---- what its clients would have recorded
+  // ---- the history that a trial's clients would have recorded
 
   void record(std::uint32_t i, std::span<const KeyDeed> deeds) {
     const ToldOperation& of = operation(i);
@@ -220,7 +220,7 @@ class KeyChecks {
     followers_.insert(of.process);
   }
 
-  // Behind what a process gave up nothing is ordered, so it counts as another one from then on.
+  // Nothing is ordered after an indeterminate operation, so its process counts as a new one from then on.
   void send(std::uint32_t i, std::uint32_t number, std::int64_t offset) {
     const ToldOperation& of = operation(i);
     const auto [found, fresh] = senders_.try_emplace({of.process, of.given_up}, processes_);
@@ -233,7 +233,7 @@ class KeyChecks {
     log_.add(who, Function::send, Type::ok, of.returned, i, where, number);
   }
 
-  // Where the process stands in this key, if that is still known.
+  // The position of the process in this key, if it is still known.
   [[nodiscard]] Position position_at(std::uint32_t i) const {
     const auto found = positions_.find(operation(i).process);
     if (found == positions_.end()) return {};
@@ -250,7 +250,7 @@ class KeyChecks {
     return std::any_of(begin, end, [&](const ToldDeed& deed) { return deed.key == key_; });
   }
 
-  // What was not answered reads from where its process stands, and leaves it there: another one plays its part.
+  // An unsuccessful operation reads from its process's position without advancing it, so a substitute process runs it.
   OneLog::At poll(std::uint32_t i) {
     const ToldOperation& of = operation(i);
     const Position stands = position_at(i);
@@ -265,7 +265,7 @@ class KeyChecks {
     return who;
   }
 
-  // What was answered is looked at by values.cpp.
+  // values.cpp checks the operations that succeeded.
   void own_record(std::uint32_t i, std::uint32_t number) {
     const ToldOperation& of = operation(i);
     if (of.outcome == Outcome::ok || values_[number].sender != i) return;
@@ -274,9 +274,9 @@ class KeyChecks {
     });
   }
 
-  // ---- what the checks of trials find in that
+  // ---- running the trial checks on that history
 
-  // `last` is what an auditor would have found.
+  // `last` is what a final read would have found.
   template <class Check>
   Status judged(const std::vector<Record>& last, std::span<const Prop> wanted, const Check& check) {
     const history::History history = log_.view(last);
@@ -303,7 +303,7 @@ class KeyChecks {
     return record;
   }
 
-  // Where a value was acknowledged tells as much of the order as where it was read.
+  // An acknowledged offset shows the order as well as a read does.
   Status order() {
     std::vector<Record> acknowledged;
     for (std::uint32_t number = 0; number < values_.size(); ++number)
@@ -321,7 +321,7 @@ class KeyChecks {
     passed_by_ = by;
   }
 
-  // Somebody read the key from its start to its end: that is an audit, and the last one counts.
+  // An operation that read the key from start to end serves as a final read. The last such operation counts.
   void audit(std::uint32_t by, std::span<const KeyDeed> deeds, std::int64_t end) {
     audit_ = {noted(Function::audit_start, start_)};
     audit_.front().time_ns = operation(by).invoked;
@@ -332,7 +332,7 @@ class KeyChecks {
     audited_by_ = by;
   }
 
-  // All as a trial is judged.
+  // Runs all checks as for a trial.
   Status audited() {
     return judged(audit_, kAll, [](checker::Index& index, checker::Findings& findings) {
       place_acks(index, checker::Acks::all, findings);
@@ -343,7 +343,7 @@ class KeyChecks {
     });
   }
 
-  // All readers together are the audit: it has read what any of them was given, and came as far as any of them.
+  // All consumers together serve as the final read: it contains what any of them received, up to the highest position.
   Status losses() {
     std::vector<Record> audit{noted(Function::audit_start, start_)};
     for (std::uint32_t number = 0; number < values_.size(); ++number)
@@ -365,7 +365,7 @@ class KeyChecks {
     });
   }
 
-  // Behind everything that was read: late or lost, if anybody who reads this key has asked since.
+  // A record past everything that was read is delayed or lost, if a consumer of this key has polled since.
   void unseen(const Value& value) {
     const ToldOperation& sender = operation(value.sender);
     if (sender.outcome != Outcome::ok) return;
@@ -385,7 +385,7 @@ class KeyChecks {
     }
   }
 
-  // ---- in words
+  // ---- explanations
 
   [[nodiscard]] std::string name() const { return txns_.key_name(key_); }
   [[nodiscard]] std::string spell(std::uint64_t number) const { return txns_.spell(values_[number].element); }
@@ -404,7 +404,7 @@ class KeyChecks {
       flaws_.add(f.prop->name, txns, words);
     };
     if (f.prop == &checker::kVanishedRead) {
-      // A record that was never to be there: its reader is to blame, which is G1a.
+      // A read of a record whose send failed is G1a, and is attributed to the reader.
       if (const std::uint32_t by = txn_of(f.value); by != kNone && txns_.outcome[by] == Outcome::fail) return;
       return add({txn_of(f.value), operation(audited_by_).txn}, [&] {
         return fmt::format(
@@ -437,7 +437,7 @@ class KeyChecks {
       });
     }
     if (f.prop == &checker::kAbortedRead) {
-      // values.cpp has looked at what was answered, and own_record() at what it sent itself.
+      // values.cpp has checked successful operations, and own_record() has checked reads of an operation's own sends.
       if (before == kNone || txns_.outcome[before] == Outcome::ok || before == txn_of(f.value)) return;
       return flaws_.add("G1a", {before, txn_of(f.value)}, [&] {
         return fmt::format("{} polled {} from {}, which was sent by {}, a transaction that failed", txn_name(before),
@@ -472,16 +472,16 @@ class KeyChecks {
   std::unordered_map<std::int64_t, std::uint32_t> numbers_;  // by element
   std::vector<Value> values_;
   OneLog log_;
-  std::uint32_t processes_ = 0;  // of the history that is made
+  std::uint32_t processes_ = 0;  // in the generated history
   std::map<std::pair<std::int64_t, std::uint32_t>, std::uint32_t> senders_;
   std::map<std::int64_t, std::uint32_t> readers_;
   std::optional<std::uint32_t> understudy_;
   std::map<std::int64_t, Position> positions_;
   std::set<std::int64_t> followers_;  // processes that read this key at some time
-  std::int64_t start_ = 0;            // what was before it has been removed
-  std::int64_t position_ = -1;        // everything before it was passed
+  std::int64_t start_ = 0;            // earlier offsets have been deleted
+  std::int64_t position_ = -1;        // consumers have passed every earlier offset
   std::uint32_t passed_by_ = kNone;
-  std::vector<Record> audit_;  // of somebody who read all of the key
+  std::vector<Record> audit_;  // from an operation that read the entire key
   std::uint32_t audited_by_ = kNone;
 };
 

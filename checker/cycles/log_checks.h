@@ -1,9 +1,9 @@
-// The checks of trials (checker/properties/checks), asked about a log that other clients tell of.
+// Applies the checks of trials (checker/properties/checks) to a log history that other clients recorded.
 //
-// Of each key a small history is made of the kind that trials record, and judged by the same code. What trials know
-// from an audit is known here from all readers together: who was given a record has passed everything before it
-// (lost-write). Jepsen's allowances hold: an assignment keeps the positions of the keys that it keeps; a subscription,
-// none; and what failed or never ended does not move its process on.
+// Each key is converted to a small history of the kind that trials record, and checked by the same code. All consumers
+// together take the place of the final read: a consumer that received a record has passed every earlier offset
+// (lost-write). Jepsen's conventions apply: an assignment preserves the positions of the keys that stay assigned, a
+// subscription preserves none, and a failed or indeterminate operation does not advance its process.
 #pragma once
 
 #include "broker/base/result.h"
@@ -11,8 +11,8 @@
 
 namespace ordeal::cycles {
 
-// Adds what they find to the flaws of `txns`, which were made of the same operations. internal: the checker is at
-// fault.
+// Adds the findings to the flaws of `txns`, which was built from the same operations. An `internal` error is a bug in
+// the checker.
 Status check_log_of(const ToldLog& told, Transactions& txns);
 
 }  // namespace ordeal::cycles

@@ -1,4 +1,4 @@
-// Logs that other clients tell of: what the checks of trials find in them, and what Jepsen's conventions allow.
+// Tests the trial checks on imported log histories, and the exceptions that Jepsen's conventions allow.
 #include "checker/cycles/log_checks.h"
 
 #include <fmt/format.h>
@@ -14,7 +14,7 @@ namespace {
 
 using Names = std::vector<std::string>;
 
-// One operation after the other, of one log x.
+// Builds a sequential history of one log, x.
 class Clients {
  public:
   Clients& end(const char* type, int process, const std::string& told, const char* f = "txn", const char* more = "") {
@@ -50,23 +50,23 @@ class Clients {
 
 }  // namespace
 
-TEST_CASE("logs of others: an acknowledged record that readers have passed is lost") {
+TEST_CASE("imported logs: an acknowledged record that consumers have passed is lost") {
   const Report report = Clients().sent({10, 11, 12}).polled(1, "[[0 10] [2 12]]").judged();
   CHECK(names(report) == Names{"int-poll-skip", "lost-write"});
   CHECK(report.anomalies.front().name == "lost-write");
   CHECK(report.anomalies.front().shown.at(0).text.at(0) ==
         "T2 sent 11 to offset 1 of x; consumers have read past that offset, but no poll returned it");
-  // Nobody has come that far, and nobody has asked since.
+  // No consumer has reached that offset, and none has polled since.
   const Report late = Clients().polled(1, "[]").sent({10, 11}).judged();
   CHECK(names(late).empty());
   CHECK(late.sentence == "no poll returned a record, so nothing was tested");
-  // Who says that he came to the end has passed it as well.
+  // A consumer that reports reaching the end has passed the record too.
   CHECK(Clients().sent({10, 11}).ok(1, "[[:poll {:x [[0 10]]}] [:end :x 2]]").wrong() == Names{"lost-write"});
-  // What was removed on purpose is not lost.
+  // A record that was deleted on purpose is not lost.
   CHECK(Clients().sent({10, 11}).ok(1, "[[:start :x 1] [:poll {:x [[1 11]]}]]").wrong().empty());
 }
 
-TEST_CASE("logs of others: who reads a log from its start to its end decides what is still there") {
+TEST_CASE("imported logs: a read from the start to the end decides which records remain") {
   const auto read_last = [](const char* records) {
     return Clients()
         .sent({10, 11})
@@ -78,7 +78,7 @@ TEST_CASE("logs of others: who reads a log from its start to its end decides wha
   CHECK(read_last("[[0 10]]") == Names{"lost-write", "vanished-read"});
 }
 
-TEST_CASE("logs of others: what nobody was given although somebody asked is late or lost, and nothing holds") {
+TEST_CASE("imported logs: a record that no later poll returned is delayed or lost, and the verdict is unknown") {
   const Report report = Clients().sent({10, 11}).polled(1, "[[0 10]]").ok(1, "[[:poll {}]]").judged();
   CHECK(report.ruling == Ruling::unknown);
   REQUIRE(report.anomalies.size() == 1);
@@ -87,7 +87,7 @@ TEST_CASE("logs of others: what nobody was given although somebody asked is late
   CHECK(report.sentence == "no violation was confirmed, but unseen is undecided");
 }
 
-TEST_CASE("logs of others: consumers that leave something out or go back") {
+TEST_CASE("imported logs: consumers that skip a record or move backward") {
   const auto polls = [](const char* first, const char* second) {
     return Clients().sent({1, 2, 3}).polled(9, "[[0 1] [1 2] [2 3]]").polled(1, first).polled(1, second).wrong();
   };
@@ -96,20 +96,20 @@ TEST_CASE("logs of others: consumers that leave something out or go back") {
   CHECK(polls("[[0 1] [2 3]]", "[]") == Names{"int-poll-skip"});
   CHECK(polls("[[0 1] [1 2]]", "[[1 2]]") == Names{"nonmonotonic-poll"});
   CHECK(polls("[[1 2] [0 1]]", "[[1 2]]") == Names{"int-nonmonotonic-poll"});
-  // Two polls of one operation are one to Jepsen.
+  // Jepsen treats two polls of one operation as one poll.
   CHECK(Clients().sent({1, 2}).ok(1, "[[:poll {:x [[1 2]]}] [:poll {:x [[0 1]]}]]").wrong() ==
         Names{"int-nonmonotonic-poll"});
 }
 
-TEST_CASE("logs of others: only what is known to have been answered moves a consumer on") {
+TEST_CASE("imported logs: only a successful operation advances a consumer") {
   const auto begun = [] { return Clients().sent({1, 2, 3}).polled(9, "[[0 1] [1 2] [2 3]]").polled(1, "[[0 1]]"); };
-  // A transaction that failed is done again from where it began.
+  // A transaction that failed is retried from the position where it began.
   CHECK(begun().end("fail", 1, "[[:poll {:x [[1 2]]}]]").polled(1, "[[1 2] [2 3]]").wrong().empty());
   CHECK(begun().end("fail", 1, "[[:poll {:x [[2 3]]}]]").wrong() == Names{"poll-skip"});
   CHECK(begun().end("fail", 1, "[[:poll {:x [[1 2]]}]]").polled(1, "[[2 3]]").wrong() == Names{"poll-skip"});
 }
 
-TEST_CASE("logs of others: an assignment keeps the positions of its keys, a subscription none") {
+TEST_CASE("imported logs: an assignment preserves the positions of its keys, and a subscription does not") {
   const auto then = [](const char* f, const char* keys, const char* more = "") {
     return Clients()
         .sent({1, 2, 3})
@@ -131,7 +131,7 @@ TEST_CASE("logs of others: an assignment keeps the positions of its keys, a subs
   CHECK(rebalanced(":rebalance-log [{:keys [:x]}]").empty());
 }
 
-TEST_CASE("logs of others: one producer's records in another order than it sent them") {
+TEST_CASE("imported logs: one producer's records are reordered") {
   const char* both = "[[0 1] [1 2]]";
   CHECK(Clients().ok(0, "[[:send :x [1 2]]]").ok(0, "[[:send :x [0 1]]]").polled(1, both).wrong() ==
         Names{"nonmonotonic-send"});
@@ -140,8 +140,7 @@ TEST_CASE("logs of others: one producer's records in another order than it sent 
   CHECK(Clients().ok(0, "[[:send :x [1 2]]]").ok(2, "[[:send :x [0 1]]]").polled(1, both).wrong().empty());
 }
 
-TEST_CASE(
-    "logs of others: an offset in an unanswered operation proves nothing, unless somebody was given a record of it") {
+TEST_CASE("imported logs: an offset in an indeterminate operation counts only if one of its records was read") {
   const auto unanswered = [] { return Clients().end("info", 0, "[[:send :x [0 1]] [:send :x [1 2]]]"); };
   const Report alone = unanswered().ok(1, "[[:send :x [0 3]]]").judged();
   CHECK(alone.ruling == Ruling::unknown);  // nothing was polled
@@ -152,7 +151,7 @@ TEST_CASE(
       Clients().end("fail", 0, "[[:send :x [0 1]]]").ok(1, "[[:send :x [0 3]]]").polled(2, "[[0 3]]").wrong().empty());
 }
 
-TEST_CASE("logs of others: what only a failed transaction was given counts as well") {
+TEST_CASE("imported logs: records that only a failed transaction received count too") {
   CHECK(Clients().sent({1}).polled(1, "[[0 1]]").end("fail", 2, "[[:poll {:x [[1 1]]}]]").wrong() ==
         Names{"duplicate"});
   CHECK(Clients().sent({1}).polled(1, "[[0 1]]").end("fail", 2, "[[:poll {:x [[0 5]]}] [:send :x 5]]").wrong() ==
@@ -161,7 +160,7 @@ TEST_CASE("logs of others: what only a failed transaction was given counts as we
         Names{"G1a"});
 }
 
-TEST_CASE("logs of others: a broken log is told in few words, and counted whole") {
+TEST_CASE("imported logs: only the first violations are explained, but all are counted") {
   std::string sends, polls;
   for (int i = 0; i < 500; ++i) {
     sends += fmt::format("[:send :x [{} {}]]", 2 * i, i);
@@ -174,7 +173,7 @@ TEST_CASE("logs of others: a broken log is told in few words, and counted whole"
   CHECK(duplicate->shown.size() <= 3);
 }
 
-TEST_CASE("logs of others: offsets as large as they get are judged, and larger ones refused") {
+TEST_CASE("imported logs: the largest supported offsets are checked, and larger ones are rejected") {
   CHECK(Clients().ok(0, "[[:send :x [1152921504606846976 1]]]").polled(1, "[[1152921504606846976 1]]").wrong().empty());
   const auto history = formats::read("h",
                                      "{:type :invoke :process 0 :f :poll :value [[:poll]]}\n{:type :ok :process 0 :f "

@@ -1,5 +1,5 @@
-// What clients of logs say that they did, in the order in which they began: sends, what they were given, and which keys
-// they read from then on. Keys and values are numbers of the Builder's.
+// The operations that the clients of a log recorded, in the order in which they began: sends, polls, assignments and
+// subscriptions. Keys and values are the numbers that Builder assigned.
 #pragma once
 
 #include <cstdint>
@@ -11,11 +11,11 @@ namespace ordeal::cycles {
 
 struct ToldDeed {
   enum class What : std::uint8_t {
-    send,     // offset -1: not told
-    saw,      // it was given this record
-    reached,  // it came to the end of the key, which is `offset`
-    starts,   // what was before `offset` has been removed on purpose
-    follows,  // of an assignment: this key is read from now on
+    send,     // `offset` is -1 if it is unknown
+    saw,      // a poll returned this record
+    reached,  // a poll reached the end of the key, which is `offset`
+    starts,   // the records before `offset` were deleted on purpose
+    follows,  // part of an assignment: the process reads this key from now on
   };
   What what = What::send;
   std::uint32_t key = 0;
@@ -26,20 +26,20 @@ struct ToldDeed {
 struct ToldOperation {
   enum class Kind : std::uint8_t {
     transaction,
-    assign,     // the process chooses its keys; of those that it keeps it reads on
-    subscribe,  // a group gives it keys, and may take them away at any time: nobody knows where it goes on
+    assign,     // the process chooses its keys, and keeps its position in those that stay assigned
+    subscribe,  // a group assigns and revokes keys at any time, so the position is unknown
   };
   Kind kind = Kind::transaction;
   Outcome outcome = Outcome::info;
   bool polls = false;
-  bool rebalanced = false;  // keys came or went while it was under way
-  bool happened = false;    // answered, or a record that it sent was read
+  bool rebalanced = false;  // keys were assigned or revoked during the operation
+  bool happened = false;    // it succeeded, or a record that it sent was read
   std::int64_t process = 0;
   std::uint64_t invoked = 0, returned = kNever;
   std::uint32_t txn = kNone;    // its number among transactions
-  std::uint32_t since = kNone;  // the process' latest assignment before it
-  std::uint32_t given_up = 0;   // how many transactions of its process had ended without an answer before it
-  std::uint32_t first = 0;      // of its deeds; they end where the next operation's begin
+  std::uint32_t since = kNone;  // the latest earlier assignment of the process
+  std::uint32_t given_up = 0;   // the number of earlier indeterminate transactions of the process
+  std::uint32_t first = 0;      // its first micro-operation; they end where those of the next operation begin
 };
 
 struct ToldLog {

@@ -1,4 +1,4 @@
-// Finds the partition whose change of leader puts a group's answers in doubt.
+// Tests which partition's leader change makes the responses of a group's coordinator possibly stale.
 #include <doctest/doctest.h>
 
 #include "checker/evidence/evidence.h"
@@ -19,7 +19,7 @@ TEST_CASE("a group is in doubt when the leader of the partition that Kafka choos
   CHECK(!in_doubt("g", 4));
   CHECK(in_doubt("register", 13));  // -690213213
   CHECK(!in_doubt("register", 35));
-  CHECK(in_doubt("polygenelubricants", 0));  // the least number, which has no absolute value
+  CHECK(in_doubt("polygenelubricants", 0));  // the hash is INT32_MIN, which has no absolute value
   CHECK(in_doubt("\xC3\xBC", 2));            // 252
 }
 

@@ -1,4 +1,4 @@
-// Reads what the harness recorded about a trial on real processes that rules out a pass although no history shows it.
+// Reads the harness events of a trial that rule out a pass although no history shows them.
 #pragma once
 
 #include <string>

@@ -21,7 +21,7 @@ class QueueBuilder {
   Result<std::vector<std::vector<ShareQueue>>> run() {
     for (std::uint32_t f = 0; f < index_->history->files.size(); ++f) ORDEAL_TRY(file(f));
     for (std::vector<ShareQueue>& of_partition : queues_) {
-      std::erase_if(of_partition, [](const ShareQueue& queue) { return queue.limit == 0; });  // nobody was a member
+      std::erase_if(of_partition, [](const ShareQueue& queue) { return queue.limit == 0; });  // no member consumed it
       for (ShareQueue& queue : of_partition) {
         std::ranges::stable_sort(queue.acquisitions, {},
                                  [](const Acquisition& one) { return std::pair(one.offset, one.got_ns); });
@@ -161,7 +161,7 @@ class QueueBuilder {
 
   void acknowledge(const history::Record& r, RecordRef ref) {
     const auto held = held_.find({r.process, r.object, r.offset});
-    if (held == held_.end()) return;  // of what it was never handed
+    if (held == held_.end()) return;  // the member never acquired this record
     Acquisition& one = queue_of(r.object, group_).acquisitions[held->second];
     const bool renews = history::outcome_of(r) == history::Outcome::renew;
     if (r.type == history::Type::invoke) {
@@ -174,7 +174,7 @@ class QueueBuilder {
       one.said = Sent::open;
       one.invoke = ref;
     } else if (renews) {
-      // One without an answer may yet arrive.
+      // A request without a response may still take effect.
       if (r.type != history::Type::info) one.renewal_end_ns = r.time_ns;
       if (r.type == history::Type::ok) one.renewed_ns = one.said_ns;
     } else {
@@ -191,7 +191,7 @@ class QueueBuilder {
   const Index* index_;
   std::vector<std::vector<ShareQueue>> queues_;
   std::map<std::string, LoweredLimit> lowered_;  // by group
-  // Of the current file.
+  // The state of the current file.
   std::uint32_t file_ = 0;
   const history::FileView* view_ = nullptr;
   std::string group_;

@@ -1,4 +1,4 @@
-// What the history says of share groups (KIP-932): each delivery of a record, and what its consumer made of it.
+// The evidence about share groups (KIP-932) in a history: each delivery of a record, and its acknowledgement.
 #pragma once
 
 #include <optional>
@@ -13,18 +13,18 @@ namespace ordeal::checker {
 // long before the poll began, but never before a producer sent it.
 struct Acquisition {
   std::int64_t offset = -1;
-  std::int32_t count = 0;  // as the broker told it
+  std::int32_t count = 0;  // the delivery count that the broker returned
   NodeId node = kNoNode;
   std::uint32_t process = 0;  // as the index numbers them
   std::uint64_t asked_ns = 0, got_ns = 0;
   std::uint64_t polled_ns = 0;        // when the poll that returned the record began
   LeaderEpoch written_in = kNoEpoch;  // the leader epoch of the record's batch in the audited log
-  // Of its last renewal: when one was asked for that was granted, and when any had its answer.
+  // When the last granted renewal was requested, and when the last renewal of any outcome completed.
   std::uint64_t renewed_ns = 0, renewal_end_ns = 0;
-  // What its consumer said in the end.
+  // The consumer's final acknowledgement.
   std::optional<history::Outcome> outcome;
   Sent said = Sent::never;
-  bool session_held = false;  // the answer to that shows that it came in the session that had the record
+  bool session_held = false;  // the response shows that the session that acquired the record was still open
   std::uint64_t said_ns = 0, answered_ns = 0;
   RecordRef poll, acquired, invoke, done;
 
@@ -33,10 +33,10 @@ struct Acquisition {
   }
 };
 
-// The lowest delivery limit that anybody has asked for.
+// The lowest delivery limit that any client requested.
 struct LoweredLimit {
   std::int32_t limit = 0;
-  std::uint64_t confirmed_ns = UINT64_MAX;  // first
+  std::uint64_t confirmed_ns = UINT64_MAX;  // the first confirmation
   RecordRef confirmed;
 };
 
@@ -46,23 +46,23 @@ struct LostFetch {
   std::uint64_t from_ns = 0, to_ns = 0;
 };
 
-// One partition as the queue of one group.
+// The history of one partition in one share group.
 struct ShareQueue {
   std::string group;
   std::uint64_t lock_ns = 0;
   std::int32_t limit = 0;
   std::optional<LoweredLimit> lowered;
-  bool losses_told = true;                // every client says when an answer was lost
-  std::vector<Acquisition> acquisitions;  // by offset, then by when they were got
+  bool losses_told = true;                // every client reports lost responses
+  std::vector<Acquisition> acquisitions;  // sorted by offset, then by time of receipt
   std::vector<LostFetch> lost;            // sorted by `from_ns`
   std::uint64_t last_lost_ns = 0;         // when a client last reported a lost response
-  std::uint64_t idle_ns = 0;              // the last fetch for which its leader had nothing at all
+  std::uint64_t idle_ns = 0;              // the last fetch for which the leader had no records
   std::int64_t final_start = -1;
   RecordRef idle, audited;
 };
 
-// By partition; scan_reads() must have filled the index. Errors: a file with such records does not say which group they
-// are of, or with what lock and limit.
+// The result is indexed by partition. scan_reads() must have filled the index. Fails if a file with such records does
+// not name their group, lock duration and delivery limit.
 Result<std::vector<std::vector<ShareQueue>>> build_queues(const Index& index);
 
 }  // namespace ordeal::checker

@@ -1,4 +1,4 @@
-// Pairs each state of a partition that a controller told with the one before it.
+// Pairs each partition state in the controllers' traces with the previous one.
 #include "checker/evidence/removals.h"
 
 #include <algorithm>
@@ -27,7 +27,7 @@ bool tells_placement(const TraceEvent& event) {
 }  // namespace
 
 std::vector<Removal> removals_in(const std::vector<TraceEvent>& traces) {
-  std::map<TopicPartition, std::map<std::int64_t, CommittedState>> logs;  // by the place in the metadata log
+  std::map<TopicPartition, std::map<std::int64_t, CommittedState>> logs;  // by offset in the metadata log
   for (const TraceEvent& event : traces) {
     if (!tells_placement(event)) continue;
     const nlohmann::json& body = event.body;

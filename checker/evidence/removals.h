@@ -1,4 +1,4 @@
-// Finds the changes by which replicas left a partition, in what the controllers committed.
+// Finds the committed metadata changes that removed replicas from a partition.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@ namespace ordeal::checker {
 
 struct Placement {
   std::set<NodeId> replicas, isr;
-  std::set<NodeId> adding;  // newcomers of a move under way
+  std::set<NodeId> adding;  // replicas that an ongoing reassignment is adding
 };
 
 struct Removal {
@@ -21,8 +21,8 @@ struct Removal {
   Placement before, after;
 };
 
-// Only where the traces have the states on both sides of that one change: across a gap, the ISR may have shrunk for
-// another reason. In the order of partitions.
+// Returns a change only if the traces have the states directly before and after it: across a gap, the ISR may have
+// shrunk for another reason. The result is sorted by partition.
 std::vector<Removal> removals_in(const std::vector<TraceEvent>& traces);
 
 }  // namespace ordeal::checker

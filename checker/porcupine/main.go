@@ -1,6 +1,6 @@
-// Command porcupine judges the registers of docs/formats/operations.md with Porcupine, so that its verdicts and times can stand beside
-// ours: one JSON line a file, in processor time (the median of some turns), reading not counted. It also reads the logs of Jepsen's tests of
-// etcd that Porcupine brings; a cas that failed there had compared.
+// Command porcupine checks the register histories of docs/formats/operations.md with Porcupine, to compare its verdicts
+// and times with ours. It prints one JSON line per file with the median CPU time of several runs, excluding reading. It
+// also reads the Jepsen etcd logs that ship with Porcupine, in which a failed cas did compare.
 //
 //	porcupine -limit 10s -turns 7 FILE.jsonl FILE.log ...
 package main
@@ -50,7 +50,7 @@ func parse(line []byte, log bool) (e event, err error) {
 	return e, err
 }
 
-// What was asked and what was seen. A cas that failed is left out, unless it is known to have compared.
+// A request and its result. A cas that failed is omitted, unless it is known to have compared.
 type call struct {
 	f         string
 	value     int // read or written
@@ -75,7 +75,7 @@ var register = porcupine.Model{
 			if c.expected == state.(int) {
 				return true, c.value
 			}
-			return !c.completed, state // without an answer it may have failed
+			return !c.completed, state // without a response it may have failed
 		}
 	},
 	Equal: func(a, b interface{}) bool { return a.(int) == b.(int) },
@@ -104,7 +104,7 @@ func fill(c *call, raw json.RawMessage) (err error) {
 	return err
 }
 
-// Lines are in the order of time; their number serves as the time.
+// Lines are in time order, so the line number serves as the time.
 func load(path string) ([]porcupine.Operation, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -156,7 +156,7 @@ func load(path string) ([]porcupine.Operation, error) {
 	var kept []porcupine.Operation
 	for i, operation := range all {
 		if operation.Return < 0 {
-			operation.Return = at // whenever, or after everything else
+			operation.Return = at // it may take effect at any time, even after everything else
 		}
 		if keep[i] {
 			kept = append(kept, operation)
@@ -165,7 +165,7 @@ func load(path string) ([]porcupine.Operation, error) {
 	return kept, lines.Err()
 }
 
-// Processor time of this program so far: the machine may have other work to do.
+// The CPU time of this program so far. Wall time would depend on the machine's other load.
 func processor() time.Duration {
 	var used syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {
@@ -175,7 +175,7 @@ func processor() time.Duration {
 }
 
 func judge(operations []porcupine.Operation, limit time.Duration) (word string, took time.Duration) {
-	runtime.GC() // what an earlier turn left behind is not this one's cost
+	runtime.GC() // do not charge this run for the garbage of an earlier one
 	began := processor()
 	answers := make(chan bool, 1)
 	go func() { answers <- porcupine.CheckOperations(register, operations) }()
@@ -210,7 +210,7 @@ func main() {
 		sort.Slice(all, func(i, j int) bool { return all[i] < all[j] })
 		fmt.Printf("{\"file\": %q, \"verdict\": %q, \"seconds\": %.9f}\n", path, word, all[len(all)/2].Seconds())
 		if word == "unknown" {
-			return // the search would go on beside the next one
+			return // the search would keep running during the next one
 		}
 	}
 }

@@ -1,4 +1,4 @@
-// The properties of groups: their second opinions, stories and records.
+// The properties of consumer groups: their cross-checks, explanations and descriptions.
 #include <fmt/format.h>
 
 #include "checker/properties/checks/checks_groups.h"
@@ -11,7 +11,7 @@ namespace {
 
 constexpr Area kGroupsArea{"Consumer groups", "each partition has one owner, and committed offsets persist"};
 
-// The request of an accepted commit.
+// Whether `invoke` is the request of the accepted commit `ok`.
 bool accepted(const Operation& invoke, const Operation& ok) {
   return is(invoke, Function::offset_commit, Type::invoke) && is(ok, Function::offset_commit, Type::ok) &&
          same_client(invoke, ok) && invoke.where == ok.where && invoke.offset == ok.offset &&
@@ -42,7 +42,7 @@ bool fenced(const Ops& ops) {
   });
 }
 
-// Of one static member: one process is served, then its successor, then the first one again. Each life is a process.
+// Commits of one static member are accepted from one process, then from its successor, then from the first again.
 bool revived(const Ops& ops) {
   const auto follows = [&](const Operation& before, const Operation& after) {
     return before.group == after.group && before.member == after.member && was_accepted(ops, after) &&
@@ -62,7 +62,7 @@ void tell_fenced_commit(Story& story, const Finding& finding) {
   story.course();
 }
 
-// When somebody else had the transactional id.
+// The time at which another producer took over the transactional id.
 std::uint64_t taken_of(const Ops& ops, const Operation& commit) {
   std::uint64_t taken = UINT64_MAX;
   any_pair(ops, [&](const Operation& own, const Operation& other) {
@@ -94,7 +94,7 @@ std::uint64_t until_of(const Ops& ops, const Operation& commit) {
   return commit.txn == history::kNoTxn ? until : std::min(until, taken_of(ops, commit));
 }
 
-// When a commit may have taken effect at the earliest: its own request, or that of its transaction.
+// The earliest time at which a commit can have taken effect: its request, or the commit request of its transaction.
 std::uint64_t from_of(const Ops& ops, const Operation& commit) {
   if (commit.txn == history::kNoTxn) return commit.time_ns;
   for (const Operation& op : ops)
@@ -107,8 +107,8 @@ bool asked_for(const Operation& op) {
   return op.function == Function::offset_fetch || op.function == Function::audit_offset;
 }
 
-// A value that transactions had staged, and nothing else wrote, is answered to somebody who asked when another commit,
-// begun after that, had taken effect.
+// Whether a fetch returned a value that only transactions had staged, although a commit that began after the staging
+// had taken effect before the fetch began.
 bool overtaken_again(const Ops& ops, const Operation& answer, std::uint64_t asked_ns) {
   const auto of_value = [&](const Operation& op) {
     return is(op, Function::offset_commit, Type::invoke) && op.where == answer.where && op.offset == answer.offset;
@@ -127,7 +127,7 @@ bool overtaken_again(const Ops& ops, const Operation& answer, std::uint64_t aske
 
 bool regressed(const Ops& ops) {
   const auto is_commit = [](const Operation& op) { return is(op, Function::offset_commit, Type::invoke); };
-  // The beginning of an answer's question.
+  // The time at which the request of a response began.
   const auto began = [&](const Operation& answer) {
     std::uint64_t at = answer.time_ns;
     if (answer.function == Function::offset_fetch)
@@ -137,7 +137,7 @@ bool regressed(const Ops& ops) {
           at = op.time_ns;
     return at;
   };
-  // Of one value: its earliest end and latest beginning; two values whose spans cross are not of one register.
+  // The earliest completion and latest invocation of one value. If two such zones overlap, no register explains them.
   const auto zone = [&](const Operation& of) {
     std::pair<std::uint64_t, std::uint64_t> span{UINT64_MAX, 0};
     if (of.offset < 0) span.first = 0;

@@ -1,4 +1,4 @@
-// What describes a property, and the list of all that a trial is judged by.
+// The description of a property, and the list of all properties that a trial is checked for.
 #pragma once
 
 #include <array>
@@ -16,7 +16,7 @@ struct Scope;
 class Story;
 using Ops = std::vector<Operation>;
 
-// A part of the guarantee table.
+// A section of the guarantee table.
 struct Area {
   std::string_view title;
   std::string_view says;
@@ -25,28 +25,28 @@ struct Area {
 struct PropertyKind {
   const char* name = "";
   const char* title = "";
-  const char* says = "";    // what it means for those who use the cluster, in one sentence
+  const char* says = "";    // what the property means for users of the cluster
   const char* broken = "";  // the headline of a violation
   const Area* area = nullptr;
-  // What a history must have for it to be judged at all; null: plain records do. With a need it spans partitions, and
-  // is not checked unless its check counts what it looked() at.
+  // The kind of operations that a history needs for the property to apply; null if plain records suffice. A property
+  // with such a need spans partitions, and is reported as not checked unless its check calls looked().
   bool Journal::* needs = nullptr;
-  const char* rules = "always";  // when it is promised: a list in promises.json
+  const char* rules = "always";  // when it is guaranteed: the name of a rule list in promises.json
 
-  // Properties may share a check, which runs once. Without either, reading the history finds it (evidence/scan.cpp).
-  void (*check_partition)(Scope&, std::uint16_t object) = nullptr;  // first, on several threads
+  // Properties may share a check, which runs once. With neither function, evidence/scan.cpp finds the violations.
+  void (*check_partition)(Scope&, std::uint16_t object) = nullptr;  // runs first, on several threads
   void (*check)(Scope&) = nullptr;
 
-  // The second opinion: whether these few operations alone break it, by its definition.
+  // The cross-check: whether these few operations alone violate the property, by its definition.
   bool (*breaks)(const Ops&) = nullptr;
-  bool (*breaks_if_stale)(const Ops&) = nullptr;                      // in its place for Cause::stale_answer
-  bool (*without_witness)(const Finding&, const Journal&) = nullptr;  // proved by batches, or by what nobody did
+  bool (*breaks_if_stale)(const Ops&) = nullptr;                      // replaces `breaks` for Cause::stale_answer
+  bool (*without_witness)(const Finding&, const Journal&) = nullptr;  // batches or a missing operation prove it
   void (*tell)(Story&, const Finding&) = nullptr;
 
   // Why this run could not have shown a violation; empty if it could. Called after the checks. With a reason, a
   // property that was not violated is reported as not checked.
   std::string (*unchecked)(const Scope&) = nullptr;
-  // It is not the purpose of any workload, so a run may pass without checking it unless the promise set names it.
+  // No workload exists to test it, so a run may pass without checking it unless the guarantee set names it.
   bool secondary = false;
 };
 using Prop = const PropertyKind*;

@@ -1,4 +1,4 @@
-// Adds a made-up property to the list: the verdict, its JSON and the table of the manual know it by its record alone.
+// Adds a made-up property to the list. Its PropertyKind alone must get it into the verdict, the JSON and the manual.
 #include <doctest/doctest.h>
 
 #include "checker/properties/checks/checks_groups.h"
@@ -35,7 +35,7 @@ void check_luck(Scope& scope) {
   }
 }
 
-TEST_CASE("a made-up property is checked, doubted, told and listed") {
+TEST_CASE("a made-up property is checked, cross-checked, explained and listed") {
   std::vector<Prop> properties(kProperties.begin(), kProperties.end());
   properties.push_back(&kUnluckyOffset);
   const auto acknowledged_at = [&](Offset offset) {
@@ -44,8 +44,7 @@ TEST_CASE("a made-up property is checked, doubted, told and listed") {
     return to_json(check(script.history(), {}, {.properties = properties}).value());
   };
   CHECK(acknowledged_at(12)["properties"].back()["status"] == "held");
-  CHECK(acknowledged_at(14)["properties"].back()["status"] ==
-        "unknown");  // its check errs, its second opinion does not
+  CHECK(acknowledged_at(14)["properties"].back()["status"] == "unknown");  // the cross-check refutes its faulty check
   const nlohmann::json verdict = acknowledged_at(13);
   CHECK(verdict["sentence"].get<std::string>().starts_with("unlucky-offset: offset 13 was used"));
   CHECK(verdict["properties"].back()["area"]["title"] == "Luck");

@@ -1,8 +1,8 @@
-// The property of replicas that move, unsafe-move: its check, story and record.
+// The property of reassignments, unsafe-move: its check, explanation and description.
 //
-// Members of the ISR are the copies of what is committed. A change that takes replicas away has to leave as many as
-// min.insync.replicas asks, unless there were fewer before or there are fewer replicas now. Newcomers do not count as
-// having been there: a cancelled move may drop them.
+// The members of the ISR store the committed records. A change that removes replicas must leave min.insync.replicas of
+// them, unless the ISR was smaller before or fewer replicas remain. Replicas that were being added do not count towards
+// the earlier ISR, because a cancelled reassignment may drop them.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 

@@ -1,4 +1,4 @@
-// Judges moves by the states that a controller told.
+// Tests the check of reassignments on the partition states that controllers traced.
 #include <doctest/doctest.h>
 
 #include <optional>
@@ -31,7 +31,7 @@ std::optional<Standing> standing_of_moves(const std::vector<ToldState>& states, 
   return property == nullptr ? std::nullopt : std::optional(property->status);
 }
 
-TEST_CASE("unsafe-move: a replica in sync is given up for one that is not") {
+TEST_CASE("unsafe-move: an in-sync replica is replaced by one that is not in sync") {
   const Verdict verdict = verdict_on_states({{4, "1,2,3", "1,3", ""}, {5, "1,2", "1", ""}});
   CHECK(verdict.outcome == Outcome::fail);
   REQUIRE(verdict.violations.size() == 1);
@@ -42,7 +42,7 @@ TEST_CASE("unsafe-move: a replica in sync is given up for one that is not") {
   CHECK(standing_of_moves({{5, "1,2,4", "1", ""}, {4, "1,2,4,3", "1,3", "4"}}) == Standing::violated);
 }
 
-TEST_CASE("unsafe-move: what is no loss") {
+TEST_CASE("unsafe-move: safe reassignments are not reported") {
   CHECK(standing_of_moves({{1, "1,2,4,3", "1,3", "4"}, {2, "1,2,4", "1,4", ""}}) == Standing::held);
   CHECK(standing_of_moves({{1, "1,2,3", "1", ""}, {2, "1,2", "1", ""}}) == Standing::held);
   CHECK(standing_of_moves({{1, "1,2,3", "1,2,3", ""}, {2, "1", "1", ""}}) == Standing::held);
@@ -50,7 +50,7 @@ TEST_CASE("unsafe-move: what is no loss") {
   CHECK(standing_of_moves({{1, "1,2,3", "1,3", ""}, {2, "1,2", "1", ""}}, 1) == Standing::held);
 }
 
-TEST_CASE("unsafe-move: nothing is said across a gap, or where no replica left") {
+TEST_CASE("unsafe-move: nothing is reported across a gap, or if no replica was removed") {
   CHECK(standing_of_moves({{1, "1,2,3", "1,2,3", ""}, {3, "1,2", "1", ""}}) == std::nullopt);
   CHECK(standing_of_moves({{1, "1,2,3", "1,2,3", ""}, {2, "1,2,3,4", "1", "4"}}) == std::nullopt);
 }

@@ -1,5 +1,5 @@
-// Trying every operation, and every pair of them: what the second opinion is made of. It is deliberately naive, and
-// blind to everything the checks computed. A marker is an operation of the audit here.
+// Helpers for the cross-check, which tries every operation and every pair of operations. It is deliberately naive and
+// uses nothing that the checks computed. Here a transaction marker counts as an operation of the final read.
 #pragma once
 
 #include <vector>
@@ -36,7 +36,7 @@ inline bool is(const Operation& op, Function function, Type type) { return op.fu
 inline bool is_marker(const Operation& op) { return !op.marker.empty(); }
 inline bool found(const Operation& op) { return op.function == Function::audit && !is_marker(op); }
 
-// What the first marker behind an audited record of a transaction says; "" without one.
+// The type of the first marker after a record of the final read: "" if there is none, "plain" outside of transactions.
 inline std::string fate(const Ops& ops, const Operation& record) {
   const Operation* first = nullptr;
   for (const Operation& op : ops)
@@ -52,7 +52,7 @@ inline bool end_proven(const Ops& ops, const Operation& record) {
   });
 }
 
-// The send that began a value, inside a transaction.
+// The invocation of the transactional send of a value.
 inline const Operation* send_of(const Ops& ops, std::uint64_t value) {
   for (const Operation& op : ops)
     if (is(op, Function::send, Type::invoke) && op.value == value && op.txn != history::kNoTxn) return &op;

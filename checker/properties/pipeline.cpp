@@ -1,4 +1,4 @@
-// The properties of a pipeline: their second opinions, stories and records.
+// The properties of a pipeline: their cross-checks, explanations and descriptions.
 #include <fmt/format.h>
 
 #include "checker/properties/checks/checks_groups.h"

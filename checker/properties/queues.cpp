@@ -1,5 +1,5 @@
-// The properties of share groups (KIP-932): their records, second opinions and stories. checks/check_queues.cpp finds
-// them.
+// The properties of share groups (KIP-932): their cross-checks, explanations and descriptions. The checks are in
+// checks/check_queues.cpp.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -61,7 +61,7 @@ bool count_regressed(const Ops& ops) {
   });
 }
 
-// A second consumer was handed it before the first had said anything.
+// A second consumer acquired the record before the first had acknowledged it.
 bool locked_twice(const Ops& ops) {
   for (const Operation& first : ops) {
     for (const Operation& second : ops) {

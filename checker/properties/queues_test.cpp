@@ -1,4 +1,4 @@
-// Histories of share groups: each property broken, and the nearest history that may pass.
+// Histories of share groups: a violation of each property, and the most similar history that must pass.
 #include <doctest/doctest.h>
 
 #include <sstream>
@@ -109,7 +109,7 @@ Queue adapter_queue() {
   return queue;
 }
 
-TEST_CASE("queues: a second delivery and another order are shown as allowed") {
+TEST_CASE("share groups: redelivery and reordering are shown as allowed") {
   const Verdict verdict =
       Queue().get(7, 0, 1).wait(11).get(8, 1, 1).say(8, 1, reject).get(8, 0, 2).say(8, 0, accept).verdict();
   CHECK(verdict.outcome == Outcome::pass);
@@ -142,7 +142,7 @@ TEST_CASE("delivered-after-ack: by the same leader or a later one, but not by on
         Standing::held);
 }
 
-TEST_CASE("delivered-after-ack: a client that fetches ahead, and does not tell from whom") {
+TEST_CASE("delivered-after-ack: a prefetching client that does not report the broker") {
   CHECK(Queue().get(7, 0, 2, kNoNode).say(7, 0, accept).get(8, 0, 1, kNoNode, 5s).of("delivered-after-ack") ==
         Standing::held);
   CHECK(Queue().get(7, 0, 1, kNoNode).say(7, 0, accept).wait(6).get(8, 0, 2, kNoNode, 5s).of("delivered-after-ack") ==
@@ -165,7 +165,7 @@ TEST_CASE("delivery-limit: one delivery over a limit that was lowered, but no se
     return queue.emplace().get(7, 0, 1).say(7, 0, release).lower().wait(seconds).get(7, 0, 2).say(7, 0, release);
   };
   CHECK(over(4).of("delivery-limit") == Standing::allowed);
-  CHECK(over(0).get(7, 0, 3).of("delivery-limit") == Standing::allowed);  // its leader may not have heard of it yet
+  CHECK(over(0).get(7, 0, 3).of("delivery-limit") == Standing::allowed);  // its leader may not know the new limit yet
   CHECK(over(4).elect(2).get(7, 0, 2, 2).of("delivery-limit") == Standing::allowed);
   const Verdict verdict = over(4).get(7, 0, 3).verdict();
   REQUIRE(verdict.find("delivery-limit")->status == Standing::violated);
@@ -184,14 +184,14 @@ TEST_CASE("forgotten-record: unless its deliveries were, or may have been, used 
   CHECK(Queue("false").get(7, 1, 1).say(7, 1, accept).get(8, 0, 2).of("forgotten-record") == Standing::allowed);
 }
 
-TEST_CASE("forgotten-record: behind the start only if its leader has long had nothing to give") {
+TEST_CASE("forgotten-record: past the start offset only if the leader has had nothing to deliver for a long time") {
   CHECK(Queue().get(7, 0, 1).say(7, 0, accept).wait(5).get(7, kNoOffset, -1).of("forgotten-record", 1) ==
         Standing::unknown);
   CHECK(Queue().get(7, 0, 1).say(7, 0, accept).wait(30).get(7, kNoOffset, -1).of("forgotten-record", 1) ==
         Standing::violated);
 }
 
-TEST_CASE("lock-not-returned: a later record goes first, or nothing at all") {
+TEST_CASE("lock-not-returned: a later record is delivered first, or nothing is delivered") {
   CHECK(Queue().get(7, 0, 1).wait(14).get(8, 1, 1).get(8, 0, 2).of("lock-not-returned") == Standing::violated);
   CHECK(Queue().get(7, 0, 1).wait(14).get(8, 1, 1).get(8, 0, 3).of("lock-not-returned") == Standing::held);
   CHECK(Queue()
@@ -217,7 +217,7 @@ TEST_CASE("double-lock: a prefetching client cannot have acquired a record befor
   // The first lock may have expired in the client's buffer, or ended with a connection.
   CHECK(both(adapter_queue().produce().wait(4).prefetched(7, 0, 1), 2) == Standing::unknown);
   CHECK(both(adapter_queue().fault("proc.pause", 9).produce().prefetched(7, 0, 1), 2) == Standing::unknown);
-  // One leader epoch never gives a count twice, whatever faults act.
+  // One leader epoch never returns the same count twice, under any faults.
   CHECK(both(adapter_queue().fault("proc.pause", 9).produce().wait(4).prefetched(7, 0, 1), 1) == Standing::violated);
   CHECK(both(adapter_queue().produce().prefetched(7, 0, 1).elect(2), 1) == Standing::unknown);
 }
@@ -256,7 +256,7 @@ TEST_CASE("delivered-after-ack: a leader that was deposed before the record was 
   CHECK(again(adapter_queue().produce(0).elect(2)) == Standing::unknown);
 }
 
-TEST_CASE("forgotten-record: members that ended excuse only what they can have prefetched") {
+TEST_CASE("forgotten-record: members that ended explain only what they can have prefetched") {
   const auto skip_first = [](Queue& queue) -> Queue& {
     return queue.produce().produce().prefetched(7, 1, 1).say(7, 1, accept);
   };
@@ -270,7 +270,7 @@ TEST_CASE("forgotten-record: members that ended excuse only what they can have p
   CHECK(open.find("forgotten-record")->why.contains("neither accepted, rejected nor delivered up to the limit"));
 }
 
-TEST_CASE("forgotten-record: a fault excuses only what a client can have lost to it") {
+TEST_CASE("forgotten-record: a fault explains only what a client can have lost to it") {
   const auto skip_second = [](Queue& queue, const char* fault, std::int32_t count) {
     queue.produce().produce().prefetched(7, 0, 1).say(7, 0, accept).prefetched(7, 1, count).say(7, 1, release);
     queue.fault(fault, 3).wait(1).elect(2).produce(1).prefetched(7, 2, 1).say(7, 2, accept);
@@ -288,7 +288,7 @@ TEST_CASE("forgotten-record: one unreported timeout without a fault is no reason
   CHECK(queue.wait(20).members_end(7, 1).of("forgotten-record") == Standing::unknown);
 }
 
-TEST_CASE("forgotten-record: responses that were lost after a record was gone do not excuse it") {
+TEST_CASE("forgotten-record: responses that were lost after a record was gone do not explain it") {
   CHECK(Queue()
             .get(7, 1, 1)
             .say(7, 1, accept)
@@ -308,7 +308,7 @@ TEST_CASE("lock-not-returned: a prefetching client sees later records overtake a
   CHECK(queue.of("lock-not-returned", 0) == Standing::violated);
 }
 
-TEST_CASE("queues: a property that no delivery put to the test is not checked, and the reason is given") {
+TEST_CASE("share groups: a property that no delivery tested is not checked, and the reason is given") {
   const Verdict verdict = Queue().get(7, 0, 1).get(7, 1, 1).say(7, 0, accept).say(7, 1, accept).verdict();
   CHECK(verdict.outcome == Outcome::pass);
   for (const auto& [name, reason] : {std::pair("double-lock", "more members than partitions"),
@@ -325,7 +325,7 @@ TEST_CASE("queues: a property that no delivery put to the test is not checked, a
   CHECK(unconfirmed.find("delivered-after-ack")->status == Standing::unknown);
 }
 
-TEST_CASE("queues: a history goes through JSON lines unchanged, and has to say what its group was set to") {
+TEST_CASE("share groups: a history round-trips through JSON lines, and must include its group's settings") {
   const history::History written =
       Queue().get(7, 0, 2, 3, 5s).say(7, 0, renew).say(7, 0, reject, "_TRANSPORT").lose().lower().history();
   std::stringstream lines;

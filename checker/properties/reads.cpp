@@ -1,4 +1,4 @@
-// The properties of reads: their second opinions, stories and records.
+// The properties of reads: their cross-checks, explanations and descriptions.
 #include <fmt/format.h>
 
 #include "checker/properties/checks/checks.h"
@@ -67,8 +67,8 @@ void check_all_polls(Scope& scope) {
   if (scope.journal.has_groups) check_rebalances(scope);
 }
 
-// After it was given the partition a member may begin at what had been committed, or what may be committed later.
-// Nothing here can prove which commits there were besides, so only that one of them was passed or undercut is.
+// After an assignment, a member may start at an offset that was committed earlier or is committed later. These few
+// operations cannot show all commits, so this verifies only that the member started above or below a known position.
 bool began_elsewhere(const Ops& ops, bool below) {
   return any_pair(ops, [&](const Operation& gain, const Operation& read) {
     if (gain.function != Function::gain || read.function != Function::read || !same_client(gain, read) ||
@@ -86,7 +86,7 @@ bool began_elsewhere(const Ops& ops, bool below) {
   });
 }
 
-// What was read before is another record now, and was so already when the next one was read.
+// The record that was read first has been replaced by truncation, and already was when the next one was read.
 bool read_behind_cut(const Ops& ops) {
   const auto stands = [&](const Operation& read, bool same) {
     return any(ops, [&](const Operation& op) {

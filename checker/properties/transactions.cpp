@@ -1,4 +1,4 @@
-// The properties of transactions: their second opinions, stories and records.
+// The properties of transactions: their cross-checks, explanations and descriptions.
 #include <fmt/format.h>
 
 #include "checker/properties/checks/checks_groups.h"
@@ -45,7 +45,7 @@ void tell_intermediate_read(Story& story, const Finding& finding) {
 
 bool txn_send(const Operation& op) { return is(op, Function::send, Type::invoke) && op.txn != history::kNoTxn; }
 
-// A record of the transaction that is not committed for good, or is gone.
+// Whether a record of the transaction is aborted, permanently open or lost.
 bool not_committed(const Ops& ops, const Operation& send) {
   if (any(ops, [&](const Operation& op) {
         return found(op) && op.value == send.value && op.where == send.where &&

@@ -1,4 +1,4 @@
-// The properties of writes: their second opinions, stories and records.
+// The properties of writes: their cross-checks, explanations and descriptions.
 #include <fmt/format.h>
 
 #include "checker/evidence/refusals.h"
@@ -15,7 +15,7 @@ constexpr Area kWritesArea{"Writes", "acknowledged records are in the log, once 
 
 void check_all_sends(Scope& scope) { check_sends(scope.index, scope.settings.acks, scope.findings); }
 
-// The audit read everything below `end.offset`; what is beyond it is missing only if that end is proven.
+// The final read covered everything below `end.offset`. A record past it is missing only if that end is verified.
 bool passed(const Operation& end, const Operation& what) {
   if (end.function != Function::audit_end || end.where != what.where) return false;
   if (what.offset >= 0 && what.offset < end.offset) return true;
@@ -72,7 +72,7 @@ bool inconsistent(const Ops& ops) {
     const bool a_tells = seen(a) || is_send(a, Type::ok);
     return a_tells && (seen(b) || is_send(b, Type::ok)) && a.offset >= 0 && same_place(a, b) && a.value != b.value;
   });
-  // Acknowledged at one offset, found at another, and the audit passed the first.
+  // The value was acknowledged at one offset and found at another, and the final read passed the first.
   return two_values || any_pair(ops, [&](const Operation& send, const Operation& found) {
            return is_send(send, Type::ok) && send.offset >= 0 && found.function == Function::audit &&
                   found.where == send.where && found.value == send.value && found.offset != send.offset &&
@@ -217,7 +217,7 @@ void tell_corrupt_value(Story& story, const Finding& finding) {
 
 void check_all_order(Scope& scope) { check_send_order(scope.index, scope.findings); }
 
-// Two acknowledged sends by their four operations.
+// Looks for the invocations and acknowledgements of two sends whose offsets are in the wrong order.
 bool sends_reordered(const Ops& ops) {
   return any_pair(ops, [&](const Operation& a, const Operation& b) {
     if (!is_send(a, Type::invoke) || !is_send(b, Type::invoke) || !same_client(a, b) || a.where != b.where)

@@ -74,7 +74,7 @@ std::string pass_headline(const Judged& of, const Verdict& verdict) {
   const std::string faults = faults_in_words(of.evidence.faults());
   const std::string claim = workload_claim(of, verdict);
   const bool survived = has_held(verdict, &kLostWrite);
-  // Stale responses and a client's own anomalies are no weakness of the settings.
+  // Stale responses and anomalies that a client caused do not indicate weak settings.
   const bool weak_settings = std::ranges::any_of(of.properties, [&](Prop prop) {
     const Findings::Tally& tally = of.findings.of(prop);
     return tally.allowed > tally.client + tally.stale;

@@ -1,4 +1,4 @@
-// Words the headline of a passing verdict. Each claim names its subject and is made only if its properties held.
+// Builds the headline of a passing verdict. Each claim names its subject and is made only if its properties held.
 #pragma once
 
 #include <string>

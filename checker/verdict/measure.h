@@ -1,4 +1,4 @@
-// Clocks, the median and peak memory: what the checker's figures of itself are made of.
+// Clocks, the median and peak memory, for the checker's measurements of itself.
 #pragma once
 
 #include <sys/resource.h>
@@ -16,7 +16,7 @@ inline double clock_seconds(clockid_t clock) {
   return static_cast<double>(now.tv_sec) + static_cast<double>(now.tv_nsec) / 1e9;
 }
 inline double wall_seconds() { return clock_seconds(CLOCK_MONOTONIC); }
-// Wall time on a shared machine says little; processor time of all threads says what the work is.
+// Wall time is unreliable on a shared machine, so this returns the CPU time of all threads.
 inline double cpu_seconds() { return clock_seconds(CLOCK_PROCESS_CPUTIME_ID); }
 
 inline double median(std::vector<double> values) {

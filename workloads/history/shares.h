@@ -1,11 +1,11 @@
-// The records of share groups (KIP-932) in a history: what their fields hold, and how they are made.
+// The history records of share groups (KIP-932): the meaning of their fields, and functions that build them.
 //
-//   acquire      invoke  a poll begins. offset: what it hands over was acquired so many nanoseconds earlier at most
-//                ok      object, offset, the delivery count for an epoch, the broker for a value if it is known.
-//                        Without an offset: the leader had nothing at all to give
-//                info    the answer was lost: records of `object` may have been acquired, and nobody saw them
-//   acknowledge  invoke, ok, fail, info: object, offset, the Outcome for an epoch
-//   lower_limit  invoke, ok, info: the group's new delivery limit for an offset
+//   acquire      invoke  a poll begins. offset: its records were acquired at most this many nanoseconds earlier
+//                ok      object, offset, the delivery count as the epoch, and the broker (if known) as the value.
+//                        Without an offset: the leader had no records to deliver
+//                info    the response was lost: records of `object` may have been acquired unseen
+//   acknowledge  invoke, ok, fail, info: object, offset, the Outcome as the epoch
+//   lower_limit  invoke, ok, info: the group's new delivery limit as the offset
 #pragma once
 
 #include <array>
@@ -22,7 +22,7 @@ inline constexpr const char* kShareGroup = "share.group";
 inline constexpr const char* kShareLock = "share.record.lock.duration.ms";
 inline constexpr const char* kShareLimit = "share.delivery.count.limit";
 inline constexpr const char* kShareSession = "share.session.timeout.ms";       // optional
-inline constexpr const char* kShareTellsLosses = "share.client.tells.losses";  // of answers, as `acquire` info
+inline constexpr const char* kShareTellsLosses = "share.client.tells.losses";  // lost responses are `acquire` info
 
 inline std::int32_t deliveries_of(const Record& acquire) { return acquire.leader_epoch(); }
 inline NodeId node_of(const Record& acquire) {
@@ -42,7 +42,7 @@ inline Record acquired(Instant now, std::uint16_t process, std::uint16_t object,
       {.offset = offset, .value = node < 0 ? kNoValue : static_cast<std::uint64_t>(node), .epoch = deliveries});
 }
 
-// `error`: an id of the recorder's, or 0.
+// `error` is an error id from the recorder, or 0.
 inline Record acknowledgement(Instant now, Type type, std::uint16_t process, std::uint16_t object, Offset offset,
                               Outcome outcome, std::uint16_t error = 0) {
   return codec::make(now, Function::acknowledge, type, process, object,

@@ -1,5 +1,5 @@
-// ordeal-judge: what ordeal-check hands over, so that a trial needs none of it: --model judges any history of
-// operations, --figures measures the engines that do.
+// ordeal-judge: the part of ordeal-check that trials do not need. --model checks any history of operations, and
+// --figures benchmarks the engines that do so.
 #include <string_view>
 
 #include "checker/command/command.h"

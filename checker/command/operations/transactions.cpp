@@ -1,4 +1,4 @@
-// Judges the transactions of a trial's own clients, and with them what the trial's own checks say of its log.
+// Checks the transactions of a trial's clients, and merges in the findings of the trial's own log checks.
 #include "checker/command/operations/transactions.h"
 
 #include <fmt/format.h>
@@ -17,7 +17,7 @@
 namespace ordeal::command {
 namespace {
 
-// As transactions call it; empty: it is not about a log that anybody can have.
+// Returns the anomaly name that the transaction checker uses for a property, or "" if it applies only to trials.
 std::string_view name_of(const checker::Property& property) {
   constexpr std::string_view kAlike[] = {"lost-write",        "unseen",
                                          "vanished-read",     "inconsistent-offsets",
@@ -32,7 +32,7 @@ std::string_view name_of(const checker::Property& property) {
 }
 
 void add_verdict(const checker::Verdict& verdict, cycles::Transactions& txns) {
-  // What was found without the trial's settings is told by its verdict, if at all.
+  // The trial's verdict takes its settings into account, so it replaces the findings that were made without them.
   for (const checker::Property& property : verdict.properties)
     std::erase_if(txns.flaws, [name = name_of(property)](const cycles::Flaw& flaw) { return flaw.name == name; });
   for (const checker::Property& property : verdict.properties) {

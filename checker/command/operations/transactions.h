@@ -1,4 +1,4 @@
-// What the judges of transactions have in common, whether they come from a file or from a trial.
+// Code shared by the transaction checks of history files and of trials.
 #pragma once
 
 #include "checker/command/operations/judges.h"
@@ -6,7 +6,7 @@
 
 namespace ordeal::command {
 
-// The one that was asked for, or the model's usual one. invalid_argument names those that there are.
+// Returns the requested profile, or the model's default. The invalid_argument error lists the valid profiles.
 Result<const cycles::Profile*> profile_of(const Asked& asked);
 Result<Judged> judged(const Result<cycles::Transactions>& txns, const cycles::Profile& profile, const Asked& asked,
                       std::string doubt = {});

@@ -1,4 +1,4 @@
-// Offsets that a transaction stages while others are committed beside it: the order of records decides (KAFKA-5247).
+// Tests offsets that a transaction stages concurrently with other commits: log order decides (KAFKA-5247).
 #include <doctest/doctest.h>
 
 #include "checker/properties/test_txn.h"
@@ -28,7 +28,7 @@ TxnScript begun() {
 
 }  // namespace
 
-TEST_CASE("a plain commit after one that was staged stays, and the staged one never counts") {
+TEST_CASE("a plain commit that follows a staged one persists, and the staged one never takes effect") {
   const auto ends_at = [](Offset offset) {
     TxnScript s = begun();
     s.commit(4, nobody(), 1, 0).commit(7, nobody(), 3).finish(0);
@@ -49,7 +49,7 @@ TEST_CASE("a plain commit before one that is staged is replaced by it") {
   CHECK(ends_at(7) == Standing::violated);
 }
 
-TEST_CASE("a plain commit at the same time as the staging leaves both possible, but not both in turn") {
+TEST_CASE("a plain commit concurrent with the staging allows either result, but not one after the other") {
   const auto ends_at = [](Offset seen, Offset offset) {
     TxnScript s = begun();
     s.commit(7, nobody(), 3, -1, Type::invoke).commit(4, nobody(), 1, 0);
@@ -63,7 +63,7 @@ TEST_CASE("a plain commit at the same time as the staging leaves both possible, 
   CHECK(ends_at(7, 4) == Standing::violated);
 }
 
-TEST_CASE("of two transactions the one that staged last wins, whichever ends last") {
+TEST_CASE("of two transactions, the one that staged last wins, whichever ends last") {
   const auto ends_at = [](Offset offset) {
     TxnScript s = begun();
     s.init(4, "other").begin(1, 4);
@@ -74,7 +74,7 @@ TEST_CASE("of two transactions the one that staged last wins, whichever ends las
   CHECK(ends_at(4) == Standing::violated);
 }
 
-TEST_CASE("transaction version 1: an offset that an aborted transaction gave up may come with the next one") {
+TEST_CASE("transaction version 1: an offset of an aborted transaction may be committed with the next one") {
   struct Case {
     int version = 1;
     bool faults = true;
@@ -94,5 +94,5 @@ TEST_CASE("transaction version 1: an offset that an aborted transaction gave up 
   CHECK(judged({}) == Standing::allowed);
   CHECK(judged({.version = 2}) == Standing::violated);
   CHECK(judged({.faults = false}) == Standing::violated);
-  CHECK(judged({.staged = Type::ok}) == Standing::violated);  // it came in time, and the abort took it away
+  CHECK(judged({.staged = Type::ok}) == Standing::violated);  // it arrived in time, and the abort discarded it
 }

@@ -1,8 +1,9 @@
 // The checks of share groups, record by record. docs/broker/share-groups.md says what each claims, and why that is
 // sound.
 //
-// A delivery proves that its record was acquired between two moments, and an answered acknowledgement that its session
-// lasted. Nothing else is assumed of locks: they end unseen, with their time, their connection or their leader.
+// A delivery proves that its record was acquired within an interval, and a response to an acknowledgement proves that
+// the session was still open. Nothing else is assumed, because a lock ends unobserved when it expires, its connection
+// closes or its leader changes.
 #include <algorithm>
 #include <span>
 
@@ -12,8 +13,8 @@
 namespace ordeal::checker {
 namespace {
 
-constexpr std::uint64_t kSettingLate = 3'000'000'000;  // a setting is in force on every undisturbed broker by then
-constexpr std::uint64_t kIdleFor = 15'000'000'000;     // a healed cluster has delivered by then what it is going to
+constexpr std::uint64_t kSettingLate = 3'000'000'000;  // a setting reaches every healthy broker within this time
+constexpr std::uint64_t kIdleFor = 15'000'000'000;     // a healed cluster delivers all it will within this time
 
 std::vector<const Acquisition*> by_time(const ShareQueue& queue) {
   std::vector<const Acquisition*> all;
@@ -112,13 +113,13 @@ class QueueCheck {
   }
 
   // Up to then the locks of both deliveries can have ended only by an acknowledgement or a timeout. A client that does
-  // not report single fetches replaces a lost session silently, so for such a client no fault may have acted.
+  // not report single fetches replaces a lost session silently, so for such a client no fault may have been active.
   [[nodiscard]] bool undisturbed(const Acquisition& one, const Acquisition& other, std::uint64_t until_ns) const {
     return one_leader(one, other, until_ns) &&
            (one.node != kNoNode || !troubled(std::min(one.asked_ns, other.asked_ns), until_ns));
   }
 
-  // Whether who delivered `later` may have led in an earlier epoch than who confirmed what was said of `said`.
+  // Whether `later` may come from an earlier leader epoch than the one that confirmed the acknowledgement of `acked`.
   [[nodiscard]] bool may_be_deposed(const Acquisition& said, const Acquisition& later) const {
     if (said.node != kNoNode ? said.node == later.node : writer_leads(said, said.answered_ns)) return false;
     LeaderEpoch highest = kNoEpoch;
@@ -130,7 +131,7 @@ class QueueCheck {
     return highest == kNoEpoch || lowest == kNoEpoch ? in_doubt(later.asked_ns, said.answered_ns) : lowest < highest;
   }
 
-  // The acknowledgement had no effect. Under faults a client may retry one that took effect and report the refusal of
+  // The acknowledgement had no effect. Under faults a client may retry one that took effect and report the rejection of
   // the retry, so the error code alone proves nothing then.
   [[nodiscard]] bool refused(const Acquisition& one) const {
     return one.said == Sent::fail ||
@@ -209,7 +210,8 @@ class QueueCheck {
     return std::max(held.got_ns, held.renewal_end_ns) + queue_->lock_ns + kTimerLate;
   }
 
-  // `next` is the very next delivery by its count: a fetch in between that was given a later record has passed it over.
+  // `next` is the directly following delivery by count. A fetch in between that received a later record skipped this
+  // one.
   void returned_late(const Acquisition& held, const Acquisition& next) {
     if (next.count != held.count + 1 || !silent(held)) return;
     const std::uint64_t due = due_ns(held);
@@ -222,8 +224,8 @@ class QueueCheck {
     }
   }
 
-  // A record that waits when the limit falls to its count is delivered once more. But whichever delivery ends under
-  // that limit, and has reached it, is the last: `before` is the delivery that came before, if any.
+  // A record that is waiting when the limit falls to its count is delivered once more. But a delivery that ends under
+  // that limit and has reached it is the last. `before` is the previous delivery, if any.
   void beyond_limit(const Acquisition& one, const Acquisition* before) {
     if (one.count > queue_->limit) return scope_->findings.add(about(&kDeliveryLimit, {&one}));
     if (!queue_->lowered || one.count <= queue_->lowered->limit || one.got_ns < queue_->lowered->confirmed_ns) return;
@@ -262,7 +264,7 @@ class QueueCheck {
       findings.looked(&kLockNotReturned);
   }
 
-  // Of one record.
+  // Checks the deliveries of one record.
   void deliveries(std::span<const Acquisition> all) {
     const std::vector<Lock> locks = locks_of(all);
     for (std::size_t i = 0; i < all.size(); ++i) {
@@ -295,7 +297,7 @@ class QueueCheck {
     return queue_->idle_ns > calm_ns && queue_->idle_ns - calm_ns > queue_->lock_ns + kIdleFor;
   }
 
-  // What became of a record that the log has.
+  // Determines the outcome of a record that is in the log.
   void ending(std::int64_t offset, std::uint64_t value, std::span<const Acquisition> all) {
     const std::uint64_t sent_ns = value < scope_->index.sends.size() ? scope_->index.sends[value].invoke_ns : 0;
     Unsettled record{.offset = offset, .limit = lowest_limit(), .since_ns = sent_ns};
