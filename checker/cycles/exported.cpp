@@ -239,7 +239,7 @@ class Exporter {
   }
   static Value record_of(const ExportStep& step) { return Value::list({Value::integer(step.offset), value_of(step)}); }
 
-  [[nodiscard]] std::vector<Value> told(const ExportedOperation& operation, bool answered) const {
+  [[nodiscard]] std::vector<Value> micro_ops_of(const ExportedOperation& operation, bool answered) const {
     std::vector<Value> out;
     const auto& steps = operation.steps;
     for (std::size_t i = 0; i < steps.size(); ++i) {
@@ -279,8 +279,8 @@ class Exporter {
             .invoke_ns = clock(operation.from),
             .ret_ns = clock(operation.to),
             .function = operation.follows ? "assign" : "txn",
-            .argument = operation.follows ? *operation.follows : Value::list(told(operation, false)),
-            .result = operation.follows ? *operation.follows : Value::list(told(operation, true)),
+            .argument = operation.follows ? *operation.follows : Value::list(micro_ops_of(operation, false)),
+            .result = operation.follows ? *operation.follows : Value::list(micro_ops_of(operation, true)),
             .outcome = operation.outcome,
             .moved = operation.moved};
   }

@@ -27,11 +27,11 @@ class LogImporter {
       if (const Status taken = take(operation); !taken)
         return fail(taken.error().at(fmt::format("{}:{}", history_.name, operation.line)));
     find_happened();
-    for (std::uint32_t i = 0; i < told_.operations.size(); ++i) hand_on(i);
+    for (std::uint32_t i = 0; i < imported_.operations.size(); ++i) hand_on(i);
     auto built = std::move(builder_).finish();
     if (!built) return fail(built.error().at(history_.name));
     built->times = std::move(times_);
-    ORDEAL_TRY(check_log_of(told_, *built));
+    ORDEAL_TRY(check_log_of(imported_, *built));
     return built;
   }
 
@@ -46,48 +46,48 @@ class LogImporter {
     }
     if (seeks && operation.outcome == formats::Outcome::fail) return {};
     Process& process = processes_[operation.process];
-    ToldOperation told{.outcome = operation.outcome,
-                       .rebalanced = operation.moved,
-                       .happened = operation.outcome == formats::Outcome::ok,
-                       .process = operation.process,
-                       .invoked = operation.invoke,
-                       .returned = operation.ret,
-                       .since = process.assignment,
-                       .given_up = process.given_up,
-                       .first = static_cast<std::uint32_t>(told_.deeds.size())};
+    LogOperation converted{.outcome = operation.outcome,
+                           .rebalanced = operation.moved,
+                           .happened = operation.outcome == formats::Outcome::ok,
+                           .process = operation.process,
+                           .invoked = operation.invoke,
+                           .returned = operation.ret,
+                           .since = process.assignment,
+                           .given_up = process.given_up,
+                           .first = static_cast<std::uint32_t>(imported_.micro_ops.size())};
     // Without a completion only the invocation is known. Some clients report partial progress in the completion.
     const Value& value = operation.result.kind == Value::Kind::list ? operation.result : operation.argument;
     if (seeks) {
-      told.kind = f == "assign" ? ToldOperation::Kind::assign : ToldOperation::Kind::subscribe;
-      process.assignment = static_cast<std::uint32_t>(told_.operations.size());
+      converted.kind = f == "assign" ? LogOperation::Kind::assign : LogOperation::Kind::subscribe;
+      process.assignment = static_cast<std::uint32_t>(imported_.operations.size());
       if (!value.is_nil() && (value.items() == nullptr || value.kind == Value::Kind::map))
         return unreadable("assign and subscribe take a list of keys", value);
       if (!value.is_nil())
-        for (const Value& key : *value.items()) add({.what = ToldDeed::What::follows, .key = key_named(key)});
+        for (const Value& key : *value.items()) add({.what = LogMicroOp::What::follows, .key = key_named(key)});
     } else {
-      told.txn = static_cast<std::uint32_t>(times_.size());
+      converted.txn = static_cast<std::uint32_t>(times_.size());
       times_.emplace_back(operation.invoke_ns, operation.ret_ns);
-      ORDEAL_TRY(transaction(told.outcome == Outcome::ok ? operation.result : value, told));
-      process.given_up += told.outcome == Outcome::info ? 1 : 0;
+      ORDEAL_TRY(transaction(converted.outcome == Outcome::ok ? operation.result : value, converted));
+      process.given_up += converted.outcome == Outcome::info ? 1 : 0;
     }
-    told_.operations.push_back(told);
+    imported_.operations.push_back(converted);
     return {};
   }
 
-  Status transaction(const Value& value, ToldOperation& told) {
+  Status transaction(const Value& value, LogOperation& converted) {
     ORDEAL_TRY(must_be_transaction(value));
     for (const Value& mop : *value.items()) {
       const auto& parts = *mop.items();
       if (parts[0].is_named("send") && parts.size() == 3) {
-        ORDEAL_TRY(send(mop, parts, told.outcome == Outcome::ok));
+        ORDEAL_TRY(send(mop, parts, converted.outcome == Outcome::ok));
       } else if ((parts[0].is_named("end") || parts[0].is_named("start")) && parts.size() == 3 &&
                  parts[2].number() != nullptr) {
         if (*parts[2].number() < 0 || *parts[2].number() > formats::kMaxOffset)
           return unreadable("the start or end of a log must be an offset", mop);
-        const auto what = parts[0].is_named("end") ? ToldDeed::What::reached : ToldDeed::What::starts;
+        const auto what = parts[0].is_named("end") ? LogMicroOp::What::reached : LogMicroOp::What::starts;
         add({.what = what, .key = key_named(parts[1]), .offset = *parts[2].number()});
       } else if (parts[0].is_named("poll") && parts.size() <= 2) {
-        told.polls = true;
+        converted.polls = true;
         if (parts.size() == 2 && !parts[1].is_nil()) ORDEAL_TRY(poll(mop, parts[1]));
       } else {
         return unreadable(
@@ -100,14 +100,14 @@ class LogImporter {
   }
 
   // [:send key value], or [:send key [offset value]] once acknowledged.
-  Status send(const Value& mop, const std::vector<Value>& parts, bool told_offset) {
+  Status send(const Value& mop, const std::vector<Value>& parts, bool has_offset) {
     const bool answered = parts[2].is_list(2);
     const std::int64_t* offset = answered ? parts[2].items()->front().number() : nullptr;
     if (offset != nullptr ? *offset > formats::kMaxOffset
-                          : answered && told_offset && !parts[2].items()->front().is_nil())
+                          : answered && has_offset && !parts[2].items()->front().is_nil())
       return unreadable("the offset of a sent record must be an integer up to 2^60", mop);
     const Value& value = answered ? parts[2].items()->back() : parts[2];
-    add({.what = ToldDeed::What::send,
+    add({.what = LogMicroOp::What::send,
          .key = key_named(parts[1]),
          .offset = offset == nullptr || *offset < 0 ? -1 : *offset,
          .value = element_of(builder_, value)});
@@ -124,7 +124,7 @@ class LogImporter {
         const std::int64_t* offset = record.is_list(2) ? record.items()->front().number() : nullptr;
         if (offset == nullptr || *offset < 0 || *offset > formats::kMaxOffset)
           return unreadable("a record must be [offset value]", record);
-        add({.what = ToldDeed::What::saw,
+        add({.what = LogMicroOp::What::saw,
              .key = key,
              .offset = *offset,
              .value = element_of(builder_, record.items()->back())});
@@ -133,10 +133,10 @@ class LogImporter {
     return {};
   }
 
-  void add(const ToldDeed& deed) { told_.deeds.push_back(deed); }
+  void add(const LogMicroOp& micro_op) { imported_.micro_ops.push_back(micro_op); }
   std::uint32_t key_named(const Value& name) {
     const std::uint32_t key = key_of(builder_, name);
-    told_.keys = std::max(told_.keys, key + 1);
+    imported_.keys = std::max(imported_.keys, key + 1);
     return key;
   }
 
@@ -145,35 +145,35 @@ class LogImporter {
   void find_happened() {
     std::map<std::pair<std::uint32_t, std::int64_t>, std::uint32_t> in_doubt;  // the sender, by key and value
     const auto each = [&](const auto& visit) {
-      for (std::uint32_t i = 0; i < told_.operations.size(); ++i)
-        for (std::uint32_t d = told_.operations[i].first; d < told_.end_of(i); ++d)
-          visit(i, told_.operations[i], told_.deeds[d]);
+      for (std::uint32_t i = 0; i < imported_.operations.size(); ++i)
+        for (std::uint32_t d = imported_.operations[i].first; d < imported_.end_of(i); ++d)
+          visit(i, imported_.operations[i], imported_.micro_ops[d]);
     };
-    each([&](std::uint32_t i, const ToldOperation& operation, const ToldDeed& deed) {
-      if (operation.outcome == Outcome::info && deed.what == ToldDeed::What::send)
-        in_doubt.emplace(std::pair(deed.key, deed.value), i);
+    each([&](std::uint32_t i, const LogOperation& operation, const LogMicroOp& micro_op) {
+      if (operation.outcome == Outcome::info && micro_op.what == LogMicroOp::What::send)
+        in_doubt.emplace(std::pair(micro_op.key, micro_op.value), i);
     });
     if (in_doubt.empty()) return;
-    each([&](std::uint32_t, const ToldOperation& operation, const ToldDeed& deed) {
-      if (operation.outcome != Outcome::ok || deed.what != ToldDeed::What::saw) return;
-      const auto sent = in_doubt.find({deed.key, deed.value});
-      if (sent != in_doubt.end()) told_.operations[sent->second].happened = true;
+    each([&](std::uint32_t, const LogOperation& operation, const LogMicroOp& micro_op) {
+      if (operation.outcome != Outcome::ok || micro_op.what != LogMicroOp::What::saw) return;
+      const auto sent = in_doubt.find({micro_op.key, micro_op.value});
+      if (sent != in_doubt.end()) imported_.operations[sent->second].happened = true;
     });
   }
 
   void hand_on(std::uint32_t i) {
-    const ToldOperation& operation = told_.operations[i];
-    if (operation.kind != ToldOperation::Kind::transaction) return;
+    const LogOperation& operation = imported_.operations[i];
+    if (operation.kind != LogOperation::Kind::transaction) return;
     builder_.begin(operation.process, operation.invoked, operation.returned, operation.outcome);
-    for (std::uint32_t d = operation.first; d < told_.end_of(i); ++d) {
-      ToldDeed& deed = told_.deeds[d];
-      if (deed.what == ToldDeed::What::send) {
-        if (!operation.happened) deed.offset = -1;
-        builder_.send(deed.key, deed.offset, deed.value);
-      } else if (deed.what == ToldDeed::What::saw) {
-        builder_.saw(deed.key, deed.offset, deed.value);
-      } else if (deed.what == ToldDeed::What::reached) {
-        builder_.reached(deed.key, deed.offset);
+    for (std::uint32_t d = operation.first; d < imported_.end_of(i); ++d) {
+      LogMicroOp& micro_op = imported_.micro_ops[d];
+      if (micro_op.what == LogMicroOp::What::send) {
+        if (!operation.happened) micro_op.offset = -1;
+        builder_.send(micro_op.key, micro_op.offset, micro_op.value);
+      } else if (micro_op.what == LogMicroOp::What::saw) {
+        builder_.saw(micro_op.key, micro_op.offset, micro_op.value);
+      } else if (micro_op.what == LogMicroOp::What::reached) {
+        builder_.reached(micro_op.key, micro_op.offset);
       }
     }
   }
@@ -183,7 +183,7 @@ class LogImporter {
   };
   const formats::History& history_;
   Builder builder_{Model::log};
-  ToldLog told_;
+  ImportedLog imported_;
   std::map<std::int64_t, Process> processes_;
   std::vector<std::pair<std::int64_t, std::int64_t>> times_;
 };

@@ -33,8 +33,8 @@ constexpr Prop kAll[] = {&checker::kLostWrite,           &checker::kVanishedRead
                          &checker::kNonmonotonicPoll,    &checker::kIntNonmonotonicPoll};
 constexpr Prop kLost[] = {&checker::kLostWrite};
 
-struct KeyDeed {
-  std::uint32_t operation = 0, deed = 0;
+struct KeyMicroOp {
+  std::uint32_t operation = 0, micro_op = 0;
 };
 using LastPolls = std::map<std::int64_t, std::uint32_t>;  // by process: its last successful operation that polled
 
@@ -43,9 +43,10 @@ class FlawList {
  public:
   explicit FlawList(Transactions& txns) : txns_(txns) {}
 
-  template <class Words>
-  void add(std::string_view name, const std::vector<std::uint32_t>& txns, const Words& words, bool undecided = false) {
-    const auto [found, fresh] = told_.try_emplace(std::string(name), Told{flaws_.size(), 0});
+  template <class Describe>
+  void add(std::string_view name, const std::vector<std::uint32_t>& txns, const Describe& describe_flaw,
+           bool undecided = false) {
+    const auto [found, fresh] = kinds_.try_emplace(std::string(name), KindCount{flaws_.size(), 0});
     if (found->second.many++ >= kSpelledOut) {
       ++flaws_[found->second.first].count;
       return;
@@ -53,28 +54,29 @@ class FlawList {
     std::vector<std::uint32_t> once;
     for (const std::uint32_t txn : txns)
       if (txn != kNone && std::ranges::find(once, txn) == once.end()) once.push_back(txn);
-    flaws_.push_back({.name = std::string(name), .text = words(), .txns = std::move(once), .undecided = undecided});
+    flaws_.push_back(
+        {.name = std::string(name), .text = describe_flaw(), .txns = std::move(once), .undecided = undecided});
   }
 
   // Counts `many` more findings of a kind that was already added.
   void add_more(std::string_view name, std::uint64_t many) {
-    if (const auto found = told_.find(std::string(name)); found != told_.end())
+    if (const auto found = kinds_.find(std::string(name)); found != kinds_.end())
       flaws_[found->second.first].count += many;
   }
 
   // The findings include those of the same kind that Builder made.
   void hand_over() {
-    std::erase_if(txns_.flaws, [&](const Flaw& flaw) { return told_.contains(flaw.name); });
+    std::erase_if(txns_.flaws, [&](const Flaw& flaw) { return kinds_.contains(flaw.name); });
     txns_.flaws.insert(txns_.flaws.end(), std::move_iterator(flaws_.begin()), std::move_iterator(flaws_.end()));
   }
 
  private:
-  struct Told {
+  struct KindCount {
     std::size_t first = 0, many = 0;
   };
   Transactions& txns_;
   std::vector<Flaw> flaws_;
-  std::map<std::string, Told> told_;  // by name
+  std::map<std::string, KindCount> kinds_;  // by name
 };
 
 // A history of one partition, as a trial's clients would have recorded it.
@@ -130,15 +132,15 @@ class OneLog {
 
 class KeyChecks {
  public:
-  KeyChecks(const ToldLog& told, const Transactions& txns, std::uint32_t key, std::span<const KeyDeed> deeds,
-            const LastPolls& polled_last, FlawList& flaws)
-      : told_(told), txns_(txns), key_(key), deeds_(deeds), polled_last_(polled_last), flaws_(flaws) {}
+  KeyChecks(const ImportedLog& imported, const Transactions& txns, std::uint32_t key,
+            std::span<const KeyMicroOp> micro_ops, const LastPolls& polled_last, FlawList& flaws)
+      : imported_(imported), txns_(txns), key_(key), micro_ops_(micro_ops), polled_last_(polled_last), flaws_(flaws) {}
 
   Status run() {
     number_values();
-    for (std::size_t begin = 0, end = 0; begin < deeds_.size(); begin = end) {
-      while (end < deeds_.size() && deeds_[end].operation == deeds_[begin].operation) ++end;
-      record(deeds_[begin].operation, deeds_.subspan(begin, end - begin));
+    for (std::size_t begin = 0, end = 0; begin < micro_ops_.size(); begin = end) {
+      while (end < micro_ops_.size() && micro_ops_[end].operation == micro_ops_[begin].operation) ++end;
+      record(micro_ops_[begin].operation, micro_ops_.subspan(begin, end - begin));
     }
     if (audited_by_ != kNone) return audited();
     ORDEAL_TRY(order());
@@ -148,69 +150,70 @@ class KeyChecks {
  private:
   struct Value {
     std::int64_t element = 0;
-    std::uint32_t sender = kNone;  // operation
-    std::int64_t told = -1;        // the offset that its sender received
-    std::int64_t offset = -1;      // the first offset at which it was observed
-    bool read = false;             // by an operation that succeeded
+    std::uint32_t sender = kNone;    // operation
+    std::int64_t acked_offset = -1;  // the offset that its sender received
+    std::int64_t offset = -1;        // the first offset at which it was observed
+    bool read = false;               // by an operation that succeeded
   };
   struct Position {
     std::uint32_t operation = kNone;
     std::int64_t offset = -1;
   };
 
-  [[nodiscard]] const ToldOperation& operation(std::uint32_t i) const { return told_.operations[i]; }
-  static std::uint64_t end_of(const ToldOperation& of) { return of.returned == kNever ? of.invoked : of.returned; }
+  [[nodiscard]] const LogOperation& operation(std::uint32_t i) const { return imported_.operations[i]; }
+  static std::uint64_t end_of(const LogOperation& of) { return of.returned == kNever ? of.invoked : of.returned; }
 
   // Sent values get the first numbers, in the order of the sends, because value ids must be consecutive.
   void number_values() {
     for (const bool sends : {true, false})
-      for (const KeyDeed& at : deeds_) {
-        const ToldDeed& deed = told_.deeds[at.deed];
-        if (deed.what != (sends ? ToldDeed::What::send : ToldDeed::What::saw)) continue;
-        const auto [found, fresh] = numbers_.try_emplace(deed.value, static_cast<std::uint32_t>(values_.size()));
-        if (fresh) values_.push_back({.element = deed.value});
+      for (const KeyMicroOp& at : micro_ops_) {
+        const LogMicroOp& micro_op = imported_.micro_ops[at.micro_op];
+        if (micro_op.what != (sends ? LogMicroOp::What::send : LogMicroOp::What::saw)) continue;
+        const auto [found, fresh] = numbers_.try_emplace(micro_op.value, static_cast<std::uint32_t>(values_.size()));
+        if (fresh) values_.push_back({.element = micro_op.value});
         Value& value = values_[found->second];
         if (sends) {
           value.sender = at.operation;
-          value.told = deed.offset;
+          value.acked_offset = micro_op.offset;
         }
-        if (deed.offset >= 0) value.offset = value.offset < 0 ? deed.offset : std::min(value.offset, deed.offset);
+        if (micro_op.offset >= 0)
+          value.offset = value.offset < 0 ? micro_op.offset : std::min(value.offset, micro_op.offset);
         value.read |= !sends && operation(at.operation).outcome == Outcome::ok;
       }
   }
 
   // ---- the history that a trial's clients would have recorded
 
-  void record(std::uint32_t i, std::span<const KeyDeed> deeds) {
-    const ToldOperation& of = operation(i);
+  void record(std::uint32_t i, std::span<const KeyMicroOp> micro_ops) {
+    const LogOperation& of = operation(i);
     OneLog::At reader;
     bool polls = false, starts = false;
     std::int64_t last = -1;
-    for (const KeyDeed& at : deeds) {
-      const ToldDeed& deed = told_.deeds[at.deed];
-      switch (deed.what) {
-        case ToldDeed::What::send:
-          send(i, numbers_.at(deed.value), deed.offset);
+    for (const KeyMicroOp& at : micro_ops) {
+      const LogMicroOp& micro_op = imported_.micro_ops[at.micro_op];
+      switch (micro_op.what) {
+        case LogMicroOp::What::send:
+          send(i, numbers_.at(micro_op.value), micro_op.offset);
           break;
-        case ToldDeed::What::saw:
+        case LogMicroOp::What::saw:
           if (!std::exchange(polls, true)) reader = poll(i);
           if (of.rebalanced) log_.add(reader, Function::assign, Type::ok, end_of(of), i);
-          log_.add(reader, Function::read, Type::ok, end_of(of), i, deed.offset, numbers_.at(deed.value));
-          own_record(i, numbers_.at(deed.value));
-          if (of.outcome == Outcome::ok) passed(i, values_[numbers_.at(deed.value)].offset + 1);
-          last = deed.offset;
+          log_.add(reader, Function::read, Type::ok, end_of(of), i, micro_op.offset, numbers_.at(micro_op.value));
+          own_record(i, numbers_.at(micro_op.value));
+          if (of.outcome == Outcome::ok) passed(i, values_[numbers_.at(micro_op.value)].offset + 1);
+          last = micro_op.offset;
           break;
-        case ToldDeed::What::reached:
+        case LogMicroOp::What::reached:
           if (of.outcome != Outcome::ok) break;
-          passed(i, deed.offset);
-          if (starts) audit(i, deeds, deed.offset);
+          passed(i, micro_op.offset);
+          if (starts) audit(i, micro_ops, micro_op.offset);
           break;
-        case ToldDeed::What::starts:
+        case LogMicroOp::What::starts:
           if (of.outcome != Outcome::ok) break;
-          start_ = std::max(start_, deed.offset);
+          start_ = std::max(start_, micro_op.offset);
           starts = true;
           break;
-        case ToldDeed::What::follows:
+        case LogMicroOp::What::follows:
           followers_.insert(of.process);
           break;
       }
@@ -222,7 +225,7 @@ class KeyChecks {
 
   // Nothing is ordered after an indeterminate operation, so its process counts as a new one from then on.
   void send(std::uint32_t i, std::uint32_t number, std::int64_t offset) {
-    const ToldOperation& of = operation(i);
+    const LogOperation& of = operation(i);
     const auto [found, fresh] = senders_.try_emplace({of.process, of.given_up}, processes_);
     processes_ += fresh ? 1 : 0;
     const OneLog::At who = log_.process(found->second);
@@ -238,21 +241,21 @@ class KeyChecks {
     const auto found = positions_.find(operation(i).process);
     if (found == positions_.end()) return {};
     std::uint32_t since = operation(i).since;
-    if (since != kNone && operation(since).kind == ToldOperation::Kind::subscribe) return {};
+    if (since != kNone && operation(since).kind == LogOperation::Kind::subscribe) return {};
     for (; since != kNone && since > found->second.operation; since = operation(since).since)
-      if (operation(since).kind == ToldOperation::Kind::subscribe || operation(since).rebalanced || !follows(since))
+      if (operation(since).kind == LogOperation::Kind::subscribe || operation(since).rebalanced || !follows(since))
         return {};
     return found->second;
   }
   [[nodiscard]] bool follows(std::uint32_t assignment) const {
-    const auto begin = told_.deeds.begin() + operation(assignment).first;
-    const auto end = told_.deeds.begin() + told_.end_of(assignment);
-    return std::any_of(begin, end, [&](const ToldDeed& deed) { return deed.key == key_; });
+    const auto begin = imported_.micro_ops.begin() + operation(assignment).first;
+    const auto end = imported_.micro_ops.begin() + imported_.end_of(assignment);
+    return std::any_of(begin, end, [&](const LogMicroOp& micro_op) { return micro_op.key == key_; });
   }
 
   // An unsuccessful operation reads from its process's position without advancing it, so a substitute process runs it.
   OneLog::At poll(std::uint32_t i) {
-    const ToldOperation& of = operation(i);
+    const LogOperation& of = operation(i);
     const Position stands = position_at(i);
     const bool moves = of.outcome == Outcome::ok;
     if (moves && !readers_.contains(of.process)) readers_[of.process] = processes_++;
@@ -267,7 +270,7 @@ class KeyChecks {
 
   // values.cpp checks the operations that succeeded.
   void own_record(std::uint32_t i, std::uint32_t number) {
-    const ToldOperation& of = operation(i);
+    const LogOperation& of = operation(i);
     if (of.outcome == Outcome::ok || values_[number].sender != i) return;
     flaws_.add("precommitted-read", {of.txn}, [&] {
       return fmt::format("{} polled {} from {}, which it had sent itself", txn_name(of.txn), spell(number), name());
@@ -307,7 +310,8 @@ class KeyChecks {
   Status order() {
     std::vector<Record> acknowledged;
     for (std::uint32_t number = 0; number < values_.size(); ++number)
-      if (values_[number].told >= 0) acknowledged.push_back(noted(Function::audit, values_[number].told, number));
+      if (values_[number].acked_offset >= 0)
+        acknowledged.push_back(noted(Function::audit, values_[number].acked_offset, number));
     return judged(acknowledged, kAll, [](checker::Index& index, checker::Findings& findings) {
       check_log(index, 0, findings);
       check_send_order(index, findings);
@@ -322,12 +326,12 @@ class KeyChecks {
   }
 
   // An operation that read the key from start to end serves as a final read. The last such operation counts.
-  void audit(std::uint32_t by, std::span<const KeyDeed> deeds, std::int64_t end) {
+  void audit(std::uint32_t by, std::span<const KeyMicroOp> micro_ops, std::int64_t end) {
     audit_ = {noted(Function::audit_start, start_)};
     audit_.front().time_ns = operation(by).invoked;
-    for (const KeyDeed& at : deeds)
-      if (const ToldDeed& deed = told_.deeds[at.deed]; deed.what == ToldDeed::What::saw)
-        audit_.push_back(noted(Function::audit, deed.offset, numbers_.at(deed.value)));
+    for (const KeyMicroOp& at : micro_ops)
+      if (const LogMicroOp& micro_op = imported_.micro_ops[at.micro_op]; micro_op.what == LogMicroOp::What::saw)
+        audit_.push_back(noted(Function::audit, micro_op.offset, numbers_.at(micro_op.value)));
     audit_.push_back(noted(Function::audit_end, end));
     audited_by_ = by;
   }
@@ -367,7 +371,7 @@ class KeyChecks {
 
   // A record past everything that was read is delayed or lost, if a consumer of this key has polled since.
   void unseen(const Value& value) {
-    const ToldOperation& sender = operation(value.sender);
+    const LogOperation& sender = operation(value.sender);
     if (sender.outcome != Outcome::ok) return;
     for (const std::int64_t process : followers_) {
       const auto last = polled_last_.find(process);
@@ -375,13 +379,13 @@ class KeyChecks {
       const std::uint32_t since = operation(last->second).since;
       if (since != kNone && !follows(since)) continue;
       const std::uint32_t asked = operation(last->second).txn;
-      const auto words = [&] {
+      const auto describe_flaw = [&] {
         return fmt::format(
             "{} sent {} to {} and received an acknowledgement, but no poll returned it, although {} polled later: it "
             "is delayed or lost",
             txn_name(sender.txn), txns_.spell(value.element), name(), txn_name(asked));
       };
-      return flaws_.add(checker::kUnseen.name, {sender.txn, asked}, words, true);
+      return flaws_.add(checker::kUnseen.name, {sender.txn, asked}, describe_flaw, true);
     }
   }
 
@@ -400,8 +404,8 @@ class KeyChecks {
 
   void tell(const Finding& f) {
     const std::uint32_t before = txn_at(f.refs[0]), after = txn_at(f.refs[1]);
-    const auto add = [&](const std::vector<std::uint32_t>& txns, const auto& words) {
-      flaws_.add(f.prop->name, txns, words);
+    const auto add = [&](const std::vector<std::uint32_t>& txns, const auto& describe_flaw) {
+      flaws_.add(f.prop->name, txns, describe_flaw);
     };
     if (f.prop == &checker::kVanishedRead) {
       // A read of a record whose send failed is G1a, and is attributed to the reader.
@@ -462,10 +466,10 @@ class KeyChecks {
     });
   }
 
-  const ToldLog& told_;
+  const ImportedLog& imported_;
   const Transactions& txns_;
   const std::uint32_t key_;
-  const std::span<const KeyDeed> deeds_;
+  const std::span<const KeyMicroOp> micro_ops_;
   const LastPolls& polled_last_;
   FlawList& flaws_;
 
@@ -487,22 +491,23 @@ class KeyChecks {
 
 }  // namespace
 
-Status check_log_of(const ToldLog& told, Transactions& txns) {
+Status check_log_of(const ImportedLog& imported, Transactions& txns) {
   LastPolls polled_last;
-  std::vector<std::uint32_t> first(told.keys + 1);
-  for (const ToldDeed& deed : told.deeds) ++first[deed.key + 1];
+  std::vector<std::uint32_t> first(imported.keys + 1);
+  for (const LogMicroOp& micro_op : imported.micro_ops) ++first[micro_op.key + 1];
   std::partial_sum(first.begin(), first.end(), first.begin());
-  std::vector<KeyDeed> by_key(told.deeds.size());
+  std::vector<KeyMicroOp> by_key(imported.micro_ops.size());
   std::vector<std::uint32_t> next(first.begin(), first.end() - 1);
-  for (std::uint32_t i = 0; i < told.operations.size(); ++i) {
-    const ToldOperation& operation = told.operations[i];
+  for (std::uint32_t i = 0; i < imported.operations.size(); ++i) {
+    const LogOperation& operation = imported.operations[i];
     if (operation.polls && operation.outcome == Outcome::ok) polled_last[operation.process] = i;
-    for (std::uint32_t d = operation.first; d < told.end_of(i); ++d) by_key[next[told.deeds[d].key]++] = {i, d};
+    for (std::uint32_t d = operation.first; d < imported.end_of(i); ++d)
+      by_key[next[imported.micro_ops[d].key]++] = {i, d};
   }
   FlawList flaws(txns);
-  for (std::uint32_t key = 0; key < told.keys; ++key) {
-    const std::span<const KeyDeed> deeds(by_key.data() + first[key], first[key + 1] - first[key]);
-    ORDEAL_TRY(KeyChecks(told, txns, key, deeds, polled_last, flaws).run());
+  for (std::uint32_t key = 0; key < imported.keys; ++key) {
+    const std::span<const KeyMicroOp> micro_ops(by_key.data() + first[key], first[key + 1] - first[key]);
+    ORDEAL_TRY(KeyChecks(imported, txns, key, micro_ops, polled_last, flaws).run());
   }
   flaws.hand_over();
   return {};

@@ -7,12 +7,12 @@
 #pragma once
 
 #include "broker/base/result.h"
-#include "checker/cycles/told.h"
+#include "checker/cycles/imported_log.h"
 
 namespace ordeal::cycles {
 
 // Adds the findings to the flaws of `txns`, which was built from the same operations. An `internal` error is a bug in
 // the checker.
-Status check_log_of(const ToldLog& told, Transactions& txns);
+Status check_log_of(const ImportedLog& imported, Transactions& txns);
 
 }  // namespace ordeal::cycles

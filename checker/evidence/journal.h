@@ -100,7 +100,7 @@ struct Journal {
   bool has_members = false;  // groups gave partitions to members; else whoever likes commits
   bool has_moves = false;    // replicas left partitions of the history
   bool has_queues = false;
-  std::vector<std::vector<ShareQueue>> queues;  // by partition
+  std::vector<std::vector<ShareHistory>> queues;  // by partition
   std::vector<Session> sessions;
   std::vector<Txn> txns;
   std::vector<std::uint32_t> txn_of;     // by value; kNone outside of transactions. Empty without transactions

@@ -14,17 +14,17 @@ namespace {
 
 constexpr std::int32_t kUsualSessionMs = 6000;  // for histories whose header has no session timeout
 
-class QueueBuilder {
+class ShareHistoryBuilder {
  public:
-  explicit QueueBuilder(const Index& index) : index_(&index), queues_(index.partitions.size()) {}
+  explicit ShareHistoryBuilder(const Index& index) : index_(&index), queues_(index.partitions.size()) {}
 
-  Result<std::vector<std::vector<ShareQueue>>> run() {
+  Result<std::vector<std::vector<ShareHistory>>> run() {
     for (std::uint32_t f = 0; f < index_->history->files.size(); ++f) ORDEAL_TRY(file(f));
-    for (std::vector<ShareQueue>& of_partition : queues_) {
-      std::erase_if(of_partition, [](const ShareQueue& queue) { return queue.limit == 0; });  // no member consumed it
-      for (ShareQueue& queue : of_partition) {
+    for (std::vector<ShareHistory>& of_partition : queues_) {
+      std::erase_if(of_partition, [](const ShareHistory& queue) { return queue.limit == 0; });  // no member consumed it
+      for (ShareHistory& queue : of_partition) {
         std::ranges::stable_sort(queue.acquisitions, {},
-                                 [](const Acquisition& one) { return std::pair(one.offset, one.got_ns); });
+                                 [](const Acquisition& one) { return std::pair(one.offset, one.received_ns); });
         std::ranges::stable_sort(queue.lost, {}, &LostFetch::from_ns);
         if (const auto found = lowered_.find(queue.group); found != lowered_.end()) queue.lowered = found->second;
       }
@@ -35,7 +35,7 @@ class QueueBuilder {
  private:
   // The last poll of a member, and the time of its last operation.
   struct Member {
-    std::uint64_t asked_ns = 0, polled_ns = 0, active_ns = 0;
+    std::uint64_t requested_ns = 0, polled_ns = 0, active_ns = 0;
     RecordRef poll;
   };
 
@@ -50,9 +50,9 @@ class QueueBuilder {
     return std::from_chars(text.data(), text.data() + text.size(), value).ptr == text.data() + text.size() ? value : 0;
   }
 
-  ShareQueue& queue_of(std::uint16_t object, const std::string& group) {
-    std::vector<ShareQueue>& all = queues_[index_->object_map[file_][object]];
-    const auto found = std::ranges::find(all, group, &ShareQueue::group);
+  ShareHistory& queue_of(std::uint16_t object, const std::string& group) {
+    std::vector<ShareHistory>& all = queues_[index_->object_map[file_][object]];
+    const auto found = std::ranges::find(all, group, &ShareHistory::group);
     return found == all.end() ? all.emplace_back(group) : *found;
   }
 
@@ -81,24 +81,24 @@ class QueueBuilder {
         members_[r.process].active_ns = r.time_ns;
       }
     }
-    const bool losses_told = setting(history::kShareTellsLosses) == "true" && view_->closed;
+    const bool losses_reported = setting(history::kShareReportsLosses) == "true" && view_->closed;
     for (std::size_t object = 0; !members_.empty() && object < view_->header.objects.size(); ++object) {
-      ShareQueue& queue = queue_of(static_cast<std::uint16_t>(object), group_);
+      ShareHistory& queue = queue_of(static_cast<std::uint16_t>(object), group_);
       queue.lock_ns = static_cast<std::uint64_t>(number(history::kShareLock)) * 1'000'000;
       queue.limit = std::max(queue.limit, number(history::kShareLimit));
-      queue.losses_told = queue.losses_told && losses_told;
-      if (!losses_told) add_prefetches(queue);
+      queue.losses_reported = queue.losses_reported && losses_reported;
+      if (!losses_reported) add_prefetches(queue);
     }
     return {};
   }
 
   // The client of a member that has stopped polling may go on fetching until its poll interval, which the workload sets
   // to the session timeout, has expired.
-  void add_prefetches(ShareQueue& queue) const {
+  void add_prefetches(ShareHistory& queue) const {
     const std::int32_t session_ms = number(history::kShareSession);
     const auto session_ns = static_cast<std::uint64_t>(session_ms > 0 ? session_ms : kUsualSessionMs) * 1'000'000;
     for (const auto& [process, member] : members_)
-      queue.lost.push_back({member.asked_ns, member.active_ns + session_ns});
+      queue.lost.push_back({member.requested_ns, member.active_ns + session_ns});
   }
 
   // Adds what the audited log shows of a delivered record: when it was sent, and which leader epoch wrote it.
@@ -107,14 +107,14 @@ class QueueBuilder {
     const std::size_t at = partition.map.find(one.offset);
     if (at == partition.map.size() || (partition.seen[at] & kSlotConflict) != 0) return;
     const std::uint64_t value = partition.value_at(one.offset);
-    if (value < index_->sends.size() && index_->sends[value].invoke_ns <= one.got_ns)
-      one.asked_ns = std::max(one.asked_ns, index_->sends[value].invoke_ns);
+    if (value < index_->sends.size() && index_->sends[value].invoke_ns <= one.received_ns)
+      one.requested_ns = std::max(one.requested_ns, index_->sends[value].invoke_ns);
   }
 
   void audited(const history::Record& r, RecordRef ref) {
     const auto who = view_->side.memberships.find(r.detail);
     if (who == view_->side.memberships.end()) return;
-    ShareQueue& queue = queue_of(r.object, who->second.group);
+    ShareHistory& queue = queue_of(r.object, who->second.group);
     queue.final_start = r.offset;
     queue.audited = ref;
   }
@@ -128,16 +128,16 @@ class QueueBuilder {
   }
 
   void acquire(const history::Record& r, RecordRef ref) {
-    auto& [asked_ns, polled_ns, active_ns, poll] = members_[r.process];
+    auto& [requested_ns, polled_ns, active_ns, poll] = members_[r.process];
     if (r.type == history::Type::invoke) {
-      asked_ns = r.time_ns - std::min(r.time_ns, static_cast<std::uint64_t>(std::max<std::int64_t>(r.offset, 0)));
+      requested_ns = r.time_ns - std::min(r.time_ns, static_cast<std::uint64_t>(std::max<std::int64_t>(r.offset, 0)));
       polled_ns = r.time_ns;
       poll = ref;
       return;
     }
-    ShareQueue& queue = queue_of(r.object, group_);
+    ShareHistory& queue = queue_of(r.object, group_);
     if (r.type == history::Type::info) {
-      queue.lost.push_back({asked_ns, r.time_ns});
+      queue.lost.push_back({requested_ns, r.time_ns});
       queue.last_lost_ns = std::max(queue.last_lost_ns, r.time_ns);
     }
     if (r.type != history::Type::ok) return;
@@ -147,14 +147,14 @@ class QueueBuilder {
                                     .count = history::deliveries_of(r),
                                     .node = history::node_of(r),
                                     .process = index_->first_process[file_] + r.process,
-                                    .asked_ns = asked_ns,
-                                    .got_ns = r.time_ns,
+                                    .requested_ns = requested_ns,
+                                    .received_ns = r.time_ns,
                                     .polled_ns = polled_ns,
                                     .poll = poll,
                                     .acquired = ref});
       add_origin(index_->partitions[index_->object_map[file_][r.object]], queue.acquisitions.back());
-    } else if (asked_ns > queue.idle_ns) {
-      queue.idle_ns = asked_ns;
+    } else if (requested_ns > queue.idle_ns) {
+      queue.idle_ns = requested_ns;
       queue.idle = ref;
     }
   }
@@ -165,31 +165,31 @@ class QueueBuilder {
     Acquisition& one = queue_of(r.object, group_).acquisitions[held->second];
     const bool renews = history::outcome_of(r) == history::Outcome::renew;
     if (r.type == history::Type::invoke) {
-      one.said_ns = r.time_ns;
+      one.ack_sent_ns = r.time_ns;
       if (renews) {
         one.renewal_end_ns = index_->t1_ns;
         return;
       }
       one.outcome = history::outcome_of(r);
-      one.said = Sent::open;
+      one.ack_state = Sent::open;
       one.invoke = ref;
     } else if (renews) {
       // A request without a response may still take effect.
       if (r.type != history::Type::info) one.renewal_end_ns = r.time_ns;
-      if (r.type == history::Type::ok) one.renewed_ns = one.said_ns;
+      if (r.type == history::Type::ok) one.renewed_ns = one.ack_sent_ns;
     } else {
       const auto error = view_->side.errors.find(r.detail);
-      one.said = r.type == history::Type::ok ? Sent::ok : r.type == history::Type::fail ? Sent::fail : Sent::open;
-      one.session_held = one.said == Sent::ok ||
+      one.ack_state = r.type == history::Type::ok ? Sent::ok : r.type == history::Type::fail ? Sent::fail : Sent::open;
+      one.session_open = one.ack_state == Sent::ok ||
                          (error != view_->side.errors.end() && error->second.class_name == "INVALID_RECORD_STATE");
-      one.answered_ns = r.time_ns;
+      one.ack_done_ns = r.time_ns;
       one.done = ref;
       held_.erase(held);
     }
   }
 
   const Index* index_;
-  std::vector<std::vector<ShareQueue>> queues_;
+  std::vector<std::vector<ShareHistory>> queues_;
   std::map<std::string, LoweredLimit> lowered_;  // by group
   // The state of the current file.
   std::uint32_t file_ = 0;
@@ -201,6 +201,8 @@ class QueueBuilder {
 
 }  // namespace
 
-Result<std::vector<std::vector<ShareQueue>>> build_queues(const Index& index) { return QueueBuilder(index).run(); }
+Result<std::vector<std::vector<ShareHistory>>> build_queues(const Index& index) {
+  return ShareHistoryBuilder(index).run();
+}
 
 }  // namespace ordeal::checker

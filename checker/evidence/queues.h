@@ -9,23 +9,23 @@
 
 namespace ordeal::checker {
 
-// One delivery. The record was acquired between `asked_ns` and `got_ns`. A client that prefetches may have acquired it
-// long before the poll began, but never before a producer sent it.
+// One delivery. The record was acquired between `requested_ns` and `received_ns`. A client that prefetches may have
+// acquired it long before the poll began, but never before a producer sent it.
 struct Acquisition {
   std::int64_t offset = -1;
   std::int32_t count = 0;  // the delivery count that the broker returned
   NodeId node = kNoNode;
   std::uint32_t process = 0;  // as the index numbers them
-  std::uint64_t asked_ns = 0, got_ns = 0;
+  std::uint64_t requested_ns = 0, received_ns = 0;
   std::uint64_t polled_ns = 0;        // when the poll that returned the record began
   LeaderEpoch written_in = kNoEpoch;  // the leader epoch of the record's batch in the audited log
   // When the last granted renewal was requested, and when the last renewal of any outcome completed.
   std::uint64_t renewed_ns = 0, renewal_end_ns = 0;
   // The consumer's final acknowledgement.
   std::optional<history::Outcome> outcome;
-  Sent said = Sent::never;
-  bool session_held = false;  // the response shows that the session that acquired the record was still open
-  std::uint64_t said_ns = 0, answered_ns = 0;
+  Sent ack_state = Sent::never;
+  bool session_open = false;  // the response shows that the session that acquired the record was still open
+  std::uint64_t ack_sent_ns = 0, ack_done_ns = 0;
   RecordRef poll, acquired, invoke, done;
 
   [[nodiscard]] bool settles() const {
@@ -47,12 +47,12 @@ struct LostFetch {
 };
 
 // The history of one partition in one share group.
-struct ShareQueue {
+struct ShareHistory {
   std::string group;
   std::uint64_t lock_ns = 0;
   std::int32_t limit = 0;
   std::optional<LoweredLimit> lowered;
-  bool losses_told = true;                // every client reports lost responses
+  bool losses_reported = true;            // every client reports lost responses
   std::vector<Acquisition> acquisitions;  // sorted by offset, then by time of receipt
   std::vector<LostFetch> lost;            // sorted by `from_ns`
   std::uint64_t last_lost_ns = 0;         // when a client last reported a lost response
@@ -63,6 +63,6 @@ struct ShareQueue {
 
 // The result is indexed by partition. scan_reads() must have filled the index. Fails if a file with such records does
 // not name their group, lock duration and delivery limit.
-Result<std::vector<std::vector<ShareQueue>>> build_queues(const Index& index);
+Result<std::vector<std::vector<ShareHistory>>> build_queues(const Index& index);
 
 }  // namespace ordeal::checker

@@ -16,7 +16,7 @@ struct CommittedState {
   Placement placement;
 };
 
-bool tells_placement(const TraceEvent& event) {
+bool has_placement(const TraceEvent& event) {
   const nlohmann::json& body = event.body;
   const auto number = [&](const char* key) { return body.contains(key) && body[key].is_number_integer(); };
   const auto text = [&](const char* key) { return body.contains(key) && body[key].is_string(); };
@@ -29,7 +29,7 @@ bool tells_placement(const TraceEvent& event) {
 std::vector<Removal> removals_in(const std::vector<TraceEvent>& traces) {
   std::map<TopicPartition, std::map<std::int64_t, CommittedState>> logs;  // by offset in the metadata log
   for (const TraceEvent& event : traces) {
-    if (!tells_placement(event)) continue;
+    if (!has_placement(event)) continue;
     const nlohmann::json& body = event.body;
     const auto nodes = [&](const char* key) { return parse_nodes(body[key].get<std::string>()); };
     logs[{body["topic"].get<std::string>(), body["partition"].get<PartitionId>()}].emplace(

@@ -29,7 +29,7 @@ bool two_owners(const Ops& ops) {
   });
 }
 
-void tell_double_ownership(Story& story, const Finding& /*finding*/) {
+void explain_double_ownership(Story& story, const Finding& /*finding*/) {
   story.title() = fmt::format("two members committed offsets for {} in the same generation", story.where());
   story.course();
 }
@@ -56,7 +56,7 @@ bool revived(const Ops& ops) {
 
 bool shows_fenced_commit(const Ops& ops) { return fenced(ops) || revived(ops); }
 
-void tell_fenced_commit(Story& story, const Finding& finding) {
+void explain_fenced_commit(Story& story, const Finding& finding) {
   story.title() = fmt::format("offset {} of {} was committed by a member that had been replaced",
                               number_text(finding.offset), story.where());
   story.course();
@@ -103,37 +103,37 @@ std::uint64_t from_of(const Ops& ops, const Operation& commit) {
   return commit.time_ns;
 }
 
-bool asked_for(const Operation& op) {
+bool is_fetch(const Operation& op) {
   return op.function == Function::offset_fetch || op.function == Function::audit_offset;
 }
 
 // Whether a fetch returned a value that only transactions had staged, although a commit that began after the staging
 // had taken effect before the fetch began.
-bool overtaken_again(const Ops& ops, const Operation& answer, std::uint64_t asked_ns) {
+bool overtaken_again(const Ops& ops, const Operation& response, std::uint64_t requested_ns) {
   const auto of_value = [&](const Operation& op) {
-    return is(op, Function::offset_commit, Type::invoke) && op.where == answer.where && op.offset == answer.offset;
+    return is(op, Function::offset_commit, Type::invoke) && op.where == response.where && op.offset == response.offset;
   };
   return any(ops, of_value) && any(ops, [&](const Operation& later) {
-           if (!is(later, Function::offset_commit, Type::invoke) || later.where != answer.where || of_value(later))
+           if (!is(later, Function::offset_commit, Type::invoke) || later.where != response.where || of_value(later))
              return false;
            const bool still_possible = any(ops, [&](const Operation& op) {
              return of_value(op) && (op.txn == history::kNoTxn || !any(ops, [&](const Operation& ok) {
                                        return accepted(op, ok) && ok.time_ns < later.time_ns;
                                      }));
            });
-           return was_accepted(ops, later) && until_of(ops, later) < asked_ns && !still_possible;
+           return was_accepted(ops, later) && until_of(ops, later) < requested_ns && !still_possible;
          });
 }
 
 bool regressed(const Ops& ops) {
   const auto is_commit = [](const Operation& op) { return is(op, Function::offset_commit, Type::invoke); };
   // The time at which the request of a response began.
-  const auto began = [&](const Operation& answer) {
-    std::uint64_t at = answer.time_ns;
-    if (answer.function == Function::offset_fetch)
+  const auto began = [&](const Operation& response) {
+    std::uint64_t at = response.time_ns;
+    if (response.function == Function::offset_fetch)
       for (const Operation& op : ops)
-        if (is(op, Function::offset_fetch, Type::invoke) && same_client(op, answer) && op.where == answer.where &&
-            op.time_ns <= answer.time_ns)
+        if (is(op, Function::offset_fetch, Type::invoke) && same_client(op, response) && op.where == response.where &&
+            op.time_ns <= response.time_ns)
           at = op.time_ns;
     return at;
   };
@@ -146,29 +146,29 @@ bool regressed(const Ops& ops) {
       if (is_commit(op)) {
         span.first = std::min(span.first, until_of(ops, op));
         span.second = std::max(span.second, from_of(ops, op));
-      } else if (asked_for(op) && op.type == Type::ok) {
+      } else if (is_fetch(op) && op.type == Type::ok) {
         span.first = std::min(span.first, op.time_ns);
         span.second = std::max(span.second, began(op));
       }
     }
     return span;
   };
-  return any(ops, [&](const Operation& answer) {
-    if (!asked_for(answer) || answer.type != Type::ok) return false;
-    if (overtaken_again(ops, answer, began(answer))) return true;
+  return any(ops, [&](const Operation& response) {
+    if (!is_fetch(response) || response.type != Type::ok) return false;
+    if (overtaken_again(ops, response, began(response))) return true;
     return any(ops, [&](const Operation& other) {
-      const bool tells = is_commit(other) || (asked_for(other) && other.type == Type::ok);
-      if (!tells || other.where != answer.where || other.offset == answer.offset || other.offset < 0) return false;
-      const auto [own_from, own_to] = zone(answer);
+      const bool tells = is_commit(other) || (is_fetch(other) && other.type == Type::ok);
+      if (!tells || other.where != response.where || other.offset == response.offset || other.offset < 0) return false;
+      const auto [own_from, own_to] = zone(response);
       const auto [other_from, other_to] = zone(other);
       return own_from < other_to && other_from < own_to;
     });
   });
 }
 
-bool committed_by_nobody(const Finding& finding, const Journal& /*journal*/) { return finding.other_offset < 0; }
+bool never_committed(const Finding& finding, const Journal& /*journal*/) { return finding.other_offset < 0; }
 
-void tell_committed_offset_regression(Story& story, const Finding& finding) {
+void explain_committed_offset_regression(Story& story, const Finding& finding) {
   if (finding.other_offset < 0)
     story.title() = fmt::format("offset {} of {} was returned as committed, but no client committed it",
                                 number_text(finding.offset), story.where());
@@ -191,7 +191,7 @@ constexpr PropertyKind kDoubleOwnership{.name = "double-ownership",
                                         .rules = "coordinated",
                                         .check = check_ownership,
                                         .breaks = two_owners,
-                                        .tell = tell_double_ownership,
+                                        .explain = explain_double_ownership,
                                         .unchecked = coverage::concurrent_members,
                                         .secondary = true};
 
@@ -206,7 +206,7 @@ constexpr PropertyKind kFencedCommit{.name = "fenced-commit",
                                      .rules = "coordinated",
                                      .check = check_ownership,
                                      .breaks = shows_fenced_commit,
-                                     .tell = tell_fenced_commit,
+                                     .explain = explain_fenced_commit,
                                      .unchecked = coverage::stale_commits,
                                      .secondary = true};
 
@@ -220,8 +220,8 @@ constexpr PropertyKind kCommittedOffsetRegression{
     .rules = "coordinated",
     .check = check_offsets,
     .breaks = regressed,
-    .without_witness = committed_by_nobody,
-    .tell = tell_committed_offset_regression,
+    .without_witness = never_committed,
+    .explain = explain_committed_offset_regression,
     .unchecked = coverage::authoritative_offsets};
 
 }  // namespace ordeal::checker

@@ -41,7 +41,7 @@ struct PropertyKind {
   bool (*breaks)(const Ops&) = nullptr;
   bool (*breaks_if_stale)(const Ops&) = nullptr;                      // replaces `breaks` for Cause::stale_answer
   bool (*without_witness)(const Finding&, const Journal&) = nullptr;  // batches or a missing operation prove it
-  void (*tell)(Story&, const Finding&) = nullptr;
+  void (*explain)(Story&, const Finding&) = nullptr;
 
   // Why this run could not have shown a violation; empty if it could. Called after the checks. With a reason, a
   // property that was not violated is reported as not checked.

@@ -22,7 +22,7 @@ constexpr PropertyKind kUnluckyOffset{
         [](const Ops& ops) {
           return any(ops, [](const Operation& op) { return is_send(op, Type::ok) && op.offset == 13; });
         },
-    .tell =
+    .explain =
         [](Story& story, const Finding& finding) {
           story.title() = "bad luck in " + story.where();
           story.send_line(finding.value);

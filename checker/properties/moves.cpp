@@ -15,7 +15,7 @@
 namespace ordeal::checker {
 namespace {
 
-constexpr Area kMovesArea{"Reassignment", "reassigning replicas does not endanger committed records"};
+constexpr Area kReassignmentArea{"Reassignment", "reassigning replicas does not endanger committed records"};
 
 void check_removals(Scope& scope, std::uint16_t object) {
   for (const Removal& removal : scope.evidence.removals(scope.index.partitions[object].name)) {
@@ -28,7 +28,7 @@ void check_removals(Scope& scope, std::uint16_t object) {
   }
 }
 
-void tell_unsafe_move(Story& story, const Finding& finding) {
+void explain_unsafe_move(Story& story, const Finding& finding) {
   const auto placed = [](const Placement& placement) {
     return fmt::format("replicas {}; ISR {}", fmt::join(placement.replicas, ", "), fmt::join(placement.isr, ", "));
   };
@@ -50,12 +50,12 @@ constexpr PropertyKind kUnsafeMove{
         "A reassignment never shrinks the ISR below min.insync.replicas, unless the ISR was already that small or "
         "fewer replicas remain.",
     .broken = "a reassignment left too few in-sync replicas",
-    .area = &kMovesArea,
+    .area = &kReassignmentArea,
     .needs = &Journal::has_moves,
     .rules = "moves",
     .check_partition = check_removals,
     .without_witness = [](const Finding& /*finding*/, const Journal& /*journal*/) { return true; },
-    .tell = tell_unsafe_move,
+    .explain = explain_unsafe_move,
     .unchecked = coverage::replica_removals,
     .secondary = true};
 

@@ -37,7 +37,7 @@ inline bool is_marker(const Operation& op) { return !op.marker.empty(); }
 inline bool found(const Operation& op) { return op.function == Function::audit && !is_marker(op); }
 
 // The type of the first marker after a record of the final read: "" if there is none, "plain" outside of transactions.
-inline std::string fate(const Ops& ops, const Operation& record) {
+inline std::string txn_outcome(const Ops& ops, const Operation& record) {
   const Operation* first = nullptr;
   for (const Operation& op : ops)
     if (is_marker(op) && op.where == record.where && op.producer_id == record.producer_id &&
@@ -46,7 +46,7 @@ inline std::string fate(const Ops& ops, const Operation& record) {
   return !record.transactional ? "plain" : first == nullptr ? "" : first->marker;
 }
 
-inline bool end_proven(const Ops& ops, const Operation& record) {
+inline bool end_verified(const Ops& ops, const Operation& record) {
   return any(ops, [&](const Operation& op) {
     return is(op, Function::audit_end, Type::ok) && op.where == record.where && op.offset > record.offset;
   });

@@ -15,9 +15,9 @@ bool covered(const Operation& input, const Operation& end) {
   return end.function == Function::audit_offset && end.where == input.where && end.offset > input.offset;
 }
 
-bool there_for_good(const Ops& ops, std::uint64_t value) {
+bool committed_in_log(const Ops& ops, std::uint64_t value) {
   return any(ops, [&](const Operation& op) {
-    return found(op) && op.value == value && (fate(ops, op) == "plain" || fate(ops, op) == "commit");
+    return found(op) && op.value == value && (txn_outcome(ops, op) == "plain" || txn_outcome(ops, op) == "commit");
   });
 }
 
@@ -25,12 +25,12 @@ bool input_skipped_once(const Ops& ops) {
   return any_pair(ops, [&](const Operation& input, const Operation& end) {
     return found(input) && covered(input, end) && !any(ops, [&](const Operation& made) {
              return made.function == Function::made_of && made.where == input.where && made.offset == input.offset &&
-                    there_for_good(ops, made.value);
+                    committed_in_log(ops, made.value);
            });
   });
 }
 
-void tell_input_skipped(Story& story, const Finding& finding) {
+void explain_input_skipped(Story& story, const Finding& finding) {
   story.title() = fmt::format("the input at offset {} of {} has no output, but the group committed offset {}",
                               number_text(finding.offset), story.where(), number_text(finding.other_offset));
   story.course();
@@ -43,14 +43,14 @@ bool twice(const Ops& ops) {
   const bool other = any_pair(ops, [&](const Operation& a, const Operation& b) {
     return a.function == Function::made_of && b.function == Function::made_of && a.where == b.where &&
            a.offset == b.offset && a.value != b.value &&
-           ((there_for_good(ops, a.value) && there_for_good(ops, b.value)) || (kept(a.value) && kept(b.value)));
+           ((committed_in_log(ops, a.value) && committed_in_log(ops, b.value)) || (kept(a.value) && kept(b.value)));
   });
   return other || any_pair(ops, [](const Operation& a, const Operation& b) {
            return a.function == Function::accept && b.function == Function::accept && a.value == b.value;
          });
 }
 
-void tell_input_processed_twice(Story& story, const Finding& finding) {
+void explain_input_processed_twice(Story& story, const Finding& finding) {
   story.title() = fmt::format("the input at offset {} of {} was processed twice, producing values {} and {}",
                               number_text(finding.offset), story.where(), finding.other_value, finding.value);
   story.course();
@@ -59,11 +59,11 @@ void tell_input_processed_twice(Story& story, const Finding& finding) {
 bool uncommitted_output(const Ops& ops) {
   return any_pair(ops, [&](const Operation& made, const Operation& end) {
     return made.function == Function::made_of && end.function == Function::audit_offset && made.where == end.where &&
-           end.offset <= made.offset && there_for_good(ops, made.value);
+           end.offset <= made.offset && committed_in_log(ops, made.value);
   });
 }
 
-void tell_output_without_commit(Story& story, const Finding& finding) {
+void explain_output_without_commit(Story& story, const Finding& finding) {
   story.title() =
       fmt::format("the input at offset {} of {} has output {}, but the group's committed offset is only {}",
                   number_text(finding.offset), story.where(), finding.value, number_text(finding.other_offset));
@@ -78,7 +78,7 @@ bool commit_alone(const Ops& ops) {
          });
 }
 
-void tell_commit_without_output(Story& story, const Finding& finding) {
+void explain_commit_without_output(Story& story, const Finding& finding) {
   story.title() = fmt::format("the input at offset {} of {} was committed in a transaction whose output is missing",
                               number_text(finding.offset), story.where());
   story.course();
@@ -96,7 +96,7 @@ constexpr PropertyKind kInputSkipped{
     .rules = "input-skipped",
     .check = check_pipeline,
     .breaks = input_skipped_once,
-    .tell = tell_input_skipped,
+    .explain = explain_input_skipped,
     .unchecked = coverage::audited_inputs};
 
 constexpr PropertyKind kInputProcessedTwice{.name = "input-processed-twice",
@@ -108,7 +108,7 @@ constexpr PropertyKind kInputProcessedTwice{.name = "input-processed-twice",
                                             .rules = "input-processed-twice",
                                             .check = check_pipeline,
                                             .breaks = twice,
-                                            .tell = tell_input_processed_twice,
+                                            .explain = explain_input_processed_twice,
                                             .unchecked = coverage::audited_outputs};
 
 constexpr PropertyKind kOutputWithoutCommit{
@@ -121,7 +121,7 @@ constexpr PropertyKind kOutputWithoutCommit{
     .rules = "exactly-once",
     .check = check_pipeline,
     .breaks = uncommitted_output,
-    .tell = tell_output_without_commit,
+    .explain = explain_output_without_commit,
     .unchecked = coverage::audited_outputs};
 
 constexpr PropertyKind kCommitWithoutOutput{.name = "commit-without-output",
@@ -135,7 +135,7 @@ constexpr PropertyKind kCommitWithoutOutput{.name = "commit-without-output",
                                             .rules = "exactly-once",
                                             .check = check_pipeline,
                                             .breaks = commit_alone,
-                                            .tell = tell_commit_without_output,
+                                            .explain = explain_commit_without_output,
                                             .unchecked = coverage::transactional_outputs,
                                             .secondary = true};
 

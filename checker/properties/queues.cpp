@@ -19,7 +19,7 @@ using history::Type;
 constexpr Area kArea{"Share groups",
                      "a record is delivered to one consumer at a time, until it is accepted or rejected"};
 
-bool handed(const Operation& op) { return is(op, Function::acquire, Type::ok) && op.offset >= 0; }
+bool is_delivery(const Operation& op) { return is(op, Function::acquire, Type::ok) && op.offset >= 0; }
 bool by_one(const Operation& a, const Operation& b) { return a.writer == b.writer && a.process == b.process; }
 bool of_one(const Operation& a, const Operation& b) { return a.where == b.where && a.offset == b.offset; }
 
@@ -27,19 +27,19 @@ bool of_one(const Operation& a, const Operation& b) { return a.where == b.where 
 // that was received after it with a count that is no lower.
 template <class Holds>
 bool after_confirmed(const Ops& ops, const Holds& holds) {
-  for (const Operation& said : ops) {
-    if (!is(said, Function::acknowledge, Type::ok)) continue;
+  for (const Operation& ack : ops) {
+    if (!is(ack, Function::acknowledge, Type::ok)) continue;
     for (const Operation& again : ops) {
-      const auto asks = [&](const Operation& op) {
-        return is(op, Function::acquire, Type::invoke) && by_one(op, again) && op.time_ns > said.time_ns &&
+      const auto requests = [&](const Operation& op) {
+        return is(op, Function::acquire, Type::invoke) && by_one(op, again) && op.time_ns > ack.time_ns &&
                op.time_ns <= again.time_ns;
       };
       const auto counts_no_higher = [&](const Operation& op) {
-        return handed(op) && by_one(op, said) && of_one(op, said) && op.time_ns <= said.time_ns &&
-               again.time_ns > said.time_ns && op.deliveries <= again.deliveries;
+        return is_delivery(op) && by_one(op, ack) && of_one(op, ack) && op.time_ns <= ack.time_ns &&
+               again.time_ns > ack.time_ns && op.deliveries <= again.deliveries;
       };
-      if (!handed(again) || !of_one(said, again)) continue;
-      if ((std::ranges::any_of(ops, asks) || std::ranges::any_of(ops, counts_no_higher)) && holds(said, again))
+      if (!is_delivery(again) || !of_one(ack, again)) continue;
+      if ((std::ranges::any_of(ops, requests) || std::ranges::any_of(ops, counts_no_higher)) && holds(ack, again))
         return true;
     }
   }
@@ -47,15 +47,14 @@ bool after_confirmed(const Ops& ops, const Holds& holds) {
 }
 
 bool delivered_after_ack(const Ops& ops) {
-  return after_confirmed(ops, [](const Operation& said, const Operation&) {
-    return said.outcome == "accept" || said.outcome == "reject";
-  });
+  return after_confirmed(
+      ops, [](const Operation& ack, const Operation&) { return ack.outcome == "accept" || ack.outcome == "reject"; });
 }
 
 bool count_regressed(const Ops& ops) {
-  return after_confirmed(ops, [&](const Operation& said, const Operation& again) {
-    return said.outcome == "release" && std::ranges::any_of(ops, [&](const Operation& op) {
-             return handed(op) && by_one(op, said) && of_one(op, said) && op.time_ns <= said.time_ns &&
+  return after_confirmed(ops, [&](const Operation& ack, const Operation& again) {
+    return ack.outcome == "release" && std::ranges::any_of(ops, [&](const Operation& op) {
+             return is_delivery(op) && by_one(op, ack) && of_one(op, ack) && op.time_ns <= ack.time_ns &&
                     op.deliveries >= again.deliveries;
            });
   });
@@ -65,12 +64,12 @@ bool count_regressed(const Ops& ops) {
 bool locked_twice(const Ops& ops) {
   for (const Operation& first : ops) {
     for (const Operation& second : ops) {
-      const auto says_later = [&](const Operation& op) {
+      const auto acks_later = [&](const Operation& op) {
         return is(op, Function::acknowledge, Type::invoke) && by_one(op, first) && of_one(op, first) &&
                op.time_ns > second.time_ns;
       };
-      if (handed(first) && handed(second) && of_one(first, second) && !by_one(first, second) &&
-          first.time_ns <= second.time_ns && std::ranges::any_of(ops, says_later))
+      if (is_delivery(first) && is_delivery(second) && of_one(first, second) && !by_one(first, second) &&
+          first.time_ns <= second.time_ns && std::ranges::any_of(ops, acks_later))
         return true;
     }
   }
@@ -85,7 +84,7 @@ std::string sentence(const Operation& op) {
   if (op.function == Function::audit_queue)
     return fmt::format("the final start offset of share group {} is {}", op.group, number_text(op.offset));
   if (op.function == Function::lower_limit) return fmt::format("{} lowered the delivery limit to {}", who, op.offset);
-  if (handed(op))
+  if (is_delivery(op))
     return fmt::format("{} acquired {}{} with delivery count {}", who, offset_text(op.offset), broker, op.deliveries);
   if (is(op, Function::acquire, Type::ok)) return fmt::format("{} received an empty fetch response{}", who, broker);
   if (op.function != Function::acknowledge) return "";
@@ -96,7 +95,7 @@ std::string sentence(const Operation& op) {
                      op.type == Type::fail ? "failed" : "has an unknown outcome", op.error);
 }
 
-void tell(Story& story, const Finding& finding) {
+void explain(Story& story, const Finding& finding) {
   story.title() = fmt::format("{}: {} of {}", finding.prop->broken, offset_text(finding.offset), story.where());
   story.send_line(finding.value);
   for (const Operation& op : story.operations())
@@ -110,8 +109,8 @@ void tell(Story& story, const Finding& finding) {
     story.line("allowed: fetches whose responses reached no consumer may have used up the record's delivery attempts");
 }
 
-void tell_redelivery(Story& story, const Finding& finding) {
-  tell(story, finding);
+void explain_redelivery(Story& story, const Finding& finding) {
+  explain(story, finding);
   story.line(
       "no acknowledgement of the record had been confirmed: its lock expired, its session ended, the leader changed or "
       "a response was lost");
@@ -157,50 +156,50 @@ std::string no_expiry(const Scope& scope) {
                        "without faults");
 }
 
-constexpr PropertyKind of_queues(PropertyKind kind) {
+constexpr PropertyKind share_group_property(PropertyKind kind) {
   kind.area = &kArea;
   kind.needs = &Journal::has_queues;
   kind.check_partition = check_queues;
   if (kind.breaks == nullptr) kind.without_witness = no_witness;
-  if (kind.tell == nullptr) kind.tell = tell;
+  if (kind.explain == nullptr) kind.explain = explain;
   return kind;
 }
 
 }  // namespace
 }  // namespace queues
 
-constexpr PropertyKind kDoubleLock =
-    queues::of_queues({.name = "double-lock",
-                       .title = "no record is locked for two consumers at the same time",
-                       .says = "While a consumer holds the acquisition lock on a record, the leader that granted it "
-                               "delivers the record to no other consumer.",
-                       .broken = "a record was locked for two consumers",
-                       .rules = "queues",
-                       .breaks = queues::locked_twice,
-                       .unchecked = queues::no_contention,
-                       .secondary = true});
+constexpr PropertyKind kDoubleLock = queues::share_group_property(
+    {.name = "double-lock",
+     .title = "no record is locked for two consumers at the same time",
+     .says = "While a consumer holds the acquisition lock on a record, the leader that granted it "
+             "delivers the record to no other consumer.",
+     .broken = "a record was locked for two consumers",
+     .rules = "queues",
+     .breaks = queues::locked_twice,
+     .unchecked = queues::no_contention,
+     .secondary = true});
 
-constexpr PropertyKind kDeliveredAfterAck =
-    queues::of_queues({.name = "delivered-after-ack",
-                       .title = "an accepted or rejected record is not delivered again",
-                       .says = "Once the broker confirms that a record was accepted or rejected, the share group never "
-                               "receives it again, even after a leader change.",
-                       .broken = "a record was delivered after it was accepted or rejected",
-                       .rules = "queues",
-                       .breaks = queues::delivered_after_ack,
-                       .unchecked = queues::no_settlement});
+constexpr PropertyKind kDeliveredAfterAck = queues::share_group_property(
+    {.name = "delivered-after-ack",
+     .title = "an accepted or rejected record is not delivered again",
+     .says = "Once the broker confirms that a record was accepted or rejected, the share group never "
+             "receives it again, even after a leader change.",
+     .broken = "a record was delivered after it was accepted or rejected",
+     .rules = "queues",
+     .breaks = queues::delivered_after_ack,
+     .unchecked = queues::no_settlement});
 
-constexpr PropertyKind kDeliveryLimit =
-    queues::of_queues({.name = "delivery-limit",
-                       .title = "no record exceeds the delivery limit",
-                       .says = "A delivery count never exceeds the group's share.delivery.count.limit, except for one "
-                               "more delivery after the limit is lowered.",
-                       .broken = "a record exceeded the delivery limit",
-                       .rules = "always",
-                       .unchecked = queues::limit_not_reached,
-                       .secondary = true});
+constexpr PropertyKind kDeliveryLimit = queues::share_group_property(
+    {.name = "delivery-limit",
+     .title = "no record exceeds the delivery limit",
+     .says = "A delivery count never exceeds the group's share.delivery.count.limit, except for one "
+             "more delivery after the limit is lowered.",
+     .broken = "a record exceeded the delivery limit",
+     .rules = "always",
+     .unchecked = queues::limit_not_reached,
+     .secondary = true});
 
-constexpr PropertyKind kDeliveryCountRegression = queues::of_queues(
+constexpr PropertyKind kDeliveryCountRegression = queues::share_group_property(
     {.name = "delivery-count-regression",
      .title = "a released record is redelivered with a higher delivery count",
      .says = "A delivery whose release was confirmed counts towards the delivery limit, even after a leader change.",
@@ -210,40 +209,40 @@ constexpr PropertyKind kDeliveryCountRegression = queues::of_queues(
      .unchecked = queues::no_release,
      .secondary = true});
 
-constexpr PropertyKind kForgottenRecord =
-    queues::of_queues({.name = "forgotten-record",
-                       .title = "every record is accepted, rejected or delivered up to the limit",
-                       .says = "Every record from the share group's start offset onward is delivered until a consumer "
-                               "accepts or rejects it, or it reaches the delivery limit.",
-                       .broken = "a record was forgotten",
-                       .rules = "queues",
-                       .unchecked = queues::unexplained_records});
+constexpr PropertyKind kForgottenRecord = queues::share_group_property(
+    {.name = "forgotten-record",
+     .title = "every record is accepted, rejected or delivered up to the limit",
+     .says = "Every record from the share group's start offset onward is delivered until a consumer "
+             "accepts or rejects it, or it reaches the delivery limit.",
+     .broken = "a record was forgotten",
+     .rules = "queues",
+     .unchecked = queues::unexplained_records});
 
-constexpr PropertyKind kLockNotReturned =
-    queues::of_queues({.name = "lock-not-returned",
-                       .title = "a record becomes available again when its lock expires",
-                       .says = "Records acquired by a consumer that crashed or stalled become available again when "
-                               "their acquisition lock expires.",
-                       .broken = "a record stayed locked after its lock expired",
-                       .rules = "queues",
-                       .unchecked = queues::no_expiry,
-                       .secondary = true});
+constexpr PropertyKind kLockNotReturned = queues::share_group_property(
+    {.name = "lock-not-returned",
+     .title = "a record becomes available again when its lock expires",
+     .says = "Records acquired by a consumer that crashed or stalled become available again when "
+             "their acquisition lock expires.",
+     .broken = "a record stayed locked after its lock expired",
+     .rules = "queues",
+     .unchecked = queues::no_expiry,
+     .secondary = true});
 
-constexpr PropertyKind kRedelivery = queues::of_queues(
+constexpr PropertyKind kRedelivery = queues::share_group_property(
     {.name = "redelivery",
      .title = "a record is delivered again only if it was released",
      .says = "A record is delivered again only after a release. Share groups do not guarantee this: they also "
              "redeliver when a lock expires, the leader changes or an acknowledgement is lost.",
      .broken = "a record was delivered again",
      .rules = "at-least-once-unordered",
-     .tell = queues::tell_redelivery});
+     .explain = queues::explain_redelivery});
 
-constexpr PropertyKind kDeliveryOrder =
-    queues::of_queues({.name = "delivery-order",
-                       .title = "a share consumer receives records in offset order",
-                       .says = "A share consumer receives the records of a partition in offset order. Share groups do "
-                               "not guarantee this: redelivered records arrive among later ones.",
-                       .broken = "an earlier record was delivered after this one",
-                       .rules = "at-least-once-unordered"});
+constexpr PropertyKind kDeliveryOrder = queues::share_group_property(
+    {.name = "delivery-order",
+     .title = "a share consumer receives records in offset order",
+     .says = "A share consumer receives the records of a partition in offset order. Share groups do "
+             "not guarantee this: redelivered records arrive among later ones.",
+     .broken = "an earlier record was delivered after this one",
+     .rules = "at-least-once-unordered"});
 
 }  // namespace ordeal::checker

@@ -19,12 +19,12 @@ constexpr Offset kPastAll = INT32_MAX;  // as a start offset: the end of the log
 
 // One partition. By default it has two records, locks last 10 s, and the limit is 3.
 struct Queue : testing::Script {
-  explicit Queue(const char* tells_losses = "true", const char* lock_ms = "10000", const char* limit = "3",
+  explicit Queue(const char* reports_losses = "true", const char* lock_ms = "10000", const char* limit = "3",
                  int records = 2)
       : Script(1, {{history::kShareGroup, "g"},
                    {history::kShareLock, lock_ms},
                    {history::kShareLimit, limit},
-                   {history::kShareTellsLosses, tells_losses}}) {
+                   {history::kShareReportsLosses, reports_losses}}) {
     for (int i = 0; i < records; ++i) produce();
     context.traces.push_back(testing::leader(1, 1, 0));
   }

@@ -18,7 +18,7 @@ bool shows_read_before_write(const Ops& ops) {
   });
 }
 
-void tell_read_before_write(Story& story, const Finding& finding) {
+void explain_read_before_write(Story& story, const Finding& finding) {
   story.title() = fmt::format("value {} of {} was read before it was sent", finding.value, story.where());
   story.seen_lines(finding.value, 1);
   story.send_line(finding.value);
@@ -29,27 +29,27 @@ void check_one_ends(Scope& scope, std::uint16_t object) {
 }
 
 bool end_regressed(const Ops& ops, bool stale_too) {
-  return any_pair(ops, [&](const Operation& invoke, const Operation& answer) {
-    if (invoke.function != Function::list_end || invoke.type != Type::invoke || answer.function != Function::list_end ||
-        answer.type != Type::ok || !same_client(invoke, answer) || invoke.where != answer.where ||
-        answer.time_ns < invoke.time_ns)
+  return any_pair(ops, [&](const Operation& invoke, const Operation& response) {
+    if (invoke.function != Function::list_end || invoke.type != Type::invoke ||
+        response.function != Function::list_end || response.type != Type::ok || !same_client(invoke, response) ||
+        invoke.where != response.where || response.time_ns < invoke.time_ns)
       return false;
-    const auto proven = [&](LeaderEpoch epoch) { return epoch >= 0 && epoch <= answer.leader_epoch; };
+    const auto proven = [&](LeaderEpoch epoch) { return epoch >= 0 && epoch <= response.leader_epoch; };
     return any(ops, [&](const Operation& fact) {
-      if (fact.where != answer.where || fact.type != Type::ok || fact.time_ns >= invoke.time_ns) return false;
+      if (fact.where != response.where || fact.type != Type::ok || fact.time_ns >= invoke.time_ns) return false;
       if (fact.function == Function::list_end)
-        return fact.offset > answer.offset && (stale_too || proven(fact.leader_epoch));
-      if (fact.function != Function::send || fact.offset < answer.offset) return false;
+        return fact.offset > response.offset && (stale_too || proven(fact.leader_epoch));
+      if (fact.function != Function::send || fact.offset < response.offset) return false;
       return stale_too || any(ops, [&](const Operation& audit) {
                // Strictly higher: a later leader than the appending one may have acknowledged the record.
                return audit.function == Function::audit && same_place(audit, fact) && audit.value == fact.value &&
-                      audit.leader_epoch >= 0 && audit.leader_epoch < answer.leader_epoch;
+                      audit.leader_epoch >= 0 && audit.leader_epoch < response.leader_epoch;
              });
     });
   });
 }
 
-void tell_end_offset_regression(Story& story, const Finding& finding) {
+void explain_end_offset_regression(Story& story, const Finding& finding) {
   story.title() = fmt::format("the end offset of {} regressed from {} to {}", story.where(),
                               grouped(static_cast<std::uint64_t>(finding.other_offset)),
                               grouped(static_cast<std::uint64_t>(finding.offset)));
@@ -87,8 +87,8 @@ bool began_elsewhere(const Ops& ops, bool below) {
 }
 
 // The record that was read first has been replaced by truncation, and already was when the next one was read.
-bool read_behind_cut(const Ops& ops) {
-  const auto stands = [&](const Operation& read, bool same) {
+bool read_past_truncation(const Ops& ops) {
+  const auto in_final_log = [&](const Operation& read, bool same) {
     return any(ops, [&](const Operation& op) {
       return op.function == Function::audit && op.where == read.where && op.offset == read.offset &&
              (op.value == read.value) == same && (!same || op.leader_epoch == read.leader_epoch);
@@ -97,12 +97,13 @@ bool read_behind_cut(const Ops& ops) {
   return any_pair(ops, [&](const Operation& before, const Operation& after) {
     return before.function == Function::read && after.function == Function::read && same_client(before, after) &&
            before.where == after.where && before.offset < after.offset && before.time_ns <= after.time_ns &&
-           after.leader_epoch != kNoEpoch && stands(after, true) && stands(before, false) && !stands(before, true);
+           after.leader_epoch != kNoEpoch && in_final_log(after, true) && in_final_log(before, false) &&
+           !in_final_log(before, true);
   });
 }
 
 bool skipped(const Ops& ops) {
-  return began_elsewhere(ops, false) || read_behind_cut(ops) ||
+  return began_elsewhere(ops, false) || read_past_truncation(ops) ||
          any_pair(ops, [&](const Operation& before, const Operation& after) {
            const bool follows = after.function == Function::read && same_client(before, after) &&
                                 before.where == after.where && before.time_ns <= after.time_ns;
@@ -116,7 +117,7 @@ bool skipped(const Ops& ops) {
          });
 }
 
-void tell_poll_skip(Story& story, const Finding& finding) {
+void explain_poll_skip(Story& story, const Finding& finding) {
   story.title() = fmt::format("a consumer of {} skipped the record at {}", story.where(), offset_text(finding.offset));
   story.ref_lines();
   if (!finding.proof.empty()) story.course();
@@ -133,7 +134,7 @@ bool went_back(const Ops& ops) {
          });
 }
 
-void tell_nonmonotonic_poll(Story& story, const Finding& finding) {
+void explain_nonmonotonic_poll(Story& story, const Finding& finding) {
   story.title() = fmt::format("a consumer of {} moved backward from {} to {}", story.where(),
                               offset_text(finding.other_offset), offset_text(finding.offset));
   if (!finding.proof.empty()) story.course();
@@ -149,7 +150,7 @@ constexpr PropertyKind kReadBeforeWrite{
     .broken = "a value was read before it was sent",
     .area = &kReadsArea,
     .breaks = shows_read_before_write,
-    .tell = tell_read_before_write,
+    .explain = explain_read_before_write,
     .unchecked = coverage::reads_during_sends,
     .secondary = true};
 
@@ -164,7 +165,7 @@ constexpr PropertyKind kEndOffsetRegression{.name = "end-offset-regression",
                                             .check_partition = check_one_ends,
                                             .breaks = [](const Ops& ops) { return end_regressed(ops, false); },
                                             .breaks_if_stale = [](const Ops& ops) { return end_regressed(ops, true); },
-                                            .tell = tell_end_offset_regression,
+                                            .explain = explain_end_offset_regression,
                                             .unchecked = coverage::end_offsets,
                                             .secondary = true};
 
@@ -177,7 +178,7 @@ constexpr PropertyKind kPollSkip{
     .rules = "poll-skip",
     .check = check_all_polls,
     .breaks = skipped,
-    .tell = tell_poll_skip,
+    .explain = explain_poll_skip,
     .unchecked = coverage::skips_between_polls,
     .secondary = true};
 
@@ -190,7 +191,7 @@ constexpr PropertyKind kIntPollSkip{
     .rules = "int-poll-skip",
     .check = check_all_polls,
     .breaks = skipped,
-    .tell = tell_poll_skip,
+    .explain = explain_poll_skip,
     .unchecked = coverage::skips_within_polls,
     .secondary = true};
 
@@ -204,7 +205,7 @@ constexpr PropertyKind kNonmonotonicPoll{.name = "nonmonotonic-poll",
                                          .rules = "nonmonotonic-poll",
                                          .check = check_all_polls,
                                          .breaks = went_back,
-                                         .tell = tell_nonmonotonic_poll,
+                                         .explain = explain_nonmonotonic_poll,
                                          .unchecked = coverage::successive_polls,
                                          .secondary = true};
 
@@ -216,7 +217,7 @@ constexpr PropertyKind kIntNonmonotonicPoll{
     .area = &kReadsArea,
     .rules = "int-nonmonotonic-poll",
     .breaks = went_back,
-    .tell = tell_nonmonotonic_poll,
+    .explain = explain_nonmonotonic_poll,
     .unchecked = coverage::polls_of_several_records,
     .secondary = true};
 

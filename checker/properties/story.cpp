@@ -153,7 +153,7 @@ bool StoryTeller::tell(const Finding& finding, Standing status, const std::strin
                 [](const Operation& op) -> std::uint64_t { return op.marker.empty() ? op.time_ns : UINT64_MAX; });
   }
   Story story(*this, finding, everything, out);
-  finding.prop->tell(story, finding);
+  finding.prop->explain(story, finding);
   story.surroundings();
   story.finish();
   if (!promise.empty()) out.story.push_back(promise);

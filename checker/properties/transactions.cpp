@@ -14,11 +14,11 @@ constexpr Area kTransactionsArea{"Transactions", "commits are atomic, and there 
 bool aborted_read(const Ops& ops) {
   return any_pair(ops, [&](const Operation& read, const Operation& there) {
     return read.function == Function::read && found(there) && read.where == there.where &&
-           read.offset == there.offset && read.value == there.value && fate(ops, there) == "abort";
+           read.offset == there.offset && read.value == there.value && txn_outcome(ops, there) == "abort";
   });
 }
 
-void tell_aborted_transaction_read(Story& story, const Finding& finding) {
+void explain_aborted_transaction_read(Story& story, const Finding& finding) {
   story.title() = fmt::format("value {} of an aborted transaction was read at offset {} of {}", finding.value,
                               number_text(finding.offset), story.where());
   story.course();
@@ -28,7 +28,7 @@ bool intermediate_read(const Ops& ops) {
   return any_pair(ops, [&](const Operation& read, const Operation& there) {
     if (read.function != Function::read || !found(there) || read.where != there.where || read.value != there.value)
       return false;
-    if (fate(ops, there).empty() && end_proven(ops, there)) return true;
+    if (txn_outcome(ops, there).empty() && end_verified(ops, there)) return true;
     const Operation* send = send_of(ops, read.value);
     return send != nullptr && any(ops, [&](const Operation& op) {
              return is(op, Function::txn_commit, Type::invoke) && same_client(op, *send) && op.txn == send->txn &&
@@ -37,7 +37,7 @@ bool intermediate_read(const Ops& ops) {
   });
 }
 
-void tell_intermediate_read(Story& story, const Finding& finding) {
+void explain_intermediate_read(Story& story, const Finding& finding) {
   story.title() = fmt::format("value {} at offset {} of {} was read before {} was committed", finding.value,
                               number_text(finding.offset), story.where(), story.txn_name(finding.value));
   story.course();
@@ -49,7 +49,7 @@ bool txn_send(const Operation& op) { return is(op, Function::send, Type::invoke)
 bool not_committed(const Ops& ops, const Operation& send) {
   if (any(ops, [&](const Operation& op) {
         return found(op) && op.value == send.value && op.where == send.where &&
-               (fate(ops, op) == "abort" || (fate(ops, op).empty() && end_proven(ops, op)));
+               (txn_outcome(ops, op) == "abort" || (txn_outcome(ops, op).empty() && end_verified(ops, op)));
       }))
     return true;
   const bool there = any(ops, [&](const Operation& op) { return found(op) && op.value == send.value; });
@@ -66,7 +66,7 @@ bool lost_commit(const Ops& ops) {
   });
 }
 
-void tell_lost_commit(Story& story, const Finding& finding) {
+void explain_lost_commit(Story& story, const Finding& finding) {
   story.title() = fmt::format("{} was acknowledged as committed, but its value {} is not committed in the log",
                               story.txn_name(finding.value), finding.value);
   story.course();
@@ -74,7 +74,7 @@ void tell_lost_commit(Story& story, const Finding& finding) {
 
 bool committed(const Ops& ops, const Operation& send) {
   return any(ops, [&](const Operation& op) {
-    return found(op) && op.value == send.value && op.where == send.where && fate(ops, op) == "commit";
+    return found(op) && op.value == send.value && op.where == send.where && txn_outcome(ops, op) == "commit";
   });
 }
 
@@ -85,7 +85,7 @@ bool torn(const Ops& ops) {
   });
 }
 
-void tell_torn_transaction(Story& story, const Finding& finding) {
+void explain_torn_transaction(Story& story, const Finding& finding) {
   story.title() = fmt::format("{} is torn: value {} is committed, but value {} is not", story.txn_name(finding.value),
                               finding.other_value, finding.value);
   story.course();
@@ -112,13 +112,13 @@ bool fused(const Ops& ops) {
          });
 }
 
-bool never_asked_for(const Finding& finding, const Journal& journal) {
+bool commit_never_requested(const Finding& finding, const Journal& journal) {
   if (finding.other_value != history::kNoValue) return false;
   const std::uint32_t txn = journal.txn_of_value(finding.value);
   return txn != kNone && journal.txns[txn].ended != Ended::aborted;
 }
 
-void tell_fused_transactions(Story& story, const Finding& finding) {
+void explain_fused_transactions(Story& story, const Finding& finding) {
   if (finding.other_value == history::kNoValue)
     story.title() = fmt::format(
         "value {} of {} is committed, although its client aborted the transaction or never requested a commit",
@@ -134,7 +134,7 @@ void tell_fused_transactions(Story& story, const Finding& finding) {
 
 bool hanging(const Ops& ops) {
   const bool open = any(ops, [&](const Operation& op) {
-    return found(op) && op.transactional && fate(ops, op).empty() && end_proven(ops, op);
+    return found(op) && op.transactional && txn_outcome(ops, op).empty() && end_verified(ops, op);
   });
   return open || any_pair(ops, [](const Operation& stable, const Operation& end) {
            return stable.function == Function::audit_stable && is(end, Function::audit_end, Type::ok) &&
@@ -142,7 +142,7 @@ bool hanging(const Ops& ops) {
          });
 }
 
-void tell_hanging_transaction(Story& story, const Finding& finding) {
+void explain_hanging_transaction(Story& story, const Finding& finding) {
   story.title() = fmt::format("a transaction in {} never ended: it is still open at offset {}", story.where(),
                               number_text(finding.offset));
   story.course();
@@ -177,7 +177,7 @@ bool zombie(const Ops& ops) {
          });
 }
 
-void tell_zombie_write(Story& story, const Finding& finding) {
+void explain_zombie_write(Story& story, const Finding& finding) {
   story.title() =
       finding.offset >= 0
           ? fmt::format("{} has a batch with an older producer epoch at offset {}, after a batch with a newer one",
@@ -198,7 +198,7 @@ constexpr PropertyKind kAbortedTransactionRead{
     .rules = "transactions",
     .check = check_txn_reads,
     .breaks = aborted_read,
-    .tell = tell_aborted_transaction_read,
+    .explain = explain_aborted_transaction_read,
     .unchecked = coverage::aborted_records,
     .secondary = true};
 
@@ -212,7 +212,7 @@ constexpr PropertyKind kIntermediateRead{
     .rules = "transactions",
     .check = check_txn_reads,
     .breaks = intermediate_read,
-    .tell = tell_intermediate_read,
+    .explain = explain_intermediate_read,
     .unchecked = coverage::transactional_reads};
 
 constexpr PropertyKind kLostCommit{.name = "lost-commit",
@@ -226,7 +226,7 @@ constexpr PropertyKind kLostCommit{.name = "lost-commit",
                                    .rules = "transactions",
                                    .check = check_txn_parts,
                                    .breaks = lost_commit,
-                                   .tell = tell_lost_commit,
+                                   .explain = explain_lost_commit,
                                    .unchecked = coverage::acknowledged_commits,
                                    .secondary = true};
 
@@ -240,7 +240,7 @@ constexpr PropertyKind kTornTransaction{
     .rules = "transactions",
     .check = check_txn_parts,
     .breaks = torn,
-    .tell = tell_torn_transaction,
+    .explain = explain_torn_transaction,
     .unchecked = coverage::transactions_of_several_records,
     .secondary = true};
 
@@ -255,8 +255,8 @@ constexpr PropertyKind kFusedTransactions{.name = "fused-transactions",
                                           .rules = "transactions",
                                           .check = check_fused,
                                           .breaks = fused,
-                                          .without_witness = never_asked_for,
-                                          .tell = tell_fused_transactions,
+                                          .without_witness = commit_never_requested,
+                                          .explain = explain_fused_transactions,
                                           .unchecked = coverage::adjacent_transactions,
                                           .secondary = true};
 
@@ -271,7 +271,7 @@ constexpr PropertyKind kHangingTransaction{
     .rules = "hanging-transaction",
     .check = check_hanging,
     .breaks = hanging,
-    .tell = tell_hanging_transaction,
+    .explain = explain_hanging_transaction,
     .unchecked = coverage::drained_transactions};
 
 constexpr PropertyKind kZombieWrite{.name = "zombie-write",
@@ -285,7 +285,7 @@ constexpr PropertyKind kZombieWrite{.name = "zombie-write",
                                     .rules = "coordinated",
                                     .check = check_zombies,
                                     .breaks = zombie,
-                                    .tell = tell_zombie_write,
+                                    .explain = explain_zombie_write,
                                     .unchecked = coverage::fenced_producers,
                                     .secondary = true};
 

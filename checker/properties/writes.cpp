@@ -30,7 +30,7 @@ bool lost(const Ops& ops) {
   });
 }
 
-void tell_lost_write(Story& story, const Finding& finding) {
+void explain_lost_write(Story& story, const Finding& finding) {
   story.title() = fmt::format("value {} was acknowledged at {} of {} and then lost", finding.value,
                               offset_text(finding.offset), story.where());
   if (finding.offset < 0)
@@ -60,7 +60,7 @@ bool vanished(const Ops& ops) {
   });
 }
 
-void tell_vanished_read(Story& story, const Finding& finding) {
+void explain_vanished_read(Story& story, const Finding& finding) {
   story.title() = fmt::format("{} was delivered at {} of {} and then lost", value_text(finding.value),
                               offset_text(finding.offset), story.where());
   story.seen_lines(finding.value, 3);
@@ -69,8 +69,8 @@ void tell_vanished_read(Story& story, const Finding& finding) {
 
 bool inconsistent(const Ops& ops) {
   const bool two_values = any_pair(ops, [](const Operation& a, const Operation& b) {
-    const bool a_tells = seen(a) || is_send(a, Type::ok);
-    return a_tells && (seen(b) || is_send(b, Type::ok)) && a.offset >= 0 && same_place(a, b) && a.value != b.value;
+    const bool a_has_offset = seen(a) || is_send(a, Type::ok);
+    return a_has_offset && (seen(b) || is_send(b, Type::ok)) && a.offset >= 0 && same_place(a, b) && a.value != b.value;
   });
   // The value was acknowledged at one offset and found at another, and the final read passed the first.
   return two_values || any_pair(ops, [&](const Operation& send, const Operation& found) {
@@ -85,7 +85,7 @@ bool inconsistent(const Ops& ops) {
          });
 }
 
-void tell_inconsistent_offsets(Story& story, const Finding& finding) {
+void explain_inconsistent_offsets(Story& story, const Finding& finding) {
   if (finding.other_offset < 0) {
     story.title() = fmt::format("value {} was acknowledged at {} of {} but is at a different offset", finding.value,
                                 offset_text(finding.offset), story.where());
@@ -111,7 +111,7 @@ bool duplicated(const Ops& ops) {
   });
 }
 
-void tell_duplicate(Story& story, const Finding& finding) {
+void explain_duplicate(Story& story, const Finding& finding) {
   story.send_line(finding.value);
   story.seen_lines(finding.value, 4);
   if (finding.other_offset < 0) {
@@ -151,7 +151,7 @@ bool shows_aborted_read(const Ops& ops) {
   });
 }
 
-void tell_aborted_read(Story& story, const Finding& finding) {
+void explain_aborted_read(Story& story, const Finding& finding) {
   story.title() = fmt::format("value {} was rejected, but it appears at {} of {}", finding.value,
                               offset_text(finding.offset), story.where());
   story.send_line(finding.value);
@@ -160,18 +160,18 @@ void tell_aborted_read(Story& story, const Finding& finding) {
 
 bool foreign(const Operation& op) { return op.value == history::kForeignValue; }
 
-bool damaged(const Operation& op) { return op.error.starts_with("bad_crc") || op.error.starts_with("bad_size"); }
+bool is_corrupt(const Operation& op) { return op.error.starts_with("bad_crc") || op.error.starts_with("bad_size"); }
 
 bool shows_phantom_value(const Ops& ops) {
   return any(ops, [&](const Operation& read) {
     if (!seen(read)) return false;
     return foreign(read)
-               ? !damaged(read)
+               ? !is_corrupt(read)
                : !any(ops, [&](const Operation& op) { return is_send(op, Type::invoke) && op.value == read.value; });
   });
 }
 
-void tell_phantom_value(Story& story, const Finding& finding) {
+void explain_phantom_value(Story& story, const Finding& finding) {
   story.title() = fmt::format("{} appears at {} of {}, but no producer sent it", value_text(finding.value),
                               offset_text(finding.offset), story.where());
   story.seen_lines(finding.value, 3);
@@ -183,7 +183,7 @@ bool shows_wrong_partition(const Ops& ops) {
   });
 }
 
-void tell_wrong_partition(Story& story, const Finding& finding) {
+void explain_wrong_partition(Story& story, const Finding& finding) {
   story.title() = fmt::format("value {} appears at {} of {}, but was sent to another partition", finding.value,
                               offset_text(finding.offset), story.where());
   if (const Send* send = story.send_of(finding.value))
@@ -195,12 +195,12 @@ void tell_wrong_partition(Story& story, const Finding& finding) {
 void check_one_batches(Scope& scope, std::uint16_t object) { check_batches(scope.index, object, scope.findings); }
 
 bool shows_corrupt_value(const Ops& ops) {
-  return any(ops, [](const Operation& read) { return seen(read) && foreign(read) && damaged(read); });
+  return any(ops, [](const Operation& read) { return seen(read) && foreign(read) && is_corrupt(read); });
 }
 
 bool by_checksum(const Finding& finding, const Journal& /*journal*/) { return finding.because == Cause::crc; }
 
-void tell_corrupt_value(Story& story, const Finding& finding) {
+void explain_corrupt_value(Story& story, const Finding& finding) {
   if (finding.because == Cause::crc) {
     story.title() = fmt::format("a batch at {} of {} has a wrong checksum", offset_text(finding.offset), story.where());
     story.batches_at(finding.offset);
@@ -230,7 +230,7 @@ bool sends_reordered(const Ops& ops) {
   });
 }
 
-void tell_nonmonotonic_send(Story& story, const Finding& finding) {
+void explain_nonmonotonic_send(Story& story, const Finding& finding) {
   story.title() = fmt::format("one producer sent value {} after value {}, but they are in the opposite order in {}",
                               finding.value, finding.other_value, story.where());
   story.send_line(finding.other_value);
@@ -248,7 +248,7 @@ bool real_time_broken(const Ops& ops) {
   });
 }
 
-void tell_real_time_order(Story& story, const Finding& finding) {
+void explain_real_time_order(Story& story, const Finding& finding) {
   story.title() =
       fmt::format("value {} was acknowledged before value {} was sent, but they are in the opposite order in {}",
                   finding.other_value, finding.value, story.where());
@@ -258,13 +258,13 @@ void tell_real_time_order(Story& story, const Finding& finding) {
 
 bool by_batches(const Finding& /*finding*/, const Journal& /*journal*/) { return true; }
 
-void tell_log_epoch_order(Story& story, const Finding& finding) {
+void explain_log_epoch_order(Story& story, const Finding& finding) {
   story.title() = fmt::format("the leader epoch decreases in {} at {}", story.where(), offset_text(finding.offset));
   story.batches_at(finding.other_offset);
   story.batches_at(finding.offset);
 }
 
-void tell_broken_sequence(Story& story, const Finding& finding) {
+void explain_broken_sequence(Story& story, const Finding& finding) {
   story.title() = fmt::format("a producer's sequence numbers are not consecutive in {} at {}", story.where(),
                               offset_text(finding.offset));
   story.batches_at(finding.other_offset);
@@ -283,7 +283,7 @@ constexpr PropertyKind kLostWrite{.name = "lost-write",
                                   .rules = "lost-write",
                                   .check = check_all_sends,
                                   .breaks = lost,
-                                  .tell = tell_lost_write,
+                                  .explain = explain_lost_write,
                                   .unchecked = coverage::acknowledged_writes,
                                   .secondary = true};
 
@@ -308,7 +308,7 @@ constexpr PropertyKind kVanishedRead{
     .rules = "committed",
     .check_partition = check_one_log,
     .breaks = vanished,
-    .tell = tell_vanished_read,
+    .explain = explain_vanished_read,
     .unchecked = coverage::audited_reads,
     .secondary = true};
 
@@ -321,7 +321,7 @@ constexpr PropertyKind kInconsistentOffsets{
     .rules = "committed",
     .check = check_all_sends,
     .breaks = inconsistent,
-    .tell = tell_inconsistent_offsets,
+    .explain = explain_inconsistent_offsets,
     .unchecked = coverage::offsets_seen_twice,
     .secondary = true};
 
@@ -336,7 +336,7 @@ constexpr PropertyKind kDuplicate{.name = "duplicate",
                                   .check_partition = check_one_log,
                                   .check = check_all_sends,
                                   .breaks = duplicated,
-                                  .tell = tell_duplicate,
+                                  .explain = explain_duplicate,
                                   .unchecked = coverage::sent_records,
                                   .secondary = true};
 
@@ -348,7 +348,7 @@ constexpr PropertyKind kAbortedRead{
     .area = &kWritesArea,
     .rules = "aborted-read",
     .breaks = shows_aborted_read,
-    .tell = tell_aborted_read,
+    .explain = explain_aborted_read,
     .unchecked = coverage::rejected_writes,
     .secondary = true};
 
@@ -358,7 +358,7 @@ constexpr PropertyKind kPhantomValue{.name = "phantom-value",
                                      .broken = "a record appears that no producer sent",
                                      .area = &kWritesArea,
                                      .breaks = shows_phantom_value,
-                                     .tell = tell_phantom_value,
+                                     .explain = explain_phantom_value,
                                      .unchecked = coverage::any_records,
                                      .secondary = true};
 
@@ -368,7 +368,7 @@ constexpr PropertyKind kWrongPartition{.name = "wrong-partition",
                                        .broken = "a record appears in the wrong partition",
                                        .area = &kWritesArea,
                                        .breaks = shows_wrong_partition,
-                                       .tell = tell_wrong_partition,
+                                       .explain = explain_wrong_partition,
                                        .unchecked = coverage::several_partitions,
                                        .secondary = true};
 
@@ -382,7 +382,7 @@ constexpr PropertyKind kCorruptValue{
     .check_partition = check_one_batches,
     .breaks = shows_corrupt_value,
     .without_witness = by_checksum,
-    .tell = tell_corrupt_value,
+    .explain = explain_corrupt_value,
     .unchecked = coverage::any_records,
     .secondary = true};
 
@@ -396,7 +396,7 @@ constexpr PropertyKind kNonmonotonicSend{.name = "nonmonotonic-send",
                                          .rules = "send-order",
                                          .check = check_all_order,
                                          .breaks = sends_reordered,
-                                         .tell = tell_nonmonotonic_send,
+                                         .explain = explain_nonmonotonic_send,
                                          .unchecked = coverage::sequential_sends,
                                          .secondary = true};
 
@@ -410,7 +410,7 @@ constexpr PropertyKind kIntNonmonotonicSend{.name = "int-nonmonotonic-send",
                                             .rules = "send-order",
                                             .check = check_all_order,
                                             .breaks = sends_reordered,
-                                            .tell = tell_nonmonotonic_send,
+                                            .explain = explain_nonmonotonic_send,
                                             .unchecked = coverage::pipelined_sends,
                                             .secondary = true};
 
@@ -424,7 +424,7 @@ constexpr PropertyKind kRealTimeOrder{.name = "real-time-order",
                                       .rules = "real-time-order",
                                       .check_partition = check_one_real_time,
                                       .breaks = real_time_broken,
-                                      .tell = tell_real_time_order,
+                                      .explain = explain_real_time_order,
                                       .unchecked = coverage::real_time_pairs,
                                       .secondary = true};
 
@@ -438,7 +438,7 @@ constexpr PropertyKind kLogEpochOrder{.name = "log-epoch-order",
                                       .rules = "log-epoch-order",
                                       .check_partition = check_one_batches,
                                       .without_witness = by_batches,
-                                      .tell = tell_log_epoch_order,
+                                      .explain = explain_log_epoch_order,
                                       .unchecked = coverage::batch_epochs,
                                       .secondary = true};
 
@@ -452,7 +452,7 @@ constexpr PropertyKind kBrokenSequence{.name = "broken-sequence",
                                        .rules = "broken-sequence",
                                        .check_partition = check_one_batches,
                                        .without_witness = by_batches,
-                                       .tell = tell_broken_sequence,
+                                       .explain = explain_broken_sequence,
                                        .unchecked = coverage::batch_sequences,
                                        .secondary = true};
 

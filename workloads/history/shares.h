@@ -21,8 +21,8 @@ inline constexpr std::array<std::string_view, 5> kOutcomeNames{"", "accept", "re
 inline constexpr const char* kShareGroup = "share.group";
 inline constexpr const char* kShareLock = "share.record.lock.duration.ms";
 inline constexpr const char* kShareLimit = "share.delivery.count.limit";
-inline constexpr const char* kShareSession = "share.session.timeout.ms";       // optional
-inline constexpr const char* kShareTellsLosses = "share.client.tells.losses";  // lost responses are `acquire` info
+inline constexpr const char* kShareSession = "share.session.timeout.ms";         // optional
+inline constexpr const char* kShareReportsLosses = "share.client.tells.losses";  // lost responses are `acquire` info
 
 inline std::int32_t deliveries_of(const Record& acquire) { return acquire.leader_epoch(); }
 inline NodeId node_of(const Record& acquire) {

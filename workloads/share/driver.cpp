@@ -13,7 +13,7 @@ HostPlan share_plan(const LogConfig& config, const ShareConfig& share, client::C
                  {history::kShareLock, std::to_string(share.lock_ms)},
                  {history::kShareLimit, std::to_string(share.delivery_limit)},
                  {history::kShareSession, std::to_string(share.session_timeout_ms)},
-                 {history::kShareTellsLosses, family.kind() == "native" ? "true" : "false"}};
+                 {history::kShareReportsLosses, family.kind() == "native" ? "true" : "false"}};
   plan.worker = "sharer";
   plan.drain_s = kDrainMaxS;
   plan.workers_send = false;

@@ -1,5 +1,4 @@
-// The checks of share groups, record by record. docs/broker/share-groups.md says what each claims, and why that is
-// sound.
+// Checks share groups record by record. docs/broker/share-groups.md explains each check and why it is sound.
 //
 // A delivery proves that its record was acquired within an interval, and a response to an acknowledgement proves that
 // the session was still open. Nothing else is assumed, because a lock ends unobserved when it expires, its connection
@@ -16,11 +15,11 @@ namespace {
 constexpr std::uint64_t kSettingLate = 3'000'000'000;  // a setting reaches every healthy broker within this time
 constexpr std::uint64_t kIdleFor = 15'000'000'000;     // a healed cluster delivers all it will within this time
 
-std::vector<const Acquisition*> by_time(const ShareQueue& queue) {
+std::vector<const Acquisition*> by_time(const ShareHistory& queue) {
   std::vector<const Acquisition*> all;
   all.reserve(queue.acquisitions.size());
   for (const Acquisition& one : queue.acquisitions) all.push_back(&one);
-  std::ranges::stable_sort(all, {}, [](const Acquisition* one) { return one->got_ns; });
+  std::ranges::stable_sort(all, {}, [](const Acquisition* one) { return one->received_ns; });
   return all;
 }
 
@@ -30,14 +29,14 @@ struct Lock {
   std::uint64_t expires_ns = 0;
 
   // The member held the record until then at least, if its session and its leader lasted.
-  [[nodiscard]] std::uint64_t held_until() const { return std::min(of->said_ns, expires_ns); }
+  [[nodiscard]] std::uint64_t held_until() const { return std::min(of->ack_sent_ns, expires_ns); }
   // The acknowledgement was confirmed before the lock can have expired.
-  [[nodiscard]] bool confirmed_in_time() const { return of->said == Sent::ok && of->answered_ns < expires_ns; }
+  [[nodiscard]] bool confirmed_in_time() const { return of->ack_state == Sent::ok && of->ack_done_ns < expires_ns; }
 };
 
-class QueueCheck {
+class ShareGroupCheck {
  public:
-  QueueCheck(Scope& scope, std::uint16_t object, const ShareQueue& queue)
+  ShareGroupCheck(Scope& scope, std::uint16_t object, const ShareHistory& queue)
       : scope_(&scope),
         object_(object),
         queue_(&queue),
@@ -72,8 +71,8 @@ class QueueCheck {
                     .because = because,
                     .object = object_,
                     .offset = (*shown.begin())->offset,
-                    .from_ns = (*shown.begin())->got_ns,
-                    .to_ns = (*std::prev(shown.end()))->got_ns};
+                    .from_ns = (*shown.begin())->received_ns,
+                    .to_ns = (*std::prev(shown.end()))->received_ns};
     for (const Acquisition* one : shown) finding.cite({one->poll, one->acquired, one->invoke, one->done});
     return finding;
   }
@@ -107,7 +106,7 @@ class QueueCheck {
   [[nodiscard]] bool one_leader(const Acquisition& one, const Acquisition& other, std::uint64_t until_ns) const {
     if (one.node != other.node) return false;
     if (one.node == kNoNode && writer_leads(one, until_ns)) return true;
-    const std::uint64_t from_ns = std::min(one.asked_ns, other.asked_ns);
+    const std::uint64_t from_ns = std::min(one.requested_ns, other.requested_ns);
     if (epoch_may_change(from_ns, until_ns)) return false;
     return one.node != kNoNode || (!troubled(from_ns, until_ns) && !in_doubt(from_ns, until_ns));
   }
@@ -116,26 +115,28 @@ class QueueCheck {
   // not report single fetches replaces a lost session silently, so for such a client no fault may have been active.
   [[nodiscard]] bool undisturbed(const Acquisition& one, const Acquisition& other, std::uint64_t until_ns) const {
     return one_leader(one, other, until_ns) &&
-           (one.node != kNoNode || !troubled(std::min(one.asked_ns, other.asked_ns), until_ns));
+           (one.node != kNoNode || !troubled(std::min(one.requested_ns, other.requested_ns), until_ns));
   }
 
   // Whether `later` may come from an earlier leader epoch than the one that confirmed the acknowledgement of `acked`.
-  [[nodiscard]] bool may_be_deposed(const Acquisition& said, const Acquisition& later) const {
-    if (said.node != kNoNode ? said.node == later.node : writer_leads(said, said.answered_ns)) return false;
+  [[nodiscard]] bool may_be_deposed(const Acquisition& acked, const Acquisition& later) const {
+    if (acked.node != kNoNode ? acked.node == later.node : writer_leads(acked, acked.ack_done_ns)) return false;
     LeaderEpoch highest = kNoEpoch;
     LeaderEpoch lowest = kNoEpoch;
     for (const Reign& reign : reigns_) {
-      if (reign.leader == said.node && reign.not_before_ns <= said.answered_ns) highest = reign.epoch;
-      if (reign.leader == later.node && (lowest == kNoEpoch || reign.from_ns <= later.asked_ns)) lowest = reign.epoch;
+      if (reign.leader == acked.node && reign.not_before_ns <= acked.ack_done_ns) highest = reign.epoch;
+      if (reign.leader == later.node && (lowest == kNoEpoch || reign.from_ns <= later.requested_ns))
+        lowest = reign.epoch;
     }
-    return highest == kNoEpoch || lowest == kNoEpoch ? in_doubt(later.asked_ns, said.answered_ns) : lowest < highest;
+    return highest == kNoEpoch || lowest == kNoEpoch ? in_doubt(later.requested_ns, acked.ack_done_ns)
+                                                     : lowest < highest;
   }
 
   // The acknowledgement had no effect. Under faults a client may retry one that took effect and report the rejection of
   // the retry, so the error code alone proves nothing then.
   [[nodiscard]] bool refused(const Acquisition& one) const {
-    return one.said == Sent::fail ||
-           (one.said == Sent::open && one.session_held && !troubled(one.said_ns, one.answered_ns));
+    return one.ack_state == Sent::fail ||
+           (one.ack_state == Sent::open && one.session_open && !troubled(one.ack_sent_ns, one.ack_done_ns));
   }
 
   // The member let the lock expire.
@@ -146,12 +147,13 @@ class QueueCheck {
   [[nodiscard]] std::vector<Lock> locks_of(std::span<const Acquisition> all) const {
     std::vector<Lock> locks;
     for (const Acquisition& one : all) {
-      std::uint64_t since_ns = one.asked_ns;
+      std::uint64_t since_ns = one.requested_ns;
       if (!locks.empty() && locks.back().confirmed_in_time()) {
         const Acquisition& before = *locks.back().of;
         if (before.outcome == history::Outcome::release && before.count + 1 == one.count &&
-            before.said_ns <= one.got_ns && undisturbed(before, one, std::max(before.answered_ns, one.got_ns)))
-          since_ns = std::max(since_ns, before.said_ns);
+            before.ack_sent_ns <= one.received_ns &&
+            undisturbed(before, one, std::max(before.ack_done_ns, one.received_ns)))
+          since_ns = std::max(since_ns, before.ack_sent_ns);
       }
       locks.push_back({&one, since_ns + queue_->lock_ns / 10 * 9});
     }
@@ -161,23 +163,24 @@ class QueueCheck {
   [[nodiscard]] bool locked_twice(const Lock& earlier, const Lock& later) const {
     const Acquisition& first = *earlier.of;
     const Acquisition& second = *later.of;
-    if (first.process == second.process || !first.session_held || !second.session_held ||
-        second.got_ns >= first.said_ns)
+    if (first.process == second.process || !first.session_open || !second.session_open ||
+        second.received_ns >= first.ack_sent_ns)
       return false;
-    const std::uint64_t until_ns = std::max(first.answered_ns, second.answered_ns);
+    const std::uint64_t until_ns = std::max(first.ack_done_ns, second.ack_done_ns);
     if (first.count == second.count) return one_leader(first, second, until_ns);
     // With a lower count the second member acquired the record first, so its lock must have lasted too.
-    const bool overlap =
-        second.got_ns < earlier.held_until() && (second.count > first.count || second.got_ns < later.held_until());
+    const bool overlap = second.received_ns < earlier.held_until() &&
+                         (second.count > first.count || second.received_ns < later.held_until());
     return overlap && undisturbed(first, second, until_ns);
   }
 
   // A double lock could have been seen only where another member consumed the partition at about the same time.
   void count_contended() {
     for (const Acquisition* one : exclusive_) {
-      const auto from = std::ranges::lower_bound(by_time_, one->got_ns - std::min(one->got_ns, queue_->lock_ns), {},
-                                                 &Acquisition::got_ns);
-      const auto to = std::ranges::upper_bound(by_time_, one->answered_ns + queue_->lock_ns, {}, &Acquisition::got_ns);
+      const auto from = std::ranges::lower_bound(
+          by_time_, one->received_ns - std::min(one->received_ns, queue_->lock_ns), {}, &Acquisition::received_ns);
+      const auto to =
+          std::ranges::upper_bound(by_time_, one->ack_done_ns + queue_->lock_ns, {}, &Acquisition::received_ns);
       if (std::any_of(from, to, [&](const Acquisition* other) { return other->process != one->process; }))
         scope_->findings.looked(&kDoubleLock);
     }
@@ -187,27 +190,27 @@ class QueueCheck {
   // effect. Where the times leave that open the counts decide: a leader gives each count once, and no higher one while
   // the lock lasts.
   [[nodiscard]] bool follows(const Lock& lock, const Acquisition& later) const {
-    const Acquisition& said = *lock.of;
-    if (later.asked_ns > said.answered_ns) return true;
-    if (later.polled_ns <= said.answered_ns || later.count < said.count) return false;
-    if (later.count == said.count) return one_leader(said, later, said.answered_ns);
-    return lock.confirmed_in_time() && undisturbed(said, later, said.answered_ns);
+    const Acquisition& acked = *lock.of;
+    if (later.requested_ns > acked.ack_done_ns) return true;
+    if (later.polled_ns <= acked.ack_done_ns || later.count < acked.count) return false;
+    if (later.count == acked.count) return one_leader(acked, later, acked.ack_done_ns);
+    return lock.confirmed_in_time() && undisturbed(acked, later, acked.ack_done_ns);
   }
 
   // The acknowledgement of `lock` was confirmed; `later` is another delivery of its record.
   void after_confirmation(const Lock& lock, const Acquisition& later) {
-    const Acquisition& said = *lock.of;
+    const Acquisition& acked = *lock.of;
     if (!follows(lock, later)) return;
-    const Cause because = may_be_deposed(said, later) ? Cause::deposed_leader : Cause::matrix;
-    if (said.settles())
-      scope_->findings.add(about(&kDeliveredAfterAck, {&said, &later}, because));
-    else if (later.count <= said.count && !epoch_may_change(said.asked_ns, said.answered_ns))
-      scope_->findings.add(about(&kDeliveryCountRegression, {&said, &later}, because));
+    const Cause because = may_be_deposed(acked, later) ? Cause::deposed_leader : Cause::matrix;
+    if (acked.settles())
+      scope_->findings.add(about(&kDeliveredAfterAck, {&acked, &later}, because));
+    else if (later.count <= acked.count && !epoch_may_change(acked.requested_ns, acked.ack_done_ns))
+      scope_->findings.add(about(&kDeliveryCountRegression, {&acked, &later}, because));
   }
 
   // When the record of a silent member must be available again.
   [[nodiscard]] std::uint64_t due_ns(const Acquisition& held) const {
-    return std::max(held.got_ns, held.renewal_end_ns) + queue_->lock_ns + kTimerLate;
+    return std::max(held.received_ns, held.renewal_end_ns) + queue_->lock_ns + kTimerLate;
   }
 
   // `next` is the directly following delivery by count. A fetch in between that received a later record skipped this
@@ -215,10 +218,10 @@ class QueueCheck {
   void returned_late(const Acquisition& held, const Acquisition& next) {
     if (next.count != held.count + 1 || !silent(held)) return;
     const std::uint64_t due = due_ns(held);
-    auto other = std::ranges::lower_bound(by_time_, due, {}, &Acquisition::got_ns);
-    for (; other != by_time_.end() && (*other)->got_ns < next.asked_ns; ++other) {
-      if ((*other)->asked_ns < due || (*other)->offset <= held.offset || (*other)->node != held.node) continue;
-      if (!troubled(held.got_ns, (*other)->got_ns) && one_leader(held, next, next.got_ns))
+    auto other = std::ranges::lower_bound(by_time_, due, {}, &Acquisition::received_ns);
+    for (; other != by_time_.end() && (*other)->received_ns < next.requested_ns; ++other) {
+      if ((*other)->requested_ns < due || (*other)->offset <= held.offset || (*other)->node != held.node) continue;
+      if (!troubled(held.received_ns, (*other)->received_ns) && one_leader(held, next, next.received_ns))
         scope_->findings.add(about(&kLockNotReturned, {&held, *other, &next}));
       return;
     }
@@ -228,12 +231,13 @@ class QueueCheck {
   // that limit and has reached it is the last. `before` is the previous delivery, if any.
   void beyond_limit(const Acquisition& one, const Acquisition* before) {
     if (one.count > queue_->limit) return scope_->findings.add(about(&kDeliveryLimit, {&one}));
-    if (!queue_->lowered || one.count <= queue_->lowered->limit || one.got_ns < queue_->lowered->confirmed_ns) return;
+    if (!queue_->lowered || one.count <= queue_->lowered->limit || one.received_ns < queue_->lowered->confirmed_ns)
+      return;
     const LoweredLimit& lowered = *queue_->lowered;
     const bool was_last = before != nullptr && before->count >= lowered.limit && before->count < one.count &&
-                          before->asked_ns > lowered.confirmed_ns + kSettingLate &&
-                          !troubled(before->asked_ns - kSettingLate, one.got_ns) &&
-                          one_leader(*before, one, one.got_ns);
+                          before->requested_ns > lowered.confirmed_ns + kSettingLate &&
+                          !troubled(before->requested_ns - kSettingLate, one.received_ns) &&
+                          one_leader(*before, one, one.received_ns);
     Finding finding =
         was_last ? about(&kDeliveryLimit, {before, &one}) : about(&kDeliveryLimit, {&one}, Cause::lowered_limit);
     finding.cite({lowered.confirmed});
@@ -249,18 +253,18 @@ class QueueCheck {
     const Acquisition& one = *lock.of;
     Findings& findings = scope_->findings;
     findings.looked(&kRedelivery);
-    if (one.session_held && one.got_ns < lock.held_until() && undisturbed(one, one, one.answered_ns))
+    if (one.session_open && one.received_ns < lock.held_until() && undisturbed(one, one, one.ack_done_ns))
       exclusive_.push_back(&one);
-    if (one.said == Sent::ok && !may_be_deposed(one, one)) {
+    if (one.ack_state == Sent::ok && !may_be_deposed(one, one)) {
       if (one.settles())
         findings.looked(&kDeliveredAfterAck);
-      else if (!epoch_may_change(one.asked_ns, one.answered_ns))
+      else if (!epoch_may_change(one.requested_ns, one.ack_done_ns))
         findings.looked(&kDeliveryCountRegression);
     }
     if (one.count >= lowest_limit() && (!one.settles() || refused(one))) findings.looked(&kDeliveryLimit);
     // A lock that never ends shows in the drain if the client reports empty fetches, otherwise only between faults.
-    if (silent(one) && !epoch_may_change(one.asked_ns, due_ns(one)) &&
-        (queue_->losses_told || !troubled(one.got_ns, due_ns(one))) && due_ns(one) < scope_->index.t1_ns)
+    if (silent(one) && !epoch_may_change(one.requested_ns, due_ns(one)) &&
+        (queue_->losses_reported || !troubled(one.received_ns, due_ns(one))) && due_ns(one) < scope_->index.t1_ns)
       findings.looked(&kLockNotReturned);
   }
 
@@ -273,11 +277,11 @@ class QueueCheck {
       beyond_limit(one, i == 0 ? nullptr : &all[i - 1]);
       for (std::size_t j = i + 1; j < all.size(); ++j) {
         if (locked_twice(locks[i], locks[j])) scope_->findings.add(about(&kDoubleLock, {&one, &all[j]}));
-        if (one.said == Sent::ok) after_confirmation(locks[i], all[j]);
+        if (one.ack_state == Sent::ok) after_confirmation(locks[i], all[j]);
       }
       if (i + 1 == all.size()) continue;
       returned_late(one, all[i + 1]);
-      if (one.said != Sent::ok) scope_->findings.add(about(&kRedelivery, {&one, &all[i + 1]}));
+      if (one.ack_state != Sent::ok) scope_->findings.add(about(&kRedelivery, {&one, &all[i + 1]}));
     }
   }
 
@@ -303,13 +307,13 @@ class QueueCheck {
     Unsettled record{.offset = offset, .limit = lowest_limit(), .since_ns = sent_ns};
     for (const Acquisition& one : all) {
       if (one.settles() && !refused(one)) {  // an unconfirmed acknowledgement may have settled it, which proves nothing
-        if (one.said == Sent::ok) scope_->findings.looked(&kForgottenRecord);
+        if (one.ack_state == Sent::ok) scope_->findings.looked(&kForgottenRecord);
         return;
       }
       record.count = std::max(record.count, one.count);
-      record.since_ns = one.asked_ns;
-      record.got_ns = one.got_ns;
-      record.active_ns = std::max({record.active_ns, one.got_ns, one.answered_ns, one.renewal_end_ns});
+      record.since_ns = one.requested_ns;
+      record.received_ns = one.received_ns;
+      record.active_ns = std::max({record.active_ns, one.received_ns, one.ack_done_ns, one.renewal_end_ns});
     }
     scope_->findings.looked(&kForgottenRecord);
     unsettled(record, value, std::max(sent_ns, last_confirmed_activity(all)), all);
@@ -317,7 +321,7 @@ class QueueCheck {
 
   [[nodiscard]] static std::uint64_t last_confirmed_activity(std::span<const Acquisition> all) {
     std::uint64_t last_ns = 0;
-    for (const Acquisition& one : all) last_ns = std::max({last_ns, one.got_ns, one.answered_ns, one.renewed_ns});
+    for (const Acquisition& one : all) last_ns = std::max({last_ns, one.received_ns, one.ack_done_ns, one.renewed_ns});
     return last_ns;
   }
 
@@ -356,7 +360,7 @@ class QueueCheck {
 
   Scope* scope_;
   std::uint16_t object_;
-  const ShareQueue* queue_;
+  const ShareHistory* queue_;
   std::span<const Reign> reigns_;
   std::vector<Evidence::Span> doubt_;
   std::vector<const Acquisition*> by_time_;
@@ -367,7 +371,7 @@ class QueueCheck {
 }  // namespace
 
 void check_queues(Scope& scope, std::uint16_t object) {
-  for (const ShareQueue& queue : scope.journal.queues[object]) QueueCheck(scope, object, queue).run();
+  for (const ShareHistory& queue : scope.journal.queues[object]) ShareGroupCheck(scope, object, queue).run();
 }
 
 }  // namespace ordeal::checker

@@ -10,7 +10,7 @@ namespace ordeal::checker::coverage {
 namespace {
 
 constexpr const char* kNoTransactions = "the final read found no record of a transaction";
-constexpr const char* kAllExcused =
+constexpr const char* kAllExplainable =
     "under transaction version 1, a late request (KAFKA-17754) could explain a violation in each such transaction";
 
 // How many records of the transaction the final read found in transactional batches.
@@ -32,7 +32,7 @@ std::string unless_accountable(const Scope& scope, Prop prop, Predicate suitable
     if (!scope.late_request_possible(txn)) return {};
     found = true;
   }
-  return found ? kAllExcused : none;
+  return found ? kAllExplainable : none;
 }
 
 bool has_transactional_batch(const Partition& partition) {

@@ -16,10 +16,10 @@ bool is_kill(const FaultSpan& fault) { return fault.kind == "proc.kill"; }
 
 }  // namespace
 
-UnseenDeliveries::UnseenDeliveries(const ShareQueue& queue, std::span<const Acquisition* const> by_time,
+UnseenDeliveries::UnseenDeliveries(const ShareHistory& queue, std::span<const Acquisition* const> by_time,
                                    const Evidence& evidence, std::span<const Reign> reigns)
     : queue_(&queue), by_time_(by_time), evidence_(&evidence), reigns_(reigns), lost_(queue.lost) {
-  if (queue.losses_told) return;
+  if (queue.losses_reported) return;
   // A kill loses the responses that are in flight, and at most one of them contains a given record.
   for (const FaultSpan& fault : evidence.faults())
     if (fault.acted() && is_kill(fault))
@@ -35,7 +35,7 @@ std::uint64_t UnseenDeliveries::epoch_began_ns(LeaderEpoch epoch) const {
 
 // Whether clients may have lost any number of responses in that period without reporting it.
 bool UnseenDeliveries::unbounded(std::uint64_t from_ns, std::uint64_t to_ns) const {
-  if (queue_->losses_told) return false;
+  if (queue_->losses_reported) return false;
   if (evidence_->last_heal_ns() == UINT64_MAX) return true;  // the faults are not fully known
   const std::uint64_t earlier_ns = from_ns - std::min(from_ns, queue_->lock_ns + kTimerLate);
   return std::ranges::any_of(evidence_->faults(), [&](const FaultSpan& fault) {
@@ -47,23 +47,23 @@ bool UnseenDeliveries::unbounded(std::uint64_t from_ns, std::uint64_t to_ns) con
 UnseenDeliveries::Bound UnseenDeliveries::bound(const Unsettled& record, Locks locks) const {
   const std::uint64_t hold_ns = queue_->lock_ns + kTimerLate;
   std::uint64_t free_ns = record.active_ns == 0 ? 0 : record.active_ns + hold_ns;  // no lock lasts beyond this time
-  std::uint64_t acquired_ns = record.got_ns;                                       // no lock began after this time
+  std::uint64_t acquired_ns = record.received_ns;                                  // no lock began after this time
   const auto overtakes = [&](const Acquisition* later) {
     if (later->offset <= record.offset) return false;
     if (acquired_ns == 0 || epoch_began_ns(later->written_in) > acquired_ns) return true;  // a new leader has no locks
-    return later->asked_ns > free_ns &&
-           (locks == Locks::expire_on_time || !evidence_->troubled_between(later->asked_ns, later->got_ns));
+    return later->requested_ns > free_ns &&
+           (locks == Locks::expire_on_time || !evidence_->troubled_between(later->requested_ns, later->received_ns));
   };
-  auto later = std::ranges::lower_bound(by_time_, record.since_ns, {}, &Acquisition::got_ns);
+  auto later = std::ranges::lower_bound(by_time_, record.since_ns, {}, &Acquisition::received_ns);
   later = std::find_if(later, by_time_.end(), overtakes);
   Bound found;
   for (const LostFetch& lost : lost_) {
     if (lost.to_ns < record.since_ns) continue;
-    if (later != by_time_.end() && lost.from_ns > (*later)->got_ns) break;
+    if (later != by_time_.end() && lost.from_ns > (*later)->received_ns) break;
     ++found.deliveries;
     if (record.count + found.deliveries >= record.limit) return found;
     if (later == by_time_.end()) continue;
-    free_ns = std::max(free_ns, (*later)->got_ns) + hold_ns;
+    free_ns = std::max(free_ns, (*later)->received_ns) + hold_ns;
     acquired_ns = std::max(acquired_ns, lost.to_ns);
     later = std::find_if(later, by_time_.end(), overtakes);
   }
@@ -77,17 +77,17 @@ Explanation UnseenDeliveries::explain(const Unsettled& record) const {
   // A record that members saw for at least half of its deliveries can plausibly have lost the rest.
   const bool near_limit = lacking <= record.limit / 2;
   const Bound proven = bound(record, Locks::may_outlast_faults);
-  const std::uint64_t until_ns = proven.overtaken_by != nullptr ? proven.overtaken_by->got_ns : UINT64_MAX;
+  const std::uint64_t until_ns = proven.overtaken_by != nullptr ? proven.overtaken_by->received_ns : UINT64_MAX;
   // A fault can delay or duplicate a request, which then acquires records at another time than its client reports.
   const bool displaced =
       near_limit && evidence_->troubled_between(record.since_ns, until_ns) &&
       std::ranges::count_if(lost_, [&](const LostFetch& lost) { return lost.to_ns >= record.since_ns; }) >= lacking;
   if (proven.deliveries < lacking && !displaced && !unbounded(record.since_ns, until_ns)) {
     // An overloaded broker makes a fetch time out now and then without any fault, and such a client does not report it.
-    if (near_limit && !queue_->losses_told) return {Cause::unknown_losses};
+    if (near_limit && !queue_->losses_reported) return {Cause::unknown_losses};
     return {Cause::matrix, proven.overtaken_by};
   }
-  if (near_limit || (queue_->losses_told && bound(record, Locks::expire_on_time).deliveries >= lacking))
+  if (near_limit || (queue_->losses_reported && bound(record, Locks::expire_on_time).deliveries >= lacking))
     return {Cause::unseen_deliveries};
   return {Cause::unknown_losses};
 }

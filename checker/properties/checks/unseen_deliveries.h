@@ -18,11 +18,11 @@ inline constexpr std::uint64_t kTimerLate = 3'000'000'000;  // a busy broker end
 // A record of the log that no member settled.
 struct Unsettled {
   std::int64_t offset = -1;
-  std::int32_t count = 0;       // the highest delivery count that a member saw
-  std::int32_t limit = 0;       // the delivery count at which the broker may archive the record
-  std::uint64_t since_ns = 0;   // every unseen delivery that matters came after this time
-  std::uint64_t got_ns = 0;     // when a member last received the record; 0 if none did
-  std::uint64_t active_ns = 0;  // when a member last received, renewed or acknowledged it; 0 if none did
+  std::int32_t count = 0;         // the highest delivery count that a member saw
+  std::int32_t limit = 0;         // the delivery count at which the broker may archive the record
+  std::uint64_t since_ns = 0;     // every unseen delivery that matters came after this time
+  std::uint64_t received_ns = 0;  // when a member last received the record; 0 if none did
+  std::uint64_t active_ns = 0;    // when a member last received, renewed or acknowledged it; 0 if none did
 };
 
 struct Explanation {
@@ -33,8 +33,8 @@ struct Explanation {
 
 class UnseenDeliveries {
  public:
-  // `by_time` has the queue's deliveries, sorted by `got_ns`. All arguments outlive this object.
-  UnseenDeliveries(const ShareQueue& queue, std::span<const Acquisition* const> by_time, const Evidence& evidence,
+  // `by_time` has the queue's deliveries, sorted by `received_ns`. All arguments outlive this object.
+  UnseenDeliveries(const ShareHistory& queue, std::span<const Acquisition* const> by_time, const Evidence& evidence,
                    std::span<const Reign> reigns);
 
   // The record's count must be below its limit.
@@ -53,7 +53,7 @@ class UnseenDeliveries {
   [[nodiscard]] std::uint64_t epoch_began_ns(LeaderEpoch epoch) const;
   [[nodiscard]] bool unbounded(std::uint64_t from_ns, std::uint64_t to_ns) const;
 
-  const ShareQueue* queue_;
+  const ShareHistory* queue_;
   std::span<const Acquisition* const> by_time_;
   const Evidence* evidence_;
   std::span<const Reign> reigns_;

@@ -66,7 +66,9 @@ PLANTED = {
     "the required fault f99": lambda run: append(
         run / "faults.jsonl", {"t": 1, "event": "plan.done", "summary": {"required_missed": ["f99"]}}
     ),
-    "the plan requires at least 99": lambda run: append(run / "faults.jsonl", {"t": 1, "event": "plan.done", "summary": {"min_faults": 99}}),
+    "the plan requires at least 99": lambda run: append(
+        run / "faults.jsonl", {"t": 1, "event": "plan.done", "summary": {"min_faults": 99}}
+    ),
     "is not a trace event": lambda run: append(run / "nodes" / "1" / "trace.jsonl", "garbage"),
     "c1-consumer-0.ohist is incomplete": lambda run: halve(run / "history" / "c1-consumer-0.ohist"),
     "c3-consumer-0.ohist is missing": lambda run: update(run / "trial.json", histories=["c3-consumer-0.ohist"]),

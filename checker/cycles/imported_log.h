@@ -9,7 +9,7 @@
 
 namespace ordeal::cycles {
 
-struct ToldDeed {
+struct LogMicroOp {
   enum class What : std::uint8_t {
     send,     // `offset` is -1 if it is unknown
     saw,      // a poll returned this record
@@ -23,7 +23,7 @@ struct ToldDeed {
   std::int64_t value = 0;
 };
 
-struct ToldOperation {
+struct LogOperation {
   enum class Kind : std::uint8_t {
     transaction,
     assign,     // the process chooses its keys, and keeps its position in those that stay assigned
@@ -42,14 +42,14 @@ struct ToldOperation {
   std::uint32_t first = 0;      // its first micro-operation; they end where those of the next operation begin
 };
 
-struct ToldLog {
-  std::vector<ToldOperation> operations;
-  std::vector<ToldDeed> deeds;
+struct ImportedLog {
+  std::vector<LogOperation> operations;
+  std::vector<LogMicroOp> micro_ops;
   std::uint32_t keys = 0;
 
   [[nodiscard]] std::uint32_t end_of(std::uint32_t operation) const {
     return operation + 1 < operations.size() ? operations[operation + 1].first
-                                             : static_cast<std::uint32_t>(deeds.size());
+                                             : static_cast<std::uint32_t>(micro_ops.size());
   }
 };
 
