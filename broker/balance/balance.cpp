@@ -1,7 +1,7 @@
-// Balancing as a flow of least cost: from partitions through their racks to brokers.
+// Solves balancing as a minimum-cost flow from partitions through racks to brokers.
 //
-// Partitions of one topic that have the same choice are one node. What flows from it is dealt out to them in turn, in
-// the order of the racks: so none gets a broker twice, and each gets its even share of every rack.
+// Partitions of one topic with the same candidate brokers share one node. That node's flow is distributed among them
+// round-robin, in rack order, so no partition gets a broker twice and each gets an even share of every rack.
 #include "broker/balance/balance.h"
 
 #include <fmt/format.h>
@@ -75,7 +75,7 @@ class Network {
     return offers;
   }
 
-  // The node for what a broker has of a topic, which is `units` more from now on.
+  // Returns the node for a broker's share of a topic, and adds `units` to that share.
   std::size_t share_of(const std::string& topic, NodeId broker, std::int64_t units) {
     if (!loads_.contains(broker)) {
       const bool stays = racks_->contains(broker);
@@ -97,7 +97,7 @@ class Network {
   std::map<std::pair<std::string, NodeId>, std::size_t> shares_;  // arcs
 };
 
-// Newcomers take the places of those that leave.
+// New replicas take the positions of the removed ones.
 std::vector<NodeId> in_old_places(std::vector<NodeId> replicas, const Brokers& chosen) {
   Brokers newcomers = chosen;
   for (const NodeId broker : replicas) newcomers.erase(broker);

@@ -1,11 +1,11 @@
-// Plans the moves that spread replicas and leaders evenly over brokers and racks.
+// Plans the reassignments that spread replicas and leaders evenly over brokers and racks.
 //
-// Each aim is met as well as it can be without harm to those before it:
+// The goals, in order of priority:
 //   1. the replicas of a partition are in different racks
-//   2. brokers have equally many replicas
-//   3. the fewest replicas are copied
-//   4. brokers have equally many replicas of each topic
-// Among the replicas so placed, preferred leaders are chosen by 2 to 4. Replicas count alike, whatever their size.
+//   2. brokers have the same number of replicas
+//   3. as few replicas as possible are copied
+//   4. brokers have the same number of replicas of each topic
+// Preferred leaders are then chosen among those replicas by goals 2 to 4. The size of a replica is ignored.
 #pragma once
 
 #include <map>
@@ -17,19 +17,20 @@
 
 namespace ordeal::balance {
 
-using Replicas = std::map<TopicPartition, std::vector<NodeId>>;  // the first of each is its preferred leader
+using Replicas = std::map<TopicPartition, std::vector<NodeId>>;  // the first is the preferred leader
 
 struct Layout {
-  std::map<NodeId, std::string> racks;  // of the brokers that stay; empty: a rack of its own. Others are emptied
+  // The racks of the remaining brokers; an empty name is a separate rack. Other brokers are drained.
+  std::map<NodeId, std::string> racks;
   Replicas replicas;
 };
 
-// The partitions that are to change, as they are to be. Errc::invalid_argument: one has more replicas than brokers
-// stay.
+// Returns the new replicas of each partition that changes. Fails with Errc::invalid_argument if a partition has more
+// replicas than there are remaining brokers.
 Result<Replicas> plan_moves(const Layout& layout);
 
-// For faults: `to` in the place of `from`. With kNoNode nobody takes it, if two replicas and `min_isr` are left.
-// Errc::not_found says why not.
+// For faults: replaces `from` with `to`. With kNoNode the replica is only removed, provided that at least two replicas
+// and `min_isr` remain. Errc::not_found gives the reason for a failure.
 Result<std::vector<NodeId>> with_one_moved(std::vector<NodeId> replicas, NodeId from, NodeId to, std::int64_t min_isr);
 
 }  // namespace ordeal::balance

@@ -1,4 +1,4 @@
-// Compares planned moves with those of an exhaustive search.
+// Compares planned reassignments with those of an exhaustive search.
 #include "broker/balance/balance.h"
 
 #include <doctest/doctest.h>
@@ -13,7 +13,7 @@
 namespace ordeal::balance {
 namespace {
 
-using Score = std::array<std::int64_t, 4>;  // the aims in their order; less is better
+using Score = std::array<std::int64_t, 4>;  // the goals by priority; lower is better
 
 template <class Key>
 std::int64_t squares(const std::map<Key, std::int64_t>& counts) {
@@ -85,7 +85,7 @@ TEST_CASE("balance: no layout that an exhaustive search finds is better, and a s
     Layout layout;
     for (NodeId id = 1; id <= staying; ++id)
       layout.racks[id] = racks == 0 ? "" : "r" + std::to_string(random.between(1, racks));
-    const auto used = static_cast<NodeId>(random.between(3, staying + 1));  // one may be new, or leave
+    const auto used = static_cast<NodeId>(random.between(3, staying + 1));  // one broker may be new or leaving
     for (PartitionId number = 0; number < (staying == 5 ? 3 : 5); ++number)
       layout.replicas[{random.chance(1, 2) ? "t" : "u", number}] = drawn_from(random, used, random.between(1, 3));
     const Replicas placed = after_moves(layout);

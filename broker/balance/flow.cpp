@@ -1,6 +1,6 @@
-// Bellman and Ford's shortest ways from everywhere. Where the ways by which nodes were reached close a cycle, it has a
-// negative cost, and one unit goes round it. Distances are kept from one cycle to the next; when no way shortens any,
-// they prove that the flow is the cheapest.
+// Runs Bellman-Ford from all nodes at once. If the predecessor edges form a cycle, that cycle has a negative cost, and
+// one unit of flow is sent around it. Distances carry over from one cycle to the next. When no edge shortens any
+// distance, the distances prove that the flow has minimum cost.
 #include "broker/balance/flow.h"
 
 #include <limits>
@@ -63,7 +63,7 @@ void Flow::cancel_cycles() {
 void Flow::minimise() {
   distance_.assign(ways_from_.size(), Cost{});
   came_by_.assign(ways_from_.size(), kNoWay);
-  // A way that a cancelled cycle opens shortens nothing at first: so only nodes that came nearer are looked at again.
+  // An edge that a cancelled cycle opens shortens nothing at first, so only nodes whose distance fell are revisited.
   std::vector<bool> due(ways_from_.size(), true);
   for (bool any = true; any; cancel_cycles()) {
     any = false;

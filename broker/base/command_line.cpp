@@ -1,4 +1,4 @@
-// Hands a table of options to CLI11.
+// Passes a table of options to CLI11.
 #include "broker/base/command_line.h"
 
 #include <CLI/CLI.hpp>
@@ -28,7 +28,7 @@ Result<std::vector<std::string>> parse(int argc, const char* const* argv, const 
   app.allow_extras()->set_help_flag();
   for (const Option& option : options) {
     CLI::Option* const added = app.add_option(option.names, [&option](const CLI::results_t& values) {
-      const std::string value = values.empty() ? "" : values.front();  // CLI11 2.4 puts a mark behind "{}"
+      const std::string value = values.empty() ? "" : values.front();  // CLI11 2.4 adds a marker after "{}"
       if (value.starts_with("--")) throw CLI::ValidationError(option.names + " needs a value");
       if (const std::string wrong = option.take(value); !wrong.empty()) throw CLI::ValidationError(wrong);
       return true;
@@ -40,7 +40,8 @@ Result<std::vector<std::string>> parse(int argc, const char* const* argv, const 
   std::vector<std::string> last_first;
   for (int i = argc - 1; i > 0; --i) {
     const std::string word = argv[i];
-    if (word.starts_with("--") && word.find('=') == word.size() - 1) last_first.emplace_back();  // not the next word
+    // Not the next argument.
+    if (word.starts_with("--") && word.find('=') == word.size() - 1) last_first.emplace_back();
     last_first.push_back(word);
   }
   app.parse(last_first);

@@ -1,4 +1,4 @@
-// Reads the command line of a program by a table of its options. CLI11 does the work, and is compiled once.
+// Parses a command line from a table of options. It wraps CLI11, so that CLI11 is compiled only once.
 #pragma once
 
 #include <charconv>
@@ -12,12 +12,12 @@
 
 namespace ordeal::cli {
 
-using Take = std::function<std::string(const std::string& value)>;  // returns what is wrong with it, or nothing
-enum class Value : std::uint8_t { needed, none, optional };         // one that is not there is taken as ""
+using Take = std::function<std::string(const std::string& value)>;  // returns an error message, or ""
+enum class Value : std::uint8_t { needed, none, optional };         // a missing value is passed as ""
 
 struct Option {
   std::string names;  // "--out", "-h,--help"
-  Take take;          // called each time it is given, in the order of the command line
+  Take take;          // called for each occurrence, in command line order
   Value value = Value::needed;
 };
 
@@ -35,7 +35,7 @@ Option number(const std::string& name, T& into, std::type_identity_t<T> least = 
           }};
 }
 
-// The words that belong to no option, `most` at most. Errc::invalid_argument names the word that is wrong.
+// Returns the positional arguments, up to `most`. Errc::invalid_argument names the invalid argument.
 Result<std::vector<std::string>> parse(int argc, const char* const* argv, const std::vector<Option>& options,
                                        int most = 0);
 

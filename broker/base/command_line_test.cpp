@@ -1,4 +1,4 @@
-// What programs are given of their command lines, and what their users are told of wrong ones.
+// Tests command line parsing and its error messages.
 #include "broker/base/command_line.h"
 
 #include <doctest/doctest.h>

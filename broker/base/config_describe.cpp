@@ -1,4 +1,4 @@
-// Settings as DescribeConfigs shows them: every key with its value, where that comes from, and what else would apply.
+// Describes settings for DescribeConfigs: each key with its value, its source and its synonyms.
 #include <algorithm>
 #include <set>
 
@@ -50,7 +50,7 @@ std::string in_force(const TopicKey& topic, const BrokerConfig& broker) {
   }
   const ConfigSynonym& strongest = said.front();
   const auto from = std::ranges::find(topic.synonyms, strongest.name, &TopicKey::Synonym::broker_key);
-  if (from->factor == 1 || strongest.value == "-1") return strongest.value;  // -1 is never, in every unit
+  if (from->factor == 1 || strongest.value == "-1") return strongest.value;  // -1 means unlimited in every unit
   return std::to_string(config_text::to_integer(strongest.value).value_or(0) * from->factor);
 }
 
@@ -58,7 +58,7 @@ std::string in_force(const TopicKey& topic, const BrokerConfig& broker) {
 
 namespace {
 
-// The broker keys that say the same as `name` in other units, with it, strongest first.
+// Returns `name` and the broker keys that express it in other units, highest precedence first.
 std::vector<std::string_view> kin_of(std::string_view name) {
   for (const TopicKey& topic : topic_config_keys()) {
     std::vector<std::string_view> names = names_of(topic);
@@ -67,7 +67,7 @@ std::vector<std::string_view> kin_of(std::string_view name) {
   return {name};
 }
 
-// As Kafka shows them: each as it was written, and none that is stronger than the key's own name.
+// As in Kafka, synonyms appear as they were written, and those that take precedence over the key itself are omitted.
 std::vector<ConfigSynonym> shown(std::vector<ConfigSynonym> said, std::string_view name, const BrokerConfig& broker) {
   said.erase(said.begin(), std::ranges::find(said, name, &ConfigSynonym::name));
   for (ConfigSynonym& one : said) {
@@ -95,7 +95,7 @@ DescribedConfig described_broker_key(const ConfigKey& key, const BrokerConfig& b
   return out;
 }
 
-// listener.name.NAME.KEY, behind which KEY's own value stands; or a name that nobody knows, set at run time.
+// Describes listener.name.NAME.KEY, which falls back to KEY, or an unknown name that was set at run time.
 DescribedConfig described_other(std::string_view name, const BrokerConfig& broker) {
   constexpr std::string_view kOfListener = "listener.name.";
   const std::size_t dot = name.starts_with(kOfListener) ? name.find('.', kOfListener.size()) : std::string_view::npos;

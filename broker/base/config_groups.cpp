@@ -1,5 +1,5 @@
-// Settings of groups and of subscriptions to client metrics, as Apache Kafka 4.3 has them. Those of consumer groups
-// and share groups are in force; the others are kept and shown.
+// The settings of groups and client metrics subscriptions in Apache Kafka 4.3. Those of consumer groups and share
+// groups take effect; the others are only stored and described.
 #include "broker/base/config_groups.h"
 
 #include <fmt/format.h>
@@ -22,7 +22,7 @@ constexpr std::string_view kGroupDoc = "An Apache Kafka setting for consumer, sh
 constexpr std::string_view kMetricsDoc = "An Apache Kafka setting for client metrics.";
 constexpr std::int64_t kMax32 = std::numeric_limits<std::int32_t>::max();
 
-// The broker's key, if there is one, is called the same behind "group.", and gives the default.
+// The default comes from the broker key of the same name with the prefix "group.", if there is one.
 constexpr ConfigKey group(std::string_view name, std::int64_t min) {
   return {name, int32, std::nullopt, min, kMax32, "", kGroupDoc};
 }
@@ -62,7 +62,7 @@ const ConfigKey* find(const std::array<ConfigKey, Size>& keys, std::string_view 
   return at == keys.end() ? nullptr : &*at;
 }
 
-// Takes a number and its unit from the front, if they are there.
+// Consumes a leading number and its unit, if present.
 double take_part(std::string_view& text, char unit, int& parts) {
   const std::size_t digits = text.find_first_not_of(unit == 'S' ? "0123456789." : "0123456789");
   if (digits == 0 || digits == std::string_view::npos || std::toupper(static_cast<unsigned char>(text[digits])) != unit)
@@ -76,10 +76,10 @@ double take_part(std::string_view& text, char unit, int& parts) {
   return number;
 }
 
-// Of "by_duration:" and a duration as ISO 8601 writes it, in days at most: PnDTnHnMn.nS.
+// Parses "by_duration:" followed by an ISO 8601 duration whose largest unit is days: PnDTnHnMn.nS.
 std::optional<std::chrono::milliseconds> reset_duration(std::string_view text) {
   constexpr std::string_view kBegins = "by_duration:P";
-  constexpr double kLongestS = 1e12;  // before every record
+  constexpr double kLongestS = 1e12;  // older than any record
   if (!text.starts_with(kBegins)) return std::nullopt;
   text.remove_prefix(kBegins.size());
   int parts = 0;
@@ -122,7 +122,7 @@ std::string text_of(const BrokerConfig& broker, std::string_view key) {
   return config_keys::said_by(broker, {key}).front().value;
 }
 
-// Of KIND.NAME, which has bounds.
+// Returns the value of KIND.NAME, limited to its bounds.
 std::int32_t bounded(const BrokerConfig& broker, const ConfigMap& own, std::string_view kind, std::string_view name) {
   const auto of_broker = [&](const char* bound) {
     return number_of(broker, fmt::format("group.{}.{}{}", kind, bound, name)).value_or(0);
@@ -133,7 +133,7 @@ std::int32_t bounded(const BrokerConfig& broker, const ConfigMap& own, std::stri
   return static_cast<std::int32_t>(std::min(std::max(wanted, of_broker("min.")), of_broker("max.")));
 }
 
-// The broker's own values lie within the bounds that it sets for groups of that kind.
+// Checks that the broker's defaults lie within the bounds that it sets for groups of that kind.
 Status check_kind(const BrokerConfig& broker, std::string_view kind) {
   for (const ConfigKey& key : kGroupKeys) {
     const auto number = number_of(broker, fmt::format("group.{}", key.name));
@@ -145,7 +145,7 @@ Status check_kind(const BrokerConfig& broker, std::string_view kind) {
       fmt::format("group.{0}.heartbeat.interval.ms must be below group.{0}.session.timeout.ms", kind));
 }
 
-// Kafka's two go by the names of their classes too.
+// Kafka's two assignors may also be given by class name.
 std::string assignor_name(const std::string& written) {
   if (written == "org.apache.kafka.coordinator.group.assignor.UniformAssignor") return "uniform";
   return written == "org.apache.kafka.coordinator.group.assignor.RangeAssignor" ? "range" : written;

@@ -1,4 +1,4 @@
-// The settings that are in force for one consumer group (KIP-848) or share group (KIP-932): its own over the broker's.
+// The effective settings of a consumer group (KIP-848) or share group (KIP-932). Group settings override the broker's.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ struct ConsumerGroupConfig {
   Duration heartbeat_interval{};
   Duration assignment_interval{};
   std::int32_t max_size = std::numeric_limits<std::int32_t>::max();
-  std::vector<std::string> assignors;  // "uniform", "range": one at least, the default first
+  std::vector<std::string> assignors;  // "uniform" or "range"; not empty; the default is first
   bool upgrade = true;                 // group.consumer.migration.policy
   bool downgrade = true;
 };
@@ -28,20 +28,20 @@ struct ShareGroupConfig {
   Duration assignment_interval{};
   Duration lock_duration{};
   std::int32_t max_size = 0;
-  std::int32_t max_sessions = 0;  // of the broker, over all groups
+  std::int32_t max_sessions = 0;  // per broker, across all groups
   std::int32_t delivery_limit = 0;
-  std::int32_t max_locks = 0;  // of one partition
+  std::int32_t max_locks = 0;  // per partition
   bool read_committed = false;
   bool renews = true;
-  // Where a partition begins that the group has never read: at its end, at its start, or so long ago.
+  // Where the group starts in a partition that it has never read: at the end, at the start, or a given time ago.
   bool from_start = false;
   std::optional<std::chrono::milliseconds> from_ago;
 };
 
-// Of a broker that is to start: what is wrong with its settings of such groups taken together.
+// Check at start-up that the broker's settings for such groups are consistent.
 Status check_consumer_groups(const BrokerConfig& broker);
 Status check_share_groups(const BrokerConfig& broker);
-// What the group has set beyond the broker's bounds, which may have changed since, counts as the bound.
+// A group setting outside the broker's bounds, which may have changed since it was set, is clamped to them.
 ConsumerGroupConfig consumer_group_config(const BrokerConfig& broker, const ConfigMap& own);
 ShareGroupConfig share_group_config(const BrokerConfig& broker, const ConfigMap& own);
 

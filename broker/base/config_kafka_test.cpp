@@ -1,4 +1,4 @@
-// Settings against what Apache Kafka 4.3.1 answered to the same.
+// Compares the handling of settings with the responses of Apache Kafka 4.3.1.
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
@@ -58,7 +58,7 @@ TEST_CASE("a production file for Apache Kafka is taken, also as Windows saves it
   CHECK(plain->topic_defaults.cleanup_delete);
   CHECK(plain->topic_defaults.min_cleanable_dirty_permille == 500);
   CHECK_FALSE(plain->topic_defaults.preallocate);
-  CHECK(plain->advertised("CONTROLLER")->port == 9094);  // it is not advertised, and has to be reached
+  CHECK(plain->advertised("CONTROLLER")->port == 9094);  // it is not advertised, but must be reachable
   const auto windows = parse_broker_config(as_windows_saves_it(text), "f");
   REQUIRE_MESSAGE(windows.has_value(), (windows ? "" : windows.error().text));
   CHECK(windows->given == plain->given);
@@ -91,7 +91,7 @@ TEST_CASE("values are taken as Kafka takes them") {
   struct Answer {
     std::string_view name;
     std::string_view value;
-    std::string_view becomes;  // "-": refused
+    std::string_view becomes;  // "-": rejected
   };
   for (const auto& [name, value, becomes] : std::to_array<Answer>({
            {"cleanup.policy", "", ""},
@@ -178,7 +178,7 @@ TEST_CASE("every key of a topic is shown, and where its value comes from") {
         "0.5; file log.cleaner.min.cleanable.ratio=.5; default log.cleaner.min.cleanable.ratio=0.5");
   CHECK(shown(find(all, "segment.jitter.ms")) ==
         "60000; file log.roll.jitter.ms=60000; default log.roll.jitter.hours=0");
-  CHECK(shown(find(all, "segment.ms")) == "86400000");  // from log.roll.hours, which Kafka does not tell either
+  CHECK(shown(find(all, "segment.ms")) == "86400000");  // from log.roll.hours, which Kafka also omits
   CHECK(find(all, "segment.ms").origin == ConfigOrigin::default_config);
   CHECK(shown(find(all, "flush.ms")) == "9223372036854775807");
   CHECK(shown(find(all, "remote.storage.enable")) == "false");

@@ -11,16 +11,16 @@ namespace ordeal::config_keys {
 
 inline constexpr std::int64_t kUnbounded = std::numeric_limits<std::int64_t>::min();
 
-// Apache Kafka's settings that have no meaning here, and those that ask for protection.
+// Appends the Apache Kafka settings that have no effect on this broker, and the security settings.
 void append_kafkas_others(std::vector<ConfigKey>& keys);
 
-// Rates that slow reassignments down: set at run time only, and not shown.
+// Whether the key is a replication throttle. Throttles can only be set at run time and are not described.
 bool is_throttle(std::string_view broker_key);
 
-// What a broker says of several keys that mean one thing, strongest first; each in the unit of its own name, and in its
-// plain form.
+// Returns the broker's values for synonymous keys, highest precedence first. Each is normalized and in its own key's
+// unit.
 std::vector<ConfigSynonym> said_by(const BrokerConfig& broker, const std::vector<std::string_view>& names);
-// What is in force for topics that say nothing themselves, in the unit of the topic's key.
+// Returns the effective value for topics without an override, in the unit of the topic key.
 std::string in_force(const TopicKey& topic, const BrokerConfig& broker);
 
 }  // namespace ordeal::config_keys

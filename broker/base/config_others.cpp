@@ -1,4 +1,4 @@
-// Settings of Apache Kafka 4.3 that nothing here depends on: name, type, default and range, as its broker has them.
+// The settings of Apache Kafka 4.3 that this broker does not use, with Kafka's names, types, defaults and ranges.
 #include <array>
 
 #include "broker/base/config_keys.h"
@@ -12,7 +12,7 @@ struct Row {
   std::string_view name;
   ConfigType type;
   std::optional<std::string_view> fallback;
-  std::int64_t min = kUnbounded;  // of a text: 1 where it must not be empty
+  std::int64_t min = kUnbounded;  // for a string: 1 if it must not be empty
   std::int64_t max = std::numeric_limits<std::int64_t>::max();
   std::string_view allowed = "";
 };
@@ -163,7 +163,7 @@ constexpr auto kWithoutMeaning = std::to_array<Row>({
     {"transaction.two.phase.commit.enable", boolean, "false"},
 });
 
-// Kafka's own tests and developers use these: it shows them only where they are set.
+// Kafka's internal settings, which it describes only when they are set.
 constexpr auto kInternal = std::to_array<Row>({
     {"controller.performance.always.log.threshold.ms", int64, "2000", 0},
     {"controller.performance.sample.period.ms", int64, "60000", 100},
@@ -187,7 +187,7 @@ constexpr auto kInternal = std::to_array<Row>({
     {"unstable.feature.versions.enable", boolean, "false"},
 });
 
-// What they would protect with is not here yet.
+// Security settings, whose features are not implemented.
 constexpr auto kProtection = std::to_array<Row>({
     {"authorizer.class.name", string, ""},
     {"connections.max.reauth.ms", int64, "0"},
@@ -275,7 +275,7 @@ constexpr auto kProtection = std::to_array<Row>({
     {"ssl.truststore.type", string, "JKS"},
 });
 
-// Not the broker's own, but its authorizer's.
+// Settings of Kafka's authorizer rather than of its broker.
 constexpr auto kAuthorizer = std::to_array<Row>({
     {"allow.everyone.if.no.acl.found", string, ""},
     {"super.users", string, ""},

@@ -1,4 +1,4 @@
-// Properties files, as Java writes and reads them: continued lines, escapes, and what Windows puts around a text.
+// Parses Java properties files, including continuation lines, escapes, and Windows line endings and byte order marks.
 #include <fmt/format.h>
 
 #include <charconv>
@@ -11,14 +11,14 @@ namespace {
 
 constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 
-// An odd number of backslashes at the end: the last one joins the next line.
+// A line that ends in an odd number of backslashes continues on the next line.
 bool continues(std::string_view line) {
   const std::size_t last = line.find_last_not_of('\\');
   const std::size_t slashes = line.size() - (last == std::string_view::npos ? 0 : last + 1);
   return slashes % 2 == 1;
 }
 
-// "\:" is ":", "\t" a tab, "\u00fc" a letter; a backslash before anything else goes.
+// "\:" is ":", "\t" is a tab and "\u00fc" is a Unicode character. Any other backslash is dropped.
 Result<std::string> unescaped(std::string_view text) {
   std::string out;
   while (!text.empty()) {
@@ -45,7 +45,7 @@ Result<std::string> unescaped(std::string_view text) {
   return out;
 }
 
-// Where the key ends; npos: nowhere. An escaped separator is part of it.
+// Returns the end of the key, or npos. An escaped separator is part of the key.
 std::size_t separator_in(std::string_view line) {
   for (std::size_t i = 0; i < line.size(); ++i) {
     if (line[i] == '\\') {

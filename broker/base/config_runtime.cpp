@@ -1,4 +1,4 @@
-// Settings of a broker that change while it runs: which Apache Kafka 4.3 lets, and what a change does.
+// Dynamic broker settings: which ones Apache Kafka 4.3 allows, and how a change is applied.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -113,14 +113,14 @@ constexpr auto kChangeable = std::to_array<std::string_view>({
 });
 static_assert(std::ranges::is_sorted(kChangeable));
 
-// Kafka sets these while it runs, this broker when it starts.
+// These are dynamic in Kafka, but this broker reads them only at start-up.
 constexpr auto kFixedHere = std::to_array<std::string_view>({
     "listener.security.protocol.map",
     "listeners",
     "num.io.threads",
 });
 
-// They exist at run time only, for reassignments that are slowed down.
+// Reassignment throttles, which exist only as dynamic settings.
 constexpr auto kThrottles = std::to_array<std::string_view>({
     "follower.replication.throttled.rate",
     "leader.replication.throttled.rate",
@@ -146,7 +146,7 @@ Result<std::string> plain_change(std::string_view name, std::string_view value) 
     return plain;
   }
   const ConfigKey* key = find_broker_key(name);
-  if (key == nullptr) return std::string(value);  // a plugin's, to Kafka: kept for it
+  if (key == nullptr) return std::string(value);  // Kafka stores unknown keys for plugins
   if (!changes_at_run_time(name))
     return config_text::wrong(fmt::format("Cannot update these configs dynamically: Set({})", name));
   return config_text::plain_given(name, value);

@@ -1,4 +1,4 @@
-// What a topic's setting may be, beyond what its type and range say.
+// Validates topic settings beyond their type and range.
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// The keys of topics, and which of the broker's give their defaults: data only. Ranges are Kafka 4.3's, or wider.
+// The topic settings and the broker settings that provide their defaults. Ranges are those of Kafka 4.3, or wider.
 #include <algorithm>
 
 #include "broker/base/config_keys.h"
@@ -15,14 +15,14 @@ constexpr std::int64_t kMinute = 60'000;
 constexpr std::int64_t kMax32 = std::numeric_limits<std::int32_t>::max();
 constexpr std::int64_t kMax64 = std::numeric_limits<std::int64_t>::max();
 
-// The text is that of the broker's key.
+// The description is taken from the broker key.
 TopicKey topic(std::string_view name, ConfigType type, std::int64_t min, std::int64_t max,
                std::vector<TopicKey::Synonym> synonyms) {
   const ConfigKey& broker = *find_broker_key(synonyms.front().broker_key);
   return {{name, type, std::nullopt, min, max, broker.allowed, broker.doc, broker.use}, std::move(synonyms)};
 }
 
-// Kafka has it for topics only. What it would set is not here.
+// A setting that Kafka has only for topics, and whose feature this broker lacks.
 TopicKey lone(std::string_view name, ConfigType type, std::string_view fallback) {
   constexpr std::string_view kDoc =
       "An Apache Kafka setting. It is validated as in Kafka, but has no effect on this broker.";

@@ -1,7 +1,7 @@
-// Gives each node's directory the id that Kafka's tools name a voter by (KIP-853).
+// Derives the directory id by which Kafka's tools identify a voter (KIP-853).
 //
-// Kafka draws it, to tell a new disk from the old one. Here a node that lost its disk says so itself
-// (meta/raft_voters.cpp), so the id follows from cluster and node, and every node knows that of every other.
+// Kafka generates a random id to distinguish a new disk from the old one. Here a node reports the loss of its disk
+// itself (meta/raft_voters.cpp), so the id is derived from the cluster id and node id, and every node can compute it.
 #pragma once
 
 #include <string_view>

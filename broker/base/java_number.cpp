@@ -11,7 +11,7 @@
 namespace ordeal {
 namespace {
 
-// Java has one sign at most, and std::from_chars reads no plus.
+// Java allows at most one sign, and std::from_chars does not accept a plus.
 std::string_view without_plus(std::string_view text) {
   const bool plus = text.size() > 1 && text[0] == '+' && text[1] != '-';
   return plus ? text.substr(1) : text;

@@ -1,4 +1,4 @@
-// Numbers as Java reads and writes them: settings are texts, and Kafka's answers show its way of writing them.
+// Parses and formats numbers as Java does, because Kafka's responses contain settings in that format.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// Reads JSON. The library's parser is a template that takes a second to compile wherever it is called, so it is called
-// here.
+// Parses JSON. The library's parser is a template that takes a second to compile at each call site, so only this module
+// calls it.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
@@ -7,10 +7,10 @@
 
 namespace ordeal {
 
-// Throws nlohmann::json::parse_error, which says where the text is wrong.
+// Throws nlohmann::json::parse_error, which gives the position of the error.
 nlohmann::json parse_json(std::string_view text);
 
-// is_discarded() of what is no JSON.
+// Returns a value with is_discarded() if the text is not JSON.
 nlohmann::json try_json(std::string_view text);
 
 }  // namespace ordeal

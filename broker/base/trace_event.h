@@ -1,4 +1,4 @@
-// One event of a broker's trace, as the simulator and the fault injector keep it.
+// One event of a broker's trace, as the simulator and the fault injector store it.
 #pragma once
 
 #include <optional>
@@ -21,7 +21,7 @@ struct TraceEvent {
 
   [[nodiscard]] std::optional<std::int64_t> number(std::string_view key) const;
   [[nodiscard]] std::optional<std::string> text(std::string_view key) const;  // text fields only
-  [[nodiscard]] std::string word(std::string_view key) const;                 // any field as text; empty: there is none
+  [[nodiscard]] std::string word(std::string_view key) const;                 // any field as text; empty if absent
   [[nodiscard]] std::string to_json() const;  // one line, the format of a broker's trace file
 };
 

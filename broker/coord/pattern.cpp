@@ -1,4 +1,4 @@
-// Patterns, by RE2.
+// Implements patterns with RE2.
 #include "broker/coord/pattern.h"
 
 #include <re2/re2.h>

@@ -1,4 +1,4 @@
-// A regular expression of Kafka's protocol, in RE2's syntax: it takes linear time, whatever a client wrote.
+// A regular expression from Kafka's protocol, in RE2 syntax. Matching takes linear time for any pattern.
 #pragma once
 
 #include <memory>
@@ -16,7 +16,7 @@ namespace ordeal::coord {
 
 class Pattern {
  public:
-  // Errc::invalid_argument says what is wrong with it.
+  // Errc::invalid_argument describes the syntax error.
   static Result<Pattern> compile(const std::string& text);
   [[nodiscard]] bool matches(std::string_view whole) const;
 

@@ -1,4 +1,4 @@
-// Records as RocksDB writes them to logs: checksum, length and type before the content, none across a block of 32 KB.
+// A RocksDB log record has a checksum, length and type before its content, and never crosses a 32 KB block.
 #include "broker/kv/manifest_check.h"
 
 #include <fmt/format.h>
@@ -15,13 +15,13 @@ using rocksdb::IOStatus;
 
 constexpr std::size_t kBlock = 32 << 10;
 constexpr std::size_t kRecordHeader = 7;
-constexpr std::uint8_t kTypes = 4;  // whole, first, middle, last
+constexpr std::uint8_t kTypes = 4;  // full, first, middle, last
 
 std::size_t length_of(ByteView record) { return record[4] | std::size_t{record[5]} << 8; }
 
-// Whether the content fits the checksum under any type.
+// Whether the content matches the checksum under any type.
 bool is_whole(ByteView record) {
-  constexpr std::uint32_t kMask = 0xa282ead8U;  // stored checksums are turned and shifted by this
+  constexpr std::uint32_t kMask = 0xa282ead8U;  // stored checksums are rotated, then offset by this
   const std::uint32_t stored =
       record[0] | std::uint32_t{record[1]} << 8 | std::uint32_t{record[2]} << 16 | std::uint32_t{record[3]} << 24;
   for (std::uint8_t type = 1; type <= kTypes; ++type) {
@@ -31,7 +31,7 @@ bool is_whole(ByteView record) {
   return false;
 }
 
-// Where a whole record stands behind a header that RocksDB would take for the end; nothing if there is none.
+// Returns the position of a complete record whose header RocksDB would take for the end of the file, if there is one.
 std::optional<std::size_t> hidden_record(ByteView log) {
   std::size_t at = 0;
   while (at + kRecordHeader <= log.size()) {

@@ -1,8 +1,8 @@
-// Whether RocksDB's list of its files, the MANIFEST, ends where it seems to.
+// Checks that RocksDB's MANIFEST, the list of its files, really ends where it appears to.
 //
-// RocksDB takes a last record that claims more bytes than there are for one that a crash tore, and goes on without it:
-// the newest sorted file is then forgotten, and deleted. So does a flipped bit in the record's length. Here such a
-// record is read as if its header were right: if its checksum fits then, it was whole once, and the store is not to be
+// RocksDB treats a last record that claims more bytes than remain as torn by a crash, and ignores it. The newest SST
+// file is then forgotten and deleted. A flipped bit in the record's length has the same effect. This check reads such a
+// record as if its header were correct. If the checksum then matches, the record was complete and the store must not be
 // opened.
 #pragma once
 
@@ -12,7 +12,7 @@
 
 namespace ordeal::kv {
 
-// Corruption: the list is damaged. Everything else that may be wrong with it RocksDB finds itself.
+// Returns Corruption in that case. RocksDB detects all other corruption of the MANIFEST itself.
 rocksdb::IOStatus check_manifest(rocksdb::FileSystem& fs, const std::string& directory);
 
 }  // namespace ordeal::kv

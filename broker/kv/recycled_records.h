@@ -1,7 +1,8 @@
-// Keeps RocksDB from taking a damaged record of a log for one of a recycled log.
+// Prevents RocksDB from mistaking a corrupt log record for a record of a recycled log.
 //
-// RocksDB 9.10 reads such a record again for ever, before it looks at the checksum, and one flipped bit in a record's
-// type makes one. Our stores recycle no logs, so it is shown a type that fails the checksum instead.
+// RocksDB 9.10 rereads such a record indefinitely before it verifies the checksum, and one flipped bit in a record's
+// type is enough to cause that. Our stores never recycle logs, so the type is replaced with one that fails the
+// checksum.
 #pragma once
 
 #include <rocksdb/file_system.h>

@@ -1,4 +1,4 @@
-// The two numbers of SYNCED: each is 8 bytes and their checksum.
+// SYNCED holds two numbers, each as 8 bytes and a checksum.
 #include "broker/kv/synced_mark.h"
 
 #include <utility>
@@ -24,7 +24,7 @@ std::string encode_mark(std::uint64_t sequence) {
   return mark;
 }
 
-// 0: there is no number that can be believed.
+// Returns 0 if there is no valid number.
 std::uint64_t decode_mark(ByteView file, std::size_t place) {
   if (file.size() < place * kSector + kMarkSize) return 0;
   const ByteView mark = file.subspan(place * kSector, kMarkSize);
@@ -68,7 +68,7 @@ IOStatus SyncedMark::note(std::uint64_t sequence) {
   return IOStatus::OK();
 }
 
-// Under another name first: half a file must never stand where a number is looked for.
+// Writes under a temporary name first, so that a reader never finds a partial file.
 IOStatus SyncedMark::create(std::uint64_t sequence) {
   const std::string mark = encode_mark(sequence);
   std::string content(kPlaces * kSector, '\0');

@@ -1,11 +1,12 @@
-// How far a store was synced: one number in a file of its own, SYNCED, beside RocksDB's.
+// Records how far a store was synced, as a sequence number in the file SYNCED next to RocksDB's files.
 //
-// A write-ahead log that is damaged near its end reads like one whose end never reached the disk, and RocksDB starts
-// with what stands before it. Only a note that was made elsewhere, after the sync, tells one from the other. It is
-// synced itself before the write counts as done, so it covers all that anybody was told is durable, and it never says
-// more than the log has, unless the disk lied.
+// A write-ahead log that is corrupt near its end looks like one whose end never reached the disk, and RocksDB opens
+// with the preceding records. Only a separate mark, written after the sync, distinguishes the two cases. The mark is
+// synced before the write completes, so it covers everything that was reported as durable, and it is never ahead of the
+// log unless the disk lied about a sync.
 //
-// The number stands twice, in sectors of its own, written in turn: one that is torn or damaged leaves the one before.
+// The number is stored twice, in separate sectors that are written alternately, so a torn or corrupt copy leaves the
+// previous number readable.
 #pragma once
 
 #include <rocksdb/file_system.h>
@@ -20,12 +21,12 @@ class SyncedMark {
  public:
   SyncedMark(std::shared_ptr<rocksdb::FileSystem> fs, std::string directory);
 
-  // Reads what was noted before. Corruption: there is a file, and neither of its numbers can be believed.
+  // Reads the mark. Returns Corruption if the file exists but neither copy is valid.
   rocksdb::IOStatus load();
-  [[nodiscard]] std::uint64_t sequence() const { return sequence_; }  // 0: nothing noted, as by earlier releases
-  // Durable when it returns ok. A smaller number changes nothing. One caller at a time.
+  [[nodiscard]] std::uint64_t sequence() const { return sequence_; }  // 0 if there is no mark, as in earlier releases
+  // The mark is durable on success. A smaller number changes nothing. Only one caller at a time is allowed.
   rocksdb::IOStatus note(std::uint64_t sequence);
-  // The store is to go: without it there is nothing to miss.
+  // Removes the mark of a store that is being deleted, so that no records appear to be missing.
   rocksdb::IOStatus remove();
 
  private:
@@ -34,9 +35,9 @@ class SyncedMark {
   std::shared_ptr<rocksdb::FileSystem> fs_;
   const std::string directory_;
   const std::string path_;
-  std::unique_ptr<rocksdb::FSRandomRWFile> file_;  // null until there is one
+  std::unique_ptr<rocksdb::FSRandomRWFile> file_;  // null until the file exists
   std::uint64_t sequence_ = 0;
-  std::size_t place_ = 0;  // of the older number, which the next one replaces
+  std::size_t place_ = 0;  // the slot of the older number, which is overwritten next
 };
 
 }  // namespace ordeal::kv

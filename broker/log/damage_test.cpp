@@ -1,4 +1,4 @@
-// One flipped bit in any file that a start believes: it is refused by name, or everything is as it was.
+// Tests that one flipped bit in any file read at start-up either causes an error that names it, or has no effect.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -19,7 +19,7 @@ Uuid id_of(std::uint8_t n) {
   return id;
 }
 
-// What a start finds in a log directory.
+// What a broker finds in a log directory at start-up.
 struct FoundDirectory {
   Uuid directory;
   std::map<TopicPartition, Uuid> topics;
@@ -67,7 +67,7 @@ std::unique_ptr<TestDisk> stopped_directory() {
 constexpr std::array kGuarded{"meta.properties", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint",
                               "replication-offset-checkpoint", "a-b-3/partition.metadata"};
 
-// A log with all that may stand in the files beside its segments.
+// Writes a log that has every kind of entry in the files next to its segments.
 void write_rich_log(TestLog& t) {
   for (int i = 0; i < 24; ++i) {
     t.append({.records = 2, .timestamp = kTestNow + WallMs{i} * 1000}, 1 + i / 5);

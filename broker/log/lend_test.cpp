@@ -1,4 +1,4 @@
-// Records lent to whoever sends them on are the ones that a copy would have.
+// Tests that zero-copy reads return the same records as copying reads.
 #include <doctest/doctest.h>
 
 #include "broker/base/random.h"
@@ -7,7 +7,7 @@
 namespace ordeal::log {
 namespace {
 
-// Batches from a few bytes to more than is lent at least, some in the file already, the others still in memory.
+// Appends batches from a few bytes to above the zero-copy threshold. Some are in the file, the others still in memory.
 void fill(TestLog& t, Random& random) {
   const bool large = random.chance(2, 3);
   for (int i = 0; i < 30; ++i) {

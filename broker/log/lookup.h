@@ -1,4 +1,4 @@
-// Lookups by time, worked out on the run queue and carried out anywhere: they may read a whole segment.
+// Timestamp lookups. They are prepared on the run queue and may run on any thread, as they may read an entire segment.
 #pragma once
 
 #include <cstdint>
@@ -15,13 +15,13 @@
 
 namespace ordeal::log {
 
-struct LookupPart {  // a segment as it was
+struct LookupPart {  // a snapshot of a segment
   std::string name;
   std::shared_ptr<env::File> file;
   std::uint64_t size = 0;
   Offset base = 0;
-  TimeIndex::Entry before;     // batches up to this one are older; no timestamp: none is known to be
-  std::uint64_t position = 0;  // where to look for that one
+  TimeIndex::Entry before;     // batches up to this entry are older; without a timestamp, none is known to be
+  std::uint64_t position = 0;  // where to search for that batch
 };
 
 // The first record with timestamp >= `timestamp` and offset < `limit`; nullopt if there is none.
@@ -46,8 +46,8 @@ class LargestTime {
 
  private:
   friend class PartitionLog;
-  std::vector<LookupPart> parts_;  // those that the log start or the limit cuts through
-  WallMs best_ = kNoTimestamp;     // of all others
+  std::vector<LookupPart> parts_;  // segments that contain the log start or the limit
+  WallMs best_ = kNoTimestamp;     // the maximum of all other segments
   Offset limit_ = 0;
   Offset log_start_ = 0;
 };

@@ -1,4 +1,4 @@
-// Batches that no client should send, and the code that Apache Kafka 4.3 has for each.
+// Tests malformed batches against the error codes of Apache Kafka 4.3.
 #include <array>
 
 #include "broker/log/test_log.h"
@@ -9,7 +9,7 @@ using wire::ErrorCode;
 
 namespace {
 
-// A sound batch of two records whose header was then written over; its checksum is right again.
+// Returns a valid batch of two records, with a header field overwritten and the checksum recomputed.
 template <class Integer>
 Bytes with(std::size_t at, Integer value) {
   Bytes batch = make_batch({.records = 2});
@@ -68,7 +68,7 @@ TEST_CASE("what was made wrongly is no damage: its client must not send it again
     old[16] = magic;
     CHECK(t.append_error(old).code == ErrorCode::invalid_record);
   }
-  // Kafka fails on these without having a word for it.
+  // Kafka has no specific error code for these.
   CHECK(t.append_error(with_payload(1, Bytes(9, 'x'))).code == ErrorCode::unknown_server_error);
   CHECK(t.append_error(with_payload(5, records)).code == ErrorCode::unknown_server_error);
 }

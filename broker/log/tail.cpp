@@ -42,7 +42,7 @@ class FileWithTail final : public env::File {
       if (offset >= begin && offset + size <= end) return piece.sub(offset - begin, size);
       begin = end;
     }
-    return File::lend_cached(offset, size);  // it lies in several places
+    return File::lend_cached(offset, size);  // the range is not contiguous
   }
   [[nodiscard]] Result<std::uint64_t> size() const override { return end_; }
   [[nodiscard]] WallMs modified() const override { return file_ ? file_->modified() : kNoTimestamp; }
@@ -56,7 +56,7 @@ class FileWithTail final : public env::File {
   [[nodiscard]] std::size_t in_file(std::uint64_t offset, std::size_t size) const {
     return offset < tail_.from ? static_cast<std::size_t>(std::min<std::uint64_t>(size, tail_.from - offset)) : 0;
   }
-  // After the first `done` bytes; returns how many there are then.
+  // Continues after the first `done` bytes, and returns the new total.
   [[nodiscard]] std::size_t copy_tail(std::uint64_t offset, MutableByteView buffer, std::size_t done) const {
     std::uint64_t skip = offset + done - tail_.from;
     for (const Slice& piece : tail_.pieces) {

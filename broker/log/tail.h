@@ -1,8 +1,8 @@
-// The end of a segment that is in memory and not yet in its file: an append hands its bytes over and goes on, and a
-// ticket brings them to the file where waiting for a disk does no harm.
+// The end of a segment that is in memory but not yet in its file. An append hands over its bytes and continues, and a
+// write ticket later writes them on a thread that may block.
 //
-// A Tail belongs to the run queue. What leaves it (pieces, views) keeps its bytes alive and never changes, so it may be
-// used anywhere.
+// A Tail belongs to the run queue. The pieces and views that it returns are immutable and own their bytes, so any
+// thread may use them.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@
 
 namespace ordeal::log {
 
-// Bytes to append. With an owner they may be kept as they are until they are written; without one they are copied.
+// Bytes to append. With an owner they may be referenced until they are written; without one they are copied.
 struct Source {
   Source(ByteView bytes) : view(bytes) {}                               // NOLINT(google-explicit-constructor)
   Source(const Bytes& bytes) : view(bytes) {}                           // NOLINT(google-explicit-constructor)
@@ -40,14 +40,14 @@ class Tail {
   [[nodiscard]] std::uint64_t end() const { return end_; }
   [[nodiscard]] std::uint64_t size() const { return end_ - begin_; }
 
-  // `at` is the end of the file, or of what was taken before.
+  // `at` is the end of the file, or of the previously appended bytes.
   void take(std::uint64_t at, const Source& source);
   [[nodiscard]] TailPart all() const { return {begin_, {pieces_.begin(), pieces_.end()}}; }
   // The file has everything below `position`.
   void written(std::uint64_t position);
 
  private:
-  // Small batches are gathered here, so that they go out in few pieces and do not keep whole requests alive.
+  // Small batches are copied here, so that they are written in few pieces and do not keep entire requests alive.
   struct Block {
     std::shared_ptr<std::uint8_t[]> bytes;
     std::size_t size = 0;
@@ -61,7 +61,7 @@ class Tail {
   Block block_;
 };
 
-// What a reader sees: the file, and after it the tail as it was. It can be read only.
+// Returns a read-only view of the file followed by a snapshot of the tail.
 std::shared_ptr<env::File> with_tail(std::shared_ptr<env::File> file, const Tail& tail);
 
 }  // namespace ordeal::log

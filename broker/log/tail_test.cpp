@@ -1,5 +1,4 @@
-// What is still in memory reads like what is in the file, however both move; and what a ticket has brought to the file
-// is what the death of the process leaves.
+// Tests that bytes in memory read the same as bytes in the file, and that what a ticket wrote survives a process crash.
 #include "broker/log/tail.h"
 
 #include <doctest/doctest.h>
@@ -58,7 +57,7 @@ TEST_CASE("file and tail read as one, whatever was taken, copied, kept and writt
       REQUIRE(lent);
       REQUIRE(std::ranges::equal(lent->value_or(Slice()).view, ByteView(read).first(got)));
     }
-    // What was seen once stays readable as it was.
+    // Earlier views must stay readable and unchanged.
     for (const auto& [view, size] : older) {
       Bytes read(size);
       REQUIRE(view->read_at(0, read).value() == size);

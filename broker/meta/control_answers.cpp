@@ -8,7 +8,7 @@
 namespace ordeal::meta {
 namespace {
 
-// Repetitions come within the patience of a client, half a minute or so.
+// Retries arrive within a client's timeout, about 30 seconds.
 constexpr std::size_t kAnswersMax = 1000;
 
 }  // namespace

@@ -1,9 +1,9 @@
-// What the controller answered to requests that changed something: who asks again is told the same.
+// Caches the controller's responses to requests that changed something, so that a retry gets the same response.
 //
-// A broker repeats its request until it hears an answer. By then the controller may be another, or the first answer was
-// lost with a connection, and a topic that the request itself created "exists already". So such a request has an id,
-// and the log entry that it brings about carries id and answer: whoever leads next finds them there. An entry that was
-// never committed is gone with its answer, and the request takes effect anew.
+// A broker retries a request until it gets a response. If the controller changed or the first response was lost, a
+// retried CreateTopics would report that its own topic already exists. Such a request therefore has an id, and its log
+// entry carries the id and the response, where the next leader finds them. If the entry is never committed, its
+// response disappears with it and the retry is executed again.
 #pragma once
 
 #include <deque>
@@ -16,26 +16,26 @@
 
 namespace ordeal::meta {
 
-// Gives the request an id if a repetition would be answered differently.
+// Gives the request an id if a retry would get a different response.
 void identify(ControllerRequest& request, Random& random);
 
 class ControlAnswers {
  public:
   struct Answer {
     std::string request_id;
-    Offset index = 0;  // of the entry: the answer holds once that is committed
+    Offset index = 0;  // of the entry; the response is valid once that is committed
     ControllerResponse response;
   };
 
   ControlAnswers() = default;
-  // Of the last entries of that log.
+  // Loads the responses from the last entries of the log.
   explicit ControlAnswers(const raft::Raft& log);
 
-  // Puts id and answer into the entry to be appended. Nothing for a request without an id or without an effect.
+  // Adds the id and response to the entry to be appended, unless the request has no id or no effect.
   static void attach(const ControllerRequest& request, const ControllerResponse& response, MetadataBatch& entry);
-  // An entry that was appended.
+  // Records the response in an appended entry.
   void note(const MetadataBatch& entry, Offset index);
-  [[nodiscard]] const Answer* find(const std::string& request_id) const;  // nullptr: not answered yet, or long ago
+  [[nodiscard]] const Answer* find(const std::string& request_id) const;  // nullptr if it is new or was evicted
 
  private:
   void keep(const std::string& request_id, const std::string& answer, Offset index);

@@ -1,4 +1,4 @@
-// Settings of topics, and of what else has some: what may be set, and what a change does to partitions.
+// Validates the settings of topics and other resources, and applies their effects to partitions.
 #include "broker/meta/controller_configs.h"
 
 #include <fmt/format.h>
@@ -19,7 +19,7 @@ std::unexpected<Refusal> refused(std::int32_t code, std::string why) {
 
 std::vector<std::string> elements(const std::string& list) { return config_text::split(list, ','); }
 
-// What a setting that is a list becomes: an element that is there is not added twice.
+// Returns the new value of a list setting. An existing element is not added twice.
 std::string changed_list(const AlterTopicConfigsRequest::ListChange& change, const ConfigMap& configs) {
   const auto own = configs.find(change.name());
   std::vector<std::string> list = elements(own == configs.end() ? change.otherwise() : own->second);
@@ -65,12 +65,12 @@ Changed changes_of(const AlterTopicConfigsRequest::Topic& wanted, const TopicPtr
     if (!value) all.erase(name);
   }
   if (const auto wrong = check_topic_configs(all)) return refused(error_code::kInvalidConfig, *wrong);
-  // Taking back what the topic does not say changes nothing, whatever its name.
+  // Deleting a setting that the topic does not override is a no-op, whatever its name.
   std::erase_if(changes, [&](const auto& change) { return !change.second && !topic->configs.contains(change.first); });
   return changes;
 }
 
-// All settings of a resource after a request that was checked where it came in.
+// Returns all settings of a resource after the request, which the receiving broker has validated.
 ConfigMap changed_configs(const AlterTopicConfigsRequest::Topic& wanted, const ConfigMap& before) {
   ConfigMap after = wanted.replace() ? ConfigMap{} : before;
   for (const AlterTopicConfigsRequest::ListChange& change : wanted.list_changes())
@@ -138,7 +138,7 @@ void Controller::on_alter_topic_configs(const AlterTopicConfigsRequest& request,
       assume.min_isr = wanted_min ? parse_min_isr(*wanted_min) : default_min_isr();
     }
     if (!assume.min_isr) continue;
-    // In the same entry: with a lower minimum the leader goes on without those outside the ISR.
+    // This goes into the same entry: with a lower minimum, the leader proceeds without the replicas outside the ISR.
     for (std::size_t i = 0; i < topic->partitions.size(); ++i)
       update_partition(*topic, static_cast<PartitionId>(i), assume, decision.records);
   }
@@ -162,7 +162,7 @@ void Controller::alter_resource(const AlterTopicConfigsRequest::Topic& wanted, M
     const auto had = before.find(name);
     if (had == before.end() || had->second != value) add_record(name)->set_value(value);
   }
-  // Topics that say nothing themselves follow, in the same entry.
+  // Topics without an override are updated in the same entry.
   const std::string self = std::to_string(config_.self);
   if (resource.type != kBrokerResource || (!resource.name.empty() && resource.name != self)) return;
   Assume assume;

@@ -1,4 +1,4 @@
-// What requests make of settings; shared by the parts of the controller that change them.
+// Helpers for changing settings, shared by the parts of the controller.
 #pragma once
 
 #include <expected>
@@ -17,7 +17,7 @@ struct Refusal {
   std::string why;
 };
 
-// Each in its plain form. Without a value: back to the default.
+// Values are normalized. A missing value resets the setting to its default.
 using Changes = std::map<std::string, std::optional<std::string>>;
 using Changed = std::expected<Changes, Refusal>;
 

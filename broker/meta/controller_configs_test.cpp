@@ -1,4 +1,4 @@
-// Settings that are no topic's, and brokers that are forgotten.
+// Tests the settings of resources other than topics, and the unregistration of brokers.
 #include <doctest/doctest.h>
 
 #include "broker/base/config.h"

@@ -1,9 +1,10 @@
-// Keeps the metadata log readable for every broker of a cluster that is rolled from one release to another.
+// Keeps the metadata log readable by every broker during a rolling upgrade.
 //
-// Level 1 is the first release. Level 2 adds moves of replicas, and settings of what is no topic; level 3 the records
-// of consumer groups (KIP-848) in __consumer_offsets, level 4 those of share groups (KIP-932). Brokers tell their level
-// with every registration and heartbeat, but not in a record: the first release could not read that. The level that all
-// have is recorded as the feature metadata.version, so a later controller knows it of brokers that are down.
+// Level 1 is the first release. Level 2 adds reassignments and settings of resources other than topics. Level 3 adds
+// the records of consumer groups (KIP-848) in __consumer_offsets, and level 4 those of share groups (KIP-932). Brokers
+// report their level in every registration and heartbeat, but not in a record, which the first release could not read.
+// The level that all brokers support is recorded as the feature metadata.version, so a later controller also knows it
+// for brokers that are down.
 #include <fmt/format.h>
 
 #include <algorithm>

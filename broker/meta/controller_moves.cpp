@@ -1,8 +1,9 @@
-// Moves partitions to other replicas (KIP-455).
+// Reassigns partitions (KIP-455).
 //
-// A move begins by adding: newcomers copy from the leader and join the ISR as any follower does. It ends, in an entry
-// of its own, once that costs no copy of what is committed. Only then do replicas leave, and always with a new leader
-// epoch: nothing that a replica reported before it deleted its log counts afterwards. To cancel is to move back.
+// A reassignment first adds the new replicas, which copy from the leader and join the ISR like any follower. It
+// completes in a separate entry, once that loses no copy of committed records. Only then are replicas removed, and
+// always with a new leader epoch, so nothing that a replica reported before it deleted its log counts afterwards. A
+// cancellation is a reassignment to the original replicas.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -68,7 +69,7 @@ void begin_move(const TopicImage& topic, PartitionId number, const std::vector<N
 void Controller::on_move_partitions(const MovePartitionsRequest& request, Decision& decision) const {
   MovePartitionsResponse& response = *decision.response.mutable_move_partitions();
   const std::optional<std::string> too_old = why_not_moves_level();
-  std::map<TopicPartition, std::vector<NodeId>> targets;  // of a partition that is named twice the last counts
+  std::map<TopicPartition, std::vector<NodeId>> targets;  // the last entry for a partition wins
   for (const MovePartitionsRequest::Partition& wanted : request.partitions()) {
     MovePartitionsResponse::Partition& result = *response.add_partitions();
     MoveTarget target = target_of(wanted, image(), request.keep_replication_factor());
@@ -119,7 +120,7 @@ bool Controller::has_arrived(const TopicImage& topic, const PartitionImage& part
            among(partition.last_known_elr, id);
   };
   if (std::ranges::none_of(all_but(partition.replicas, partition.target), counted_on)) return true;
-  // As many in sync as the minimum asks, and as there are of those that it had.
+  // The target needs as many in-sync replicas as the minimum and as the original replicas have, up to its own size.
   const auto staying =
       std::ranges::count_if(partition.target, [&](NodeId id) { return partition.in_isr(id) && active(id, {}); });
   const auto needed =

@@ -1,4 +1,4 @@
-// Moves of partitions as the controller decides them, and the level of metadata that they need.
+// Tests the controller's reassignment decisions and the metadata level that they require.
 #include "broker/meta/controller_fixture.h"
 
 namespace ordeal::meta {
@@ -14,7 +14,7 @@ struct Moves : Fixture {
     REQUIRE(alter_config("t", "min.insync.replicas", "2").error_code() == 0);
   }
   void settle() { commit(controller.end_moves()); }
-  // No replicas: cancel.
+  // An empty list cancels the reassignment.
   std::int32_t move(const Nodes& to, const std::string& topic = "t") {
     ControllerRequest request;
     auto* wanted = request.mutable_move_partitions()->add_partitions();
@@ -126,7 +126,7 @@ TEST_CASE("level: nothing moves while a broker is of the first release, and none
 
   test.levels.clear();
   test.restart(5);
-  test.take_over();  // it has heard of nobody, and need not
+  test.take_over();  // it has had no heartbeats yet, and needs none
   CHECK(test.move({4, 2, 3}) == 0);
   test.levels[6] = 0;
   CHECK(test.register_broker(6, 6).error_code() == error_code::kUnsupportedVersion);

@@ -1,4 +1,4 @@
-// The settings that a node hands on to its controller whenever it leads.
+// The settings that a node passes to its controller when it becomes the leader.
 #pragma once
 
 #include <cstdint>
@@ -9,17 +9,18 @@ namespace ordeal::meta {
 
 struct ControllerSettings {
   Duration session_timeout = 1500ms;  // broker.session.timeout.ms: a silent broker is fenced
-  // A reset connection is a hint of death, never proof: such a broker has this long to be heard of before it is
-  // fenced (fencing a live broker is always safe, only slow).
+  // A connection reset suggests a crash but does not prove one, so the broker has this long to make contact before it
+  // is fenced. Fencing a live broker is safe, only slow.
   Duration lost_connection_grace = 300ms;
-  // ordeal.broker.suspicion.timeout.ms: a broker of which nothing was heard for this long is relieved of what others
-  // can do; zero: only the end of its session moves anything. Every node answers the leader's `raft_heartbeat`.
+  // ordeal.broker.suspicion.timeout.ms: after this long without any message from a broker, other replicas take over its
+  // leadership where they can. With zero, only session expiry does that. Every node responds to the leader's
+  // `raft_heartbeat`.
   Duration suspicion_timeout = 400ms;
 
   std::int32_t num_partitions = 1;              // num.partitions
   std::int32_t default_replication_factor = 1;  // default.replication.factor
-  std::int32_t min_insync_replicas = 1;         // min.insync.replicas, unless the topic says otherwise
-  bool unclean_leader_election = false;         // unclean.leader.election.enable, unless the topic says otherwise
+  std::int32_t min_insync_replicas = 1;         // min.insync.replicas, unless the topic overrides it
+  bool unclean_leader_election = false;         // unclean.leader.election.enable, unless overridden
   bool auto_leader_rebalance = true;            // auto.leader.rebalance.enable
   Duration leader_rebalance_interval = 300s;    // leader.imbalance.check.interval.seconds
 };

@@ -1,4 +1,4 @@
-// Lists of nodes as the controller keeps them, in the order of a partition's replicas, and the record that sets them.
+// Helpers for the controller's node lists, which follow a partition's replica order, and for the record that sets them.
 #pragma once
 
 #include <algorithm>

@@ -1,8 +1,8 @@
-// Runs work that may wait for a disk on threads beside the run queue, with few wake-ups.
+// Runs work that may block on a disk on separate threads, with few wake-ups.
 //
-// Most such work is a write of microseconds, less than it takes to wake a thread. So what one turn of the run queue
-// submits is handed over at once, and only one thread at a time is on its way. Whoever takes a job and leaves others
-// sees to it that one is: no job waits behind another that hangs, as long as a thread is free.
+// Most jobs are writes of a few microseconds, which is less than it takes to wake a thread. The jobs from one turn of
+// the run queue are therefore handed over together, and only one thread at a time is being woken. A thread that takes a
+// job and leaves others queued wakes another, so no job waits behind a stuck one while a thread is free.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -22,13 +22,13 @@ class BlockingPool {
   BlockingPool(const BlockingPool&) = delete;
   BlockingPool& operator=(const BlockingPool&) = delete;
 
-  // Both on the thread of the io_context.
+  // Call both on the thread of the io_context.
   void submit(std::function<void()> job);
-  void join();  // after every job that was submitted
+  void join();  // waits for all submitted jobs
 
  private:
   void work();
-  void summon(std::unique_lock<std::mutex>& lock);  // and unlocks
+  void summon(std::unique_lock<std::mutex>& lock);  // wakes a thread and unlocks
 
   boost::asio::io_context& io_;
   bool summons_posted_ = false;

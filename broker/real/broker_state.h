@@ -1,4 +1,4 @@
-// Describes a running broker under the names of a script's functions (docs/formats/scenario.md).
+// Reports the state of a running broker, using the function names of scripts (docs/formats/scenario.md).
 #pragma once
 
 #include <fmt/format.h>

@@ -9,9 +9,9 @@
 namespace ordeal::real {
 namespace {
 
-constexpr std::size_t kSmallest = 128 << 10;  // what is below it is the heap's business
+constexpr std::size_t kSmallest = 128 << 10;  // smaller allocations use the heap
 
-// Few sizes, so that a block fits many requests. Pages that none of them reaches take no memory.
+// There are few sizes, so that a block fits many requests. Untouched pages take no memory.
 std::size_t block_size(std::size_t bytes) { return std::bit_ceil(bytes); }
 
 }  // namespace
@@ -42,7 +42,7 @@ void* KeptBlocks::do_allocate(std::size_t bytes, std::size_t alignment) {
   const std::size_t size = block_size(bytes);
   {
     const std::scoped_lock lock(mutex_);
-    // The newest: the processor's caches may still have it.
+    // Take the newest block, which may still be in the CPU caches.
     const auto found = std::ranges::find(blocks_.rbegin(), blocks_.rend(), size, &Block::size);
     if (found != blocks_.rend()) {
       void* at = found->at;

@@ -1,8 +1,8 @@
-// Memory for what comes and goes with every request: frames and reads of a megabyte.
+// Caches the large, short-lived buffers of requests: frames and reads of about a megabyte.
 //
-// Left to the allocator, each such block goes back to the kernel, and the next one is faulted in and zeroed page by
-// page, which takes longer than all that a broker does with the bytes. Here the newest blocks wait for the next who
-// needs their size; what exceeds the limit goes back at once, and what nobody has needed for a while at trim().
+// The default allocator returns each such block to the kernel, and the next one is faulted in and zeroed page by page,
+// which takes longer than everything else that a broker does with the bytes. This cache retains the newest blocks for
+// reuse. Blocks above the limit are freed immediately, and idle blocks are freed by trim().
 #pragma once
 
 #include <cstddef>
@@ -19,16 +19,16 @@ class KeptBlocks final : public std::pmr::memory_resource {
   KeptBlocks(const KeptBlocks&) = delete;
   KeptBlocks& operator=(const KeptBlocks&) = delete;
 
-  std::size_t kept() const;  // bytes that nobody uses; never above the limit
+  std::size_t kept() const;  // unused bytes; never above the limit
 
-  // Gives back the blocks that have lain here since the call before, up to about `bytes_max`: it takes time.
+  // Frees the blocks that have been idle since the previous call, up to about `bytes_max` because freeing is slow.
   void trim(std::size_t bytes_max);
 
  private:
   struct Block {
     void* at = nullptr;
     std::size_t size = 0;
-    bool idle = false;  // was here at the last trim()
+    bool idle = false;  // was already cached at the last trim()
   };
 
   void* do_allocate(std::size_t bytes, std::size_t alignment) override;

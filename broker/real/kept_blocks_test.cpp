@@ -21,8 +21,8 @@ TEST_CASE("a block that was given back is the next one of its size, the newest f
   blocks.deallocate(first, kMegabyte);
   CHECK(blocks.kept() == 2 * kMegabyte);
   void* other = blocks.allocate(kMegabyte / 2);
-  CHECK(blocks.kept() == 2 * kMegabyte);  // too large a block is not wasted on it
-  // Sizes that differ a little share a block.
+  CHECK(blocks.kept() == 2 * kMegabyte);  // an oversized block is not used for it
+  // Similar sizes share a block.
   CHECK(blocks.allocate(kMegabyte - 1000) == first);
   CHECK(blocks.allocate(kMegabyte) == second);
   CHECK(blocks.kept() == 0);
@@ -43,7 +43,7 @@ TEST_CASE("no more than the limit is kept, and the oldest goes first") {
   CHECK(blocks.kept() == 3 * kMegabyte);
   void* large = blocks.allocate(4 * kMegabyte);
   std::memset(large, 1, 4 * kMegabyte);
-  blocks.deallocate(large, 4 * kMegabyte);  // never fits, so nobody makes room for it
+  blocks.deallocate(large, 4 * kMegabyte);  // it exceeds the limit, so nothing is evicted for it
   CHECK(blocks.kept() == 3 * kMegabyte);
   CHECK(blocks.allocate(kMegabyte) == taken[4]);
   blocks.deallocate(taken[4], kMegabyte);

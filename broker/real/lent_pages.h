@@ -1,4 +1,4 @@
-// Pages of a file lent from the page cache, so that the kernel sends them without a copy in between.
+// Maps pages of a file from the page cache, so that the kernel can send them without an intermediate copy.
 #pragma once
 
 #include <cstddef>
@@ -15,8 +15,8 @@ enum class NotLent : std::uint8_t {
   impossible,  // this file cannot be mapped, or the process has too many mappings
 };
 
-// The slice ends the mapping. Whoever looks at its bytes may be killed by SIGBUS if the file is cut or cannot be read;
-// a system call that does gets an error.
+// The slice owns the mapping. Reading its bytes may raise SIGBUS if the file is truncated or unreadable; a system call
+// that reads them returns an error instead.
 std::expected<Slice, NotLent> lend_pages(int descriptor, std::uint64_t offset, std::size_t size);
 
 }  // namespace ordeal::real

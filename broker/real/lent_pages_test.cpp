@@ -1,4 +1,4 @@
-// Pages lent from the page cache: what they have, and what becomes of them when their file is cut.
+// Tests the contents of lent pages, also after their file is truncated.
 #include "broker/real/lent_pages.h"
 
 #include <doctest/doctest.h>
@@ -17,7 +17,7 @@ using namespace ordeal;
 
 namespace {
 
-// A file without a name, with drawn bytes.
+// An unlinked file with random bytes.
 struct Scratch {
   explicit Scratch(std::size_t size) : content(size) {
     std::string path = "/var/tmp/ordeal-lent-XXXXXX";  // /tmp may have no disk behind it

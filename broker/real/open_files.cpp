@@ -1,4 +1,4 @@
-// Which files are open, and which have to make room.
+// Tracks open files and evicts the least recently used.
 #include "broker/real/open_files.h"
 
 #include <fcntl.h>
@@ -24,9 +24,9 @@ class OpenFiles::File {
   int descriptor = -1;
   std::size_t users = 0;
   bool unsynced = false;
-  bool nameless = false;   // removed, or another took its name
-  bool abandoned = false;  // closed by its owner while something still holds it
-  int sync_error = 0;      // of a sync that had to be made before closing: the next one that is asked for reports it
+  bool nameless = false;   // removed, or replaced by another file
+  bool abandoned = false;  // closed by its owner while still in use
+  int sync_error = 0;      // from the sync before an eviction; the next sync() reports it
   std::list<File*>::iterator place;
 };
 
@@ -124,7 +124,7 @@ void OpenFiles::Use::wrote() {
 
 int OpenFiles::Use::sync() {
   {
-    // What is written from here on needs a sync of its own.
+    // Later writes need another sync.
     const std::lock_guard lock(files_.mutex_);
     file_->unsynced = false;
     const int failed = std::exchange(file_->sync_error, 0);
@@ -136,7 +136,7 @@ int OpenFiles::Use::sync() {
   return ::fdatasync(descriptor_);
 }
 
-// ---- names that change
+// ---- renames and removals
 
 std::vector<OpenFiles::FilePtr> OpenFiles::at_or_below(const std::string& path) const {
   std::vector<FilePtr> found;

@@ -1,10 +1,9 @@
-// The descriptors of a process's files, of which it may have only so many. A log keeps a file open for each segment, so
-// ten thousand partitions need more than most machines allow: what was used longest ago is closed here, and opened
-// again when it is asked for.
+// An LRU cache of file descriptors. A log has an open file per segment, so ten thousand partitions exceed the limit of
+// most machines. The least recently used file is closed, and reopened on demand.
 //
-// A closed file is found again by its name. So who renames or removes says so (Moving): what is concerned stays open
-// meanwhile, goes by its new name afterwards, and is never closed once it has none. What was written and not synced is
-// synced before it is closed, or a failure of the disk to store it would go unseen.
+// A closed file is reopened by name, so callers must announce renames and removals with Moving. The affected files stay
+// open meanwhile and use their new name afterwards; a file without a name is never closed. A file with unsynced writes
+// is synced before it is closed, because a write-back error would otherwise go unnoticed.
 //
 // Thread-safe.
 #pragma once
@@ -20,7 +19,7 @@
 
 namespace ordeal::real {
 
-// Raises the process's own limit to what it may be at most, and says what it is then.
+// Raises the soft limit to the hard limit, and returns the result.
 std::size_t raise_descriptor_limit();
 
 class OpenFiles {
@@ -28,26 +27,26 @@ class OpenFiles {
   class File;
   using FilePtr = std::shared_ptr<File>;
 
-  // `most`: open at once, unless more are in use.
+  // `most` is the maximum number of open files, unless more are in use.
   explicit OpenFiles(std::size_t most) : most_(most) {}
   OpenFiles(const OpenFiles&) = delete;
   OpenFiles& operator=(const OpenFiles&) = delete;
 
-  // As open(2); null: it failed, with errno.
+  // Like open(2). Returns null and sets errno on failure.
   FilePtr open(const std::string& path, int flags);
   void close(const FilePtr& file);
   std::size_t open_now() const;
 
-  // A file in use: it stays open until this goes.
+  // Keeps a file open for the lifetime of this object.
   class Use {
    public:
     Use(OpenFiles& files, FilePtr file);
     ~Use();
     Use(const Use&) = delete;
     Use& operator=(const Use&) = delete;
-    [[nodiscard]] int descriptor() const { return descriptor_; }  // negative: it could not be opened again, with errno
-    void wrote();                                                 // something that a sync has to store
-    int sync();                                                   // as fdatasync(2)
+    [[nodiscard]] int descriptor() const { return descriptor_; }  // negative if reopening failed; see errno
+    void wrote();                                                 // marks the file as needing a sync
+    int sync();                                                   // like fdatasync(2)
 
    private:
     OpenFiles& files_;
@@ -55,14 +54,14 @@ class OpenFiles {
     int descriptor_ = -1;
   };
 
-  // Holds every open file that is at `path` or below it while its name changes.
+  // Pins every open file at or below `path` while it is renamed or removed.
   class Moving {
    public:
     Moving(OpenFiles& files, std::string path);
     ~Moving();
     Moving(const Moving&) = delete;
     Moving& operator=(const Moving&) = delete;
-    void renamed(const std::string& to);  // it has worked
+    void renamed(const std::string& to);  // call after a successful rename
     void removed();
 
    private:
@@ -72,7 +71,7 @@ class OpenFiles {
   };
 
  private:
-  // All with the lock held.
+  // These require the lock.
   int reopen(File& file);
   void make_room(std::size_t most);
   void shut(File& file);
@@ -81,7 +80,7 @@ class OpenFiles {
   const std::size_t most_;
   mutable std::mutex mutex_;
   std::multimap<std::string, FilePtr> by_path_;
-  std::list<File*> open_;  // the one used longest ago first
+  std::list<File*> open_;  // least recently used first
 };
 
 }  // namespace ordeal::real

@@ -1,4 +1,4 @@
-// More files than descriptors: nobody who has a file notices that it is closed meanwhile.
+// Tests that eviction is invisible to the users of a file when there are more files than descriptors.
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 #include <unistd.h>

@@ -31,7 +31,7 @@ Task<> receive_all(real::RealScheduler* scheduler, env::Network* network, Endpoi
 
 constexpr std::array<std::size_t, 4> kSizes = {5'000'000, 10, 70'000, 1};
 
-// Each piece after a byte that asks for it; a further byte is answered by closing.
+// Sends each piece when a byte requests it, and closes the connection on a further byte.
 Task<> send_on_demand(env::Listener* listener) {
   auto stream = co_await listener->accept();
   REQUIRE(stream.has_value());

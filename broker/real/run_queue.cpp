@@ -10,8 +10,8 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr auto kTurn = milliseconds(1);
-constexpr auto kTold = milliseconds(20);      // for whoever measures
-constexpr auto kTooLong = milliseconds(100);  // for everybody
+constexpr auto kTold = milliseconds(20);      // for profiling
+constexpr auto kTooLong = milliseconds(100);  // for all users
 constexpr auto kLook = milliseconds(5);
 
 std::chrono::nanoseconds thread_time() {
@@ -59,7 +59,7 @@ void RunQueue::take_turn() {
   const auto over = [&] { return stopped_ || accounted_ - begun >= kTurn; };
   do {
     while (!first_.empty() && !over()) run_next(first_);
-    if (!rest_.empty() && !stopped_) run_next(rest_);  // one at least in every turn, however much is urgent
+    if (!rest_.empty() && !stopped_) run_next(rest_);  // at least one per turn, despite urgent steps
   } while (!idle() && !over());
   turn_is_due_ = !idle();
   if (turn_is_due_) ask_for_turn();

@@ -1,12 +1,11 @@
-// The steps of a node's tasks that are ready to run, on a real thread.
+// Schedules the runnable steps of a node's tasks on a real thread.
 //
-// Asio says when a socket or a timer is ready, and knows no urgency: a heartbeat that arrives behind a hundred
-// megabytes of records would wait for all of them, and a busy node would look dead. So the steps of tasks wait here, in
-// two lanes. Steps of the first lane go before all others, and Asio is asked for more after a millisecond at the
-// latest, or after the one step that takes longer.
+// Asio reports ready sockets and timers without priorities. A heartbeat that arrives behind 100 MB of records would
+// wait for all of them, and a busy node would appear dead. Steps therefore wait here, in two lanes. The first lane has
+// priority, and Asio is polled again after at most a millisecond, or after a single step that takes longer.
 //
-// Such a step is told as `loop.busy`, with the name of its task. What it spent waiting for the disk or for a processor
-// is part of its time: nothing else on this thread went on meanwhile.
+// A long step is traced as `loop.busy` with the name of its task. Its time includes waiting for the disk or a CPU,
+// because nothing else ran on this thread meanwhile.
 #pragma once
 
 #include <atomic>
@@ -28,13 +27,13 @@ class RunQueue {
  public:
   using Clock = std::chrono::steady_clock;
 
-  // What a step belongs to. There are few, and each stays where it is.
+  // The kind of task that a step belongs to. There are few kinds, and their addresses are stable.
   struct Kind {
     std::string name;
     bool first = false;
   };
 
-  // Of one task, to be given to Asio. It never runs a step at once.
+  // The Asio executor of one task. It never runs a step inline.
   class Executor {
    public:
     Executor(RunQueue& queue, const Kind& kind) : queue_(&queue), kind_(&kind) {}
@@ -60,14 +59,14 @@ class RunQueue {
   RunQueue& operator=(const RunQueue&) = delete;
 
   Executor executor(std::string_view task, bool first);
-  // Whether the step that runs now is one of the first lane.
+  // Whether the current step is in the first lane.
   [[nodiscard]] bool runs_first() const { return running_ != nullptr && running_->first; }
-  // A timer that was due at `due` fires now: if that is late, something kept the thread.
+  // Call this when a timer that was due at `due` fires. If it is late, something blocked the thread.
   void note_timer(Clock::time_point due) { account(due, kAsio); }
   void stop() { stopped_ = true; }  // after the step in progress; from any thread
   void go_on() { stopped_ = false; }
-  // Nobody will run steps any more: what is left is destroyed, and what comes is done at once, as it only lets go of
-  // things.
+  // Destroys the remaining steps once the queue will no longer run. Later steps run inline, as they only release
+  // resources.
   void abandon();
 
  private:
@@ -94,10 +93,10 @@ class RunQueue {
   std::atomic<bool> stopped_ = false;
   bool abandoned_ = false;
 
-  Clock::time_point accounted_{};  // what the thread did is known up to here
+  Clock::time_point accounted_{};  // the thread's time is accounted for up to here
   Clock::time_point asked_for_turn_{};
   Clock::time_point looked_at_processor_{};
-  std::chrono::nanoseconds processor_time_{};  // of this thread, when it was looked at
+  std::chrono::nanoseconds processor_time_{};  // of this thread, at the last measurement
 };
 
 }  // namespace ordeal::real

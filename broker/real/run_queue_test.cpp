@@ -1,4 +1,4 @@
-// What the run queue adds to Asio's: urgency, and a word about steps that take long.
+// Tests what the run queue adds to Asio: priorities, and trace events for long steps.
 #include "broker/real/run_queue.h"
 
 #include <doctest/doctest.h>
@@ -47,7 +47,7 @@ void work_here(int ms) {
   }
 }
 
-// Makes itself ready again at once, so many times.
+// Reschedules itself immediately, `times` times.
 Task<> come_back(env::Scheduler* scheduler, int times, std::function<void()> each) {
   for (int i = 0; i < times; ++i) {
     each();
@@ -109,7 +109,7 @@ TEST_CASE("blocking work of the first lane does not wait for that of others") {
     loop->stop();
   };
   auto urgent = [](env::Scheduler* scheduler, std::atomic<bool>* done) -> Task<> {
-    co_await scheduler->sleep_for(5ms);  // the only usual thread is taken by now
+    co_await scheduler->sleep_for(5ms);  // the only ordinary thread is busy by now
     std::function<void()> work = [done] { *done = true; };
     co_await scheduler->run_blocking(std::move(work));
   };
@@ -134,7 +134,7 @@ TEST_CASE("a step that takes long is told by the name of its task, and whether i
     world.scheduler.spawn(steps(&world.scheduler), "Produce");
     world.scheduler.run();
   }
-  std::erase_if(trace.told, [](const Told& one) { return one.step != "Produce"; });  // a busy machine has more to tell
+  std::erase_if(trace.told, [](const Told& one) { return one.step != "Produce"; });  // a busy machine reports more
   REQUIRE(trace.told.size() >= 2);
   CHECK(trace.told[0].ms >= 130);
   CHECK(trace.told[0].processor_ms < 60);

@@ -1,4 +1,4 @@
-// Keeps the list of lent pages that have a file behind them, and takes pages out of the cache.
+// Tracks the lent pages that are backed by a file, and detaches pages from the page cache.
 #include "broker/real/sent_pages.h"
 
 #include <fcntl.h>
@@ -42,13 +42,13 @@ bool can_detach_pages(int descriptor) {
   return file.stx_dio_offset_align > 0 && file.stx_dio_offset_align <= kSentPage;
 }
 
-// A direct write makes the cache forget its folio, whoever still refers to it. It writes what stands there already.
+// A direct write evicts the folio from the cache even if it is still referenced. It rewrites the existing contents.
 int detach_page(int descriptor, std::uint64_t offset) {
   if (offset == 0 || !can_detach_pages(descriptor)) return 0;
   alignas(kSentPage) std::array<std::uint8_t, kSentPage> page{};
   const auto begin = static_cast<off_t>(offset / kSentPage * kSentPage);
   const ssize_t got = ::pread(descriptor, page.data(), page.size(), begin);
-  if (got < std::ssize(page)) return got < 0 ? -1 : 0;  // a page that is not whole was never sent
+  if (got < std::ssize(page)) return got < 0 ? -1 : 0;  // a partial page was never sent
   const int direct = ::open(path_of_descriptor(descriptor).c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC);
   if (direct < 0) return -1;
   const ssize_t put = ::pwrite(direct, page.data(), page.size(), begin);

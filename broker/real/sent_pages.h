@@ -1,8 +1,9 @@
-// Lets a socket send lent pages from their file (sendfile), and keeps them as they are when the file is cut.
+// Lets a socket send lent pages from their file with sendfile, and preserves them when the file is truncated.
 //
-// sendfile copies nothing: the socket refers to the page cache until the receiver has the bytes, which may be long
-// after the call. A cut takes whole folios out of the cache unchanged, but the one that it goes through is zeroed
-// behind it and then written to again. So that one is taken out first, and only files that allow this are sent from.
+// sendfile does not copy: the socket references the page cache until the receiver has the bytes, which may be long
+// after the call. Truncation removes entire folios from the cache unchanged, but the folio that contains the new end is
+// zeroed from there and later overwritten. That folio is therefore detached first, and sendfile is used only for files
+// that support this.
 #pragma once
 
 #include <cstddef>
@@ -22,12 +23,13 @@ struct FileRange {
 
 // Whether detach_page() works on this file: ext4 and XFS with direct I/O, from Linux 6.1 on.
 bool can_detach_pages(int descriptor);
-// To be called before the file is cut at `offset`. As a system call: 0, or -1 with errno.
+// Call this before the file is truncated at `offset`. Returns 0, or -1 with errno.
 int detach_page(int descriptor, std::uint64_t offset);
 
-// The same bytes, which file_range_of() knows as long as they live. `open` keeps the descriptor open for that long.
+// Returns the same bytes, registered with file_range_of() for their lifetime. `open` keeps the descriptor open
+// meanwhile.
 Slice with_file_range(Slice lent, int descriptor, std::uint64_t offset, std::shared_ptr<const void> open);
-// Where the beginning of these bytes may be sent from. The rest, a page that is not whole, has to be copied.
+// Returns the file range from which the start of these bytes can be sent. The rest, a partial page, must be copied.
 std::optional<FileRange> file_range_of(ByteView bytes);
 
 }  // namespace ordeal::real

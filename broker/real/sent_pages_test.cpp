@@ -1,4 +1,4 @@
-// Bytes that a socket sends from a file arrive as they were, whatever becomes of the file afterwards.
+// Tests that bytes sent from a file arrive unchanged, whatever happens to the file afterwards.
 #include "broker/real/sent_pages.h"
 
 #include <doctest/doctest.h>
@@ -15,7 +15,7 @@ using namespace ordeal;
 
 namespace {
 
-// A file of drawn bytes, of which those from `kFrom` on are sent between two words.
+// A file of random bytes. Those from `kFrom` on are sent between two strings.
 struct Sending {
   static constexpr std::size_t kFrom = 100;
 

@@ -1,6 +1,6 @@
-// Writes what changes of some JSON objects to a file, for a script that waits for conditions.
+// Appends the changes of some JSON objects to a file, for a script that waits for conditions.
 //
-// docs/formats/nemesis.md has the format. It writes on the caller's thread, so it is for trials only.
+// docs/formats/nemesis.md describes the format. Writes block the caller's thread, so this is only for trials.
 #pragma once
 
 #include <fstream>

@@ -1,4 +1,4 @@
-// When a broker compacts its logs: how long the dirty ones wait, whatever the durability.
+// Tests how long dirty logs wait for compaction, with any durability setting.
 #include "broker/replica/replica_cluster_test.h"
 
 using namespace ordeal;

@@ -1,4 +1,4 @@
-// How long a fetch waits: until there is as much as it wants, counting what its own limits keep out of the answer.
+// Tests that a fetch waits for its minimum bytes, counting the data that its own limits exclude from the response.
 #include "broker/replica/replica_cluster_test.h"
 
 using namespace ordeal;
@@ -9,12 +9,12 @@ namespace {
 
 struct Asked {
   std::int32_t min_bytes = 1;
-  std::int32_t max_bytes = 1 << 20;  // of the answer
+  std::int32_t max_bytes = 1 << 20;  // of the response
   std::int32_t partition_max_bytes = 1 << 20;
   Offset from = 0;
 };
 
-// What a client of a log with ten records of a kilobyte gets, and after how long.
+// What a client gets from a log with ten records of a kilobyte, and after how long.
 struct Answer {
   std::size_t records = 0;
   Duration after{};

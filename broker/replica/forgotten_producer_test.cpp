@@ -1,5 +1,5 @@
-// Idempotent producers that a partition has forgotten, or that are older than it, go on where they were; new ones begin
-// at sequence 0. As a broker's replication decides it, over restarts and topics that are made anew.
+// Tests that idempotent producers that a partition has expired, or that predate it, continue their sequence, while new
+// producers start at 0. This must hold across restarts and recreated topics.
 #include "broker/meta/control.pb.h"
 #include "broker/replica/replica_cluster_test.h"
 
@@ -21,7 +21,7 @@ ErrorCode send(Cluster& cluster, ProducerId producer, std::int32_t sequence) {
   return cluster.append(1, builder.build()).error;
 }
 
-// As a broker does that needs ids for new producers.
+// Allocates a producer id as a broker would.
 ProducerId next_producer(Cluster& cluster) {
   meta::ControllerRequest request;
   auto& body = *request.mutable_allocate_producer_ids();
@@ -43,7 +43,7 @@ TEST_CASE("a producer that was silent past its expiration goes on, also after a 
     const ProducerId producer = next_producer(cluster);
     REQUIRE(send(cluster, producer, 0) == ErrorCode::none);
     cluster.world.set_wall_offset(1, 25h);
-    cluster.run_for(6min);  // retention looks for silent producers every five
+    cluster.run_for(6min);  // producer expiry runs every five minutes
     if (restarts) {
       cluster.stop(1);
       cluster.start(1);

@@ -11,7 +11,7 @@ void Partition::on_log_fits(LeaderEpoch epoch, Instant now) {
   if (role_ == Role::follower && epoch == leader_epoch_) fitted_at_ = now;
 }
 
-// A follower that is cut off hears of neither its leader nor the ISR: so silence ends its right too.
+// A follower behind a network partition learns of no leader or ISR change, so it also stops serving after a silence.
 ErrorCode Partition::check_reader(LeaderEpoch current_leader_epoch, bool in_session, Instant now) const {
   const ErrorCode error = check_leader(current_leader_epoch, in_session);
   if (error != ErrorCode::not_leader_or_follower || role_ != Role::follower) return error;

@@ -1,4 +1,4 @@
-// Which replica may answer a consumer, and the throttle of those that catch up.
+// Tests which replica may serve a consumer, and the throttle for replicas that are catching up.
 #include <doctest/doctest.h>
 
 #include "broker/replica/partition.h"

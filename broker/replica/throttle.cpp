@@ -1,4 +1,4 @@
-// Limits the rate at which replicas are copied: bytes are paid for with time.
+// Limits the replication rate by charging time for bytes.
 #include "broker/replica/throttle.h"
 
 #include <fmt/format.h>

@@ -14,7 +14,7 @@ class Throttle {
   void set_rate(std::optional<std::int64_t> bytes_per_second);  // none: no limit
   [[nodiscard]] bool limits() const { return rate_.has_value(); }
   [[nodiscard]] Instant open_at() const { return open_at_; }
-  // What to send at once, so that those who wait behind it wait little.
+  // The bytes to send at a time, small enough that other replicas do not wait long.
   [[nodiscard]] std::int64_t portion() const;
   void spend(std::int64_t bytes, Instant now);
 
@@ -23,7 +23,7 @@ class Throttle {
   Instant open_at_{};
 };
 
-// Whether a topic's `*.replication.throttled.replicas`, in its plain form, names this replica.
+// Whether a topic's normalized `*.replication.throttled.replicas` lists this replica.
 bool names_replica(std::string_view list, PartitionId partition, NodeId broker);
 
 }  // namespace ordeal::replica

@@ -1,4 +1,4 @@
-// What one whole broker answers where clients ask for what cannot be: Apache Kafka 4.3's codes, in its order.
+// Tests that a broker rejects invalid requests with the error codes of Apache Kafka 4.3, in Kafka's order.
 #include "broker/coord/placement.h"
 #include "broker/server/broker_world_test.h"
 #include "broker/wire/messages/group_offsets.h"

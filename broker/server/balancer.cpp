@@ -1,4 +1,4 @@
-// Looks at the image now and then, and asks the controller for the next moves towards an even cluster.
+// Periodically checks the image, and requests the next reassignments towards a balanced cluster.
 #include "broker/server/balancer.h"
 
 #include <algorithm>
@@ -10,9 +10,9 @@ namespace ordeal::server {
 namespace {
 
 constexpr int kMovesAtOnce = 16;
-constexpr Duration kBalancePatience = 2s;  // the next look asks again
+constexpr Duration kBalancePatience = 2s;  // the next check retries
 
-// None while something is down, out of sync or on its way: then nothing more is to move.
+// Returns nullopt while a broker is down, a replica is out of sync or a reassignment is in progress.
 std::optional<balance::Layout> layout_at_rest(const meta::ClusterImage& image) {
   balance::Layout layout;
   for (const auto& [id, broker] : image.brokers()) {
@@ -41,7 +41,7 @@ meta::ControllerRequest first_moves(const balance::Replicas& moves) {
   return request;
 }
 
-// Empty: none.
+// Returns an empty string on success.
 std::string trouble_of(const Result<meta::ControllerResponse>& answer) {
   if (!answer) return answer.error().text;
   for (const auto& result : answer->move_partitions().partitions()) {
@@ -61,7 +61,7 @@ bool led_as_preferred(const meta::ClusterImage& image) {
 }  // namespace
 
 env::Task<> keep_balanced(env::Env* env, meta::Node* node, env::Gate* gate, Duration interval) {
-  Offset judged = -1;  // the image in which nothing was left to do
+  Offset judged = -1;  // the last image that needed no changes
   while (co_await gate->sleep_for(interval)) {
     const meta::ImagePtr image = node->image();
     if (!node->is_active_controller() || image->offset() == judged) continue;

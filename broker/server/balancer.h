@@ -1,4 +1,4 @@
-// Spreads replicas and leaders evenly by itself, where ordeal.auto.balance.interval.ms asks for it.
+// Balances replicas and leaders automatically if ordeal.auto.balance.interval.ms is set.
 #pragma once
 
 #include "broker/env/env.h"
@@ -7,8 +7,8 @@
 
 namespace ordeal::server {
 
-// Until the gate closes. Acts while the node is the active controller and the cluster is whole, a few partitions at a
-// time, by the requests that an administrator would send. Brokers with `cordoned.log.dirs` are emptied.
+// Runs until the gate closes. While the node is the active controller and the cluster is healthy, it reassigns a few
+// partitions at a time with ordinary admin requests. Brokers with `cordoned.log.dirs` are drained.
 env::Task<> keep_balanced(env::Env* env, meta::Node* node, env::Gate* gate, Duration interval);
 
 }  // namespace ordeal::server

@@ -1,4 +1,4 @@
-// One whole broker on a simulated node, and a client beside it.
+// A complete broker on a simulated node, and a client for it.
 #pragma once
 
 #include "broker/server/broker.h"
@@ -61,7 +61,7 @@ class BrokerWorld {
   env::Env* client = nullptr;
 };
 
-// To partition 0 of a topic, acknowledged by all of its replicas.
+// Returns a request for partition 0 of a topic, with acks=all.
 inline wire::ProduceRequest produce_request(const std::string& topic, Bytes records) {
   wire::ProduceRequest request;
   request.acks = -1;

@@ -1,5 +1,5 @@
-// Fills a request as nobody sane would: names of every length, numbers at their limits, lists that repeat themselves,
-// records that are damaged. Legal as far as the encoding goes; what is wrong is for the broker to say.
+// Fills a request with random extreme values: names of every length, numbers at their limits, lists with duplicates and
+// corrupt records. The encoding is valid; the broker must detect what else is wrong.
 #pragma once
 
 #include <algorithm>
@@ -17,7 +17,7 @@
 
 namespace ordeal::server::testing {
 
-// Topics that requests name again and again, so that some of them are there.
+// Topic names that requests reuse, so that some of the topics exist.
 inline const std::vector<std::string>& drawn_names() {
   static const std::vector<std::string> names{"t",
                                               "a.b",
@@ -95,7 +95,7 @@ class DrawnFill {
   void fill(const char* name, std::vector<T>& member, wire::Versions) {
     member.resize(random_.chance(1, 30) ? 100 : random_.below(4));
     for (T& element : member) fill(name, element, wire::kAllVersions);
-    // The same many times over: an answer may be much longer than its question.
+    // Repeats an element many times, because a response may be much larger than its request.
     if (!member.empty() && random_.chance(1, 40)) member.resize(1000, T(member.front()));
   }
   template <class T>
@@ -108,9 +108,9 @@ class DrawnFill {
   }
 
   std::int64_t number(std::string_view name) {
-    // A broker may wait for as long as it is told to.
+    // A broker may wait for as long as the request allows.
     if (name.ends_with("timeout_ms") || name == "max_wait_ms") return random_.between(-1, 50);
-    // Partitions by the thousand have a test of their own.
+    // Thousands of partitions are tested separately.
     static constexpr std::array<std::int64_t, 5> kCounts{-1, 0, 1, 10'001, std::numeric_limits<std::int32_t>::max()};
     if (name == "num_partitions" || name == "count") return one_of(kCounts);
     static constexpr std::array<std::int64_t, 12> kEdges{
@@ -134,7 +134,7 @@ class DrawnFill {
       builder.append(1000, std::nullopt, as_bytes(value));
     Bytes batch = builder.build();
     if (random_.chance(1, 3)) batch[random_.below(std::min<std::size_t>(batch.size(), 70))] ^= 0x81;
-    if (random_.chance(1, 2)) {  // what is wrong then is not for the checksum to find
+    if (random_.chance(1, 2)) {  // so that the checksum does not catch the error
       constexpr std::size_t kChecksum = 17;
       constexpr std::size_t kCovered = 21;
       store_be(batch.data() + kChecksum, crc32c(ByteView(batch).subspan(kCovered)));

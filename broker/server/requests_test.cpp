@@ -1,4 +1,4 @@
-// Whatever is asked of a broker, it lives, answers others meanwhile, and starts again with what was left of it.
+// Tests that a broker survives any request, serves other clients meanwhile, and restarts from the resulting state.
 #include "broker/meta/topic_config.h"
 #include "broker/server/broker_world_test.h"
 #include "broker/server/drawn_request_test.h"
@@ -11,7 +11,7 @@ using wire::ErrorCode;
 
 namespace {
 
-constexpr std::size_t kReplyMax = 8 << 20;  // beyond what was sent: the cluster is small
+constexpr std::size_t kReplyMax = 8 << 20;  // in excess of the request; the cluster is small
 
 ConfigMap few_partitions() {
   return {{"offsets.topic.num.partitions", "2"}, {"transaction.state.log.num.partitions", "2"}};
@@ -28,7 +28,7 @@ struct Question {
 using QuestionPtr = std::shared_ptr<Question>;
 
 env::Task<> ask(BrokerWorld* world, QuestionPtr question) {
-  const std::uint16_t port = question->frame.size() % 2 == 0 ? 9092 : 9093;  // brokers may ask for more
+  const std::uint16_t port = question->frame.size() % 2 == 0 ? 9092 : 9093;  // brokers may send more APIs
   question->wire = co_await Wire::open(world->client, port);
   Bytes frame = question->frame;
   co_await question->wire->send_bytes(std::move(frame));
@@ -36,7 +36,7 @@ env::Task<> ask(BrokerWorld* world, QuestionPtr question) {
   question->done = true;
 }
 
-// Another client, which wants what clients want.
+// Another client, which sends ordinary requests.
 env::Task<> use_normally(BrokerWorld* world, int* served) {
   auto wire = co_await Wire::open(world->client);
   wire::MetadataRequest about;
@@ -69,7 +69,7 @@ void put_question(BrokerWorld& world, const QuestionPtr& question) {
   world.world.spawn(*world.client, ask(&world, question), "question");
   (void)world.world.run_until([&] { return question->done; }, 300ms);
   if (question->done || !question->wire) return;
-  question->wire->close();  // it waits for something; its client has gone
+  question->wire->close();  // the request is waiting, and its client disconnects
   (void)world.world.run_until([&] { return question->done; }, 300ms);
 }
 
@@ -84,7 +84,7 @@ QuestionPtr draw_question(Random& random) {
   question->what = fmt::format("{} version {}", Request::kName, version);
   question->frame = Wire::frame_of(7, version, request);
   if (random.chance(1, 4)) {
-    // Damage behind the header: lengths, counts, tags.
+    // Corrupt the bytes after the header: lengths, counts and tags.
     question->sound = false;
     const std::size_t header = 20;
     for (std::uint64_t i = 1 + random.below(3); i > 0 && question->frame.size() > header; --i)
@@ -128,7 +128,7 @@ void ask_everything(std::uint64_t seed, int rounds) {
   check_alive(world, "another start");
 }
 
-// With one setting out of the ordinary. Whether its records are taken is the topic's business.
+// Uses a topic with one unusual setting. Depending on that setting, the topic may reject the records.
 env::Task<> use_topic(BrokerWorld* world, std::string name, std::string setting, std::string value) {
   auto wire = co_await Wire::open(world->client);
   wire::CreateTopicsRequest create;
@@ -218,7 +218,7 @@ TEST_CASE("ten thousand partitions in one request keep nobody from being served"
   question->frame = Wire::frame_of(7, 7, create);
   put_question(world, question);
   check_alive(world, "ten thousand partitions");
-  // As many more are no question of one request, and a request that names them all many times is answered once.
+  // A request that lists this large topic many times gets its description only once.
   wire::MetadataRequest about;
   about.topics.emplace().resize(10'000, {{}, "many"});
   question = std::make_shared<Question>();
@@ -230,7 +230,7 @@ TEST_CASE("ten thousand partitions in one request keep nobody from being served"
   check_alive(world, "the description of ten thousand partitions");
 }
 
-// For hands: --no-skip -tc="*many drawn requests*".
+// Run manually with --no-skip -tc="*many drawn requests*".
 TEST_CASE("a broker lives through many drawn requests" * doctest::skip()) {
   for (std::uint64_t seed = 100; seed < 140; ++seed) ask_everything(seed, 30);
 }

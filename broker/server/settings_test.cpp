@@ -1,4 +1,4 @@
-// Settings and paged topics over connections, with the answers of Apache Kafka 4.3.1 to the same.
+// Compares the responses for settings and paged topics with those of Apache Kafka 4.3.1.
 #include "broker/server/broker_world_test.h"
 
 using namespace ordeal;

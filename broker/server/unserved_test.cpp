@@ -1,4 +1,4 @@
-// APIs that Kafka serves and this broker does not: every one is refused in its own format.
+// Tests that every API that Kafka supports and this broker does not is rejected in its own response format.
 #include "broker/server/handlers/unserved.h"
 
 #include <algorithm>
@@ -32,7 +32,7 @@ env::Task<> exchange(ServerWorld* world, Bytes frame, std::optional<Slice>* repl
   wire->close();
 }
 
-// The answer without its correlation id; empty: the connection was closed.
+// Returns the response without its correlation id, or nothing if the connection was closed.
 Bytes ask(ServerWorld& world, Bytes frame) {
   std::optional<Slice> reply;
   world.run(exchange(&world, std::move(frame), &reply));
@@ -47,7 +47,7 @@ std::size_t lines(ServerWorld& world, std::string_view kind) {
       std::ranges::count_if(world.world.trace().events(), [&](const auto& event) { return event.kind == kind; }));
 }
 
-// What the patterns make of an error and its text.
+// Returns the encoding of an error code and message in the patterns.
 Bytes with_error(std::int16_t code, std::string_view text, const Bytes& before, const Bytes& after) {
   Bytes out = before;
   wire::Writer writer(out);

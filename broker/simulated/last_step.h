@@ -1,8 +1,8 @@
-// Which step a world is in, and whose task runs in it. The page may be shared with another process: whoever watches
-// this one then knows in what it died, or what it does not come back from.
+// Records the current step of a simulation and the node whose task runs in it. The page may be shared with a
+// supervising process, which then knows the step in which this process crashed or hung.
 //
-// A node is to blame only for what its own task does. What the world does on the way (a simulated disk, a network, an
-// invariant that looks) is `aside`: a mistake there is the harness'.
+// A node is blamed only for what its own task does. Simulator code that runs within the step (a simulated disk, the
+// network, an invariant) is marked `aside`, and a failure there is a harness error.
 #pragma once
 
 #include <atomic>
@@ -15,22 +15,22 @@ namespace ordeal::sim {
 
 struct LastStep {
   std::atomic<std::uint64_t> number{0};
-  std::atomic<std::uint64_t> digest{0};  // of all before it: worlds that agree on it are one world up to here
-  std::atomic<NodeId> node{kNoNode};     // positive: a broker's; else a client's, or nobody's between two steps
+  std::atomic<std::uint64_t> digest{0};  // of all earlier steps; equal digests mean identical runs so far
+  std::atomic<NodeId> node{kNoNode};     // positive for a broker; otherwise a client, or none between steps
   std::atomic<int> aside{0};
-  std::atomic<bool> ended{false};  // the world was ended before this step, as an Ending asked
+  std::atomic<bool> ended{false};  // an Ending stopped the simulation before this step
 };
 
-// A broker that does not outlive a step, known from an earlier run of the same world: this one ends before that step.
+// A step that a broker did not survive in an earlier run of the same simulation. This run stops before that step.
 struct Ending {
   std::uint64_t number = 0;
   std::uint64_t digest = 0;
   NodeId node = kNoNode;
-  std::string invariant;  // as whose breach it counts
+  std::string invariant;  // the invariant that is reported as violated
   std::string why;
 };
 
-// Thrown between two steps: the world ends here, since a broker is done for.
+// Thrown between two steps to end the simulation after a broker has failed.
 struct NodeEnded {
   NodeId node = kNoNode;
   std::string invariant;

@@ -1,4 +1,4 @@
-// What a store makes of files that are not as it left them: damage is refused by name, a torn end is not damage.
+// Tests that a store reports corruption of its files by name, and does not treat a torn end as corruption.
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
@@ -15,7 +15,7 @@ namespace {
 using kv::KvStore;
 using kv::Sync;
 
-// The files of a store, by path: what a machine would find after the process was killed.
+// The files of a store by path, as they would be after the process was killed.
 using Files = std::map<std::string, std::string>;
 
 constexpr const char* kFolder = "/data/metadata";
@@ -58,7 +58,7 @@ void put_number(KvStore& store, int number, Sync sync) {
   REQUIRE(store.write(batch, sync).has_value());
 }
 
-// How many of the numbered rows there are: those from 0 on, without a gap. An error if some cannot be read.
+// Counts the consecutive numbered rows from 0. Fails if a row cannot be read.
 Result<int> rows_of(const KvStore& store) {
   int rows = 0;
   bool in_line = true;
@@ -118,7 +118,7 @@ TEST_CASE("a flipped bit in any synced record of the write-ahead log is refused 
     CHECK(opened.error().code == Errc::corrupt);
     CHECK_MESSAGE(opened.error().text.find(written.log) != std::string::npos, opened.error().text);
     CHECK(opened.error().text.find("12 changes were synced") != std::string::npos);
-    // What stands behind the damage is still there.
+    // The data after the corruption is still there.
     CHECK(store.files().at(written.log) == before.at(written.log));
   }
   store.lay_down(written.files);
@@ -181,7 +181,7 @@ TEST_CASE("a flipped bit in any other file of a store is refused, or changes not
   DamagedStore store;
   write_rows(store, 6, 0);
   {
-    const auto again = store.open();  // now the rows are in a sorted file, and more come behind them
+    const auto again = store.open();  // the rows are now in an SST file, and more follow
     REQUIRE(again.has_value());
     for (int row = 6; row < 9; ++row) put_number(**again, row, Sync::yes);
   }

@@ -1,11 +1,12 @@
-// Lists the APIs of Kafka's protocol that are served. Keys, versions, codecs, dispatch and fuzzer are made from it.
+// Lists the supported APIs of Kafka's protocol. Keys, versions, codecs, dispatch and the fuzzer are generated from it.
 //
-// A row: Kafka's name; ours, which is also the handler's; the key; the first and last version advertised; the first and
-// last version read; the first flexible one. The ranges are those of Kafka 4.3.
+// Each row has Kafka's name; our name, which is also the handler's; the key; the first and last advertised version; the
+// first and last readable version; and the first flexible version. The ranges are those of Kafka 4.3.
 //
-// Produce is advertised from 0 though 0 to 2 are refused: librdkafka before 2.15 looks for 0 to decide whether it may
-// compress (KAFKA-18659). InitProducerId 6 and ApiVersions 5 are readable but not yet stable in Kafka 4.3, hence not
-// advertised. Nor are ReadShareGroupState and WriteShareGroupState, which only brokers may send.
+// Produce is advertised from version 0 although 0 to 2 are rejected, because librdkafka before 2.15 looks for 0 to
+// decide whether it may compress (KAFKA-18659). InitProducerId 6 and ApiVersions 5 are readable but not yet stable in
+// Kafka 4.3, so they are not advertised. Neither are ReadShareGroupState and WriteShareGroupState, which only brokers
+// may send.
 #pragma once
 
 #define ORDEAL_DATA_APIS(X)                              \

@@ -1,4 +1,4 @@
-// Frames in pieces: the same bytes as in one, without a copy of what is large.
+// Tests that a gathered frame has the same bytes as a contiguous one, without copying large fields.
 #include <doctest/doctest.h>
 
 #include "broker/base/random.h"

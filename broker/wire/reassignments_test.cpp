@@ -1,4 +1,4 @@
-// Golden bytes of the requests that move replicas, written down from the specification.
+// Golden bytes of the reassignment requests, derived from the specification.
 #include "broker/wire/messages/reassignments.h"
 
 #include <doctest/doctest.h>

@@ -1,4 +1,4 @@
-// What a message looks like on the wire, without its frame: for tests that compare bytes.
+// Encodes a message without its frame, for tests that compare bytes.
 #pragma once
 
 #include "broker/base/bytes.h"

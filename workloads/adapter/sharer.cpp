@@ -8,7 +8,7 @@
 namespace ordeal::adapter {
 namespace {
 
-// The adapter protocol's words, by Kafka's numbers.
+// The adapter protocol's outcome names, indexed by Kafka's acknowledgement types.
 constexpr std::array kOutcomes{"", "accept", "release", "reject", "renew"};
 
 class AdapterSharer final : public client::ShareClient {
@@ -26,7 +26,7 @@ class AdapterSharer final : public client::ShareClient {
     process_->close_client(id_);
   }
 
-  // Without an answer the adapter counts as broken.
+  // The adapter counts as failed if it does not respond.
   Message call(const std::string& name, Message command, const std::string& expected, Duration takes) {
     command.update({{"cmd", name}, {"id", id_}});
     process_->post(command.dump());
@@ -45,8 +45,8 @@ class AdapterSharer final : public client::ShareClient {
         process_->fail_with("returned a record without a delivery count: " + shown(record.dump()));
       batch.deliveries.push_back(static_cast<std::int16_t>(deliveries));
     }
-    // What comes later answers a fetch that had not timed out by then. The poll before is taken, since a process that
-    // stood still may find its buffer empty before it looks at its sockets.
+    // Later records come from a fetch that had not timed out by then. The previous poll is used, because a process that
+    // was paused may find its buffer empty before it reads its sockets.
     if (polled.contains("drained") && polled["drained"] == true)
       acquired_since_ = std::max(acquired_since_, std::exchange(drained_at_, began) - request_timeout_);
     return batch;

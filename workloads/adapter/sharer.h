@@ -1,4 +1,4 @@
-// A member of a share group that lives in an adapter process (docs/formats/adapter.md).
+// A share group member that runs in an adapter process (docs/formats/adapter.md).
 #pragma once
 
 #include "workloads/adapter/clients.h"

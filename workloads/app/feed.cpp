@@ -17,13 +17,13 @@ namespace ordeal::app {
 
 namespace {
 
-constexpr int kTransactionMs = 5000;  // so long at most does an input that is to be aborted hold up its partition
+constexpr int kTransactionMs = 5000;  // the longest that an input to be aborted blocks its partition
 
 std::optional<Bytes> bytes_of(const nlohmann::json& text) {
   return text.is_string() ? decode_base64(text.get_ref<const std::string&>()) : std::nullopt;
 }
 
-// Keys are placed as Java's producer places them, which Kafka Streams relies on.
+// Keys are partitioned as by the Java producer, which Kafka Streams relies on.
 client::Properties feed_properties(const workload::LogConfig& config) {
   client::Properties all = client::rdkafka_properties(workload::settings_for(config, "ordeal-feed"));
   all.insert(all.end(), {{"enable.idempotence", "true"}, {"partitioner", "murmur2_random"}});
@@ -35,7 +35,7 @@ bool produce(client::RdProducer& producer, const Input& input) {
   return !producer.produce({input.topic, client::RdProducer::kByKey}, key, input.value, 0, input.headers);
 }
 
-// Has a thread of its own: transactions wait for their coordinator, and the other inputs must not.
+// Runs on a separate thread, because transactions wait for their coordinator and the other inputs must not.
 class Aborter {
  public:
   explicit Aborter(const workload::LogConfig& config)
@@ -54,7 +54,7 @@ class Aborter {
         const std::lock_guard lock(mutex_);
         inputs.swap(waiting_);
       }
-      // Faults make transactions fail. Nobody commits these, so each ends aborted one way or another.
+      // Faults make transactions fail. These are never committed, so each is eventually aborted.
       if (!inputs.empty() && !write_and_abort(inputs)) producer_.reset();
       std::this_thread::sleep_for(20ms);
     }
@@ -81,10 +81,10 @@ class Aborter {
   std::unique_ptr<client::RdProducer> producer_;
   std::mutex mutex_;
   std::vector<Input> waiting_;
-  std::jthread thread_;  // the last member: it ends before the others go
+  std::jthread thread_;  // declared last, so that it is joined first
 };
 
-// The next whole line, if there is one yet.
+// Returns the next complete line, if there is one.
 std::optional<std::string> next_line(std::ifstream& file, std::string& begun) {
   std::string part;
   std::getline(file, part);
@@ -123,7 +123,7 @@ Status feed(const workload::LogConfig& config, const std::string& file, const st
   if (!lines) return fail(Errc::not_found, file + " cannot be read");
   client::Properties properties = feed_properties(config);
   properties.emplace_back("delivery.timeout.ms", "0");
-  // Sent by flushes: librdkafka spins through the last millisecond of every batch that lingers to its end.
+  // Batches are sent by flushing, because librdkafka spins through the last millisecond of every full linger.
   constexpr int kTickMs = 50;
   properties.emplace_back("linger.ms", "1000");
   const auto count = [&progress](const client::Delivery& delivery) {
@@ -153,7 +153,7 @@ Status feed(const workload::LogConfig& config, const std::string& file, const st
         ++progress.failed;
       }
     }
-    producer->flush(kTickMs / 5);  // not for longer: it spins too, while a broker does not answer
+    producer->flush(kTickMs / 5);  // no longer, because flush also spins while a broker is unresponsive
     std::this_thread::sleep_for(next_tick - time.now());
   }
   const Instant until = time.in_seconds(config.stop_grace_s);

@@ -1,7 +1,7 @@
-// Writes the inputs of a user's program at a steady rate, from a file of JSON lines that grows meanwhile.
+// Produces an application's inputs at a steady rate, from a growing file of JSON lines.
 //
-// It records nothing: an input is what the logs hold in the end. Those marked `aborted` are written in transactions
-// that are aborted, which a reader of committed records never sees.
+// It records no history: the inputs are whatever the logs contain at the end. Inputs marked `aborted` are written in
+// aborted transactions, which a read_committed consumer never sees.
 #pragma once
 
 #include <atomic>
@@ -32,7 +32,7 @@ struct FeedProgress {
   std::atomic<std::uint64_t> failed{0};
 };
 
-// Until `stop`; then waits `stop_grace_s` for what is under way.
+// Runs until `stop` is set, then waits `stop_grace_s` for records in flight.
 Status feed(const workload::LogConfig& config, const std::string& file, const std::atomic<bool>& stop,
             FeedProgress& progress);
 

@@ -1,4 +1,4 @@
-// Finds the cluster's partitions, reads them and puts their batches into JSON.
+// Discovers the cluster's partitions, reads them and converts their batches to JSON.
 #include "workloads/app/transcript.h"
 
 #include <fmt/format.h>
@@ -98,7 +98,7 @@ Task<> Transcript::read_a_while() {
     readings_[chunk.tp].position = chunk.next;
   }
   for (const client::ConsumerEvent& event : polled.events) {
-    if (event.kind == client::ConsumerEvent::Kind::error) continue;  // fetching goes on
+    if (event.kind == client::ConsumerEvent::Kind::error) continue;  // fetching continues
     readings_[event.tp].position = event.offset;
     write_({{"topic", event.tp.topic},
             {"partition", event.tp.partition},
@@ -110,7 +110,7 @@ Task<> Transcript::read_a_while() {
 Task<Status> Transcript::follow(const std::atomic<bool>* stop) {
   for (Instant due = now(); !*stop;) {
     if (now() >= due) {
-      (void)co_await find_partitions();  // under faults this fails, and is asked again
+      (void)co_await find_partitions();  // this may fail under faults, and is retried
       due = now() + kNewTopicsEvery;
     }
     co_await read_a_while();

@@ -1,7 +1,7 @@
-// Writes down every batch of every topic as JSON lines, raw: markers, aborted records and committed offsets too.
+// Records every batch of every topic as raw JSON lines, including markers, aborted records and committed offsets.
 //
-// Records are written for the configured topics and the coordinators' own; of other topics only that there are some.
-// docs/formats/app.md has the lines.
+// Records are written for the configured topics and the coordinators' internal topics. For other topics, only the
+// existence of records is noted. docs/formats/app.md describes the format.
 #pragma once
 
 #include <atomic>
@@ -22,9 +22,9 @@ class Transcript {
   using Write = std::function<void(const nlohmann::json&)>;
   Transcript(env::Env& env, const workload::LogConfig& config, Write write);
 
-  // One of these two, once.
+  // Call exactly one of these two, once.
   env::Task<Status> follow(const std::atomic<bool>* stop);
-  // Until a whole round of asking finds no partition longer than what was read, so that all of it held at one moment.
+  // Reads until a full round of offset requests finds no unread records, so that the result is a consistent snapshot.
   env::Task<Status> read_to_end(Instant deadline);
 
  private:
@@ -36,7 +36,7 @@ class Transcript {
 
   struct Reading {
     Offset position = 0;
-    Offset end = 0;  // as last answered
+    Offset end = 0;  // from the last response
   };
 
   env::Env& env_;

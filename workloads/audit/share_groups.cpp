@@ -1,4 +1,4 @@
-// The requests by which share groups are set up and audited.
+// The requests that configure and audit share groups.
 #include "workloads/audit/share_groups.h"
 
 #include <fmt/format.h>
@@ -15,7 +15,7 @@ namespace {
 constexpr auto kGroupResource = std::to_underlying(wire::ConfigResourceType::group);
 constexpr Duration kAskAgain = 100ms;
 
-// Errc::invalid_argument: they are refused.
+// Fails with Errc::invalid_argument if the settings are rejected.
 env::Task<Status> set_once(client::NativeCluster* cluster, std::string group, client::GroupConfigs settings,
                            Instant deadline) {
   if (const Status set = co_await client::alter_group(cluster, group, settings, deadline); !set) co_return set;

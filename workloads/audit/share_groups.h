@@ -1,4 +1,4 @@
-// Share groups before and after a trial: their settings are made, and their start offsets written down.
+// Configures share groups before a trial, and records their start offsets after it.
 #pragma once
 
 #include "workloads/client/native/cluster.h"
@@ -7,9 +7,9 @@
 
 namespace ordeal::workload {
 
-// Returns once every broker knows them: one that did not would begin a queue at its end.
+// Returns once every broker has the settings. A broker without them would start a share-partition at its end.
 env::Task<Status> configure_share_groups(client::NativeCluster* cluster, const LogConfig* config, Instant deadline);
-// Notes it if they are not to be had by then.
+// Adds a note to the history if the offsets are not available by the deadline.
 env::Task<> audit_share_groups(client::NativeCluster* cluster, const LogConfig* config, std::uint16_t process,
                                history::Recorder* into, Instant deadline);
 

@@ -1,4 +1,4 @@
-// Stands in for the C library's __assert_fail; the header says why.
+// Replaces the C library's __assert_fail; the header explains why.
 #include "workloads/client/rdkafka_destroy.h"
 
 #include <dlfcn.h>

@@ -1,8 +1,8 @@
-// Destroys a producer of librdkafka without letting a race in the library end every client of the host.
+// Destroys a librdkafka producer without letting a race in the library abort every client of the host.
 //
-// A transactional producer counts an AddPartitionsToTxn after it has queued it. While it is being destroyed another
-// thread may fail the request in between, and then asserts `txn_req_cnt > 0`. That thread is made to stand still for
-// ever, and the producer is left as it is. Any other assertion aborts as ever.
+// A transactional producer counts an AddPartitionsToTxn only after it has queued it. During destruction, another thread
+// may fail the request in between and then assert `txn_req_cnt > 0`. That thread is blocked permanently, and the
+// producer is leaked. Any other assertion still aborts.
 #pragma once
 
 #include <librdkafka/rdkafka.h>
@@ -11,7 +11,7 @@
 
 namespace ordeal::client {
 
-// `used`: what the library's callbacks touch; kept as long as they might.
+// `used` is the state that the library's callbacks access. It stays alive as long as they might run.
 void destroy_rd_producer(rd_kafka_t* handle, std::shared_ptr<void> used);
 
 }  // namespace ordeal::client

@@ -1,4 +1,4 @@
-// Runs the real library into its race, against its own mock broker: about one destruction in fifty meets it.
+// Triggers the race in the real library against its mock broker. About one destruction in fifty hits it.
 #include <doctest/doctest.h>
 #include <librdkafka/rdkafka.h>
 #include <librdkafka/rdkafka_mock.h>
@@ -13,7 +13,8 @@
 namespace ordeal::client {
 namespace {
 
-// Whether it got as far as that. The library registers a partition a millisecond after its first record.
+// Returns whether the producer got as far as the send. The library registers a partition a millisecond after its first
+// record.
 bool dies_after_a_send(const std::string& bootstrap, int number, std::atomic<int>& deliveries) {
   constexpr int kLongMs = 60'000;
   auto made = RdProducer::create(
@@ -50,7 +51,7 @@ TEST_CASE("producers that die while they register a partition do not take the pr
       });
     }
   }
-  CHECK(died > kThreads);  // the mock turns one away now and then
+  CHECK(died > kThreads);  // the mock occasionally rejects one
   CHECK(deliveries >= died);
 }
 

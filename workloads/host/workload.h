@@ -1,4 +1,4 @@
-// What describes a workload. Each has such a record in its folder, and workloads/program/kinds.cpp lists them.
+// Describes a workload. Each workload defines one in its directory, and workloads/program/kinds.cpp lists them.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
@@ -9,25 +9,26 @@
 
 namespace ordeal::workload {
 
-// What a workload has beside plain producers and consumers, as its section of workload.json says.
+// The clients of a workload other than plain producers and consumers, as configured by its section of workload.json.
 struct Workers {
   std::int32_t count = 0;
   bool send = false;
-  double longest_rest_s = 0;  // that a sender takes of its own accord
-  AuditedGroup group;         // whose committed offsets are evidence at the end
-  // It, and what it is given, outlive what the plan makes.
+  double longest_rest_s = 0;  // the longest voluntary pause of a sender
+  AuditedGroup group;         // its committed offsets are audited at the end
+  // This object and the arguments must outlive the workers that the plan creates.
   std::function<HostPlan(const LogConfig&, client::ClientFamily&, const std::string& host, Progress&)> plan;
 };
 
 struct WorkloadKind {
-  const char* name = "";  // also of its section
+  const char* name = "";  // also the name of its section
   const char* about = "";
-  Result<Workers> (*read)(LogConfig& config, const std::string& where) = nullptr;  // null: no section, no workers
-  // The defaults of scenarios: several accidents within a simulated minute, and nothing waits for long.
+  // Null if it has no section or workers.
+  Result<Workers> (*read)(LogConfig& config, const std::string& where) = nullptr;
+  // The defaults for scenarios: several client faults per simulated minute, and short timeouts.
   void (*modest)(LogConfig& config, nlohmann::json& section) = nullptr;
-  std::uint64_t odds = 0;  // of being drawn for a simulated world, against the others that have workers
+  std::uint64_t odds = 0;  // its weight among the workloads with workers in random simulations
   void (*draw)(const Random& world, LogConfig& config, nlohmann::json& section) = nullptr;
-  std::string_view requests;  // that drawn faults aim at: "groups", "transactions", or both
+  std::string_view requests;  // targeted by random faults: "groups", "transactions" or both
 };
 
 }  // namespace ordeal::workload

@@ -45,7 +45,7 @@ double thread_cpu_seconds() {
   return static_cast<double>(used.tv_sec) + static_cast<double>(used.tv_nsec) * 1e-9;
 }
 
-// The client's side of either way. It ends early when the connection does.
+// The client's side of either direction. It ends early if the connection closes.
 void give(int socket, std::int64_t bytes) {
   const std::vector<char> piece(kPiece, 'o');
   while (bytes > 0) {

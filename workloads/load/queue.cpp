@@ -1,4 +1,4 @@
-// Consumers of a share group that accept whatever they get: a thread and a connection for each of their leaders.
+// Share consumers that accept every record, with one thread and connection per leader.
 #include "workloads/load/queue.h"
 
 #include <fmt/format.h>
@@ -117,7 +117,7 @@ struct Pass {
     return {};
   }
 
-  // Adds to the figures.
+  // Adds to the measurements.
   Status play(std::int64_t longest_ns, QueueFigures& figures) {
     ORDEAL_TRY(begin_at_start(*work->options, group));
     std::deque<Connection> lines;  // before the clock starts
@@ -162,7 +162,7 @@ Result<QueueFigures> work_off(const Options& options, std::int32_t consumers) {
   if (!work) return fail(work.error());
   for (const double seconds : {options.seconds / 2, options.seconds}) {
     figures = {};
-    // A pass is not begun for less than a tenth of the time: it begins slowly.
+    // A pass starts slowly, so none is started with less than a tenth of the time left.
     while (figures.seconds < 0.9 * seconds) {
       queue::Pass pass{&*work, fmt::format("queue-{}", now_ns())};
       ORDEAL_TRY(pass.play(static_cast<std::int64_t>((seconds - figures.seconds) * kSecond), figures));

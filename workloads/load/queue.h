@@ -1,4 +1,4 @@
-// How many records a second the consumers of one share group (KIP-932) take and acknowledge.
+// Measures how many records per second the consumers of one share group (KIP-932) acquire and acknowledge.
 #pragma once
 
 #include <cstdint>
@@ -14,9 +14,9 @@ struct QueueFigures {
   double cpu_s = 0;
 };
 
-// The topic is worked off from its start again and again, each time by a new group: for half of `seconds` to warm up,
-// and then for `seconds`. Consumers do what the Java client does by default: one fetch of 500 records under way at each
-// leader of their partitions, which accepts those of the last. Partitions are dealt out evenly; no heartbeats are sent.
+// Consumes the topic repeatedly from its start, each time with a new group: for half of `seconds` to warm up, then for
+// `seconds`. Consumers follow the Java client's defaults: one fetch of 500 records is in flight per leader, and it
+// accepts the records of the previous fetch. Partitions are assigned evenly, and no heartbeats are sent.
 Result<QueueFigures> work_off(const Options& options, std::int32_t consumers);
 
 }  // namespace ordeal::load

@@ -1,4 +1,4 @@
-// Members of a consumer group that do nothing but follow their assignments, a thread and a connection each.
+// Consumer group members that only follow their assignments, with one thread and connection each.
 #include "workloads/load/rebalance.h"
 
 #include <fmt/format.h>
@@ -25,7 +25,7 @@ constexpr int kRounds = 3;
 constexpr std::int8_t kGroupResource = 32;
 constexpr const char* kGroup = "rebalance";
 
-// False: the broker has no such setting.
+// Returns false if the broker has no such setting.
 Result<bool> assign_at_once(const std::string& address) {
   wire::IncrementalAlterConfigsRequest request;
   request.resources.push_back({kGroupResource, kGroup, {{"consumer.assignment.interval.ms", 0, "0"}}});
@@ -83,7 +83,8 @@ struct Round {
 
   Result<double> play() {
     std::vector<Status> done(static_cast<std::size_t>(members));
-    // Before the clock starts: a connection that finds the listener's queue full is tried again only after a second.
+    // Connect before the clock starts, because a connection that finds the listen queue full retries only after a
+    // second.
     std::deque<Connection> lines;
     for (std::int32_t i = 0; i < members; ++i) {
       const auto greeted = lines.emplace_back(coordinator, kPatienceMs).ask(wire::ApiVersionsRequest{}, 0);

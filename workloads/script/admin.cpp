@@ -1,4 +1,4 @@
-// One request for each administrative step of a script, and what its answer says.
+// Sends one request for each administrative step of a script, and checks its response.
 #include "workloads/script/admin.h"
 
 #include <nlohmann/json.hpp>

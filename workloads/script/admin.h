@@ -7,7 +7,7 @@
 
 namespace ordeal::workload {
 
-// Errc::refused has the broker's error. Both outlive the task.
+// Errc::refused carries the broker's error. Both arguments must outlive the task.
 env::Task<Status> administer(client::NativeCluster* cluster, const nlohmann::json* order);
 
 }  // namespace ordeal::workload

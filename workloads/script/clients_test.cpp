@@ -30,7 +30,7 @@ TEST_CASE("a transaction of the script's own moves a group's offsets") {
   - {expect: said(a) == 'committed'}
 )yaml");
   CHECK_MESSAGE(trial.trouble.empty(), trial.trouble);
-  CHECK(trial.outcome() != checker::Outcome::fail);  // nobody reads them: whether they stay is not to be judged
+  CHECK(trial.outcome() != checker::Outcome::fail);  // nothing reads the records, so durability is not checked
 }
 
 TEST_CASE("members of groups join, share, stand still, die and leave; their history is judged") {

@@ -1,4 +1,4 @@
-// Sends the requests that move a replica, and reads their answers.
+// Sends the requests that reassign a replica, and reads their responses.
 #include "workloads/script/moves.h"
 
 #include <fmt/format.h>
@@ -90,7 +90,7 @@ env::Task<Result<std::vector<NodeId>>> move_replica(client::NativeCluster* clust
   co_return before;
 }
 
-// Cancels first: Kafka goes on waiting for the newcomers of a move that another one replaces.
+// Cancels first, because Kafka continues to wait for the new replicas of a reassignment that another one replaces.
 env::Task<Status> move_back(client::NativeCluster* cluster, TopicPartition at, std::vector<NodeId> replicas,
                             Instant deadline) {
   env::Scheduler& scheduler = cluster->env().scheduler;

@@ -1,4 +1,4 @@
-// Moves one replica of a partition, and back, through Kafka's protocol.
+// Reassigns one replica of a partition, and reverts that, through Kafka's protocol.
 #pragma once
 
 #include <vector>
@@ -7,16 +7,16 @@
 
 namespace ordeal::workload {
 
-// One request. No replicas: the move under way is cancelled, if there is one.
+// Sends one request. An empty replica list cancels the reassignment in progress, if there is one.
 env::Task<Status> ask_for_replicas(client::NativeCluster* cluster, TopicPartition at, std::vector<NodeId> replicas,
                                    Instant deadline);
 
-// `to` takes the place of `from`; kNoNode: nobody does, if two replicas and the topic's minimum are left. Returns the
-// replicas from before.
+// Replaces `from` with `to`. With kNoNode the replica is only removed, provided that at least two replicas and the
+// topic's minimum remain. Returns the previous replicas.
 env::Task<Result<std::vector<NodeId>>> move_replica(client::NativeCluster* cluster, TopicPartition at, NodeId from,
                                                     NodeId to, Instant deadline);
 
-// Asks again until the deadline.
+// Retries until the deadline.
 env::Task<Status> move_back(client::NativeCluster* cluster, TopicPartition at, std::vector<NodeId> replicas,
                             Instant deadline);
 

@@ -1,4 +1,4 @@
-// The `share` workload of one client host: producers fill the topic, members of one share group work it off as a queue.
+// The `share` workload of one client host: producers fill the topic, and the members of one share group consume it.
 #include "workloads/history/shares.h"
 #include "workloads/host/client_plan.h"
 #include "workloads/share/sharer_loop.h"

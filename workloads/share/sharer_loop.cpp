@@ -12,7 +12,7 @@
 
 namespace ordeal::workload {
 
-constexpr std::size_t kDrainRecords = 200;  // of a poll: however small they were, the drain has to come to an end
+constexpr std::size_t kDrainRecords = 200;  // per poll, so that the drain ends even if earlier polls were small
 
 SharerLoop::SharerLoop(ClientContext context, const ShareConfig& share)
     : context_(std::move(context)),
@@ -144,7 +144,7 @@ Status SharerLoop::round(bool draining) {
   }
   std::vector<client::Acknowledgement> all;
   all.reserve(taken.size());
-  bool at_lower_limit = false;  // is a record that it releases: the moment at which lowering the limit matters
+  bool at_lower_limit = false;  // it releases a record for which lowering the limit matters
   for (std::size_t i = 0; i < taken.size(); ++i) {
     const history::Outcome outcome = draining ? history::Outcome::accept : outcome_for(taken[i]);
     all.push_back({taken[i].object, taken[i].offset, outcome});
@@ -160,7 +160,8 @@ Status SharerLoop::round(bool draining) {
   return {};
 }
 
-// Where the group's lag is not to be known: when dead members have lost their partitions and locks, and nothing came.
+// If the group's lag is unavailable, the drain ends once crashed members have lost their partitions and locks and no
+// record has arrived.
 bool SharerLoop::drained() {
   constexpr Duration kLookEvery = 500ms;
   constexpr Duration kSlack = 4s;
@@ -170,7 +171,7 @@ bool SharerLoop::drained() {
   if (now < std::max(look_at_, quiet_since_ + kLookEvery)) return false;
   const std::optional<std::int64_t> lag = client_->lag();
   look_at_ = context_.now() + kLookEvery;
-  if (lag && lag != std::exchange(lag_, lag)) quiet_since_ = now;  // others are at work
+  if (lag && lag != std::exchange(lag_, lag)) quiet_since_ = now;  // other members are making progress
   if (lag_ == 0) return true;
   if (now - quiet_since_ < 1ms * (share_->session_timeout_ms + share_->lock_ms) + (lag_ ? kStuck : kSlack))
     return false;
@@ -189,7 +190,7 @@ Status SharerLoop::run(const Stage& stage) {
       if (drained()) break;
     }
     ORDEAL_TRY(round(draining));
-    if (!draining) quiet_since_ = context_.now();  // it may have stood still, while there was much to do
+    if (!draining) quiet_since_ = context_.now();  // it may have been paused while records were available
   }
   if (client_) client_->leave();
   client_.reset();

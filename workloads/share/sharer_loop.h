@@ -1,5 +1,6 @@
-// One member of the `share` workload: takes records of a queue, accepts most, releases and rejects some. It is
-// unreliable: it lingers, stands still beyond its locks, leaves, and dies with or without its connections.
+// One member of the `share` workload. It acquires records, accepts most, and releases or rejects some. It is
+// deliberately unreliable: it processes slowly, pauses beyond its locks, leaves, and crashes with or without closing
+// its connections.
 #pragma once
 
 #include "workloads/host/host_drive.h"
@@ -32,10 +33,10 @@ class SharerLoop {
   Lives lives_;
   Accidents departures_;
   std::unique_ptr<client::ShareClient> client_;
-  std::unique_ptr<client::ShareClient> hanging_;  // dead, but its connections are not
+  std::unique_ptr<client::ShareClient> hanging_;  // crashed, but its connections are still open
   bool seen_record_ = false;
-  Instant lower_at_;                      // Instant::max(): never, or it is done
-  std::vector<std::int32_t> deliveries_;  // of those of the last poll
+  Instant lower_at_;                      // Instant::max(): never, or already done
+  std::vector<std::int32_t> deliveries_;  // the delivery counts of the last poll's records
   Instant quiet_since_{};
   Instant look_at_{};
   std::optional<std::int64_t> lag_;

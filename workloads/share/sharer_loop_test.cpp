@@ -1,4 +1,4 @@
-// What a member of the `share` workload records, over a client whose answers are given.
+// Tests what a member of the `share` workload records, using a client with scripted responses.
 #include "workloads/share/sharer_loop.h"
 
 #include <doctest/doctest.h>

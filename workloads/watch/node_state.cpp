@@ -45,7 +45,7 @@ wire::FetchRequest NodeState::take(const wire::ListOffsetsResponse& ends) {
     for (const auto& partition : topic.partitions) {
       if (partition.error_code != wire::ErrorCode::none) continue;
       nlohmann::json& seen = row(topic.name, partition.partition_index);
-      seen["flushed"] = seen["end"] = partition.offset;  // no real fault takes from a broker what it has written
+      seen["flushed"] = seen["end"] = partition.offset;  // no real fault makes a broker lose written data
       next.topics.back().partitions.push_back(
           {.partition = partition.partition_index, .fetch_offset = partition.offset});
     }

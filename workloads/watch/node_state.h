@@ -1,6 +1,6 @@
-// Puts together what one broker answers about its replicas, under the names of a script's functions.
+// Collects one broker's responses about its replicas, using the function names of scripts.
 //
-// Followers answer too, to Kafka's "debugging replica" and to a consumer (KIP-392).
+// Followers also respond, both to Kafka's "debugging replica" and to a consumer (KIP-392).
 #pragma once
 
 #include <map>
@@ -16,7 +16,7 @@ class NodeState {
  public:
   explicit NodeState(NodeId node) : node_(node) {}
 
-  // Each answer leads to the next question.
+  // Each response determines the next request.
   wire::ListOffsetsRequest take(const wire::MetadataResponse& cluster);
   wire::FetchRequest take(const wire::ListOffsetsResponse& ends);
   void take(const wire::FetchResponse& marks);

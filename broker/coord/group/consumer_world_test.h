@@ -1,4 +1,4 @@
-// Members of a consumer group "g" that speak to a shard without a runtime.
+// Test members of a consumer group "g" that call a shard directly, without a runtime.
 #pragma once
 
 #include "broker/coord/group/group_world_test.h"
@@ -6,7 +6,7 @@
 
 namespace ordeal::coord::group {
 
-// Says everything with each heartbeat, and has at once what it is told to have.
+// Sends all fields in each heartbeat, and applies its assignment immediately.
 struct TestConsumer {
   std::string id;
   std::optional<std::string> instance;
@@ -16,7 +16,7 @@ struct TestConsumer {
   std::int32_t epoch = 0;
   Partitions owned;
 
-  // Nullopt: the log refused what was to be written.
+  // Returns nullopt if the log rejected the write.
   std::optional<wire::ConsumerGroupHeartbeatResponse> send(GroupWorld& world, std::int32_t as) const {
     const wire::ConsumerGroupHeartbeatRequest request{
         "g",    id,     as,      instance, std::nullopt,
@@ -55,7 +55,7 @@ inline std::string classic_bytes(std::initializer_list<PartitionId> of_t) {
   return std::string(as_text(wire::encode_assignment(assignment, 0)));
 }
 
-// The one member of a stable classic group in generation 1, which has all of "t".
+// Creates the only member of a stable classic group in generation 1, which owns all of "t".
 inline std::string lone_classic_member(GroupWorld& world) {
   const std::string id = world.invited();
   world.join({.member_id = id});
@@ -65,7 +65,7 @@ inline std::string lone_classic_member(GroupWorld& world) {
   return id;
 }
 
-// A JoinGroup of a cooperative member that still has these partitions of "t".
+// Sends the JoinGroup of a cooperative member that still owns these partitions of "t".
 inline Token join_claiming(GroupWorld& world, const std::string& id, const std::vector<PartitionId>& claims) {
   wire::Subscription claimed{.topics = {"t"}};
   for (const PartitionId partition : claims) claimed.owned.push_back({"t", partition});

@@ -1,4 +1,4 @@
-// ConsumerGroupHeartbeat and ConsumerGroupDescribe: what is refused before a shard is asked.
+// Validates ConsumerGroupHeartbeat and ConsumerGroupDescribe requests before they reach a shard.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -12,7 +12,7 @@ namespace {
 
 bool is_blank(const std::optional<std::string>& text) { return text && config_text::trim(*text).empty(); }
 
-// Nullptr: nothing.
+// Returns nullptr if the request is well formed.
 const char* malformed_in(const wire::ConsumerGroupHeartbeatRequest& request, std::int16_t version) {
   const std::int32_t epoch = request.member_epoch;
   const bool needs_id = version >= 1 || epoch > wire::kJoinEpoch || epoch == wire::kLeaveEpoch;
@@ -71,9 +71,9 @@ env::Task<wire::ConsumerGroupDescribeResponse> GroupCoordinator::describe_consum
     wire::ConsumerGroupDescribeRequest request) {
   using Described = wire::ConsumerGroupDescribeResponse::DescribedGroup;
   wire::ConsumerGroupDescribeResponse response;
-  // Tools ask DescribeGroups when they hear this.
+  // Tools fall back to DescribeGroups on this error.
   const bool served = why_no_consumer_groups() == nullptr;
-  std::ranges::stable_partition(request.group_ids, [](const std::string& id) { return id.empty(); });  // as Kafka
+  std::ranges::stable_partition(request.group_ids, [](const std::string& id) { return id.empty(); });  // as in Kafka
   for (const std::string& group_id : request.group_ids) {
     Described described{.error_code = served ? Code::invalid_group_id : Code::unsupported_version,
                         .group_id = group_id};

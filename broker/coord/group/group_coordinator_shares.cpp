@@ -1,4 +1,4 @@
-// The requests about share groups (KIP-932) that a coordinator answers: what is refused before a shard is asked.
+// Validates the share group (KIP-932) requests of a coordinator before they reach a shard.
 #include <algorithm>
 
 #include "broker/base/config_text.h"
@@ -7,7 +7,7 @@
 namespace ordeal::coord::group {
 namespace {
 
-// Nullptr: nothing.
+// Returns nullptr if the request is well formed.
 const char* malformed_in(const wire::ShareGroupHeartbeatRequest& request) {
   if (config_text::trim(request.member_id).empty()) return "MemberId is empty";
   if (config_text::trim(request.group_id).empty()) return "GroupId is empty";
@@ -19,7 +19,7 @@ const char* malformed_in(const wire::ShareGroupHeartbeatRequest& request) {
              : nullptr;
 }
 
-// Null where another broker is to be asked, as in Kafka.
+// Returns null if the client must retry at another broker, as in Kafka.
 std::optional<std::string> share_error_text(wire::ErrorCode code) {
   if (code == wire::ErrorCode::unsupported_version)
     return "share groups are served once every broker has been upgraded";
@@ -73,7 +73,7 @@ env::Task<wire::ShareGroupHeartbeatResponse> GroupCoordinator::share_heartbeat(w
 env::Task<wire::ShareGroupDescribeResponse> GroupCoordinator::describe_shares(wire::ShareGroupDescribeRequest request) {
   using Described = wire::ShareGroupDescribeResponse::DescribedGroup;
   wire::ShareGroupDescribeResponse response;
-  std::ranges::stable_partition(request.group_ids, [](const std::string& id) { return id.empty(); });  // as Kafka
+  std::ranges::stable_partition(request.group_ids, [](const std::string& id) { return id.empty(); });  // as in Kafka
   for (const std::string& id : request.group_ids) {
     Described described = answered(co_await decide_share<Described>(
         id, [id](ShareGroups& shares, Batch&, const Now&) { return shares.describe(id); }));

@@ -1,4 +1,4 @@
-// Topics and the settings of groups, as an image has them.
+// Reads topics and group settings from a cluster image.
 #include "broker/coord/group/image_catalog.h"
 
 #include <algorithm>

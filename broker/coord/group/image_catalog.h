@@ -8,11 +8,11 @@ namespace ordeal::coord::group {
 
 class ImageCatalog final : public Catalog {
  public:
-  // `broker` must outlive it. There are no topics until it is shown an image.
+  // `broker` must outlive this object. The catalog is empty until follow() is called.
   explicit ImageCatalog(const BrokerConfig& broker);
-  // Between the decisions of shards. An image that is not newer is passed over.
+  // Call this between shard decisions. An image that is not newer is ignored.
   void follow(const meta::ImagePtr& image);
-  void reread_settings();  // of the broker, if they have changed
+  void reread_settings();  // applies changed broker settings
 
   [[nodiscard]] std::optional<Topic> topic(std::string_view name) const override;
   [[nodiscard]] std::optional<Topic> topic(const Uuid& id) const override;
@@ -20,12 +20,12 @@ class ImageCatalog final : public Catalog {
   [[nodiscard]] std::uint64_t version() const override { return version_; }
   [[nodiscard]] ConsumerGroupConfig config_of(const std::string& group_id) const override;
   [[nodiscard]] ShareGroupConfig share_config_of(const std::string& group_id) const override;
-  // Whether every broker is known to read what came with that level.
+  // Whether every broker is known to support that metadata level.
   [[nodiscard]] bool readable_by_all(std::int32_t level) const { return image_->level() >= level; }
 
  private:
   const BrokerConfig* broker_;
-  ConfigMap changed_here_, changed_for_all_;  // as the defaults know them
+  ConfigMap changed_here_, changed_for_all_;  // as last applied to the defaults
   ConsumerGroupConfig defaults_;
   ShareGroupConfig share_defaults_;
   meta::ImagePtr image_;

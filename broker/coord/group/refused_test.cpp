@@ -1,4 +1,4 @@
-// What becomes of groups when the log refuses a record: only those whose record it was hear of it.
+// Tests that when the log rejects a record, only the members concerned get an error.
 #include "broker/coord/group/group_world_test.h"
 
 using namespace ordeal;
@@ -88,7 +88,7 @@ TEST_CASE("what a shard does by itself is tried again when the log refused it, i
   world.log_takes = 5;
   SUBCASE("offsets of a deleted topic") {
     world.perform(world.shard.forget_topic("t", world.now));
-    world.settle_timers();  // not at once: the log would be asked without a pause
+    world.settle_timers();  // not immediately, which would retry in a busy loop
     CHECK(world.group().offsets.size() == 21);
     world.pass(5s);
     world.log_refuses = false;

@@ -28,7 +28,7 @@ std::optional<Partitions> owned_by(const ConsumerBeat& request) {
   return request.topic_partitions ? std::optional(partitions_of(*request.topic_partitions)) : std::nullopt;
 }
 
-// A member that missed the answer with its new epoch may go on, if it has nothing that was taken from it.
+// A member that missed the response with its new epoch may continue, unless it owns a revoked partition.
 bool in_its_epoch(const ConsumerBeat& request, const CurrentAssignment& current) {
   if (request.member_epoch == current.epoch) return true;
   const std::optional<Partitions> owned = owned_by(request);
@@ -44,7 +44,7 @@ ConsumerAnswer fenced_in(const ConsumerBeat& request, const CurrentAssignment& c
                                  current.epoch, request.member_epoch));
 }
 
-// Nullopt: it may go on.
+// Returns nullopt if the member may continue.
 std::optional<ConsumerAnswer> why_not_stay(const ConsumerBeat& request, const ConsumerGroup& group) {
   const wire::ErrorCode known = group.check_member(request.member_id, request.instance_id);
   if (known != wire::ErrorCode::none) return no_member(known, request);
@@ -52,7 +52,7 @@ std::optional<ConsumerAnswer> why_not_stay(const ConsumerBeat& request, const Co
   return in_its_epoch(request, current) ? std::nullopt : std::optional(fenced_in(request, current));
 }
 
-// Nullopt: it may join.
+// Returns nullopt if the member may join.
 std::optional<ConsumerAnswer> why_not_join(const ConsumerBeat& request, const ConsumerGroup& group,
                                            const ConsumerGroupConfig& config, const mutation::Switches& switches) {
   const bool known = group.member(request.member_id) != nullptr;
@@ -69,7 +69,7 @@ std::optional<ConsumerAnswer> why_not_join(const ConsumerBeat& request, const Co
     return std::nullopt;
   }
   if (group.assignment_of(*owner).epoch == wire::kStaticLeaveEpoch) return std::nullopt;
-  // Static members of the classic protocol do not say that they go.
+  // Static members of the classic protocol do not send LeaveGroup.
   if (group.member(*owner)->classic && !switches.active(mutation::Bug::cgrp_classic_instance_unreleased))
     return std::nullopt;
   ORDEAL_MARK("consumer_group.instance_unreleased");
@@ -90,7 +90,7 @@ ConsumerMember as_it_says(ConsumerMember member, const ConsumerBeat& request, co
   return member;
 }
 
-// It says everything when it joins, and after an error: it may have missed an assignment then.
+// A member sends all fields when it joins and after an error. In both cases it may have missed an assignment.
 bool says_everything(const ConsumerBeat& request) {
   return request.rebalance_timeout_ms != -1 && request.topic_partitions &&
          (request.subscribed_topic_names || request.subscribed_topic_regex);
@@ -143,7 +143,7 @@ ConsumerAnswer GroupShard::consumer_stays(Effects& out, Group& group, const Cons
   change.assign();
   change.reconcile(member_id, owned_by(request), resubscribed);
   if (upgrades) {
-    // The rest of the classic group is forgotten when the log has taken this.
+    // The rest of the classic group is dropped once the log has accepted this.
     send_waiting_back(out, group, now);
     if (group.durable) out.batch.records.push_back(group_tombstone(group.id));
     watch_consumers(group, now);
@@ -173,7 +173,7 @@ ConsumerAnswer GroupShard::consumer_leaves(Effects& out, Group& group, const Con
   if (request.member_epoch == wire::kLeaveEpoch) {
     remove_consumers(out, group, {request.member_id}, now);
   } else {
-    // What it has waits for its successor, as long as its session lasts.
+    // Its assignment is reserved for its successor until its session expires.
     ConsumerChange change = change_of(group, now);
     CurrentAssignment kept = group.consumer.assignment_of(request.member_id);
     kept.epoch = wire::kStaticLeaveEpoch;
@@ -207,7 +207,7 @@ ConsumerChange GroupShard::change_of(Group& group, const Now& now) const {
   return {group.id, group.consumer, group.watch, catalog_, switches_, now.wall};
 }
 
-// Whoever has no deadline gets all the time there is; deadlines of nobody go.
+// Gives members without a deadline the full timeout, and removes the deadlines of former members.
 void GroupShard::watch_consumers(Group& group, const Now& now) const {
   std::erase_if(group.watch.deadlines,
                 [&](const auto& entry) { return group.consumer.member(entry.first) == nullptr; });

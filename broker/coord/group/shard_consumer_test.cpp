@@ -1,4 +1,4 @@
-// Consumer groups where conversations with Kafka do not reach: time, failover, a log that refuses, other releases.
+// Tests of consumer groups that the conformance suite cannot cover: time, failover, rejected writes and other releases.
 #include "broker/base/random.h"
 #include "broker/coord/group/consumer_world_test.h"
 
@@ -191,7 +191,7 @@ TEST_CASE("migration: a classic group that an older release wrote over a consume
   CHECK(b.epoch == 8);
 }
 
-// Members of both protocols that do anything, while topics change and the log refuses now and then.
+// Members of both protocols that act at random, while topics change and the log sometimes rejects writes.
 struct MixedCrowd {
   explicit MixedCrowd(std::uint64_t seed) : random(seed) {}
 
@@ -205,7 +205,7 @@ struct MixedCrowd {
         one.pattern = random.chance(1, 4) ? "[tv]" : "";
         return;
       case 2:
-        return (void)one.send(world, one.epoch);  // the answer is lost
+        return (void)one.send(world, one.epoch);  // the response is lost
       default:
         return (void)one.beat(world);
     }
@@ -284,7 +284,7 @@ TEST_CASE("random members of both protocols: one holder a partition, and log and
       }
       REQUIRE(world.shard.durable() == made.durable());
     }
-    // Everybody falls silent: nothing waits for ever, and nothing is left.
+    // All members go silent. No request may wait indefinitely, and no state may remain.
     world.log_refuses = false;
     world.pass(2h);
     CHECK(world.shard.groups().empty());

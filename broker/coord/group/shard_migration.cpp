@@ -1,7 +1,7 @@
-// A group on its way between the protocols: from classic to consumer and back, and classic members meanwhile.
+// Migrates a group between the classic and consumer protocols, and serves classic members in a consumer group.
 //
-// Their generation is their member epoch; JoinGroup is their heartbeat that says what they have, and SyncGroup tells
-// them what they hold. Epochs and generations go on from each other, so neither ever falls.
+// A classic member's generation is its member epoch. Its JoinGroup acts as the heartbeat that reports its partitions,
+// and SyncGroup returns its assignment. Epochs and generations continue from each other, so neither ever decreases.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -24,7 +24,7 @@ Partitions by_ids(const std::vector<TopicPartition>& partitions, const Catalog& 
   return found;
 }
 
-// In the version of its subscription.
+// Encodes the assignment in the version of the member's subscription.
 Bytes classic_assignment(const ClassicMetadata& member, const CurrentAssignment& current, const Catalog& catalog) {
   wire::Assignment assignment;
   for (const auto& [at, epoch] : current.assigned) {
@@ -34,7 +34,7 @@ Bytes classic_assignment(const ClassicMetadata& member, const CurrentAssignment&
   return wire::encode_assignment(assignment, std::clamp<std::int16_t>(version, 0, wire::kConsumerProtocolVersion));
 }
 
-// Whether one of `offers` is spoken by every classic member.
+// Whether every classic member supports one of `offers`.
 bool has_protocol_in_common(const ConsumerGroup& group, const std::vector<ClassicMetadata::Offer>& offers) {
   return std::ranges::any_of(offers, [&](const ClassicMetadata::Offer& offer) {
     return std::ranges::all_of(group.members(), [&](const auto& entry) {
@@ -44,7 +44,7 @@ bool has_protocol_in_common(const ConsumerGroup& group, const std::vector<Classi
   });
 }
 
-// Of SyncGroup and Heartbeat.
+// Applies to SyncGroup and Heartbeat.
 template <class Request>
 wire::ErrorCode check_classic(const ConsumerGroup& group, const Request& request) {
   const wire::ErrorCode known = group.check_member(request.member_id, request.group_instance_id);
@@ -54,7 +54,7 @@ wire::ErrorCode check_classic(const ConsumerGroup& group, const Request& request
   return current ? wire::ErrorCode::none : wire::ErrorCode::illegal_generation;
 }
 
-// Whether a JoinGroup would bring it further.
+// Whether a JoinGroup would advance the member's reconciliation.
 bool has_to_join(const ConsumerGroup& group, const std::string& member_id) {
   const CurrentAssignment& current = group.assignment_of(member_id);
   if (current.epoch < group.target_epoch().epoch || current.progress == CurrentAssignment::Progress::unrevoked)
@@ -97,7 +97,7 @@ Status take_over(ConsumerChange& change, const Group& group, const Member& membe
   const Partitions target = by_ids(assignment->partitions, catalog);
   CurrentAssignment current{.epoch = group.generation, .previous_epoch = group.generation};
   for (const TopicIdPartition& at : target) current.assigned[at] = epoch;
-  // A cooperative member has what it claimed at its last join until it joins again, whatever the round made of it.
+  // A cooperative member owns what it claimed at its last join until it rejoins, whatever the rebalance assigned.
   for (const TopicIdPartition& at : by_ids(subscription->owned, catalog)) {
     if (!target.contains(at)) current.revoking[at] = epoch;
   }
@@ -118,11 +118,11 @@ Status GroupShard::upgrade(ConsumerChange& change, const Group& group) const {
       return fail(Errc::refused, "it has more members than group.consumer.max.size");
     ORDEAL_MARK("consumer_group.upgrade");
   }
-  change.remove_all();  // what may be left of an earlier consumer group
+  change.remove_all();  // remnants of an earlier consumer group
   const std::int32_t epoch = std::max(group.generation, 1);
   for (const auto& [id, member] : group.members) ORDEAL_TRY(take_over(change, group, member, epoch, catalog_));
   change.begin(epoch);
-  if (!group.members.empty() && !group.is(State::stable)) change.outdate();  // a round was under way
+  if (!group.members.empty() && !group.is(State::stable)) change.outdate();  // a rebalance was in progress
   return {};
 }
 
@@ -140,10 +140,10 @@ bool GroupShard::may_downgrade(const ConsumerChange& change, const Group& group)
          std::ranges::all_of(members, [](const auto& entry) { return entry.second.classic.has_value(); });
 }
 
-// Ends the change, and writes it.
+// Ends the change and writes it.
 void GroupShard::downgrade(Effects& out, ConsumerChange& change, Group& group, bool round_due, const Now& now) {
   const ConsumerGroup& state = group.consumer;
-  group.generation = state.target_epoch().epoch;  // the latest that a member can be in
+  group.generation = state.target_epoch().epoch;  // the highest epoch that a member can have
   group.protocol_type = kConsumerProtocol;
   for (const auto& [id, from] : state.members()) {
     const ClassicMetadata classic = from.classic.value_or(ClassicMetadata{});
@@ -169,7 +169,7 @@ void GroupShard::downgrade(Effects& out, ConsumerChange& change, Group& group, b
   change.remove_all();
   change.write(out);
   GroupValue value = group.value();
-  if (round_due) value.leader.reset();  // tells a coordinator that takes over that a round is due
+  if (round_due) value.leader.reset();  // signals to the next coordinator that a rebalance is due
   out.batch.records.push_back(group_record(group.id, value));
   if (round_due) prepare_rebalance(out, group, now);
 }
@@ -220,7 +220,7 @@ wire::JoinGroupResponse GroupShard::join_consumers(Effects& out, Group& group, c
                                    .protocol_type = std::string(kConsumerProtocol),
                                    .protocol_name = classic.protocols.front().name,
                                    .member_id = member_id};
-  // Not before all have caught up: a round would fence those who are behind.
+  // Wait until all members have caught up, because a rebalance would fence those that are behind.
   if (may_downgrade(change, group) && (state.stable() || switches_.active(mutation::Bug::cgrp_downgrade_unsettled))) {
     downgrade(out, change, group, false, now);
     response.protocol_name = group.protocol;
@@ -256,7 +256,7 @@ wire::HeartbeatResponse GroupShard::heartbeat_consumers(Effects& out, Group& gro
                                                         const wire::HeartbeatRequest& request, const Now& now) {
   if (const Code refusal = check_classic(group.consumer, request); refusal != Code::none)
     return {.error_code = refusal};
-  // There may be no other member whose heartbeat would bring new targets about.
+  // There may be no other member whose heartbeat would trigger new targets.
   ConsumerChange change = change_of(group, now);
   change.assign();
   change.write(out);
@@ -265,7 +265,7 @@ wire::HeartbeatResponse GroupShard::heartbeat_consumers(Effects& out, Group& gro
   return {.error_code = join ? Code::rebalance_in_progress : Code::none};
 }
 
-// Also how an administrator removes members of either protocol.
+// Administrators also use this request to remove members of either protocol.
 wire::LeaveGroupResponse GroupShard::leave_consumers(Effects& out, Group& group, const wire::LeaveGroupRequest& request,
                                                      const Now& now) {
   wire::LeaveGroupResponse response;

@@ -1,4 +1,4 @@
-// Values of __consumer_offsets that describe themselves as messages do. Each has version 0, which is flexible.
+// Serializes values of __consumer_offsets that are described like protocol messages. Each has the flexible version 0.
 #pragma once
 
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-// Reads of the log for a share group, cut to what was acquired.
+// Reads the log for a share group, and trims the result to the acquired records.
 #include "broker/coord/share/acquire.h"
 
 #include <algorithm>
@@ -11,7 +11,7 @@ namespace {
 
 using Acquired = wire::ShareFetchResponse::Partition;
 
-// Of the batches that were read: what the decider is told, and where each ends.
+// The batches that were read: their description for the decider, and where each ends.
 struct Scanned {
   std::vector<SharePartition::Batch> batches;
   std::vector<std::size_t> ends;
@@ -63,7 +63,7 @@ class Acquisition {
         led_[i] = *led;
       else
         answers_[i].error_code = led.error();
-      if (led && demand_.max_bytes < 0) answers_[i].error_code = wire::ErrorCode::unknown_server_error;  // as Kafka
+      if (led && demand_.max_bytes < 0) answers_[i].error_code = wire::ErrorCode::unknown_server_error;  // as in Kafka
     }
     while (!*demand_.over) {
       const bool late = wiring_->now() >= demand_.deadline;
@@ -84,7 +84,7 @@ class Acquisition {
   }
 
  private:
-  // Null: it has nothing to do with this fetch just now.
+  // Returns null if the partition currently takes no part in this fetch.
   SharePartition* queue_at(std::size_t i) {
     if (!led_[i] || led_[i]->dropped != wire::ErrorCode::none || answers_[i].error_code != wire::ErrorCode::none ||
         *demand_.over)
@@ -93,7 +93,7 @@ class Acquisition {
     return queue ? &*queue : nullptr;
   }
 
-  // Nullopt: there is nothing to read.
+  // Returns nullopt if there is nothing to read.
   std::optional<Offset> next_offset(std::size_t i) {
     SharePartition* queue = queue_at(i);
     if (queue == nullptr) return std::nullopt;
@@ -137,7 +137,7 @@ class Acquisition {
     co_return missing <= 0;
   }
 
-  // No more is read than the records that are wished for will probably need.
+  // Estimates the bytes that the requested records need, to avoid reading more.
   [[nodiscard]] std::int64_t bytes_to_read(const Led& led) const {
     constexpr std::int64_t kFirst = 1 << 20;
     constexpr std::int64_t kLeast = 16 << 10;
@@ -152,7 +152,7 @@ class Acquisition {
     const replica::FetchResult result = co_await read(i, *from, bytes_to_read(*led_[i]));
     SharePartition* queue = queue_at(i);
     if (queue == nullptr) co_return;
-    if (result.error == wire::ErrorCode::offset_out_of_range) co_return;  // the log's start has just moved
+    if (result.error == wire::ErrorCode::offset_out_of_range) co_return;  // the log start offset just moved
     const bool deposed =
         result.error == wire::ErrorCode::fenced_leader_epoch || result.error == wire::ErrorCode::unknown_leader_epoch;
     answers_[i].error_code = deposed ? wire::ErrorCode::not_leader_or_follower : result.error;
@@ -164,7 +164,7 @@ class Acquisition {
     answer.acquired_records = queue->acquire(*from, scanned.batches, demand_.wish, wiring_->now());
     queue_->changed(false);
     if (answer.acquired_records.empty()) {
-      again_ = again_ || queue->next_offset() != from;  // they were aborted, or another was quicker
+      again_ = again_ || queue->next_offset() != from;  // they were aborted, or another member took them
       co_return;
     }
     found_ = true;

@@ -1,4 +1,4 @@
-// The fetching half of a ShareFetch: reads the log where a queue has records to give, and waits until one has.
+// The fetch half of ShareFetch: reads the log where records are available, or waits until some are.
 #pragma once
 
 #include "broker/coord/share/queue.h"
@@ -10,11 +10,11 @@ struct Demand {
   std::int64_t min_bytes = 0;
   std::int64_t max_bytes = 0;
   Instant deadline{};
-  std::vector<PartitionKey> partitions;  // in the order in which they get their turn
-  std::shared_ptr<const bool> over;      // its session has ended: nothing more is to be acquired
+  std::vector<PartitionKey> partitions;  // in the order in which they are served
+  std::shared_ptr<const bool> over;      // the session has ended, so nothing more may be acquired
 };
 
-// An answer for each of the partitions, in their order.
+// Returns one result per partition, in order.
 env::Task<std::vector<wire::ShareFetchResponse::Partition>> acquire(const Wiring* wiring, Queue* queue, Demand demand);
 
 }  // namespace ordeal::coord::share

@@ -1,4 +1,4 @@
-// Which partitions a share group is served here, and the task that has their states kept.
+// Tracks the partitions that this broker serves for a share group, and persists their states.
 #include "broker/coord/share/queue.h"
 
 #include <fmt/format.h>
@@ -17,8 +17,8 @@ namespace {
 
 constexpr Duration kCoordinatorWithin = 2s;
 constexpr Duration kAskAgainAfter = 50ms;
-constexpr std::size_t kBatchesAtOnce = 10'000;  // of one write, so that it fits into a batch of the log
-constexpr std::size_t kBatchesOfAState = 20;    // what a state takes beside them
+constexpr std::size_t kBatchesAtOnce = 10'000;  // per write, so that it fits into a log batch
+constexpr std::size_t kBatchesOfAState = 20;    // the overhead of a state, in batches
 
 template <class Topics>
 auto& partitions_in(Topics& topics, const Uuid& id) {
@@ -96,13 +96,13 @@ void Queue::drop(const LedPtr& led, ErrorCode why) {
   written_.notify_all();
 }
 
-// True: for good.
+// Returns true if the error is permanent.
 bool Queue::refused(const LedPtr& led, ErrorCode answer) {
   if (answer == ErrorCode::fenced_leader_epoch || answer == ErrorCode::fenced_state_epoch) {
     ORDEAL_MARK("share.fenced");
     drop(led, ErrorCode::not_leader_or_follower);
   } else if (answer != ErrorCode::none && !wire::is_retriable(answer)) {
-    drop(led, ErrorCode::unknown_server_error);  // the group has no such queue
+    drop(led, ErrorCode::unknown_server_error);  // the group has no such share-partition
   }
   return led->dropped != ErrorCode::none;
 }
@@ -128,7 +128,7 @@ void Queue::stop() {
   changed(true);
 }
 
-// Returns when it is to be called again.
+// Returns the time of the next call.
 Instant Queue::expire() {
   Instant next = kForever;
   for (const auto& [key, led] : led_) {
@@ -152,7 +152,7 @@ env::Task<> Queue::run() {
       ORDEAL_MARK("share.coordinator_away");
       if (!stopped_) co_await wiring_->env->scheduler.sleep_for(kAskAgainAfter);
     } else if (!work_due_) {
-      // Offsets are set while a group has no members: the next ones are to find what the coordinator has then.
+      // Offsets are altered while a group is empty, so the next members must get the state from the coordinator.
       if (sessions_ == 0)
         stop();
       else
@@ -161,7 +161,7 @@ env::Task<> Queue::run() {
   }
 }
 
-// Without results if the coordinator was not reached.
+// The response has no results if the coordinator was unreachable.
 template <class Request>
 env::Task<typename Request::Response> Queue::ask(Request request) {
   using Response = Request::Response;

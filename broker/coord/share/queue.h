@@ -1,8 +1,8 @@
-// The mover of one share group (KIP-932) on one broker: the partitions that it leads as that group's queues.
+// The mover of one share group (KIP-932) on one broker. It serves the share-partitions that the broker leads.
 //
-// One task has their states read and written by the group's coordinator, one request at a time: what changes meanwhile
-// goes into the next. A write that fails is repeated until it is kept or fenced, so an acknowledgement that was
-// answered with an error may take effect all the same.
+// One task reads and writes their states at the group's coordinator, one request at a time; changes made meanwhile go
+// into the next request. A failed write is retried until it is persisted or fenced, so an acknowledgement that returned
+// an error may still take effect.
 #pragma once
 
 #include <map>
@@ -16,7 +16,7 @@
 
 namespace ordeal::coord::share {
 
-// What queues need of their broker. All of it outlives them.
+// What a Queue needs from its broker. All of it must outlive the Queue.
 struct Wiring {
   env::Env* env = nullptr;
   const BrokerConfig* config = nullptr;
@@ -33,17 +33,17 @@ struct Wiring {
 
 using PartitionKey = std::pair<Uuid, PartitionId>;
 
-// A partition within one leader epoch.
+// A partition that this broker leads, within one leader epoch.
 struct Led {
   PartitionKey key;
   TopicPartition at;
   LeaderEpoch epoch = kNoEpoch;
   std::uint64_t watch = 0;
-  std::optional<SharePartition> queue;  // none: its state is being read
+  std::optional<SharePartition> queue;  // empty while its state is being read
   std::int32_t state_epoch = 0;
-  wire::ErrorCode dropped = wire::ErrorCode::none;  // why it is served no more
-  std::int64_t record_bytes = 0;                    // as the last read found them
-  std::uint64_t written_in = 0;                     // the request; those that have waited longest go first
+  wire::ErrorCode dropped = wire::ErrorCode::none;  // why it is no longer served
+  std::int64_t record_bytes = 0;                    // the record size in the last read
+  std::uint64_t written_in = 0;                     // the last write request; the oldest go first
 };
 using LedPtr = std::shared_ptr<Led>;
 
@@ -55,17 +55,17 @@ class Queue {
   // Notified when there may be something to acquire.
   env::Signal& offers() { return *offers_; }
 
-  // Begins to serve it if need be. An error: there is no such partition, or this broker does not lead it.
+  // Starts serving the partition if necessary. Fails if it does not exist or this broker does not lead it.
   std::expected<LedPtr, wire::ErrorCode> lead(const PartitionKey& key);
-  [[nodiscard]] LedPtr find(const PartitionKey& key) const;  // null: it is not served, or not yet
-  // After anything that may have raised a version, or set a lock.
+  [[nodiscard]] LedPtr find(const PartitionKey& key) const;  // null if it is not being served
+  // Call this after anything that may have incremented a version or set a lock.
   void changed(bool offers);
   void release_all(Holder holder);
   void follow(const meta::ClusterImage& image);
-  // None: that version is kept.
+  // Returns ErrorCode::none once that version is persisted.
   env::Task<wire::ErrorCode> kept(LedPtr led, std::uint64_t version, Instant deadline);
 
-  // Returns when it has no sessions and nothing to write, or was stopped.
+  // Returns when there are no sessions and nothing to write, or after stop().
   env::Task<> run();
   void count_sessions(int more);
   void stop();
@@ -74,7 +74,7 @@ class Queue {
   void drop(const LedPtr& led, wire::ErrorCode why);
   bool refused(const LedPtr& led, wire::ErrorCode answer);
   Instant expire();
-  // False: something is to be tried again.
+  // These return false if a retry is needed.
   env::Task<bool> read_states();
   env::Task<bool> begin(LedPtr led, wire::ReadShareGroupStateResponse::Partition read);
   env::Task<bool> write_states();

@@ -1,4 +1,4 @@
-// Locks, acknowledgements and delivery counts of one queue, kept as runs of offsets with the same fate.
+// The locks, acknowledgements and delivery counts of a share-partition, stored as runs of offsets in the same state.
 #include "broker/coord/share/share_partition.h"
 
 #include <algorithm>
@@ -42,7 +42,7 @@ SharePartition::SharePartition(const State& kept, bool chosen, const ShareGroupC
       start_known_(!chosen) {
   for (const wire::ShareStateBatch& batch : kept.batches) {
     if (batch.first_offset > end_) {
-      // They were locked when the last leader went, or waited for it.
+      // These records were locked or available when the previous leader stopped.
       const bool skipped = switches.active(Bug::share_gap_skipped);
       extend(batch.first_offset - 1, {skipped ? DeliveryState::archived : DeliveryState::available});
     }
@@ -56,7 +56,7 @@ void SharePartition::extend(Offset last, const Fate& fate) {
   end_ = last + 1;
 }
 
-// The run that begins there, which is cut off another if need be.
+// Returns the run that begins at `first`, splitting a run if necessary.
 SharePartition::Runs::iterator SharePartition::split(Offset first) {
   if (first >= end_) return runs_.end();
   const auto holding = std::prev(runs_.upper_bound(first));
@@ -110,7 +110,7 @@ std::vector<wire::AcquiredRecords> SharePartition::acquire(Offset from, std::spa
   for (const Batch& batch : batches) {
     if (taking.left <= 0 || (batch.first >= end_ && !has_room())) break;
     if (batch.last >= end_ && has_room()) extend(batch.last, {});
-    archive_available(from, batch.first - 1);  // compaction has taken them
+    archive_available(from, batch.first - 1);  // compaction removed them
     from = batch.last + 1;
     if (batch.aborted) {
       archive_available(batch.first, batch.last);
@@ -132,8 +132,8 @@ void SharePartition::archive_available(Offset first, Offset last) {
   });
 }
 
-// Of one batch. Records that have come back often go out in ever smaller parts, and alone the last time, as in Kafka:
-// so one that kills its consumers does not take its neighbours with it.
+// Acquires records of one batch. As in Kafka, records with many deliveries go out in ever smaller ranges, and alone on
+// the last attempt, so a record that crashes its consumers does not get its neighbours archived.
 void SharePartition::take(Offset first, Offset last, Taking& taking) {
   const std::int32_t limit = config_->delivery_limit;
   const std::int32_t suspect_from = std::max(2, (limit + 1) / 2);
@@ -175,7 +175,7 @@ void SharePartition::lock(Fate& fate, Holder holder, Instant now) {
   next_expiry_ = std::min(next_expiry_, ends);
 }
 
-// What lies before the start is settled, by whomever: nothing is wrong with acknowledging it.
+// Records before the start offset are already settled, so acknowledging them is not an error.
 ErrorCode SharePartition::check(Holder holder, const wire::AcknowledgementBatch& batch) const {
   if (batch.last_offset < start_) return ErrorCode::none;
   if (batch.last_offset >= end_) return runs_.empty() ? ErrorCode::invalid_record_state : ErrorCode::invalid_request;
@@ -273,7 +273,7 @@ SharePartition::State SharePartition::state() const {
   State state{start_, {}};
   for (const auto& [first, run] : runs_) {
     wire::ShareStateBatch batch{first, run.last, run.fate.state, run.fate.deliveries};
-    if (run.fate.state == DeliveryState::acquired) {  // a delivery counts for a successor once it has ended
+    if (run.fate.state == DeliveryState::acquired) {  // a delivery is persisted only once it has ended
       batch.delivery_state = DeliveryState::available;
       --batch.delivery_count;
     }

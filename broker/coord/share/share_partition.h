@@ -1,14 +1,15 @@
-// The decider of one partition as the queue of one share group (KIP-932), on its leader: who has which record.
+// The decider of one share-partition (KIP-932) on its leader. It tracks which member has which record.
 //
-// A record is available, acquired (locked for one consumer, for a while) or settled (acknowledged or archived).
-// Whatever a successor has to know raises version(); the mover has state() kept, and says when it is.
+// A record is available, acquired (locked by one consumer for a limited time) or settled (acknowledged or archived).
+// Every change that must survive a failover increments version(). The caller persists state(), then calls
+// on_persisted().
 //
-// Invariants
-//   - The runs cover all offsets from the start to the end. All before the start is settled, nothing from the end on
-//     was ever delivered.
-//   - What is settled stays so. Delivery counts only rise.
-//   - The end stays within `max_locks` records and one batch of the start that is kept: a leader that cannot write,
-//     as a deposed one, soon has nothing more to give.
+// Invariants:
+//   - The runs cover all offsets from the start to the end. Everything before the start is settled, and nothing from
+//     the end on has been delivered.
+//   - Settled records stay settled. Delivery counts only increase.
+//   - The end stays within `max_locks` records plus one batch of the persisted start, so a leader that cannot write,
+//     such as a deposed one, soon stops delivering.
 #pragma once
 
 #include <map>
@@ -23,45 +24,46 @@
 
 namespace ordeal::coord::share {
 
-using Holder = std::uint64_t;  // stands for a member
+using Holder = std::uint64_t;  // identifies a member
 
 class SharePartition {
  public:
-  struct Batch {  // of the log
+  struct Batch {  // a batch in the log
     Offset first = 0;
     Offset last = 0;
-    bool aborted = false;  // and the group reads what is committed
+    bool aborted = false;  // set only if the group uses read_committed
   };
   struct Wish {
     Holder holder = 0;
     std::int64_t max_records = 0;
-    std::int64_t batch_size = 0;  // ranges of about so many records
-    bool exact = false;           // else a batch is not cut
+    std::int64_t batch_size = 0;  // the approximate number of records per range
+    bool exact = false;           // if false, a batch is never split
   };
   struct State {
     Offset start = 0;
     std::vector<wire::ShareStateBatch> batches;
   };
 
-  // `config` may change between calls. It and `switches` outlive this. `chosen`: no coordinator knows that start yet.
+  // `config` may change between calls. It and `switches` must outlive this object. `chosen` means that the coordinator
+  // does not know the start offset yet.
   SharePartition(const State& kept, bool chosen, const ShareGroupConfig& config, const mutation::Switches& switches);
 
-  // Where the log is to be read for something to acquire; nullopt: nothing may be.
+  // Returns the offset at which to read records to acquire, or nullopt if none may be acquired.
   std::optional<Offset> next_offset();
-  // `batches` are what the log has from `from` on.
+  // `batches` are the log's batches starting at `from`.
   std::vector<wire::AcquiredRecords> acquire(Offset from, std::span<const Batch> batches, const Wish& wish,
                                              Instant now);
-  // All or none. The batches are ascending, and each has one type, or one for each offset.
+  // Applies all acknowledgements or none. The batches ascend, and each has either one type or one type per offset.
   wire::ErrorCode acknowledge(Holder holder, std::span<const wire::AcknowledgementBatch> batches, Instant now);
   void release_all(Holder holder);
   void expire(Instant now);
   void log_starts_at(Offset start);
 
-  [[nodiscard]] Instant next_expiry() const { return next_expiry_; }  // no lock ends before it
+  [[nodiscard]] Instant next_expiry() const { return next_expiry_; }  // no lock expires earlier
   [[nodiscard]] std::uint64_t version() const { return version_; }
   [[nodiscard]] std::uint64_t kept_version() const { return kept_version_; }
   [[nodiscard]] State state() const;
-  void kept(std::uint64_t version, Offset start);  // what state() was at that version
+  void kept(std::uint64_t version, Offset start);  // `start` is that of state() at `version`
 
  private:
   struct Fate {
@@ -69,7 +71,7 @@ class SharePartition {
     std::int16_t deliveries = 0;
     Holder holder = 0;
     Instant lock_ends = kForever;   // of its last lock
-    std::uint64_t released_in = 0;  // the version; 0: not by its holder
+    std::uint64_t released_in = 0;  // the version; 0 if its holder did not release it
     bool operator==(const Fate&) const = default;
   };
   struct Run {
@@ -100,10 +102,10 @@ class SharePartition {
   Offset kept_start_;
   std::uint64_t version_;
   std::uint64_t kept_version_ = 0;
-  bool start_known_;  // to the coordinator: a successor would not choose a later one
+  bool start_known_;  // to the coordinator, so the next leader cannot choose a later one
   bool delivered_ = false;
   Instant next_expiry_ = kForever;
-  Offset overlooked_below_ = 0;  // only by a known bug
+  Offset overlooked_below_ = 0;  // only with a mutation
 };
 
 }  // namespace ordeal::coord::share

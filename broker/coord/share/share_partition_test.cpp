@@ -1,4 +1,4 @@
-// Locks, acknowledgements and delivery counts of a queue, by example and against a model that knows single records.
+// Tests locks, acknowledgements and delivery counts, with examples and against a per-record model.
 #include "broker/coord/share/share_partition.h"
 
 #include <doctest/doctest.h>
@@ -15,7 +15,7 @@ using wire::ErrorCode;
 constexpr Holder kAnn = 1;
 constexpr Holder kBob = 2;
 
-// Its log has batches of ten records, without an end.
+// Its log is an endless sequence of ten-record batches.
 struct QueueWorld {
   explicit QueueWorld(const SharePartition::State& kept = {}, bool chosen = false)
       : queue(kept, chosen, config, mutation::no_switches()) {}

@@ -1,4 +1,4 @@
-// Share sessions and their epochs; the order of a request's parts: acknowledge, acquire, wait until it is kept.
+// Share sessions and their epochs. A request acknowledges, then acquires, then waits until the state is persisted.
 #include "broker/coord/share/share_sessions.h"
 
 #include <algorithm>
@@ -72,7 +72,7 @@ std::expected<ShareSessions::Key, wire::ErrorCode> ShareSessions::key_of(const R
   return Key{*request.group_id, *request.member_id};
 }
 
-// What the member holds stays its own.
+// The member retains the records that it holds.
 std::expected<ShareSessions::SessionPtr, wire::ErrorCode> ShareSessions::open(const Key& key,
                                                                               std::uint64_t connection) {
   end(key, false);
@@ -169,7 +169,7 @@ env::Task<> ShareSessions::await_kept(Queue* queue, std::vector<Acknowledged>* a
     if (one.led) one.error = co_await queue->kept(one.led, one.version, deadline);
 }
 
-// Within a session only what has news is named.
+// Within a session, the response lists only partitions with changes.
 env::Task<std::map<PartitionKey, wire::ShareFetchResponse::Partition>> ShareSessions::fetch_in(
     SessionPtr session, const wire::ShareFetchRequest* request) const {
   const bool opens = request->share_session_epoch == wire::kOpensShareSession;
@@ -219,7 +219,7 @@ env::Task<wire::ShareFetchResponse> ShareSessions::fetch(wire::ShareFetchRequest
     co_return Response{.error_code = wire::ErrorCode::invalid_request};
   if (request.share_acquire_mode != wire::ShareAcquireMode::batch_optimized &&
       request.share_acquire_mode != wire::ShareAcquireMode::record_limit)
-    co_return Response{.error_code = wire::ErrorCode::unknown_server_error};  // as Kafka
+    co_return Response{.error_code = wire::ErrorCode::unknown_server_error};  // as in Kafka
   const auto found = epoch == wire::kOpensShareSession ? open(*key, connection) : resume(*key, epoch);
   if (!found) {
     if (found.error() == wire::ErrorCode::share_session_limit_reached)

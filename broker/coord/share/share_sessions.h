@@ -1,6 +1,6 @@
-// ShareFetch and ShareAcknowledge (KIP-932) on one broker: the sessions of members, over the queues of their groups.
+// Serves ShareFetch and ShareAcknowledge (KIP-932) on one broker, and tracks the share sessions of members.
 //
-// A session belongs to the connection that opened it. When either ends, what its member holds is given back.
+// A session belongs to the connection that opened it. When either ends, the member's records are released.
 #pragma once
 
 #include <set>
@@ -13,12 +13,12 @@ class ShareSessions {
  public:
   explicit ShareSessions(Wiring wiring);
 
-  // Without leaders and their endpoints, which depend on the listener.
+  // The responses omit leaders and their endpoints, which depend on the listener.
   env::Task<wire::ShareFetchResponse> fetch(wire::ShareFetchRequest request, std::uint64_t connection);
   env::Task<wire::ShareAcknowledgeResponse> acknowledge(wire::ShareAcknowledgeRequest request);
   void disconnected(std::uint64_t connection);
 
-  void on_image(const meta::ImagePtr& image);  // after the partitions took their roles
+  void on_image(const meta::ImagePtr& image);  // call after the partitions have assumed their roles
   env::Task<> stop();
 
  private:
@@ -28,17 +28,17 @@ class ShareSessions {
     Holder holder = 0;
     std::uint64_t connection = 0;
     std::int32_t epoch = 1;                   // of its next request
-    std::map<PartitionKey, bool> partitions;  // true: the next answer has to name it
+    std::map<PartitionKey, bool> partitions;  // true if the next response must list it
     bool over = false;
   };
   using SessionPtr = std::shared_ptr<Session>;
-  // Of one partition: refused, or taken and to be kept.
+  // The acknowledgements for one partition: either rejected, or applied and waiting to be persisted.
   struct Acknowledged {
     PartitionKey key;
     wire::ErrorCode error = wire::ErrorCode::none;
     LedPtr led;
     std::uint64_t version = 0;
-    bool explained = false;  // an error has a text, as in Kafka
+    bool explained = false;  // an error has a message, as in Kafka
   };
 
   template <class Request>

@@ -1,4 +1,4 @@
-// Calls a broker over its REPLICATION listener, and connects anew when the connection broke or the broker moved.
+// Calls a broker on its REPLICATION listener, and reconnects if the connection broke or the broker's address changed.
 #pragma once
 
 #include <memory>
@@ -14,7 +14,7 @@ class BrokerLink {
  public:
   BrokerLink(env::Env& env, NodeId node, std::string name) : env_(env), node_(node), options_{std::move(name)} {}
 
-  // One call at a time. `image` says where the broker is; null: nowhere.
+  // Only one call may be in flight. `image` provides the broker's address; if it is null, the address is unknown.
   template <class Request>
   env::Task<Result<typename Request::Response>> call(meta::ImagePtr image, Request request, std::int16_t version,
                                                      Duration timeout) {
@@ -33,7 +33,7 @@ class BrokerLink {
     co_return response;
   }
 
-  // Ends the call under way.
+  // Cancels the call in flight.
   void close() {
     if (channel_) channel_->close();
   }

@@ -1,4 +1,4 @@
-// What a shard does by itself and the log refuses comes due again; what a producer asked for does not.
+// Tests that a shard retries its own writes when the log rejects them, but not those that a producer requested.
 #include "broker/coord/txn/txn_shard_test.h"
 
 using namespace ordeal;
@@ -15,7 +15,7 @@ TEST_CASE("a transaction whose markers are written is completed as soon as the l
   bench.log_refuses = true;
   bench.settle();
   CHECK(bench.state().state == State::prepare_commit);
-  bench.tick();  // not at once: the log would be asked without a pause
+  bench.tick();  // not immediately, which would retry in a busy loop
   bench.pass(5s);
   bench.tick();
   CHECK(bench.state().state == State::prepare_commit);

@@ -24,8 +24,8 @@ struct Feature {
   std::int16_t level;
 };
 
-// Kafka 4.3's features that have a counterpart here. Its clusters agree on their levels by records; ours have them from
-// the start, so that a trial begins at the level of transaction.version (KIP-890) that it is about.
+// The features of Kafka 4.3 that this broker supports. Kafka finalizes their levels in records; here they are fixed at
+// start-up, so that a trial begins at the level of transaction.version (KIP-890) that it tests.
 std::array<Feature, 6> features_of(const BrokerConfig& config) {
   const auto transactions =
       static_cast<std::int16_t>(config_text::number_in_force(config.given, "ordeal.transaction.version"));
@@ -37,7 +37,7 @@ std::array<Feature, 6> features_of(const BrokerConfig& config) {
            {"share.version", 0, 1, 1}}};
 }
 
-// What is wrong with it; nullopt: the feature has that level.
+// Returns the error message, or nullopt if the feature already has that level.
 std::optional<std::string> wrong_update(const BrokerConfig& config, const FeatureUpdate& update, std::int16_t version) {
   const int level = update.max_version_level;
   if (level < 0) return fmt::format("{}={}: a level is 0 at least", update.feature, level);
@@ -66,7 +66,7 @@ void describe_features(const BrokerConfig& config, std::int16_t version, wire::A
     if (readable) response.supported_features.push_back({std::string(feature.name), feature.min, feature.max});
     response.finalized_features.push_back({std::string(feature.name), feature.level, feature.level});
   }
-  response.finalized_features_epoch = 1;  // never another
+  response.finalized_features_epoch = 1;  // never changes
 }
 
 wire::UpdateFeaturesResponse update_features(const Services& services, const Call& call,
@@ -87,7 +87,7 @@ wire::UpdateFeaturesResponse update_features(const Services& services, const Cal
 
 // NOLINTNEXTLINE(cppcoreguidelines-avoid-reference-coroutine-parameters): the services outlive every request
 env::Task<wire::UnregisterBrokerResponse> unregister_broker(Services& services, wire::UnregisterBrokerRequest request) {
-  constexpr Duration kPatienceWithController = 30s;  // the request names none
+  constexpr Duration kPatienceWithController = 30s;  // the request has no timeout
   meta::ControllerRequest forward;
   forward.mutable_unregister_broker()->set_broker_id(request.broker_id);
   const Instant deadline = services.in(kPatienceWithController);

@@ -1,4 +1,4 @@
-// DescribeQuorum, AddRaftVoter and RemoveRaftVoter: shows and changes who votes on the metadata log (KIP-853).
+// DescribeQuorum, AddRaftVoter and RemoveRaftVoter, which describe and change the metadata quorum (KIP-853).
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,7 +13,7 @@ using wire::ErrorCode;
 
 namespace {
 
-constexpr Duration kQuorumPatience = 5s;  // of requests that name none
+constexpr Duration kQuorumPatience = 5s;  // for requests without a timeout
 
 wire::DescribeQuorumResponse::PartitionData quorum_data(const BrokerConfig& config,
                                                         const meta::DescribeQuorumResponse& quorum) {
@@ -21,7 +21,7 @@ wire::DescribeQuorumResponse::PartitionData quorum_data(const BrokerConfig& conf
   data.error_message = "";
   data.leader_id = quorum.leader();
   data.leader_epoch = static_cast<std::int32_t>(quorum.term());
-  data.high_watermark = quorum.commit() + 1;  // Kafka counts ends, Raft counts entries from one
+  data.high_watermark = quorum.commit() + 1;  // Kafka uses end offsets; Raft indexes start at 1
   for (const auto& replica : quorum.replicas()) {
     wire::DescribeQuorumResponse::ReplicaState state;
     state.replica_id = replica.node_id();

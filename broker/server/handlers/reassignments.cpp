@@ -1,4 +1,4 @@
-// Answers requests to move replicas: between brokers, and between directories, of which a broker has one.
+// Handles requests to reassign replicas between brokers and between log directories. A broker has only one directory.
 #include <algorithm>
 #include <map>
 
@@ -17,7 +17,8 @@ meta::ControllerRequest moves_asked(const wire::AlterPartitionReassignmentsReque
   meta::MovePartitionsRequest& moves = *forward.mutable_move_partitions();
   moves.set_keep_replication_factor(!request.allow_replication_factor_change);
   for (const auto& topic : request.topics) {
-    const bool valid = valid_topic_name(topic.name);  // else it may be long, and would go with each partition
+    // An invalid name may be long, and would be repeated per partition.
+    const bool valid = valid_topic_name(topic.name);
     for (const auto& partition : topic.partitions) {
       meta::MovePartitionsRequest::Partition& move = *moves.add_partitions();
       if (valid) move.set_topic(topic.name);
@@ -53,7 +54,7 @@ env::Task<wire::AlterPartitionReassignmentsResponse> alter_partition_reassignmen
   Result<meta::ControllerResponse> answer = co_await services.metadata.call_controller(moves_asked(request), deadline);
   wire::AlterPartitionReassignmentsResponse response;
   response.allow_replication_factor_change = request.allow_replication_factor_change;
-  if (request.topics.empty()) response.error_message = "";  // as Kafka's
+  if (request.topics.empty()) response.error_message = "";  // as in Kafka
   const std::optional<ControllerFailure> failure = failure_of_move(answer);
   if (failure) {
     response.error_code = failure->code;
@@ -67,14 +68,14 @@ env::Task<wire::AlterPartitionReassignmentsResponse> alter_partition_reassignmen
       if (failure || next == answer->move_partitions().partitions_size()) continue;
       const auto& decided = answer->move_partitions().partitions(next++);
       result.error_code = static_cast<ErrorCode>(decided.error_code());
-      const bool worded = result.error_code != ErrorCode::no_reassignment_in_progress;  // as by Kafka
+      const bool worded = result.error_code != ErrorCode::no_reassignment_in_progress;  // as in Kafka
       if (worded && result.error_code != ErrorCode::none) result.error_message = decided.error_message();
     }
   }
   co_return response;
 }
 
-// The controller is asked: to a broker whose image is behind, a move that has just begun would look as if it were over.
+// Queries the controller, because a reassignment that has just started would appear complete in a stale image.
 env::Task<wire::ListPartitionReassignmentsResponse> list_partition_reassignments(
     Services& services, wire::ListPartitionReassignmentsRequest request) {
   meta::ControllerRequest forward;
@@ -102,7 +103,7 @@ env::Task<wire::ListPartitionReassignmentsResponse> list_partition_reassignments
 wire::AlterReplicaLogDirsResponse alter_replica_log_dirs(const Services& services,
                                                          const wire::AlterReplicaLogDirsRequest& request) {
   const meta::ImagePtr image = services.metadata.image();
-  std::map<std::string, std::map<PartitionId, ErrorCode>> errors;  // of a partition that is named twice the last counts
+  std::map<std::string, std::map<PartitionId, ErrorCode>> errors;  // the last entry for a partition wins
   for (const auto& directory : request.dirs) {
     for (const auto& topic : directory.topics) {
       if (topic.partitions.empty()) continue;

@@ -1,5 +1,5 @@
-// Takes out of a request what it names more than once. Kafka reads most requests into a map by partition: the last
-// entry of each counts and is answered once, and a topic without partitions is not answered.
+// Removes duplicate entries from a request. Kafka reads most requests into a map by partition, so the last entry wins
+// and gets one response, and a topic without partitions gets none.
 #pragma once
 
 #include <algorithm>
@@ -11,8 +11,7 @@
 
 namespace ordeal::server {
 
-// `name_of` tells topics apart; `partitions` and `number` are the members that hold a topic's entries and their
-// numbers.
+// `name_of` identifies a topic. `partitions` and `number` point to the members that hold its entries and their numbers.
 template <class Topic, class Name, class Partition>
 void drop_repeated_partitions(std::vector<Topic>& topics, Name name_of, std::vector<Partition> Topic::* partitions,
                               std::int32_t Partition::* number) {
@@ -28,7 +27,7 @@ void drop_repeated_partitions(std::vector<Topic>& topics, Name name_of, std::vec
   std::erase_if(topics, [&](const Topic& topic) { return (topic.*partitions).empty(); });
 }
 
-// Leaves the first entry of each name.
+// Retains the first entry for each name.
 template <class Entry, class Name>
 void drop_repeated(std::vector<Entry>& entries, Name name_of) {
   std::set<std::invoke_result_t<Name, const Entry&>> seen;

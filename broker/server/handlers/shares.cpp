@@ -1,4 +1,5 @@
-// Share groups (KIP-932): what their coordinators and queues cannot know, such as listeners and the ends of other logs.
+// Adds to share group (KIP-932) responses what coordinators and share-partitions do not know, such as listeners and the
+// end offsets of other logs.
 #include "broker/server/handlers/shares.h"
 
 #include <fmt/format.h>
@@ -30,14 +31,14 @@ env::Task<Response> with_leaders(Services* services, std::string listener, env::
   co_return response;
 }
 
-// What a leader writes says which records are gone for a group.
+// These requests are restricted to brokers, because the written state determines which records a group skips.
 template <class Request>
 env::Task<typename Request::Response> only_for_brokers(Request request) {
   co_return coord::group::each_refused(request, wire::ErrorCode::cluster_authorization_failed,
                                        "only brokers may ask this");
 }
 
-// A topic that is named twice is answered once.
+// A topic that is listed twice gets one response.
 template <class Topic>
 void merge_repeated(std::vector<Topic>& topics) {
   std::map<std::string, std::size_t> places;
@@ -48,7 +49,8 @@ void merge_repeated(std::vector<Topic>& topics) {
   }
 }
 
-// The partitions that one broker leads; their lags are what is to be taken from their ends.
+// Computes the lags of the partitions that one broker leads. On entry, each lag is the amount to subtract from the end
+// offset.
 env::Task<> measure_lags(Services* services, NodeId leader, std::map<TopicPartition, ShareOffsets::Partition*> open) {
   constexpr std::int16_t kVersion = 7;
   wire::ListOffsetsRequest request;

@@ -1,4 +1,4 @@
-// The handlers of share groups (KIP-932). Only where coordinators run.
+// The handlers for share groups (KIP-932). They are available only where coordinators run.
 #pragma once
 
 #include "broker/server/handlers/handlers.h"

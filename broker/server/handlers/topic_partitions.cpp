@@ -1,4 +1,4 @@
-// DescribeTopicPartitions: topics by name, a page at a time, with the replicas that could lead without loss (KIP-966).
+// DescribeTopicPartitions: returns topics by name, one page at a time, with their eligible leader replicas (KIP-966).
 #include <algorithm>
 #include <set>
 
@@ -42,7 +42,7 @@ PagedTopic without_partitions(const std::string& name, ErrorCode error, std::int
   return out;
 }
 
-// The request as a whole makes no sense.
+// Rejects a request that is invalid as a whole.
 PagedResponse refuse_all(const wire::DescribeTopicPartitionsRequest& request, ErrorCode error) {
   constexpr std::int32_t kNotAsked = std::numeric_limits<std::int32_t>::min();
   PagedResponse response;

@@ -28,9 +28,9 @@ using wire::ErrorCode;
 using wire::versions;
 
 constexpr std::int16_t kNeverFlexible = std::numeric_limits<std::int16_t>::max();
-constexpr std::size_t kFieldsMax = 100'000;  // of one request: each takes more memory here than on the wire
+constexpr std::size_t kFieldsMax = 100'000;  // per request; a parsed field is larger than its encoding
 
-// Security answers as in a Kafka that has none either: there is nobody to log in, no rule and no token.
+// Security APIs respond like a Kafka broker without security: there are no users, ACLs or tokens.
 constexpr std::array kUnserved = {
     UnservedApi{17, "SaslHandshake", versions(0, 1), kNeverFlexible, "", "ea", ErrorCode::illegal_sasl_state},
     UnservedApi{29, "DescribeAcls", versions(1, 3), 2, "", "tema", ErrorCode::security_disabled},
@@ -68,7 +68,7 @@ struct Said {
   std::vector<Said> parts;  // fields of a structure, elements of an array
 };
 
-// What is between the bracket at `begin` and the one that closes it.
+// Returns the text between the bracket at `begin` and its closing bracket.
 std::string_view inside(std::string_view pattern, std::size_t begin) {
   int depth = 0;
   for (std::size_t at = begin; at < pattern.size(); ++at) {

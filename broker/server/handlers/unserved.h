@@ -1,5 +1,5 @@
-// Requests of APIs that Apache Kafka 4.3 serves and this broker does not: refused in the format of their own answers,
-// so that a client hears what is the matter instead of finding its connection closed.
+// Rejects requests for APIs that Apache Kafka 4.3 supports and this broker does not. Each gets an error in its own
+// response format, so that the client sees the reason instead of a closed connection.
 #pragma once
 
 #include <cstdint>
@@ -17,17 +17,17 @@ namespace ordeal::server {
 struct UnservedApi {
   std::int16_t key;
   std::string_view name;
-  wire::Versions versions;      // those that the row is about; an API may have several rows
+  wire::Versions versions;      // the versions of this row; an API may have several rows
   std::int16_t first_flexible;  // request and response are flexible from this version on
   std::string_view request;     // patterns: see unserved.cpp
   std::string_view response;
   wire::ErrorCode code = wire::ErrorCode::unsupported_version;
 };
 
-std::span<const UnservedApi> unserved_apis();                              // by key
-const UnservedApi* find_unserved(std::int16_t key, std::int16_t version);  // nullptr: Kafka does not know it either
+std::span<const UnservedApi> unserved_apis();                              // sorted by key
+const UnservedApi* find_unserved(std::int16_t key, std::int16_t version);  // nullptr if Kafka lacks it too
 
-// `frame` is the whole request. Errc::corrupt: it is none of this API.
+// `frame` is the entire request. Fails with Errc::corrupt if it is not a valid request of this API.
 Result<wire::GatheredFrame> refuse_unserved(const UnservedApi& api, const Slice& frame);
 
 }  // namespace ordeal::server

@@ -1,4 +1,4 @@
-// What heartbeats say of epochs and assignments, and fetches and acknowledgements of a queue's records.
+// Describes the epochs and assignments in heartbeats, and the records in share fetches and acknowledgements.
 #include "broker/simulated/messages/group_words.h"
 
 #include <fmt/format.h>
@@ -26,7 +26,7 @@ MessageText with_partitions(const std::string& say, const std::vector<wire::Part
     for (const std::int32_t partition : topic.partitions)
       told.parts.push_back({partition_name(names.of(topic.topic_id), partition), ""});
   if (told.parts.empty()) told.say += " nothing";
-  return {sentence(told), {}};  // the message is about none of them, nor is its answer
+  return {sentence(told), {}};  // neither the request nor its response counts as being about these partitions
 }
 
 template <class Response>
@@ -38,7 +38,7 @@ MessageText heartbeat_answer(const Response& body, const TopicNames& names) {
   return with_partitions(say + ", assigned", body.assignment->topic_partitions, names);
 }
 
-// The first few, each by `tell`.
+// Describes the first few ranges, each with `tell`.
 template <class Range, class Tell>
 std::string first_runs(const std::vector<Range>& all, const Tell& tell) {
   constexpr std::size_t kShown = 3;
@@ -76,7 +76,7 @@ MessageText of_session(const char* verb, const Request& body, const TopicNames& 
   return told;
 }
 
-// `tell` says what a partition without an error got; nothing: it is left out.
+// `tell` describes a partition without an error. A partition with an empty description is omitted.
 template <class Response, class Tell>
 MessageText of_partitions(const char* say, const Response& body, const TopicNames& names, const Tell& tell) {
   if (body.error_code != wire::ErrorCode::none) return refusal(body.error_code);

@@ -1,4 +1,4 @@
-// Words for the requests of consumer groups (KIP-848) and share groups (KIP-932), and for their answers.
+// Describes the requests and responses of consumer groups (KIP-848) and share groups (KIP-932).
 #pragma once
 
 #include "broker/simulated/messages/told.h"

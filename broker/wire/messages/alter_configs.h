@@ -1,4 +1,4 @@
-// AlterConfigs (33), which sets all of a resource's settings at once, and ListConfigResources (74).
+// AlterConfigs (33), which replaces all settings of a resource, and ListConfigResources (74).
 #pragma once
 
 #include <optional>
@@ -76,7 +76,7 @@ struct AlterConfigsResponse {
 
 struct ListConfigResourcesResponse;
 
-// Version 0 knows subscriptions to client metrics only.
+// Version 0 lists only client metrics subscriptions.
 struct ListConfigResourcesRequest {
   static constexpr ApiKey kKey = ApiKey::list_config_resources;
   static constexpr const char* kName = "ListConfigResourcesRequest";

@@ -21,7 +21,7 @@ struct UpdateFeaturesRequest {
 
   struct FeatureUpdateKey {
     std::string feature;
-    std::int16_t max_version_level = 0;  // 0: take the feature back
+    std::int16_t max_version_level = 0;  // 0: disable the feature
     bool allow_downgrade = false;
     std::int8_t upgrade_type = 1;
     template <class V>

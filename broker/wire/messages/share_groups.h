@@ -5,7 +5,7 @@
 
 namespace ordeal::wire {
 
-// A member makes it up: a UUID in any spelling.
+// The member generates its id, which is a UUID in any notation.
 inline bool is_share_member_id(std::string_view id) { return !id.empty() && id.size() <= 36; }
 
 struct ShareGroupHeartbeatResponse;
@@ -18,8 +18,8 @@ struct ShareGroupHeartbeatRequest {
   std::string group_id;
   std::string member_id;
   std::int32_t member_epoch = kJoinEpoch;
-  std::optional<std::string> rack_id;                              // null: as in its last heartbeat
-  std::optional<std::vector<std::string>> subscribed_topic_names;  // likewise
+  std::optional<std::string> rack_id;                              // null: unchanged since the last heartbeat
+  std::optional<std::vector<std::string>> subscribed_topic_names;  // null: unchanged
   template <class V>
   void visit(V& v) {
     v("group_id", group_id);
@@ -40,7 +40,7 @@ struct ShareGroupHeartbeatResponse {
   std::optional<std::string> member_id;
   std::int32_t member_epoch = 0;
   std::int32_t heartbeat_interval_ms = 0;
-  std::optional<ConsumerGroupHeartbeatResponse::Assignment> assignment;  // null: as it was
+  std::optional<ConsumerGroupHeartbeatResponse::Assignment> assignment;  // null: unchanged
   template <class V>
   void visit(V& v) {
     v("throttle_time_ms", throttle_time_ms);

@@ -1,4 +1,4 @@
-// DescribeShareGroupOffsets (key 90), AlterShareGroupOffsets (91), DeleteShareGroupOffsets (92): where queues begin.
+// DescribeShareGroupOffsets (key 90), AlterShareGroupOffsets (91) and DeleteShareGroupOffsets (92).
 #pragma once
 
 #include <optional>

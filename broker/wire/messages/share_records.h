@@ -1,4 +1,4 @@
-// ShareFetch (key 78) and ShareAcknowledge (79): taking records of a queue, and saying what became of them (KIP-932).
+// ShareFetch (key 78) and ShareAcknowledge (79), which acquire and acknowledge the records of a share group (KIP-932).
 #pragma once
 
 #include "broker/base/bytes.h"
@@ -7,19 +7,19 @@
 
 namespace ordeal::wire {
 
-// Epochs of a share session that are none.
+// Special epochs of a share session.
 inline constexpr std::int32_t kOpensShareSession = 0;
 inline constexpr std::int32_t kClosesShareSession = -1;
 
-// gap: there is no record at that offset. renew (KIP-1222): the lock begins anew.
+// `gap` means that there is no record at that offset. `renew` (KIP-1222) restarts the lock.
 enum class AcknowledgeType : std::int8_t { gap = 0, accept = 1, release = 2, reject = 3, renew = 4 };
-// record_limit (KIP-1206): no more than max_records, even if that cuts a batch.
+// `record_limit` (KIP-1206) acquires at most max_records, even if that splits a batch.
 enum class ShareAcquireMode : std::int8_t { batch_optimized = 0, record_limit = 1 };
 
 struct AcknowledgementBatch {
   std::int64_t first_offset = 0;
   std::int64_t last_offset = 0;
-  std::vector<AcknowledgeType> acknowledge_types;  // one for all, or one each
+  std::vector<AcknowledgeType> acknowledge_types;  // one for the batch, or one per offset
   template <class V>
   void visit(V& v) {
     v("first_offset", first_offset);
@@ -108,7 +108,7 @@ struct ShareFetchResponse {
     ErrorCode acknowledge_error_code = ErrorCode::none;
     std::optional<std::string> acknowledge_error_message;
     LeaderIdAndEpoch current_leader = {0, 0};
-    Slice records;  // whole batches: they may hold more than was acquired
+    Slice records;  // entire batches, which may hold more than was acquired
     std::vector<AcquiredRecords> acquired_records;
     template <class V>
     void visit(V& v) {

@@ -1,5 +1,4 @@
-// ReadShareGroupState (key 84) and WriteShareGroupState (85): what a partition's leader has a coordinator keep of a
-// queue.
+// ReadShareGroupState (key 84) and WriteShareGroupState (85), by which a leader persists share-partition state.
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// What a consumer does with records that it fetched ahead when their log is cut: a broker that the test scripts.
+// Tests, with a scripted broker, what a consumer does with prefetched records when their log is truncated.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -16,7 +16,7 @@ namespace {
 const TopicPartition t0{"t", 0};
 using Records = std::vector<std::pair<Offset, LeaderEpoch>>;
 
-// One partition, a batch a record: by offset the epoch in which it was written.
+// One partition with one record per batch, stored as the leader epoch of each offset.
 class CutLog {
  public:
   CutLog() {
@@ -60,7 +60,7 @@ class CutLog {
     auto& data = topic.partitions.emplace_back();
     data.high_watermark = data.last_stable_offset = std::ssize(log_);
     data.log_start_offset = 0;
-    // Where the asker's epoch, or the last one before it, ends.
+    // Find the end of the requested epoch, or of the last one before it.
     const auto end = std::ranges::upper_bound(log_, asked.last_fetched_epoch) - log_.begin();
     const LeaderEpoch epoch = end == 0 ? 0 : log_[static_cast<std::size_t>(end - 1)];
     if (asked.last_fetched_epoch >= 0 && (end < asked.fetch_offset || epoch < asked.last_fetched_epoch)) {
@@ -105,7 +105,7 @@ TEST_CASE("what was fetched ahead of a cut is dropped, and read anew from where 
   log.write(2, 2);
   const Polled polled = log.poll();
   CHECK(records_of(polled) == Records{{0, 0}, {1, 0}, {2, 0}, {3, 2}, {4, 2}});
-  CHECK(polled.events.empty());  // nothing that the user had seen is gone
+  CHECK(polled.events.empty());  // no record that the caller had seen was truncated
 }
 
 TEST_CASE("a cut below what the user has read is told first, and what stands there now comes with a later poll") {

@@ -1,4 +1,4 @@
-// A member of a consumer group (KIP-848): its heartbeats, and how it follows the assignments that they bring.
+// A consumer group (KIP-848) member: its heartbeats and the reconciliation of its assignments.
 #include <algorithm>
 
 #include "broker/base/mark.h"
@@ -38,7 +38,7 @@ void NativeGroup::begin_consumer_join() {
   beat_now();
 }
 
-// What it has, or may take at any moment: the coordinator must not give that to anybody else.
+// The partitions that it owns or may take at any moment, which the coordinator must not assign to another member.
 std::set<TopicPartition> NativeGroup::claimed() const {
   if (stage_ == Stage::joining) return {};
   std::set<TopicPartition> all = owned_;
@@ -46,7 +46,7 @@ std::set<TopicPartition> NativeGroup::claimed() const {
   return all;
 }
 
-// Only what has changed, unless the last heartbeat came to nothing.
+// Includes only the changed fields, unless the last heartbeat failed.
 wire::ConsumerGroupHeartbeatRequest NativeGroup::make_consumer_beat(const std::set<TopicPartition>& claims) const {
   wire::ConsumerGroupHeartbeatRequest request;
   request.group_id = options_.group_id;
@@ -69,7 +69,7 @@ wire::ConsumerGroupHeartbeatRequest NativeGroup::make_consumer_beat(const std::s
   return request;
 }
 
-// Returns how long to wait for the next one.
+// Returns the delay until the next heartbeat.
 Task<Duration> NativeGroup::consumer_beat() {
   const std::uint64_t join = joins_;
   const auto outdated = [&] { return gate_.closing() || stage_ == Stage::outside || joins_ != join; };
@@ -88,7 +88,7 @@ Task<Duration> NativeGroup::consumer_beat() {
       return cluster_.topic_name(topic.topic_id).has_value();
     });
   };
-  // A topic that stays unknown is asked for again, with the next heartbeat.
+  // A topic that stays unknown is looked up again at the next heartbeat.
   if (!all_named()) (void)co_await cluster_.refresh(until(now() + options_.heartbeat_interval));
   if (outdated()) co_return options_.retry_backoff;
   if (all_named()) reported_ = std::move(claims);
@@ -130,14 +130,14 @@ void NativeGroup::on_consumer_error(ErrorCode error, NodeId used) {
     }
     return;
   }
-  // Its predecessor's session will end; a classic group that cannot be taken over may empty. No epoch is too old to
-  // join.
+  // Retry: the predecessor's session will expire, and a classic group that cannot be upgraded may become empty. A join
+  // is never rejected for an old epoch.
   if ((!out || error == ErrorCode::fenced_member_epoch) && error != ErrorCode::unreleased_instance_id &&
       !wire::is_retriable(error))
     fail_for_ever(error);
 }
 
-// First goes what the assignment takes away, and the coordinator hears of it at once. Then comes what it gives.
+// Revokes partitions first and reports that to the coordinator immediately, then takes the newly assigned ones.
 Task<> NativeGroup::reconcile() {
   stage_ = Stage::stable;
   std::set<TopicPartition> gone;
@@ -146,7 +146,7 @@ Task<> NativeGroup::reconcile() {
     co_await give_up(GroupEvent::Kind::revoked, std::move(gone));
     beat_now();
   }
-  if (stage_ != Stage::stable) co_return;  // put out during the hook, or there is yet another assignment
+  if (stage_ != Stage::stable) co_return;  // removed during the callback, or a newer assignment arrived
   co_await take_up(target_);
 }
 

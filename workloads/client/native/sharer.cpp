@@ -15,7 +15,7 @@
 namespace ordeal::client {
 namespace {
 
-constexpr Duration kAsideWithin = 1s;  // heartbeats and metadata: fetches wait for them
+constexpr Duration kAsideWithin = 1s;  // for heartbeats and metadata, which block fetches
 
 std::string name_of(wire::ErrorCode code) { return std::string(wire::error_name(code)); }
 
@@ -106,7 +106,7 @@ void NativeSharer::heartbeat(SharedBatch& batch) {
   if (!std::exchange(heard_, false)) request.subscribed_topic_names = settings_.topics;
   const Instant began = fibers_->now();
   const auto answer = fibers_->wait(coordinator_.call(std::move(request), began + kAsideWithin));
-  // A coordinator that is away takes half of the time at most.
+  // An unavailable coordinator takes at most half of the time.
   beat_at_ = fibers_->now() + std::max<Duration>(fibers_->now() - began, 4 * cluster_.options().retry_backoff);
   if (!answer.body) return;
   const wire::ShareGroupHeartbeatResponse& response = *answer.body;
@@ -126,7 +126,7 @@ void NativeSharer::heartbeat(SharedBatch& batch) {
   for (const wire::PartitionsOfTopic& topic : response.assignment->topic_partitions) {
     if (!cluster_.topic_name(topic.topic_id)) {
       const bool refreshed = fibers_->wait(cluster_.refresh(fibers_->now() + kAsideWithin)).has_value();
-      heard_ = heard_ && refreshed && cluster_.topic_name(topic.topic_id).has_value();  // else it asks again
+      heard_ = heard_ && refreshed && cluster_.topic_name(topic.topic_id).has_value();  // otherwise it retries
     }
     for (const PartitionId partition : topic.partitions)
       if (const auto object = object_of(topic.topic_id, partition)) assigned_.insert(*object);
@@ -160,7 +160,7 @@ SharedBatch NativeSharer::poll(int timeout_ms) {
   return batch;
 }
 
-// Closing the connection makes the broker give back what this member may still hold.
+// Closing the connection makes the broker release the records that this member may still hold.
 void NativeSharer::lose_session(NodeId node) {
   ORDEAL_MARK("sharer.session_lost");
   if (const auto lost = sessions_.extract(node); lost && lost.mapped().channel) lost.mapped().channel->close();
@@ -196,7 +196,7 @@ void NativeSharer::fetch(NodeId node, const std::set<std::size_t>& objects, int 
   batch.asked.assign(objects.begin(), objects.end());
   const std::int16_t version = cluster_.version_for(node, wire::ApiKey::share_fetch, 2, Lane::joining);
   const auto answer = fibers_->wait(session.channel->call(std::move(request), version, in_time() + 1ms * wait_ms));
-  batch.lost = !answer || answer->error_code != wire::ErrorCode::none;  // a request may have come twice
+  batch.lost = !answer || answer->error_code != wire::ErrorCode::none;  // a request may have been duplicated
   if (!answer) return give_up("_TRANSPORT", answer.error().text);
   if (batch.lost) return give_up(name_of(answer->error_code), "ShareFetch");
   for (const auto& topic : answer->responses)
@@ -291,7 +291,7 @@ std::map<std::size_t, CallResult> NativeSharer::send(NodeId node, const Types& t
 void NativeSharer::leave() {
   for (const auto& [node, session] : std::map(sessions_)) (void)send(node, {}, true);
   const wire::ShareGroupHeartbeatRequest request{settings_.group, member_id_, wire::kLeaveEpoch};
-  // Else the group learns it by the session's end.
+  // If this fails, the group notices when the session expires.
   (void)fibers_->wait(coordinator_.call(request, fibers_->now() + kAsideWithin));
   cluster_.close();
 }

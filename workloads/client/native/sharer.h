@@ -1,7 +1,7 @@
 // The native client as a member of a share group (KIP-932).
 //
-// It does nothing in the background, and nothing ahead: a poll is a heartbeat if one is due, and one ShareFetch to the
-// next of its leaders. So its history says exactly between which moments a record was acquired, and from whom.
+// It has no background work and does not prefetch. A poll sends a heartbeat if one is due, and one ShareFetch to the
+// next leader. Its history therefore shows exactly when and from which broker a record was acquired.
 #pragma once
 
 #include "broker/wire/messages/share_offsets.h"
@@ -12,12 +12,12 @@
 
 namespace ordeal::client {
 
-// The start offsets and lags of a group in those partitions, in their order. One attempt.
+// Fetches a group's start offsets and lags for those partitions, in order, in one attempt.
 env::Task<Result<std::vector<wire::DescribeShareGroupOffsetsResponse::Partition>>> share_offsets(
     NativeCoordinator* coordinator, std::string group, std::vector<TopicPartition> partitions, Instant deadline);
 
 using GroupConfigs = std::vector<std::pair<std::string, std::string>>;
-// Sets them, in one attempt. Errc::invalid_argument: they are refused.
+// Sets a group's settings in one attempt. Fails with Errc::invalid_argument if they are rejected.
 env::Task<Status> alter_group(NativeCluster* cluster, std::string group, GroupConfigs configs, Instant deadline);
 
 class NativeSharer final : public ShareClient {
@@ -40,7 +40,7 @@ class NativeSharer final : public ShareClient {
  private:
   using Types = std::map<std::size_t, std::map<Offset, wire::AcknowledgeType>>;  // by object
   struct Session {
-    std::shared_ptr<channel::KafkaChannel> channel;  // it ends with this connection
+    std::shared_ptr<channel::KafkaChannel> channel;  // the session ends with this connection
     std::int32_t epoch = wire::kOpensShareSession;
     std::set<std::size_t> objects;
   };
@@ -62,13 +62,13 @@ class NativeSharer final : public ShareClient {
   NativeCoordinator coordinator_;
   std::string member_id_;
   std::int32_t member_epoch_ = wire::kJoinEpoch;
-  bool heard_ = false;  // the last heartbeat was answered, and understood
+  bool heard_ = false;  // the last heartbeat's response was fully applied
   Instant beat_at_{};
   std::set<std::size_t> assigned_;
   std::map<NodeId, Session> sessions_;
-  NodeId last_asked_ = kNoNode;  // it has what was handed over last
-  Types gaps_;                   // acquired with that, and no records
-  std::set<NodeId> stuck_;       // only by a known bug
+  NodeId last_asked_ = kNoNode;  // the source of the last poll's records
+  Types gaps_;                   // offsets acquired in that poll that have no records
+  std::set<NodeId> stuck_;       // only with a mutation
 };
 
 }  // namespace ordeal::client

@@ -1,4 +1,4 @@
-// The two commands that stand beside a user's program: one writes its inputs, one writes down the logs.
+// The two commands that run alongside an application: one produces its inputs, the other records the logs.
 #include <atomic>
 #include <fstream>
 #include <nlohmann/json.hpp>

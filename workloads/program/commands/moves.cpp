@@ -1,4 +1,4 @@
-// The commands `balance`, which plans moves, and `move`, which makes one for a fault.
+// The commands `balance`, which plans reassignments, and `move`, which performs one for a fault.
 #include "workloads/script/moves.h"
 
 #include <fmt/format.h>

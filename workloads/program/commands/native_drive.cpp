@@ -1,4 +1,4 @@
-// Starts and ends the native clients of one workload on the Env's thread.
+// Starts and stops the native clients of one workload on the Env's thread.
 #include "workloads/program/commands/native_drive.h"
 
 namespace ordeal::program {
@@ -22,13 +22,13 @@ NativeDrive::NativeDrive(EnvThread& world, const workload::Chosen& chosen, std::
 
 NativeDrive::~NativeDrive() {
   left_ = 0;
-  if (running_) std::ignore = world_.await([this] { return wind_down(); });  // another failure is being told
+  if (running_) std::ignore = world_.await([this] { return wind_down(); });  // another failure is being reported
 }
 
 Status NativeDrive::start() {
   return world_.call([this]() -> Status {
     workload::HostPlan plan = plan_;
-    if (plan.left) plan.left = [this] { return left_.load(); };  // asking blocks a thread, so finish() does it
+    if (plan.left) plan.left = [this] { return left_.load(); };  // the query blocks a thread, so finish() runs it
     ORDEAL_TRY(plain_.open(false, plan.workers_send ? plan.workers : 0));
     ORDEAL_TRY(workers_.open(plan, 0, plan.workers, chosen_.config.producers));
     plain_.start();

@@ -1,4 +1,4 @@
-// Drives any workload with the native client on real processes, by the code that drives simulated worlds.
+// Runs any workload with the native client on real processes, using the same code as the simulator.
 #pragma once
 
 #include "workloads/host/env_workers.h"
@@ -8,10 +8,10 @@
 
 namespace ordeal::program {
 
-// pause() is called on the Env's thread, all else beside it.
+// pause() is called on the Env's thread, and all other methods on another thread.
 class NativeDrive final : public workload::Drive {
  public:
-  // `transaction_version` 0: what the brokers have agreed on.
+  // With a `transaction_version` of 0, the cluster's finalized version is used.
   NativeDrive(EnvThread& world, const workload::Chosen& chosen, std::int16_t transaction_version,
               const std::string& host, const workload::MakeRecorder& make_recorder, workload::Progress& progress);
   ~NativeDrive() override;

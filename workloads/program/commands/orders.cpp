@@ -1,4 +1,4 @@
-// Follows the file of orders, and the commands `script` and `scenario`.
+// Follows the file of script orders, and implements the commands `script` and `scenario`.
 #include "workloads/program/commands/orders.h"
 
 #include "broker/base/json.h"

@@ -1,4 +1,4 @@
-// Carries out the orders of a script on one real client host, and tells how far it is (docs/formats/nemesis.md).
+// Executes the orders of a script on one real client host, and reports its progress (docs/formats/nemesis.md).
 #pragma once
 
 #include "broker/real/state_file.h"
@@ -8,7 +8,7 @@
 
 namespace ordeal::program {
 
-// Lives on the Env's thread. What it is given outlives it.
+// Runs on the Env's thread. The constructor's arguments must outlive it.
 class Orders {
  public:
   // `drive` and `sends` are those of the workload; null on the host of a script's own client.
@@ -33,7 +33,7 @@ class Orders {
   real::StateFile states_;
   std::shared_ptr<workload::ScriptedClient> client_;
   std::int64_t taken_ = 0;
-  std::int64_t answered_ = 0;  // the latest order that has its answer
+  std::int64_t answered_ = 0;  // the latest order that has a result
   Status answer_;
   Status told_;
   env::Gate tasks_;

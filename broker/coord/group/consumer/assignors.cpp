@@ -9,7 +9,7 @@
 namespace ordeal::coord::group {
 namespace {
 
-// Targets in the making, with the members in the order of how much they have.
+// The target assignment under construction, with members ordered by their number of partitions.
 class Dealer {
  public:
   explicit Dealer(const std::vector<Subscriber>& members) : members_(&members), targets_(members.size()) {
@@ -28,7 +28,7 @@ class Dealer {
     if (poorest != by_load_.end()) give(poorest->second, partition);
   }
 
-  // Whoever has most gives first. False: nothing moved.
+  // Moves partitions, starting with the most loaded member. Returns false if nothing moved.
   bool even_out() {
     bool moved = false;
     std::set<Load> givers = by_load_;
@@ -76,7 +76,7 @@ class Dealer {
   std::set<Load> by_load_;
 };
 
-// Of each topic, in the order of `order`.
+// The subscribers of each topic, sorted as in `order`.
 std::map<Uuid, std::vector<std::size_t>> subscribers_by_topic(const std::vector<Subscriber>& members,
                                                               const std::vector<std::size_t>& order) {
   std::map<Uuid, std::vector<std::size_t>> subscribers;
@@ -100,7 +100,7 @@ std::vector<Partitions> assign_uniformly(const std::vector<Subscriber>& members,
       if (stays && kept.insert(had).second) dealer.give(member, had);
     }
   }
-  // What few can take is dealt first.
+  // Topics with the fewest subscribers are assigned first.
   std::vector<std::pair<Uuid, std::size_t>> topics(takers.begin(), takers.end());
   std::ranges::stable_sort(topics, {}, &std::pair<Uuid, std::size_t>::second);
   for (const auto& [topic, count] : topics) {

@@ -1,6 +1,6 @@
-// The assignors that a coordinator runs: which member of a consumer group is to have which partition.
+// The server-side assignors, which map partitions to the members of a consumer group.
 //
-// Pure functions. Every partition of a subscribed topic goes to exactly one member that subscribes to it.
+// They are pure functions. Every partition of a subscribed topic goes to exactly one member that subscribes to it.
 #pragma once
 
 #include <cstdint>
@@ -17,18 +17,18 @@ namespace ordeal::coord::group {
 struct Subscriber {
   std::string member_id;
   std::optional<std::string> instance_id;
-  std::set<Uuid> topics;  // each of them has a size
-  Partitions had;         // its target so far
+  std::set<Uuid> topics;  // each has an entry in TopicSizes
+  Partitions had;         // its previous target
 };
 using TopicSizes = std::map<Uuid, std::int32_t>;
 
 // Both return the targets in the order of `members`.
 
-// Members keep what they had, but nobody has two more than somebody who could take one of them. Where all subscribe
-// alike, as few partitions move as can.
+// Members retain their partitions, except that none has two more than a member that could take one of them. With
+// identical subscriptions, as few partitions as possible move.
 std::vector<Partitions> assign_uniformly(const std::vector<Subscriber>& members, const TopicSizes& sizes);
-// Each topic is cut into ranges, as by Kafka: static members first, by instance id, then the others by member id. So
-// topics of one size are dealt alike.
+// Splits each topic into ranges, as Kafka does: static members first, by instance id, then the others by member id.
+// Topics of equal size are therefore assigned identically.
 std::vector<Partitions> assign_ranges(const std::vector<Subscriber>& members, const TopicSizes& sizes);
 
 }  // namespace ordeal::coord::group

@@ -1,4 +1,4 @@
-// What the assignors promise, on drawn groups.
+// Tests the guarantees of the assignors on random groups.
 #include "broker/coord/group/consumer/assignors.h"
 
 #include <doctest/doctest.h>
@@ -18,7 +18,7 @@ Uuid topic_number(int number) {
 }
 
 struct DrawnGroup {
-  // Each partition was somebody's before, or nobody's.
+  // Each partition has at most one previous owner.
   DrawnGroup(std::uint64_t seed, bool alike) {
     Random random(seed);
     members.resize(1 + random.below(7));
@@ -83,7 +83,7 @@ TEST_CASE("uniform: where all subscribe alike, as few partitions move as can") {
       had.push_back(group.members[i].had.size());
       for (const TopicIdPartition& at : targets[i]) kept += group.members[i].had.count(at);
     }
-    // The larger shares go to those who had most.
+    // The larger shares go to the members that had the most partitions.
     std::ranges::sort(had, std::greater{});
     std::size_t most = 0;
     for (std::size_t i = 0; i < had.size(); ++i) most += std::min(had[i], (all + had.size() - 1 - i) / had.size());

@@ -1,4 +1,4 @@
-// What consumer groups and share groups need to know of the cluster's metadata: its topics, and their own settings.
+// The cluster metadata that consumer groups and share groups need: topics and group settings.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +24,7 @@ class Catalog {
   [[nodiscard]] virtual std::optional<Topic> topic(std::string_view name) const = 0;
   [[nodiscard]] virtual std::optional<Topic> topic(const Uuid& id) const = 0;
   virtual void each_topic(const std::function<void(const std::string& name, const Uuid& id)>& visit) const = 0;
-  // Above 0, and another one whenever a topic has come, gone or grown.
+  // A positive number that changes whenever a topic is created, deleted or expanded.
   [[nodiscard]] virtual std::uint64_t version() const = 0;
   [[nodiscard]] virtual ConsumerGroupConfig config_of(const std::string& group_id) const = 0;
   [[nodiscard]] virtual ShareGroupConfig share_config_of(const std::string& group_id) const = 0;

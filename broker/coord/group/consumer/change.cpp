@@ -1,4 +1,4 @@
-// The steps of a consumer group: epochs, targets, and each member's way to its target.
+// The state transitions of a consumer group: epochs, target assignments and the reconciliation of each member.
 #include "broker/coord/group/consumer/change.h"
 
 #include <algorithm>
@@ -14,12 +14,12 @@ namespace {
 using Kind = ConsumerKey::Kind;
 using Progress = CurrentAssignment::Progress;
 
-// A member that does not say what it has may still have anything.
+// A member that does not report its partitions may still own any of them.
 bool still_has(const std::optional<Partitions>& owned, const HeldPartitions& held) {
   return std::ranges::any_of(held, [&](const auto& one) { return !owned || owned->contains(one.first); });
 }
 
-// What `keeps` is not true of goes from `assigned` to `revoking`.
+// Moves the partitions for which `keeps` is false from `assigned` to `revoking`.
 template <class Keeps>
 void take_away(CurrentAssignment& from, const Keeps& keeps) {
   for (auto at = from.assigned.begin(); at != from.assigned.end();) {
@@ -96,7 +96,7 @@ void ConsumerChange::replace(const std::string& old_id, const std::string& new_i
   const Partitions target = group_->target_of(old_id);
   CurrentAssignment assignment = group_->assignment_of(old_id);
   assignment.epoch = assignment.previous_epoch = wire::kJoinEpoch;
-  // Somebody else with the new id is gone with that.
+  // Any other member with the new id is removed.
   if (new_id != old_id && group_->member(new_id) != nullptr) new_epoch_due_ = true;
   for (const Kind kind : {Kind::assignment, Kind::target, Kind::member}) set(kind, old_id, std::nullopt);
   put(new_id, member);
@@ -125,7 +125,7 @@ void ConsumerChange::assign() {
   refresh();
   const TargetEpoch last = group_->target_epoch();
   if (last.epoch >= group_->epoch().epoch) return;
-  // A time in the future is from the clock of another coordinator, and holds nothing up.
+  // A time in the future comes from another coordinator's clock, and does not delay the assignment.
   if (last.made_at != 0 && wall_ >= last.made_at && wall_ - last.made_at < config_.assignment_interval / 1ms) {
     ORDEAL_MARK("consumer_group.assignment_put_off");
     return;
@@ -142,8 +142,8 @@ void ConsumerChange::assign() {
   set(Kind::target_epoch, "", value_bytes(TargetEpoch{group_->epoch().epoch, wall_}));
 }
 
-// First it gives up what is not in its target, and stays in its epoch until it has. Then it enters the target's epoch,
-// and gets whatever of its target nobody else holds.
+// The member first revokes what is not in its target, and stays in its epoch until it has done so. It then enters the
+// target epoch and receives the partitions of its target that no other member holds.
 CurrentAssignment ConsumerChange::advanced(const std::string& member_id, const std::set<Uuid>& topics,
                                            const std::optional<Partitions>& owned) const {
   CurrentAssignment next = group_->assignment_of(member_id);
@@ -180,7 +180,7 @@ void ConsumerChange::reconcile(const std::string& member_id, const std::optional
   const CurrentAssignment& current = group_->assignment_of(member_id);
   CurrentAssignment next = current;
   if (current.progress == Progress::unrevoked && still_has(owned, current.revoking)) {
-    // Targets may lag behind a subscription: what it does not want any more goes at once.
+    // Targets may lag behind a subscription, so partitions of unsubscribed topics are revoked immediately.
     if (resubscribed) take_away(next, [&](const TopicIdPartition& at) { return topics.contains(at.topic); });
   } else {
     next = advanced(member_id, topics, owned);

@@ -1,7 +1,7 @@
-// What one event does to a consumer group: the steps of KIP-848, tried out on the group and then taken back.
+// Applies the KIP-848 steps for one event to a consumer group tentatively, then rolls them back.
 //
-// Each step sees what those before it did. When the change ends, the group is as it was before; write() has put the
-// difference into a batch, and replaying that is what changes the group for good.
+// Each step sees the effects of the earlier ones. When the change ends, the group is restored. write() has put the
+// difference into a batch, and only replaying that batch changes the group permanently.
 #pragma once
 
 #include <cstdint>
@@ -18,24 +18,24 @@
 
 namespace ordeal::coord::group {
 
-// What a coordinator keeps of a consumer group beside the log; the next one begins anew.
+// The coordinator's in-memory state for a consumer group. It is rebuilt after a failover.
 struct ConsumerWatch {
-  // A member is removed at the earliest of them.
+  // A member is removed at its earliest deadline.
   struct Deadlines {
     Instant session{};
-    Instant rebalance = kForever;  // to give partitions up; a classic member: to join again
-    Instant sync = kForever;       // of a classic member: to ask for its assignment
+    Instant rebalance = kForever;  // to revoke partitions; for a classic member, to rejoin
+    Instant sync = kForever;       // for a classic member to send SyncGroup
     [[nodiscard]] Instant next() const { return std::min({session, rebalance, sync}); }
   };
   std::map<std::string, Deadlines> deadlines;  // by member id
   Subscriptions subscriptions;
-  std::uint64_t topics_seen = 0;  // the version of the catalog that the group's epoch is known to be right for
-  Partitions overlooked;          // held, and taken for free: only by a known bug
+  std::uint64_t topics_seen = 0;  // the catalog version that the group epoch reflects
+  Partitions overlooked;          // held but treated as free; only with a mutation
 };
 
 class ConsumerChange {
  public:
-  // All of them outlive it.
+  // All arguments must outlive this object.
   ConsumerChange(std::string group_id, ConsumerGroup& group, ConsumerWatch& watch, const Catalog& catalog,
                  const mutation::Switches& switches, WallMs wall);
   ~ConsumerChange();
@@ -44,24 +44,24 @@ class ConsumerChange {
 
   [[nodiscard]] const ConsumerGroupConfig& config() const { return config_; }
 
-  // The group comes to be in that epoch, with the members put so far; their targets count as made for it.
+  // Creates the group in that epoch with the members added so far. Their targets count as computed for that epoch.
   void begin(std::int32_t epoch);
   void put(const std::string& member_id, const ConsumerMember& member);
   void put(const std::string& member_id, const Partitions& target);
   void put(const std::string& member_id, const CurrentAssignment& assignment);
-  // A member that joins, or says something new of itself. True: it subscribes otherwise than before.
+  // Adds a member or updates its metadata. Returns true if its subscription changed.
   bool update(const std::string& member_id, const ConsumerMember& member);
-  // A static member takes over all that its predecessor had.
+  // A static member takes over the state of its predecessor.
   void replace(const std::string& old_id, const std::string& new_id);
   void remove(const std::string& member_id);
   void remove_all();
 
   void outdate() { new_epoch_due_ = true; }
-  // A new epoch if members, or their topics, are not as they were.
+  // Bumps the group epoch if the members or their topics changed.
   void refresh();
-  // The same, and then new targets if they are behind the epoch and the last ones are old enough.
+  // Calls refresh(), then computes new targets if they are behind the epoch and the assignment interval has passed.
   void assign();
-  // The member takes a step towards its target. `owned` is what it says it has; nullopt: it does not say.
+  // Advances the member towards its target. `owned` is what it reports owning, or nullopt if it reports nothing.
   void reconcile(const std::string& member_id, const std::optional<Partitions>& owned, bool resubscribed);
 
   void write(Effects& out);

@@ -1,4 +1,4 @@
-// What replay makes of the records of a consumer group, and what follows from it.
+// Replays the records of a consumer group and derives its state.
 #include "broker/coord/group/consumer/consumer_group.h"
 
 #include <algorithm>

@@ -1,11 +1,11 @@
-// One consumer group (KIP-848) as its records say: members, what each is to have, and what each holds.
+// The state of one consumer group (KIP-848) according to its records: members, target and current assignments.
 //
-// The last record of each key decides, in whatever order keys come: a compacted log and the view on disk make the same
-// group as the whole log.
+// The last record of each key wins, in any order of keys, so a compacted log and the on-disk view yield the same group
+// as the full log.
 //
-// Invariants, between batches
-//   - No partition is given to a member while another holds it, assigned or yet to be revoked.
-//   - member epoch <= target epoch <= group epoch, and none of them falls while the group exists.
+// Invariants between batches:
+//   - No partition is assigned to a member while another has it assigned or pending revocation.
+//   - member epoch <= target epoch <= group epoch, and none of them decreases while the group exists.
 #pragma once
 
 #include <map>
@@ -23,10 +23,10 @@ namespace ordeal::coord::group {
 
 class ConsumerGroup {
  public:
-  // No value: a tombstone.
+  // A missing value is a tombstone.
   Status replay(const ConsumerKey& key, const std::optional<Bytes>& value);
   [[nodiscard]] std::optional<Bytes> value_of(const ConsumerKey& key) const;
-  // All that have a value, in the order in which Kafka deletes them.
+  // Returns the keys that have a value, in the order in which Kafka deletes them.
   [[nodiscard]] std::vector<ConsumerKey> keys(const std::string& group_id) const;
 
   [[nodiscard]] bool exists() const;
@@ -39,13 +39,13 @@ class ConsumerGroup {
   [[nodiscard]] const CurrentAssignment& assignment_of(const std::string& member_id) const;
   [[nodiscard]] bool held_by_another(const TopicIdPartition& partition, const std::string& member_id) const;
 
-  [[nodiscard]] bool reconciled(const std::string& member_id) const;  // it has its target, in the target's epoch
-  [[nodiscard]] bool stable() const;                                  // every member is, and the targets are up to date
-  [[nodiscard]] std::string_view state_name() const;                  // Empty, Assigning, Reconciling or Stable
-  // The one of `offered` that most members ask for; else the first.
+  [[nodiscard]] bool reconciled(const std::string& member_id) const;  // it has its target, in the target epoch
+  [[nodiscard]] bool stable() const;                  // all members are reconciled, and the targets are current
+  [[nodiscard]] std::string_view state_name() const;  // Empty, Assigning, Reconciling or Stable
+  // Returns the assignor in `offered` that most members request, or else the first.
   [[nodiscard]] const std::string& assignor(const std::vector<std::string>& offered) const;
 
-  // Whether that is a member, and the one that has the instance id.
+  // Checks that the member exists and owns the instance id.
   [[nodiscard]] wire::ErrorCode check_member(const std::string& member_id,
                                              const std::optional<std::string>& instance_id) const;
 

@@ -1,4 +1,4 @@
-// Keys and values of consumer groups, to and from bytes.
+// Serializes and parses the record keys and values of consumer groups.
 #include "broker/coord/group/consumer/consumer_records.h"
 
 #include <fmt/format.h>
@@ -9,7 +9,7 @@ namespace ordeal::coord::group {
 namespace stored {
 namespace {
 
-// An epoch with a tagged number beside it.
+// An epoch with a tagged numeric field.
 struct Epoch {
   std::int32_t epoch = 0;
   std::int64_t beside = 0;
@@ -31,7 +31,7 @@ struct Target {
 struct HeldOfTopic {
   Uuid topic_id;
   std::vector<std::int32_t> partitions;
-  std::vector<std::int32_t> epochs;  // of each of them (KIP-1251); older brokers of Kafka wrote none
+  std::vector<std::int32_t> epochs;  // per partition (KIP-1251); older Kafka brokers omit them
   template <class V>
   void visit(V& v) {
     v("topic_id", topic_id);

@@ -1,6 +1,6 @@
 // The records of consumer groups (KIP-848) in __consumer_offsets, in Kafka's schemas.
 //
-// What a pattern matches (Kafka's key 16) is not written: it follows from the metadata.
+// The topics that a pattern matches (Kafka's key 16) are not written, because they can be derived from the metadata.
 #pragma once
 
 #include <algorithm>
@@ -24,7 +24,7 @@ struct TopicIdPartition {
   auto operator<=>(const TopicIdPartition&) const = default;
 };
 using Partitions = std::set<TopicIdPartition>;
-using HeldPartitions = std::map<TopicIdPartition, std::int32_t>;  // with the member epoch in which each was given
+using HeldPartitions = std::map<TopicIdPartition, std::int32_t>;  // with the member epoch of each assignment
 
 Partitions partitions_of(const HeldPartitions& held);
 Partitions partitions_of(const std::vector<wire::PartitionsOfTopic>& topics);
@@ -34,28 +34,28 @@ struct ConsumerKey {
   enum class Kind : std::uint8_t { group_epoch = 3, member = 5, target_epoch = 6, target = 7, assignment = 8 };
   Kind kind = Kind::group_epoch;
   std::string group;
-  std::string member;  // empty: of the whole group
+  std::string member;  // empty for group-level keys
 
-  // By the version that a key begins with; nullopt: none of these.
+  // Returns the kind for a key's version prefix, or nullopt for any other key.
   static std::optional<Kind> kind_of(std::int16_t version);
   [[nodiscard]] bool names_member() const { return kind != Kind::group_epoch && kind != Kind::target_epoch; }
   [[nodiscard]] Bytes bytes() const;
   auto operator<=>(const ConsumerKey&) const = default;
 };
 
-// Rises with every change of who wants what.
+// Increases whenever the membership or a subscription changes.
 struct GroupEpoch {
   std::int32_t epoch = 1;
   std::int64_t topics_hash = 0;  // of the subscribed topics and their sizes
 };
 
-// The group epoch that the targets were made for.
+// The group epoch that the targets were computed for.
 struct TargetEpoch {
   std::int32_t epoch = 1;
   WallMs made_at = 0;  // 0: never
 };
 
-// Of a member that speaks the classic protocol.
+// The metadata of a member that uses the classic protocol.
 struct ClassicMetadata {
   struct Offer {
     std::string name;
@@ -70,7 +70,7 @@ struct ClassicMetadata {
     }
   };
   std::int32_t session_timeout_ms = 0;
-  std::vector<Offer> protocols;  // one at least
+  std::vector<Offer> protocols;  // not empty
   bool operator==(const ClassicMetadata&) const = default;
   template <class V>
   void visit(V& v) {
@@ -84,7 +84,7 @@ struct ConsumerMember {
   std::optional<std::string> rack_id;
   std::string client_id;
   std::string client_host;
-  std::vector<std::string> topics;          // sorted, each once
+  std::vector<std::string> topics;          // sorted and unique
   std::optional<std::string> pattern = "";  // null or empty: none
   std::int32_t rebalance_timeout_ms = -1;
   std::optional<std::string> assignor;
@@ -106,15 +106,15 @@ struct ConsumerMember {
   }
 };
 
-// How far a member has come towards its target.
+// A member's progress towards its target.
 struct CurrentAssignment {
   enum class Progress : std::uint8_t {
     stable = 0,
-    unrevoked = 1,  // it has yet to give up `revoking`, and stays in its epoch until then
-    unreleased = 2  // others hold a part of its target
+    unrevoked = 1,  // it stays in its epoch until it has revoked `revoking`
+    unreleased = 2  // other members hold part of its target
   };
   std::int32_t epoch = 0;
-  std::int32_t previous_epoch = -1;  // what it still says if the last answer to it was lost
+  std::int32_t previous_epoch = -1;  // the epoch that it sends if the last response was lost
   Progress progress = Progress::stable;
   HeldPartitions assigned;
   HeldPartitions revoking;
@@ -129,7 +129,7 @@ Bytes value_bytes(const ConsumerMember& value);
 Bytes value_bytes(const Partitions& value);
 Bytes value_bytes(const CurrentAssignment& value);
 
-// Errc::corrupt: damaged; Errc::unsupported: of a version that came after this broker.
+// Fails with Errc::corrupt for invalid bytes, and with Errc::unsupported for a version newer than this broker.
 Status read_value(ByteView bytes, GroupEpoch& value);
 Status read_value(ByteView bytes, TargetEpoch& value);
 Status read_value(ByteView bytes, ConsumerMember& value);

@@ -1,4 +1,4 @@
-// Names and patterns of subscriptions, looked up in the catalog.
+// Resolves the topic names and patterns of subscriptions against the catalog.
 #include "broker/coord/group/consumer/subscriptions.h"
 
 #include "broker/coord/pattern.h"
@@ -11,7 +11,8 @@ const std::set<Uuid>& Subscriptions::matching(const std::string& pattern, const 
   version_ = catalog.version();
   const auto [entry, fresh] = matches_.try_emplace(pattern);
   if (!fresh || pattern.empty()) return entry->second;
-  // Members are refused with a pattern that does not compile: one in the log is another broker's, and matches nothing.
+  // This broker rejects patterns that do not compile, so such a pattern was logged by another broker. It matches
+  // nothing.
   if (const Result<Pattern> compiled = Pattern::compile(pattern)) {
     catalog.each_topic([&, &matches = entry->second](const std::string& name, const Uuid& id) {
       if (compiled->matches(name)) matches.insert(id);

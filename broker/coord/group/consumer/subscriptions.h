@@ -1,4 +1,4 @@
-// Which topics the members of a consumer group mean by their names and patterns, as the catalog has them now.
+// Resolves the subscriptions of a consumer group to the topics currently in the catalog.
 #pragma once
 
 #include <cstdint>
@@ -12,11 +12,11 @@
 
 namespace ordeal::coord::group {
 
-// Remembers what patterns match while the topics stay the same.
+// Caches pattern matches until the topics change.
 class Subscriptions {
  public:
   std::set<Uuid> of(const ConsumerMember& member, const Catalog& catalog);
-  // Of all members. Patterns that none of them has any more are forgotten.
+  // Returns the topics of all members, and evicts patterns that no member uses.
   TopicSizes of(const ConsumerGroup& group, const Catalog& catalog);
 
  private:
@@ -26,11 +26,11 @@ class Subscriptions {
   std::map<std::string, std::set<Uuid>> matches_;
 };
 
-// With those that are named and do not exist.
+// Includes subscribed topics that do not exist.
 std::set<std::string> subscribed_names(const ConsumerGroup& group, const Catalog& catalog);
-// As tools are told them: without those of topics that are gone.
+// Returns the partitions as describe requests report them, without those of deleted topics.
 wire::ConsumerGroupDescribeResponse::Assignment named(const Partitions& partitions, const Catalog& catalog);
-// 0 if there are none.
+// Returns 0 if there are no topics.
 std::int64_t hash_of(const TopicSizes& topics);
 
 }  // namespace ordeal::coord::group

@@ -1,4 +1,4 @@
-// Deals out seats, of which a partition has as many as it is to have members, by the assignor `uniform`.
+// Gives each partition one seat per member that it should have, and distributes the seats with the `uniform` assignor.
 #include "broker/coord/group/share/share_assignor.h"
 
 #include <algorithm>
@@ -6,7 +6,7 @@
 namespace ordeal::coord::group {
 namespace {
 
-// By topic: how many members each of its partitions has room for.
+// Returns the number of seats per partition for each topic.
 std::map<Uuid, std::int32_t> seats_each(const std::vector<Subscriber>& members, const TopicSizes& sizes) {
   std::map<Uuid, std::int32_t> subscribers;
   for (const Subscriber& member : members)
@@ -26,7 +26,7 @@ std::map<Uuid, std::int32_t> seats_each(const std::vector<Subscriber>& members, 
 std::vector<Partitions> assign_shares(const std::vector<Subscriber>& members, const TopicSizes& sizes) {
   TopicSizes seats = seats_each(members, sizes);
   for (auto& [topic, number] : seats) number *= sizes.at(topic);
-  // Seat s of a topic is in its partition s modulo its size.
+  // Seat s of a topic belongs to partition s modulo the number of partitions.
   std::vector<Subscriber> seated = members;
   std::map<TopicIdPartition, std::int32_t> taken;
   for (Subscriber& member : seated) {
@@ -42,7 +42,7 @@ std::vector<Partitions> assign_shares(const std::vector<Subscriber>& members, co
     for (const TopicIdPartition& seat : dealt[i])
       targets[i].insert({seat.topic, seat.partition % sizes.at(seat.topic)});
     if (!targets[i].empty() || members[i].topics.empty()) continue;
-    // Those who subscribe otherwise have taken all its seats.
+    // Members with other subscriptions have taken all seats of its topics.
     const Uuid& topic = *members[i].topics.begin();
     targets[i].insert({topic, static_cast<PartitionId>(i) % sizes.at(topic)});
   }

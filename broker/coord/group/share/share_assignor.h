@@ -5,8 +5,8 @@
 
 namespace ordeal::coord::group {
 
-// The targets, in the order of `members`. Where those outnumber their partitions they share them, evenly; they keep
-// what they had as far as that allows.
+// Returns the targets in the order of `members`. If members outnumber their partitions, they share them evenly. Members
+// retain their previous partitions where possible.
 std::vector<Partitions> assign_shares(const std::vector<Subscriber>& members, const TopicSizes& sizes);
 
 }  // namespace ordeal::coord::group

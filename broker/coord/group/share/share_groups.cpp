@@ -1,4 +1,4 @@
-// What replaying records makes of share groups, and how that is given out again.
+// Replays the records of share groups, and reads their state back as records.
 #include "broker/coord/group/share/share_groups.h"
 
 namespace ordeal::coord::group {
@@ -69,7 +69,7 @@ std::vector<ShareKey> ShareGroups::keys_of(const std::string& group_id) const {
   return keys;
 }
 
-// Targets and sessions may be those of an epoch and of members that never came to be.
+// Targets and sessions may refer to an epoch and to members that were never written.
 void ShareGroups::not_written(const std::string& group_id) {
   const auto found = groups_.find(group_id);
   if (found == groups_.end()) return;

@@ -1,6 +1,6 @@
-// The share groups (KIP-932) of one shard: their members, and what is kept of their queues.
+// The share groups (KIP-932) of one shard: their members and the persisted state of their share-partitions.
 //
-// A part of GroupShard, with its rules: events return records, and only replaying those changes what the log says.
+// This is part of GroupShard and follows its rules: events return records, and only replay changes the logged state.
 #pragma once
 
 #include "broker/coord/group/consumer/assignors.h"
@@ -14,14 +14,14 @@
 namespace ordeal::coord::group {
 
 struct ShareGroup {
-  // ---- What the log says.
+  // ---- State from the log.
   std::optional<ShareEpoch> epoch;
   std::map<std::string, ShareMember> members;
   std::map<std::string, ShareAssignment> assignments;
   std::map<TopicIdPartition, ShareState> states;
 
-  // ---- What the next coordinator begins anew.
-  std::map<std::string, Instant> sessions;  // when each ends
+  // ---- State that is rebuilt after a failover.
+  std::map<std::string, Instant> sessions;  // expiry times
   std::map<std::string, Partitions> targets;
   std::int32_t targets_epoch = 0;  // 0: there are none
   Instant targets_made{};
@@ -31,7 +31,7 @@ struct ShareGroup {
 
 class ShareGroups {
  public:
-  // Both outlive it.
+  // Both arguments must outlive this object.
   ShareGroups(const Catalog& catalog, const mutation::Switches& switches) : catalog_(&catalog), switches_(&switches) {}
 
   [[nodiscard]] const std::map<std::string, ShareGroup>& all() const { return groups_; }
@@ -40,7 +40,7 @@ class ShareGroups {
   // ---- The log (share_groups.cpp)
   Status replay(const ShareKey& key, const std::optional<Bytes>& value);
   [[nodiscard]] std::optional<Bytes> value_of(const ShareKey& key) const;
-  [[nodiscard]] std::vector<ShareKey> keys_of(const std::string& group_id) const;  // all that have a value
+  [[nodiscard]] std::vector<ShareKey> keys_of(const std::string& group_id) const;  // the keys that have a value
   void not_written(const std::string& group_id);
 
   // ---- Members (share_members.cpp). `says` has the client's id and host.
@@ -51,15 +51,15 @@ class ShareGroups {
   [[nodiscard]] Instant next_timer() const;
   void on_timer(Batch& out, const Now& now);  // for one group
 
-  // ---- Queues (share_states.cpp)
+  // ---- Share-partition state (share_states.cpp)
   wire::ReadShareGroupStateResponse read(Batch& out, const wire::ReadShareGroupStateRequest& request) const;
   wire::WriteShareGroupStateResponse write(Batch& out, const wire::WriteShareGroupStateRequest& request) const;
-  // Without the ends of the logs: a lag is what is to be taken from them.
+  // Log end offsets are unknown here, so each returned lag is the amount to subtract from the end offset.
   [[nodiscard]] wire::DescribeShareGroupOffsetsResponse::Group offsets(
       const wire::DescribeShareGroupOffsetsRequest::Group& request) const;
   wire::AlterShareGroupOffsetsResponse alter(Batch& out, const wire::AlterShareGroupOffsetsRequest& request) const;
   wire::DeleteShareGroupOffsetsResponse erase(Batch& out, const wire::DeleteShareGroupOffsetsRequest& request) const;
-  // Tombstones for the states of deleted topics of that name, until the batch has `records_max`.
+  // Writes tombstones for the states of deleted topics of that name, until the batch has `records_max` records.
   void forget_topic(Batch& out, const std::string& topic, std::size_t records_max) const;
 
  private:
@@ -78,7 +78,7 @@ class ShareGroups {
   const Catalog* catalog_;
   const mutation::Switches* switches_;
   std::map<std::string, ShareGroup> groups_;
-  std::set<std::tuple<Instant, std::string, std::string>> timers_;  // the sessions of all, with group and member
+  std::set<std::tuple<Instant, std::string, std::string>> timers_;  // expiry, group and member of every session
 };
 
 }  // namespace ordeal::coord::group

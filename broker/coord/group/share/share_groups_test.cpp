@@ -1,4 +1,4 @@
-// Members of share groups, their assignor, and the states that a coordinator keeps for leaders.
+// Tests share group membership, the assignor, and the state that a coordinator persists for leaders.
 #include "broker/base/random.h"
 #include "broker/coord/group/group_world_test.h"
 #include "broker/coord/group/share/share_assignor.h"

@@ -1,7 +1,7 @@
-// ShareGroupHeartbeat: how members of a share group join, are given partitions, leave and are removed.
+// ShareGroupHeartbeat: how members of a share group join, receive partitions, leave and are removed.
 //
-// Partitions are shared, so nobody waits for another to give one up. As in Kafka, a partition is assigned once it has a
-// state: with the heartbeat after the one that first named its topic.
+// Partitions are shared, so no member waits for another to revoke one. As in Kafka, a partition is assigned once it has
+// a state, which is one heartbeat after its topic was first subscribed to.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -21,7 +21,7 @@ ShareAssignment assignment_in(const ShareGroup& group, const std::string& member
   return found == group.assignments.end() ? ShareAssignment{} : found->second;
 }
 
-// Nullopt: it may go on.
+// Returns nullopt if the member may continue.
 std::optional<ShareAnswer> share_refusal(const wire::ShareGroupHeartbeatRequest& request, const ShareGroup* group,
                                          std::int32_t max_size) {
   using enum wire::ErrorCode;
@@ -104,13 +104,13 @@ ShareAnswer ShareGroups::stay(Batch& out, const wire::ShareGroupHeartbeatRequest
   ShareAnswer answer{.member_id = id,
                      .member_epoch = next.epoch,
                      .heartbeat_interval_ms = static_cast<std::int32_t>(config.heartbeat_interval / 1ms)};
-  // A member that says an earlier epoch has missed an answer.
+  // A member that sends an earlier epoch has missed a response.
   if (request.subscribed_topic_names || next.assigned != current.assigned || request.member_epoch != current.epoch)
     answer.assignment = {by_topic(next.assigned)};
   return answer;
 }
 
-// Of each subscribed topic, the partitions from the first on that have a state.
+// Returns, for each subscribed topic, the number of leading partitions that have a state.
 TopicSizes ShareGroups::assignable(const ShareGroup& group, const Members& members) const {
   std::set<std::string_view> names;
   for (const auto& [id, member] : members) names.insert(member->topics.begin(), member->topics.end());
@@ -173,7 +173,7 @@ void ShareGroups::remove(Batch& out, const std::string& group_id, const std::set
   out.records.push_back({ShareKey{ShareKey::Kind::group_epoch, group_id}.bytes(), value_bytes(next)});
 }
 
-// kForever: it has none.
+// kForever removes the session.
 void ShareGroups::set_session(const std::string& group_id, ShareGroup& group, const std::string& member_id,
                               Instant ends) {
   if (const auto before = group.sessions.extract(member_id)) timers_.erase({before.mapped(), group_id, member_id});

@@ -1,4 +1,4 @@
-// Keys and values of share groups, to and from bytes, and how states of a queue are joined.
+// Serializes and parses the record keys and values of share groups, and merges share-partition states.
 #include "broker/coord/group/share/share_records.h"
 
 #include <limits>
@@ -16,7 +16,7 @@ constexpr Offset kBeyondAll = std::numeric_limits<Offset>::max();
 struct StoredAssignment {
   std::int32_t epoch = 0;
   std::int32_t previous_epoch = 0;
-  std::int8_t state = 0;  // stable: nothing is ever to be given up first
+  std::int8_t state = 0;  // always stable, because nothing is revoked first
   std::vector<wire::PartitionsOfTopic> assigned;
   template <class V>
   void visit(V& v) {
@@ -27,7 +27,7 @@ struct StoredAssignment {
   }
 };
 
-// It is written whole with every acknowledgement, so its batches are packed: four numbers of variable length each.
+// The full state is written on every acknowledgement, so each batch is packed into four varints.
 struct StoredState {
   std::string topic;
   std::int32_t state_epoch = 0;
@@ -46,7 +46,7 @@ struct StoredState {
 
 bool is_settled(const wire::ShareStateBatch& batch) { return batch.delivery_state != DeliveryState::available; }
 
-// Walks a list of batches as if those that it leaves out were there, as never delivered.
+// Iterates over batches, treating the gaps between them as never delivered.
 class BatchWalk {
  public:
   explicit BatchWalk(const StateBatches& batches) : at_(batches.begin()), end_(batches.end()) {}
@@ -172,7 +172,7 @@ Status read_value(ByteView bytes, ShareState& value) {
   ORDEAL_TRY(stored::read(bytes, read, "share state"));
   value = {std::move(read.topic), read.state_epoch, read.leader_epoch, read.start, {}};
   wire::Reader reader(read.batches.view);
-  auto offset = static_cast<std::uint64_t>(value.start);  // sums of damaged numbers may wrap
+  auto offset = static_cast<std::uint64_t>(value.start);  // sums of corrupt numbers may wrap
   const auto next = [&] { return static_cast<Offset>(offset += static_cast<std::uint64_t>(reader.varlong())); };
   while (reader.ok() && reader.remaining() > 0) {
     value.batches.push_back({next(), next(), static_cast<DeliveryState>(reader.integer<std::int8_t>()),

@@ -1,7 +1,7 @@
 // The records of share groups (KIP-932) in __consumer_offsets.
 //
-// Members, epochs and assignments have Kafka's schemas. Targets are not written: a coordinator makes them anew. The
-// state of a queue, which Kafka keeps in a topic of its own, has a key that Kafka's tools pass over.
+// Members, epochs and assignments use Kafka's schemas. Targets are not written, because a coordinator recomputes them.
+// Share-partition state, which Kafka stores in a separate topic, uses a key that Kafka's tools ignore.
 #pragma once
 
 #include "broker/coord/group/consumer/consumer_records.h"
@@ -16,7 +16,7 @@ struct ShareKey {
   std::string member;   // of a member or an assignment
   TopicIdPartition at;  // of a state
 
-  // Nullopt: a key of something else. Errc::corrupt: damaged.
+  // Returns nullopt for a key of another kind, and Errc::corrupt for invalid bytes.
   static Result<std::optional<ShareKey>> read(ByteView bytes);
   [[nodiscard]] Bytes bytes() const;
 };
@@ -35,7 +35,7 @@ struct ShareMember {
   std::optional<std::string> rack_id;
   std::string client_id;
   std::string client_host;
-  std::vector<std::string> topics;  // sorted, each once
+  std::vector<std::string> topics;  // sorted and unique
   bool operator==(const ShareMember&) const = default;
   template <class V>
   void visit(V& v) {
@@ -48,27 +48,27 @@ struct ShareMember {
 
 struct ShareAssignment {
   std::int32_t epoch = 0;
-  std::int32_t previous_epoch = -1;  // what it still says if the last answer to it was lost
+  std::int32_t previous_epoch = -1;  // the epoch that it sends if the last response was lost
   Partitions assigned;
 };
 
-// What is kept of one partition as the queue of one group. Locks are not.
+// The persisted state of one share-partition. Locks are not persisted.
 struct ShareState {
   std::string topic;
-  std::int32_t state_epoch = 0;  // another one whenever the offset is set
-  LeaderEpoch leader_epoch = 0;  // of the last leader that read it: those before it may not write
-  Offset start = kNoOffset;      // all before it is settled; none: no leader has chosen yet
-  // From `start` on, ascending. What is in none of them was never given back, nor settled.
+  std::int32_t state_epoch = 0;  // changes whenever the start offset is set
+  LeaderEpoch leader_epoch = 0;  // of the last leader that read it; earlier leaders may not write
+  Offset start = kNoOffset;      // earlier records are settled; kNoOffset until a leader chooses it
+  // Ascending from `start`. A record outside these batches has never been released or settled.
   std::vector<wire::ShareStateBatch> batches;
 
-  // Adds what a leader knows. Nothing is taken back, so writes may come twice and in any order: the start and delivery
-  // counts only rise, and what is settled stays so.
+  // Merges in a leader's state. The merge is monotonic, so writes may be duplicated or reordered: the start offset and
+  // delivery counts only increase, and settled records stay settled.
   void join(Offset other_start, const std::vector<wire::ShareStateBatch>& other_batches);
   [[nodiscard]] std::int64_t settled() const;  // records from `start` on
   bool operator==(const ShareState&) const = default;
 };
 
-// Ascending from `start` on, with states that are kept.
+// Whether the batches ascend from `start` and have only states that may be persisted.
 bool well_formed(Offset start, const std::vector<wire::ShareStateBatch>& batches);
 
 Bytes value_bytes(const ShareEpoch& value);
@@ -76,7 +76,7 @@ Bytes value_bytes(const ShareMember& value);
 Bytes value_bytes(const ShareAssignment& value);
 Bytes value_bytes(const ShareState& value);
 
-// Errc::corrupt: damaged; Errc::unsupported: of a version that came after this broker.
+// Fails with Errc::corrupt for invalid bytes, and with Errc::unsupported for a version newer than this broker.
 Status read_value(ByteView bytes, ShareEpoch& value);
 Status read_value(ByteView bytes, ShareMember& value);
 Status read_value(ByteView bytes, ShareAssignment& value);

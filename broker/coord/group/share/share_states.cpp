@@ -1,4 +1,4 @@
-// The states of a share group's queues: as leaders read and write them, and as tools show, set and delete them.
+// Share-partition state: leaders read and write it, and tools describe, alter and delete it.
 #include <algorithm>
 
 #include "broker/base/mark.h"
@@ -52,7 +52,7 @@ wire::ReadShareGroupStateResponse ShareGroups::read(Batch& out, const wire::Read
         continue;
       }
       results.push_back({asked.partition, {}, {}, state->state_epoch, state->start, state->batches});
-      // From here on its predecessor confirms nothing that this one would not know of.
+      // From here on, the previous leader cannot confirm anything that this leader does not know.
       if (asked.leader_epoch == state->leader_epoch || switches_->active(mutation::Bug::share_read_keeps_epoch))
         continue;
       ShareState fenced = *state;

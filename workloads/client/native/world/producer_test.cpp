@@ -1,4 +1,4 @@
-// An idempotent producer on whole simulated brokers.
+// Tests an idempotent producer against complete simulated brokers.
 #include "workloads/client/native/world/world_test.h"
 
 namespace ordeal::client {
@@ -19,7 +19,7 @@ TEST_CASE("a first batch that is on its way to the old leader is not overtaken a
     world.until([&] { return offsets.contains(tag); }, 1s);
   };
   send(at, 0);
-  const TopicPartition fresh{"u", 0};  // made after the producer had its id: for all it knows, it has forgotten it
+  const TopicPartition fresh{"u", 0};  // created after the producer got its id, so the partition may have expired it
   world.topic("u", 1);
   REQUIRE(world.cluster.wait_whole());
   const NodeId old = world.cluster.leader(fresh);

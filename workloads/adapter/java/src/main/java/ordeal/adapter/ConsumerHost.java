@@ -23,21 +23,21 @@ import org.apache.kafka.common.errors.FencedInstanceIdException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
- * A KafkaConsumer with an assignment of its own, or as a member of a group.
+ * A KafkaConsumer with a manual assignment, or as a member of a group.
  *
- * <p>What a rebalance gave or took is told with the next poll's answer, before its records.
+ * <p>Partitions that a rebalance assigned or revoked are reported in the next poll's response, before its records.
  */
 final class ConsumerHost extends Host {
     private static final long FROM_START = -2;
     private static final long PAUSE_AFTER_ERROR_MS = 100;
     private static final long CLOSE_MS = 5000;
 
-    /** Members that crashed: never used again, so that the group learns of it when they have not polled for too long. */
+    /** Crashed members. They are never polled again, so the group removes them after the poll interval. */
     private static final List<KafkaConsumer<byte[], byte[]>> CRASHED = new ArrayList<>();
 
     private final KafkaConsumer<byte[], byte[]> consumer;
     private final List<ObjectNode> rebalances = new ArrayList<>();
-    /** As it was after the last call: in this name positions of that call's records are committed. */
+    /** The group metadata after the last call, with which the offsets of that call's records are committed. */
     private volatile ConsumerGroupMetadata metadata;
 
     private boolean subscribed;
@@ -177,7 +177,7 @@ final class ConsumerHost extends Host {
         }
     }
 
-    /** How many records at most is max.poll.records of the configuration: the client knows no limit of one poll. */
+    /** The limit on records is max.poll.records from the configuration, because the client has no per-poll limit. */
     private void poll(long timeoutMs) {
         ObjectNode polled = Main.JSON.createObjectNode().put("event", "polled").put("id", id);
         ArrayNode records = polled.putArray("records");
@@ -191,7 +191,7 @@ final class ConsumerHost extends Host {
                 }
                 record.leaderEpoch().ifPresent(epoch -> row.put("leader_epoch", epoch));
             }
-        } catch (InvalidOffsetException error) { // out of range, truncated, or none: the position is of no use any more
+        } catch (InvalidOffsetException error) { // out of range, truncated or missing: the position is invalid
             lost(errors, error.partitions(), error);
             pause();
         } catch (KafkaException error) {
@@ -227,7 +227,7 @@ final class ConsumerHost extends Host {
         }
     }
 
-    @SuppressWarnings("deprecation") // its successor is not there in 3.x
+    @SuppressWarnings("deprecation") // its replacement does not exist in 3.x
     @Override
     protected void close(long timeoutMs) {
         consumer.close(Duration.ofMillis(timeoutMs));

@@ -14,16 +14,18 @@ import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 
-/** What to call an exception of the client, and what it proves about a record. */
+/** Names the client's exceptions, and determines what each proves about a record. */
 final class Errors {
     private Errors() {}
 
-    /** Kafka's name of the error; UNKNOWN_SERVER_ERROR for what has none. */
+    /** Returns Kafka's name for the error, or UNKNOWN_SERVER_ERROR if it has none. */
     static String name(Throwable error) {
         return org.apache.kafka.common.protocol.Errors.forException(error).name();
     }
 
-    /** Of a refused commit of offsets: the client has exceptions of its own for some, which carry no code. */
+    /**
+     * Names the error of a rejected offset commit. The client has special exceptions without a code for some of them.
+     */
     static String commitName(Throwable error) {
         return error instanceof CommitFailedException ? "_COMMIT_FAILED" : name(error);
     }
@@ -39,7 +41,7 @@ final class Errors {
         if (repeatable && (error instanceof TimeoutException || error instanceof InterruptException)) {
             return "again";
         }
-        // A call that could not end a transaction leaves nothing to be aborted; what failed before that does.
+        // After a failed commit or abort, the transaction cannot be aborted. After an earlier failure it can.
         return call.equals("send_offsets") || call.equals("commit") ? "abort" : "end";
     }
 
@@ -48,8 +50,9 @@ final class Errors {
     }
 
     /**
-     * True if send() met the error before it put the record into the accumulator. Only these precede every attempt; an
-     * expired batch may have been tried, and the client does not say. Only for errors that came out of send() itself.
+     * Returns true if send() failed before it put the record into the accumulator. Only these errors precede every
+     * attempt: an expired batch may have been sent, and the client does not report that. Use it only for errors from
+     * send() itself.
      */
     static boolean precedesEveryAttempt(Throwable error) {
         return error instanceof TimeoutException // no metadata, or no memory, within max.block.ms
@@ -58,7 +61,7 @@ final class Errors {
             || error instanceof InvalidTopicException;
     }
 
-    /** The name of such an error: a timeout of the client's own is not the broker's REQUEST_TIMED_OUT. */
+    /** Names such an error. A client-side timeout differs from the broker's REQUEST_TIMED_OUT. */
     static String nameBeforeAnyAttempt(Throwable error) {
         return error instanceof TimeoutException ? "_NEVER_SENT" : name(error);
     }

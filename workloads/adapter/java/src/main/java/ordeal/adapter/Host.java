@@ -4,13 +4,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/** One client and the thread that uses it: commands for it are performed in the order they came. */
+/** One client and the thread that uses it. Its commands run in order of arrival. */
 abstract class Host {
     private record Command(String name, JsonNode fields) {}
 
     protected final long id;
     protected final Out out;
-    /** A close has arrived: what waits before it need not be tried any more. */
+    /** Set when a close arrives. Commands queued before it may then be skipped. */
     protected volatile boolean closing;
 
     private final BlockingQueue<Command> commands = new LinkedBlockingQueue<>();
@@ -48,7 +48,7 @@ abstract class Host {
                 }
                 perform(command.name(), fields);
             } catch (InterruptedException error) {
-                return; // nobody interrupts us but the end of the process
+                return; // only process shutdown interrupts this thread
             } catch (RuntimeException error) {
                 out.error(fields, Errors.text(error));
             }
@@ -57,11 +57,11 @@ abstract class Host {
 
     protected abstract void perform(String name, JsonNode fields);
 
-    /** Ends the client without telling anybody; by default as quickly as it can. */
+    /** Stops the client without notifying the brokers; by default as quickly as possible. */
     protected void crash() {
         close(0);
     }
 
-    /** Ends the client; every outcome has been told when it returns. */
+    /** Closes the client. Every outcome has been reported when this returns. */
     protected abstract void close(long timeoutMs);
 }

@@ -9,8 +9,9 @@ import org.slf4j.helpers.MarkerIgnoringBase;
 import org.slf4j.helpers.MessageFormatter;
 
 /**
- * Takes what the library logs: errors go to standard error, and of a producer's own thread three messages are looked at for
- * the objects that they carry (Refusals). Nothing is formatted for that, and whatever does not have the expected shape is passed over.
+ * Receives the library's log. Errors go to standard error. Three messages from a producer's network thread are
+ * inspected for the objects that they carry (see Refusals), without formatting them. Messages of an unexpected shape
+ * are ignored.
  */
 public final class Log extends MarkerIgnoringBase {
     private static final long serialVersionUID = 1L;

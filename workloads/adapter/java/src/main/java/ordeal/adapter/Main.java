@@ -17,9 +17,9 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * Apache Kafka's Java client behind the adapter protocol: reads commands, hands each to the client it names.
+ * The adapter for Apache Kafka's Java client. It reads commands and dispatches each to the client that it names.
  *
- * <p>Nothing here waits for a broker: each client has a thread of its own, so one that is stuck keeps nobody else waiting.
+ * <p>Nothing here waits for a broker. Each client has its own thread, so a stuck client does not block the others.
  */
 public final class Main {
     static final int PROTOCOL = 1;
@@ -34,12 +34,12 @@ public final class Main {
 
     public static void main(String[] arguments) throws IOException {
         PrintStream stdout = System.out;
-        System.setOut(System.err); // whatever a library prints must not stand between the messages
+        System.setOut(System.err); // library output must not mix with protocol messages
         Out out = new Out(stdout);
         out.start();
         new Main(out).serve();
         out.finish();
-        Runtime.getRuntime().halt(0); // threads of clients that hang end with us
+        Runtime.getRuntime().halt(0); // also ends the threads of stuck clients
     }
 
     private void serve() throws IOException {
@@ -96,7 +96,7 @@ public final class Main {
         out.put(hello);
     }
 
-    /** What the library's jar says of itself; its parser of that has moved between releases. */
+    /** Reads the version from the library's jar, because the class that parses it has moved between releases. */
     private static String version() {
         Properties said = new Properties();
         try (InputStream in = KafkaProducer.class.getResourceAsStream("/kafka/kafka-version.properties")) {
@@ -107,7 +107,7 @@ public final class Main {
         return said.getProperty("version");
     }
 
-    /** It is left out of a build with a client that has no share groups. */
+    /** ShareHost is omitted from builds whose client has no share groups. */
     private Host shareHost(long id, Map<String, Object> config) {
         try {
             return (Host) Class.forName("ordeal.adapter.ShareHost").getDeclaredConstructors()[0].newInstance(id, config, out);

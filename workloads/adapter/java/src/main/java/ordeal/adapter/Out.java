@@ -13,8 +13,8 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
- * The way out: messages of all threads, one line each, in the order they came. Acknowledgements that come together go
- * out together, one line a client.
+ * Writes the messages of all threads in order of arrival, one per line. Acknowledgements that arrive together are
+ * written as one line per client.
  */
 final class Out extends Thread {
     private record Acknowledged(long id, long tag, long offset, long timestamp) {}
@@ -43,7 +43,7 @@ final class Out extends Thread {
         put(Main.JSON.createObjectNode().put("event", name).put("id", id));
     }
 
-    /** Answers a command that could not be performed. */
+    /** Responds to a command that could not be executed. */
     void error(JsonNode command, String text) {
         ObjectNode message = Main.JSON.createObjectNode().put("event", "error");
         if (command != null) {
@@ -59,7 +59,7 @@ final class Out extends Thread {
         queue.add(new Acknowledged(id, tag, offset, timestamp));
     }
 
-    /** Returns when everything that was put before has been written. */
+    /** Returns when all queued messages have been written. */
     void finish() {
         queue.add(END);
         try {
@@ -88,7 +88,7 @@ final class Out extends Thread {
             }
         } catch (InterruptedException | JsonProcessingException error) {
             System.err.println("out: " + error);
-            Runtime.getRuntime().halt(1); // without a voice nothing that happens could be told
+            Runtime.getRuntime().halt(1); // without output, no outcome could be reported
         } finally {
             stream.flush();
         }

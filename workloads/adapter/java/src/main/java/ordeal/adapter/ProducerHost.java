@@ -17,7 +17,10 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** A KafkaProducer, with transactions if it has an id for them. Each record gets exactly one outcome, the first that the client tells. */
+/**
+ * A KafkaProducer, transactional if it has a transactional id. Each record gets exactly one outcome: the first that the
+ * client reports.
+ */
 final class ProducerHost extends Host {
     private final KafkaProducer<byte[], byte[]> producer;
     private final AtomicBoolean fatal = new AtomicBoolean();
@@ -36,7 +39,7 @@ final class ProducerHost extends Host {
         }
     }
 
-    /** A record on its way. `sending` is true while send() runs, and is only looked at by the thread that sends. */
+    /** A record in flight. `sending` is true while send() runs, and only the sending thread reads it. */
     private final class Open {
         final long tag;
         final Thread sender = Thread.currentThread();
@@ -73,7 +76,7 @@ final class ProducerHost extends Host {
         }
     }
 
-    /** Called when the command is read: the member as it is then. */
+    /** Captures the member's group metadata when the command is read. */
     void commitsFor(ConsumerHost consumer) {
         members.add(Optional.ofNullable(consumer).map(ConsumerHost::metadata));
     }
@@ -91,7 +94,7 @@ final class ProducerHost extends Host {
             }
         } catch (KafkaException error) {
             said.put("error", Errors.commitName(error)).put("text", Errors.text(error)).put("next", Errors.next(call, error));
-        } catch (IllegalStateException error) { // the client is in no state for this call any more
+        } catch (IllegalStateException error) { // the client's state no longer allows this call
             said.put("error", "_STATE").put("text", Errors.text(error)).put("next", "end");
         }
         out.put(said);
@@ -108,8 +111,8 @@ final class ProducerHost extends Host {
                 bytes(record.get("value"))), open::completed);
         } catch (RuntimeException error) {
             open.completed(null, error);
-            // The client returns what is wrong with a record through the callback. What it throws is about itself: it
-            // gave up (a fenced or failed idempotent producer throws with every send).
+            // The client reports errors about a record through the callback. An exception means that the client itself
+            // has failed: a fenced or failed idempotent producer throws on every send.
             if (error instanceof KafkaException && !Errors.precedesEveryAttempt(error) && !closing && fatal.compareAndSet(false, true)) {
                 out.put(Main.JSON.createObjectNode().put("event", "fatal").put("id", id).put("error", Errors.name(error))
                     .put("text", Errors.text(error)));
@@ -129,6 +132,6 @@ final class ProducerHost extends Host {
 
     @Override
     protected void close(long timeoutMs) {
-        producer.close(Duration.ofMillis(timeoutMs)); // forced at the end of the time: what is open then fails, in callbacks
+        producer.close(Duration.ofMillis(timeoutMs)); // at the timeout, pending records fail through their callbacks
     }
 }

@@ -15,28 +15,29 @@ import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.ProduceResponse;
 
 /**
- * What one producer was refused before it began a new epoch. The client sends a batch again by itself when its sequence is
- * refused, under a new epoch, and tells nobody; but the batch's identity stands in the request, and the error and the node in the
- * answer to it. A refusal counts until its batch is sent once more as it was: then it was not the last word.
+ * Tracks the batches that brokers rejected before a producer bumped its epoch. When a batch's sequence is rejected, the
+ * client silently resends it under a new epoch. The batch's identity is in the request, and the error and node are in
+ * the response. A rejection is discarded if its batch is resent unchanged, because it was then not final.
  *
- * <p>All of one producer's happens on its network thread.
+ * <p>All calls for one producer run on its network thread.
  */
 final class Refusals {
     private record Batch(String topic, int partition, long producerId, short epoch, int sequence) {}
 
     private record Refusal(Errors error, int node) {}
 
-    private static final int OPEN_MAX = 1000; // requests whose answer is out: more are those that never get one
+    private static final int OPEN_MAX = 1000; // requests in flight; any excess never gets a response
     private static final int HEADER_BYTES = 61; // of a record batch
     private static final int PRODUCER_ID_AT = 43;
     private static final int EPOCH_AT = 51;
     private static final int SEQUENCE_AT = 53;
     private static final long NONE = -1;
 
-    private static final Map<String, ProducerHost> EXPECTED = new ConcurrentHashMap<>(); // by client id, until its thread has spoken
+    // By client id, until its thread first logs.
+    private static final Map<String, ProducerHost> EXPECTED = new ConcurrentHashMap<>();
     private static final ThreadLocal<Refusals> MINE = new ThreadLocal<>();
 
-    private final ProducerHost host; // null: nobody that could be told
+    private final ProducerHost host; // null if the producer is unknown
     private final Map<Integer, List<Batch>> open = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 
@@ -53,7 +54,10 @@ final class Refusals {
         this.host = host;
     }
 
-    /** The next network thread of that client id is this host's. Two at a time cannot be told apart: then neither is. */
+    /**
+     * Associates the next network thread of that client id with this host. If two are expected at once, neither is
+     * associated.
+     */
     static void expect(String clientId, ProducerHost host) {
         if (clientId != null && EXPECTED.put(clientId, host) != null) {
             EXPECTED.remove(clientId);
@@ -89,7 +93,7 @@ final class Refusals {
         open.put(correlation, batches);
     }
 
-    /** From the header of the first record batch; its class has moved between releases, its bytes have not. */
+    /** Parses the header of the first record batch. Its class has moved between releases, but its format is stable. */
     private static Batch identityOf(String topic, int partition, Object records) {
         try {
             ByteBuffer bytes = (ByteBuffer) records.getClass().getMethod("buffer").invoke(records);
@@ -118,7 +122,7 @@ final class Refusals {
         }
     }
 
-    /** Answers of version 13 have no topic names: then the partition's number must be enough to know the batch. */
+    /** Version 13 responses have no topic names, so the partition number alone must identify the batch. */
     private void refuse(List<Batch> batches, String topic, int partition, Refusal why) {
         boolean named = topic != null && !topic.isEmpty();
         List<Batch> meant = batches.stream().filter(b -> b.partition == partition && (!named || b.topic.equals(topic))).toList();
@@ -129,7 +133,7 @@ final class Refusals {
 
     void identity(long newId, short newEpoch) {
         if (newId == NONE) {
-            return; // given up; the next one follows
+            return; // the old identity was dropped; the next one follows
         }
         if (producerId != NONE && host != null) {
             host.out.put(told(newId, newEpoch));

@@ -27,7 +27,7 @@ final class ShareHost extends Host {
 
     private static final long CLOSE_MS = 5000;
 
-    /** Members that crashed: never used again, so that their locks run out. */
+    /** Crashed members. They are never used again, so their locks expire. */
     private static final List<KafkaShareConsumer<byte[], byte[]>> CRASHED = new ArrayList<>();
 
     private final KafkaShareConsumer<byte[], byte[]> consumer;
@@ -124,7 +124,7 @@ final class ShareHost extends Host {
     protected void close(long timeoutMs) {
         try {
             consumer.close(Duration.ofMillis(timeoutMs));
-        } catch (KafkaException error) { // then the group learns of it by the session's end
+        } catch (KafkaException error) { // the group then notices when the session expires
             System.err.println("a share consumer did not close cleanly: " + Errors.text(error));
         }
     }

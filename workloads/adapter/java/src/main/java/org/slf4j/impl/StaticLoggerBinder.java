@@ -4,7 +4,7 @@ import ordeal.adapter.Log;
 import org.slf4j.ILoggerFactory;
 import org.slf4j.spi.LoggerFactoryBinder;
 
-/** How SLF4J 1.7 finds whoever takes its messages: by this name. */
+/** SLF4J 1.7 finds its logging backend by this class name. */
 public final class StaticLoggerBinder implements LoggerFactoryBinder {
     private static final StaticLoggerBinder SINGLETON = new StaticLoggerBinder();
 
