@@ -251,7 +251,7 @@ Result<BrokerConfig> parse_broker_config(std::string_view properties, std::strin
 void take_changes(BrokerConfig& broker, ConfigMap here, ConfigMap for_all) {
   broker.changed_here = std::move(here);
   broker.changed_for_all = std::move(for_all);
-  const auto text = [&](std::string_view name) { return config_keys::said_by(broker, {name}).front().value; };
+  const auto text = [&](std::string_view name) { return config_keys::synonyms_of(broker, {name}).front().value; };
   broker.max_connections = static_cast<std::int32_t>(*to_integer(text("max.connections")));
   broker.producer_id_expiration_ms = *to_integer(text("producer.id.expiration.ms"));
   broker.transactions.verify_partitions = text("transaction.partition.verification.enable") == "true";

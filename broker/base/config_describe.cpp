@@ -9,7 +9,7 @@
 namespace ordeal {
 
 using config_keys::in_force;
-using config_keys::said_by;
+using config_keys::synonyms_of;
 
 namespace {
 
@@ -24,7 +24,7 @@ std::vector<std::string_view> names_of(const TopicKey& topic) {
 
 namespace config_keys {
 
-std::vector<ConfigSynonym> said_by(const BrokerConfig& broker, const std::vector<std::string_view>& names) {
+std::vector<ConfigSynonym> synonyms_of(const BrokerConfig& broker, const std::vector<std::string_view>& names) {
   std::vector<ConfigSynonym> said;
   const auto add_from = [&](const ConfigMap& from, ConfigOrigin origin) {
     for (const std::string_view name : names) {
@@ -43,7 +43,7 @@ std::vector<ConfigSynonym> said_by(const BrokerConfig& broker, const std::vector
 }
 
 std::string in_force(const TopicKey& topic, const BrokerConfig& broker) {
-  const std::vector<ConfigSynonym> said = said_by(broker, names_of(topic));
+  const std::vector<ConfigSynonym> said = synonyms_of(broker, names_of(topic));
   if (said.empty()) {
     ORDEAL_CHECK(topic.key.fallback.has_value(), "{} has no default", topic.key.name);
     return std::string(topic.key.fallback.value_or(""));
@@ -88,9 +88,9 @@ DescribedConfig described(const ConfigKey& key, std::string_view name) {
 
 DescribedConfig described_broker_key(const ConfigKey& key, const BrokerConfig& broker) {
   DescribedConfig out = described(key, key.name);
-  const std::vector<ConfigSynonym> own = said_by(broker, {key.name});
+  const std::vector<ConfigSynonym> own = synonyms_of(broker, {key.name});
   if (!own.empty()) out.value = own.front().value;
-  out.synonyms = shown(said_by(broker, kin_of(key.name)), key.name, broker);
+  out.synonyms = shown(synonyms_of(broker, kin_of(key.name)), key.name, broker);
   if (!out.synonyms.empty()) out.origin = out.synonyms.front().origin;
   return out;
 }
@@ -104,8 +104,8 @@ DescribedConfig described_other(std::string_view name, const BrokerConfig& broke
   constexpr ConfigKey kUnknown{"", ConfigType::unknown};
   DescribedConfig out = described(key == nullptr ? kUnknown : *key, name);
   out.sensitive = out.sensitive || key == nullptr;
-  out.synonyms = shown(said_by(broker, {name, base}), name, broker);
-  out.value = said_by(broker, {name}).front().value;
+  out.synonyms = shown(synonyms_of(broker, {name, base}), name, broker);
+  out.value = synonyms_of(broker, {name}).front().value;
   out.origin = out.synonyms.front().origin;
   return out;
 }
@@ -135,7 +135,7 @@ std::vector<DescribedConfig> describe_topic(const BrokerConfig& broker, const Co
     if (!key.key.internal) out.value = in_force(key, broker);
     if (!key.synonyms.empty()) {
       const std::string_view first = key.synonyms.front().broker_key;
-      out.synonyms = shown(said_by(broker, kin_of(first)), first, broker);
+      out.synonyms = shown(synonyms_of(broker, kin_of(first)), first, broker);
     }
     if (const auto at = overrides.find(key.key.name); at != overrides.end()) {
       out.value = plain_topic_value(at->first, at->second).value_or(at->second);
@@ -153,7 +153,7 @@ std::vector<DescribedConfig> describe_new_topic(const BrokerConfig& broker, cons
     if (key.key.internal) continue;
     DescribedConfig out = described(key.key, key.key.name);
     out.value = in_force(key, broker);
-    const std::vector<ConfigSynonym> said = said_by(broker, names_of(key));
+    const std::vector<ConfigSynonym> said = synonyms_of(broker, names_of(key));
     if (!said.empty()) out.origin = said.front().origin;
     if (out.origin == ConfigOrigin::static_broker) {
       const auto written = broker.written.find(said.front().name);

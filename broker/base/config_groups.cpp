@@ -100,7 +100,7 @@ bool is_offset_reset(std::string_view value) {
 
 std::optional<std::int64_t> number_of(const BrokerConfig& broker, const std::string& key) {
   if (find_broker_key(key) == nullptr) return std::nullopt;
-  return config_text::to_integer(config_keys::said_by(broker, {key}).front().value);
+  return config_text::to_integer(config_keys::synonyms_of(broker, {key}).front().value);
 }
 
 // The broker sets bounds: group.consumer.min.session.timeout.ms for consumer.session.timeout.ms.
@@ -119,7 +119,7 @@ std::optional<std::string> out_of_bounds(const BrokerConfig& broker, std::string
 }
 
 std::string text_of(const BrokerConfig& broker, std::string_view key) {
-  return config_keys::said_by(broker, {key}).front().value;
+  return config_keys::synonyms_of(broker, {key}).front().value;
 }
 
 // Returns the value of KIND.NAME, limited to its bounds.
@@ -263,7 +263,7 @@ std::vector<DescribedConfig> describe_group(const BrokerConfig& broker, const Co
   for (const ConfigKey& key : resource_keys::kGroupKeys) {
     const std::string above = "group." + std::string(key.name);
     std::vector<ConfigSynonym> synonyms;
-    if (find_broker_key(above) != nullptr) synonyms = config_keys::said_by(broker, {above});
+    if (find_broker_key(above) != nullptr) synonyms = config_keys::synonyms_of(broker, {above});
     if (synonyms.empty())
       synonyms = {{std::string(key.name), std::string(key.fallback.value_or("")), ConfigOrigin::default_config}};
     all.push_back(resource_keys::described(key, own, std::move(synonyms)));

@@ -19,7 +19,7 @@ bool is_throttle(std::string_view broker_key);
 
 // Returns the broker's values for synonymous keys, highest precedence first. Each is normalized and in its own key's
 // unit.
-std::vector<ConfigSynonym> said_by(const BrokerConfig& broker, const std::vector<std::string_view>& names);
+std::vector<ConfigSynonym> synonyms_of(const BrokerConfig& broker, const std::vector<std::string_view>& names);
 // Returns the effective value for topics without an override, in the unit of the topic key.
 std::string in_force(const TopicKey& topic, const BrokerConfig& broker);
 

@@ -48,7 +48,7 @@ Result<std::map<std::string, std::string>> parse_checked(const std::string& file
   const std::string_view lines = as_text(text);
   const std::size_t at = lines.rfind(kChecksum);
   if (at != std::string_view::npos && lines != with_checksum(lines.substr(0, at + 1), separator)) {
-    return fail(Errc::corrupt, file + ": the text does not fit its checksum; put the file back from a copy");
+    return fail(Errc::corrupt, file + ": checksum mismatch; restore the file from a backup");
   }
   return parse_lines(lines, separator);
 }
@@ -95,7 +95,8 @@ Result<std::map<TopicPartition, Offset>> read_offsets(env::Disk& disk, const std
   if (!text) return fail(text.error().at(path));
   if (!*text) return std::map<TopicPartition, Offset>{};
   auto offsets = decode_offsets(**text);
-  if (!offsets) return fail(Errc::corrupt, fmt::format("{}: {}; put the file back from a copy", path, offsets.error().text));
+  if (!offsets)
+    return fail(Errc::corrupt, fmt::format("{}: {}; restore the file from a backup", path, offsets.error().text));
   return offsets;
 }
 

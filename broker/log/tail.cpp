@@ -9,7 +9,7 @@
 namespace ordeal::log {
 namespace {
 
-constexpr std::size_t kKeptWhole = 16 << 10;  // from this size on, bytes with an owner are not copied
+constexpr std::size_t kZeroCopyMin = 16 << 10;  // from this size on, bytes with an owner are not copied
 constexpr std::size_t kBlockMin = 4 << 10;
 constexpr std::size_t kBlockMax = 64 << 10;
 
@@ -93,7 +93,7 @@ void Tail::take(std::uint64_t at, const Source& source) {
   if (source.view.empty()) return;
   if (empty()) begin_ = end_ = at;
   ORDEAL_CHECK(at == end_, "bytes for {} after those up to {}", at, end_);
-  if (source.owner && source.view.size() >= kKeptWhole) {
+  if (source.owner && source.view.size() >= kZeroCopyMin) {
     pieces_.push_back({source.owner, source.view});
   } else {
     copy(source.view);

@@ -24,7 +24,7 @@ void identify(ControllerRequest& request, Random& random) {
   request.set_id(id.data(), id.size());
 }
 
-ControlAnswers::ControlAnswers(const raft::Raft& log) : switches_(&log.switches()) {
+ResponseCache::ResponseCache(const raft::Raft& log) : switches_(&log.switches()) {
   const raft::Index last = log.last_index();
   const raft::Index first = std::max(log.first_index(), last - static_cast<raft::Index>(kAnswersMax) + 1);
   for (raft::Index index = first; index <= last; ++index) {
@@ -36,27 +36,26 @@ ControlAnswers::ControlAnswers(const raft::Raft& log) : switches_(&log.switches(
   }
 }
 
-void ControlAnswers::attach(const ControllerRequest& request, const ControllerResponse& response,
-                            MetadataBatch& entry) {
+void ResponseCache::attach(const ControllerRequest& request, const ControllerResponse& response, MetadataBatch& entry) {
   if (request.id().empty() || entry.records().empty()) return;
   entry.set_request_id(request.id());
   entry.set_answer(response.SerializeAsString());
 }
 
-void ControlAnswers::note(const MetadataBatch& entry, Offset index) { keep(entry.request_id(), entry.answer(), index); }
+void ResponseCache::note(const MetadataBatch& entry, Offset index) { keep(entry.request_id(), entry.answer(), index); }
 
-void ControlAnswers::keep(const std::string& request_id, const std::string& answer, Offset index) {
+void ResponseCache::keep(const std::string& request_id, const std::string& answer, Offset index) {
   if (request_id.empty()) return;
-  Answer& kept = answers_.emplace_back();
+  CachedResponse& kept = answers_.emplace_back();
   kept.request_id = request_id;
   kept.index = index;
   ORDEAL_CHECK(kept.response.ParseFromString(answer), "the answer in metadata entry {} does not parse", index);
   if (answers_.size() > kAnswersMax) answers_.pop_front();
 }
 
-const ControlAnswers::Answer* ControlAnswers::find(const std::string& request_id) const {
+const ResponseCache::CachedResponse* ResponseCache::find(const std::string& request_id) const {
   if (request_id.empty()) return nullptr;
-  const auto found = std::ranges::find(answers_, request_id, &Answer::request_id);
+  const auto found = std::ranges::find(answers_, request_id, &CachedResponse::request_id);
   if (found == answers_.end() || switches_->active(mutation::Bug::ctl_repeat_acts_again)) return nullptr;
   return &*found;
 }

@@ -19,28 +19,28 @@ namespace ordeal::meta {
 // Gives the request an id if a retry would get a different response.
 void identify(ControllerRequest& request, Random& random);
 
-class ControlAnswers {
+class ResponseCache {
  public:
-  struct Answer {
+  struct CachedResponse {
     std::string request_id;
     Offset index = 0;  // of the entry; the response is valid once that is committed
     ControllerResponse response;
   };
 
-  ControlAnswers() = default;
+  ResponseCache() = default;
   // Loads the responses from the last entries of the log.
-  explicit ControlAnswers(const raft::Raft& log);
+  explicit ResponseCache(const raft::Raft& log);
 
   // Adds the id and response to the entry to be appended, unless the request has no id or no effect.
   static void attach(const ControllerRequest& request, const ControllerResponse& response, MetadataBatch& entry);
   // Records the response in an appended entry.
   void note(const MetadataBatch& entry, Offset index);
-  [[nodiscard]] const Answer* find(const std::string& request_id) const;  // nullptr if it is new or was evicted
+  [[nodiscard]] const CachedResponse* find(const std::string& request_id) const;  // nullptr if it is new or was evicted
 
  private:
   void keep(const std::string& request_id, const std::string& answer, Offset index);
 
-  std::deque<Answer> answers_;  // by index
+  std::deque<CachedResponse> answers_;  // by index
   const mutation::Switches* switches_ = &mutation::no_switches();
 };
 

@@ -36,7 +36,7 @@ void Node::Impl::activate_controller() {
   const Instant now = env_.scheduler.now();
   controller_.emplace(std::move(config), *image_, Random(env_.random.next()), now, switches_);
   controller_term_ = raft_->term();
-  answers_ = ControlAnswers(*raft_);
+  answers_ = ResponseCache(*raft_);
   ORDEAL_CHECK(controller_->next_index() == raft_->last_index() + 1);
   env_.trace.info("controller.active", {{"term", controller_term_}});
   // What was committed while nobody was active has not been told yet.
@@ -95,7 +95,7 @@ void Node::Impl::append_records(const MetadataBatch& records) {
 
 void Node::Impl::decide(Request request) {
   if (!controller_) return request.reply->set(not_controller());
-  if (const ControlAnswers::Answer* earlier = answers_.find(request.request.id())) {
+  if (const ResponseCache::CachedResponse* earlier = answers_.find(request.request.id())) {
     ORDEAL_MARK("controller.request_repeated");
     waiting_.emplace(earlier->index, Waiting{earlier->response, std::move(request.reply)});
     return acknowledge();
@@ -108,7 +108,7 @@ void Node::Impl::decide(Request request) {
   } else {
     decision = controller_->handle(request.request, env_.scheduler.now());
   }
-  ControlAnswers::attach(request.request, decision.response, decision.records);
+  ResponseCache::attach(request.request, decision.response, decision.records);
   const std::size_t bytes = decision.records.ByteSizeLong();
   if (bytes > kRecordsBytesMax) return request.reply->set(too_large(bytes));
   append_records(decision.records);

@@ -148,7 +148,7 @@ class Node::Impl final : public ControlEvents {
 
   std::optional<Controller> controller_;
   raft::Term controller_term_ = 0;
-  ControlAnswers answers_;  // of the active controller and those before it
+  ResponseCache answers_;  // of the active controller and those before it
   std::vector<NodeId> seen_suspects_;
   std::multimap<Offset, Waiting> waiting_;  // for their records to be applied
 

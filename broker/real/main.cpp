@@ -18,8 +18,8 @@
 #include "broker/base/command_line.h"
 #include "broker/base/config.h"
 #include "broker/mutation/mutation.h"
+#include "broker/real/block_cache.h"
 #include "broker/real/broker_state.h"
-#include "broker/real/kept_blocks.h"
 #include "broker/real/real_env.h"
 #include "broker/real/real_trace.h"
 #include "broker/real/state_file.h"
@@ -150,21 +150,21 @@ void block_signals(int how) {
 }
 
 // Answers to followers have up to 10 MB each, and several are on their way to the disk.
-real::KeptBlocks& kept_blocks() {
-  static real::KeptBlocks blocks(128 << 20);
+real::BlockCache& block_cache() {
+  static real::BlockCache blocks(128 << 20);
   return blocks;
 }
 
 void trim_blocks_from_now_on(env::Scheduler& scheduler) {
-  kept_blocks().trim(32 << 20);
+  block_cache().trim(32 << 20);
   scheduler.call_at(scheduler.now() + std::chrono::milliseconds(500), [&scheduler] { trim_blocks_from_now_on(scheduler); });
 }
 
-// Frames and reads have their blocks (kept_blocks.h). What else is large, as batches that are compressed anew, is the
+// Frames and reads have their blocks (block_cache.h). What else is large, as batches that are compressed anew, is the
 // heap's: left to its defaults the allocator gives each back to the kernel and asks again, and every page is faulted in
 // and zeroed anew.
 void keep_large_blocks() {
-  std::pmr::set_default_resource(&kept_blocks());
+  std::pmr::set_default_resource(&block_cache());
   constexpr int kLargeBlock = 32 << 20;  // glibc allows no more
   constexpr int kKeptAtTop = 6 << 20;
   mallopt(M_MMAP_THRESHOLD, kLargeBlock);

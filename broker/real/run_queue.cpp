@@ -10,8 +10,8 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr auto kTurn = milliseconds(1);
-constexpr auto kTold = milliseconds(20);      // for profiling
-constexpr auto kTooLong = milliseconds(100);  // for all users
+constexpr auto kTraceThreshold = milliseconds(20);  // for profiling
+constexpr auto kTooLong = milliseconds(100);        // for all users
 constexpr auto kLook = milliseconds(5);
 
 std::chrono::nanoseconds thread_time() {
@@ -54,7 +54,7 @@ void RunQueue::take_turn() {
   const Clock::time_point begun = accounted_;
   if (begun - looked_at_processor_ > kLook) {
     looked_at_processor_ = begun;
-    processor_time_ = thread_time();
+    cpu_time_ = thread_time();
   }
   const auto over = [&] { return stopped_ || accounted_ - begun >= kTurn; };
   do {
@@ -82,8 +82,8 @@ void RunQueue::account(Clock::time_point from, std::string_view step) {
   const Clock::time_point now = Clock::now();
   const auto took = now - std::max(from, accounted_);
   accounted_ = now;
-  if (took < kTold) return;
-  const auto worked = thread_time() - processor_time_;
+  if (took < kTraceThreshold) return;
+  const auto worked = thread_time() - cpu_time_;
   const std::initializer_list<TraceField> fields{
       {"ms", in_ms(took)}, {"step", step}, {"processor_ms", in_ms(std::min<std::chrono::nanoseconds>(worked, took))}};
   if (took < kTooLong) {

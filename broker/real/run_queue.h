@@ -96,7 +96,7 @@ class RunQueue {
   Clock::time_point accounted_{};  // the thread's time is accounted for up to here
   Clock::time_point asked_for_turn_{};
   Clock::time_point looked_at_processor_{};
-  std::chrono::nanoseconds processor_time_{};  // of this thread, at the last measurement
+  std::chrono::nanoseconds cpu_time_{};  // of this thread, at the last measurement
 };
 
 }  // namespace ordeal::real

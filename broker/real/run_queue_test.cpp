@@ -16,7 +16,7 @@ using env::Task;
 
 namespace {
 
-struct Told {
+struct BusyEvent {
   std::string step;
   std::int64_t ms = 0;
   std::int64_t processor_ms = 0;
@@ -27,7 +27,7 @@ class ListeningTrace final : public TraceSink {
  public:
   void emit(Severity severity, std::string_view kind, std::initializer_list<TraceField> fields) override {
     if (kind != "loop.busy") return;
-    Told one;
+    BusyEvent one;
     one.aloud = severity == Severity::warn;
     for (const TraceField& field : fields) {
       if (field.key == "step") one.step = std::get<std::string_view>(field.value);
@@ -36,7 +36,7 @@ class ListeningTrace final : public TraceSink {
     }
     told.push_back(one);
   }
-  std::vector<Told> told;
+  std::vector<BusyEvent> told;
 };
 
 void sleep_here(int ms) { std::this_thread::sleep_for(std::chrono::milliseconds(ms)); }
@@ -134,7 +134,7 @@ TEST_CASE("a step that takes long is told by the name of its task, and whether i
     world.scheduler.spawn(steps(&world.scheduler), "Produce");
     world.scheduler.run();
   }
-  std::erase_if(trace.told, [](const Told& one) { return one.step != "Produce"; });  // a busy machine reports more
+  std::erase_if(trace.told, [](const BusyEvent& one) { return one.step != "Produce"; });  // a busy machine reports more
   REQUIRE(trace.told.size() >= 2);
   CHECK(trace.told[0].ms >= 130);
   CHECK(trace.told[0].processor_ms < 60);

@@ -10,7 +10,7 @@ namespace ordeal::server {
 namespace {
 
 constexpr int kMovesAtOnce = 16;
-constexpr Duration kBalancePatience = 2s;  // the next check retries
+constexpr Duration kBalanceTimeout = 2s;  // the next check retries
 
 // Returns nullopt while a broker is down, a replica is out of sync or a reassignment is in progress.
 std::optional<balance::Layout> layout_at_rest(const meta::ClusterImage& image) {
@@ -61,10 +61,10 @@ bool led_as_preferred(const meta::ClusterImage& image) {
 }  // namespace
 
 env::Task<> keep_balanced(env::Env* env, meta::Node* node, env::Gate* gate, Duration interval) {
-  Offset judged = -1;  // the last image that needed no changes
+  Offset balanced_at = -1;  // the last image that needed no changes
   while (co_await gate->sleep_for(interval)) {
     const meta::ImagePtr image = node->image();
-    if (!node->is_active_controller() || image->offset() == judged) continue;
+    if (!node->is_active_controller() || image->offset() == balanced_at) continue;
     const std::optional<balance::Layout> layout = layout_at_rest(*image);
     if (!layout) continue;
     std::function<Result<balance::Replicas>()> work = [layout = *layout] { return balance::plan_moves(layout); };
@@ -72,13 +72,13 @@ env::Task<> keep_balanced(env::Env* env, meta::Node* node, env::Gate* gate, Dura
     if (node->image() != image) continue;
     if (!moves) env->trace.warn("balance.impossible", {{"error", std::string_view(moves.error().text)}});
     if (!moves || (moves->empty() && led_as_preferred(*image))) {
-      judged = image->offset();
+      balanced_at = image->offset();
       continue;
     }
     meta::ControllerRequest request = first_moves(*moves);
     if (moves->empty()) request.mutable_elect_leaders();
     env->trace.info("balance.asked", {{"moves", request.move_partitions().partitions_size()}});
-    const Instant deadline = env->scheduler.now() + kBalancePatience;
+    const Instant deadline = env->scheduler.now() + kBalanceTimeout;
     const std::string trouble = trouble_of(co_await node->call_controller(std::move(request), deadline));
     if (!trouble.empty()) env->trace.warn("balance.refused", {{"error", std::string_view(trouble)}});
   }

@@ -22,8 +22,8 @@ Error with_remedy(Error error, const std::string& folder) {
   if (error.code != Errc::corrupt) return error;
   if (error.text.find(folder) == std::string::npos) error = error.at(folder);
   error.text += fmt::format(
-      ". Put {} back from a copy; or, where a majority of the other nodes of controller.quorum.voters is sound, remove "
-      "it: this node then copies the metadata from them",
+      ". Restore {} from a backup. If a majority of the other nodes in controller.quorum.voters is healthy, you can "
+      "instead remove it, and this node will copy the metadata from them",
       folder);
   return error;
 }

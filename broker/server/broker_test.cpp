@@ -139,7 +139,7 @@ TEST_CASE("a flipped bit in the metadata store's log ends the start by name, and
     REQUIRE(world.started.has_value());
     CHECK(world.started->error().code == Errc::corrupt);
     CHECK(world.started->error().text.find(journal) != std::string::npos);
-    CHECK(world.started->error().text.find("from a copy") != std::string::npos);
+    CHECK(world.started->error().text.find("from a backup") != std::string::npos);
     CHECK(logs() == before);
     world.world.kill(1);
     REQUIRE(disk.flip_bit(journal, at, 3));  // the copy

@@ -18,7 +18,7 @@
 namespace ordeal::server::testing {
 
 // Topic names that requests reuse, so that some of the topics exist.
-inline const std::vector<std::string>& drawn_names() {
+inline const std::vector<std::string>& random_names() {
   static const std::vector<std::string> names{"t",
                                               "a.b",
                                               "a_b",
@@ -37,9 +37,9 @@ inline const std::vector<std::string>& drawn_names() {
   return names;
 }
 
-class DrawnFill {
+class RandomFill {
  public:
-  DrawnFill(Random& random, std::int16_t version, bool flexible)
+  RandomFill(Random& random, std::int16_t version, bool flexible)
       : random_(random), version_(version), flexible_(flexible) {}
 
   template <class T>
@@ -83,7 +83,7 @@ class DrawnFill {
                                                 "max.message.bytes",
                                                 "cleanup.policy",
                                                 "compact"};
-    member = random_.chance(1, 3) ? one_of(words) : one_of(drawn_names());
+    member = random_.chance(1, 3) ? one_of(words) : one_of(random_names());
   }
   void fill(const char*, Slice& member, wire::Versions) { member = Slice::own(records()); }
   template <class T>

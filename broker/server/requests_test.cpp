@@ -78,7 +78,7 @@ QuestionPtr draw_question(Random& random) {
   const wire::ApiVersionRange& api = wire::api_of(Request::kKey);
   const auto version = static_cast<std::int16_t>(random.between(api.supported.from, api.supported.to));
   Request request;
-  DrawnFill fill(random, version, api.flexible(version));
+  RandomFill fill(random, version, api.flexible(version));
   request.visit(fill);
   auto question = std::make_shared<Question>();
   question->what = fmt::format("{} version {}", Request::kName, version);

@@ -21,7 +21,7 @@ using Files = std::map<std::string, std::string>;
 constexpr const char* kFolder = "/data/metadata";
 
 // A store on a disk whose files can be exchanged while it is closed.
-class DamagedStore {
+class CorruptibleStore {
  public:
   Result<std::unique_ptr<KvStore>> open() {
     kv::RocksConfig config;
@@ -88,7 +88,7 @@ struct Written {
   std::vector<std::size_t> ends;  // of each row in the log
 };
 
-Written write_rows(DamagedStore& at, int synced, int unsynced) {
+Written write_rows(CorruptibleStore& at, int synced, int unsynced) {
   Written written;
   auto store = at.open();
   REQUIRE(store.has_value());
@@ -105,7 +105,7 @@ Written write_rows(DamagedStore& at, int synced, int unsynced) {
 }  // namespace
 
 TEST_CASE("a flipped bit in any synced record of the write-ahead log is refused by name, in the last one too") {
-  DamagedStore store;
+  CorruptibleStore store;
   constexpr int kRows = 12;
   const Written written = write_rows(store, kRows, 0);
   Random random(5);
@@ -126,7 +126,7 @@ TEST_CASE("a flipped bit in any synced record of the write-ahead log is refused 
 }
 
 TEST_CASE("a store whose unsynced end is torn or damaged starts with what was synced") {
-  DamagedStore store;
+  CorruptibleStore store;
   constexpr int kSynced = 5;
   const Written written = write_rows(store, kSynced, 3);
   const std::size_t synced_end = written.ends.at(kSynced - 1);
@@ -150,7 +150,7 @@ TEST_CASE("a store whose unsynced end is torn or damaged starts with what was sy
 }
 
 TEST_CASE("a write-ahead log that is gone or cut short is missed") {
-  DamagedStore store;
+  CorruptibleStore store;
   const Written written = write_rows(store, 4, 0);
   Files gone = written.files;
   gone.erase(written.log);
@@ -163,7 +163,7 @@ TEST_CASE("a write-ahead log that is gone or cut short is missed") {
 }
 
 TEST_CASE("a store of an earlier release, which noted nothing, opens and is guarded from its first synced write on") {
-  DamagedStore store;
+  CorruptibleStore store;
   Written written = write_rows(store, 3, 0);
   REQUIRE(written.files.erase(std::string(kFolder) + "/SYNCED") == 1);
   store.lay_down(written.files);
@@ -178,7 +178,7 @@ TEST_CASE("a store of an earlier release, which noted nothing, opens and is guar
 }
 
 TEST_CASE("a flipped bit in any other file of a store is refused, or changes nothing") {
-  DamagedStore store;
+  CorruptibleStore store;
   write_rows(store, 6, 0);
   {
     const auto again = store.open();  // the rows are now in an SST file, and more follow

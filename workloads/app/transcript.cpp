@@ -68,10 +68,10 @@ json batch_line(const TopicPartition& tp, const wire::BatchView& batch, bool wit
 Transcript::Transcript(env::Env& env, const workload::LogConfig& config, Write write)
     : env_(env),
       write_(std::move(write)),
-      whole_{"__consumer_offsets", "__transaction_state"},
+      recorded_topics_{"__consumer_offsets", "__transaction_state"},
       cluster_(env, workload::native_cluster_options(config, "ordeal-transcript")),
       consumer_(cluster_, {.read_committed = false, .max_wait = 100ms, .min_bytes = 1 << 16}) {
-  for (const workload::TopicSpec& topic : config.topics) whole_.insert(topic.name);
+  for (const workload::TopicSpec& topic : config.topics) recorded_topics_.insert(topic.name);
 }
 
 Task<Status> Transcript::find_partitions() {
@@ -93,7 +93,8 @@ Task<> Transcript::read_a_while() {
     if (!batches) {
       write_({{"topic", chunk.tp.topic}, {"partition", chunk.tp.partition}, {"unreadable", batches.error().text}});
     } else {
-      for (const auto& batch : *batches) write_(batch_line(chunk.tp, batch.view, whole_.contains(chunk.tp.topic)));
+      for (const auto& batch : *batches)
+        write_(batch_line(chunk.tp, batch.view, recorded_topics_.contains(chunk.tp.topic)));
     }
     readings_[chunk.tp].position = chunk.next;
   }
@@ -124,7 +125,7 @@ Task<Status> Transcript::ask_ends() {
   const Status found = co_await find_partitions();
   if (!found) co_return found;
   for (auto& [tp, reading] : readings_) {
-    if (!whole_.contains(tp.topic)) continue;  // others may still be written to
+    if (!recorded_topics_.contains(tp.topic)) continue;  // others may still be written to
     const auto listed = co_await cluster_.list_offset(tp, wire::kLatestTimestamp, now() + kAskFor);
     if (!listed) co_return fail(listed.error().at(tp.to_string()));
     reading.end = listed->offset;

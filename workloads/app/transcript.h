@@ -41,7 +41,7 @@ class Transcript {
 
   env::Env& env_;
   Write write_;
-  std::set<std::string> whole_;  // topics whose records are written
+  std::set<std::string> recorded_topics_;  // topics whose records are written
   std::map<TopicPartition, Reading> readings_;
   client::NativeCluster cluster_;
   client::NativeConsumer consumer_;

@@ -22,8 +22,8 @@ std::atomic<int>& destructions_under_way() {
 }  // namespace
 
 void destroy_rd_producer(rd_kafka_t* handle, std::shared_ptr<void> used) {
-  constexpr Duration kPatience = std::chrono::seconds(3);
-  (void)within(kPatience, [handle, used = std::move(used)] {
+  constexpr Duration kDestroyTimeout = std::chrono::seconds(3);
+  (void)within(kDestroyTimeout, [handle, used = std::move(used)] {
     ++destructions_under_way();
     rd_kafka_destroy(handle);
     --destructions_under_way();

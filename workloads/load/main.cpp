@@ -138,7 +138,7 @@ Result<json> measure(const Arguments& arguments) {
     return json{{"seconds", *seconds}};
   }
   if (arguments.command == "queue") {
-    const auto figures = load::work_off(arguments.options, arguments.members);
+    const auto figures = load::consume_share_group(arguments.options, arguments.members);
     if (!figures) return fail(figures.error());
     return json{{"records", figures->records}, {"errors", figures->errors}, {"seconds", figures->seconds}, {"cpu_s", figures->cpu_s}};
   }

@@ -18,7 +18,7 @@ namespace ordeal::load {
 namespace queue {
 namespace {
 
-constexpr int kPatienceMs = 30'000;
+constexpr int kShareTimeoutMs = 30'000;
 constexpr std::int32_t kRecordsAtOnce = 500;
 
 struct Seat {  // one consumer at one leader
@@ -39,7 +39,7 @@ Result<Work> deal_out(const Options& options, std::int32_t consumers) {
   if (!records) return fail(records.error());
   wire::MetadataRequest request;
   request.topics.emplace().emplace_back().name = options.topic;
-  const auto known = Connection(addresses(options.bootstrap).front(), kPatienceMs).ask(request, 12);
+  const auto known = Connection(addresses(options.bootstrap).front(), kShareTimeoutMs).ask(request, 12);
   if (!known) return fail(known.error());
   if (*records == 0 || known->topics.size() != 1 || known->topics.front().partitions.empty())
     return fail(Errc::not_found, options.topic + " has no records");
@@ -67,7 +67,7 @@ Status begin_at_start(const Options& options, const std::string& group) {
   wire::AlterShareGroupOffsetsRequest request{group, {{options.topic}}};
   for (PartitionId partition = 0; partition < options.partitions; ++partition)
     request.topics.front().partitions.push_back({partition, 0});
-  Connection line(*coordinator, kPatienceMs);
+  Connection line(*coordinator, kShareTimeoutMs);
   for (const std::int64_t until = now_ns() + 60 * kSecond;; std::this_thread::sleep_for(100ms)) {
     const auto answer = line.ask(request, 0);
     if (!answer) return fail(answer.error());
@@ -118,11 +118,11 @@ struct Pass {
   }
 
   // Adds to the measurements.
-  Status play(std::int64_t longest_ns, QueueFigures& figures) {
+  Status play(std::int64_t longest_ns, ShareMeasurements& measured) {
     ORDEAL_TRY(begin_at_start(*work->options, group));
     std::deque<Connection> lines;  // before the clock starts
     for (const Seat& seat : work->seats)
-      ORDEAL_TRY(lines.emplace_back(seat.leader, kPatienceMs).ask(wire::ApiVersionsRequest{}, 0));
+      ORDEAL_TRY(lines.emplace_back(seat.leader, kShareTimeoutMs).ask(wire::ApiVersionsRequest{}, 0));
     std::vector<Status> done(lines.size());
     const double cpu_before = cpu_seconds();
     const std::int64_t began = now_ns();
@@ -136,11 +136,11 @@ struct Pass {
     for (const Status& one : done) ORDEAL_TRY(one);
     if (settled > work->records)
       return fail(Errc::corrupt, fmt::format("{} of {} records were accepted", settled.load(), work->records));
-    figures.records += static_cast<std::uint64_t>(settled);
-    figures.errors += errors;
-    figures.seconds +=
+    measured.records += static_cast<std::uint64_t>(settled);
+    measured.errors += errors;
+    measured.seconds +=
         static_cast<double>((settled == work->records ? last_settled_ns.load() : now_ns()) - began) / kSecond;
-    figures.cpu_s += cpu_seconds() - cpu_before;
+    measured.cpu_s += cpu_seconds() - cpu_before;
     return {};
   }
 };
@@ -148,27 +148,27 @@ struct Pass {
 }  // namespace
 }  // namespace queue
 
-Result<QueueFigures> work_off(const Options& options, std::int32_t consumers) {
+Result<ShareMeasurements> consume_share_group(const Options& options, std::int32_t consumers) {
   if (consumers < 1) return fail(Errc::invalid_argument, "--members must be at least 1");
   const auto served =
-      Connection(addresses(options.bootstrap).front(), queue::kPatienceMs).ask(wire::ApiVersionsRequest{}, 0);
+      Connection(addresses(options.bootstrap).front(), queue::kShareTimeoutMs).ask(wire::ApiVersionsRequest{}, 0);
   if (!served) return fail(served.error());
-  QueueFigures figures;
+  ShareMeasurements measured;
   const auto sets_offsets = [](const auto& api) {
     return api.api_key == std::to_underlying(wire::ApiKey::alter_share_group_offsets);
   };
-  if (std::ranges::none_of(served->api_keys, sets_offsets)) return figures;
+  if (std::ranges::none_of(served->api_keys, sets_offsets)) return measured;
   const Result<queue::Work> work = queue::deal_out(options, consumers);
   if (!work) return fail(work.error());
   for (const double seconds : {options.seconds / 2, options.seconds}) {
-    figures = {};
+    measured = {};
     // A pass starts slowly, so none is started with less than a tenth of the time left.
-    while (figures.seconds < 0.9 * seconds) {
+    while (measured.seconds < 0.9 * seconds) {
       queue::Pass pass{&*work, fmt::format("queue-{}", now_ns())};
-      ORDEAL_TRY(pass.play(static_cast<std::int64_t>((seconds - figures.seconds) * kSecond), figures));
+      ORDEAL_TRY(pass.play(static_cast<std::int64_t>((seconds - measured.seconds) * kSecond), measured));
     }
   }
-  return figures;
+  return measured;
 }
 
 }  // namespace ordeal::load

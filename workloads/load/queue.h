@@ -7,7 +7,7 @@
 
 namespace ordeal::load {
 
-struct QueueFigures {
+struct ShareMeasurements {
   std::uint64_t records = 0;  // whose acknowledgement was confirmed in the window
   std::uint64_t errors = 0;
   double seconds = 0;  // 0: the broker has no share groups
@@ -17,6 +17,6 @@ struct QueueFigures {
 // Consumes the topic repeatedly from its start, each time with a new group: for half of `seconds` to warm up, then for
 // `seconds`. Consumers follow the Java client's defaults: one fetch of 500 records is in flight per leader, and it
 // accepts the records of the previous fetch. Partitions are assigned evenly, and no heartbeats are sent.
-Result<QueueFigures> work_off(const Options& options, std::int32_t consumers);
+Result<ShareMeasurements> consume_share_group(const Options& options, std::int32_t consumers);
 
 }  // namespace ordeal::load

@@ -19,7 +19,7 @@ namespace crowd {
 namespace {
 
 constexpr auto kInterval = std::chrono::milliseconds(100);
-constexpr int kPatienceMs = 30'000;
+constexpr int kGroupTimeoutMs = 30'000;
 constexpr std::int64_t kLongest = 60 * kSecond;  // of one round
 constexpr int kRounds = 3;
 constexpr std::int8_t kGroupResource = 32;
@@ -29,7 +29,7 @@ constexpr const char* kGroup = "rebalance";
 Result<bool> assign_at_once(const std::string& address) {
   wire::IncrementalAlterConfigsRequest request;
   request.resources.push_back({kGroupResource, kGroup, {{"consumer.assignment.interval.ms", 0, "0"}}});
-  const auto answer = Connection(address, kPatienceMs).ask(request, 1);
+  const auto answer = Connection(address, kGroupTimeoutMs).ask(request, 1);
   if (!answer) return fail(answer.error());
   return answer->responses.size() == 1 && answer->responses.front().error_code == wire::ErrorCode::none;
 }
@@ -53,7 +53,7 @@ struct Round {
   Status take_part(Connection& line, std::size_t number) {
     wire::ConsumerGroupHeartbeatRequest beat{.group_id = kGroup,
                                              .member_id = fmt::format("m{}-{}", began, number),
-                                             .rebalance_timeout_ms = kPatienceMs,
+                                             .rebalance_timeout_ms = kGroupTimeoutMs,
                                              .subscribed_topic_names = std::vector{options->topic}};
     beat.topic_partitions.emplace();
     std::vector<std::int32_t> held;
@@ -87,7 +87,7 @@ struct Round {
     // second.
     std::deque<Connection> lines;
     for (std::int32_t i = 0; i < members; ++i) {
-      const auto greeted = lines.emplace_back(coordinator, kPatienceMs).ask(wire::ApiVersionsRequest{}, 0);
+      const auto greeted = lines.emplace_back(coordinator, kGroupTimeoutMs).ask(wire::ApiVersionsRequest{}, 0);
       if (!greeted) return fail(greeted.error());
     }
     began = now_ns();

@@ -20,7 +20,7 @@ class NodeState {
   wire::ListOffsetsRequest take(const wire::MetadataResponse& cluster);
   wire::FetchRequest take(const wire::ListOffsetsResponse& ends);
   void take(const wire::FetchResponse& marks);
-  [[nodiscard]] const nlohmann::json& told() const { return state_; }
+  [[nodiscard]] const nlohmann::json& state() const { return state_; }
 
  private:
   nlohmann::json& row(const std::string& topic, PartitionId partition);

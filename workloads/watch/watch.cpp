@@ -144,7 +144,7 @@ Task<> Watch::watch_state(const WatchedNode* node, TellState tell) {
         if (const auto marks = co_await ask(&line, state.take(*ends), asked + kPatience)) state.take(*marks);
       }
     }
-    tell(asked, node->id, state.told());
+    tell(asked, node->id, state.state());
   }
 }
 

@@ -102,12 +102,13 @@ env::Task<wire::WriteShareGroupStateResponse> GroupCoordinator::write_share_stat
 
 env::Task<wire::DescribeShareGroupOffsetsResponse::Group> GroupCoordinator::share_offsets(
     wire::DescribeShareGroupOffsetsRequest::Group request) {
-  using Told = wire::DescribeShareGroupOffsetsResponse::Group;
+  using GroupOffsetsResult = wire::DescribeShareGroupOffsetsResponse::Group;
   catalog_.follow(known_image());
   Runtime::Look look = [request](const Shard& shard, const Now&) {
     return std::any(dynamic_cast<const GroupShard&>(shard).shares().offsets(request));
   };
-  Told told = answered(co_await runtime_->read_for<Told>(request.group_id, std::move(look)));
+  GroupOffsetsResult told =
+      answered(co_await runtime_->read_for<GroupOffsetsResult>(request.group_id, std::move(look)));
   told.group_id = request.group_id;
   co_return told;
 }

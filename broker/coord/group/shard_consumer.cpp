@@ -11,13 +11,13 @@ namespace ordeal::coord::group {
 namespace {
 
 using ConsumerBeat = wire::ConsumerGroupHeartbeatRequest;
-using ConsumerAnswer = wire::ConsumerGroupHeartbeatResponse;
+using ConsumerBeatResponse = wire::ConsumerGroupHeartbeatResponse;
 
-ConsumerAnswer turned_down(wire::ErrorCode code, std::string why) {
+ConsumerBeatResponse turned_down(wire::ErrorCode code, std::string why) {
   return {.error_code = code, .error_message = std::move(why)};
 }
 
-ConsumerAnswer no_member(wire::ErrorCode code, const ConsumerBeat& request) {
+ConsumerBeatResponse no_member(wire::ErrorCode code, const ConsumerBeat& request) {
   if (code == wire::ErrorCode::fenced_instance_id)
     return turned_down(code, fmt::format("another member has the instance id {}", request.instance_id.value_or("")));
   return turned_down(
@@ -37,7 +37,7 @@ bool in_its_epoch(const ConsumerBeat& request, const CurrentAssignment& current)
   return std::ranges::all_of(*owned, [&](const TopicIdPartition& at) { return current.assigned.contains(at); });
 }
 
-ConsumerAnswer fenced_in(const ConsumerBeat& request, const CurrentAssignment& current) {
+ConsumerBeatResponse fenced_in(const ConsumerBeat& request, const CurrentAssignment& current) {
   ORDEAL_MARK("consumer_group.member_fenced");
   return turned_down(wire::ErrorCode::fenced_member_epoch,
                      fmt::format("the member is in epoch {}, not {}: it has to give everything up and join again",
@@ -45,7 +45,7 @@ ConsumerAnswer fenced_in(const ConsumerBeat& request, const CurrentAssignment& c
 }
 
 // Returns nullopt if the member may continue.
-std::optional<ConsumerAnswer> why_not_stay(const ConsumerBeat& request, const ConsumerGroup& group) {
+std::optional<ConsumerBeatResponse> why_not_stay(const ConsumerBeat& request, const ConsumerGroup& group) {
   const wire::ErrorCode known = group.check_member(request.member_id, request.instance_id);
   if (known != wire::ErrorCode::none) return no_member(known, request);
   const CurrentAssignment& current = group.assignment_of(request.member_id);
@@ -53,8 +53,9 @@ std::optional<ConsumerAnswer> why_not_stay(const ConsumerBeat& request, const Co
 }
 
 // Returns nullopt if the member may join.
-std::optional<ConsumerAnswer> why_not_join(const ConsumerBeat& request, const ConsumerGroup& group,
-                                           const ConsumerGroupConfig& config, const mutation::Switches& switches) {
+std::optional<ConsumerBeatResponse> why_not_join(const ConsumerBeat& request, const ConsumerGroup& group,
+                                                 const ConsumerGroupConfig& config,
+                                                 const mutation::Switches& switches) {
   const bool known = group.member(request.member_id) != nullptr;
   const std::string* owner = request.instance_id ? group.static_member(*request.instance_id) : nullptr;
   if (!known && std::cmp_greater_equal(group.members().size(), config.max_size) &&
@@ -91,7 +92,7 @@ ConsumerMember as_it_says(ConsumerMember member, const ConsumerBeat& request, co
 }
 
 // A member sends all fields when it joins and after an error. In both cases it may have missed an assignment.
-bool says_everything(const ConsumerBeat& request) {
+bool is_full_heartbeat(const ConsumerBeat& request) {
   return request.rebalance_timeout_ms != -1 && request.topic_partitions &&
          (request.subscribed_topic_names || request.subscribed_topic_regex);
 }
@@ -113,8 +114,8 @@ Effects GroupShard::consumer_heartbeat(const ConsumerBeat& request, const Caller
   return out;
 }
 
-ConsumerAnswer GroupShard::consumer_stays(Effects& out, Group& group, const ConsumerBeat& request, const Caller& caller,
-                                          const Now& now) {
+ConsumerBeatResponse GroupShard::consumer_stays(Effects& out, Group& group, const ConsumerBeat& request,
+                                                const Caller& caller, const Now& now) {
   const ConsumerGroup& state = group.consumer;
   const bool upgrades = !group.is_consumer();
   ConsumerChange change = change_of(group, now);
@@ -159,15 +160,17 @@ ConsumerAnswer GroupShard::consumer_stays(Effects& out, Group& group, const Cons
   } else if (current != before || deadlines.rebalance == kForever) {
     deadlines.rebalance = now.now + std::chrono::milliseconds(member.rebalance_timeout_ms);
   }
-  ConsumerAnswer response{.member_id = member_id,
-                          .member_epoch = current.epoch,
-                          .heartbeat_interval_ms = static_cast<std::int32_t>(change.config().heartbeat_interval / 1ms)};
-  if (says_everything(request) || current.assigned != before.assigned)
-    response.assignment = ConsumerAnswer::Assignment{by_topic(partitions_of(current.assigned))};
+  ConsumerBeatResponse response{
+      .member_id = member_id,
+      .member_epoch = current.epoch,
+      .heartbeat_interval_ms = static_cast<std::int32_t>(change.config().heartbeat_interval / 1ms)};
+  if (is_full_heartbeat(request) || current.assigned != before.assigned)
+    response.assignment = ConsumerBeatResponse::Assignment{by_topic(partitions_of(current.assigned))};
   return response;
 }
 
-ConsumerAnswer GroupShard::consumer_leaves(Effects& out, Group& group, const ConsumerBeat& request, const Now& now) {
+ConsumerBeatResponse GroupShard::consumer_leaves(Effects& out, Group& group, const ConsumerBeat& request,
+                                                 const Now& now) {
   const Code known = group.consumer.check_member(request.member_id, request.instance_id);
   if (known != Code::none) return no_member(known, request);
   if (request.member_epoch == wire::kLeaveEpoch) {

@@ -69,7 +69,7 @@ class Acquisition {
       const bool late = wiring_->now() >= demand_.deadline;
       again_ = false;
       if (late || co_await has_enough()) {
-        for (std::size_t i = 0; i < answers_.size() && demand_.wish.max_records > 0 && demand_.max_bytes > 0; ++i)
+        for (std::size_t i = 0; i < answers_.size() && demand_.options.max_records > 0 && demand_.max_bytes > 0; ++i)
           co_await take_from(i);
       }
       for (std::size_t i = 0; i < answers_.size(); ++i)
@@ -114,7 +114,7 @@ class Acquisition {
   }
 
   env::Task<replica::FetchResult> read(std::size_t i, Offset from, std::int64_t bytes) {
-    const Led& led = *led_[i];
+    const LedPartition& led = *led_[i];
     replica::FetchParams params{.min_bytes = 0,
                                 .max_bytes = static_cast<std::int32_t>(bytes),
                                 .isolation = queue_->config().read_committed ? replica::Isolation::read_committed
@@ -138,11 +138,11 @@ class Acquisition {
   }
 
   // Estimates the bytes that the requested records need, to avoid reading more.
-  [[nodiscard]] std::int64_t bytes_to_read(const Led& led) const {
+  [[nodiscard]] std::int64_t bytes_to_read(const LedPartition& led) const {
     constexpr std::int64_t kFirst = 1 << 20;
     constexpr std::int64_t kLeast = 16 << 10;
     const std::int64_t probable =
-        led.record_bytes == 0 ? kFirst : kLeast + led.record_bytes * demand_.wish.max_records / 4 * 5;
+        led.record_bytes == 0 ? kFirst : kLeast + led.record_bytes * demand_.options.max_records / 4 * 5;
     return std::min(probable, demand_.max_bytes);
   }
 
@@ -161,7 +161,7 @@ class Acquisition {
     led_[i]->record_bytes =
         1 + std::ssize(result.records.view) / (scanned.batches.back().last - scanned.batches.front().first + 1);
     Acquired& answer = answers_[i];
-    answer.acquired_records = queue->acquire(*from, scanned.batches, demand_.wish, wiring_->now());
+    answer.acquired_records = queue->acquire(*from, scanned.batches, demand_.options, wiring_->now());
     queue_->changed(false);
     if (answer.acquired_records.empty()) {
       again_ = again_ || queue->next_offset() != from;  // they were aborted, or another member took them
@@ -171,7 +171,7 @@ class Acquisition {
     answer.records = cut_to(answer.acquired_records, scanned, result.records);
     demand_.max_bytes -= std::ssize(answer.records.view);
     for (const wire::AcquiredRecords& range : answer.acquired_records)
-      demand_.wish.max_records -= range.last_offset - range.first_offset + 1;
+      demand_.options.max_records -= range.last_offset - range.first_offset + 1;
   }
 
   const Wiring* wiring_;

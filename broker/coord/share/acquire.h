@@ -6,7 +6,7 @@
 namespace ordeal::coord::share {
 
 struct Demand {
-  SharePartition::Wish wish;
+  SharePartition::AcquireOptions options;
   std::int64_t min_bytes = 0;
   std::int64_t max_bytes = 0;
   Instant deadline{};

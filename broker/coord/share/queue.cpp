@@ -52,7 +52,7 @@ std::expected<LedPtr, ErrorCode> Queue::lead(const PartitionKey& key) {
     return before;
   }
   if (before) drop(before, ErrorCode::not_leader_or_follower);
-  LedPtr led = std::make_shared<Led>(key, at, *epoch, wiring_->log->watch(at, offers_));
+  LedPtr led = std::make_shared<LedPartition>(key, at, *epoch, wiring_->log->watch(at, offers_));
   led_[key] = led;
   changed(false);
   return led;
@@ -107,9 +107,9 @@ bool Queue::refused(const LedPtr& led, ErrorCode answer) {
   return led->dropped != ErrorCode::none;
 }
 
-env::Task<ErrorCode> Queue::kept(LedPtr led, std::uint64_t version, Instant deadline) {
+env::Task<ErrorCode> Queue::wait_persisted(LedPtr led, std::uint64_t version, Instant deadline) {
   const std::optional<SharePartition>& queue = led->queue;
-  while (!queue || queue->kept_version() < version) {
+  while (!queue || queue->persisted_version() < version) {
     if (led->dropped != ErrorCode::none) co_return led->dropped;
     if (!co_await written_.wait(deadline)) co_return ErrorCode::coordinator_not_available;
   }
@@ -241,7 +241,7 @@ env::Task<bool> Queue::write_states() {
   std::vector<Write> due;
   for (const auto& [key, led] : led_) {
     std::optional<SharePartition>& queue = led->queue;
-    if (queue && queue->version() > queue->kept_version()) due.push_back({led, &*queue, queue->version()});
+    if (queue && queue->version() > queue->persisted_version()) due.push_back({led, &*queue, queue->version()});
   }
   if (due.empty()) co_return true;
   std::ranges::stable_sort(due, {}, [](const Write& write) { return write.led->written_in; });
@@ -254,7 +254,7 @@ env::Task<bool> Queue::write_states() {
       work_due_ = true;
       break;
     }
-    Led& led = *write.led;
+    LedPartition& led = *write.led;
     SharePartition::State state = write.queue->state();
     batches += kBatchesOfAState + state.batches.size();
     write.start = state.start;
@@ -269,7 +269,7 @@ env::Task<bool> Queue::write_states() {
       const auto asked = open.find({topic.topic_id, result.partition});
       if (asked == open.end()) continue;
       const Write& write = asked->second;
-      if (result.error_code == ErrorCode::none) write.queue->kept(write.version, write.start);
+      if (result.error_code == ErrorCode::none) write.queue->on_persisted(write.version, write.start);
       if (result.error_code == ErrorCode::none || refused(write.led, result.error_code)) open.erase(asked);
     }
   }

@@ -34,7 +34,7 @@ struct Wiring {
 using PartitionKey = std::pair<Uuid, PartitionId>;
 
 // A partition that this broker leads, within one leader epoch.
-struct Led {
+struct LedPartition {
   PartitionKey key;
   TopicPartition at;
   LeaderEpoch epoch = kNoEpoch;
@@ -45,7 +45,7 @@ struct Led {
   std::int64_t record_bytes = 0;                    // the record size in the last read
   std::uint64_t written_in = 0;                     // the last write request; the oldest go first
 };
-using LedPtr = std::shared_ptr<Led>;
+using LedPtr = std::shared_ptr<LedPartition>;
 
 class Queue {
  public:
@@ -63,7 +63,7 @@ class Queue {
   void release_all(Holder holder);
   void follow(const meta::ClusterImage& image);
   // Returns ErrorCode::none once that version is persisted.
-  env::Task<wire::ErrorCode> kept(LedPtr led, std::uint64_t version, Instant deadline);
+  env::Task<wire::ErrorCode> wait_persisted(LedPtr led, std::uint64_t version, Instant deadline);
 
   // Returns when there are no sessions and nothing to write, or after stop().
   env::Task<> run();

@@ -13,7 +13,7 @@ using wire::DeliveryState;
 using wire::ErrorCode;
 
 struct SharePartition::Taking {
-  Wish wish;
+  AcquireOptions options;
   Instant now{};
   std::int64_t left = 0;
   Offset fresh_from = 0;  // a range ends there, as in Kafka
@@ -23,7 +23,7 @@ struct SharePartition::Taking {
     left -= last - first + 1;
     wire::AcquiredRecords* before = taken.empty() ? nullptr : &taken.back();
     if (before != nullptr && before->last_offset + 1 == first && before->delivery_count == deliveries &&
-        first != fresh_from && (wish.exact || first - before->first_offset < wish.batch_size)) {
+        first != fresh_from && (options.exact || first - before->first_offset < options.batch_size)) {
       before->last_offset = last;
     } else {
       taken.push_back({first, last, deliveries});
@@ -31,16 +31,16 @@ struct SharePartition::Taking {
   }
 };
 
-SharePartition::SharePartition(const State& kept, bool chosen, const ShareGroupConfig& config,
+SharePartition::SharePartition(const State& persisted, bool chosen, const ShareGroupConfig& config,
                                const mutation::Switches& switches)
     : config_(&config),
       switches_(&switches),
-      start_(kept.start),
-      end_(kept.start),
-      kept_start_(kept.start),
+      start_(persisted.start),
+      end_(persisted.start),
+      persisted_start_(persisted.start),
       version_(chosen ? 1 : 0),
       start_known_(!chosen) {
-  for (const wire::ShareStateBatch& batch : kept.batches) {
+  for (const wire::ShareStateBatch& batch : persisted.batches) {
     if (batch.first_offset > end_) {
       // These records were locked or available when the previous leader stopped.
       const bool skipped = switches.active(Bug::share_gap_skipped);
@@ -51,8 +51,8 @@ SharePartition::SharePartition(const State& kept, bool chosen, const ShareGroupC
   advance();
 }
 
-void SharePartition::extend(Offset last, const Fate& fate) {
-  runs_.emplace_hint(runs_.end(), end_, Run{last, fate});
+void SharePartition::extend(Offset last, const RecordStatus& status) {
+  runs_.emplace_hint(runs_.end(), end_, Run{last, status});
   end_ = last + 1;
 }
 
@@ -73,10 +73,10 @@ void SharePartition::change(Offset first, Offset last, const Change& to) {
   if (first > last) return;
   auto run = split(first);
   const auto behind = split(last + 1);
-  for (auto each = run; each != behind; ++each) to(each->second.fate);
+  for (auto each = run; each != behind; ++each) to(each->second.status);
   if (run != runs_.begin()) --run;
   for (auto next = std::next(run); next != runs_.end() && next->first <= last + 1; next = std::next(run)) {
-    if (next->second.fate == run->second.fate) {
+    if (next->second.status == run->second.status) {
       run->second.last = next->second.last;
       runs_.erase(next);
     } else {
@@ -86,7 +86,7 @@ void SharePartition::change(Offset first, Offset last, const Change& to) {
 }
 
 void SharePartition::advance() {
-  while (!runs_.empty() && runs_.begin()->second.fate.state > DeliveryState::acquired) {
+  while (!runs_.empty() && runs_.begin()->second.status.state > DeliveryState::acquired) {
     start_ = runs_.begin()->second.last + 1;
     runs_.erase(runs_.begin());
   }
@@ -95,8 +95,8 @@ void SharePartition::advance() {
 std::optional<Offset> SharePartition::next_offset() {
   if (!start_known_) return std::nullopt;
   for (const auto& [first, run] : runs_) {
-    if (run.fate.state != DeliveryState::available || run.last < overlooked_below_) continue;
-    if (run.fate.released_in <= kept_version_ || !switches_->active(Bug::share_release_overlooked)) return first;
+    if (run.status.state != DeliveryState::available || run.last < overlooked_below_) continue;
+    if (run.status.released_in <= persisted_version_ || !switches_->active(Bug::share_release_overlooked)) return first;
     overlooked_below_ = run.last + 1;
   }
   if (has_room()) return end_;
@@ -105,8 +105,8 @@ std::optional<Offset> SharePartition::next_offset() {
 }
 
 std::vector<wire::AcquiredRecords> SharePartition::acquire(Offset from, std::span<const Batch> batches,
-                                                           const Wish& wish, Instant now) {
-  Taking taking{wish, now, wish.max_records, end_, {}};
+                                                           const AcquireOptions& options, Instant now) {
+  Taking taking{options, now, options.max_records, end_, {}};
   for (const Batch& batch : batches) {
     if (taking.left <= 0 || (batch.first >= end_ && !has_room())) break;
     if (batch.last >= end_ && has_room()) extend(batch.last, {});
@@ -125,9 +125,9 @@ std::vector<wire::AcquiredRecords> SharePartition::acquire(Offset from, std::spa
 }
 
 void SharePartition::archive_available(Offset first, Offset last) {
-  change(first, last, [this](Fate& fate) {
-    if (fate.state != DeliveryState::available) return;
-    fate = {DeliveryState::archived};
+  change(first, last, [this](RecordStatus& status) {
+    if (status.state != DeliveryState::available) return;
+    status = {DeliveryState::archived};
     ++version_;
   });
 }
@@ -138,23 +138,23 @@ void SharePartition::take(Offset first, Offset last, Taking& taking) {
   const std::int32_t limit = config_->delivery_limit;
   const std::int32_t suspect_from = std::max(2, (limit + 1) / 2);
   const std::int64_t size = last - first + 1;
-  while (first <= last && (taking.left > 0 || !taking.wish.exact)) {
+  while (first <= last && (taking.left > 0 || !taking.options.exact)) {
     const Run run = std::prev(runs_.upper_bound(first))->second;
     Offset until = std::min(run.last, last);
-    if (run.fate.state == DeliveryState::available) {
-      const std::int32_t deliveries = run.fate.deliveries;
+    if (run.status.state == DeliveryState::available) {
+      const std::int32_t deliveries = run.status.deliveries;
       const bool suspect = deliveries >= suspect_from;
       if (suspect && !taking.taken.empty()) {
         taking.left = 0;
         return;
       }
-      if (taking.wish.exact) until = std::min(until, first + taking.left - 1);
+      if (taking.options.exact) until = std::min(until, first + taking.left - 1);
       if (suspect) {
         ORDEAL_MARK("share.delivery_throttled");
         const std::int64_t most = deliveries + 1 >= limit ? 1 : size >> (deliveries - suspect_from + 1);
         until = std::min(until, first + std::max<std::int64_t>(most, 1) - 1);
       }
-      change(first, until, [&](Fate& fate) { lock(fate, taking.wish.holder, taking.now); });
+      change(first, until, [&](RecordStatus& status) { lock(status, taking.options.holder, taking.now); });
       taking.add(first, until, static_cast<std::int16_t>(deliveries + 1));
       if (suspect) {
         taking.left = 0;
@@ -165,13 +165,13 @@ void SharePartition::take(Offset first, Offset last, Taking& taking) {
   }
 }
 
-void SharePartition::lock(Fate& fate, Holder holder, Instant now) {
+void SharePartition::lock(RecordStatus& status, Holder holder, Instant now) {
   Instant ends = now + config_->lock_duration;
-  if (fate.released_in > kept_version_) {
-    if (switches_->active(Bug::share_leaked_timer)) ends = fate.lock_ends;
+  if (status.released_in > persisted_version_) {
+    if (switches_->active(Bug::share_leaked_timer)) ends = status.lock_ends;
     if (switches_->active(Bug::share_lock_without_timer)) ends = kForever;
   }
-  fate = {DeliveryState::acquired, static_cast<std::int16_t>(fate.deliveries + 1), holder, ends};
+  status = {DeliveryState::acquired, static_cast<std::int16_t>(status.deliveries + 1), holder, ends};
   next_expiry_ = std::min(next_expiry_, ends);
 }
 
@@ -183,8 +183,8 @@ ErrorCode SharePartition::check(Holder holder, const wire::AcknowledgementBatch&
     return ErrorCode::invalid_record_state;
   for (auto run = std::prev(runs_.upper_bound(std::max(batch.first_offset, start_)));
        run != runs_.end() && run->first <= batch.last_offset; ++run) {
-    const Fate& fate = run->second.fate;
-    if (fate.state == DeliveryState::acquired && fate.holder == holder) continue;
+    const RecordStatus& status = run->second.status;
+    if (status.state == DeliveryState::acquired && status.holder == holder) continue;
     ORDEAL_MARK("share.acknowledged_without_lock");
     return ErrorCode::invalid_record_state;
   }
@@ -204,7 +204,8 @@ ErrorCode SharePartition::acknowledge(Holder holder, std::span<const wire::Ackno
     for (auto type = types.begin(); type != types.end();) {
       const auto other = std::find_if(type, types.end(), [&](AcknowledgeType next) { return next != *type; });
       const Offset last = other == types.end() ? batch.last_offset : batch.first_offset + (other - types.begin()) - 1;
-      change(batch.first_offset + (type - types.begin()), last, [&](Fate& fate) { apply(fate, *type, now); });
+      change(batch.first_offset + (type - types.begin()), last,
+             [&](RecordStatus& status) { apply(status, *type, now); });
       type = other;
     }
   }
@@ -212,34 +213,34 @@ ErrorCode SharePartition::acknowledge(Holder holder, std::span<const wire::Ackno
   return ErrorCode::none;
 }
 
-void SharePartition::apply(Fate& fate, AcknowledgeType type, Instant now) {
+void SharePartition::apply(RecordStatus& status, AcknowledgeType type, Instant now) {
   if (type == AcknowledgeType::renew) {
-    fate.lock_ends = now + config_->lock_duration;
-    next_expiry_ = std::min(next_expiry_, fate.lock_ends);
+    status.lock_ends = now + config_->lock_duration;
+    next_expiry_ = std::min(next_expiry_, status.lock_ends);
   } else if (type == AcknowledgeType::release) {
-    give_back(fate, true);
-    if (fate.state == DeliveryState::available) fate.released_in = version_;
+    give_back(status, true);
+    if (status.state == DeliveryState::available) status.released_in = version_;
   } else {
-    const Instant timer = switches_->active(Bug::share_timer_after_ack) ? fate.lock_ends : kForever;
-    fate = {type == AcknowledgeType::accept ? DeliveryState::acknowledged : DeliveryState::archived, 0, 0, timer};
+    const Instant timer = switches_->active(Bug::share_timer_after_ack) ? status.lock_ends : kForever;
+    status = {type == AcknowledgeType::accept ? DeliveryState::acknowledged : DeliveryState::archived, 0, 0, timer};
     ++version_;
   }
 }
 
-void SharePartition::give_back(Fate& fate, bool limited) {
+void SharePartition::give_back(RecordStatus& status, bool limited) {
   ++version_;
   overlooked_below_ = 0;
-  if (limited && fate.deliveries >= config_->delivery_limit) {
+  if (limited && status.deliveries >= config_->delivery_limit) {
     ORDEAL_MARK("share.delivery_limit_reached");
-    fate = {DeliveryState::archived};
+    status = {DeliveryState::archived};
   } else {
-    fate = {DeliveryState::available, fate.deliveries, 0, fate.lock_ends};
+    status = {DeliveryState::available, status.deliveries, 0, status.lock_ends};
   }
 }
 
 void SharePartition::release_all(Holder holder) {
-  change(start_, end_ - 1, [&](Fate& fate) {
-    if (fate.state == DeliveryState::acquired && fate.holder == holder) give_back(fate, true);
+  change(start_, end_ - 1, [&](RecordStatus& status) {
+    if (status.state == DeliveryState::acquired && status.holder == holder) give_back(status, true);
   });
   advance();
 }
@@ -247,14 +248,14 @@ void SharePartition::release_all(Holder holder) {
 void SharePartition::expire(Instant now) {
   if (now < next_expiry_) return;
   next_expiry_ = kForever;
-  change(start_, end_ - 1, [&](Fate& fate) {
-    if (fate.state == DeliveryState::available) return;
-    if (fate.lock_ends > now) {
-      next_expiry_ = std::min(next_expiry_, fate.lock_ends);
+  change(start_, end_ - 1, [&](RecordStatus& status) {
+    if (status.state == DeliveryState::available) return;
+    if (status.lock_ends > now) {
+      next_expiry_ = std::min(next_expiry_, status.lock_ends);
       return;
     }
     ORDEAL_MARK("share.lock_expired");
-    give_back(fate, fate.deliveries < config_->delivery_limit || !switches_->active(Bug::share_no_limit_on_expiry));
+    give_back(status, status.deliveries < config_->delivery_limit || !switches_->active(Bug::share_no_limit_on_expiry));
   });
   advance();
 }
@@ -272,8 +273,8 @@ void SharePartition::log_starts_at(Offset start) {
 SharePartition::State SharePartition::state() const {
   State state{start_, {}};
   for (const auto& [first, run] : runs_) {
-    wire::ShareStateBatch batch{first, run.last, run.fate.state, run.fate.deliveries};
-    if (run.fate.state == DeliveryState::acquired) {  // a delivery is persisted only once it has ended
+    wire::ShareStateBatch batch{first, run.last, run.status.state, run.status.deliveries};
+    if (run.status.state == DeliveryState::acquired) {  // a delivery is persisted only once it has ended
       batch.delivery_state = DeliveryState::available;
       --batch.delivery_count;
     }
@@ -282,9 +283,9 @@ SharePartition::State SharePartition::state() const {
   return state;
 }
 
-void SharePartition::kept(std::uint64_t version, Offset start) {
-  kept_version_ = version;
-  kept_start_ = start;
+void SharePartition::on_persisted(std::uint64_t version, Offset start) {
+  persisted_version_ = version;
+  persisted_start_ = start;
   start_known_ = true;
 }
 

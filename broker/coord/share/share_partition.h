@@ -33,7 +33,7 @@ class SharePartition {
     Offset last = 0;
     bool aborted = false;  // set only if the group uses read_committed
   };
-  struct Wish {
+  struct AcquireOptions {
     Holder holder = 0;
     std::int64_t max_records = 0;
     std::int64_t batch_size = 0;  // the approximate number of records per range
@@ -46,12 +46,13 @@ class SharePartition {
 
   // `config` may change between calls. It and `switches` must outlive this object. `chosen` means that the coordinator
   // does not know the start offset yet.
-  SharePartition(const State& kept, bool chosen, const ShareGroupConfig& config, const mutation::Switches& switches);
+  SharePartition(const State& persisted, bool chosen, const ShareGroupConfig& config,
+                 const mutation::Switches& switches);
 
   // Returns the offset at which to read records to acquire, or nullopt if none may be acquired.
   std::optional<Offset> next_offset();
   // `batches` are the log's batches starting at `from`.
-  std::vector<wire::AcquiredRecords> acquire(Offset from, std::span<const Batch> batches, const Wish& wish,
+  std::vector<wire::AcquiredRecords> acquire(Offset from, std::span<const Batch> batches, const AcquireOptions& options,
                                              Instant now);
   // Applies all acknowledgements or none. The batches ascend, and each has either one type or one type per offset.
   wire::ErrorCode acknowledge(Holder holder, std::span<const wire::AcknowledgementBatch> batches, Instant now);
@@ -61,37 +62,37 @@ class SharePartition {
 
   [[nodiscard]] Instant next_expiry() const { return next_expiry_; }  // no lock expires earlier
   [[nodiscard]] std::uint64_t version() const { return version_; }
-  [[nodiscard]] std::uint64_t kept_version() const { return kept_version_; }
+  [[nodiscard]] std::uint64_t persisted_version() const { return persisted_version_; }
   [[nodiscard]] State state() const;
-  void kept(std::uint64_t version, Offset start);  // `start` is that of state() at `version`
+  void on_persisted(std::uint64_t version, Offset start);  // `start` is that of state() at `version`
 
  private:
-  struct Fate {
+  struct RecordStatus {
     wire::DeliveryState state = wire::DeliveryState::available;
     std::int16_t deliveries = 0;
     Holder holder = 0;
     Instant lock_ends = kForever;   // of its last lock
     std::uint64_t released_in = 0;  // the version; 0 if its holder did not release it
-    bool operator==(const Fate&) const = default;
+    bool operator==(const RecordStatus&) const = default;
   };
   struct Run {
     Offset last = 0;
-    Fate fate;
+    RecordStatus status;
   };
   using Runs = std::map<Offset, Run>;  // by first offset
   struct Taking;
 
-  void extend(Offset last, const Fate& fate);
+  void extend(Offset last, const RecordStatus& status);
   Runs::iterator split(Offset first);
   template <class Change>
   void change(Offset first, Offset last, const Change& to);
   void archive_available(Offset first, Offset last);
   void take(Offset first, Offset last, Taking& taking);
-  void lock(Fate& fate, Holder holder, Instant now);
-  void apply(Fate& fate, wire::AcknowledgeType type, Instant now);
-  void give_back(Fate& fate, bool limited);
+  void lock(RecordStatus& status, Holder holder, Instant now);
+  void apply(RecordStatus& status, wire::AcknowledgeType type, Instant now);
+  void give_back(RecordStatus& status, bool limited);
   [[nodiscard]] wire::ErrorCode check(Holder holder, const wire::AcknowledgementBatch& batch) const;
-  [[nodiscard]] bool has_room() const { return end_ - kept_start_ < config_->max_locks; }
+  [[nodiscard]] bool has_room() const { return end_ - persisted_start_ < config_->max_locks; }
   void advance();
 
   const ShareGroupConfig* config_;
@@ -99,9 +100,9 @@ class SharePartition {
   Runs runs_;
   Offset start_;
   Offset end_;
-  Offset kept_start_;
+  Offset persisted_start_;
   std::uint64_t version_;
-  std::uint64_t kept_version_ = 0;
+  std::uint64_t persisted_version_ = 0;
   bool start_known_;  // to the coordinator, so the next leader cannot choose a later one
   bool delivered_ = false;
   Instant next_expiry_ = kForever;

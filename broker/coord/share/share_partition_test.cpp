@@ -17,8 +17,8 @@ constexpr Holder kBob = 2;
 
 // Its log is an endless sequence of ten-record batches.
 struct QueueWorld {
-  explicit QueueWorld(const SharePartition::State& kept = {}, bool chosen = false)
-      : queue(kept, chosen, config, mutation::no_switches()) {}
+  explicit QueueWorld(const SharePartition::State& persisted = {}, bool chosen = false)
+      : queue(persisted, chosen, config, mutation::no_switches()) {}
 
   Ranges fetch(Holder holder, std::int64_t most = 10, bool exact = false) {
     queue.expire(now);
@@ -32,7 +32,7 @@ struct QueueWorld {
     const std::array batches{wire::AcknowledgementBatch{first, last, std::move(types)}};
     return queue.acknowledge(holder, batches, now);
   }
-  void keep() { queue.kept(queue.version(), queue.state().start); }
+  void persist() { queue.on_persisted(queue.version(), queue.state().start); }
 
   ShareGroupConfig config{.lock_duration = 10s, .delivery_limit = 5, .max_locks = 100};
   Instant now{1h};
@@ -93,11 +93,11 @@ TEST_CASE("after the limit was lowered a record is delivered once more") {
 TEST_CASE("a leader gets no further ahead of what is kept than its locks allow") {
   QueueWorld world({40, {}}, true);
   CHECK(world.fetch(kAnn).empty());
-  world.keep();
+  world.persist();
   CHECK(world.fetch(kAnn, 500) == Ranges{{40, 139, 1}});
   CHECK(world.say(kAnn, 40, 139, {accept}) == ErrorCode::none);
   CHECK(world.fetch(kAnn).empty());
-  world.keep();
+  world.persist();
   CHECK(world.fetch(kAnn, 3, true) == Ranges{{140, 142, 1}});
 }
 
@@ -111,7 +111,7 @@ TEST_CASE("what is aborted, compacted or deleted is passed over") {
 }
 
 TEST_CASE("whatever happens, and across leaders, each record has the fate that a model gives it") {
-  struct Fate {
+  struct RecordStatus {
     Holder holder = 0;
     Instant until{};
     int deliveries = 0;
@@ -119,28 +119,28 @@ TEST_CASE("whatever happens, and across leaders, each record has the fate that a
   };
   Random random(7);
   auto world = std::make_unique<QueueWorld>();
-  std::map<Offset, Fate> model;
-  const auto give_back = [](Fate& fate) { fate = {0, {}, fate.deliveries, fate.deliveries >= 5}; };
+  std::map<Offset, RecordStatus> model;
+  const auto give_back = [](RecordStatus& status) { status = {0, {}, status.deliveries, status.deliveries >= 5}; };
   for (int step = 0; step < 4000; ++step) {
     const Holder holder = 1 + random.below(3);
     world->now += 1s * random.below(3);
-    for (auto& [offset, fate] : model)
-      if (fate.holder != 0 && fate.until <= world->now) give_back(fate);
+    for (auto& [offset, status] : model)
+      if (status.holder != 0 && status.until <= world->now) give_back(status);
     for (const wire::AcquiredRecords& range : world->fetch(holder, random.between(1, 15), random.chance(1, 2))) {
       for (Offset offset = range.first_offset; offset <= range.last_offset; ++offset) {
-        const Fate before = model[offset];
+        const RecordStatus before = model[offset];
         REQUIRE((before.holder == 0 && !before.settled && before.deliveries + 1 == range.delivery_count));
         model[offset] = {holder, world->now + 10s, range.delivery_count};
       }
     }
-    for (auto& [offset, fate] : model) {
-      if (fate.holder != holder || random.chance(1, 3)) continue;
+    for (auto& [offset, status] : model) {
+      if (status.holder != holder || random.chance(1, 3)) continue;
       const bool settles = random.chance(2, 3);
       REQUIRE(world->say(holder, offset, offset, {settles ? accept : release}) == ErrorCode::none);
-      give_back(fate);
-      fate.settled |= settles;
+      give_back(status);
+      status.settled |= settles;
     }
-    world->keep();
+    world->persist();
     const SharePartition::State state = world->queue.state();
     for (; !model.empty() && model.begin()->first < state.start; model.erase(model.begin()))
       REQUIRE(model.begin()->second.settled);
@@ -148,8 +148,8 @@ TEST_CASE("whatever happens, and across leaders, each record has the fate that a
     const Instant now = world->now;
     world = std::make_unique<QueueWorld>(state);
     world->now = now;
-    for (auto& [offset, fate] : model)
-      if (fate.holder != 0) fate = {0, {}, fate.deliveries - 1};
+    for (auto& [offset, status] : model)
+      if (status.holder != 0) status = {0, {}, status.deliveries - 1};
   }
   CHECK(world->queue.state().start > 1000);
 }

@@ -163,10 +163,10 @@ std::vector<ShareSessions::Acknowledged> ShareSessions::take(const Session& sess
   return all;
 }
 
-env::Task<> ShareSessions::await_kept(Queue* queue, std::vector<Acknowledged>* all) const {
+env::Task<> ShareSessions::await_persisted(Queue* queue, std::vector<Acknowledged>* all) const {
   const Instant deadline = wiring_.now() + kKeptWithin;
   for (Acknowledged& one : *all)
-    if (one.led) one.error = co_await queue->kept(one.led, one.version, deadline);
+    if (one.led) one.error = co_await queue->wait_persisted(one.led, one.version, deadline);
 }
 
 // Within a session, the response lists only partitions with changes.
@@ -234,7 +234,7 @@ env::Task<wire::ShareFetchResponse> ShareSessions::fetch(wire::ShareFetchRequest
     end(*key, true);
   else
     answers = co_await fetch_in(session, &request);
-  co_await await_kept(session->queue.get(), &acknowledged);
+  co_await await_persisted(session->queue.get(), &acknowledged);
   for (const Acknowledged& one : acknowledged) {
     answers[one.key].acknowledge_error_code = one.error;
     answers[one.key].acknowledge_error_message = one.explained ? text_of(one.error) : std::nullopt;
@@ -253,7 +253,7 @@ env::Task<wire::ShareAcknowledgeResponse> ShareSessions::acknowledge(wire::Share
   const SessionPtr& session = *found;
   std::vector<Acknowledged> acknowledged = take(*session, request.topics, request.is_renew_ack);
   if (request.share_session_epoch == wire::kClosesShareSession) end(*key, true);
-  co_await await_kept(session->queue.get(), &acknowledged);
+  co_await await_persisted(session->queue.get(), &acknowledged);
   std::map<PartitionKey, Response::Partition> answers;
   const bool with_acknowledgements = acknowledges(request.topics);
   for (const Acknowledged& one : acknowledged) {

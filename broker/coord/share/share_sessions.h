@@ -48,7 +48,7 @@ class ShareSessions {
   void end(const Key& key, bool release);
   [[nodiscard]] std::vector<Acknowledged> take(const Session& session,
                                                const std::vector<wire::ShareRequestTopic>& topics, bool renews) const;
-  env::Task<> await_kept(Queue* queue, std::vector<Acknowledged>* all) const;
+  env::Task<> await_persisted(Queue* queue, std::vector<Acknowledged>* all) const;
   env::Task<std::map<PartitionKey, wire::ShareFetchResponse::Partition>> fetch_in(
       SessionPtr session, const wire::ShareFetchRequest* request) const;
   env::Task<> run(std::string group_id, std::shared_ptr<Queue> queue);

@@ -87,10 +87,10 @@ wire::UpdateFeaturesResponse update_features(const Services& services, const Cal
 
 // NOLINTNEXTLINE(cppcoreguidelines-avoid-reference-coroutine-parameters): the services outlive every request
 env::Task<wire::UnregisterBrokerResponse> unregister_broker(Services& services, wire::UnregisterBrokerRequest request) {
-  constexpr Duration kPatienceWithController = 30s;  // the request has no timeout
+  constexpr Duration kUnregisterTimeout = 30s;  // the request has no timeout
   meta::ControllerRequest forward;
   forward.mutable_unregister_broker()->set_broker_id(request.broker_id);
-  const Instant deadline = services.in(kPatienceWithController);
+  const Instant deadline = services.in(kUnregisterTimeout);
   Result<meta::ControllerResponse> answer = co_await services.metadata.call_controller(std::move(forward), deadline);
   wire::UnregisterBrokerResponse response;
   if (const std::optional<ControllerFailure> failure = failure_of(answer)) {

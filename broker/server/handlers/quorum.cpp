@@ -13,7 +13,7 @@ using wire::ErrorCode;
 
 namespace {
 
-constexpr Duration kQuorumPatience = 5s;  // for requests without a timeout
+constexpr Duration kQuorumTimeout = 5s;  // for requests without a timeout
 
 wire::DescribeQuorumResponse::PartitionData quorum_data(const BrokerConfig& config,
                                                         const meta::DescribeQuorumResponse& quorum) {
@@ -76,7 +76,7 @@ env::Task<wire::DescribeQuorumResponse> describe_quorum(Services& services, wire
   }
   meta::ControllerRequest forward;
   forward.mutable_describe_quorum();
-  const auto answer = co_await services.metadata.call_controller(std::move(forward), services.in(kQuorumPatience));
+  const auto answer = co_await services.metadata.call_controller(std::move(forward), services.in(kQuorumTimeout));
   if (const std::optional<ControllerFailure> failure = failure_of(answer)) {
     response.error_code = failure->code;
     response.error_message = failure->text;
@@ -122,7 +122,7 @@ env::Task<wire::RemoveRaftVoterResponse> remove_raft_voter(Services& services, w
   meta::ControllerRequest forward;
   forward.mutable_alter_voters()->set_remove(true);
   forward.mutable_alter_voters()->set_node_id(request.voter_id);
-  const auto answer = co_await services.metadata.call_controller(std::move(forward), services.in(kQuorumPatience));
+  const auto answer = co_await services.metadata.call_controller(std::move(forward), services.in(kQuorumTimeout));
   co_return Response{voter_result(answer)};
 }
 // NOLINTEND(cppcoreguidelines-avoid-reference-coroutine-parameters)

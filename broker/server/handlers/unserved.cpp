@@ -63,9 +63,9 @@ constexpr std::array kUnserved = {
 };
 
 // A field of a request, or an element of an array.
-struct Said {
+struct ParsedField {
   ByteView bytes;
-  std::vector<Said> parts;  // fields of a structure, elements of an array
+  std::vector<ParsedField> parts;  // fields of a structure, elements of an array
 };
 
 // Returns the text between the bracket at `begin` and its closing bracket.
@@ -90,12 +90,12 @@ class Listener {
   Listener(ByteView bytes, bool flexible)
       : bytes_(bytes), reader_(bytes), style_(flexible ? wire::Style::compact : wire::Style::old) {}
 
-  Said structure(std::string_view pattern, bool tags) {
-    Said said;
+  ParsedField structure(std::string_view pattern, bool tags) {
+    ParsedField said;
     for (std::size_t at = 0; at < pattern.size() && reader_.ok(); ++at) {
       if (++fields_ > kFieldsMax) reader_.fail(fmt::format("more than {} fields", kFieldsMax));
       const std::size_t begin = reader_.position();
-      Said& field = said.parts.emplace_back();
+      ParsedField& field = said.parts.emplace_back();
       const char letter = pattern[at];
       if (letter == 's') {
         (void)reader_.string(style_);
@@ -133,18 +133,19 @@ class Listener {
 };
 
 // The elements that a path leads to: "01" or "0+1".
-std::vector<const Said*> elements_at(const Said& from, std::string_view path) {
-  std::vector<const Said*> found;
-  std::vector<const Said*> here{&from};
+std::vector<const ParsedField*> elements_at(const ParsedField& from, std::string_view path) {
+  std::vector<const ParsedField*> found;
+  std::vector<const ParsedField*> here{&from};
   for (const char step : path) {
     if (step == '+') {
       found.insert(found.end(), here.begin(), here.end());
       here = {&from};
       continue;
     }
-    std::vector<const Said*> next;
-    for (const Said* one : here) {
-      for (const Said& element : one->parts.at(static_cast<std::size_t>(step - '0')).parts) next.push_back(&element);
+    std::vector<const ParsedField*> next;
+    for (const ParsedField* one : here) {
+      for (const ParsedField& element : one->parts.at(static_cast<std::size_t>(step - '0')).parts)
+        next.push_back(&element);
     }
     here = std::move(next);
   }
@@ -157,14 +158,14 @@ class Refuser {
   Refuser(Bytes& out, bool flexible, ErrorCode code, std::string text)
       : writer_(out), style_(flexible ? wire::Style::compact : wire::Style::old), code_(code), text_(std::move(text)) {}
 
-  void structure(std::string_view pattern, const Said& said) {
+  void structure(std::string_view pattern, const ParsedField& said) {
     for (std::size_t at = 0; at < pattern.size(); ++at) at = field(pattern, at, said);
     if (style_ == wire::Style::compact) writer_.uvarint(0);
   }
 
  private:
   // Returns where the field ends in the pattern.
-  std::size_t field(std::string_view pattern, std::size_t at, const Said& said) {
+  std::size_t field(std::string_view pattern, std::size_t at, const ParsedField& said) {
     switch (pattern[at]) {
       case 'e':
         writer_.integer(static_cast<std::int16_t>(code_));
@@ -205,9 +206,9 @@ class Refuser {
       case '[': {
         const std::string_view content = inside(pattern, at);
         const std::size_t colon = content.find(':');
-        const std::vector<const Said*> elements = elements_at(said, content.substr(0, colon));
+        const std::vector<const ParsedField*> elements = elements_at(said, content.substr(0, colon));
         writer_.array_count(elements.size(), style_);
-        for (const Said* element : elements) structure(content.substr(colon + 1), *element);
+        for (const ParsedField* element : elements) structure(content.substr(colon + 1), *element);
         return at + content.size() + 1;
       }
       default:
@@ -239,12 +240,12 @@ const UnservedApi* find_unserved(std::int16_t key, std::int16_t version) {
 
 Result<wire::GatheredFrame> refuse_unserved(const UnservedApi& api, const Slice& frame) {
   Listener header(frame.view, false);  // the client id has its old encoding in all headers
-  const Said head = header.structure("224s", false);
+  const ParsedField head = header.structure("224s", false);
   ORDEAL_TRY(header.status(api.name));
   const bool flexible = load_be<std::int16_t>(head.parts[1].bytes.data()) >= api.first_flexible;
   Listener body(frame.view.subspan(header.position()), flexible);
   body.skip_tags();
-  const Said said = body.structure(api.request, false);
+  const ParsedField said = body.structure(api.request, false);
   ORDEAL_TRY(body.status(api.name));
 
   wire::GatheredFrame answer;

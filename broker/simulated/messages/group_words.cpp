@@ -13,7 +13,7 @@ namespace {
 
 MessageText refusal(wire::ErrorCode code) { return {"rejected: " + error_words(code), {}}; }
 
-std::string member_says(std::int32_t epoch) {
+std::string describe_heartbeat(std::int32_t epoch) {
   if (epoch == wire::kJoinEpoch) return "join";
   if (epoch == wire::kStaticLeaveEpoch) return "leave temporarily (static member)";
   return epoch == wire::kLeaveEpoch ? "leave" : fmt::format("heartbeat in epoch {}", epoch);
@@ -95,7 +95,7 @@ MessageText of_partitions(const char* say, const Response& body, const TopicName
 }  // namespace
 
 MessageText words(const wire::ConsumerGroupHeartbeatRequest& body, const TopicNames& names) {
-  const std::string say = member_says(body.member_epoch);
+  const std::string say = describe_heartbeat(body.member_epoch);
   if (!body.topic_partitions || body.member_epoch <= 0) return {say, {}};
   return with_partitions(say + ", owns", *body.topic_partitions, names);
 }
@@ -105,7 +105,7 @@ MessageText words(const wire::ConsumerGroupHeartbeatResponse& body, const TopicN
 }
 
 MessageText words(const wire::ShareGroupHeartbeatRequest& body, const TopicNames& /*names*/) {
-  return {member_says(body.member_epoch), {}};
+  return {describe_heartbeat(body.member_epoch), {}};
 }
 
 MessageText words(const wire::ShareGroupHeartbeatResponse& body, const TopicNames& names) {

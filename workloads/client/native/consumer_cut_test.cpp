@@ -17,18 +17,18 @@ const TopicPartition t0{"t", 0};
 using Records = std::vector<std::pair<Offset, LeaderEpoch>>;
 
 // One partition with one record per batch, stored as the leader epoch of each offset.
-class CutLog {
+class TruncatedLog {
  public:
-  CutLog() {
+  TruncatedLog() {
     broker_.on<wire::FetchRequest>([this](const wire::FetchRequest& request, std::int16_t) { return fetch(request); });
     consumer_->assign(t0, 0);
   }
-  ~CutLog() {
+  ~TruncatedLog() {
     broker_.run(close(&cluster_, consumer_.get()));
     consumer_.reset();
   }
-  CutLog(const CutLog&) = delete;
-  CutLog& operator=(const CutLog&) = delete;
+  TruncatedLog(const TruncatedLog&) = delete;
+  TruncatedLog& operator=(const TruncatedLog&) = delete;
 
   void write(int records, LeaderEpoch epoch) {
     log_.insert(log_.end(), static_cast<std::size_t>(records), epoch);
@@ -99,7 +99,7 @@ Records records_of(const Polled& polled) {
 }
 
 TEST_CASE("what was fetched ahead of a cut is dropped, and read anew from where the user is") {
-  CutLog log;
+  TruncatedLog log;
   log.write(6, 0);
   log.cut(3);
   log.write(2, 2);
@@ -109,7 +109,7 @@ TEST_CASE("what was fetched ahead of a cut is dropped, and read anew from where 
 }
 
 TEST_CASE("a cut below what the user has read is told first, and what stands there now comes with a later poll") {
-  CutLog log;
+  TruncatedLog log;
   log.write(6, 0);
   CHECK(records_of(log.poll()).size() == 6);
   log.write(2, 0);

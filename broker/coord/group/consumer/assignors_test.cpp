@@ -17,9 +17,9 @@ Uuid topic_number(int number) {
   return id;
 }
 
-struct DrawnGroup {
+struct RandomGroup {
   // Each partition has at most one previous owner.
-  DrawnGroup(std::uint64_t seed, bool alike) {
+  RandomGroup(std::uint64_t seed, bool alike) {
     Random random(seed);
     members.resize(1 + random.below(7));
     for (std::size_t i = 0; i < members.size(); ++i) members[i].member_id = std::to_string(i);
@@ -55,7 +55,7 @@ struct DrawnGroup {
 TEST_CASE("uniform: nobody has two more than somebody who could take one, and what is even stays") {
   for (std::uint64_t seed = 0; seed < 500; ++seed) {
     CAPTURE(seed);
-    DrawnGroup group(seed, false);
+    RandomGroup group(seed, false);
     const std::vector<Partitions> targets = assign_uniformly(group.members, group.sizes);
     group.check_whole(targets);
     for (std::size_t poor = 0; poor < targets.size(); ++poor) {
@@ -72,7 +72,7 @@ TEST_CASE("uniform: nobody has two more than somebody who could take one, and wh
 TEST_CASE("uniform: where all subscribe alike, as few partitions move as can") {
   for (std::uint64_t seed = 0; seed < 500; ++seed) {
     CAPTURE(seed);
-    const DrawnGroup group(seed, true);
+    const RandomGroup group(seed, true);
     const std::vector<Partitions> targets = assign_uniformly(group.members, group.sizes);
     group.check_whole(targets);
     std::size_t all = 0;
@@ -98,7 +98,7 @@ TEST_CASE("range: static members come first, and topics of one size are dealt al
   const std::vector<Partitions> expected{{{t, 3}, {u, 3}}, {{t, 2}, {u, 2}}, {{t, 0}, {t, 1}, {u, 0}, {u, 1}}};
   CHECK(assign_ranges(members, {{t, 4}, {u, 4}}) == expected);
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
-    const DrawnGroup group(seed, false);
+    const RandomGroup group(seed, false);
     group.check_whole(assign_ranges(group.members, group.sizes));
   }
 }

@@ -14,7 +14,7 @@
 namespace ordeal::coord::group {
 namespace {
 
-using ShareAnswer = wire::ShareGroupHeartbeatResponse;
+using ShareBeatResponse = wire::ShareGroupHeartbeatResponse;
 
 ShareAssignment assignment_in(const ShareGroup& group, const std::string& member_id) {
   const auto found = group.assignments.find(member_id);
@@ -22,34 +22,35 @@ ShareAssignment assignment_in(const ShareGroup& group, const std::string& member
 }
 
 // Returns nullopt if the member may continue.
-std::optional<ShareAnswer> share_refusal(const wire::ShareGroupHeartbeatRequest& request, const ShareGroup* group,
-                                         std::int32_t max_size) {
+std::optional<ShareBeatResponse> share_refusal(const wire::ShareGroupHeartbeatRequest& request, const ShareGroup* group,
+                                               std::int32_t max_size) {
   using enum wire::ErrorCode;
   const std::int32_t epoch = request.member_epoch;
   if (group == nullptr && epoch == wire::kJoinEpoch) return std::nullopt;
   if (group == nullptr)
-    return ShareAnswer{.error_code = group_id_not_found,
-                       .error_message = "there is no share group " + request.group_id};
+    return ShareBeatResponse{.error_code = group_id_not_found,
+                             .error_message = "there is no share group " + request.group_id};
   if (!group->members.contains(request.member_id)) {
     if (epoch != wire::kJoinEpoch)
-      return ShareAnswer{.error_code = unknown_member_id,
-                         .error_message = fmt::format("{} is no member of {}", request.member_id, request.group_id)};
+      return ShareBeatResponse{
+          .error_code = unknown_member_id,
+          .error_message = fmt::format("{} is no member of {}", request.member_id, request.group_id)};
     if (std::cmp_less(group->members.size(), max_size)) return std::nullopt;
-    return ShareAnswer{.error_code = group_max_size_reached,
-                       .error_message = fmt::format("the group is full: group.share.max.size={}", max_size)};
+    return ShareBeatResponse{.error_code = group_max_size_reached,
+                             .error_message = fmt::format("the group is full: group.share.max.size={}", max_size)};
   }
   const ShareAssignment current = assignment_in(*group, request.member_id);
   if (epoch <= wire::kJoinEpoch || epoch == current.epoch || epoch == current.previous_epoch) return std::nullopt;
   ORDEAL_MARK("share_group.member_fenced");
-  return ShareAnswer{
+  return ShareBeatResponse{
       .error_code = fenced_member_epoch,
       .error_message = fmt::format("the member is in epoch {}, not {}: it has to join again", current.epoch, epoch)};
 }
 
 }  // namespace
 
-ShareAnswer ShareGroups::heartbeat(Batch& out, const wire::ShareGroupHeartbeatRequest& request, ShareMember says,
-                                   const Now& now) {
+ShareBeatResponse ShareGroups::heartbeat(Batch& out, const wire::ShareGroupHeartbeatRequest& request, ShareMember says,
+                                         const Now& now) {
   const ShareGroupConfig config = catalog_->share_config_of(request.group_id);
   if (auto refusal = share_refusal(request, find(request.group_id), config.max_size)) return std::move(*refusal);
   if (request.member_epoch == wire::kLeaveEpoch) {
@@ -69,8 +70,8 @@ ShareAnswer ShareGroups::heartbeat(Batch& out, const wire::ShareGroupHeartbeatRe
   return stay(out, request, group, says, config, now);
 }
 
-ShareAnswer ShareGroups::stay(Batch& out, const wire::ShareGroupHeartbeatRequest& request, ShareGroup& group,
-                              const ShareMember& member, const ShareGroupConfig& config, const Now& now) {
+ShareBeatResponse ShareGroups::stay(Batch& out, const wire::ShareGroupHeartbeatRequest& request, ShareGroup& group,
+                                    const ShareMember& member, const ShareGroupConfig& config, const Now& now) {
   const std::string& id = request.member_id;
   const auto write = [&](ShareKey::Kind kind, const auto& value) {
     out.records.push_back({ShareKey{kind, request.group_id, id}.bytes(), value_bytes(value)});
@@ -101,9 +102,9 @@ ShareAnswer ShareGroups::stay(Batch& out, const wire::ShareGroupHeartbeatRequest
   if (next.epoch != current.epoch || next.assigned != current.assigned) write(ShareKey::Kind::assignment, next);
   set_session(request.group_id, group, id, now.now + config.session_timeout);
 
-  ShareAnswer answer{.member_id = id,
-                     .member_epoch = next.epoch,
-                     .heartbeat_interval_ms = static_cast<std::int32_t>(config.heartbeat_interval / 1ms)};
+  ShareBeatResponse answer{.member_id = id,
+                           .member_epoch = next.epoch,
+                           .heartbeat_interval_ms = static_cast<std::int32_t>(config.heartbeat_interval / 1ms)};
   // A member that sends an earlier epoch has missed a response.
   if (request.subscribed_topic_names || next.assigned != current.assigned || request.member_epoch != current.epoch)
     answer.assignment = {by_topic(next.assigned)};

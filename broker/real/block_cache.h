@@ -12,14 +12,14 @@
 
 namespace ordeal::real {
 
-class KeptBlocks final : public std::pmr::memory_resource {
+class BlockCache final : public std::pmr::memory_resource {
  public:
-  explicit KeptBlocks(std::size_t limit) : limit_(limit) {}
-  ~KeptBlocks() override;
-  KeptBlocks(const KeptBlocks&) = delete;
-  KeptBlocks& operator=(const KeptBlocks&) = delete;
+  explicit BlockCache(std::size_t limit) : limit_(limit) {}
+  ~BlockCache() override;
+  BlockCache(const BlockCache&) = delete;
+  BlockCache& operator=(const BlockCache&) = delete;
 
-  std::size_t kept() const;  // unused bytes; never above the limit
+  std::size_t cached_bytes() const;  // unused bytes; never above the limit
 
   // Frees the blocks that have been idle since the previous call, up to about `bytes_max` because freeing is slow.
   void trim(std::size_t bytes_max);
@@ -38,7 +38,7 @@ class KeptBlocks final : public std::pmr::memory_resource {
   const std::size_t limit_;
   mutable std::mutex mutex_;   // logs are read on several threads
   std::vector<Block> blocks_;  // oldest first
-  std::size_t kept_ = 0;
+  std::size_t cached_bytes_ = 0;
 };
 
 }  // namespace ordeal::real

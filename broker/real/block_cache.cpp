@@ -1,4 +1,4 @@
-#include "broker/real/kept_blocks.h"
+#include "broker/real/block_cache.h"
 
 #include <sys/mman.h>
 
@@ -16,28 +16,28 @@ std::size_t block_size(std::size_t bytes) { return std::bit_ceil(bytes); }
 
 }  // namespace
 
-KeptBlocks::~KeptBlocks() {
+BlockCache::~BlockCache() {
   for (const Block& block : blocks_) ::munmap(block.at, block.size);
 }
 
-std::size_t KeptBlocks::kept() const {
+std::size_t BlockCache::cached_bytes() const {
   const std::scoped_lock lock(mutex_);
-  return kept_;
+  return cached_bytes_;
 }
 
-void KeptBlocks::trim(std::size_t bytes_max) {
+void BlockCache::trim(std::size_t bytes_max) {
   const std::scoped_lock lock(mutex_);
-  const std::size_t before = kept_;
+  const std::size_t before = cached_bytes_;
   auto first = blocks_.begin();
-  for (; first != blocks_.end() && first->idle && before - kept_ < bytes_max; ++first) {
-    kept_ -= first->size;
+  for (; first != blocks_.end() && first->idle && before - cached_bytes_ < bytes_max; ++first) {
+    cached_bytes_ -= first->size;
     ::munmap(first->at, first->size);
   }
   blocks_.erase(blocks_.begin(), first);
   for (Block& block : blocks_) block.idle = true;
 }
 
-void* KeptBlocks::do_allocate(std::size_t bytes, std::size_t alignment) {
+void* BlockCache::do_allocate(std::size_t bytes, std::size_t alignment) {
   if (bytes < kSmallest) return std::pmr::new_delete_resource()->allocate(bytes, alignment);
   const std::size_t size = block_size(bytes);
   {
@@ -47,7 +47,7 @@ void* KeptBlocks::do_allocate(std::size_t bytes, std::size_t alignment) {
     if (found != blocks_.rend()) {
       void* at = found->at;
       blocks_.erase(std::next(found).base());
-      kept_ -= size;
+      cached_bytes_ -= size;
       return at;
     }
   }
@@ -56,7 +56,7 @@ void* KeptBlocks::do_allocate(std::size_t bytes, std::size_t alignment) {
   return at;
 }
 
-void KeptBlocks::do_deallocate(void* at, std::size_t bytes, std::size_t alignment) {
+void BlockCache::do_deallocate(void* at, std::size_t bytes, std::size_t alignment) {
   if (bytes < kSmallest) return std::pmr::new_delete_resource()->deallocate(at, bytes, alignment);
   const std::size_t size = block_size(bytes);
   if (size > limit_) {
@@ -65,10 +65,10 @@ void KeptBlocks::do_deallocate(void* at, std::size_t bytes, std::size_t alignmen
   }
   const std::scoped_lock lock(mutex_);
   blocks_.push_back({at, size});
-  kept_ += size;
+  cached_bytes_ += size;
   auto first = blocks_.begin();
-  for (; kept_ > limit_; ++first) {
-    kept_ -= first->size;
+  for (; cached_bytes_ > limit_; ++first) {
+    cached_bytes_ -= first->size;
     ::munmap(first->at, first->size);
   }
   blocks_.erase(blocks_.begin(), first);
