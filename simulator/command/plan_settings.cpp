@@ -66,7 +66,7 @@ Status apply_load(const plan::PlanFile& file, nlohmann::json load, Overrides& wo
     world.set.try_emplace("log.flush.interval.messages",
                           cluster["durability"] == "fsync" ? "1" : std::to_string(INT64_MAX));
 
-  world.workload["topics"] = workload::workload_json(workload::modest_workload(nodes, name))["topics"];
+  world.workload["topics"] = workload::workload_json(workload::default_workload(nodes, name))["topics"];
   for (nlohmann::json& topic : world.workload["topics"]) {
     topic["replication"] = rf;
     if (load.contains("partitions")) topic["partitions"] = load["partitions"];
@@ -100,7 +100,7 @@ std::string suggest_field(const std::string& message, const plan::Places& places
   std::vector<std::string> known{"name", "partitions"};
   for (const auto& [name, setter] : workload::config_fields(workload::section_names())) known.push_back(name);
   for (const std::string& section : workload::section_names()) {
-    const auto defaults = workload::workload_json(workload::modest_workload(3, section));
+    const auto defaults = workload::workload_json(workload::default_workload(3, section));
     for (const auto& [name, value] : defaults[section].items()) known.push_back(name);
   }
   const std::string near = plan::nearest(field, known);

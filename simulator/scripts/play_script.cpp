@@ -6,7 +6,7 @@ namespace ordeal::sim {
 TrialResult play_script(TrialOptions options, const scenario::Scenario& scenario) {
   if (const std::size_t own = scenario::clients_of(scenario.script).size(); own > 0) {
     workload::LogConfig& load =
-        options.workload.emplace(options.workload.value_or(workload::modest_workload(options.cluster.nodes)));
+        options.workload.emplace(options.workload.value_or(workload::default_workload(options.cluster.nodes)));
     load.value_stride = static_cast<std::uint32_t>(1 + own);  // each client writes distinct values
     constexpr double kLongerThanTheyLast = 40;
     if (load.audit_stable_s == 0) load.audit_stable_s = kLongerThanTheyLast;

@@ -91,7 +91,7 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& given) {
   world.cluster.nodes = overrides.nodes.value_or(draw_nodes(root.fork("nodes"), overrides.small, overrides.focus));
   const int nodes = world.cluster.nodes;
   ConfigMap& set = world.cluster.set;
-  workload::LogConfig workload = workload::modest_workload(nodes);
+  workload::LogConfig workload = workload::default_workload(nodes);
   workload.topics = draw_topics(root.fork("topics"), nodes, overrides.small);
   forget_topic_settings(overrides, workload.topics);
   draw_guarantees(root.fork("guarantees"), set, workload, overrides.focus);

@@ -101,7 +101,7 @@ void draw_workers(Random random, const std::string& name, workload::LogConfig& w
 
   const std::int64_t timeout = random.between(2000, 8000);
   const std::int64_t scan = random.between(300, 2000);
-  nlohmann::json section = parse_json(workload::modest_workload(3, name).sections.at(name));
+  nlohmann::json section = parse_json(workload::default_workload(3, name).sections.at(name));
   section["workers"] = random.between(1, 4);
   if (section.contains("session_timeout_ms")) draw_membership(random.fork("membership"), timeout, section);
   workload::find_workload(name)->draw(random, workload, section);

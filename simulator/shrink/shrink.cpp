@@ -22,7 +22,7 @@ std::int64_t count_steps(const scenario::Script& script) {
 }
 
 json defaults_of(const Scenario& scenario) {
-  return workload::workload_json(workload::modest_workload(scenario.cluster.nodes));
+  return workload::workload_json(workload::default_workload(scenario.cluster.nodes));
 }
 
 json value_of(const Scenario& scenario, const char* key) {

@@ -75,7 +75,7 @@ Result<TrialOptions> trial_options(const scenario::Scenario& scenario, bool with
 }
 
 std::map<std::string, std::string> effective_settings(const TrialOptions& options) {
-  const workload::LogConfig workload = options.workload.value_or(workload::modest_workload(options.cluster.nodes));
+  const workload::LogConfig workload = options.workload.value_or(workload::default_workload(options.cluster.nodes));
   const auto broker = cluster_config(1, options.cluster.nodes, options.cluster.config);
   ORDEAL_CHECK(broker.has_value(), "{}", broker.error().to_string());
   bool fsync = true;

@@ -83,7 +83,8 @@ WorldPromises promises_of(const std::map<std::string, std::string>& effective) {
 }  // namespace
 
 Trial::Trial(TrialOptions options)
-    : options_(std::move(options)), workload_(options_.workload.value_or(workload::modest_workload(options_.cluster.nodes))) {
+    : options_(std::move(options)),
+      workload_(options_.workload.value_or(workload::default_workload(options_.cluster.nodes))) {
   result_.seed = options_.cluster.seed;
   cluster_ = std::make_unique<SimCluster>(options_.cluster);
   if (options_.on_trace) world().trace().observe(options_.on_trace);

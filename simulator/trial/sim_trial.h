@@ -32,7 +32,8 @@ class SimWorkers;
 
 struct TrialOptions {
   ClusterOptions cluster;
-  std::optional<workload::LogConfig> workload;  // workload::modest_workload() if none; bootstrap and seed are filled in
+  std::optional<workload::LogConfig>
+      workload;  // workload::default_workload() if none; bootstrap and seed are filled in
   std::function<void(const TraceEvent&)> on_trace;     // each event as it is emitted, for people
   std::function<void(const MessageSeen&)> on_message;  // each message once it arrived or was lost
   bool keep_evidence = false;                          // also of a world that passed

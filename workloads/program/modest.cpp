@@ -24,7 +24,7 @@ nlohmann::ordered_json topics_json(const std::vector<TopicSpec>& topics) {
 
 }  // namespace
 
-workload::LogConfig modest_workload(int nodes, const std::string& name) {
+workload::LogConfig default_workload(int nodes, const std::string& name) {
   LogConfig config;
   config.client = "native";
   TopicSpec topic;
@@ -92,7 +92,7 @@ Result<LogConfig> workload_of(const nlohmann::json& given, int nodes) {
       return fail(Errc::invalid_argument, fmt::format("workload: {} and {} cannot be combined", name, other));
     name = other;
   }
-  nlohmann::json whole = workload_json(modest_workload(nodes, name));
+  nlohmann::json whole = workload_json(default_workload(nodes, name));
   for (const auto& [key, value] : given.items()) {
     if (key == name && value.is_object())
       whole[key].update(value);

@@ -10,7 +10,7 @@
 namespace ordeal::workload {
 
 // Modest rates: a simulated minute is to cost seconds.
-workload::LogConfig modest_workload(int nodes, const std::string& name = "log");
+workload::LogConfig default_workload(int nodes, const std::string& name = "log");
 
 // The workload under the names of workload.md; run id, addresses and seed, which the trial fills in, are left out.
 nlohmann::ordered_json workload_json(const LogConfig& config);
