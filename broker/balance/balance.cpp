@@ -1,7 +1,7 @@
-// Balancing as a flow of least cost: from partitions through their racks to brokers.
+// Solves balancing as a minimum-cost flow from partitions through racks to brokers.
 //
-// Partitions of one topic that have the same choice are one node. What flows from it is dealt out to them in turn, in
-// the order of the racks: so none gets a broker twice, and each gets its even share of every rack.
+// Partitions of one topic with the same candidate brokers share one node. That node's flow is distributed among them
+// round-robin, in rack order, so no partition gets a broker twice and each gets an even share of every rack.
 #include "broker/balance/balance.h"
 
 #include <fmt/format.h>
@@ -75,7 +75,7 @@ class Network {
     return offers;
   }
 
-  // The node for what a broker has of a topic, which is `units` more from now on.
+  // Returns the node for a broker's share of a topic, and adds `units` to that share.
   std::size_t share_of(const std::string& topic, NodeId broker, std::int64_t units) {
     if (!loads_.contains(broker)) {
       const bool stays = racks_->contains(broker);
@@ -97,7 +97,7 @@ class Network {
   std::map<std::pair<std::string, NodeId>, std::size_t> shares_;  // arcs
 };
 
-// Newcomers take the places of those that leave.
+// New replicas take the positions of the removed ones.
 std::vector<NodeId> in_old_places(std::vector<NodeId> replicas, const Brokers& chosen) {
   Brokers newcomers = chosen;
   for (const NodeId broker : replicas) newcomers.erase(broker);
@@ -138,11 +138,11 @@ Result<Replicas> plan_moves(const Layout& layout) {
 
 Result<std::vector<NodeId>> with_one_moved(std::vector<NodeId> replicas, NodeId from, NodeId to, std::int64_t min_isr) {
   if (std::ranges::count(replicas, from) == 0) return fail(Errc::not_found, fmt::format("n{} has no replica", from));
-  if (std::ranges::count(replicas, to) > 0) return fail(Errc::not_found, fmt::format("n{} has a replica already", to));
+  if (std::ranges::count(replicas, to) > 0) return fail(Errc::not_found, fmt::format("n{} already has a replica", to));
   std::ranges::replace(replicas, from, to);
   std::erase(replicas, kNoNode);
   if (to == kNoNode && std::ssize(replicas) < std::max<std::int64_t>(min_isr, 2))
-    return fail(Errc::not_found, "no node is free to take the replica, and too few would be left without it");
+    return fail(Errc::not_found, "no node can take the replica, and removing it would leave too few replicas");
   return replicas;
 }
 

@@ -1,5 +1,5 @@
-// Settings of groups and of subscriptions to client metrics, as Apache Kafka 4.3 has them. Those of consumer groups
-// and share groups are in force; the others are kept and shown.
+// The settings of groups and client metrics subscriptions in Apache Kafka 4.3. Those of consumer groups and share
+// groups take effect; the others are only stored and described.
 #include "broker/base/config_groups.h"
 
 #include <fmt/format.h>
@@ -18,11 +18,11 @@ namespace {
 
 using enum ConfigType;
 
-constexpr std::string_view kGroupDoc = "Apache Kafka's, for groups of the new protocols.";
-constexpr std::string_view kMetricsDoc = "Apache Kafka's, for metrics that clients send.";
+constexpr std::string_view kGroupDoc = "An Apache Kafka setting for consumer, share or streams groups.";
+constexpr std::string_view kMetricsDoc = "An Apache Kafka setting for client metrics.";
 constexpr std::int64_t kMax32 = std::numeric_limits<std::int32_t>::max();
 
-// The broker's key, if there is one, is called the same behind "group.", and gives the default.
+// The default comes from the broker key of the same name with the prefix "group.", if there is one.
 constexpr ConfigKey group(std::string_view name, std::int64_t min) {
   return {name, int32, std::nullopt, min, kMax32, "", kGroupDoc};
 }
@@ -62,7 +62,7 @@ const ConfigKey* find(const std::array<ConfigKey, Size>& keys, std::string_view 
   return at == keys.end() ? nullptr : &*at;
 }
 
-// Takes a number and its unit from the front, if they are there.
+// Consumes a leading number and its unit, if present.
 double take_part(std::string_view& text, char unit, int& parts) {
   const std::size_t digits = text.find_first_not_of(unit == 'S' ? "0123456789." : "0123456789");
   if (digits == 0 || digits == std::string_view::npos || std::toupper(static_cast<unsigned char>(text[digits])) != unit)
@@ -76,10 +76,10 @@ double take_part(std::string_view& text, char unit, int& parts) {
   return number;
 }
 
-// Of "by_duration:" and a duration as ISO 8601 writes it, in days at most: PnDTnHnMn.nS.
+// Parses "by_duration:" followed by an ISO 8601 duration whose largest unit is days: PnDTnHnMn.nS.
 std::optional<std::chrono::milliseconds> reset_duration(std::string_view text) {
   constexpr std::string_view kBegins = "by_duration:P";
-  constexpr double kLongestS = 1e12;  // before every record
+  constexpr double kLongestS = 1e12;  // older than any record
   if (!text.starts_with(kBegins)) return std::nullopt;
   text.remove_prefix(kBegins.size());
   int parts = 0;
@@ -100,7 +100,7 @@ bool is_offset_reset(std::string_view value) {
 
 std::optional<std::int64_t> number_of(const BrokerConfig& broker, const std::string& key) {
   if (find_broker_key(key) == nullptr) return std::nullopt;
-  return config_text::to_integer(config_keys::said_by(broker, {key}).front().value);
+  return config_text::to_integer(config_keys::synonyms_of(broker, {key}).front().value);
 }
 
 // The broker sets bounds: group.consumer.min.session.timeout.ms for consumer.session.timeout.ms.
@@ -119,10 +119,10 @@ std::optional<std::string> out_of_bounds(const BrokerConfig& broker, std::string
 }
 
 std::string text_of(const BrokerConfig& broker, std::string_view key) {
-  return config_keys::said_by(broker, {key}).front().value;
+  return config_keys::synonyms_of(broker, {key}).front().value;
 }
 
-// Of KIND.NAME, which has bounds.
+// Returns the value of KIND.NAME, limited to its bounds.
 std::int32_t bounded(const BrokerConfig& broker, const ConfigMap& own, std::string_view kind, std::string_view name) {
   const auto of_broker = [&](const char* bound) {
     return number_of(broker, fmt::format("group.{}.{}{}", kind, bound, name)).value_or(0);
@@ -133,7 +133,7 @@ std::int32_t bounded(const BrokerConfig& broker, const ConfigMap& own, std::stri
   return static_cast<std::int32_t>(std::min(std::max(wanted, of_broker("min.")), of_broker("max.")));
 }
 
-// The broker's own values lie within the bounds that it sets for groups of that kind.
+// Checks that the broker's defaults lie within the bounds that it sets for groups of that kind.
 Status check_kind(const BrokerConfig& broker, std::string_view kind) {
   for (const ConfigKey& key : kGroupKeys) {
     const auto number = number_of(broker, fmt::format("group.{}", key.name));
@@ -145,7 +145,7 @@ Status check_kind(const BrokerConfig& broker, std::string_view kind) {
       fmt::format("group.{0}.heartbeat.interval.ms must be below group.{0}.session.timeout.ms", kind));
 }
 
-// Kafka's two go by the names of their classes too.
+// Kafka's two assignors may also be given by class name.
 std::string assignor_name(const std::string& written) {
   if (written == "org.apache.kafka.coordinator.group.assignor.UniformAssignor") return "uniform";
   return written == "org.apache.kafka.coordinator.group.assignor.RangeAssignor" ? "range" : written;
@@ -185,10 +185,11 @@ Result<std::string> plain_group_value(const BrokerConfig& broker, std::string_vi
 Status check_consumer_groups(const BrokerConfig& broker) {
   ORDEAL_TRY(resource_keys::check_kind(broker, "consumer"));
   const ConsumerGroupConfig config = consumer_group_config(broker, {});
-  if (config.assignors.empty()) return wrong("group.consumer.assignors is empty: there are uniform and range");
+  if (config.assignors.empty())
+    return wrong("group.consumer.assignors is empty: the supported assignors are uniform and range");
   for (const std::string& name : config.assignors) {
     if (name != "uniform" && name != "range")
-      return wrong(fmt::format("group.consumer.assignors: there is no {} here, only uniform and range", name));
+      return wrong(fmt::format("group.consumer.assignors: {} is not supported; use uniform or range", name));
   }
   return {};
 }
@@ -262,7 +263,7 @@ std::vector<DescribedConfig> describe_group(const BrokerConfig& broker, const Co
   for (const ConfigKey& key : resource_keys::kGroupKeys) {
     const std::string above = "group." + std::string(key.name);
     std::vector<ConfigSynonym> synonyms;
-    if (find_broker_key(above) != nullptr) synonyms = config_keys::said_by(broker, {above});
+    if (find_broker_key(above) != nullptr) synonyms = config_keys::synonyms_of(broker, {above});
     if (synonyms.empty())
       synonyms = {{std::string(key.name), std::string(key.fallback.value_or("")), ConfigOrigin::default_config}};
     all.push_back(resource_keys::described(key, own, std::move(synonyms)));

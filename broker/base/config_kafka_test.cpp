@@ -1,4 +1,4 @@
-// Settings against what Apache Kafka 4.3.1 answered to the same.
+// Compares the handling of settings with the responses of Apache Kafka 4.3.1.
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
@@ -58,7 +58,7 @@ TEST_CASE("a production file for Apache Kafka is taken, also as Windows saves it
   CHECK(plain->topic_defaults.cleanup_delete);
   CHECK(plain->topic_defaults.min_cleanable_dirty_permille == 500);
   CHECK_FALSE(plain->topic_defaults.preallocate);
-  CHECK(plain->advertised("CONTROLLER")->port == 9094);  // it is not advertised, and has to be reached
+  CHECK(plain->advertised("CONTROLLER")->port == 9094);  // it is not advertised, but must be reachable
   const auto windows = parse_broker_config(as_windows_saves_it(text), "f");
   REQUIRE_MESSAGE(windows.has_value(), (windows ? "" : windows.error().text));
   CHECK(windows->given == plain->given);
@@ -72,16 +72,16 @@ TEST_CASE("settings without a meaning are named, those that ask for protection r
   CHECK(std::ranges::find(idle, "listener.name.client.max.connections") != idle.end());
   CHECK(std::ranges::find(idle, "num.partitions") == idle.end());
 
-  CHECK(refusal_of("ssl.client.auth", "required").starts_with("ssl.client.auth=required asks for TLS"));
+  CHECK(refusal_of("ssl.client.auth", "required").starts_with("ssl.client.auth=required requires TLS"));
   CHECK(refusal_of("ssl.client.auth", "none").empty());
-  CHECK(refusal_of("ssl.keystore.password", "secret").starts_with("ssl.keystore.password asks for TLS"));
-  CHECK(refusal_of("sasl.enabled.mechanisms", "PLAIN").starts_with("sasl.enabled.mechanisms=PLAIN asks for SASL"));
-  CHECK(refusal_of("listener.name.client.sasl.enabled.mechanisms", "PLAIN").find("asks for SASL") != std::string::npos);
-  CHECK(refusal_of("authorizer.class.name", "org.example.Authorizer").find("asks for ACLs") != std::string::npos);
-  CHECK(refusal_of("super.users", "User:admin").find("asks for ACLs") != std::string::npos);
-  CHECK(refusal_of("security.inter.broker.protocol", "SSL").find("asks for TLS or SASL") != std::string::npos);
+  CHECK(refusal_of("ssl.keystore.password", "secret").starts_with("ssl.keystore.password requires TLS"));
+  CHECK(refusal_of("sasl.enabled.mechanisms", "PLAIN").starts_with("sasl.enabled.mechanisms=PLAIN requires SASL"));
+  CHECK(refusal_of("listener.name.client.sasl.enabled.mechanisms", "PLAIN").find("requires SASL") != std::string::npos);
+  CHECK(refusal_of("authorizer.class.name", "org.example.Authorizer").find("requires ACLs") != std::string::npos);
+  CHECK(refusal_of("super.users", "User:admin").find("requires ACLs") != std::string::npos);
+  CHECK(refusal_of("security.inter.broker.protocol", "SSL").find("requires TLS or SASL") != std::string::npos);
   const std::string map = "CLIENT:SASL_SSL,REPLICATION:PLAINTEXT,CONTROLLER:PLAINTEXT";
-  CHECK(refusal_of("listener.security.protocol.map", map).find("listener CLIENT asks for SASL_SSL") !=
+  CHECK(refusal_of("listener.security.protocol.map", map).find("listener CLIENT requires SASL_SSL") !=
         std::string::npos);
   CHECK(refusal_of("listener.security.protocol.map", "CLIENT:PLAINTEXT").find("no protocol for CONTROLLER") !=
         std::string::npos);
@@ -91,7 +91,7 @@ TEST_CASE("values are taken as Kafka takes them") {
   struct Answer {
     std::string_view name;
     std::string_view value;
-    std::string_view becomes;  // "-": refused
+    std::string_view becomes;  // "-": rejected
   };
   for (const auto& [name, value, becomes] : std::to_array<Answer>({
            {"cleanup.policy", "", ""},
@@ -178,7 +178,7 @@ TEST_CASE("every key of a topic is shown, and where its value comes from") {
         "0.5; file log.cleaner.min.cleanable.ratio=.5; default log.cleaner.min.cleanable.ratio=0.5");
   CHECK(shown(find(all, "segment.jitter.ms")) ==
         "60000; file log.roll.jitter.ms=60000; default log.roll.jitter.hours=0");
-  CHECK(shown(find(all, "segment.ms")) == "86400000");  // from log.roll.hours, which Kafka does not tell either
+  CHECK(shown(find(all, "segment.ms")) == "86400000");  // from log.roll.hours, which Kafka also omits
   CHECK(find(all, "segment.ms").origin == ConfigOrigin::default_config);
   CHECK(shown(find(all, "flush.ms")) == "9223372036854775807");
   CHECK(shown(find(all, "remote.storage.enable")) == "false");
@@ -216,8 +216,9 @@ TEST_CASE("a properties file is read as Java reads it") {
   CHECK(config->cluster_id == "cü:\\");
   CHECK(config->node_id == 4);
   CHECK(config->voters.at(1).port == 9094);
-  CHECK(parse_broker_config(base + "broker.id=4\nnode.id=5", "f").error().text.find("must be the same") !=
+  CHECK(parse_broker_config(base + "broker.id=4\nnode.id=5", "f").error().text.find("must be equal") !=
         std::string::npos);
-  CHECK(
-      parse_broker_config(base + "broker.rack=\\u12", "f").error().text.starts_with("f line 6: '\\u12' is no letter"));
+  CHECK(parse_broker_config(base + "broker.rack=\\u12", "f")
+            .error()
+            .text.starts_with("f line 6: '\\u12' is not a valid escape"));
 }

@@ -1,4 +1,4 @@
-// Properties files, as Java writes and reads them: continued lines, escapes, and what Windows puts around a text.
+// Parses Java properties files, including continuation lines, escapes, and Windows line endings and byte order marks.
 #include <fmt/format.h>
 
 #include <charconv>
@@ -11,14 +11,14 @@ namespace {
 
 constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 
-// An odd number of backslashes at the end: the last one joins the next line.
+// A line that ends in an odd number of backslashes continues on the next line.
 bool continues(std::string_view line) {
   const std::size_t last = line.find_last_not_of('\\');
   const std::size_t slashes = line.size() - (last == std::string_view::npos ? 0 : last + 1);
   return slashes % 2 == 1;
 }
 
-// "\:" is ":", "\t" a tab, "\u00fc" a letter; a backslash before anything else goes.
+// "\:" is ":", "\t" is a tab and "\u00fc" is a Unicode character. Any other backslash is dropped.
 Result<std::string> unescaped(std::string_view text) {
   std::string out;
   while (!text.empty()) {
@@ -33,7 +33,7 @@ Result<std::string> unescaped(std::string_view text) {
       const std::string_view digits = text.substr(0, 4);
       const auto [at, error] = std::from_chars(digits.data(), digits.data() + digits.size(), point, 16);
       if (digits.size() < 4 || error != std::errc{} || at != digits.data() + 4)
-        return wrong(fmt::format("'\\u{}' is no letter: four digits are wanted", digits));
+        return wrong(fmt::format("'\\u{}' is not a valid escape: four hexadecimal digits are required", digits));
       append_utf8(point, out);
       text.remove_prefix(4);
       continue;
@@ -45,7 +45,7 @@ Result<std::string> unescaped(std::string_view text) {
   return out;
 }
 
-// Where the key ends; npos: nowhere. An escaped separator is part of it.
+// Returns the end of the key, or npos. An escaped separator is part of the key.
 std::size_t separator_in(std::string_view line) {
   for (std::size_t i = 0; i < line.size(); ++i) {
     if (line[i] == '\\') {
@@ -66,7 +66,7 @@ Status take_line(std::string_view line, ConfigMap& given) {
   if (!value) return fail(std::move(value).error());
   const Result<std::string> plain = plain_given(*name, *value);
   if (!plain) return fail(plain.error());
-  if (!given.emplace(*name, std::move(*value)).second) return wrong(fmt::format("'{}' is given twice", *name));
+  if (!given.emplace(*name, std::move(*value)).second) return wrong(fmt::format("'{}' is set twice", *name));
   return {};
 }
 

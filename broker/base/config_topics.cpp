@@ -1,4 +1,4 @@
-// The keys of topics, and which of the broker's give their defaults: data only. Ranges are Kafka 4.3's, or wider.
+// The topic settings and the broker settings that provide their defaults. Ranges are those of Kafka 4.3, or wider.
 #include <algorithm>
 
 #include "broker/base/config_keys.h"
@@ -15,16 +15,17 @@ constexpr std::int64_t kMinute = 60'000;
 constexpr std::int64_t kMax32 = std::numeric_limits<std::int32_t>::max();
 constexpr std::int64_t kMax64 = std::numeric_limits<std::int64_t>::max();
 
-// The text is that of the broker's key.
+// The description is taken from the broker key.
 TopicKey topic(std::string_view name, ConfigType type, std::int64_t min, std::int64_t max,
                std::vector<TopicKey::Synonym> synonyms) {
   const ConfigKey& broker = *find_broker_key(synonyms.front().broker_key);
   return {{name, type, std::nullopt, min, max, broker.allowed, broker.doc, broker.use}, std::move(synonyms)};
 }
 
-// Kafka has it for topics only. What it would set is not here.
+// A setting that Kafka has only for topics, and whose feature this broker lacks.
 TopicKey lone(std::string_view name, ConfigType type, std::string_view fallback) {
-  constexpr std::string_view kDoc = "Apache Kafka's; taken as it takes it, and without effect here.";
+  constexpr std::string_view kDoc =
+      "An Apache Kafka setting. It is validated as in Kafka, but has no effect on this broker.";
   return {{name, type, fallback, kUnbounded, kMax64, "", kDoc, ConfigUse::nothing}, {}};
 }
 
@@ -59,8 +60,8 @@ std::vector<TopicKey> make_topic_keys() {
       topic("segment.jitter.ms", int64, 0, kMax64, {{"log.roll.jitter.ms"}, {"log.roll.jitter.hours", kHour}}),
       topic("segment.ms", int64, 1, kMax64, {{"log.roll.ms"}, {"log.roll.hours", kHour}}),
       topic("unclean.leader.election.enable", boolean, 0, 0, {{"unclean.leader.election.enable"}}),
-      {{"internal.segment.bytes", int32, std::nullopt, 14, kMax32, "", "segment.bytes without Kafka's least value.",
-        ConfigUse::works, true},
+      {{"internal.segment.bytes", int32, std::nullopt, 14, kMax32, "",
+        "Like segment.bytes, but without Kafka's minimum.", ConfigUse::works, true},
        {}},
       lone("follower.replication.throttled.replicas", list, ""),
       lone("leader.replication.throttled.replicas", list, ""),

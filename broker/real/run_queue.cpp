@@ -10,8 +10,8 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr auto kTurn = milliseconds(1);
-constexpr auto kTold = milliseconds(20);      // for whoever measures
-constexpr auto kTooLong = milliseconds(100);  // for everybody
+constexpr auto kTraceThreshold = milliseconds(20);  // for profiling
+constexpr auto kTooLong = milliseconds(100);        // for all users
 constexpr auto kLook = milliseconds(5);
 
 std::chrono::nanoseconds thread_time() {
@@ -54,12 +54,12 @@ void RunQueue::take_turn() {
   const Clock::time_point begun = accounted_;
   if (begun - looked_at_processor_ > kLook) {
     looked_at_processor_ = begun;
-    processor_time_ = thread_time();
+    cpu_time_ = thread_time();
   }
   const auto over = [&] { return stopped_ || accounted_ - begun >= kTurn; };
   do {
     while (!first_.empty() && !over()) run_next(first_);
-    if (!rest_.empty() && !stopped_) run_next(rest_);  // one at least in every turn, however much is urgent
+    if (!rest_.empty() && !stopped_) run_next(rest_);  // at least one per turn, despite urgent steps
   } while (!idle() && !over());
   turn_is_due_ = !idle();
   if (turn_is_due_) ask_for_turn();
@@ -82,8 +82,8 @@ void RunQueue::account(Clock::time_point from, std::string_view step) {
   const Clock::time_point now = Clock::now();
   const auto took = now - std::max(from, accounted_);
   accounted_ = now;
-  if (took < kTold) return;
-  const auto worked = thread_time() - processor_time_;
+  if (took < kTraceThreshold) return;
+  const auto worked = thread_time() - cpu_time_;
   const std::initializer_list<TraceField> fields{
       {"ms", in_ms(took)}, {"step", step}, {"processor_ms", in_ms(std::min<std::chrono::nanoseconds>(worked, took))}};
   if (took < kTooLong) {

@@ -1,4 +1,4 @@
-// The properties of groups: their second opinions, stories and records.
+// The properties of consumer groups: their cross-checks, explanations and descriptions.
 #include <fmt/format.h>
 
 #include "checker/properties/checks/checks_groups.h"
@@ -9,9 +9,9 @@
 namespace ordeal::checker {
 namespace {
 
-constexpr Area kGroupsArea{"Groups", "one owner a partition, and positions that stay"};
+constexpr Area kGroupsArea{"Consumer groups", "each partition has one owner, and committed offsets persist"};
 
-// The request of an accepted commit.
+// Whether `invoke` is the request of the accepted commit `ok`.
 bool accepted(const Operation& invoke, const Operation& ok) {
   return is(invoke, Function::offset_commit, Type::invoke) && is(ok, Function::offset_commit, Type::ok) &&
          same_client(invoke, ok) && invoke.where == ok.where && invoke.offset == ok.offset &&
@@ -29,8 +29,8 @@ bool two_owners(const Ops& ops) {
   });
 }
 
-void tell_double_ownership(Story& story, const Finding& /*finding*/) {
-  story.title() = fmt::format("two members committed offsets of {} in one generation", story.where());
+void explain_double_ownership(Story& story, const Finding& /*finding*/) {
+  story.title() = fmt::format("two members committed offsets for {} in the same generation", story.where());
   story.course();
 }
 
@@ -42,7 +42,7 @@ bool fenced(const Ops& ops) {
   });
 }
 
-// Of one static member: one process is served, then its successor, then the first one again. Each life is a process.
+// Commits of one static member are accepted from one process, then from its successor, then from the first again.
 bool revived(const Ops& ops) {
   const auto follows = [&](const Operation& before, const Operation& after) {
     return before.group == after.group && before.member == after.member && was_accepted(ops, after) &&
@@ -56,13 +56,13 @@ bool revived(const Ops& ops) {
 
 bool shows_fenced_commit(const Ops& ops) { return fenced(ops) || revived(ops); }
 
-void tell_fenced_commit(Story& story, const Finding& finding) {
+void explain_fenced_commit(Story& story, const Finding& finding) {
   story.title() = fmt::format("offset {} of {} was committed by a member that had been replaced",
                               number_text(finding.offset), story.where());
   story.course();
 }
 
-// When somebody else had the transactional id.
+// The time at which another producer took over the transactional id.
 std::uint64_t taken_of(const Ops& ops, const Operation& commit) {
   std::uint64_t taken = UINT64_MAX;
   any_pair(ops, [&](const Operation& own, const Operation& other) {
@@ -94,7 +94,7 @@ std::uint64_t until_of(const Ops& ops, const Operation& commit) {
   return commit.txn == history::kNoTxn ? until : std::min(until, taken_of(ops, commit));
 }
 
-// When a commit may have taken effect at the earliest: its own request, or that of its transaction.
+// The earliest time at which a commit can have taken effect: its request, or the commit request of its transaction.
 std::uint64_t from_of(const Ops& ops, const Operation& commit) {
   if (commit.txn == history::kNoTxn) return commit.time_ns;
   for (const Operation& op : ops)
@@ -103,41 +103,41 @@ std::uint64_t from_of(const Ops& ops, const Operation& commit) {
   return commit.time_ns;
 }
 
-bool asked_for(const Operation& op) {
+bool is_fetch(const Operation& op) {
   return op.function == Function::offset_fetch || op.function == Function::audit_offset;
 }
 
-// A value that transactions had staged, and nothing else wrote, is answered to somebody who asked when another commit,
-// begun after that, had taken effect.
-bool overtaken_again(const Ops& ops, const Operation& answer, std::uint64_t asked_ns) {
+// Whether a fetch returned a value that only transactions had staged, although a commit that began after the staging
+// had taken effect before the fetch began.
+bool overtaken_again(const Ops& ops, const Operation& response, std::uint64_t requested_ns) {
   const auto of_value = [&](const Operation& op) {
-    return is(op, Function::offset_commit, Type::invoke) && op.where == answer.where && op.offset == answer.offset;
+    return is(op, Function::offset_commit, Type::invoke) && op.where == response.where && op.offset == response.offset;
   };
   return any(ops, of_value) && any(ops, [&](const Operation& later) {
-           if (!is(later, Function::offset_commit, Type::invoke) || later.where != answer.where || of_value(later))
+           if (!is(later, Function::offset_commit, Type::invoke) || later.where != response.where || of_value(later))
              return false;
            const bool still_possible = any(ops, [&](const Operation& op) {
              return of_value(op) && (op.txn == history::kNoTxn || !any(ops, [&](const Operation& ok) {
                                        return accepted(op, ok) && ok.time_ns < later.time_ns;
                                      }));
            });
-           return was_accepted(ops, later) && until_of(ops, later) < asked_ns && !still_possible;
+           return was_accepted(ops, later) && until_of(ops, later) < requested_ns && !still_possible;
          });
 }
 
 bool regressed(const Ops& ops) {
   const auto is_commit = [](const Operation& op) { return is(op, Function::offset_commit, Type::invoke); };
-  // The beginning of an answer's question.
-  const auto began = [&](const Operation& answer) {
-    std::uint64_t at = answer.time_ns;
-    if (answer.function == Function::offset_fetch)
+  // The time at which the request of a response began.
+  const auto began = [&](const Operation& response) {
+    std::uint64_t at = response.time_ns;
+    if (response.function == Function::offset_fetch)
       for (const Operation& op : ops)
-        if (is(op, Function::offset_fetch, Type::invoke) && same_client(op, answer) && op.where == answer.where &&
-            op.time_ns <= answer.time_ns)
+        if (is(op, Function::offset_fetch, Type::invoke) && same_client(op, response) && op.where == response.where &&
+            op.time_ns <= response.time_ns)
           at = op.time_ns;
     return at;
   };
-  // Of one value: its earliest end and latest beginning; two values whose spans cross are not of one register.
+  // The earliest completion and latest invocation of one value. If two such zones overlap, no register explains them.
   const auto zone = [&](const Operation& of) {
     std::pair<std::uint64_t, std::uint64_t> span{UINT64_MAX, 0};
     if (of.offset < 0) span.first = 0;
@@ -146,80 +146,82 @@ bool regressed(const Ops& ops) {
       if (is_commit(op)) {
         span.first = std::min(span.first, until_of(ops, op));
         span.second = std::max(span.second, from_of(ops, op));
-      } else if (asked_for(op) && op.type == Type::ok) {
+      } else if (is_fetch(op) && op.type == Type::ok) {
         span.first = std::min(span.first, op.time_ns);
         span.second = std::max(span.second, began(op));
       }
     }
     return span;
   };
-  return any(ops, [&](const Operation& answer) {
-    if (!asked_for(answer) || answer.type != Type::ok) return false;
-    if (overtaken_again(ops, answer, began(answer))) return true;
+  return any(ops, [&](const Operation& response) {
+    if (!is_fetch(response) || response.type != Type::ok) return false;
+    if (overtaken_again(ops, response, began(response))) return true;
     return any(ops, [&](const Operation& other) {
-      const bool tells = is_commit(other) || (asked_for(other) && other.type == Type::ok);
-      if (!tells || other.where != answer.where || other.offset == answer.offset || other.offset < 0) return false;
-      const auto [own_from, own_to] = zone(answer);
+      const bool tells = is_commit(other) || (is_fetch(other) && other.type == Type::ok);
+      if (!tells || other.where != response.where || other.offset == response.offset || other.offset < 0) return false;
+      const auto [own_from, own_to] = zone(response);
       const auto [other_from, other_to] = zone(other);
       return own_from < other_to && other_from < own_to;
     });
   });
 }
 
-bool committed_by_nobody(const Finding& finding, const Journal& /*journal*/) { return finding.other_offset < 0; }
+bool never_committed(const Finding& finding, const Journal& /*journal*/) { return finding.other_offset < 0; }
 
-void tell_committed_offset_regression(Story& story, const Finding& finding) {
+void explain_committed_offset_regression(Story& story, const Finding& finding) {
   if (finding.other_offset < 0)
-    story.title() = fmt::format("offset {} of {} is committed, and nobody committed it", number_text(finding.offset),
-                                story.where());
+    story.title() = fmt::format("offset {} of {} was returned as committed, but no client committed it",
+                                number_text(finding.offset), story.where());
   else
-    story.title() = fmt::format("the committed offset of {} was {} after it had been {}", story.where(),
+    story.title() = fmt::format("the committed offset of {} was returned as {} after it had been {}", story.where(),
                                 number_text(finding.offset), number_text(finding.other_offset));
   story.course();
 }
 
 }  // namespace
 
-constexpr PropertyKind kDoubleOwnership{
-    .name = "double-ownership",
-    .title = "no two members commit for one partition in one generation",
-    .says = "Two members of a group never work on the same partition at the same time.",
-    .broken = "two members committed for one partition in one generation",
-    .area = &kGroupsArea,
-    .needs = &Journal::has_members,
-    .rules = "coordinated",
-    .check = check_ownership,
-    .breaks = two_owners,
-    .tell = tell_double_ownership,
-    .unchecked = coverage::concurrent_members,
-    .secondary = true};
+constexpr PropertyKind kDoubleOwnership{.name = "double-ownership",
+                                        .title = "no two members commit for one partition in the same generation",
+                                        .says =
+                                            "Within one generation, the coordinator accepts offset commits for a "
+                                            "partition from only one member of the group.",
+                                        .broken = "two members committed for one partition in the same generation",
+                                        .area = &kGroupsArea,
+                                        .needs = &Journal::has_members,
+                                        .rules = "coordinated",
+                                        .check = check_ownership,
+                                        .breaks = two_owners,
+                                        .explain = explain_double_ownership,
+                                        .unchecked = coverage::concurrent_members,
+                                        .secondary = true};
 
-constexpr PropertyKind kFencedCommit{
-    .name = "fenced-commit",
-    .title = "no commit is accepted from a member that others have taken over from",
-    .says = "A member that its group has left behind cannot move the group's position.",
-    .broken = "a commit of a fenced generation was accepted",
-    .area = &kGroupsArea,
-    .needs = &Journal::has_members,
-    .rules = "coordinated",
-    .check = check_ownership,
-    .breaks = shows_fenced_commit,
-    .tell = tell_fenced_commit,
-    .unchecked = coverage::stale_commits,
-    .secondary = true};
+constexpr PropertyKind kFencedCommit{.name = "fenced-commit",
+                                     .title = "no commit is accepted from a fenced member",
+                                     .says =
+                                         "The coordinator rejects offset commits from an older generation once a newer "
+                                         "one has committed, and from a static member that was replaced.",
+                                     .broken = "a commit from a fenced member was accepted",
+                                     .area = &kGroupsArea,
+                                     .needs = &Journal::has_members,
+                                     .rules = "coordinated",
+                                     .check = check_ownership,
+                                     .breaks = shows_fenced_commit,
+                                     .explain = explain_fenced_commit,
+                                     .unchecked = coverage::stale_commits,
+                                     .secondary = true};
 
 constexpr PropertyKind kCommittedOffsetRegression{
     .name = "committed-offset-regression",
-    .title = "a committed offset is neither forgotten nor overtaken by an older one",
-    .says = "A group finds the position that it committed last, whichever broker it asks.",
-    .broken = "a committed offset went back",
+    .title = "a committed offset is never lost or replaced by an older one",
+    .says = "An offset fetch returns the offset that the group committed last, even after the coordinator changes.",
+    .broken = "a committed offset regressed",
     .area = &kGroupsArea,
     .needs = &Journal::has_groups,
     .rules = "coordinated",
     .check = check_offsets,
     .breaks = regressed,
-    .without_witness = committed_by_nobody,
-    .tell = tell_committed_offset_regression,
+    .without_witness = never_committed,
+    .explain = explain_committed_offset_regression,
     .unchecked = coverage::authoritative_offsets};
 
 }  // namespace ordeal::checker

@@ -1,8 +1,8 @@
-// The property of replicas that move, unsafe-move: its check, story and record.
+// The property of reassignments, unsafe-move: its check, explanation and description.
 //
-// Members of the ISR are the copies of what is committed. A change that takes replicas away has to leave as many as
-// min.insync.replicas asks, unless there were fewer before or there are fewer replicas now. Newcomers do not count as
-// having been there: a cancelled move may drop them.
+// The members of the ISR store the committed records. A change that removes replicas must leave min.insync.replicas of
+// them, unless the ISR was smaller before or fewer replicas remain. Replicas that were being added do not count towards
+// the earlier ISR, because a cancelled reassignment may drop them.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -15,7 +15,7 @@
 namespace ordeal::checker {
 namespace {
 
-constexpr Area kMovesArea{"Moves", "replicas come and go at no cost to what is committed"};
+constexpr Area kReassignmentArea{"Reassignment", "reassigning replicas does not endanger committed records"};
 
 void check_removals(Scope& scope, std::uint16_t object) {
   for (const Removal& removal : scope.evidence.removals(scope.index.partitions[object].name)) {
@@ -28,14 +28,14 @@ void check_removals(Scope& scope, std::uint16_t object) {
   }
 }
 
-void tell_unsafe_move(Story& story, const Finding& finding) {
+void explain_unsafe_move(Story& story, const Finding& finding) {
   const auto placed = [](const Placement& placement) {
-    return fmt::format("replicas {}; in sync {}", fmt::join(placement.replicas, ", "), fmt::join(placement.isr, ", "));
+    return fmt::format("replicas {}; ISR {}", fmt::join(placement.replicas, ", "), fmt::join(placement.isr, ", "));
   };
-  story.title() = fmt::format("a move left too few copies of {} in sync", story.where());
+  story.title() = fmt::format("a reassignment left too few in-sync replicas of {}", story.where());
   for (const Removal& removal : story.evidence().removals(story.index().partitions[finding.object].name)) {
     if (removal.t_ns != finding.from_ns) continue;
-    story.line("before: " + placed(removal.before));
+    story.line("before the change: " + placed(removal.before));
     story.line(fmt::format("at {} the controller committed partition epoch {}: {}", story.at(removal.t_ns),
                            removal.partition_epoch, placed(removal.after)));
   }
@@ -45,15 +45,17 @@ void tell_unsafe_move(Story& story, const Finding& finding) {
 
 constexpr PropertyKind kUnsafeMove{
     .name = "unsafe-move",
-    .title = "replicas leave only when enough others are in sync",
-    .says = "A move does not take the in-sync copies of what is committed below min.insync.replicas.",
-    .broken = "a move left too few replicas in sync",
-    .area = &kMovesArea,
+    .title = "replicas are removed only when enough others are in sync",
+    .says =
+        "A reassignment never shrinks the ISR below min.insync.replicas, unless the ISR was already that small or "
+        "fewer replicas remain.",
+    .broken = "a reassignment left too few in-sync replicas",
+    .area = &kReassignmentArea,
     .needs = &Journal::has_moves,
     .rules = "moves",
     .check_partition = check_removals,
     .without_witness = [](const Finding& /*finding*/, const Journal& /*journal*/) { return true; },
-    .tell = tell_unsafe_move,
+    .explain = explain_unsafe_move,
     .unchecked = coverage::replica_removals,
     .secondary = true};
 

@@ -1,4 +1,4 @@
-// The properties of a pipeline: their second opinions, stories and records.
+// The properties of a pipeline: their cross-checks, explanations and descriptions.
 #include <fmt/format.h>
 
 #include "checker/properties/checks/checks_groups.h"
@@ -9,15 +9,15 @@
 namespace ordeal::checker {
 namespace {
 
-constexpr Area kPipelineArea{"Pipeline", "each input has its output, as often as was declared"};
+constexpr Area kPipelineArea{"Pipeline", "each input is processed as often as the declared delivery semantics require"};
 
 bool covered(const Operation& input, const Operation& end) {
   return end.function == Function::audit_offset && end.where == input.where && end.offset > input.offset;
 }
 
-bool there_for_good(const Ops& ops, std::uint64_t value) {
+bool committed_in_log(const Ops& ops, std::uint64_t value) {
   return any(ops, [&](const Operation& op) {
-    return found(op) && op.value == value && (fate(ops, op) == "plain" || fate(ops, op) == "commit");
+    return found(op) && op.value == value && (txn_outcome(ops, op) == "plain" || txn_outcome(ops, op) == "commit");
   });
 }
 
@@ -25,13 +25,13 @@ bool input_skipped_once(const Ops& ops) {
   return any_pair(ops, [&](const Operation& input, const Operation& end) {
     return found(input) && covered(input, end) && !any(ops, [&](const Operation& made) {
              return made.function == Function::made_of && made.where == input.where && made.offset == input.offset &&
-                    there_for_good(ops, made.value);
+                    committed_in_log(ops, made.value);
            });
   });
 }
 
-void tell_input_skipped(Story& story, const Finding& finding) {
-  story.title() = fmt::format("the input at offset {} of {} has no output, and the group committed up to {}",
+void explain_input_skipped(Story& story, const Finding& finding) {
+  story.title() = fmt::format("the input at offset {} of {} has no output, but the group committed offset {}",
                               number_text(finding.offset), story.where(), number_text(finding.other_offset));
   story.course();
 }
@@ -43,15 +43,15 @@ bool twice(const Ops& ops) {
   const bool other = any_pair(ops, [&](const Operation& a, const Operation& b) {
     return a.function == Function::made_of && b.function == Function::made_of && a.where == b.where &&
            a.offset == b.offset && a.value != b.value &&
-           ((there_for_good(ops, a.value) && there_for_good(ops, b.value)) || (kept(a.value) && kept(b.value)));
+           ((committed_in_log(ops, a.value) && committed_in_log(ops, b.value)) || (kept(a.value) && kept(b.value)));
   });
   return other || any_pair(ops, [](const Operation& a, const Operation& b) {
            return a.function == Function::accept && b.function == Function::accept && a.value == b.value;
          });
 }
 
-void tell_input_processed_twice(Story& story, const Finding& finding) {
-  story.title() = fmt::format("the input at offset {} of {} was processed twice: values {} and {}",
+void explain_input_processed_twice(Story& story, const Finding& finding) {
+  story.title() = fmt::format("the input at offset {} of {} was processed twice, producing values {} and {}",
                               number_text(finding.offset), story.where(), finding.other_value, finding.value);
   story.course();
 }
@@ -59,13 +59,13 @@ void tell_input_processed_twice(Story& story, const Finding& finding) {
 bool uncommitted_output(const Ops& ops) {
   return any_pair(ops, [&](const Operation& made, const Operation& end) {
     return made.function == Function::made_of && end.function == Function::audit_offset && made.where == end.where &&
-           end.offset <= made.offset && there_for_good(ops, made.value);
+           end.offset <= made.offset && committed_in_log(ops, made.value);
   });
 }
 
-void tell_output_without_commit(Story& story, const Finding& finding) {
+void explain_output_without_commit(Story& story, const Finding& finding) {
   story.title() =
-      fmt::format("the input at offset {} of {} has output {}, and the group committed only {}",
+      fmt::format("the input at offset {} of {} has output {}, but the group's committed offset is only {}",
                   number_text(finding.offset), story.where(), finding.value, number_text(finding.other_offset));
   story.course();
 }
@@ -78,60 +78,64 @@ bool commit_alone(const Ops& ops) {
          });
 }
 
-void tell_commit_without_output(Story& story, const Finding& finding) {
-  story.title() = fmt::format("the input at offset {} of {} was committed in a transaction whose output is not there",
+void explain_commit_without_output(Story& story, const Finding& finding) {
+  story.title() = fmt::format("the input at offset {} of {} was committed in a transaction whose output is missing",
                               number_text(finding.offset), story.where());
   story.course();
 }
 
 }  // namespace
 
-constexpr PropertyKind kInputSkipped{.name = "input-skipped",
-                                     .title = "every input that the group committed beyond has an output",
-                                     .says = "The pipeline left out no record that it counts as done.",
-                                     .broken = "an input was skipped",
-                                     .area = &kPipelineArea,
-                                     .needs = &Journal::has_pipeline,
-                                     .rules = "input-skipped",
-                                     .check = check_pipeline,
-                                     .breaks = input_skipped_once,
-                                     .tell = tell_input_skipped,
-                                     .unchecked = coverage::audited_inputs};
+constexpr PropertyKind kInputSkipped{
+    .name = "input-skipped",
+    .title = "every committed input has an output",
+    .says = "Every input record below the group's final committed offset has an output record.",
+    .broken = "an input was skipped",
+    .area = &kPipelineArea,
+    .needs = &Journal::has_pipeline,
+    .rules = "input-skipped",
+    .check = check_pipeline,
+    .breaks = input_skipped_once,
+    .explain = explain_input_skipped,
+    .unchecked = coverage::audited_inputs};
 
 constexpr PropertyKind kInputProcessedTwice{.name = "input-processed-twice",
-                                            .title = "no input has two outputs",
-                                            .says = "The pipeline made one output of each record and not two.",
+                                            .title = "no input is processed twice",
+                                            .says = "The pipeline produces at most one output for each input record.",
                                             .broken = "an input was processed twice",
                                             .area = &kPipelineArea,
                                             .needs = &Journal::has_pipeline,
                                             .rules = "input-processed-twice",
                                             .check = check_pipeline,
                                             .breaks = twice,
-                                            .tell = tell_input_processed_twice,
+                                            .explain = explain_input_processed_twice,
                                             .unchecked = coverage::audited_outputs};
 
-constexpr PropertyKind kOutputWithoutCommit{.name = "output-without-commit",
-                                            .title = "no output is there whose input was not committed with it",
-                                            .says = "No output is there whose input still counts as open.",
-                                            .broken = "an output is there without the commit of its input",
-                                            .area = &kPipelineArea,
-                                            .needs = &Journal::has_pipeline,
-                                            .rules = "exactly-once",
-                                            .check = check_pipeline,
-                                            .breaks = uncommitted_output,
-                                            .tell = tell_output_without_commit,
-                                            .unchecked = coverage::audited_outputs};
+constexpr PropertyKind kOutputWithoutCommit{
+    .name = "output-without-commit",
+    .title = "no output is committed without its input offset",
+    .says = "If an output is committed, the group's committed offset is past the input that produced it.",
+    .broken = "an output was committed without its input offset",
+    .area = &kPipelineArea,
+    .needs = &Journal::has_pipeline,
+    .rules = "exactly-once",
+    .check = check_pipeline,
+    .breaks = uncommitted_output,
+    .explain = explain_output_without_commit,
+    .unchecked = coverage::audited_outputs};
 
 constexpr PropertyKind kCommitWithoutOutput{.name = "commit-without-output",
-                                            .title = "no input is committed without the output of the same transaction",
-                                            .says = "No input counts as done whose output is not there.",
-                                            .broken = "an input was committed without its output",
+                                            .title = "no input offset is committed without its output",
+                                            .says =
+                                                "If a transaction commits the offset of an input, the output that it "
+                                                "produced from that input is committed too.",
+                                            .broken = "an input offset was committed without its output",
                                             .area = &kPipelineArea,
                                             .needs = &Journal::has_pipeline,
                                             .rules = "exactly-once",
                                             .check = check_pipeline,
                                             .breaks = commit_alone,
-                                            .tell = tell_commit_without_output,
+                                            .explain = explain_commit_without_output,
                                             .unchecked = coverage::transactional_outputs,
                                             .secondary = true};
 

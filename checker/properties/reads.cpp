@@ -1,4 +1,4 @@
-// The properties of reads: their second opinions, stories and records.
+// The properties of reads: their cross-checks, explanations and descriptions.
 #include <fmt/format.h>
 
 #include "checker/properties/checks/checks.h"
@@ -10,7 +10,7 @@
 namespace ordeal::checker {
 namespace {
 
-constexpr Area kReadsArea{"Reads", "consumers get everything in turn"};
+constexpr Area kReadsArea{"Reads", "consumers receive every record, in offset order"};
 
 bool shows_read_before_write(const Ops& ops) {
   return any_pair(ops, [](const Operation& send, const Operation& read) {
@@ -18,7 +18,7 @@ bool shows_read_before_write(const Ops& ops) {
   });
 }
 
-void tell_read_before_write(Story& story, const Finding& finding) {
+void explain_read_before_write(Story& story, const Finding& finding) {
   story.title() = fmt::format("value {} of {} was read before it was sent", finding.value, story.where());
   story.seen_lines(finding.value, 1);
   story.send_line(finding.value);
@@ -29,28 +29,28 @@ void check_one_ends(Scope& scope, std::uint16_t object) {
 }
 
 bool end_regressed(const Ops& ops, bool stale_too) {
-  return any_pair(ops, [&](const Operation& invoke, const Operation& answer) {
-    if (invoke.function != Function::list_end || invoke.type != Type::invoke || answer.function != Function::list_end ||
-        answer.type != Type::ok || !same_client(invoke, answer) || invoke.where != answer.where ||
-        answer.time_ns < invoke.time_ns)
+  return any_pair(ops, [&](const Operation& invoke, const Operation& response) {
+    if (invoke.function != Function::list_end || invoke.type != Type::invoke ||
+        response.function != Function::list_end || response.type != Type::ok || !same_client(invoke, response) ||
+        invoke.where != response.where || response.time_ns < invoke.time_ns)
       return false;
-    const auto proven = [&](LeaderEpoch epoch) { return epoch >= 0 && epoch <= answer.leader_epoch; };
+    const auto proven = [&](LeaderEpoch epoch) { return epoch >= 0 && epoch <= response.leader_epoch; };
     return any(ops, [&](const Operation& fact) {
-      if (fact.where != answer.where || fact.type != Type::ok || fact.time_ns >= invoke.time_ns) return false;
+      if (fact.where != response.where || fact.type != Type::ok || fact.time_ns >= invoke.time_ns) return false;
       if (fact.function == Function::list_end)
-        return fact.offset > answer.offset && (stale_too || proven(fact.leader_epoch));
-      if (fact.function != Function::send || fact.offset < answer.offset) return false;
+        return fact.offset > response.offset && (stale_too || proven(fact.leader_epoch));
+      if (fact.function != Function::send || fact.offset < response.offset) return false;
       return stale_too || any(ops, [&](const Operation& audit) {
                // Strictly higher: a later leader than the appending one may have acknowledged the record.
                return audit.function == Function::audit && same_place(audit, fact) && audit.value == fact.value &&
-                      audit.leader_epoch >= 0 && audit.leader_epoch < answer.leader_epoch;
+                      audit.leader_epoch >= 0 && audit.leader_epoch < response.leader_epoch;
              });
     });
   });
 }
 
-void tell_end_offset_regression(Story& story, const Finding& finding) {
-  story.title() = fmt::format("the end of {} went back from {} to {}", story.where(),
+void explain_end_offset_regression(Story& story, const Finding& finding) {
+  story.title() = fmt::format("the end offset of {} regressed from {} to {}", story.where(),
                               grouped(static_cast<std::uint64_t>(finding.other_offset)),
                               grouped(static_cast<std::uint64_t>(finding.offset)));
   if (finding.value != history::kNoValue) {
@@ -59,7 +59,7 @@ void tell_end_offset_regression(Story& story, const Finding& finding) {
   }
   story.ref_lines();
   if (finding.because == Cause::stale_answer)
-    story.line("the answer came from an older or unknown leader epoch: a stale read, which Kafka allows");
+    story.line("the response came from an older or unknown leader epoch, so it is a stale read, which Kafka allows");
 }
 
 void check_all_polls(Scope& scope) {
@@ -67,8 +67,8 @@ void check_all_polls(Scope& scope) {
   if (scope.journal.has_groups) check_rebalances(scope);
 }
 
-// After it was given the partition a member may begin at what had been committed, or what may be committed later.
-// Nothing here can prove which commits there were besides, so only that one of them was passed or undercut is.
+// After an assignment, a member may start at an offset that was committed earlier or is committed later. These few
+// operations cannot show all commits, so this verifies only that the member started above or below a known position.
 bool began_elsewhere(const Ops& ops, bool below) {
   return any_pair(ops, [&](const Operation& gain, const Operation& read) {
     if (gain.function != Function::gain || read.function != Function::read || !same_client(gain, read) ||
@@ -86,9 +86,9 @@ bool began_elsewhere(const Ops& ops, bool below) {
   });
 }
 
-// What was read before is another record now, and was so already when the next one was read.
-bool read_behind_cut(const Ops& ops) {
-  const auto stands = [&](const Operation& read, bool same) {
+// The record that was read first has been replaced by truncation, and already was when the next one was read.
+bool read_past_truncation(const Ops& ops) {
+  const auto in_final_log = [&](const Operation& read, bool same) {
     return any(ops, [&](const Operation& op) {
       return op.function == Function::audit && op.where == read.where && op.offset == read.offset &&
              (op.value == read.value) == same && (!same || op.leader_epoch == read.leader_epoch);
@@ -97,12 +97,13 @@ bool read_behind_cut(const Ops& ops) {
   return any_pair(ops, [&](const Operation& before, const Operation& after) {
     return before.function == Function::read && after.function == Function::read && same_client(before, after) &&
            before.where == after.where && before.offset < after.offset && before.time_ns <= after.time_ns &&
-           after.leader_epoch != kNoEpoch && stands(after, true) && stands(before, false) && !stands(before, true);
+           after.leader_epoch != kNoEpoch && in_final_log(after, true) && in_final_log(before, false) &&
+           !in_final_log(before, true);
   });
 }
 
 bool skipped(const Ops& ops) {
-  return began_elsewhere(ops, false) || read_behind_cut(ops) ||
+  return began_elsewhere(ops, false) || read_past_truncation(ops) ||
          any_pair(ops, [&](const Operation& before, const Operation& after) {
            const bool follows = after.function == Function::read && same_client(before, after) &&
                                 before.where == after.where && before.time_ns <= after.time_ns;
@@ -116,9 +117,8 @@ bool skipped(const Ops& ops) {
          });
 }
 
-void tell_poll_skip(Story& story, const Finding& finding) {
-  story.title() =
-      fmt::format("a consumer of {} went past {} without delivering it", story.where(), offset_text(finding.offset));
+void explain_poll_skip(Story& story, const Finding& finding) {
+  story.title() = fmt::format("a consumer of {} skipped the record at {}", story.where(), offset_text(finding.offset));
   story.ref_lines();
   if (!finding.proof.empty()) story.course();
   story.seen_lines(finding.value, 1);
@@ -134,8 +134,8 @@ bool went_back(const Ops& ops) {
          });
 }
 
-void tell_nonmonotonic_poll(Story& story, const Finding& finding) {
-  story.title() = fmt::format("a consumer of {} went back from {} to {}", story.where(),
+void explain_nonmonotonic_poll(Story& story, const Finding& finding) {
+  story.title() = fmt::format("a consumer of {} moved backward from {} to {}", story.where(),
                               offset_text(finding.other_offset), offset_text(finding.offset));
   if (!finding.proof.empty()) story.course();
   story.ref_lines();
@@ -143,76 +143,82 @@ void tell_nonmonotonic_poll(Story& story, const Finding& finding) {
 
 }  // namespace
 
-constexpr PropertyKind kReadBeforeWrite{.name = "read-before-write",
-                                        .title = "no value is read before it was sent",
-                                        .says = "Nobody is given a record before its producer has sent it.",
-                                        .broken = "a value was read before it was sent",
-                                        .area = &kReadsArea,
-                                        .breaks = shows_read_before_write,
-                                        .tell = tell_read_before_write,
-                                        .unchecked = coverage::reads_during_sends,
-                                        .secondary = true};
-
-constexpr PropertyKind kEndOffsetRegression{
-    .name = "end-offset-regression",
-    .title = "the end offset does not go back",
-    .says = "Whoever asks for the end of a partition is never told less than was known before.",
-    .broken = "the end offset went back",
+constexpr PropertyKind kReadBeforeWrite{
+    .name = "read-before-write",
+    .title = "no value is read before it was sent",
+    .says = "A consumer never receives a record before the producer has started to send it.",
+    .broken = "a value was read before it was sent",
     .area = &kReadsArea,
-    .rules = "end-offset-regression",
-    .check_partition = check_one_ends,
-    .breaks = [](const Ops& ops) { return end_regressed(ops, false); },
-    .breaks_if_stale = [](const Ops& ops) { return end_regressed(ops, true); },
-    .tell = tell_end_offset_regression,
-    .unchecked = coverage::end_offsets,
+    .breaks = shows_read_before_write,
+    .explain = explain_read_before_write,
+    .unchecked = coverage::reads_during_sends,
     .secondary = true};
+
+constexpr PropertyKind kEndOffsetRegression{.name = "end-offset-regression",
+                                            .title = "the end offset never regresses",
+                                            .says =
+                                                "The current leader never returns an end offset (ListOffsets) that is "
+                                                "lower than one returned earlier or that excludes a committed write.",
+                                            .broken = "the end offset regressed",
+                                            .area = &kReadsArea,
+                                            .rules = "end-offset-regression",
+                                            .check_partition = check_one_ends,
+                                            .breaks = [](const Ops& ops) { return end_regressed(ops, false); },
+                                            .breaks_if_stale = [](const Ops& ops) { return end_regressed(ops, true); },
+                                            .explain = explain_end_offset_regression,
+                                            .unchecked = coverage::end_offsets,
+                                            .secondary = true};
 
 constexpr PropertyKind kPollSkip{
     .name = "poll-skip",
-    .title = "a consumer skips nothing between two polls",
-    .says = "What a consumer is given next follows what it was given before, with nothing left out.",
+    .title = "a consumer skips no record between polls",
+    .says = "Each poll continues a partition where the consumer's previous poll ended, without skipping a record.",
     .broken = "a consumer skipped a record between polls",
     .area = &kReadsArea,
     .rules = "poll-skip",
     .check = check_all_polls,
     .breaks = skipped,
-    .tell = tell_poll_skip,
+    .explain = explain_poll_skip,
     .unchecked = coverage::skips_between_polls,
     .secondary = true};
 
-constexpr PropertyKind kIntPollSkip{.name = "int-poll-skip",
-                                    .title = "a consumer skips nothing within a poll",
-                                    .says = "The same for the records that one poll delivers.",
-                                    .broken = "a consumer skipped a record within a poll",
-                                    .area = &kReadsArea,
-                                    .rules = "int-poll-skip",
-                                    .check = check_all_polls,
-                                    .breaks = skipped,
-                                    .tell = tell_poll_skip,
-                                    .unchecked = coverage::skips_within_polls,
-                                    .secondary = true};
+constexpr PropertyKind kIntPollSkip{
+    .name = "int-poll-skip",
+    .title = "a consumer skips no record within a poll",
+    .says = "The records that one poll returns from a partition are consecutive, with no record skipped.",
+    .broken = "a consumer skipped a record within a poll",
+    .area = &kReadsArea,
+    .rules = "int-poll-skip",
+    .check = check_all_polls,
+    .breaks = skipped,
+    .explain = explain_poll_skip,
+    .unchecked = coverage::skips_within_polls,
+    .secondary = true};
 
 constexpr PropertyKind kNonmonotonicPoll{.name = "nonmonotonic-poll",
-                                         .title = "a consumer's position does not go back between polls",
-                                         .says = "A consumer is not given again what it has already passed.",
-                                         .broken = "a consumer went back between polls",
+                                         .title = "a consumer never moves backward between polls",
+                                         .says =
+                                             "A poll never returns an offset that the consumer has already passed, "
+                                             "unless a seek or a rebalance reset its position.",
+                                         .broken = "a consumer moved backward between polls",
                                          .area = &kReadsArea,
                                          .rules = "nonmonotonic-poll",
                                          .check = check_all_polls,
                                          .breaks = went_back,
-                                         .tell = tell_nonmonotonic_poll,
+                                         .explain = explain_nonmonotonic_poll,
                                          .unchecked = coverage::successive_polls,
                                          .secondary = true};
 
-constexpr PropertyKind kIntNonmonotonicPoll{.name = "int-nonmonotonic-poll",
-                                            .title = "a consumer's position does not go back within a poll",
-                                            .says = "The same for the records that one poll delivers.",
-                                            .broken = "a consumer went back within a poll",
-                                            .area = &kReadsArea,
-                                            .rules = "int-nonmonotonic-poll",
-                                            .breaks = went_back,
-                                            .tell = tell_nonmonotonic_poll,
-                                            .unchecked = coverage::polls_of_several_records,
-                                            .secondary = true};
+constexpr PropertyKind kIntNonmonotonicPoll{
+    .name = "int-nonmonotonic-poll",
+    .title = "a consumer never moves backward within a poll",
+    .says = "The records that one poll returns from a partition have strictly increasing offsets.",
+    .broken = "a consumer moved backward within a poll",
+    .area = &kReadsArea,
+    .rules = "int-nonmonotonic-poll",
+    .breaks = went_back,
+    .explain = explain_nonmonotonic_poll,
+    .unchecked = coverage::polls_of_several_records,
+    .secondary = true};
 
 }  // namespace ordeal::checker

@@ -1,4 +1,4 @@
-// The properties of transactions: their second opinions, stories and records.
+// The properties of transactions: their cross-checks, explanations and descriptions.
 #include <fmt/format.h>
 
 #include "checker/properties/checks/checks_groups.h"
@@ -9,16 +9,16 @@
 namespace ordeal::checker {
 namespace {
 
-constexpr Area kTransactionsArea{"Transactions", "all or nothing, and nothing before its time"};
+constexpr Area kTransactionsArea{"Transactions", "commits are atomic, and there are no dirty reads"};
 
 bool aborted_read(const Ops& ops) {
   return any_pair(ops, [&](const Operation& read, const Operation& there) {
     return read.function == Function::read && found(there) && read.where == there.where &&
-           read.offset == there.offset && read.value == there.value && fate(ops, there) == "abort";
+           read.offset == there.offset && read.value == there.value && txn_outcome(ops, there) == "abort";
   });
 }
 
-void tell_aborted_transaction_read(Story& story, const Finding& finding) {
+void explain_aborted_transaction_read(Story& story, const Finding& finding) {
   story.title() = fmt::format("value {} of an aborted transaction was read at offset {} of {}", finding.value,
                               number_text(finding.offset), story.where());
   story.course();
@@ -28,7 +28,7 @@ bool intermediate_read(const Ops& ops) {
   return any_pair(ops, [&](const Operation& read, const Operation& there) {
     if (read.function != Function::read || !found(there) || read.where != there.where || read.value != there.value)
       return false;
-    if (fate(ops, there).empty() && end_proven(ops, there)) return true;
+    if (txn_outcome(ops, there).empty() && end_verified(ops, there)) return true;
     const Operation* send = send_of(ops, read.value);
     return send != nullptr && any(ops, [&](const Operation& op) {
              return is(op, Function::txn_commit, Type::invoke) && same_client(op, *send) && op.txn == send->txn &&
@@ -37,7 +37,7 @@ bool intermediate_read(const Ops& ops) {
   });
 }
 
-void tell_intermediate_read(Story& story, const Finding& finding) {
+void explain_intermediate_read(Story& story, const Finding& finding) {
   story.title() = fmt::format("value {} at offset {} of {} was read before {} was committed", finding.value,
                               number_text(finding.offset), story.where(), story.txn_name(finding.value));
   story.course();
@@ -45,11 +45,11 @@ void tell_intermediate_read(Story& story, const Finding& finding) {
 
 bool txn_send(const Operation& op) { return is(op, Function::send, Type::invoke) && op.txn != history::kNoTxn; }
 
-// A record of the transaction that is not committed for good, or is gone.
+// Whether a record of the transaction is aborted, permanently open or lost.
 bool not_committed(const Ops& ops, const Operation& send) {
   if (any(ops, [&](const Operation& op) {
         return found(op) && op.value == send.value && op.where == send.where &&
-               (fate(ops, op) == "abort" || (fate(ops, op).empty() && end_proven(ops, op)));
+               (txn_outcome(ops, op) == "abort" || (txn_outcome(ops, op).empty() && end_verified(ops, op)));
       }))
     return true;
   const bool there = any(ops, [&](const Operation& op) { return found(op) && op.value == send.value; });
@@ -66,15 +66,15 @@ bool lost_commit(const Ops& ops) {
   });
 }
 
-void tell_lost_commit(Story& story, const Finding& finding) {
-  story.title() =
-      fmt::format("{} was committed, and value {} of it is not", story.txn_name(finding.value), finding.value);
+void explain_lost_commit(Story& story, const Finding& finding) {
+  story.title() = fmt::format("{} was acknowledged as committed, but its value {} is not committed in the log",
+                              story.txn_name(finding.value), finding.value);
   story.course();
 }
 
 bool committed(const Ops& ops, const Operation& send) {
   return any(ops, [&](const Operation& op) {
-    return found(op) && op.value == send.value && op.where == send.where && fate(ops, op) == "commit";
+    return found(op) && op.value == send.value && op.where == send.where && txn_outcome(ops, op) == "commit";
   });
 }
 
@@ -85,8 +85,8 @@ bool torn(const Ops& ops) {
   });
 }
 
-void tell_torn_transaction(Story& story, const Finding& finding) {
-  story.title() = fmt::format("{} is torn: value {} is committed, value {} is not", story.txn_name(finding.value),
+void explain_torn_transaction(Story& story, const Finding& finding) {
+  story.title() = fmt::format("{} is torn: value {} is committed, but value {} is not", story.txn_name(finding.value),
                               finding.other_value, finding.value);
   story.course();
 }
@@ -112,27 +112,29 @@ bool fused(const Ops& ops) {
          });
 }
 
-bool never_asked_for(const Finding& finding, const Journal& journal) {
+bool commit_never_requested(const Finding& finding, const Journal& journal) {
   if (finding.other_value != history::kNoValue) return false;
   const std::uint32_t txn = journal.txn_of_value(finding.value);
   return txn != kNone && journal.txns[txn].ended != Ended::aborted;
 }
 
-void tell_fused_transactions(Story& story, const Finding& finding) {
+void explain_fused_transactions(Story& story, const Finding& finding) {
   if (finding.other_value == history::kNoValue)
-    story.title() = fmt::format("value {} of {} is committed, although its client never asked for that or aborted it",
-                                finding.value, story.txn_name(finding.value));
+    story.title() = fmt::format(
+        "value {} of {} is committed, although its client aborted the transaction or never requested a commit",
+        finding.value, story.txn_name(finding.value));
   else
-    story.title() = fmt::format("{} and {} were ended as one in {}", story.txn_name(finding.other_value),
+    story.title() = fmt::format("{} and {} were merged into one transaction in {}", story.txn_name(finding.other_value),
                                 story.txn_name(finding.value), story.where());
   story.course();
   if (finding.other_value != history::kNoValue)
-    story.line(fmt::format("no marker stands between value {} and value {}", finding.other_value, finding.value));
+    story.line(fmt::format("the log has no transaction marker between value {} and value {}", finding.other_value,
+                           finding.value));
 }
 
 bool hanging(const Ops& ops) {
   const bool open = any(ops, [&](const Operation& op) {
-    return found(op) && op.transactional && fate(ops, op).empty() && end_proven(ops, op);
+    return found(op) && op.transactional && txn_outcome(ops, op).empty() && end_verified(ops, op);
   });
   return open || any_pair(ops, [](const Operation& stable, const Operation& end) {
            return stable.function == Function::audit_stable && is(end, Function::audit_end, Type::ok) &&
@@ -140,11 +142,13 @@ bool hanging(const Ops& ops) {
          });
 }
 
-void tell_hanging_transaction(Story& story, const Finding& finding) {
-  story.title() = fmt::format("a transaction in {} never ended: it is open from offset {} on", story.where(),
+void explain_hanging_transaction(Story& story, const Finding& finding) {
+  story.title() = fmt::format("a transaction in {} never ended: it is still open at offset {}", story.where(),
                               number_text(finding.offset));
   story.course();
-  story.line("the drain ended later than the last heal, the transaction's timeout and the coordinator's scan together");
+  story.line(
+      "after the last fault was healed, the final read waited longer than the transaction timeout plus the "
+      "coordinator's cleanup interval");
 }
 
 bool zombie(const Ops& ops) {
@@ -173,11 +177,12 @@ bool zombie(const Ops& ops) {
          });
 }
 
-void tell_zombie_write(Story& story, const Finding& finding) {
-  story.title() = finding.offset >= 0
-                      ? fmt::format("{} holds a batch of an older producer epoch at offset {}, after a newer one",
-                                    story.where(), number_text(finding.offset))
-                      : fmt::format("a fenced producer was still served ({})", story.where());
+void explain_zombie_write(Story& story, const Finding& finding) {
+  story.title() =
+      finding.offset >= 0
+          ? fmt::format("{} has a batch with an older producer epoch at offset {}, after a batch with a newer one",
+                        story.where(), number_text(finding.offset))
+          : fmt::format("a request from a fenced producer was accepted ({})", story.where());
   story.course();
 }
 
@@ -185,97 +190,103 @@ void tell_zombie_write(Story& story, const Finding& finding) {
 
 constexpr PropertyKind kAbortedTransactionRead{
     .name = "aborted-transaction-read",
-    .title = "no read_committed reader sees an aborted transaction",
-    .says = "Who asks for committed data is never given records of a transaction that was aborted.",
-    .broken = "a read_committed reader saw an aborted transaction",
+    .title = "no read_committed consumer sees an aborted transaction",
+    .says = "A read_committed consumer never receives a record of an aborted transaction.",
+    .broken = "a read_committed consumer saw an aborted transaction",
     .area = &kTransactionsArea,
     .needs = &Journal::has_txns,
     .rules = "transactions",
     .check = check_txn_reads,
     .breaks = aborted_read,
-    .tell = tell_aborted_transaction_read,
+    .explain = explain_aborted_transaction_read,
     .unchecked = coverage::aborted_records,
     .secondary = true};
 
 constexpr PropertyKind kIntermediateRead{
     .name = "intermediate-read",
-    .title = "no read_committed reader sees a transaction before it is committed",
-    .says = "Who asks for committed data is given nothing of a transaction that still goes on.",
-    .broken = "a read_committed reader saw a transaction before it was committed",
+    .title = "no read_committed consumer sees a transaction before it is committed",
+    .says = "A read_committed consumer never receives a record of a transaction that is still open.",
+    .broken = "a read_committed consumer saw a transaction before it was committed",
     .area = &kTransactionsArea,
     .needs = &Journal::has_txns,
     .rules = "transactions",
     .check = check_txn_reads,
     .breaks = intermediate_read,
-    .tell = tell_intermediate_read,
+    .explain = explain_intermediate_read,
     .unchecked = coverage::transactional_reads};
 
 constexpr PropertyKind kLostCommit{.name = "lost-commit",
-                                   .title = "a commit that was answered is kept",
-                                   .says = "The records of a transaction that was reported as committed are there.",
-                                   .broken = "a commit that was answered is gone",
+                                   .title = "no acknowledged commit is lost",
+                                   .says =
+                                       "If a transaction's commit was acknowledged, all of its records are committed "
+                                       "in the log at the end of the run.",
+                                   .broken = "an acknowledged commit was lost",
                                    .area = &kTransactionsArea,
                                    .needs = &Journal::has_txns,
                                    .rules = "transactions",
                                    .check = check_txn_parts,
                                    .breaks = lost_commit,
-                                   .tell = tell_lost_commit,
+                                   .explain = explain_lost_commit,
                                    .unchecked = coverage::acknowledged_commits,
                                    .secondary = true};
 
-constexpr PropertyKind kTornTransaction{.name = "torn-transaction",
-                                        .title = "a transaction is committed as a whole or not at all",
-                                        .says = "All partitions agree on whether a transaction was committed.",
-                                        .broken = "only a part of a transaction was committed",
-                                        .area = &kTransactionsArea,
-                                        .needs = &Journal::has_txns,
-                                        .rules = "transactions",
-                                        .check = check_txn_parts,
-                                        .breaks = torn,
-                                        .tell = tell_torn_transaction,
-                                        .unchecked = coverage::transactions_of_several_records,
-                                        .secondary = true};
-
-constexpr PropertyKind kFusedTransactions{
-    .name = "fused-transactions",
-    .title = "every transaction ends for itself, as its client asked",
-    .says = "The end of a transaction decides about its own records and about no others.",
-    .broken = "two transactions were ended as one",
+constexpr PropertyKind kTornTransaction{
+    .name = "torn-transaction",
+    .title = "transactions commit atomically",
+    .says = "Either all records of a transaction are committed, in every partition, or none are.",
+    .broken = "only part of a transaction was committed",
     .area = &kTransactionsArea,
     .needs = &Journal::has_txns,
     .rules = "transactions",
-    .check = check_fused,
-    .breaks = fused,
-    .without_witness = never_asked_for,
-    .tell = tell_fused_transactions,
-    .unchecked = coverage::adjacent_transactions,
+    .check = check_txn_parts,
+    .breaks = torn,
+    .explain = explain_torn_transaction,
+    .unchecked = coverage::transactions_of_several_records,
     .secondary = true};
+
+constexpr PropertyKind kFusedTransactions{.name = "fused-transactions",
+                                          .title = "each transaction ends separately, as its client requested",
+                                          .says =
+                                              "A commit or abort applies only to the records of its own transaction, "
+                                              "and no record is committed unless its client requested the commit.",
+                                          .broken = "two transactions were merged into one",
+                                          .area = &kTransactionsArea,
+                                          .needs = &Journal::has_txns,
+                                          .rules = "transactions",
+                                          .check = check_fused,
+                                          .breaks = fused,
+                                          .without_witness = commit_never_requested,
+                                          .explain = explain_fused_transactions,
+                                          .unchecked = coverage::adjacent_transactions,
+                                          .secondary = true};
 
 constexpr PropertyKind kHangingTransaction{
     .name = "hanging-transaction",
-    .title = "every transaction ends after heal",
-    .says = "No transaction stays open for ever and holds up those who read committed data.",
+    .title = "every transaction ends after the faults are healed",
+    .says =
+        "Once the faults are healed, no transaction stays open past its timeout and blocks read_committed consumers.",
     .broken = "a transaction never ended",
     .area = &kTransactionsArea,
     .needs = &Journal::has_txns,
     .rules = "hanging-transaction",
     .check = check_hanging,
     .breaks = hanging,
-    .tell = tell_hanging_transaction,
+    .explain = explain_hanging_transaction,
     .unchecked = coverage::drained_transactions};
 
-constexpr PropertyKind kZombieWrite{
-    .name = "zombie-write",
-    .title = "a fenced producer changes nothing",
-    .says = "A producer whose place somebody else has taken can neither write nor commit any more.",
-    .broken = "a fenced producer's doing was accepted",
-    .area = &kTransactionsArea,
-    .needs = &Journal::has_txns,
-    .rules = "coordinated",
-    .check = check_zombies,
-    .breaks = zombie,
-    .tell = tell_zombie_write,
-    .unchecked = coverage::fenced_producers,
-    .secondary = true};
+constexpr PropertyKind kZombieWrite{.name = "zombie-write",
+                                    .title = "a fenced producer cannot write or commit",
+                                    .says =
+                                        "Once a newer producer has taken over a transactional id or producer epoch, "
+                                        "the old producer can neither write nor commit.",
+                                    .broken = "a request from a fenced producer was accepted",
+                                    .area = &kTransactionsArea,
+                                    .needs = &Journal::has_txns,
+                                    .rules = "coordinated",
+                                    .check = check_zombies,
+                                    .breaks = zombie,
+                                    .explain = explain_zombie_write,
+                                    .unchecked = coverage::fenced_producers,
+                                    .secondary = true};
 
 }  // namespace ordeal::checker

@@ -8,7 +8,7 @@
 
 namespace ordeal::plan {
 
-TEST_CASE("a condition that can never be decided is refused with its place") {
+TEST_CASE("a condition that can never be evaluated is rejected with its position") {
   const auto refusal = [](const std::string& key) {
     const auto read = parse_plan("steps: [{do: proc.kill, on: n1, " + key + "}]", "p");
     return read ? "" : read.error().text;
@@ -16,16 +16,16 @@ TEST_CASE("a condition that can never be decided is refused with its place") {
   CHECK(refusal("when: {condition: 'down(n12) or whole() and hw(only(isr(t/0)), t/0) > 3'}").empty());
   CHECK(refusal("when: {condition: 'all(x in nodes(): not fenced(x))'}").empty());
   CHECK(refusal("when: {condition: leader(t/0)}") ==
-        "p:1:51: steps[0].when.condition: leader(t/0) is neither true nor false but a number");
-  CHECK(refusal("when: {condition: whole() and isr(t/0)}").contains("a side of `and` is neither true nor false"));
+        "p:1:51: steps[0].when.condition: leader(t/0) must be a boolean, not a number");
+  CHECK(refusal("when: {condition: whole() and isr(t/0)}").contains("an operand of `and` must be a boolean"));
   CHECK(refusal("until: {condition: hole()}").contains("did you mean"));
-  CHECK(refusal("until: {condition: idle(n1)}").contains("idle() is about the clients of a script"));
+  CHECK(refusal("until: {condition: idle(n1)}").contains("idle() is only available in a script"));
   CHECK(refusal("until: {condition: whole(), event: a}").contains("not both"));
   CHECK(refusal("when: {condition: whole(), time: 1s}").contains("exactly one of"));
   CHECK(refusal("when: {condition: whole(), since: nobody}").contains("there is no step 'nobody'"));
 }
 
-TEST_CASE("the conditions of a manoeuvre are drawn and stored with its steps") {
+TEST_CASE("the conditions of a sequence are generated and stored with its steps") {
   const auto read = parse_plan(R"yaml(
 random:
   every: 1h
@@ -47,7 +47,7 @@ random:
   }
 }
 
-TEST_CASE("a step begins and heals by its conditions, which are not asked before their turn") {
+TEST_CASE("a step begins and heals by its conditions, which are not evaluated early") {
   const auto read = parse_plan(R"yaml(
 steps:
   - {id: a, do: proc.pause, on: n1, when: 1s}

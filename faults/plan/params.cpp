@@ -150,7 +150,13 @@ const Param& param_named(std::string_view name) {
   return table.at(name);
 }
 
-constexpr std::string_view kRestartAfter = "restart_after";  // another word for the step's hold
+constexpr std::string_view kRestartAfter = "restart_after";  // an alias of the step's `hold`
+
+// Returns the other name under which a parameter is accepted, or an empty string.
+std::string param_alias(std::string_view name) {
+  if (name == "room") return "free_bytes";
+  return name == "back" ? "move_back" : "";
+}
 
 bool is_given(const Params& params, std::string_view name) {
   return param_named(name).print(params) != param_named(name).print({});
@@ -164,12 +170,12 @@ Params read_params(Reader& reader, const YAML::Node& node, const std::string& pa
   Fields fields(reader, node, path);
   for (const std::string& name : config_text::split(kind_of(verb).params, ' ')) {
     if (name == kRestartAfter && hold == nullptr) continue;
-    const auto value = fields.get(name);
+    const auto value = fields.get(name, param_alias(name));
     if (!value) continue;
     if (name != kRestartAfter) {
       param_named(name).read({reader, *value, fields.path(name)}, params);
     } else if (std::exchange(*hold, reader.duration(*value, fields.path(name)))) {
-      reader.complain(*value, fields.path(name), "it means the same as hold; give one");
+      reader.complain(*value, fields.path(name), "it is an alias of `hold`; give only one of them");
     }
   }
   fields.finish();

@@ -57,7 +57,8 @@ void Parser::check_references(const Node& steps, const Plan& plan) {
     std::size_t hops = 0;
     for (std::size_t at = i; !can_begin[at] && !before(at).empty(); at = index.at(before(at))) {
       if (++hops <= plan.steps.size()) continue;
-      reader_.complain(steps[i], fmt::format("steps[{}].when.after", i), "it waits for itself and would never begin");
+      reader_.complain(steps[i], fmt::format("steps[{}].when.after", i),
+          "the step waits for itself and would never begin");
       return;
     }
     for (std::size_t at = i; !can_begin[at] && !before(at).empty(); at = index.at(before(at))) can_begin[at] = true;
@@ -68,7 +69,7 @@ void Parser::check_references(const Node& steps, const Plan& plan) {
 void Parser::check_loss(const Node& document, const Plan& plan) {
   if (plan.loss != Loss::none) return;
   for (const Verb verb : verbs_of(plan)) {
-    if (kind_of(verb).damages)
+    if (kind_of(verb).corrupts)
       reader_.complain(document, "loss", fmt::format("{} needs loss: minority, or loss: any", verb_name(verb)));
   }
 }
@@ -80,7 +81,8 @@ Result<Plan> Parser::parse(const Node& document) {
   if (const auto value = fields.get("description")) plan.description = reader_.text(*value, "description");
   if (const auto value = fields.get("seed")) plan.seed = reader_.unsigned64(*value, "seed");
   if (const auto value = fields.get("time")) plan.time = reader_.duration(*value, "time");
-  if (const auto value = fields.get("promises")) plan.promises = reader_.text(*value, "promises");
+  if (const auto value = fields.get("promises", "guarantees"))
+    plan.promises = reader_.text(*value, fields.path("promises"));
   if (const auto value = fields.get("workload")) plan.workload = reader_.passthrough(*value, "workload");
   if (const auto value = fields.get("cluster")) plan.cluster = reader_.passthrough(*value, "cluster");
   if (const auto value = fields.get("app")) reader_.passthrough(*value, "app");  // the harness reads it

@@ -3,28 +3,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <algorithm>
-#include <numeric>
 
+#include "broker/base/edit_distance.h"
 #include "faults/plan/plan.h"
 
 namespace ordeal::plan {
 
 namespace {
-
-std::size_t edit_distance(std::string_view a, std::string_view b) {
-  std::vector<std::size_t> row(b.size() + 1);
-  std::iota(row.begin(), row.end(), 0);
-  for (std::size_t i = 1; i <= a.size(); ++i) {
-    std::size_t diagonal = row[0];
-    row[0] = i;
-    for (std::size_t j = 1; j <= b.size(); ++j) {
-      const std::size_t above = row[j];
-      row[j] = std::min({above + 1, row[j - 1] + 1, diagonal + (a[i - 1] == b[j - 1] ? 0 : 1)});
-      diagonal = above;
-    }
-  }
-  return row.back();
-}
 
 struct Unit {
   std::string_view name;
@@ -63,7 +48,7 @@ std::string suggest(std::string_view word, const std::vector<std::string>& candi
 Result<Duration> parse_duration(std::string_view text) {
   const auto bad = [&](std::string_view why) {
     return fail(Errc::invalid_argument,
-                fmt::format("'{}' is no duration: {} (write 250ms, 1.5s or 1m30s)", text.substr(0, 64), why));
+                fmt::format("'{}' is not a duration: {} (write 250ms, 1.5s or 1m30s)", text.substr(0, 64), why));
   };
   if (text.empty()) return bad("it is empty");
   std::int64_t total = 0;
@@ -84,7 +69,7 @@ Result<Duration> parse_duration(std::string_view text) {
         fraction = fraction * 10 + (rest[decimals] - '0');
         scale *= 10;
       }
-      if (decimals == 0) return bad("digits must follow the point");
+      if (decimals == 0) return bad("digits must follow the decimal point");
       rest.remove_prefix(decimals);
     }
     const auto* unit = std::find_if(std::begin(kUnits), std::end(kUnits), [&](const Unit& u) {

@@ -1,4 +1,4 @@
-// The short verbs of scripts (kill, cut, drop, disk), converted to faults with their parameters.
+// Converts the short verbs of scripts (kill, cut, drop, disk) to faults and their parameters.
 #include "faults/scenario/convert.h"
 
 #include <algorithm>
@@ -9,12 +9,14 @@
 namespace ordeal::scenario {
 namespace {
 
-// The parser has checked the words. Numbers are set afterwards: scripts allow larger ones than plans.
+// The parser has already validated the name and parameters. Callers set numbers afterwards, because scripts allow
+// larger values than plans.
 Fault fault_named(const std::string& name, const nlohmann::ordered_json& params = nlohmann::ordered_json::object(),
                   std::string recorded_as = {}) {
   const plan::Verb verb = plan::parse_verb(name).value_or(plan::Verb{});
   const Result<plan::Params> read = plan::parse_params(verb, params.dump());
-  ORDEAL_CHECK(read.has_value() && plan::verb_name(verb) == name, "the parser let {} {} through", name, params.dump());
+  ORDEAL_CHECK(read.has_value() && plan::verb_name(verb) == name, "the parser accepted the invalid fault {} {}", name,
+               params.dump());
   return {.step = {.verb = verb, .params = *read}, .recorded_as = std::move(recorded_as)};
 }
 

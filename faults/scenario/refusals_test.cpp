@@ -1,4 +1,4 @@
-// Tests that what real processes cannot play is found wherever it stands in a script.
+// Tests that features which real processes do not support are found anywhere in a script.
 #include "faults/scenario/refusals.h"
 
 #include <doctest/doctest.h>
@@ -23,7 +23,7 @@ TEST_CASE("faults and conditions are refused by name, each once, with their plac
   CHECK(refusals(*read, Depth::state)[1].where == "s:3:33");
 }
 
-TEST_CASE("so are the conditions of a plan, and roles that no watcher sees") {
+TEST_CASE("the conditions of a plan, and roles that the watcher cannot observe, are refused too") {
   const auto first = [](const std::string& text, Depth seen) {
     const auto read = parse_scenario(text, "s");
     REQUIRE_MESSAGE(read.has_value(), read.error().text);
@@ -51,9 +51,9 @@ TEST_CASE("a fault in a script is checked as in a plan") {
   CHECK(refusal("{fault: disk.slow, on: n1, params: {by: 1s}, as: x}, {release: x}").empty());
   CHECK(refusal("{fault: disk.slow, on: n1}").contains("needs params: {by"));
   CHECK(refusal("{fault: disk.slow, on: n1, params: {bx: 1s}}").contains("bx"));
-  CHECK(refusal("{fault: disk.melt, on: n1, params: {by: 1s}}").contains("'disk.melt' is none of"));
+  CHECK(refusal("{fault: disk.melt, on: n1, params: {by: 1s}}").contains("'disk.melt' is not one of"));
   CHECK(refusal("{fault: proc.kill}").contains("needs targets"));
-  CHECK(refusal("{fault: net.partition, params: {shape: halves}}").contains("draws no targets"));
+  CHECK(refusal("{fault: net.partition, params: {shape: halves}}").contains("does not choose targets"));
 }
 
 }  // namespace ordeal::scenario

@@ -59,14 +59,14 @@ Status apply_load(const plan::PlanFile& file, nlohmann::json load, Overrides& wo
   const int min_isr = cluster.value("min_isr", std::min(rf, nodes >= 3 ? 2 : 1));
   if (rf > nodes)
     return reject_key(file, cluster.contains("rf") ? "cluster.rf" : "workload.rf",
-                      fmt::format("there are {} brokers", nodes));
-  if (min_isr > rf) return reject_key(file, "cluster.min_isr", fmt::format("there are {} replicas", rf));
+                      fmt::format("the cluster has only {} brokers", nodes));
+  if (min_isr > rf) return reject_key(file, "cluster.min_isr", fmt::format("the replication factor is only {}", rf));
   world.set.try_emplace("min.insync.replicas", std::to_string(min_isr));
   if (cluster.contains("durability"))
     world.set.try_emplace("log.flush.interval.messages",
                           cluster["durability"] == "fsync" ? "1" : std::to_string(INT64_MAX));
 
-  world.workload["topics"] = workload::workload_json(workload::modest_workload(nodes, name))["topics"];
+  world.workload["topics"] = workload::workload_json(workload::default_workload(nodes, name))["topics"];
   for (nlohmann::json& topic : world.workload["topics"]) {
     topic["replication"] = rf;
     if (load.contains("partitions")) topic["partitions"] = load["partitions"];
@@ -100,7 +100,7 @@ std::string suggest_field(const std::string& message, const plan::Places& places
   std::vector<std::string> known{"name", "partitions"};
   for (const auto& [name, setter] : workload::config_fields(workload::section_names())) known.push_back(name);
   for (const std::string& section : workload::section_names()) {
-    const auto defaults = workload::workload_json(workload::modest_workload(3, section));
+    const auto defaults = workload::workload_json(workload::default_workload(3, section));
     for (const auto& [name, value] : defaults[section].items()) known.push_back(name);
   }
   const std::string near = plan::nearest(field, known);

@@ -1,6 +1,6 @@
-// The effects on simulated links, processes, disks and clocks.
+// Implements the faults of simulated links, processes, disks and clocks.
 //
-// Each fault carries its step's id as its name, so that a heal ends exactly what its begin had set up.
+// Each injected fault is named after its step's id, so that healing a step removes exactly what that step injected.
 #include "simulator/faults/effects.h"
 
 #include <fmt/format.h>
@@ -11,7 +11,7 @@
 namespace ordeal::sim {
 namespace {
 
-constexpr Duration kClogMax = 24h;  // ends with the step
+constexpr Duration kClogMax = 24h;  // healing the step ends the clog earlier
 
 std::vector<std::uint16_t> ports_of(const plan::Step& step) {
   std::vector<std::uint16_t> ports;
@@ -20,10 +20,10 @@ std::vector<std::uint16_t> ports_of(const plan::Step& step) {
   return ports;
 }
 
-// A place inside the last value of the batch in the middle of a segment.
+// Returns a position inside the last record value of a segment's middle batch.
 Result<std::uint64_t> place_of_value(const Bytes& bytes, const std::string& path) {
   constexpr std::size_t kHead = 12;    // base offset and length
-  constexpr std::size_t kFromEnd = 8;  // after the value comes only the headers' count
+  constexpr std::size_t kFromEnd = 8;  // only the header count follows the value
   std::vector<std::size_t> ends;
   for (std::size_t at = 0; at + kHead <= bytes.size();) {
     at += kHead + load_be<std::uint32_t>(bytes.data() + at + 8);
@@ -34,12 +34,12 @@ Result<std::uint64_t> place_of_value(const Bytes& bytes, const std::string& path
 }
 
 Result<std::string> flip_named_bit(SimDisk& disk, NodeId node, const plan::Params& params) {
-  const std::vector<std::string> files = disk.files();  // by name: of a log's segments the first comes first
+  const std::vector<std::string> files = disk.files();  // sorted by name, so a log's first segment comes first
   const auto path = std::ranges::find_if(files, [&](const std::string& name) { return name.contains(params.path); });
   if (path == files.end())
     return fail(Errc::not_found, fmt::format("n{} has no file whose path contains '{}'", node, params.path));
   const auto bytes = disk.cached(*path);
-  if (!bytes) return fail(Errc::not_found, *path + " is gone");
+  if (!bytes) return fail(Errc::not_found, *path + " no longer exists");
   Result<std::uint64_t> place = static_cast<std::uint64_t>(params.byte + (params.byte < 0 ? std::ssize(*bytes) : 0));
   if (params.at == plan::FlipAt::value) place = place_of_value(*bytes, *path);
   if (!place) return fail(place.error());
@@ -51,8 +51,8 @@ Result<std::string> flip_named_bit(SimDisk& disk, NodeId node, const plan::Param
 }  // namespace
 
 Effects::Effects(World& world, const std::vector<std::string>& client_hosts, std::function<void(NodeId)> stop,
-                 PlanHands hands)
-    : world_(world), stop_(std::move(stop)), hands_(std::move(hands)), draw_(world.random().fork("plan runner")) {
+                 ClusterHooks hooks)
+    : world_(world), stop_(std::move(stop)), hooks_(std::move(hooks)), random_(world.random().fork("plan runner")) {
   addresses_["*"] = "";
   for (const NodeId id : world_.nodes()) addresses_[plan::node_name(id)] = world_.host(id);
   for (std::size_t i = 0; i < client_hosts.size(); ++i) addresses_[fmt::format("c{}", i + 1)] = client_hosts[i];
@@ -73,7 +73,8 @@ void Effects::each_link(const plan::Step& step, const OnLink& act) const {
 // NOLINTNEXTLINE(readability-function-size): a table, one case for each fault
 Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
   using enum plan::Verb;
-  if (plan::is_request(step.verb) && !hands_.ask) return fail(Errc::unsupported, "this world has no controller to ask");
+  if (plan::is_request(step.verb) && !hooks_.send_request)
+    return fail(Errc::unsupported, "this simulation has no controller to send the request to");
   for (const plan::Cut& link : resolved(step).cuts) {
     for (const std::string& host : {link.from, link.to}) {
       if (!addresses_.contains(host)) return fail(Errc::not_found, "there is no host " + host);
@@ -84,25 +85,26 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
   const std::vector<NodeId> nodes = nodes_of(step);
   const auto links = [&](const OnLink& act) {
     each_link(step, act);
-    return begins ? fmt::format("{} directed links", resolved(step).cuts.size()) : "links as before";
+    return begins ? fmt::format("{} directed links", resolved(step).cuts.size()) : "links restored";
   };
   const auto each_node = [&](const std::string& done, const std::function<void(NodeId)>& act) {
     std::ranges::for_each(nodes, act);
-    return begins ? done : "over";
+    return begins ? done : "ended";
   };
   const auto once = [&](const std::string& done, const std::function<void(NodeId)>& act) {
-    return begins ? each_node(done, act) : "over";
+    return begins ? each_node(done, act) : "ended";
   };
   const auto clocks = [&](const std::function<void(NodeId)>& act) -> std::string {
     std::ranges::for_each(nodes, act);
-    if (!begins || nodes.empty()) return "over";
-    return fmt::format("clock {} ms ahead, {} ppm fast", world_.wall_offset(nodes.back()) / 1ms,
+    if (!begins || nodes.empty()) return "ended";
+    return fmt::format("clock offset {} ms, drift {} ppm", world_.wall_offset(nodes.back()) / 1ms,
                        world_.clock_drift(nodes.back()));
   };
   switch (step.verb) {
     case net_partition:
     case net_simplex:
-      if (begins) return links([&](auto& from, auto& to, auto port) { world_.cut_one_way(from, to, port); }) + " cut";
+      if (begins)
+        return links([&](auto& from, auto& to, auto port) { world_.cut_one_way(from, to, port); }) + " blocked";
       each_link(step, [&](auto& from, auto& to, auto port) {
         world_.heal_one_way(from, to, port);
         if (params.purge) network.reset_connections(from, to, port);
@@ -121,9 +123,9 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
       if (begins) return end_connections(step);
       for (const plan::Cut& link : resolved(step).cuts)
         network.lose(addresses_.at(link.from), addresses_.at(link.to), 0);
-      return "links as before";
+      return "links restored";
     case net_half_open:
-      return begins ? end_connections(step) : "links as before";
+      return begins ? end_connections(step) : "links restored";
     case net_refuse:
       return each_node("connections are refused", [&](NodeId id) {
         for (const std::uint16_t port : ports_of(step)) {
@@ -133,7 +135,7 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
     case net_message:
       if (!begins) {
         network.remove_message_fault(step.id);
-        return fmt::format("acted on {} messages", network.message_hits(step.id));
+        return fmt::format("{} messages affected", network.message_hits(step.id));
       }
       static_assert(std::to_underlying(plan::MessageAction::damage) ==
                     std::to_underlying(MessageFault::Action::damage));
@@ -147,40 +149,40 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
       for (const NodeId id : nodes) begins ? world_.pause(id) : world_.resume(id);
       return begins ? "paused" : "resumed";
     case proc_restart:
-      return once("asked to stop", stop_);
+      return once("shutdown requested", stop_);
     case node_crash:
-      return once("dies inside a file call", [&](NodeId id) {
-        const std::uint64_t call = params.call > 0 ? params.call : 1 + draw_for(step, id).below(20);
+      return once("crashes during a file operation", [&](NodeId id) {
+        const std::uint64_t call = params.call > 0 ? params.call : 1 + random_for(step, id).below(20);
         world_.disk(id).crash_in_call(call, params.process ? CrashKind::process : CrashKind::power, params.path);
       });
     case node_power_cut:
-      return once("without power", [&](NodeId id) { world_.power_cut(id); });
+      return once("power lost", [&](NodeId id) { world_.power_cut(id); });
     case node_amnesia:
-      return once("without power, and wiped", [&](NodeId id) {
+      return once("power lost and disk wiped", [&](NodeId id) {
         world_.power_cut(id);
         world_.wipe(id);
       });
     case disk_wipe:
       for (const NodeId id : nodes) {
         if (!begins || world_.state(id) == NodeState::down) continue;
-        return fail(Errc::invalid_argument, fmt::format("node {} runs: its disk cannot be wiped", id));
+        return fail(Errc::invalid_argument, fmt::format("node {} is running, so its disk cannot be wiped", id));
       }
       return once("wiped", [&](NodeId id) { world_.disk(id).wipe(); });
     case disk_eio:
-      return strike_calls(step, begins, DiskFault::Kind::error, FileOp::write, 1);
+      return apply_disk_fault(step, begins, DiskFault::Kind::error, FileOp::write, 1);
     case disk_short_write:
-      return strike_calls(step, begins, DiskFault::Kind::short_write, FileOp::write, 1);
+      return apply_disk_fault(step, begins, DiskFault::Kind::short_write, FileOp::write, 1);
     case disk_slow:
-      return strike_calls(step, begins, DiskFault::Kind::slow, FileOp::sync, kUntilHealed);
+      return apply_disk_fault(step, begins, DiskFault::Kind::slow, FileOp::sync, kUntilHealed);
     case disk_stall:
-      return strike_calls(step, begins, DiskFault::Kind::stall, FileOp::sync, kUntilHealed);
+      return apply_disk_fault(step, begins, DiskFault::Kind::stall, FileOp::sync, kUntilHealed);
     case disk_fsync_lie:
-      return strike_calls(step, begins, DiskFault::Kind::lie, FileOp::any, kUntilHealed);
+      return apply_disk_fault(step, begins, DiskFault::Kind::lie, FileOp::any, kUntilHealed);
     case disk_bitflip:
       if (begins && !params.transient) return flip_bits(step);
-      return strike_calls(step, begins, DiskFault::Kind::corrupt_read, FileOp::read, 1);
+      return apply_disk_fault(step, begins, DiskFault::Kind::corrupt_read, FileOp::read, 1);
     case disk_full:
-      return each_node(fmt::format("{} bytes left", params.room), [&](NodeId id) {
+      return each_node(fmt::format("{} bytes free", params.room), [&](NodeId id) {
         world_.disk(id).set_capacity(begins ? world_.disk(id).used_bytes() + params.room : UINT64_MAX);
       });
     case clock_jump:
@@ -190,17 +192,17 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
     case clock_drift:
       return clocks([&](NodeId id) { world_.set_clock_drift(id, begins ? params.ppm : 0, begins && params.timers); });
     case partition_elect:
-      return begins ? ask_election(step) : "over";
+      return begins ? request_election(step) : "ended";
     case partition_move:
-      return begins ? ask_move(step) : ask_move_back(step);
+      return begins ? request_reassignment(step) : revert_reassignment(step);
     case quorum_voters:
-      return begins ? ask_voters(step) : "over";
+      return begins ? request_voter_change(step) : "ended";
     case topic_set:
-      return begins ? ask_settings(step) : restore_settings(step);
+      return begins ? request_settings(step) : restore_settings(step);
     case clients_pause:
       return pause_clients(begins);
     case proc_start:
-      return fail(Errc::unsupported, "no user's program runs in a simulated world");
+      return fail(Errc::unsupported, "applications cannot run in a simulation");
   }
   std::unreachable();
 }
@@ -215,12 +217,12 @@ Result<std::string> Effects::end_connections(const plan::Step& step) {
                                                 : network.half_open(from, to, port);
   });
   if (one_in == 0 && ended == 0) return fail(Errc::not_found, "there was no connection");
-  return fmt::format("{} connections ended", ended);
+  return fmt::format("{} connections terminated", ended);
 }
 
-// `op` and `count` are for a step that names none.
-std::string Effects::strike_calls(const plan::Step& step, bool begins, DiskFault::Kind kind, FileOp op,
-                                  std::uint64_t count) {
+// `op` and `count` are the defaults for a step that does not give them.
+std::string Effects::apply_disk_fault(const plan::Step& step, bool begins, DiskFault::Kind kind, FileOp op,
+                                      std::uint64_t count) {
   const plan::Params& params = step.params;
   std::uint64_t hits = 0;
   for (const NodeId id : nodes_of(step)) {
@@ -234,13 +236,13 @@ std::string Effects::strike_calls(const plan::Step& step, bool begins, DiskFault
     }
   }
   if (begins) return fmt::format("{} armed", plan::verb_name(step.verb));
-  return hits > 0 ? fmt::format("struck {} calls", hits) : "over";
+  return hits > 0 ? fmt::format("{} file operations affected", hits) : "ended";
 }
 
 Result<std::string> Effects::flip_bits(const plan::Step& step) {
   std::string said;
   for (const NodeId id : nodes_of(step)) {
-    Random random = draw_for(step, id);
+    Random random = random_for(step, id);
     const Result<std::string> flipped = step.params.at == plan::FlipAt::drawn
                                             ? world_.disk(id).flip_drawn_bit(step.params.path, random)
                                             : flip_named_bit(world_.disk(id), id, step.params);

@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::string_view kDefaultPlan = R"(
 name: sim
-description: Everything a simulated world can do to its nodes and links, drawn from the seed.
+description: Injects random node and network faults. Simulation only.
 min_faults: 1
 random:
   start: 2s
@@ -83,7 +83,8 @@ WorldPromises promises_of(const std::map<std::string, std::string>& effective) {
 }  // namespace
 
 Trial::Trial(TrialOptions options)
-    : options_(std::move(options)), workload_(options_.workload.value_or(workload::modest_workload(options_.cluster.nodes))) {
+    : options_(std::move(options)),
+      workload_(options_.workload.value_or(workload::default_workload(options_.cluster.nodes))) {
   result_.seed = options_.cluster.seed;
   cluster_ = std::make_unique<SimCluster>(options_.cluster);
   if (options_.on_trace) world().trace().observe(options_.on_trace);
@@ -119,7 +120,7 @@ Trial::~Trial() {
 Status Trial::prepare() {
   cluster_->start_all();
   if (!cluster_->wait_ready(kReadyBound))
-    return fail(Errc::timed_out, "the cluster did not come up: " + cluster_->why_not_whole());
+    return fail(Errc::timed_out, "the cluster did not start: " + cluster_->why_not_whole());
   const workload::MakeRecorder make = [](history::Header header) -> Result<std::unique_ptr<history::Recorder>> {
     return history::Recorder::in_memory(std::move(header));
   };
@@ -134,7 +135,7 @@ Status Trial::prepare() {
   ORDEAL_TRY(*created);
   if (workers_) ORDEAL_TRY(prepare_workers());
   if (!cluster_->wait_whole(kReadyBound))
-    return fail(Errc::timed_out, "the topics did not become whole: " + cluster_->why_not_whole());
+    return fail(Errc::timed_out, "the topics did not become fully replicated: " + cluster_->why_not_whole());
   return {};
 }
 
@@ -152,7 +153,7 @@ void Trial::pause_clients(bool paused) {
 }
 
 void Trial::start_clients() {
-  ORDEAL_CHECK(driver_ != nullptr, "prepare() comes first");
+  ORDEAL_CHECK(driver_ != nullptr, "prepare() must be called first");
   begin_phase("drive");
   driven_ = world().now();
   driver_->start();
@@ -202,20 +203,20 @@ workload::LogConfig with_settings_of(const plan::Plan& drawn, workload::LogConfi
 
 }  // namespace
 
-PlanHands Trial::hands() {
-  PlanHands hands;
-  hands.ask = [this](const meta::ControllerRequest& request, NodeId via) {
+ClusterHooks Trial::hooks() {
+  ClusterHooks hooks;
+  hooks.send_request = [this](const meta::ControllerRequest& request, NodeId via) {
     return cluster_->tell_controller(request, kRequestBound, via);
   };
-  hands.pause_clients = [this](bool off) { pause_clients(off); };
-  hands.voters = [this] { return cluster_->voters().value_or(world().nodes()); };
-  hands.topic_settings = [this](const std::string& name) {
+  hooks.pause_clients = [this](bool off) { pause_clients(off); };
+  hooks.voters = [this] { return cluster_->voters().value_or(world().nodes()); };
+  hooks.topic_settings = [this](const std::string& name) {
     const meta::ImagePtr image = cluster_->newest_image();
     std::map<std::string, std::string> set;
     if (const auto topic = image ? image->topic(name) : nullptr) set.insert(topic->configs.begin(), topic->configs.end());
     return set;
   };
-  hands.replicas = [this, settings = hands.topic_settings](const TopicPartition& at) {
+  hooks.replicas = [this, settings = hooks.topic_settings](const TopicPartition& at) {
     const auto own = settings(at.topic);
     const auto set = own.find("min.insync.replicas");
     const auto broker = cluster_config(1, options_.cluster.nodes, options_.cluster.config);
@@ -224,13 +225,13 @@ PlanHands Trial::hands() {
     return std::pair(partition == nullptr || partition->moving() ? std::vector<NodeId>() : partition->replicas,
                      set == own.end() ? broker->topic_defaults.min_insync_replicas : std::stoi(set->second));
   };
-  return hands;
+  return hooks;
 }
 
 void Trial::set_stage(const std::vector<std::string>& client_hosts, std::optional<mutation::Bug> bug,
                       std::function<void(NodeId)> stop) {
-  ORDEAL_CHECK(stage_ == nullptr, "one plan or script a trial");
-  stage_ = std::make_unique<SimStage>(*this, bug, client_hosts, std::move(stop), hands());
+  ORDEAL_CHECK(stage_ == nullptr, "a simulation runs only one plan or script");
+  stage_ = std::make_unique<SimStage>(*this, bug, client_hosts, std::move(stop), hooks());
   player_ = std::make_unique<scenario::Player>(*stage_);
 }
 
@@ -289,7 +290,7 @@ TrialResult Trial::run(TrialOptions options, plan::Plan drawn, Duration time) {
     }
     trial.start_clients();
     trial.drive(std::move(drawn), time);
-    if (const Status& sound = trial.player_->mistake(); !sound) return trial.give_up(sound.error().text);
+    if (const Status& sound = trial.player_->condition_error(); !sound) return trial.give_up(sound.error().text);
     return trial.finish();
   });
 }

@@ -32,7 +32,8 @@ class SimWorkers;
 
 struct TrialOptions {
   ClusterOptions cluster;
-  std::optional<workload::LogConfig> workload;  // workload::modest_workload() if none; bootstrap and seed are filled in
+  std::optional<workload::LogConfig>
+      workload;  // workload::default_workload() if none; bootstrap and seed are filled in
   std::function<void(const TraceEvent&)> on_trace;     // each event as it is emitted, for people
   std::function<void(const MessageSeen&)> on_message;  // each message once it arrived or was lost
   bool keep_evidence = false;                          // also of a world that passed
@@ -105,7 +106,7 @@ class Trial {
   static TrialResult run(TrialOptions options, plan::Plan drawn, Duration time);
 
  private:
-  PlanHands hands();
+  ClusterHooks hooks();
   void set_stage(const std::vector<std::string>& client_hosts, std::optional<mutation::Bug> bug, std::function<void(NodeId)> stop);
   const plan::Plan* plan() const { return player_ ? player_->plan() : nullptr; }
   std::vector<FaultEvent> fault_events() const;

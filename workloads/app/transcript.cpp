@@ -1,12 +1,12 @@
-// Finds the cluster's partitions, reads them and puts their batches into JSON.
+// Discovers the cluster's partitions, reads them and converts their batches to JSON.
 #include "workloads/app/transcript.h"
 
 #include <fmt/format.h>
 
 #include <nlohmann/json.hpp>
 
+#include "broker/base/base64.h"
 #include "broker/wire/messages/metadata.h"
-#include "workloads/adapter/base64.h"
 #include "workloads/recording/native.h"
 
 namespace ordeal::app {
@@ -22,7 +22,7 @@ constexpr Duration kNewTopicsEvery = 500ms;
 json base64_or_null(const std::optional<ByteView>& bytes) {
   if (!bytes) return nullptr;
   std::string text;
-  adapter::append_base64(text, *bytes);
+  append_base64(text, *bytes);
   return text;
 }
 
@@ -68,10 +68,10 @@ json batch_line(const TopicPartition& tp, const wire::BatchView& batch, bool wit
 Transcript::Transcript(env::Env& env, const workload::LogConfig& config, Write write)
     : env_(env),
       write_(std::move(write)),
-      whole_{"__consumer_offsets", "__transaction_state"},
+      recorded_topics_{"__consumer_offsets", "__transaction_state"},
       cluster_(env, workload::native_cluster_options(config, "ordeal-transcript")),
       consumer_(cluster_, {.read_committed = false, .max_wait = 100ms, .min_bytes = 1 << 16}) {
-  for (const workload::TopicSpec& topic : config.topics) whole_.insert(topic.name);
+  for (const workload::TopicSpec& topic : config.topics) recorded_topics_.insert(topic.name);
 }
 
 Task<Status> Transcript::find_partitions() {
@@ -93,12 +93,13 @@ Task<> Transcript::read_a_while() {
     if (!batches) {
       write_({{"topic", chunk.tp.topic}, {"partition", chunk.tp.partition}, {"unreadable", batches.error().text}});
     } else {
-      for (const auto& batch : *batches) write_(batch_line(chunk.tp, batch.view, whole_.contains(chunk.tp.topic)));
+      for (const auto& batch : *batches)
+        write_(batch_line(chunk.tp, batch.view, recorded_topics_.contains(chunk.tp.topic)));
     }
     readings_[chunk.tp].position = chunk.next;
   }
   for (const client::ConsumerEvent& event : polled.events) {
-    if (event.kind == client::ConsumerEvent::Kind::error) continue;  // fetching goes on
+    if (event.kind == client::ConsumerEvent::Kind::error) continue;  // fetching continues
     readings_[event.tp].position = event.offset;
     write_({{"topic", event.tp.topic},
             {"partition", event.tp.partition},
@@ -110,7 +111,7 @@ Task<> Transcript::read_a_while() {
 Task<Status> Transcript::follow(const std::atomic<bool>* stop) {
   for (Instant due = now(); !*stop;) {
     if (now() >= due) {
-      (void)co_await find_partitions();  // under faults this fails, and is asked again
+      (void)co_await find_partitions();  // this may fail under faults, and is retried
       due = now() + kNewTopicsEvery;
     }
     co_await read_a_while();
@@ -124,7 +125,7 @@ Task<Status> Transcript::ask_ends() {
   const Status found = co_await find_partitions();
   if (!found) co_return found;
   for (auto& [tp, reading] : readings_) {
-    if (!whole_.contains(tp.topic)) continue;  // others may still be written to
+    if (!recorded_topics_.contains(tp.topic)) continue;  // others may still be written to
     const auto listed = co_await cluster_.list_offset(tp, wire::kLatestTimestamp, now() + kAskFor);
     if (!listed) co_return fail(listed.error().at(tp.to_string()));
     reading.end = listed->offset;
@@ -136,7 +137,7 @@ Status Transcript::reached() const {
   for (const auto& [tp, reading] : readings_) {
     if (reading.position >= reading.end) continue;
     return fail(Errc::timed_out,
-                fmt::format("{} was read up to {} of {}", tp.to_string(), reading.position, reading.end));
+                fmt::format("{} was read only up to offset {} of {}", tp.to_string(), reading.position, reading.end));
   }
   return {};
 }

@@ -1,4 +1,4 @@
-// The requests by which share groups are set up and audited.
+// The requests that configure and audit share groups.
 #include "workloads/audit/share_groups.h"
 
 #include <fmt/format.h>
@@ -15,7 +15,7 @@ namespace {
 constexpr auto kGroupResource = std::to_underlying(wire::ConfigResourceType::group);
 constexpr Duration kAskAgain = 100ms;
 
-// Errc::invalid_argument: they are refused.
+// Fails with Errc::invalid_argument if the settings are rejected.
 env::Task<Status> set_once(client::NativeCluster* cluster, std::string group, client::GroupConfigs settings,
                            Instant deadline) {
   if (const Status set = co_await client::alter_group(cluster, group, settings, deadline); !set) co_return set;
@@ -29,7 +29,8 @@ env::Task<Status> set_once(client::NativeCluster* cluster, std::string group, cl
     for (const auto& result : described->results)
       for (const auto& one : result.configs)
         in_force += static_cast<std::size_t>(std::ranges::count(settings, std::pair(one.name, one.value.value_or(""))));
-    if (in_force < settings.size()) co_return fail(Errc::timed_out, fmt::format("broker {} does not have them", node));
+    if (in_force < settings.size())
+      co_return fail(Errc::timed_out, fmt::format("broker {} has not applied them", node));
   }
   co_return Status{};
 }

@@ -1,4 +1,4 @@
-// Stands in for the C library's __assert_fail; the header says why.
+// Replaces the C library's __assert_fail; the header explains why.
 #include "workloads/client/rdkafka_destroy.h"
 
 #include <dlfcn.h>
@@ -22,8 +22,8 @@ std::atomic<int>& destructions_under_way() {
 }  // namespace
 
 void destroy_rd_producer(rd_kafka_t* handle, std::shared_ptr<void> used) {
-  constexpr Duration kPatience = std::chrono::seconds(3);
-  (void)within(kPatience, [handle, used = std::move(used)] {
+  constexpr Duration kDestroyTimeout = std::chrono::seconds(3);
+  (void)within(kDestroyTimeout, [handle, used = std::move(used)] {
     ++destructions_under_way();
     rd_kafka_destroy(handle);
     --destructions_under_way();
@@ -36,7 +36,7 @@ void destroy_rd_producer(rd_kafka_t* handle, std::shared_ptr<void> used) {
 extern "C" [[gnu::visibility("default")]] void __assert_fail(const char* assertion, const char* file, unsigned line,
                                                              const char* function) noexcept {
   if (ordeal::client::destructions_under_way() > 0 && std::string_view(assertion) == "rk->rk_eos.txn_req_cnt > 0") {
-    (void)std::fputs("librdkafka failed its assertion on txn_req_cnt while it closed a producer; going on\n", stderr);
+    (void)std::fputs("librdkafka failed its txn_req_cnt assertion while closing a producer; continuing\n", stderr);
     while (true) ::pause();
   }
   using Usual = void (*)(const char*, const char*, unsigned, const char*);

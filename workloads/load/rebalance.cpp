@@ -1,4 +1,4 @@
-// Members of a consumer group that do nothing but follow their assignments, a thread and a connection each.
+// Consumer group members that only follow their assignments, with one thread and connection each.
 #include "workloads/load/rebalance.h"
 
 #include <fmt/format.h>
@@ -19,17 +19,17 @@ namespace crowd {
 namespace {
 
 constexpr auto kInterval = std::chrono::milliseconds(100);
-constexpr int kPatienceMs = 30'000;
+constexpr int kGroupTimeoutMs = 30'000;
 constexpr std::int64_t kLongest = 60 * kSecond;  // of one round
 constexpr int kRounds = 3;
 constexpr std::int8_t kGroupResource = 32;
 constexpr const char* kGroup = "rebalance";
 
-// False: the broker has no such setting.
+// Returns false if the broker has no such setting.
 Result<bool> assign_at_once(const std::string& address) {
   wire::IncrementalAlterConfigsRequest request;
   request.resources.push_back({kGroupResource, kGroup, {{"consumer.assignment.interval.ms", 0, "0"}}});
-  const auto answer = Connection(address, kPatienceMs).ask(request, 1);
+  const auto answer = Connection(address, kGroupTimeoutMs).ask(request, 1);
   if (!answer) return fail(answer.error());
   return answer->responses.size() == 1 && answer->responses.front().error_code == wire::ErrorCode::none;
 }
@@ -53,7 +53,7 @@ struct Round {
   Status take_part(Connection& line, std::size_t number) {
     wire::ConsumerGroupHeartbeatRequest beat{.group_id = kGroup,
                                              .member_id = fmt::format("m{}-{}", began, number),
-                                             .rebalance_timeout_ms = kPatienceMs,
+                                             .rebalance_timeout_ms = kGroupTimeoutMs,
                                              .subscribed_topic_names = std::vector{options->topic}};
     beat.topic_partitions.emplace();
     std::vector<std::int32_t> held;
@@ -83,10 +83,11 @@ struct Round {
 
   Result<double> play() {
     std::vector<Status> done(static_cast<std::size_t>(members));
-    // Before the clock starts: a connection that finds the listener's queue full is tried again only after a second.
+    // Connect before the clock starts, because a connection that finds the listen queue full retries only after a
+    // second.
     std::deque<Connection> lines;
     for (std::int32_t i = 0; i < members; ++i) {
-      const auto greeted = lines.emplace_back(coordinator, kPatienceMs).ask(wire::ApiVersionsRequest{}, 0);
+      const auto greeted = lines.emplace_back(coordinator, kGroupTimeoutMs).ask(wire::ApiVersionsRequest{}, 0);
       if (!greeted) return fail(greeted.error());
     }
     began = now_ns();
@@ -97,7 +98,7 @@ struct Round {
     }
     for (const Status& one : done) ORDEAL_TRY(one);
     if (ended == 0)
-      return fail(Errc::timed_out, fmt::format("{} of {} members got their share", content.load(), members));
+      return fail(Errc::timed_out, fmt::format("{} of {} members received their assignment", content.load(), members));
     return static_cast<double>(ended - began) / static_cast<double>(kSecond);
   }
 };

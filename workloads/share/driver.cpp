@@ -1,4 +1,4 @@
-// The `share` workload of one client host: producers fill the topic, members of one share group work it off as a queue.
+// The `share` workload of one client host: producers fill the topic, and the members of one share group consume it.
 #include "workloads/history/shares.h"
 #include "workloads/host/client_plan.h"
 #include "workloads/share/sharer_loop.h"
@@ -13,7 +13,7 @@ HostPlan share_plan(const LogConfig& config, const ShareConfig& share, client::C
                  {history::kShareLock, std::to_string(share.lock_ms)},
                  {history::kShareLimit, std::to_string(share.delivery_limit)},
                  {history::kShareSession, std::to_string(share.session_timeout_ms)},
-                 {history::kShareTellsLosses, family.kind() == "native" ? "true" : "false"}};
+                 {history::kShareReportsLosses, family.kind() == "native" ? "true" : "false"}};
   plan.worker = "sharer";
   plan.drain_s = kDrainMaxS;
   plan.workers_send = false;
@@ -60,13 +60,12 @@ void draw_share(const Random& world, LogConfig& /*config*/, nlohmann::json& sect
 }  // namespace
 
 // NOLINTNEXTLINE(readability-identifier-naming): a constant, as the other workloads' are
-extern const WorkloadKind kShareWorkload{
-    .name = "share",
-    .about = "what is produced is worked off as a queue by members of one share group that come and go",
-    .read = read_share,
-    .modest = modest_share,
-    .odds = 2,
-    .draw = draw_share,
-    .requests = "shares"};
+extern const WorkloadKind kShareWorkload{.name = "share",
+                                         .about = "consume with one share group whose members join and leave",
+                                         .read = read_share,
+                                         .modest = modest_share,
+                                         .odds = 2,
+                                         .draw = draw_share,
+                                         .requests = "shares"};
 
 }  // namespace ordeal::workload

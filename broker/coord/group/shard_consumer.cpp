@@ -11,13 +11,13 @@ namespace ordeal::coord::group {
 namespace {
 
 using ConsumerBeat = wire::ConsumerGroupHeartbeatRequest;
-using ConsumerAnswer = wire::ConsumerGroupHeartbeatResponse;
+using ConsumerBeatResponse = wire::ConsumerGroupHeartbeatResponse;
 
-ConsumerAnswer turned_down(wire::ErrorCode code, std::string why) {
+ConsumerBeatResponse turned_down(wire::ErrorCode code, std::string why) {
   return {.error_code = code, .error_message = std::move(why)};
 }
 
-ConsumerAnswer no_member(wire::ErrorCode code, const ConsumerBeat& request) {
+ConsumerBeatResponse no_member(wire::ErrorCode code, const ConsumerBeat& request) {
   if (code == wire::ErrorCode::fenced_instance_id)
     return turned_down(code, fmt::format("another member has the instance id {}", request.instance_id.value_or("")));
   return turned_down(
@@ -28,7 +28,7 @@ std::optional<Partitions> owned_by(const ConsumerBeat& request) {
   return request.topic_partitions ? std::optional(partitions_of(*request.topic_partitions)) : std::nullopt;
 }
 
-// A member that missed the answer with its new epoch may go on, if it has nothing that was taken from it.
+// A member that missed the response with its new epoch may continue, unless it owns a revoked partition.
 bool in_its_epoch(const ConsumerBeat& request, const CurrentAssignment& current) {
   if (request.member_epoch == current.epoch) return true;
   const std::optional<Partitions> owned = owned_by(request);
@@ -37,24 +37,25 @@ bool in_its_epoch(const ConsumerBeat& request, const CurrentAssignment& current)
   return std::ranges::all_of(*owned, [&](const TopicIdPartition& at) { return current.assigned.contains(at); });
 }
 
-ConsumerAnswer fenced_in(const ConsumerBeat& request, const CurrentAssignment& current) {
+ConsumerBeatResponse fenced_in(const ConsumerBeat& request, const CurrentAssignment& current) {
   ORDEAL_MARK("consumer_group.member_fenced");
   return turned_down(wire::ErrorCode::fenced_member_epoch,
                      fmt::format("the member is in epoch {}, not {}: it has to give everything up and join again",
                                  current.epoch, request.member_epoch));
 }
 
-// Nullopt: it may go on.
-std::optional<ConsumerAnswer> why_not_stay(const ConsumerBeat& request, const ConsumerGroup& group) {
+// Returns nullopt if the member may continue.
+std::optional<ConsumerBeatResponse> why_not_stay(const ConsumerBeat& request, const ConsumerGroup& group) {
   const wire::ErrorCode known = group.check_member(request.member_id, request.instance_id);
   if (known != wire::ErrorCode::none) return no_member(known, request);
   const CurrentAssignment& current = group.assignment_of(request.member_id);
   return in_its_epoch(request, current) ? std::nullopt : std::optional(fenced_in(request, current));
 }
 
-// Nullopt: it may join.
-std::optional<ConsumerAnswer> why_not_join(const ConsumerBeat& request, const ConsumerGroup& group,
-                                           const ConsumerGroupConfig& config, const mutation::Switches& switches) {
+// Returns nullopt if the member may join.
+std::optional<ConsumerBeatResponse> why_not_join(const ConsumerBeat& request, const ConsumerGroup& group,
+                                                 const ConsumerGroupConfig& config,
+                                                 const mutation::Switches& switches) {
   const bool known = group.member(request.member_id) != nullptr;
   const std::string* owner = request.instance_id ? group.static_member(*request.instance_id) : nullptr;
   if (!known && std::cmp_greater_equal(group.members().size(), config.max_size) &&
@@ -69,7 +70,7 @@ std::optional<ConsumerAnswer> why_not_join(const ConsumerBeat& request, const Co
     return std::nullopt;
   }
   if (group.assignment_of(*owner).epoch == wire::kStaticLeaveEpoch) return std::nullopt;
-  // Static members of the classic protocol do not say that they go.
+  // Static members of the classic protocol do not send LeaveGroup.
   if (group.member(*owner)->classic && !switches.active(mutation::Bug::cgrp_classic_instance_unreleased))
     return std::nullopt;
   ORDEAL_MARK("consumer_group.instance_unreleased");
@@ -90,8 +91,8 @@ ConsumerMember as_it_says(ConsumerMember member, const ConsumerBeat& request, co
   return member;
 }
 
-// It says everything when it joins, and after an error: it may have missed an assignment then.
-bool says_everything(const ConsumerBeat& request) {
+// A member sends all fields when it joins and after an error. In both cases it may have missed an assignment.
+bool is_full_heartbeat(const ConsumerBeat& request) {
   return request.rebalance_timeout_ms != -1 && request.topic_partitions &&
          (request.subscribed_topic_names || request.subscribed_topic_regex);
 }
@@ -113,8 +114,8 @@ Effects GroupShard::consumer_heartbeat(const ConsumerBeat& request, const Caller
   return out;
 }
 
-ConsumerAnswer GroupShard::consumer_stays(Effects& out, Group& group, const ConsumerBeat& request, const Caller& caller,
-                                          const Now& now) {
+ConsumerBeatResponse GroupShard::consumer_stays(Effects& out, Group& group, const ConsumerBeat& request,
+                                                const Caller& caller, const Now& now) {
   const ConsumerGroup& state = group.consumer;
   const bool upgrades = !group.is_consumer();
   ConsumerChange change = change_of(group, now);
@@ -143,7 +144,7 @@ ConsumerAnswer GroupShard::consumer_stays(Effects& out, Group& group, const Cons
   change.assign();
   change.reconcile(member_id, owned_by(request), resubscribed);
   if (upgrades) {
-    // The rest of the classic group is forgotten when the log has taken this.
+    // The rest of the classic group is dropped once the log has accepted this.
     send_waiting_back(out, group, now);
     if (group.durable) out.batch.records.push_back(group_tombstone(group.id));
     watch_consumers(group, now);
@@ -159,21 +160,23 @@ ConsumerAnswer GroupShard::consumer_stays(Effects& out, Group& group, const Cons
   } else if (current != before || deadlines.rebalance == kForever) {
     deadlines.rebalance = now.now + std::chrono::milliseconds(member.rebalance_timeout_ms);
   }
-  ConsumerAnswer response{.member_id = member_id,
-                          .member_epoch = current.epoch,
-                          .heartbeat_interval_ms = static_cast<std::int32_t>(change.config().heartbeat_interval / 1ms)};
-  if (says_everything(request) || current.assigned != before.assigned)
-    response.assignment = ConsumerAnswer::Assignment{by_topic(partitions_of(current.assigned))};
+  ConsumerBeatResponse response{
+      .member_id = member_id,
+      .member_epoch = current.epoch,
+      .heartbeat_interval_ms = static_cast<std::int32_t>(change.config().heartbeat_interval / 1ms)};
+  if (is_full_heartbeat(request) || current.assigned != before.assigned)
+    response.assignment = ConsumerBeatResponse::Assignment{by_topic(partitions_of(current.assigned))};
   return response;
 }
 
-ConsumerAnswer GroupShard::consumer_leaves(Effects& out, Group& group, const ConsumerBeat& request, const Now& now) {
+ConsumerBeatResponse GroupShard::consumer_leaves(Effects& out, Group& group, const ConsumerBeat& request,
+                                                 const Now& now) {
   const Code known = group.consumer.check_member(request.member_id, request.instance_id);
   if (known != Code::none) return no_member(known, request);
   if (request.member_epoch == wire::kLeaveEpoch) {
     remove_consumers(out, group, {request.member_id}, now);
   } else {
-    // What it has waits for its successor, as long as its session lasts.
+    // Its assignment is reserved for its successor until its session expires.
     ConsumerChange change = change_of(group, now);
     CurrentAssignment kept = group.consumer.assignment_of(request.member_id);
     kept.epoch = wire::kStaticLeaveEpoch;
@@ -207,7 +210,7 @@ ConsumerChange GroupShard::change_of(Group& group, const Now& now) const {
   return {group.id, group.consumer, group.watch, catalog_, switches_, now.wall};
 }
 
-// Whoever has no deadline gets all the time there is; deadlines of nobody go.
+// Gives members without a deadline the full timeout, and removes the deadlines of former members.
 void GroupShard::watch_consumers(Group& group, const Now& now) const {
   std::erase_if(group.watch.deadlines,
                 [&](const auto& entry) { return group.consumer.member(entry.first) == nullptr; });

@@ -1,4 +1,4 @@
-// Reads of the log for a share group, cut to what was acquired.
+// Reads the log for a share group, and trims the result to the acquired records.
 #include "broker/coord/share/acquire.h"
 
 #include <algorithm>
@@ -11,7 +11,7 @@ namespace {
 
 using Acquired = wire::ShareFetchResponse::Partition;
 
-// Of the batches that were read: what the decider is told, and where each ends.
+// The batches that were read: their description for the decider, and where each ends.
 struct Scanned {
   std::vector<SharePartition::Batch> batches;
   std::vector<std::size_t> ends;
@@ -63,13 +63,13 @@ class Acquisition {
         led_[i] = *led;
       else
         answers_[i].error_code = led.error();
-      if (led && demand_.max_bytes < 0) answers_[i].error_code = wire::ErrorCode::unknown_server_error;  // as Kafka
+      if (led && demand_.max_bytes < 0) answers_[i].error_code = wire::ErrorCode::unknown_server_error;  // as in Kafka
     }
     while (!*demand_.over) {
       const bool late = wiring_->now() >= demand_.deadline;
       again_ = false;
       if (late || co_await has_enough()) {
-        for (std::size_t i = 0; i < answers_.size() && demand_.wish.max_records > 0 && demand_.max_bytes > 0; ++i)
+        for (std::size_t i = 0; i < answers_.size() && demand_.options.max_records > 0 && demand_.max_bytes > 0; ++i)
           co_await take_from(i);
       }
       for (std::size_t i = 0; i < answers_.size(); ++i)
@@ -84,7 +84,7 @@ class Acquisition {
   }
 
  private:
-  // Null: it has nothing to do with this fetch just now.
+  // Returns null if the partition currently takes no part in this fetch.
   SharePartition* queue_at(std::size_t i) {
     if (!led_[i] || led_[i]->dropped != wire::ErrorCode::none || answers_[i].error_code != wire::ErrorCode::none ||
         *demand_.over)
@@ -93,7 +93,7 @@ class Acquisition {
     return queue ? &*queue : nullptr;
   }
 
-  // Nullopt: there is nothing to read.
+  // Returns nullopt if there is nothing to read.
   std::optional<Offset> next_offset(std::size_t i) {
     SharePartition* queue = queue_at(i);
     if (queue == nullptr) return std::nullopt;
@@ -114,7 +114,7 @@ class Acquisition {
   }
 
   env::Task<replica::FetchResult> read(std::size_t i, Offset from, std::int64_t bytes) {
-    const Led& led = *led_[i];
+    const LedPartition& led = *led_[i];
     replica::FetchParams params{.min_bytes = 0,
                                 .max_bytes = static_cast<std::int32_t>(bytes),
                                 .isolation = queue_->config().read_committed ? replica::Isolation::read_committed
@@ -137,12 +137,12 @@ class Acquisition {
     co_return missing <= 0;
   }
 
-  // No more is read than the records that are wished for will probably need.
-  [[nodiscard]] std::int64_t bytes_to_read(const Led& led) const {
+  // Estimates the bytes that the requested records need, to avoid reading more.
+  [[nodiscard]] std::int64_t bytes_to_read(const LedPartition& led) const {
     constexpr std::int64_t kFirst = 1 << 20;
     constexpr std::int64_t kLeast = 16 << 10;
     const std::int64_t probable =
-        led.record_bytes == 0 ? kFirst : kLeast + led.record_bytes * demand_.wish.max_records / 4 * 5;
+        led.record_bytes == 0 ? kFirst : kLeast + led.record_bytes * demand_.options.max_records / 4 * 5;
     return std::min(probable, demand_.max_bytes);
   }
 
@@ -152,7 +152,7 @@ class Acquisition {
     const replica::FetchResult result = co_await read(i, *from, bytes_to_read(*led_[i]));
     SharePartition* queue = queue_at(i);
     if (queue == nullptr) co_return;
-    if (result.error == wire::ErrorCode::offset_out_of_range) co_return;  // the log's start has just moved
+    if (result.error == wire::ErrorCode::offset_out_of_range) co_return;  // the log start offset just moved
     const bool deposed =
         result.error == wire::ErrorCode::fenced_leader_epoch || result.error == wire::ErrorCode::unknown_leader_epoch;
     answers_[i].error_code = deposed ? wire::ErrorCode::not_leader_or_follower : result.error;
@@ -161,17 +161,17 @@ class Acquisition {
     led_[i]->record_bytes =
         1 + std::ssize(result.records.view) / (scanned.batches.back().last - scanned.batches.front().first + 1);
     Acquired& answer = answers_[i];
-    answer.acquired_records = queue->acquire(*from, scanned.batches, demand_.wish, wiring_->now());
+    answer.acquired_records = queue->acquire(*from, scanned.batches, demand_.options, wiring_->now());
     queue_->changed(false);
     if (answer.acquired_records.empty()) {
-      again_ = again_ || queue->next_offset() != from;  // they were aborted, or another was quicker
+      again_ = again_ || queue->next_offset() != from;  // they were aborted, or another member took them
       co_return;
     }
     found_ = true;
     answer.records = cut_to(answer.acquired_records, scanned, result.records);
     demand_.max_bytes -= std::ssize(answer.records.view);
     for (const wire::AcquiredRecords& range : answer.acquired_records)
-      demand_.wish.max_records -= range.last_offset - range.first_offset + 1;
+      demand_.options.max_records -= range.last_offset - range.first_offset + 1;
   }
 
   const Wiring* wiring_;

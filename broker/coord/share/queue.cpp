@@ -1,4 +1,4 @@
-// Which partitions a share group is served here, and the task that has their states kept.
+// Tracks the partitions that this broker serves for a share group, and persists their states.
 #include "broker/coord/share/queue.h"
 
 #include <fmt/format.h>
@@ -17,8 +17,8 @@ namespace {
 
 constexpr Duration kCoordinatorWithin = 2s;
 constexpr Duration kAskAgainAfter = 50ms;
-constexpr std::size_t kBatchesAtOnce = 10'000;  // of one write, so that it fits into a batch of the log
-constexpr std::size_t kBatchesOfAState = 20;    // what a state takes beside them
+constexpr std::size_t kBatchesAtOnce = 10'000;  // per write, so that it fits into a log batch
+constexpr std::size_t kBatchesOfAState = 20;    // the overhead of a state, in batches
 
 template <class Topics>
 auto& partitions_in(Topics& topics, const Uuid& id) {
@@ -52,7 +52,7 @@ std::expected<LedPtr, ErrorCode> Queue::lead(const PartitionKey& key) {
     return before;
   }
   if (before) drop(before, ErrorCode::not_leader_or_follower);
-  LedPtr led = std::make_shared<Led>(key, at, *epoch, wiring_->log->watch(at, offers_));
+  LedPtr led = std::make_shared<LedPartition>(key, at, *epoch, wiring_->log->watch(at, offers_));
   led_[key] = led;
   changed(false);
   return led;
@@ -96,20 +96,20 @@ void Queue::drop(const LedPtr& led, ErrorCode why) {
   written_.notify_all();
 }
 
-// True: for good.
+// Returns true if the error is permanent.
 bool Queue::refused(const LedPtr& led, ErrorCode answer) {
   if (answer == ErrorCode::fenced_leader_epoch || answer == ErrorCode::fenced_state_epoch) {
     ORDEAL_MARK("share.fenced");
     drop(led, ErrorCode::not_leader_or_follower);
   } else if (answer != ErrorCode::none && !wire::is_retriable(answer)) {
-    drop(led, ErrorCode::unknown_server_error);  // the group has no such queue
+    drop(led, ErrorCode::unknown_server_error);  // the group has no such share-partition
   }
   return led->dropped != ErrorCode::none;
 }
 
-env::Task<ErrorCode> Queue::kept(LedPtr led, std::uint64_t version, Instant deadline) {
+env::Task<ErrorCode> Queue::wait_persisted(LedPtr led, std::uint64_t version, Instant deadline) {
   const std::optional<SharePartition>& queue = led->queue;
-  while (!queue || queue->kept_version() < version) {
+  while (!queue || queue->persisted_version() < version) {
     if (led->dropped != ErrorCode::none) co_return led->dropped;
     if (!co_await written_.wait(deadline)) co_return ErrorCode::coordinator_not_available;
   }
@@ -128,7 +128,7 @@ void Queue::stop() {
   changed(true);
 }
 
-// Returns when it is to be called again.
+// Returns the time of the next call.
 Instant Queue::expire() {
   Instant next = kForever;
   for (const auto& [key, led] : led_) {
@@ -152,7 +152,7 @@ env::Task<> Queue::run() {
       ORDEAL_MARK("share.coordinator_away");
       if (!stopped_) co_await wiring_->env->scheduler.sleep_for(kAskAgainAfter);
     } else if (!work_due_) {
-      // Offsets are set while a group has no members: the next ones are to find what the coordinator has then.
+      // Offsets are altered while a group is empty, so the next members must get the state from the coordinator.
       if (sessions_ == 0)
         stop();
       else
@@ -161,7 +161,7 @@ env::Task<> Queue::run() {
   }
 }
 
-// Without results if the coordinator was not reached.
+// The response has no results if the coordinator was unreachable.
 template <class Request>
 env::Task<typename Request::Response> Queue::ask(Request request) {
   using Response = Request::Response;
@@ -241,7 +241,7 @@ env::Task<bool> Queue::write_states() {
   std::vector<Write> due;
   for (const auto& [key, led] : led_) {
     std::optional<SharePartition>& queue = led->queue;
-    if (queue && queue->version() > queue->kept_version()) due.push_back({led, &*queue, queue->version()});
+    if (queue && queue->version() > queue->persisted_version()) due.push_back({led, &*queue, queue->version()});
   }
   if (due.empty()) co_return true;
   std::ranges::stable_sort(due, {}, [](const Write& write) { return write.led->written_in; });
@@ -254,7 +254,7 @@ env::Task<bool> Queue::write_states() {
       work_due_ = true;
       break;
     }
-    Led& led = *write.led;
+    LedPartition& led = *write.led;
     SharePartition::State state = write.queue->state();
     batches += kBatchesOfAState + state.batches.size();
     write.start = state.start;
@@ -269,7 +269,7 @@ env::Task<bool> Queue::write_states() {
       const auto asked = open.find({topic.topic_id, result.partition});
       if (asked == open.end()) continue;
       const Write& write = asked->second;
-      if (result.error_code == ErrorCode::none) write.queue->kept(write.version, write.start);
+      if (result.error_code == ErrorCode::none) write.queue->on_persisted(write.version, write.start);
       if (result.error_code == ErrorCode::none || refused(write.led, result.error_code)) open.erase(asked);
     }
   }

@@ -1,4 +1,4 @@
-// DescribeQuorum, AddRaftVoter and RemoveRaftVoter: shows and changes who votes on the metadata log (KIP-853).
+// DescribeQuorum, AddRaftVoter and RemoveRaftVoter, which describe and change the metadata quorum (KIP-853).
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,7 +13,7 @@ using wire::ErrorCode;
 
 namespace {
 
-constexpr Duration kQuorumPatience = 5s;  // of requests that name none
+constexpr Duration kQuorumTimeout = 5s;  // for requests without a timeout
 
 wire::DescribeQuorumResponse::PartitionData quorum_data(const BrokerConfig& config,
                                                         const meta::DescribeQuorumResponse& quorum) {
@@ -21,7 +21,7 @@ wire::DescribeQuorumResponse::PartitionData quorum_data(const BrokerConfig& conf
   data.error_message = "";
   data.leader_id = quorum.leader();
   data.leader_epoch = static_cast<std::int32_t>(quorum.term());
-  data.high_watermark = quorum.commit() + 1;  // Kafka counts ends, Raft counts entries from one
+  data.high_watermark = quorum.commit() + 1;  // Kafka uses end offsets; Raft indexes start at 1
   for (const auto& replica : quorum.replicas()) {
     wire::DescribeQuorumResponse::ReplicaState state;
     state.replica_id = replica.node_id();
@@ -76,7 +76,7 @@ env::Task<wire::DescribeQuorumResponse> describe_quorum(Services& services, wire
   }
   meta::ControllerRequest forward;
   forward.mutable_describe_quorum();
-  const auto answer = co_await services.metadata.call_controller(std::move(forward), services.in(kQuorumPatience));
+  const auto answer = co_await services.metadata.call_controller(std::move(forward), services.in(kQuorumTimeout));
   if (const std::optional<ControllerFailure> failure = failure_of(answer)) {
     response.error_code = failure->code;
     response.error_message = failure->text;
@@ -122,7 +122,7 @@ env::Task<wire::RemoveRaftVoterResponse> remove_raft_voter(Services& services, w
   meta::ControllerRequest forward;
   forward.mutable_alter_voters()->set_remove(true);
   forward.mutable_alter_voters()->set_node_id(request.voter_id);
-  const auto answer = co_await services.metadata.call_controller(std::move(forward), services.in(kQuorumPatience));
+  const auto answer = co_await services.metadata.call_controller(std::move(forward), services.in(kQuorumTimeout));
   co_return Response{voter_result(answer)};
 }
 // NOLINTEND(cppcoreguidelines-avoid-reference-coroutine-parameters)

@@ -1,4 +1,4 @@
-// What heartbeats say of epochs and assignments, and fetches and acknowledgements of a queue's records.
+// Describes the epochs and assignments in heartbeats, and the records in share fetches and acknowledgements.
 #include "broker/simulated/messages/group_words.h"
 
 #include <fmt/format.h>
@@ -11,11 +11,11 @@
 namespace ordeal::sim {
 namespace {
 
-MessageText refusal(wire::ErrorCode code) { return {"refused: " + error_words(code), {}}; }
+MessageText refusal(wire::ErrorCode code) { return {"rejected: " + error_words(code), {}}; }
 
-std::string member_says(std::int32_t epoch) {
+std::string describe_heartbeat(std::int32_t epoch) {
   if (epoch == wire::kJoinEpoch) return "join";
-  if (epoch == wire::kStaticLeaveEpoch) return "leave, to be back";
+  if (epoch == wire::kStaticLeaveEpoch) return "leave temporarily (static member)";
   return epoch == wire::kLeaveEpoch ? "leave" : fmt::format("heartbeat in epoch {}", epoch);
 }
 
@@ -26,19 +26,19 @@ MessageText with_partitions(const std::string& say, const std::vector<wire::Part
     for (const std::int32_t partition : topic.partitions)
       told.parts.push_back({partition_name(names.of(topic.topic_id), partition), ""});
   if (told.parts.empty()) told.say += " nothing";
-  return {sentence(told), {}};  // the message is about none of them, nor is its answer
+  return {sentence(told), {}};  // neither the request nor its response counts as being about these partitions
 }
 
 template <class Response>
 MessageText heartbeat_answer(const Response& body, const TopicNames& names) {
   if (body.error_code != wire::ErrorCode::none) return refusal(body.error_code);
-  if (body.member_epoch < 0) return {"you have left", {}};
-  const std::string say = fmt::format("your epoch is {}", body.member_epoch);
+  if (body.member_epoch < 0) return {"left the group", {}};
+  const std::string say = fmt::format("member epoch {}", body.member_epoch);
   if (!body.assignment) return {say, {}};
-  return with_partitions(say + ", you have", body.assignment->topic_partitions, names);
+  return with_partitions(say + ", assigned", body.assignment->topic_partitions, names);
 }
 
-// The first few, each by `tell`.
+// Describes the first few ranges, each with `tell`.
 template <class Range, class Tell>
 std::string first_runs(const std::vector<Range>& all, const Tell& tell) {
   constexpr std::size_t kShown = 3;
@@ -76,7 +76,7 @@ MessageText of_session(const char* verb, const Request& body, const TopicNames& 
   return told;
 }
 
-// `tell` says what a partition without an error got; nothing: it is left out.
+// `tell` describes a partition without an error. A partition with an empty description is omitted.
 template <class Response, class Tell>
 MessageText of_partitions(const char* say, const Response& body, const TopicNames& names, const Tell& tell) {
   if (body.error_code != wire::ErrorCode::none) return refusal(body.error_code);
@@ -95,9 +95,9 @@ MessageText of_partitions(const char* say, const Response& body, const TopicName
 }  // namespace
 
 MessageText words(const wire::ConsumerGroupHeartbeatRequest& body, const TopicNames& names) {
-  const std::string say = member_says(body.member_epoch);
+  const std::string say = describe_heartbeat(body.member_epoch);
   if (!body.topic_partitions || body.member_epoch <= 0) return {say, {}};
-  return with_partitions(say + ", I have", *body.topic_partitions, names);
+  return with_partitions(say + ", owns", *body.topic_partitions, names);
 }
 
 MessageText words(const wire::ConsumerGroupHeartbeatResponse& body, const TopicNames& names) {
@@ -105,7 +105,7 @@ MessageText words(const wire::ConsumerGroupHeartbeatResponse& body, const TopicN
 }
 
 MessageText words(const wire::ShareGroupHeartbeatRequest& body, const TopicNames& /*names*/) {
-  return {member_says(body.member_epoch), {}};
+  return {describe_heartbeat(body.member_epoch), {}};
 }
 
 MessageText words(const wire::ShareGroupHeartbeatResponse& body, const TopicNames& names) {

@@ -1,4 +1,4 @@
-// Judges the transactions of a trial's own clients, and with them what the trial's own checks say of its log.
+// Checks the transactions of a trial's clients, and merges in the findings of the trial's own log checks.
 #include "checker/command/operations/transactions.h"
 
 #include <fmt/format.h>
@@ -17,7 +17,7 @@
 namespace ordeal::command {
 namespace {
 
-// As transactions call it; empty: it is not about a log that anybody can have.
+// Returns the anomaly name that the transaction checker uses for a property, or "" if it applies only to trials.
 std::string_view name_of(const checker::Property& property) {
   constexpr std::string_view kAlike[] = {"lost-write",        "unseen",
                                          "vanished-read",     "inconsistent-offsets",
@@ -32,7 +32,7 @@ std::string_view name_of(const checker::Property& property) {
 }
 
 void add_verdict(const checker::Verdict& verdict, cycles::Transactions& txns) {
-  // What was found without the trial's settings is told by its verdict, if at all.
+  // The trial's verdict takes its settings into account, so it replaces the findings that were made without them.
   for (const checker::Property& property : verdict.properties)
     std::erase_if(txns.flaws, [name = name_of(property)](const cycles::Flaw& flaw) { return flaw.name == name; });
   for (const checker::Property& property : verdict.properties) {
@@ -60,8 +60,8 @@ Result<const cycles::Profile*> profile_of(const Asked& asked) {
   std::string names;
   for (const cycles::Profile& other : cycles::profiles())
     if (other.model == *model) names += (names.empty() ? "" : ", ") + other.name;
-  return fail(Errc::invalid_argument,
-              fmt::format("'{}' is no profile of {}. There are: {}", asked.profile, asked.model, names));
+  return fail(Errc::invalid_argument, fmt::format("'{}' is not a profile of the model {}; choose one of: {}",
+                                                  asked.profile, asked.model, names));
 }
 
 Result<Judged> judged(const Result<cycles::Transactions>& txns, const cycles::Profile& profile, const Asked& asked,
@@ -89,7 +89,7 @@ Result<Judged> judge_transactions_of_trial(const std::string& folder, const Aske
   }
   if (asked.exports && context.settings.compaction)
     return fail(Errc::invalid_argument,
-                folder + ": operations of a compacted log cannot be judged, so none are written");
+                folder + ": the operations of a compacted log cannot be checked, so they are not exported");
   auto txns = cycles::recorded(*history);
   if (!txns) return fail(txns.error());
   const auto verdict = checker::check(*history, context, {.threads = static_cast<unsigned>(asked.threads)});
