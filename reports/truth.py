@@ -8,6 +8,7 @@ import json
 from pathlib import Path
 
 BEGIN, END = "<!-- table: ./ordeal truth --record -->", "<!-- end of table -->"
+PAGE = "evidence/ground-truth.md"  # relative to the directory of truth.json
 BROKERS = {"ordeal": "our broker", "kafka": "Apache Kafka"}
 SETTLED = "undecided"
 QUESTIONS = {"durable": "what becomes of acknowledged writes", "exactly-once": "what a pipeline makes of its inputs"}  # by the strict promise set
@@ -18,7 +19,7 @@ def record(path: Path, rows: list[dict]) -> None:
     known = json.loads(path.read_text())["rows"] if path.is_file() else []
     merged = merge(known, [kept(row) for row in rows])
     path.write_text(json.dumps({"schema": 1, "command": "./ordeal truth --record", "rows": merged}, indent=1) + "\n")
-    page = path.with_suffix(".md")
+    page = path.parent / PAGE
     page.write_text(filled(page.read_text(encoding="utf-8"), table(merged)), encoding="utf-8")
 
 

@@ -104,7 +104,7 @@ def test_the_record_keeps_what_was_not_run_again(tmp_path):
 
 def test_the_page_in_the_documents_says_what_was_recorded():
     record = json.loads((ROOT / "docs" / "corpus.json").read_text())
-    assert (ROOT / "docs" / "corpus.md").read_text() == pages.markdown(record)
+    assert (ROOT / "docs" / "evidence" / "known-bugs.md").read_text() == pages.markdown(record)
 
 
 def test_steps_are_told_in_words():

@@ -162,7 +162,8 @@ def test_rows_replace_those_of_the_same_configuration_and_broker_only():
 
 
 def test_the_record_replaces_the_table_and_nothing_else(tmp_path):
-    page = tmp_path / "truth.md"
+    page = tmp_path / pages.PAGE
+    page.parent.mkdir()
     page.write_text(f"before\n{pages.BEGIN}\nold\n{pages.END}\nafter\n")
     pages.record(tmp_path / "truth.json", [row(), row(target="ordeal", code="differs", why_not="no lost write was found")])
     text = page.read_text()
@@ -173,5 +174,5 @@ def test_the_record_replaces_the_table_and_nothing_else(tmp_path):
 
 def test_the_page_in_docs_is_that_of_its_figures():
     path = ROOT / "docs" / "truth.json"
-    text = path.with_suffix(".md").read_text(encoding="utf-8")
+    text = (path.parent / pages.PAGE).read_text(encoding="utf-8")
     assert pages.filled(text, pages.table(json.loads(path.read_text())["rows"])) == text

@@ -162,7 +162,7 @@ def record(folder: Path, terminal) -> None:
     fresh = json.loads((folder / "corpus.json").read_text())
     merged = pages.merge(json.loads(RECORD.read_text()) if RECORD.is_file() else {}, fresh)
     RECORD.write_text(json.dumps(merged, indent=1) + "\n")
-    page = RECORD.with_suffix(".md")
+    page = RECORD.parent / "evidence" / "known-bugs.md"
     page.write_text(pages.markdown(merged), encoding="utf-8")
     terminal.line(f"recorded: {paths.shown(RECORD)}, {paths.shown(page)}")
 

@@ -13,7 +13,7 @@ from ordeal.conform.compare import Difference
 from ordeal.errors import OrdealError
 
 WANTED = Path(__file__).with_name("known.yaml")
-PAGE = paths.ROOT / "docs" / "conform.md"
+PAGE = paths.ROOT / "docs" / "broker" / "differences.md"
 BEGIN, END = "<!-- known -->\n", "<!-- /known -->"
 
 Excuse = tuple[str, str]  # the conversation's name, and the place in it
