@@ -1,4 +1,4 @@
-"""The ledger of simulated seeds: docs/ledger.json, and its table in docs/simulation.md.
+"""The ledger of simulated seeds: docs/ledger.json, and its table in docs/evidence/simulation.md.
 
 A row says: at this commit these seeds were played with these options, and so many were violated. Rows are only ever entered
 when asked for, by a program built from exactly the commit that they name; more seeds of the same commit and options extend
@@ -14,7 +14,7 @@ from ordeal.errors import OrdealError, usage
 from ordeal.terminal import seconds
 
 FILE = paths.ROOT / "docs" / "ledger.json"
-PAGE = paths.ROOT / "docs" / "simulation.md"
+PAGE = paths.ROOT / "docs" / "evidence" / "simulation.md"
 BEGIN, END = "<!-- ledger: written by ./ordeal soak --sim --ledger -->", "<!-- end of the ledger -->"
 SUMS = ("worlds", "violations", "unknown", "harness", "took_s", "cpu_s", "simulated_s")
 
@@ -71,7 +71,7 @@ def write(rows: list[dict], path: Path = FILE, page: Path = PAGE) -> None:
 
 def inserted(text: str, rows: list[dict]) -> str:
     if BEGIN not in text or END not in text:
-        raise OrdealError("docs/simulation.md has lost the place of the ledger", f"put the lines {BEGIN} and {END} back")
+        raise OrdealError("docs/evidence/simulation.md has lost the place of the ledger", f"put the lines {BEGIN} and {END} back")
     return re.sub(re.escape(BEGIN) + ".*?" + re.escape(END), lambda _: BEGIN + "\n" + table(rows) + END, text, flags=re.DOTALL)
 
 
@@ -84,4 +84,4 @@ def table(rows: list[dict]) -> str:
         out.append(f"| `{row['commit']}`<br>{row['date']} | {row['first']} to {row['last']} | {row['worlds']:,} | {row['violations']} | {row['unknown']} "
                    f"| {row['harness']} | {row['simulated_s'] / 3600:.1f} h | {seconds(row['took_s'])} | {row['marks'] - len(row['never'])} of {row['marks']} | `{command}` |")
     never = rows[0]["never"]
-    return "\n".join(out) + "\n\n" + (f"Never reached by the newest: {', '.join(f'`{n}`' for n in never)}.\n" if never else "The newest reached every mark.\n")
+    return "\n".join(out) + "\n\n" + ("[ledger.json](../ledger.json) lists the marks that were not reached.\n" if never else "Every mark was reached.\n")

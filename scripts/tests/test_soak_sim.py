@@ -64,7 +64,7 @@ def test_rows_of_one_commit_grow_and_others_stay():
     assert [r["commit"] for r in rows] == ["def", "abc"], "the newest stands first"
     text = ledger.table(rows)
     assert "| 1 to 300 | 300 | 1 |" in text and "`./ordeal soak --sim --first 1 --seeds 100`" in text and "1 of 3" in text
-    assert "`raft.x`" in text.splitlines()[-1]
+    assert "raft.x" in rows[0]["never"] and "(../ledger.json)" in text.splitlines()[-1]
 
 
 def test_a_branch_reached_once_is_reached():
@@ -88,13 +88,13 @@ def test_the_ledger_is_for_programs_of_exactly_one_commit(monkeypatch):
 
 
 def test_the_page_shows_the_ledger_as_it_is():
-    text = (ROOT / "docs" / "simulation.md").read_text()
+    text = (ROOT / "docs" / "evidence" / "simulation.md").read_text()
     assert ledger.inserted(text, ledger.read()) == text
 
 
 def test_an_entry_changes_the_file_and_the_table_and_nothing_else(tmp_path):
     page, file = tmp_path / "simulation.md", tmp_path / "ledger.json"
-    before = (ROOT / "docs" / "simulation.md").read_text()
+    before = (ROOT / "docs" / "evidence" / "simulation.md").read_text()
     page.write_text(before)
     ledger.write([row(1, 50)], file, page)
     after = page.read_text()
