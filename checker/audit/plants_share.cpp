@@ -14,7 +14,7 @@ namespace {
 // A delivery, and another one of the same partition that the plant edits.
 struct Deliveries {
   std::uint16_t object = 0;
-  const ShareQueue* queue = nullptr;
+  const ShareHistory* queue = nullptr;
   const Acquisition* first = nullptr;
   const Acquisition* other = nullptr;
 };
@@ -24,7 +24,7 @@ template <class Wanted>
 std::vector<Deliveries> deliveries(const Recorded& run, const Wanted& wanted) {
   std::vector<Deliveries> sites;
   for (std::size_t object = 0; object < run.journal.queues.size(); ++object)
-    for (const ShareQueue& queue : run.journal.queues[object])
+    for (const ShareHistory& queue : run.journal.queues[object])
       for (const Acquisition& one : queue.acquisitions)
         if (wanted(one, queue)) sites.push_back({static_cast<std::uint16_t>(object), &queue, &one});
   return sites;
@@ -38,7 +38,7 @@ std::vector<Deliveries> paired(const std::vector<Deliveries>& sites, const Fits&
   for (std::size_t i = 0; i < sites.size(); i += sites.size() / kSample + 1) {
     Deliveries site = sites[i];
     for (const Acquisition& other : site.queue->acquisitions) {
-      const bool earliest = site.other == nullptr || other.got_ns < site.other->got_ns;
+      const bool earliest = site.other == nullptr || other.received_ns < site.other->received_ns;
       if (earliest && other.offset != site.first->offset && fits(*site.first, other)) site.other = &other;
     }
     if (site.other != nullptr) pairs.push_back(site);
@@ -64,7 +64,7 @@ void deliver_again(const Recorded& run, Draft& draft, const Deliveries& site) {
 void withhold(Draft& draft, const Deliveries& site, std::uint64_t after_ns) {
   std::vector<RecordRef> unwanted;
   for (const Acquisition& one : site.queue->acquisitions)
-    if (one.offset == site.first->offset && one.got_ns > after_ns)
+    if (one.offset == site.first->offset && one.received_ns > after_ns)
       unwanted.insert(unwanted.end(), {one.acquired, one.invoke, one.done});
   for (const RecordRef& ref : unwanted)
     if (ref.valid()) draft.at(ref).object = history::kNoObject;
@@ -75,34 +75,34 @@ void withhold(Draft& draft, const Deliveries& site, std::uint64_t after_ns) {
   });
 }
 
-bool confirmed(const Acquisition& one) { return one.said == Sent::ok; }
+bool confirmed(const Acquisition& one) { return one.ack_state == Sent::ok; }
 
 bool polled_afterwards(const Acquisition& first, const Acquisition& other) {
-  return other.polled_ns > first.answered_ns;
+  return other.polled_ns > first.ack_done_ns;
 }
 
 // Another member is waiting in a poll while the first holds the lock, and receives the record at once.
 Plants lock_twice(const Recorded& run) {
-  const auto held = deliveries(run, [](const Acquisition& one, const ShareQueue&) { return confirmed(one); });
+  const auto held = deliveries(run, [](const Acquisition& one, const ShareHistory&) { return confirmed(one); });
   const auto waits = [](const Acquisition& first, const Acquisition& other) {
-    return other.process != first.process && confirmed(other) && other.polled_ns < first.said_ns &&
-           other.got_ns > first.got_ns;
+    return other.process != first.process && confirmed(other) && other.polled_ns < first.ack_sent_ns &&
+           other.received_ns > first.received_ns;
   };
   return at_sites(paired(held, waits), [&run](Draft& draft, const Deliveries& site) {
     deliver_again(run, draft, site);
-    draft.at(site.other->acquired).time_ns = std::max(site.first->got_ns + 1, site.other->polled_ns);
+    draft.at(site.other->acquired).time_ns = std::max(site.first->received_ns + 1, site.other->polled_ns);
   });
 }
 
 Plants deliver_settled(const Recorded& run) {
   const auto settled =
-      deliveries(run, [](const Acquisition& one, const ShareQueue&) { return confirmed(one) && one.settles(); });
+      deliveries(run, [](const Acquisition& one, const ShareHistory&) { return confirmed(one) && one.settles(); });
   return at_sites(paired(settled, polled_afterwards),
                   [&run](Draft& draft, const Deliveries& site) { deliver_again(run, draft, site); });
 }
 
 Plants exceed_limit(const Recorded& run) {
-  const auto last = deliveries(run, [](const Acquisition& one, const ShareQueue& queue) {
+  const auto last = deliveries(run, [](const Acquisition& one, const ShareHistory& queue) {
     return one.count >= queue.limit && !(one.settles() && confirmed(one));
   });
   return at_sites(paired(last, polled_afterwards),
@@ -110,7 +110,7 @@ Plants exceed_limit(const Recorded& run) {
 }
 
 Plants repeat_count(const Recorded& run) {
-  const auto redelivered = deliveries(run, [](const Acquisition& one, const ShareQueue& queue) {
+  const auto redelivered = deliveries(run, [](const Acquisition& one, const ShareHistory& queue) {
     return confirmed(one) && !one.settles() && &one != &queue.acquisitions.back() &&
            std::next(&one)->offset == one.offset;
   });
@@ -121,18 +121,19 @@ Plants repeat_count(const Recorded& run) {
 }
 
 Plants skip_record(const Recorded& run) {
-  const auto fresh = deliveries(run, [](const Acquisition& one, const ShareQueue&) { return one.count == 1; });
+  const auto fresh = deliveries(run, [](const Acquisition& one, const ShareHistory&) { return one.count == 1; });
   return at_sites(fresh, [](Draft& draft, const Deliveries& site) { withhold(draft, site, 0); });
 }
 
 // The lock of a member that did not acknowledge never expires, so the group's start offset stays at its record.
 Plants keep_lock(const Recorded& run) {
-  const auto abandoned = deliveries(run, [](const Acquisition& one, const ShareQueue& queue) {
-    return (!one.outcome || (!confirmed(one) && one.session_held) || one.said == Sent::fail) && queue.audited.valid();
+  const auto abandoned = deliveries(run, [](const Acquisition& one, const ShareHistory& queue) {
+    return (!one.outcome || (!confirmed(one) && one.session_open) || one.ack_state == Sent::fail) &&
+           queue.audited.valid();
   });
   return at_sites(abandoned, [](Draft& draft, const Deliveries& site) {
     draft.at(site.queue->audited).offset = site.first->offset;
-    withhold(draft, site, site.first->got_ns);
+    withhold(draft, site, site.first->received_ns);
   });
 }
 
