@@ -1,4 +1,4 @@
-"""Writes a made-up but plausible run folder: `python -m reports.samples.make pass|fail|unknown DIR`.
+"""Writes a made-up but plausible run folder: `python -m ordeal.reports.samples.make pass|fail|unknown DIR`.
 
 The shapes are those of docs/formats; the numbers come from a fixed seed, so a picture of the page can be compared
 from one change to the next.
@@ -289,5 +289,5 @@ def write(kind: str, folder: Path) -> Path:
 
 if __name__ == "__main__":
     if len(sys.argv) != 3 or sys.argv[1] not in ("pass", "fail", "unknown"):
-        sys.exit("usage: python -m reports.samples.make pass|fail|unknown DIR")
+        sys.exit("usage: python -m ordeal.reports.samples.make pass|fail|unknown DIR")
     write(sys.argv[1], Path(sys.argv[2]))

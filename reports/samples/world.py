@@ -1,6 +1,6 @@
 """A made-up simulated world that failed: the failing sample, with the messages and traces around its violation.
 
-`python -m reports.samples.world DIR`
+`python -m ordeal.reports.samples.world DIR`
 """
 
 import json
@@ -8,8 +8,8 @@ import random
 import sys
 from pathlib import Path
 
-from reports.samples import make
-from reports.samples.make import SECOND, at
+from ordeal.reports.samples import make
+from ordeal.reports.samples.make import SECOND, at
 
 BEGIN, END = 22.6, 25.2
 MS = SECOND // 1000
@@ -74,5 +74,5 @@ def write(folder: Path) -> Path:
 
 if __name__ == "__main__":
     if len(sys.argv) != 2:
-        sys.exit("usage: python -m reports.samples.world DIR")
+        sys.exit("usage: python -m ordeal.reports.samples.world DIR")
     write(Path(sys.argv[1]))

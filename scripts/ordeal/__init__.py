@@ -4,6 +4,10 @@ It holds no broker logic, injects no fault itself and computes no statistic over
 checker judges and aggregates, and this package puts them together and shows what they said.
 """
 
+from ordeal import _moved
+
+_moved.install()
+
 __version__ = "0.1.0"
 __all__ = ["Broker", "OrdealError", "Property", "Verdict", "World", "check", "command", "read", "run", "sim"]
 

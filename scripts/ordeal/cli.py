@@ -11,7 +11,7 @@ import signal
 import sys
 
 from ordeal import __version__, paths, runs
-from ordeal.errors import HARNESS, INTERRUPTED, USAGE, OrdealError, meant, usage
+from ordeal.errors import HARNESS, INTERRUPTED, USAGE, OrdealError, meant
 from ordeal.printable import error_text
 from ordeal.terminal import Terminal
 
@@ -72,13 +72,6 @@ class Parser(argparse.ArgumentParser):
             hint = meant(word, known)
         sys.stderr.write(error_text(message + hint, f"{self.prog.replace('ordeal', paths.COMMAND, 1)} --help", program=self.prog))
         raise SystemExit(USAGE)
-
-
-def setting(text: str) -> tuple[str, str]:
-    key, sign, value = text.partition("=")
-    if not sign or not key:
-        raise usage(f"--set {text}: write KEY=VALUE")
-    return key.strip(), value.strip()
 
 
 def top_help() -> str:

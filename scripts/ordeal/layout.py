@@ -7,8 +7,8 @@ namespaces, so any number of trials share these addresses.
 import json
 from pathlib import Path
 
-from ordeal import clients, workloads
-from ordeal.spec import PAGE_CACHE, Spec
+from ordeal.config import clients, workloads
+from ordeal.config.spec import PAGE_CACHE, Spec
 
 CLIENT_PORT, REPLICATION_PORT, CONTROLLER_PORT = 9092, 9093, 9094
 SLACK_S = 600  # clients stop when they are told to; this is for a harness that died

@@ -7,7 +7,6 @@ from dataclasses import replace
 import pytest
 from app_world import DECLARED, ID, World, broken, story
 
-from ordeal import options
 from ordeal.app import inputs, matching
 from ordeal.app.declaration import SINK, App, Destination, Source
 from ordeal.app.drain import Drain
@@ -18,6 +17,7 @@ from ordeal.app.logs import Batch, Record
 from ordeal.app.quiet import Quiet
 from ordeal.commands import run
 from ordeal.errors import USAGE, OrdealError
+from ordeal.trial import options
 
 
 def test_transactions_with_an_aborted_attempt_are_exactly_once():

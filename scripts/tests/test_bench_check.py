@@ -11,7 +11,7 @@ from ordeal import paths
 from ordeal.bench import judges
 from ordeal.commands import bench
 from ordeal.errors import OrdealError
-from reports import checker as page
+from ordeal.reports import checker as page
 
 
 @pytest.fixture(scope="module")

@@ -10,7 +10,8 @@ from pathlib import Path
 import pytest
 from tree import ROOT
 
-from ordeal import apart, paths
+from ordeal import paths
+from ordeal.toolchain import edited_files
 
 SOURCES = ("CMakeLists.txt", "CMakePresets.json", "cmake", "broker", "checker", "faults", "simulator", "workloads")
 ALWAYS_APART = "command_line.cpp"
@@ -68,7 +69,7 @@ def test_an_edited_file_leaves_its_batch_and_nobody_else_moves(tmp_path, monkeyp
     folder.mkdir(parents=True)
 
     def configured(whole=False, draft=False):
-        apart.update(folder, whole, draft)
+        edited_files.update(folder, whole, draft)
         subprocess.run(["cmake", "--preset", "dev"], cwd=tmp_path, capture_output=True, check=True)
         return compiled(tmp_path)
 
@@ -98,7 +99,7 @@ def test_an_edited_file_leaves_its_batch_and_nobody_else_moves(tmp_path, monkeyp
 def test_without_git_or_with_files_that_went_nothing_stands_apart(tmp_path, monkeypatch, known):
     monkeypatch.setattr(paths, "ROOT", tmp_path)
     (tmp_path / "apart.cmake").write_text(known)
-    apart.update(tmp_path, whole=False)
+    edited_files.update(tmp_path, whole=False)
     assert (tmp_path / "apart.cmake").read_text() == "set(ORDEAL_EDITED)\nset(ORDEAL_ADDED)\n"
 
 

@@ -87,11 +87,13 @@ def test_what_goes_wrong_around_the_cluster_is_never_a_pass(tmp_path, wrong, cod
 
 
 def test_a_client_that_never_connects_is_a_harness_failure(tmp_path, monkeypatch):
-    from ordeal import build, options, runs, trial
-    from ordeal.targets.ordeal import OrdealBroker
+    from ordeal import runs
     from ordeal.cli import Parser
     from ordeal.errors import OrdealError
+    from ordeal.targets.ordeal import OrdealBroker
     from ordeal.terminal import Terminal
+    from ordeal.toolchain import build
+    from ordeal.trial import options, trial
 
     for name, value in (("ORDEAL_BIN", str(FAKES)), ("ORDEAL_RUNS", str(tmp_path)), ("ORDEAL_FAKE", "client-never-connects")):
         monkeypatch.setenv(name, value)

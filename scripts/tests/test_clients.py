@@ -6,7 +6,8 @@ import sys
 
 import pytest
 
-from ordeal import clients, paths
+from ordeal import paths
+from ordeal.config import clients
 from ordeal.errors import USAGE, OrdealError
 from ordeal.terminal import Terminal
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from ordeal import plans
-from ordeal.scenarios import has_conditions
+from ordeal.config import plans
+from ordeal.config.scenarios import has_conditions
 
 
 @pytest.mark.parametrize(

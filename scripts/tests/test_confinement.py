@@ -9,8 +9,9 @@ import pytest
 from test_cli import ordeal
 from tree import ROOT
 
-from ordeal import Broker, OrdealError, clients, confinement, runs
+from ordeal import Broker, OrdealError, confinement, runs
 from ordeal.commands import replay, shrink
+from ordeal.config import clients
 from ordeal.targets import kafka_files
 from ordeal.terminal import Terminal
 

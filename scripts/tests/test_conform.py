@@ -2,9 +2,10 @@
 
 import pytest
 
-from ordeal.conform import batches, codec, compare, conversation, generated, known, roles, schema
-from ordeal.conform.primitives import Malformed
+from ordeal.conform import compare, conversation, generated, known, roles
 from ordeal.errors import OrdealError
+from ordeal.kafka import batches, codec, schema
+from ordeal.kafka.primitives import Malformed
 
 APIS = schema.apis()
 

@@ -8,8 +8,8 @@ from test_cli import ordeal
 from test_sim_cli import rows, told
 from tree import ROOT
 
-from reports import corpus as pages
-from reports import steps
+from ordeal.reports import corpus as pages
+from ordeal.reports import steps
 
 
 @pytest.mark.parametrize("words", [["--bug", "A99"], ["--group", "Z"], ["--cap", "0s"], ["--cap", "long"], ["--jobs", "0"], ["--nonsense"], ["--budget", "5s"],

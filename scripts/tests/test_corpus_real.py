@@ -2,7 +2,8 @@
 
 import json
 
-from ordeal import corpus_real, options
+from ordeal.trial import options
+from ordeal.validation import corpus_real
 
 BUG = "repl.count_diverging_fetch"
 

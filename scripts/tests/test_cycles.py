@@ -6,8 +6,8 @@ from types import SimpleNamespace
 import pytest
 from test_check_operations import EXAMPLES, check
 
-from ordeal import failfast
-from reports import cycles
+from ordeal.reports import cycles
+from ordeal.trial.trial import failfast
 
 STEP = {"from": "T1", "to": "T2", "relation": "rw", "key": "x", "text": "T1 read [] of key <b>x</b>"}
 

@@ -7,7 +7,7 @@ import pytest
 from tree import ROOT
 
 from ordeal.cli import COMMANDS
-from ordeal.suites import SUITES
+from ordeal.dev.suites import SUITES
 
 PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")])
 WORKFLOW = ROOT / "docs" / "examples" / "ci-workflow.yml"

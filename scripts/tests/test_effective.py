@@ -2,8 +2,8 @@
 
 from types import SimpleNamespace
 
-from ordeal.effective import settings
-from ordeal.options import PAGE_CACHE
+from ordeal.trial.effective import settings
+from ordeal.trial.options import PAGE_CACHE
 
 SPEC = SimpleNamespace(acks=-1, idempotence=True, rf=3, min_isr=2, durability="fsync", settings={}, topic="t", workload_extra={})
 TOPIC = {"flush.messages": "1", "min.insync.replicas": "2", "unclean.leader.election.enable": "false"}

@@ -10,9 +10,11 @@ from pathlib import Path
 import pytest
 from tree import ROOT
 
-from ordeal import __main__, cli, simulator, verdict
+from ordeal import __main__, cli
 from ordeal.errors import HARNESS, INTERRUPTED, USAGE, OrdealError
+from ordeal.sim import simulator
 from ordeal.terminal import Terminal
+from ordeal.trial import verdict
 
 
 @pytest.mark.parametrize(

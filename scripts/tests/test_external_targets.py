@@ -12,14 +12,15 @@ import threading
 import pytest
 from tree import ROOT
 
-from ordeal import build, options
 from ordeal.cli import Parser
-from ordeal.conform import codec, schema
 from ordeal.errors import HARNESS, USAGE, OrdealError
-from ordeal import containers
+from ordeal.kafka import admin, codec, schema
 from ordeal.targets import external
 from ordeal.terminal import Terminal
-from ordeal.trial import Trial
+from ordeal.testbed import containers
+from ordeal.toolchain import build
+from ordeal.trial import options
+from ordeal.trial.trial import Trial
 
 FAKES = ROOT / "scripts" / "tests" / "fakes"
 EXAMPLE = ROOT / "docs" / "examples" / "command_target.py"
@@ -72,7 +73,7 @@ def cluster():
 # ---- a cluster that runs already ----
 
 def test_the_brokers_are_those_that_the_cluster_tells(cluster):
-    assert external.ask("127.0.0.1", cluster["port"]) == {4: ("127.0.0.1", cluster["port"]), 7: ("127.0.0.1", 9), 101: ("127.0.0.1", 10)}
+    assert admin.discover_brokers([("127.0.0.1", cluster["port"])]) == {4: ("127.0.0.1", cluster["port"]), 7: ("127.0.0.1", 9), 101: ("127.0.0.1", 10)}
     size, key, version, correlation = struct.unpack_from(">ihhi", cluster["asked"][0])
     assert (size, key, version, correlation) == (len(cluster["asked"][0]) - 4, 3, 1, 1)
 
@@ -81,12 +82,12 @@ def test_the_brokers_are_those_that_the_cluster_tells(cluster):
 def test_what_is_no_broker_is_a_harness_failure_with_its_address(cluster, answer):
     cluster["answer"] = answer
     with pytest.raises(OrdealError, match="no broker of the cluster answers") as caught:
-        external.ask_any([("127.0.0.1", cluster["port"])])
+        admin.discover_brokers([("127.0.0.1", cluster["port"])])
     assert f"127.0.0.1:{cluster['port']}" in caught.value.detail and caught.value.code == HARNESS
 
 
 def test_the_first_address_that_answers_is_enough(cluster):
-    assert 7 in external.ask_any([("127.0.0.1", 1), ("127.0.0.1", cluster["port"])])
+    assert 7 in admin.discover_brokers([("127.0.0.1", 1), ("127.0.0.1", cluster["port"])])
 
 
 PLAN = """name: p

@@ -5,7 +5,7 @@ import struct
 
 import pytest
 
-from ordeal.conform.primitives import Malformed
+from ordeal.kafka.primitives import Malformed
 from ordeal.targets import kafka_metadata as metadata
 
 TOPIC = bytes(range(16))

@@ -7,10 +7,12 @@ import re
 import pytest
 from test_cli import trial
 
-from ordeal import layout, options, paths, plans, preflight
+from ordeal import layout, paths
 from ordeal.commands import run
+from ordeal.config import plans
 from ordeal.errors import USAGE, OrdealError
 from ordeal.targets.ordeal import OrdealBroker
+from ordeal.trial.trial import options, preflight
 
 KILL = "steps: [{when: 1h, do: proc.kill, on: n1}]\n"
 

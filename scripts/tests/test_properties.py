@@ -2,10 +2,10 @@
 
 import subprocess
 
+from ordeal.reports.guarantees import areas
 from tree import ROOT
 
 from ordeal import paths
-from reports.guarantees import areas
 
 
 def test_the_manual_says_every_property_in_the_checkers_sentence():

@@ -6,9 +6,9 @@ from html.parser import HTMLParser
 from xml.etree import ElementTree
 
 import pytest
+from ordeal.reports.samples import make
 
-from reports import model, render
-from reports.samples import make
+from ordeal.reports import model, render
 
 KINDS = ("pass", "fail", "unknown")
 VOID = {"meta", "link", "br", "hr", "input", "img"}
@@ -126,8 +126,9 @@ def test_nodes_are_found_in_every_form_of_target(targets, nodes):
 
 
 def test_a_simulated_world_has_its_messages_on_the_page(tmp_path):
-    from reports import messages
-    from reports.samples import world
+    from ordeal.reports.samples import world
+
+    from ordeal.reports import messages
 
     folder = world.write(tmp_path)
     page = render.render(folder).read_text()
@@ -143,8 +144,9 @@ def test_a_simulated_world_has_its_messages_on_the_page(tmp_path):
 
 
 def test_fetches_that_bring_nothing_new_are_set_apart(tmp_path):
-    from reports import messages
-    from reports.samples import world
+    from ordeal.reports.samples import world
+
+    from ordeal.reports import messages
 
     folder = world.write(tmp_path)
     exchange = [("fetch t/0 from 5", "fetched t/0 5..6 of epoch 1, hw 5"), ("fetch t/0 from 7", "fetched t/0 nothing new, hw 7"), ("fetch t/0 from 7", "fetched t/0 nothing new, hw 7"),
@@ -161,14 +163,15 @@ def test_fetches_that_bring_nothing_new_are_set_apart(tmp_path):
                                                       ({"title": "my-topic-7: leader 3 ends at 4117", "operations": []}, "my-topic/7"),
                                                       ({"title": "term 6 has two leaders", "operations": [{"topic": None, "partition": None}]}, None)])
 def test_a_violation_names_its_partition(violation, partition):
-    from reports import messages
+    from ordeal.reports import messages
 
     assert messages._partition_of(violation) == partition
 
 
 def test_a_page_takes_only_the_messages_nearest_to_the_violation(tmp_path, monkeypatch):
-    from reports import messages
-    from reports.samples import world
+    from ordeal.reports.samples import world
+
+    from ordeal.reports import messages
 
     folder = world.write(tmp_path)
     monkeypatch.setattr(messages, "MOST", 500)
@@ -179,8 +182,9 @@ def test_a_page_takes_only_the_messages_nearest_to_the_violation(tmp_path, monke
 
 
 def test_a_torn_or_missing_message_file_is_no_obstacle(tmp_path):
-    from reports import messages
-    from reports.samples import world
+    from ordeal.reports.samples import world
+
+    from ordeal.reports import messages
 
     folder = world.write(tmp_path)
     path = folder / "messages.jsonl"
@@ -192,7 +196,7 @@ def test_a_torn_or_missing_message_file_is_no_obstacle(tmp_path):
 
 
 def test_a_broken_invariant_is_told_in_words_with_what_happened_before(tmp_path):
-    from reports.samples import world
+    from ordeal.reports.samples import world
 
     folder = world.write(tmp_path)
     verdict = json.loads((folder / "verdict.json").read_text())
@@ -213,7 +217,7 @@ def test_a_broken_invariant_is_told_in_words_with_what_happened_before(tmp_path)
 
 
 def test_every_invariant_of_the_simulator_has_words():
-    from reports.invariants import TITLES
+    from ordeal.reports.invariants import TITLES
 
     root = render.HERE.parent
     sources = [p for folder in ("invariants", "trial") for p in (root / "simulator" / folder).glob("*.cpp") if not p.name.endswith("_test.cpp")]
@@ -222,8 +226,9 @@ def test_every_invariant_of_the_simulator_has_words():
 
 
 def test_appends_of_nothing_are_set_apart_from_those_that_carry_records(tmp_path):
-    from reports import messages
-    from reports.samples import world
+    from ordeal.reports.samples import world
+
+    from ordeal.reports import messages
 
     folder = world.write(tmp_path)
     rows = [{"t": 10 + i, "a": 20 + i, "from": ("n1", "n2")[i % 2], "to": ("n2", "n1")[i % 2], "api": "raft_append", "reply": i % 2 == 1, "c": 3 + i % 2, "id": 0, "bytes": 52 + 60 * (i == 2)}
@@ -259,8 +264,8 @@ def test_the_headline_is_not_its_own_first_reason(tmp_path):
 
 
 def test_a_property_that_was_not_checked_says_so_with_its_reason_in_every_output(tmp_path, capsys):
-    from ordeal import verdict
     from ordeal.terminal import Terminal
+    from ordeal.trial import verdict
 
     run = model.load(make.write("pass", tmp_path / "run"))
     run.properties[0].update(status="unknown", checked=False, why="no consumer read a record")

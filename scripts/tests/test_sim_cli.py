@@ -180,13 +180,12 @@ def test_bench_prints_the_medians_of_its_repetitions(tmp_path):
 
 
 def test_a_sweep_that_fails_everywhere_does_not_fill_the_disk(tmp_path, monkeypatch):
-    from ordeal import simulator
-    from ordeal.commands import sim
+    from ordeal.sim import simulator, sweeps
     from ordeal.terminal import Terminal
 
     for name, value in (("ORDEAL_BIN", str(FAKES)), ("ORDEAL_FAKE_FAIL", "1,2,3,4,5")):
         monkeypatch.setenv(name, value)
-    found = sim.play(simulator.Sweep([], [1, 2, 3, 4, 5], jobs=1, out=tmp_path), Terminal(), most=2)
+    found = sweeps.run(simulator.Sweep([], [1, 2, 3, 4, 5], jobs=1, out=tmp_path), Terminal(), most=2)
     assert [row["exit"] for row in found] == [1] * 5 and len(list(tmp_path.glob("seed-*"))) == 2
     assert [bool(row.get("folder")) for row in found] == [True, True, False, False, False]
-    assert sim.replay_of(found[4], []) == "./ordeal replay 5"
+    assert sweeps.replay_command(found[4], []) == "./ordeal replay 5"

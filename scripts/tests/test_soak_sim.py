@@ -7,8 +7,8 @@ from test_cli import ordeal
 from test_sim_cli import told
 from tree import ROOT
 
-from ordeal import ledger
 from ordeal.errors import OrdealError
+from ordeal.sim import ledger
 
 SIM = ("soak", "--sim", "--name", "s")
 

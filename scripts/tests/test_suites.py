@@ -1,6 +1,6 @@
 """What a suite makes of the output of its programs."""
 
-from ordeal import suites
+from ordeal.dev import suites
 from ordeal.terminal import Terminal
 
 OUTPUT = f"""[doctest] run with "--help" for options

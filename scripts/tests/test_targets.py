@@ -11,12 +11,13 @@ from types import SimpleNamespace
 import pytest
 from tree import ROOT
 
-from ordeal import targets, workloads
+from ordeal import targets
+from ordeal.config import workloads
 from ordeal.errors import UNKNOWN, OrdealError
-from ordeal.options import PAGE_CACHE
 from ordeal.targets import kafka, kafka_files
 from ordeal.targets.base import Target
 from ordeal.terminal import Terminal
+from ordeal.trial.options import PAGE_CACHE
 
 FAKES = ROOT / "scripts" / "tests" / "fakes"
 
@@ -184,9 +185,10 @@ def test_a_trial_of_kafka_names_it_and_its_versions_and_what_is_not_covered(java
 
 def pretended(tmp_path, monkeypatch, wrong: str):
     """A trial of Kafka in this process, so that its patience can be cut short."""
-    from ordeal import build, options
     from ordeal.cli import Parser
-    from ordeal.trial import Trial
+    from ordeal.toolchain import build
+    from ordeal.trial import options
+    from ordeal.trial.trial import Trial
 
     for name, value in (("ORDEAL_BIN", str(FAKES)), ("ORDEAL_RUNS", str(tmp_path / "runs")), ("ORDEAL_FAKE", wrong)):
         monkeypatch.setenv(name, value)

@@ -6,10 +6,12 @@ import pytest
 from test_cli import ordeal
 from tree import ROOT
 
-from ordeal import options, truth, workloads
 from ordeal.cli import Parser
+from ordeal.config import workloads
 from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION
-from reports import truth as pages
+from ordeal.reports import truth as pages
+from ordeal.trial import options
+from ordeal.validation import truth
 
 BY_NAME = {c.name: c for c in truth.CONFIGS}
 WORDS = ("truth", "--target", "ordeal", "--only", "all-min2", "--time", "1s")

@@ -12,8 +12,8 @@ from tree import ROOT
 
 from ordeal import capacity
 from ordeal.bench import ratios, versus
+from ordeal.reports import versus as page
 from ordeal.targets import kafka_files
-from reports import versus as page
 
 # One process plays the fault injector, the brokers and the load generator; Kafka's nodes are those started by Java.
 NEMESIS = r'''#!/usr/bin/env python3

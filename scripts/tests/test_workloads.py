@@ -7,8 +7,10 @@ import subprocess
 import pytest
 from test_cli import trial
 
-from ordeal import layout, options, paths, workloads
+from ordeal import layout, paths
+from ordeal.config import workloads
 from ordeal.errors import OrdealError
+from ordeal.trial import options
 
 PLAN = """
 name: pipeline

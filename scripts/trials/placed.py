@@ -7,7 +7,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 from harness import events, row, until, verdict
 
 from ordeal.balance.cluster import Cluster as Asked
-from ordeal.targets.external import endpoints
+from ordeal.kafka.admin import endpoints
 
 
 def asked(cluster):

@@ -5,7 +5,7 @@ import socket
 import struct
 import threading
 
-from ordeal.conform import schema
+from ordeal.kafka import schema
 
 APIS = {api.key: api for api in schema.apis().values()}
 

@@ -9,8 +9,8 @@ from pathlib import Path
 from typing import Any
 
 from ordeal.app import inputs, matching
+from ordeal.config.plans import Scalar
 from ordeal.errors import OrdealError, meant, usage
-from ordeal.plans import Scalar
 
 PROMISES = ("exactly-once", "effectively-once", "at-least-once", "at-most-once")  # the strongest first
 INSTANCES_MAX = 20

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from ordeal.app.instances import FIRST_SERVICE, instance_on
-from ordeal.nemesis import exit_words
 from ordeal.terminal import count
+from ordeal.testbed.nemesis import exit_words
 
 Row = dict[str, Any]
 VERBS = {"proc.kill": "killed", "proc.pause": "paused", "proc.restart": "stopped with SIGTERM", "proc.start": "added"}

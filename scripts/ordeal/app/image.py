@@ -6,9 +6,9 @@ from typing import Any
 
 from ordeal.app.declaration import App
 from ordeal.app.instances import Instances, host_of
-from ordeal.containers import Containers
 from ordeal.errors import USAGE, OrdealError
 from ordeal.terminal import Terminal
+from ordeal.testbed.containers import Containers
 
 OPTION = "--app-image"
 

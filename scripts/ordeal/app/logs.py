@@ -5,7 +5,7 @@ from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 from typing import Any
 
-from ordeal.conform.primitives import Malformed, Reader
+from ordeal.kafka.primitives import Malformed, Reader
 
 OFFSETS, TRANSACTIONS = "__consumer_offsets", "__transaction_state"
 THERE = ("plain", "committed")  # the fates of what a reader of committed records gets; the others are aborted and open

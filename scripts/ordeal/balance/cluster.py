@@ -6,9 +6,9 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from ordeal.conform import codec
 from ordeal.errors import OrdealError
-from ordeal.throwaway.admin import Dial, Endpoint, ask
+from ordeal.kafka import codec
+from ordeal.kafka.admin import Dial, Endpoint, call
 
 Partition = tuple[str, int]
 Replicas = dict[Partition, list[int]]
@@ -53,7 +53,7 @@ class Cluster:
         while True:
             for at in [*self._brokers.values(), *self._bootstrap] if broker is None else [self._brokers[broker]]:
                 try:
-                    answer = ask(at, name, version, request, 1.5 * CONTROLLER_MS / 1000, self._dial)
+                    answer = call(at, name, version, request, 1.5 * CONTROLLER_MS / 1000, self._dial)
                 except OrdealError as error:
                     trouble = error.message
                     continue

@@ -6,9 +6,9 @@ from pathlib import Path
 
 from ordeal import layout, paths
 from ordeal.bench.loads import CLIENT, CONGESTION_CONTROL, Loads
+from ordeal.config.spec import PAGE_CACHE
 from ordeal.errors import OrdealError
-from ordeal.nemesis import Nemesis, Refused
-from ordeal.spec import PAGE_CACHE
+from ordeal.testbed.nemesis import Nemesis, Refused
 
 START_MS = 30_000
 

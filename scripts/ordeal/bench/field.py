@@ -12,22 +12,15 @@ from pathlib import Path
 
 from ordeal import layout, paths, targets
 from ordeal.bench.loads import CLIENT, CONGESTION_CONTROL, Loads
+from ordeal.config.spec import cluster_spec
 from ordeal.errors import OrdealError
-from ordeal.nemesis import Nemesis, Refused
-from ordeal.spec import Spec
+from ordeal.testbed.nemesis import Nemesis, Refused
 
 NODES = 3
 TOPIC = "f"  # of the faults: its leaders are what the watcher looks at
 FAULT_PARTITIONS = 3
 READY_S = 240
 FAULT_S = 90  # the longest that a first write after a fault is waited for
-
-
-def spec_of(target: str, durability: str, settings: dict, options: dict) -> Spec:
-    return Spec(seed=1, time_s=60, nodes=NODES, acks=-1, idempotence=False, min_isr=2, rf=NODES, partitions=12, producers=1, consumers=1, clients=1,
-                rate=0, value_size=1024, compression="none", client="librdkafka", durability=durability, promises="declared", plan_name="none",
-                plan_text="", min_faults=0, required=[], topic=TOPIC, target=target, target_options=options,
-                settings={key: str(value) for key, value in settings.items()})
 
 
 class Field(Loads):
@@ -37,7 +30,7 @@ class Field(Loads):
 
     def __init__(self, folder: Path, target: str, durability: str, settings: dict, options: dict, terminal):
         self.folder, self.terminal = folder.resolve(), terminal
-        self.target = targets.find(target)(spec_of(target, durability, settings, options))
+        self.target = targets.find(target)(cluster_spec(target, NODES, durability, settings, options, TOPIC))
         self.pids: dict[int, int] = {}
         self.first_write_ms = self.ports_ms = 0.0
         self._watched = False

@@ -18,10 +18,10 @@ from ordeal.bench import ratios
 from ordeal.bench.field import Field
 from ordeal.bench.readiness import await_calm, prepare_machine
 from ordeal.bench.versus import OURS, PAGE, SIZE, Samples
-from ordeal.conform import doorway
 from ordeal.errors import OrdealError
-from ordeal.targets.external import endpoints
+from ordeal.kafka.admin import endpoints
 from ordeal.terminal import Terminal
+from ordeal.testbed import dialer_process
 
 TOPIC, PARTITIONS, REPLICAS = "moved", 12, 2
 FILL_SIZE = 16 * SIZE
@@ -139,11 +139,11 @@ def measure(folder: Path, arguments: argparse.Namespace, terminal: Terminal) -> 
         for side, options in ((arguments.target, targets.options_of(arguments.target, arguments)), (OURS, {})):
             with (
                 Field(folder / f"{number}-{side}", side, PAGE, {}, options, terminal) as field,
-                doorway.opened(field.nemesis, field.folder) as door,
+                dialer_process.opened(field.nemesis, field.folder) as dialer,
             ):
                 titles[side] = field.target.title
                 versions |= field.target.versions()
-                turn = Turn(field, Cluster(endpoints(field.bootstrap()), door.dial), side, plan, samples)
+                turn = Turn(field, Cluster(endpoints(field.bootstrap()), dialer.dial), side, plan, samples)
                 for step in (turn.fill, turn.at_rest, turn.throttled, turn.unthrottled):
                     terminal.live("moves", f"turn {number + 1}/{plan.rounds} · {side} · {step.__name__.replace('_', ' ')}")
                     step()

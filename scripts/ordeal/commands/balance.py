@@ -6,13 +6,13 @@ import json
 import re
 import time
 
-from ordeal import build
 from ordeal.balance import execution, plan
 from ordeal.balance.cluster import Cluster, Layout, name_of
 from ordeal.cli import Parser
 from ordeal.errors import INTERRUPTED, OrdealError, meant, usage
-from ordeal.targets.external import endpoints
+from ordeal.kafka.admin import endpoints
 from ordeal.terminal import Terminal, count, seconds
+from ordeal.toolchain import build
 
 UNITS = {"": 1, "k": 10**3, "m": 10**6, "g": 10**9}
 

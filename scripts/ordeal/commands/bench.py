@@ -9,11 +9,12 @@ import subprocess
 import sys
 import time
 
-from ordeal import build, facts, paths, targets
+from ordeal import facts, paths, targets
 from ordeal.bench import judges
 from ordeal.cli import Parser
 from ordeal.errors import OrdealError, usage
 from ordeal.terminal import seconds
+from ordeal.toolchain import build
 
 TARGETS = {"broker": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "versus": ("ordeal-broker", "ordeal-nemesis", "ordeal-load", "ordeal-workload"), "check": ("ordeal-check", "ordeal-judge"), "sim": ("ordeal-sim",),
            "coordinator": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "throwaway": ("ordeal-broker",),

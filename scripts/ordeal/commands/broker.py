@@ -1,17 +1,15 @@
 """`ordeal broker`: a throwaway broker until Ctrl-C."""
 
 import argparse
-import contextlib
 import json
 import re
-import signal
 
-from ordeal.cli import Parser, setting
+from ordeal.arguments import setting
+from ordeal.cli import Parser
 from ordeal.errors import OrdealError, usage
 from ordeal.terminal import Terminal
 from ordeal.throwaway.cluster import Broker
-
-ENDING = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+from ordeal.throwaway.foreground import serve
 
 
 def parser() -> Parser:
@@ -50,29 +48,12 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     return 0
 
 
-def serve(broker: Broker, as_json: bool = False, more: str = "") -> None:
-    for number in ENDING:
-        if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:  # as under nohup
-            signal.signal(number, _interrupt)
-    with broker, contextlib.suppress(KeyboardInterrupt):
-        facts = {"ready": True, "bootstrap": broker.bootstrap, "data": str(broker.folder), "pids": broker.pids}
-        print(json.dumps(facts) if as_json else f"ready bootstrap={broker.bootstrap}{more}", flush=True)
-        broker.wait()
-
-
-def _interrupt(*_: object) -> None:
-    """Once: a second Ctrl-C would interrupt the clearing up."""
-    for number in ENDING:
-        signal.signal(number, signal.SIG_IGN)
-    raise KeyboardInterrupt
-
-
 def _health(arguments: argparse.Namespace, topics: dict[str, int]) -> int:
-    from ordeal.throwaway import admin
+    from ordeal.kafka import admin
 
     if not 0 < arguments.port < 65536:
         raise usage("--port must be 1 to 65535")
-    if why := admin.trouble((arguments.host.strip("[]") or "127.0.0.1", arguments.port), arguments.nodes, topics):
+    if why := admin.health_problem((arguments.host.strip("[]") or "127.0.0.1", arguments.port), arguments.nodes, topics):
         raise OrdealError(why)
     print(json.dumps({"exit": 0}) if arguments.json else "healthy")
     return 0

@@ -2,8 +2,9 @@
 
 import json
 
-from ordeal import build, paths
+from ordeal import paths
 from ordeal.cli import Parser
+from ordeal.toolchain import build
 
 PRESETS = ("dev", "release", "asan", "tsan", "fuzz", "arm64")
 

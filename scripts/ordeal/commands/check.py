@@ -7,11 +7,13 @@ import sys
 import tempfile
 from pathlib import Path
 
-from ordeal import build, confinement, paths, runs, verdict
+from ordeal import confinement, paths, runs
 from ordeal.cli import Parser
 from ordeal.errors import HARNESS, USAGE, VERDICT_CODES, OrdealError, usage
-from ordeal.options import PROMISES
 from ordeal.printable import printable
+from ordeal.toolchain import build
+from ordeal.trial import verdict
+from ordeal.trial.options import PROMISES
 
 # What only a history of operations has: argument, the checker's option, help.
 OF_OPERATIONS = (

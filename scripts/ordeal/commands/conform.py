@@ -10,15 +10,17 @@ from collections import Counter
 from dataclasses import replace
 from pathlib import Path
 
-from ordeal import build, paths, targets
+from ordeal import paths, targets
 from ordeal.cli import Parser
-from ordeal.conform import conversation, describe, generated, known, report, rounds, schema, stage, stored
+from ordeal.conform import conversation, describe, generated, known, report, rounds, stage, stored
 from ordeal.conform.cluster import Cluster, External, Started
 from ordeal.conform.compare import differences
 from ordeal.conform.conversation import Conversation
 from ordeal.errors import PASS, UNKNOWN, VIOLATION, usage
+from ordeal.kafka import schema
 from ordeal.targets import kafka_files
 from ordeal.terminal import Terminal, count, seconds
+from ordeal.toolchain import build
 
 UNSUPPORTED_VERSION = 35
 SHOWN = 20  # differing conversations

@@ -6,11 +6,14 @@ import time
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
-from ordeal import build, corpus, corpus_real, facts, paths, runs, verdict
+from ordeal import facts, paths, runs
+from ordeal.arguments import seconds_of
 from ordeal.cli import Parser
 from ordeal.errors import HARNESS, usage, worst
-from ordeal.options import seconds_of
 from ordeal.terminal import count, seconds
+from ordeal.toolchain import build
+from ordeal.trial import verdict
+from ordeal.validation import corpus, corpus_real
 
 COLOURS = {corpus.CAUGHT: "green", corpus.MISSED: "red"}
 RECORD = paths.ROOT / "docs" / "corpus.json"

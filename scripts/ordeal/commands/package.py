@@ -6,11 +6,12 @@ import subprocess
 import sys
 from pathlib import Path
 
-from ordeal import build, paths
+from ordeal import paths
 from ordeal.cli import Parser
 from ordeal.errors import OrdealError
 from ordeal.package import home
 from ordeal.terminal import Terminal
+from ordeal.toolchain import build
 
 
 def parser() -> Parser:

@@ -4,13 +4,15 @@ import dataclasses
 import json
 from pathlib import Path
 
-from ordeal import build, confinement, layout, paths, replayed, runs
+from ordeal import confinement, layout, paths, runs
 from ordeal.cli import Parser
 from ordeal.commands import sim
+from ordeal.config.spec import Spec
 from ordeal.errors import HARNESS, VIOLATION, OrdealError, usage, worst
 from ordeal.errors import OUTCOME_WORDS as WORDS
-from ordeal.spec import Spec
-from ordeal.trial import Trial
+from ordeal.sim import replay, sweeps
+from ordeal.toolchain import build
+from ordeal.trial.trial import Trial
 
 
 def parser() -> Parser:
@@ -31,14 +33,14 @@ def main(arguments, terminal) -> int:
         raise usage("--times must be at least 1")
     if arguments.what.isdigit():
         _once(arguments)
-        return replayed.seed(int(arguments.what), sim.words_of(arguments), arguments, terminal)
+        return replay.seed(int(arguments.what), sweeps.arguments_of(arguments), arguments, terminal)
     folder = runs.find(arguments.what)
     if (folder / "scenario.yaml").is_file():
-        if extra := sim.words_of(arguments):
+        if extra := sweeps.arguments_of(arguments):
             raise usage(f"{extra[0]}: a stored world is replayed as it was", f"./ordeal sim --scenario {paths.shown(folder / 'scenario.yaml')} {' '.join(extra)}")
         _once(arguments)
-        return replayed.stored(folder, arguments, terminal)
-    if arguments.trace or sim.words_of(arguments):
+        return replay.stored(folder, arguments, terminal)
+    if arguments.trace or sweeps.arguments_of(arguments):
         raise usage(f"{paths.shown(folder)} is a real trial: --trace and the options of a drawn world are for simulated ones",
                     f"its brokers' traces are in {paths.shown(folder)}/nodes")
     return _real(arguments, terminal)

@@ -2,9 +2,11 @@
 
 import json
 
-from ordeal import corpus, paths, runs, verdict
+from ordeal import paths, runs
 from ordeal.cli import Parser
 from ordeal.errors import OrdealError
+from ordeal.trial import verdict
+from ordeal.validation import corpus
 
 
 def parser() -> Parser:

@@ -2,9 +2,11 @@
 
 import json
 
-from ordeal import build, options, runs, verdict
+from ordeal import runs
 from ordeal.cli import Parser
-from ordeal.trial import Trial
+from ordeal.toolchain import build
+from ordeal.trial import options, verdict
+from ordeal.trial.trial import Trial
 
 
 def parser() -> Parser:

@@ -7,12 +7,14 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from ordeal import build, paths, runs, simulator
+from ordeal import paths, runs
+from ordeal.arguments import seconds_of
 from ordeal.cli import Parser
 from ordeal.commands import sim
 from ordeal.errors import HARNESS, PASS, USAGE, VIOLATION, OrdealError, usage
-from ordeal.options import seconds_of
+from ordeal.sim import simulator, sweeps
 from ordeal.terminal import seconds
+from ordeal.toolchain import build
 
 # What is told before and after, in this order; a scenario has what applies to it.
 SIZES = (("faults", "faults"), ("steps", "script steps"), ("nodes", "nodes"), ("partitions", "partitions"), ("clients", "clients"),
@@ -61,7 +63,7 @@ def _default_target(beside: Path) -> Path:
 def _source(arguments, scratch: Path, terminal) -> tuple[Path, list[str], Path]:
     """(scenario to shrink, bugs to switch on, folder of the result)."""
     given = Path(arguments.what)
-    words = sim.words_of(arguments)
+    words = sweeps.arguments_of(arguments)
     if arguments.what.isdigit():
         terminal.live("shrink", f"playing seed {arguments.what} to get its scenario")
         row = simulator.world(["--seed", arguments.what, *words, "--keep", "--out", str(scratch)])

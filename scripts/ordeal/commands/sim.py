@@ -3,26 +3,27 @@
 import json
 import os
 import shlex
-import time
 from pathlib import Path
 
-from ordeal import build, facts, group_protocol, marks, paths, runs, simulator, verdict, workloads
+from ordeal import facts, paths, runs
+from ordeal.arguments import seconds_of
 from ordeal.cli import Parser
+from ordeal.config import group_protocol, workloads
 from ordeal.errors import OUTCOME_WORDS as WORDS
 from ordeal.errors import PASS, usage, worst
-from ordeal.options import seconds_of
-from ordeal.terminal import count, seconds
+from ordeal.sim import marks, simulator, sweeps
+from ordeal.terminal import count
+from ordeal.toolchain import build
+from ordeal.trial import verdict
 
 DEFAULT_SEEDS = 10
-STORIES = 3  # violations shown of a world
-MOST_STORED = 50  # failing worlds of a sweep that are stored; any other is one replay away
 
 
 def parser() -> Parser:
     p = Parser("sim", "Whole clusters in one process: virtual time, network and disk, the same broker code. Each seed draws its own world "
                "and its faults, or takes those of --plan or --scenario, and repeats exactly; one seed in twenty is played twice to prove it. "
                "A world that does not pass is stored under runs/ with the command that replays it "
-               f"(the first {MOST_STORED} of a sweep).",
+               f"(the first {sweeps.MOST_STORED} of a sweep).",
                "  ./ordeal sim --seeds 1000 --jobs 2\n  ./ordeal sim 7 100-120 --marks\n  ./ordeal sim --seeds 20 --mutate repl.truncate_to_hw\n"
                "  ./ordeal sim --scenario repl.truncate_to_hw --mutate repl.truncate_to_hw")
     p.add_argument("given", nargs="*", metavar="SEED", help="these seeds: 7, or 100-120 (default: --seeds from --first on)")
@@ -54,18 +55,6 @@ def add_world_options(p) -> None:
     p.add_argument("--mutate", action="append", default=[], metavar="NAME", help="switch a known bug on")
 
 
-def words_of(arguments) -> list[str]:
-    words = []
-    for name in ("scenario", "time", "plan", "workload", "group_protocol", "nodes"):
-        if getattr(arguments, name, None) is not None:
-            words += [f"--{name.replace('_', '-')}", str(getattr(arguments, name))]
-    words += [f"--{name}" for name in ("plain", "small") if getattr(arguments, name, False)]
-    for option, values in (("--set", arguments.settings), ("--mutate", arguments.mutate)):
-        for value in values:
-            words += [option, value]
-    return words
-
-
 def seeds_of(arguments) -> list[int]:
     if arguments.given and (arguments.seeds is not None or arguments.first is not None):
         raise usage("seeds are given twice: as a list, and with --seeds or --first")
@@ -87,44 +76,14 @@ def main(arguments, terminal) -> int:
     seeds = [] if own_seed else seeds_of(arguments)
     build.ensure(terminal, ("ordeal-sim",))
     if arguments.plan and os.path.isfile(arguments.plan) and not arguments.given and arguments.first is None:
-        seeds = simulator.seed_range(simulator.ask("--show-world", *words_of(arguments))["seed"], len(seeds))  # the plan may have a seed
+        seeds = simulator.seed_range(simulator.ask("--show-world", *sweeps.arguments_of(arguments))["seed"], len(seeds))  # the plan may have a seed
     folder = runs.create("sim", arguments.out)
-    words = words_of(arguments) + (["--twice"] if arguments.twice else []) + (["--keep"] if arguments.keep else [])
+    words = sweeps.arguments_of(arguments) + (["--twice"] if arguments.twice else []) + (["--keep"] if arguments.keep else [])
     if own_seed:
         return _one(arguments, words, folder, limit_s, terminal)
     sweep = simulator.Sweep(words, seeds, arguments.jobs or build.jobs(), out=folder, limit_s=limit_s)
-    rows = play(sweep, terminal, arguments.json, arguments.until_fail, most=len(seeds) if arguments.keep else MOST_STORED)
+    rows = sweeps.run(sweep, terminal, arguments.json, arguments.until_fail, most=len(seeds) if arguments.keep else sweeps.MOST_STORED)
     return finish(arguments, terminal, rows, sweep.counts, folder)
-
-
-def play(sweep: simulator.Sweep, terminal, as_json: bool = False, until_fail: bool = False, most: int = MOST_STORED) -> list[dict]:
-    """The whole sweep with progress; worlds that did not pass are printed as they come, and the first of them stay stored."""
-    began, rows, total, stored = time.monotonic(), [], len(sweep.seeds), 0
-
-    def show():
-        took = time.monotonic() - began
-        bad = sum(row["exit"] != PASS for row in rows)
-        left = f" · {seconds((total - len(rows)) * took / len(rows))} left" if rows and len(rows) < total else ""
-        terminal.live("sim", f"{len(rows):,}/{total:,} worlds · {len(rows) - bad:,} passed" + (f", {bad} did not" if bad else "")
-                      + f" · {len(rows) / took:.2f} seeds/s{left}" if rows else f"0/{total:,} worlds", lines_of(rows[-1])[0].strip() if rows else "")
-
-    found = sweep.run(show)
-    for row in found:
-        rows.append(row)
-        if row.get("folder"):
-            stored += 1
-            if stored > most:
-                runs.discard(Path(row.pop("folder")))
-        if as_json:
-            print(json.dumps(row), flush=True)
-        elif row["exit"] != PASS:
-            terminal.lines(lines_of(row))
-        show()
-        if until_fail and row["exit"] != PASS:
-            break
-    found.close()
-    terminal.clear()
-    return sorted(rows, key=lambda row: row["seed"])
 
 
 def _one(arguments, words: list[str], folder: Path, limit_s: float, terminal) -> int:
@@ -133,7 +92,7 @@ def _one(arguments, words: list[str], folder: Path, limit_s: float, terminal) ->
     row = simulator.world([*words, "--out", str(folder)], limit_s)
     if arguments.json:
         print(json.dumps(row))
-    terminal.lines(lines_of(row))
+    terminal.lines(sweeps.lines_of(row))
     return finish(arguments, terminal, [row], {}, folder)
 
 
@@ -141,9 +100,9 @@ def finish(arguments, terminal, rows: list[dict], counts: dict, folder: Path) ->
     from ordeal.reports import simulation
 
     codes = [row["exit"] for row in rows]
-    words = words_of(arguments)
+    words = sweeps.arguments_of(arguments)
     for row in rows:
-        row["again"] = replay_of(row, words)
+        row["again"] = sweeps.replay_command(row, words)
         _render(row, terminal)
     document = {"schema": 1, "command": f"{paths.COMMAND} sim " + shlex.join(_typed(arguments, words)), "words": words, "versions": facts.versions(),
                 "machine": facts.machine(folder), "worlds": [_small(row) for row in rows], "marks": counts}
@@ -168,15 +127,6 @@ def _typed(arguments, words: list[str]) -> list[str]:
     return [*arguments.given, *seeds, *words]
 
 
-def replay_of(row: dict, words: list[str]) -> str:
-    """The one command that shows this world again: the stored one where there is a folder, else its seed and options."""
-    if row.get("folder"):
-        return f"{paths.COMMAND} replay {shlex.quote(paths.shown(Path(row['folder'])))}"
-    if "--scenario" in words:
-        return f"{paths.COMMAND} sim " + shlex.join(([str(row["seed"])] if row.get("seed") else []) + words)
-    return f"{paths.COMMAND} replay " + shlex.join([str(row["seed"]), *words])
-
-
 def _render(row: dict, terminal) -> None:
     """A stored world gets its report; that it cannot be drawn must not hide what it found."""
     folder = Path(row["folder"]) if row.get("folder") else None
@@ -191,18 +141,3 @@ def _small(row: dict) -> dict:
     return {key: row[key] for key in ("seed", "digest", "outcome", "exit", "sentence", "operations", "sends_ok", "faults", "events", "simulated_s",
                                       "real_ms", "cpu_ms", "violations", "mutations_ran", "scenario", "caught", "named", "folder", "report", "again",
                                       "said") if row.get(key) not in (None, "", [])}
-
-
-def lines_of(row: dict) -> list[str]:
-    head = f"  seed {row['seed']:<6} {WORDS.get(row['exit'], '?'):<14} "
-    if "digest" in row:
-        head += (f"{row.get('sends_ok', 0):,} writes · {count(row.get('faults', 0), 'fault')} · digest {row['digest']} · "
-                 f"{row.get('real_ms', 0) / 1000:.1f} s")
-    lines = [head.rstrip()]
-    lines += [f"    {v.get('property') or v.get('invariant')}: {v.get('text')}" for v in row.get("violations", [])[:STORIES]]
-    if row["exit"] != PASS and len(lines) == 1:
-        lines.append(f"    {row.get('sentence') or row.get('said')}")
-        lines += [f"      {line}" for line in row.get("said", "").splitlines()[-3:] if row["exit"] == 3]
-    if row.get("folder"):
-        lines.append(f"    stored: {paths.shown(Path(row['folder']))}")
-    return lines

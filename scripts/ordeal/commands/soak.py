@@ -12,13 +12,15 @@ import time
 from collections import Counter
 from pathlib import Path
 
-from ordeal import build, facts, options, paths, runs
+from ordeal import facts, paths, runs
 from ordeal.cli import Parser
 from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, OrdealError, usage, worst
 from ordeal.errors import OUTCOME_WORDS as WORDS
 from ordeal.tail import Tail, append
 from ordeal.terminal import count, seconds
-from ordeal.trial import Trial
+from ordeal.toolchain import build
+from ordeal.trial import options
+from ordeal.trial.trial import Trial
 
 OWN_OPTIONS = ("--trials", "--hours", "--first", "--name", "--seed")  # no part of the command that repeats one trial
 
@@ -43,9 +45,9 @@ def main(arguments, terminal) -> int:
     if (arguments.jobs is not None and arguments.jobs < 1) or (arguments.first is not None and arguments.first < 0):
         raise usage("--jobs must be at least 1 and --first not negative")
     if arguments.sim:
-        from ordeal import soak_sim
+        from ordeal.sim import soak
 
-        return soak_sim.main(arguments, terminal)
+        return soak.main(arguments, terminal)
     for name in ("seeds", "jobs", "ledger"):
         if getattr(arguments, name):
             raise usage(f"--{name} needs --sim")

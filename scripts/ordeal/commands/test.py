@@ -6,10 +6,12 @@ import os
 import subprocess
 import time
 
-from ordeal import beside, build, course, paths, suites
+from ordeal import paths
 from ordeal.cli import Parser
+from ordeal.dev import selection, suite_runner, suites
 from ordeal.errors import OrdealError, usage
 from ordeal.terminal import Terminal, seconds
+from ordeal.toolchain import build
 
 
 def parser() -> Parser:
@@ -31,23 +33,23 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     level = suites.QUICK if arguments.quick else suites.LONG if arguments.long else suites.USUAL
     known = {s.name: s for s in suites.SUITES}
     names = [word for word in arguments.what if word in known]
-    files = beside.named(word for word in arguments.what if word not in known)
+    files = selection.named(word for word in arguments.what if word not in known)
     began, outcomes = time.monotonic(), []
     if names or not (files or arguments.changed):
         chosen = [known[name] for name in names] if names else [s for s in suites.SUITES if s.quick or not arguments.quick]
-        outcomes += course.Course(terminal, level, chosen).run()
+        outcomes += suite_runner.Course(terminal, level, chosen).run()
     if files or arguments.changed:
         outcomes += _beside(terminal, level, files, _changed() if arguments.changed else [])
     return _sum(arguments, terminal, outcomes, time.monotonic() - began)
 
 
-def _beside(terminal: Terminal, level: str, files: list[str], changed: list[str]) -> list[course.Outcome]:
+def _beside(terminal: Terminal, level: str, files: list[str], changed: list[str]) -> list[suite_runner.Outcome]:
     """The tests of single files: only what they need is built."""
     os.environ[build.DRAFT] = "1"  # also for the commands that tests start, which would compile the same files again
     folder = paths.build_dir("dev")
     build.ensure(terminal, ("build.ninja",))
-    table = beside.table(folder)
-    chosen = beside.choose([*files, *changed], table)
+    table = selection.table(folder)
+    chosen = selection.choose([*files, *changed], table)
     for name in chosen.alone:
         if name in files:
             raise usage(f"no test stands beside {name} or above it", "./ordeal test runs them all")
@@ -57,8 +59,8 @@ def _beside(terminal: Terminal, level: str, files: list[str], changed: list[str]
     outcomes = []
     for suite in chosen.suites():
         began = time.monotonic()
-        outcomes.append(course.Outcome(suite, suite.run(terminal, level), time.monotonic() - began))
-        course.show(terminal, outcomes[-1])
+        outcomes.append(suite_runner.Outcome(suite, suite.run(terminal, level), time.monotonic() - began))
+        suite_runner.show(terminal, outcomes[-1])
     return outcomes
 
 
@@ -71,11 +73,11 @@ def _changed() -> list[str]:
     return [line[3:] for line in done.stdout.split("\0") if line]
 
 
-def _sum(arguments: argparse.Namespace, terminal: Terminal, outcomes: list[course.Outcome], took_s: float) -> int:
+def _sum(arguments: argparse.Namespace, terminal: Terminal, outcomes: list[suite_runner.Outcome], took_s: float) -> int:
     passed, failed, skipped = (sum(o.count(key) for o in outcomes) for key in ("passed", "failed", "skipped"))
-    slowest = course.slowest(outcomes)
+    slowest = suite_runner.slowest(outcomes)
     if arguments.junit:
-        course.write_junit(arguments.junit, outcomes)
+        suite_runner.write_junit(arguments.junit, outcomes)
     if arguments.json:
         print(json.dumps({"exit": 1 if failed else 0, "passed": passed, "failed": failed, "skipped": skipped, "seconds": round(took_s, 1),
                           "failures": [f for o in outcomes for r in o.results for f in r.failures],

@@ -4,11 +4,14 @@ import json
 import time
 from pathlib import Path
 
-from ordeal import build, options, paths, runs, truth
+from ordeal import paths, runs
 from ordeal.cli import Parser
 from ordeal.errors import usage
 from ordeal.terminal import seconds
-from ordeal.trial import Trial
+from ordeal.toolchain import build
+from ordeal.trial import options
+from ordeal.trial.trial import Trial
+from ordeal.validation import truth
 
 COLOURS = {truth.AGREES: "green", truth.DIFFERS: "red", truth.OPEN: "yellow"}
 RECORD = paths.ROOT / "docs" / "truth.json"

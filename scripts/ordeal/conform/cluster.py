@@ -8,15 +8,14 @@ from pathlib import Path
 from types import TracebackType
 
 from ordeal import layout, paths, targets
-from ordeal.bench import field
-from ordeal.conform import door, doorway
+from ordeal.config.spec import Spec, cluster_spec
 from ordeal.conform.dynamic_quorum import DynamicQuorum
 from ordeal.errors import OrdealError
-from ordeal.nemesis import Nemesis, Refused
-from ordeal.spec import Spec
+from ordeal.kafka.admin import discover_brokers, endpoints
 from ordeal.targets.base import Target
-from ordeal.targets.external import ask_any, endpoints
 from ordeal.terminal import Terminal
+from ordeal.testbed import dialer, dialer_process
+from ordeal.testbed.nemesis import Nemesis, Refused
 
 # The same for every broker that is started: small internal topics, so that all of them are there at once, and no long waits.
 SETTINGS = {
@@ -31,7 +30,7 @@ SETTINGS = {
 
 def spec_of(target: str, nodes: int, options: dict[str, str]) -> Spec:
     """Of the cluster alone: nothing is driven here."""
-    return replace(field.spec_of(target, "page-cache", SETTINGS, options), nodes=nodes, rf=nodes, min_isr=min(2, nodes), partitions=1)
+    return replace(cluster_spec(target, nodes, "page-cache", SETTINGS, options), partitions=1)
 
 
 class Cluster:
@@ -63,11 +62,11 @@ class External(Cluster):
         self.title = f"the cluster at {bootstrap}"
 
     def __enter__(self) -> "External":
-        self.brokers = ask_any(self._servers)
+        self.brokers = discover_brokers(self._servers)
         return self
 
     def connect(self, node: int) -> socket.socket:
-        return socket.create_connection(self.brokers[node], door.CONNECT_S)
+        return socket.create_connection(self.brokers[node], dialer.CONNECT_S)
 
 
 class Started(Cluster):
@@ -91,7 +90,7 @@ class Started(Cluster):
             self.nemesis.call(
                 "setup", 60, nodes=target.hosts(), clients=[], quorum=target.quorum, controllers=target.controllers, faults=faults
             )
-            self.door = self._opened.enter_context(doorway.opened(self.nemesis, self.folder))
+            self.dialer = self._opened.enter_context(dialer_process.opened(self.nemesis, self.folder))
             for pending in [self.nemesis.send("spawn", **self.target.node(self.folder, n)) for n in self.target.nodes()]:
                 pending.wait(self.target.start_s + 10)
         except Refused as refused:
@@ -104,7 +103,7 @@ class Started(Cluster):
         return self
 
     def connect(self, node: int) -> socket.socket:
-        return self.door.connect(*self.brokers[node])
+        return self.dialer.connect(*self.brokers[node])
 
     def kill(self, node: int) -> None:
         self.nemesis.call("stop", 60, id=f"n{node}", signal="KILL")

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from ordeal.conform import schema
 from ordeal.errors import usage
+from ordeal.kafka import schema
 
 FOLDER = Path(__file__).with_name("talks")
 VERBS = ("topic", "settle", "wait", "answer", "close", "kill", "start")

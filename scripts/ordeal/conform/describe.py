@@ -6,8 +6,8 @@ import zipfile
 from pathlib import Path
 from typing import Any
 
-from ordeal.conform.schema import FILE, LAST, Range
 from ordeal.errors import OrdealError
+from ordeal.kafka.schema import FILE, LAST, Range
 
 FOLDER = "common/message/"
 _COMMENT = re.compile(r"^\s*//.*$", re.MULTILINE)

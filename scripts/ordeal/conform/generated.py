@@ -10,10 +10,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from ordeal.conform import schema
 from ordeal.conform.conversation import Conversation, newest, to_step
-from ordeal.conform.schema import Field
 from ordeal.errors import usage
+from ordeal.kafka import schema
+from ordeal.kafka.schema import Field
 
 FILE = Path(__file__).with_name("seeds.yaml")
 PARTS = {"with", "before", "after", "values", "leave", "own"}

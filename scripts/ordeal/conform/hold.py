@@ -4,14 +4,14 @@ import re
 import time
 from typing import Any
 
-from ordeal.conform import codec, schema
 from ordeal.conform.cluster import Cluster
 from ordeal.conform.conversation import Conversation, Step
-from ordeal.conform.link import Closed, Link, Silent
-from ordeal.conform.primitives import ZERO_ID, Malformed, to_bytes
 from ordeal.conform.roles import Roles
 from ordeal.conform.stage import NotReady, Stage, error_codes
 from ordeal.errors import usage
+from ordeal.kafka import codec, schema
+from ordeal.kafka.connection import Connection, Disconnected, NoResponse
+from ordeal.kafka.primitives import ZERO_ID, Malformed, to_bytes
 
 # What every client asks again for: the coordinator is on its way, or still busy with what the same producer did before.
 COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, CONCURRENT_TRANSACTIONS, UNSTABLE_OFFSET_COMMIT = 14, 15, 51, 88
@@ -50,7 +50,7 @@ class _Talk:
         self._known: dict[str, Any] = {"me": mine} | {f"n{place}": node for place, node in enumerate(sorted(cluster.brokers), 1)}
         if stage.topic_id:
             self._known |= {"stage": stage.topic, "stage_id": stage.topic_id}
-        self._links: dict[str, Link] = {}
+        self._links: dict[str, Connection] = {}
         self._nodes: dict[str, int] = {}  # by connection
         self._pending: dict[str, Step] = {}
         self._barriers = 0
@@ -99,7 +99,7 @@ class _Talk:
             raise Unfit(f"${name} is not known: the answer that it was to be taken from did not have it")
         return self._known[name]
 
-    def _link(self, step: Step, name: str) -> Link:
+    def _link(self, step: Step, name: str) -> Connection:
         """A connection stays with its broker until a step names another."""
         before = self._nodes.get(name, self._known["n1"])
         self._nodes[name] = self._node(str(self.filled(step.options.get("to", before))))
@@ -114,9 +114,9 @@ class _Talk:
         other = words.removeprefix("not ")
         return int(other) if other == words else next(node for node in sorted(self._cluster.brokers) if str(node) != other)
 
-    def _dial(self, node: int) -> Link:
+    def _dial(self, node: int) -> Connection:
         try:
-            return Link(self._cluster.connect(node))
+            return Connection(self._cluster.connect(node))
         except OSError as error:
             raise Unfit(f"broker {node} takes no connection: {error}") from error
 
@@ -129,7 +129,7 @@ class _Talk:
             link = self._link(step, name)
             try:
                 link.send(api, step.version, body, (options.get("key", api.key), options.get("claims", step.version)))
-            except Closed:
+            except Disconnected:
                 return self._ended(name, "connection closed")
             if options.get("unanswered"):
                 link.forget()
@@ -168,9 +168,9 @@ class _Talk:
     def _answer(self, name: str, within: float) -> Outcome:
         try:
             return {"answer": self._links[name].receive(within)}
-        except Closed:
+        except Disconnected:
             return self._ended(name, "connection closed")
-        except Silent:
+        except NoResponse:
             return self._ended(name, "no answer in time")
         except Malformed as error:
             return self._ended(name, f"not what Kafka's description promises: {error}")
@@ -198,7 +198,7 @@ class _Talk:
         """Asks until there is no error."""
         try:
             return self._stage.asked(self._link(Step("ask", {}), "main"), api, version, values)
-        except (Closed, Silent, Malformed, NotReady) as error:
+        except (Disconnected, NoResponse, Malformed, NotReady) as error:
             self._links.pop("main").close()
             raise Unfit(f"{api}: {str(error) or type(error).__name__}") from error
 

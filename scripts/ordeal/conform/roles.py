@@ -9,8 +9,8 @@ import time
 from collections.abc import Iterable
 from typing import Any
 
-from ordeal.conform import primitives as raw
-from ordeal.conform.schema import Field, Message
+from ordeal.kafka import primitives as raw
+from ordeal.kafka.schema import Field, Message
 
 # For people; only whether there is one counts.
 TEXTS = {"ErrorMessage", "AcknowledgeErrorMessage", "BatchIndexErrorMessage", "Documentation"}

@@ -6,9 +6,10 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from typing import Any
 
-from ordeal.conform import hold, schema, stage
+from ordeal.conform import hold, stage
 from ordeal.conform.cluster import Cluster
 from ordeal.conform.conversation import Conversation
+from ordeal.kafka import schema
 from ordeal.terminal import Terminal, count
 
 ABREAST = 12  # conversations mostly wait for a disk

@@ -7,11 +7,11 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from ordeal.conform import codec, schema
-from ordeal.conform import primitives as raw
 from ordeal.conform.cluster import Cluster
-from ordeal.conform.link import Closed, Link, Silent, offered_apis
-from ordeal.conform.primitives import Malformed
+from ordeal.kafka import codec, schema
+from ordeal.kafka import primitives as raw
+from ordeal.kafka.connection import Connection, Disconnected, NoResponse, offered_apis
+from ordeal.kafka.primitives import Malformed
 
 TOPIC, PARTITIONS, RECORDS = "stage", 2, 10
 READY_S, PAUSE_S = 60.0, 0.02
@@ -35,7 +35,7 @@ class Stage:
         self.topic = TOPIC + self.run
         self.topic_id = ""  # empty without the topic, and then
         self.missing = ""  # says why
-        self._link: Link
+        self._link: Connection
 
     def build(self) -> None:
         """Internal topics are made by the first who asks, and each of their partitions has to be loaded."""
@@ -62,9 +62,9 @@ class Stage:
     def _tried(self, work: Callable[[], None]) -> str:
         """On a connection of its own; what went wrong, if anything."""
         try:
-            with contextlib.closing(Link(self._cluster.connect(min(self._cluster.brokers)))) as self._link:
+            with contextlib.closing(Connection(self._cluster.connect(min(self._cluster.brokers)))) as self._link:
                 work()
-        except (Closed, Silent, Malformed, NotReady, OSError) as error:
+        except (Disconnected, NoResponse, Malformed, NotReady, OSError) as error:
             return str(error) or type(error).__name__
         return ""
 
@@ -85,7 +85,7 @@ class Stage:
         """Waits until every broker knows the topic, but for those that are down."""
         for node in self._cluster.brokers if len(self._cluster.brokers) > 1 else ():
             try:
-                link = Link(self._cluster.connect(node))
+                link = Connection(self._cluster.connect(node))
             except OSError:
                 continue
             try:
@@ -106,7 +106,7 @@ class Stage:
     def _ask(self, name: str, version: int, values: codec.Values) -> codec.Values:
         return self.asked(self._link, name, version, values)
 
-    def asked(self, link: Link, name: str, version: int, values: codec.Values) -> codec.Values:
+    def asked(self, link: Connection, name: str, version: int, values: codec.Values) -> codec.Values:
         """Asks until there is no error; at an older version than the wanted one, if the broker has no newer."""
         api, until = schema.find(name), time.monotonic() + READY_S
         there = self._offered.get(api.key, schema.NONE)

@@ -9,9 +9,11 @@ import subprocess
 import sys
 from pathlib import Path
 
-from ordeal import build, facts, librdkafka, paths
+from ordeal import facts, paths
+from ordeal.config import librdkafka
 from ordeal.errors import OrdealError
 from ordeal.package.notices import SHARE, Notices
+from ordeal.toolchain import build
 
 PROGRAMS = (*build.TRIAL_TARGETS, *build.OTHER_PROGRAMS)
 # What that version of librdkafka vendors or links statically: Debian's source package of each project, and its own source.

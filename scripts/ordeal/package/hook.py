@@ -17,10 +17,10 @@ class Programs(BuildHookInterface):
         if version == "editable":  # stays a checkout, which builds when it runs
             return
         sys.path.insert(0, str(Path(self.root) / "scripts"))
-        from ordeal import build
         from ordeal.errors import OrdealError
         from ordeal.package import home
         from ordeal.terminal import Terminal
+        from ordeal.toolchain import build
 
         self._scratch = tempfile.TemporaryDirectory(prefix="ordeal-wheel-")
         try:

@@ -7,9 +7,10 @@ and acts on processes and links through the nemesis. Everything that differs fro
 import json
 from pathlib import Path
 
-from ordeal import layout, paths, runs, workloads
+from ordeal import layout, paths, runs
+from ordeal.config import workloads
+from ordeal.config.spec import PAGE_CACHE, Spec
 from ordeal.errors import HARNESS, USAGE, OrdealError, usage
-from ordeal.spec import PAGE_CACHE, Spec
 from ordeal.terminal import Terminal
 
 WATCH_FOLDER = "watch"  # under nodes/: where the watcher's trace stands, so that whoever reads traces finds it

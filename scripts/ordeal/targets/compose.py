@@ -5,9 +5,9 @@ import subprocess
 from pathlib import Path
 
 from ordeal import layout, paths
-from ordeal.containers import Containers
 from ordeal.targets.base import Target, refused
 from ordeal.terminal import Terminal
+from ordeal.testbed.containers import Containers
 
 HOME = Path("/var/lib/ordeal")  # the node's folder, as its container sees it
 USER = 1000  # of the image

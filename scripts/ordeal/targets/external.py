@@ -11,19 +11,20 @@ in the caller's own network and can only be paused. A step of the plan that need
 import json
 import re
 import socket
-import struct
 import subprocess
 import time
 
-from ordeal import paths, plans, reach
-from ordeal.conform import schema
-from ordeal.conform.link import offered_apis
-from ordeal.errors import HARNESS, OrdealError, usage
+from ordeal import paths
+from ordeal.config import plans
+from ordeal.errors import usage
+from ordeal.kafka import schema
+from ordeal.kafka.admin import discover_brokers, endpoints
+from ordeal.kafka.connection import offered_apis
+from ordeal.targets import capabilities
 from ordeal.targets.base import Target, no_mutations
 from ordeal.terminal import Terminal, count
 
 ANSWER_S = 10
-METADATA, VERSION = 3, 1
 CLIENT_ROLES = re.compile(r"(client|clients|c\d+|one|same|\(|\)|\||&|-|\s)*")  # words that name client hosts only
 OF_CLIENTS = ("client", "clients")
 LINKS = ("net.partition", "net.simplex")
@@ -63,7 +64,7 @@ class ExternalCluster(Target):
         servers = endpoints(self.spec.target_options.get("bootstrap"))
         self._no_links = why_no_links()
         self._trim_plan(terminal)
-        self._brokers = ask_any(servers)
+        self._brokers = discover_brokers(servers)
         if not self._no_links and (len(self._brokers) > BROKERS_MAX or max(self._brokers) > NODE_ID_MAX):
             self._no_links = f"our network has room for {BROKERS_MAX} brokers with ids up to {NODE_ID_MAX}"
             self._trim_plan(terminal)
@@ -77,8 +78,8 @@ class ExternalCluster(Target):
         self.spec.topic = f"ordeal-{self.spec.seed}-{time.strftime('%Y%m%dT%H%M%S')}"  # what is there already is not ours to write to
 
     def _fit(self, terminal: Terminal) -> None:
-        trouble = reach.librdkafka_trouble(self.bootstrap(), self.spec.librdkafka) if self.spec.client == "librdkafka" else ""
-        self._beyond_reach = reach.fit(self.spec, served(self._brokers[min(self._brokers)]), trouble)
+        trouble = capabilities.librdkafka_trouble(self.bootstrap(), self.spec.librdkafka) if self.spec.client == "librdkafka" else ""
+        self._beyond_reach = capabilities.fit(self.spec, served(self._brokers[min(self._brokers)]), trouble)
         for words in self._beyond_reach:
             terminal.line(f"  not tried here: {words}")
 
@@ -211,18 +212,6 @@ def _words(step: dict) -> str:
 
 # ---- who is in the cluster ----
 
-def endpoints(text: str | None) -> list[tuple[str, int]]:
-    if not text:
-        raise usage("--target external needs to know where the cluster is", "--bootstrap host:port[,host:port]")
-    found = []
-    for part in text.split(","):
-        host, sign, port = part.strip().rpartition(":")
-        if not sign or not host or not port.isdigit() or not 0 < int(port) < 65536:
-            raise usage(f"--bootstrap {part.strip()}: not host:port")
-        found.append((host.strip("[]"), int(port)))
-    return found
-
-
 def numeric(host: str) -> bool:
     try:
         socket.inet_aton(host)
@@ -235,56 +224,6 @@ def served(broker: tuple[str, int]) -> set[str]:
     """The names of the APIs that it lists."""
     offered = offered_apis(lambda: socket.create_connection(broker, ANSWER_S), "the broker at %s:%d" % broker)
     return {name for name, api in schema.apis().items() if api.key in offered}
-
-
-def ask_any(servers: list[tuple[str, int]]) -> dict[int, tuple[str, int]]:
-    said = []
-    for host, port in servers:
-        try:
-            if brokers := ask(host, port):
-                return brokers
-            said.append(f"{host}:{port}: it knows of no broker")
-        except (OSError, struct.error, ValueError) as error:
-            said.append(f"{host}:{port}: {str(error) or type(error).__name__}")
-    raise OrdealError("no broker of the cluster answers", "is it running, and reachable from here without TLS or a password?", HARNESS, "\n".join(said))
-
-
-def ask(host: str, port: int) -> dict[int, tuple[str, int]]:
-    """One Metadata request for no topic: node id -> advertised host and port."""
-    client = b"ordeal"
-    request = struct.pack(">hhih", METADATA, VERSION, 1, len(client)) + client + struct.pack(">i", 0)
-    with socket.create_connection((host, port), ANSWER_S) as link:
-        link.sendall(struct.pack(">i", len(request)) + request)
-        size, = struct.unpack(">i", _exactly(link, 4))
-        if not 8 <= size <= 1 << 20:
-            raise ValueError("what answers there does not speak Kafka's protocol")
-        body = _exactly(link, size)
-    correlation, number = struct.unpack_from(">ii", body)
-    if correlation != 1 or number < 0:
-        raise ValueError("what answers there does not speak Kafka's protocol")
-    brokers, at = {}, 8
-    for _ in range(number):
-        node, at = struct.unpack_from(">i", body, at)[0], at + 4
-        name, at = _text(body, at)
-        port, at = struct.unpack_from(">i", body, at)[0], at + 4
-        _, at = _text(body, at)  # the rack
-        brokers[node] = (name, port)
-    return brokers
-
-
-def _text(body: bytes, at: int) -> tuple[str, int]:
-    size, at = max(0, struct.unpack_from(">h", body, at)[0]), at + 2
-    return body[at:at + size].decode(), at + size
-
-
-def _exactly(link: socket.socket, size: int) -> bytes:
-    data = b""
-    while len(data) < size:
-        more = link.recv(size - len(data))
-        if not more:
-            raise ValueError("it closed the connection instead of answering")
-        data += more
-    return data
 
 
 TARGET = ExternalCluster

@@ -9,9 +9,9 @@ import hashlib
 from pathlib import Path
 
 from ordeal import layout
-from ordeal.conform.primitives import Malformed
+from ordeal.config.spec import PAGE_CACHE
 from ordeal.errors import meant, usage
-from ordeal.spec import PAGE_CACHE
+from ordeal.kafka.primitives import Malformed
 from ordeal.targets import kafka_files, kafka_metadata
 from ordeal.targets.base import Target, no_mutations
 from ordeal.terminal import Terminal

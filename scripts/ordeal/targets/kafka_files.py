@@ -13,11 +13,11 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-import ordeal.java
 from ordeal import confinement, paths
 from ordeal.errors import HARNESS, USAGE, OrdealError, usage
 from ordeal.locks import locked
 from ordeal.terminal import Terminal, seconds
+from ordeal.toolchain import java as java_runtime
 
 DEFAULT_VERSION = "4.3.1"  # the newest whose artifacts can all be resolved; scripts/kafka/pom.xml names it too
 FILES = paths.ROOT / "scripts" / "kafka"
@@ -63,7 +63,7 @@ def cache_root() -> Path:
 
 def find_java() -> tuple[str, str]:
     """(program, version) of a Java that Kafka 4 runs on."""
-    java = ordeal.java.find("Apache Kafka", "apt-get install -y openjdk-17-jre-headless")
+    java = java_runtime.find("Apache Kafka", "apt-get install -y openjdk-17-jre-headless")
     done = subprocess.run([java, "-version"], capture_output=True, text=True)
     found = re.search(r'version "(\d+)([^"]*)"', done.stderr + done.stdout)
     if not found or int(found[1]) < JAVA_AT_LEAST:

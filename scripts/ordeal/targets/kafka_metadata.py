@@ -14,8 +14,8 @@ import struct
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ordeal.conform import primitives
-from ordeal.conform.primitives import Malformed
+from ordeal.kafka import primitives
+from ordeal.kafka.primitives import Malformed
 
 FOLDER = "__cluster_metadata-0"
 HEADER = struct.Struct(">qiibIhiqqqhii")  # base offset .. record count

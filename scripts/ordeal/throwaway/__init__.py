@@ -1,1 +1,1 @@
-"""Brokers for somebody's own tests: their processes (cluster), what they are asked (admin), and in Kafka's image's place (container)."""
+"""Throwaway brokers for users' own tests: their processes, and the entry point that stands in for Apache Kafka's image."""

@@ -92,8 +92,8 @@ class Broker:
         if self._children:
             raise usage("this broker runs already", "stop() it first")
         if not paths.prebuilt():
-            from ordeal import build
             from ordeal.terminal import Terminal
+            from ordeal.toolchain import build
 
             build.ensure(Terminal(json_mode=True), ("ordeal-broker",))
         try:
@@ -114,7 +114,7 @@ class Broker:
 
     def create_topics(self, topics: Mapping[str, int]) -> None:
         """By name the number of partitions; -1 for the broker's default. One that is there with as many is left as it is."""
-        from ordeal.throwaway import admin
+        from ordeal.kafka import admin
 
         if not self._children:
             raise usage("this broker does not run", "start() it first")

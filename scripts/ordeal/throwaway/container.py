@@ -5,10 +5,10 @@ import re
 import sys
 from collections.abc import Mapping
 
-from ordeal.commands.broker import serve
 from ordeal.errors import OrdealError, usage
 from ordeal.printable import error_text
 from ordeal.throwaway.cluster import DECIDED, Broker
+from ordeal.throwaway.foreground import serve
 
 AWAITED = "Transitioning from RECOVERY to RUNNING"  # Testcontainers looks for these words
 WIRING = ("process.roles", "listener.security.protocol.map", "inter.broker.listener.name", "controller.listener.names", *DECIDED)

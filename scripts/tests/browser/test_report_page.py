@@ -4,12 +4,12 @@ import time
 
 import pytest
 from network import requests_of
+from ordeal.reports.samples import make
 from selenium.webdriver.common.action_chains import ActionChains
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
-from reports import render
-from reports.samples import make
+from ordeal.reports import render
 
 SIZES = {"phone": (390, 844), "wide": (1440, 900)}
 

@@ -6,12 +6,12 @@ import time
 
 import pytest
 from network import requests_of
+from ordeal.reports.samples import world
 from selenium.webdriver.common.action_chains import ActionChains
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
-from reports import conform, corpus, render, simulation
-from reports.samples import world
+from ordeal.reports import conform, corpus, render, simulation
 
 SIZES = {"phone": (390, 844), "wide": (1440, 900)}
 BUGS = [

@@ -15,7 +15,8 @@ from pathlib import Path
 import pytest
 from harness import ordeal, processes_of, start, told, until, until_driving, verdict
 
-from ordeal import clients, paths
+from ordeal import paths
+from ordeal.config import clients
 from ordeal.terminal import Terminal
 
 PATIENCE_S = 90  # a JVM on a busy machine

@@ -13,7 +13,8 @@ import pytest
 from harness import until
 from test_adapters import Adapter, consumer_config
 
-from ordeal import clients, paths
+from ordeal import paths
+from ordeal.config import clients
 from ordeal.terminal import Terminal
 
 GO = Path(__file__).resolve().parent / "go"

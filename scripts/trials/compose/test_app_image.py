@@ -8,8 +8,8 @@ import apps
 import pytest
 from harness import events, ordeal, told
 
-from ordeal import containers
 from ordeal.terminal import Terminal
+from ordeal.testbed import containers
 
 pytestmark = pytest.mark.long
 TAG = "ordeal-test-billing"

@@ -9,9 +9,10 @@ import pytest
 from harness import ordeal
 from proxy import Proxy
 
-from ordeal.conform import codec, compare, conversation, generated, hold, roles, schema, stage, stored
+from ordeal.conform import compare, conversation, generated, hold, roles, stage, stored
 from ordeal.conform.cluster import Started
-from ordeal.conform.primitives import Malformed
+from ordeal.kafka import codec, schema
+from ordeal.kafka.primitives import Malformed
 from ordeal.terminal import Terminal
 
 SERVED = 55  # APIs

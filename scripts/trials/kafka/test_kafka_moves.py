@@ -11,8 +11,8 @@ from ordeal import paths
 from ordeal.balance import execution
 from ordeal.balance.cluster import Cluster
 from ordeal.conform.cluster import Started
+from ordeal.kafka.admin import call
 from ordeal.terminal import Terminal
-from ordeal.throwaway.admin import ask
 
 
 @pytest.mark.long
@@ -27,11 +27,11 @@ def test_moves_and_reads_from_followers_lose_nothing_on_kafka(tmp_path):
 @pytest.mark.long
 def test_balance_evens_out_a_kafka_cluster_and_empties_a_broker(tmp_path):
     with Started("kafka", 3, {}, tmp_path / "cluster", Terminal()) as kafka:
-        asked = Cluster(list(kafka.brokers.values()), kafka.door.dial)
+        asked = Cluster(list(kafka.brokers.values()), kafka.dialer.dial)
         until(lambda: len(asked.layout().racks) == 3, 90, "all brokers serve")
         topic = {"Name": "t", "NumPartitions": -1, "ReplicationFactor": -1}
         topic["Assignments"] = [{"PartitionIndex": n, "BrokerIds": [1, 2]} for n in range(6)]
-        ask(kafka.brokers[1], "CreateTopics", 5, {"Topics": [topic], "timeoutMs": 30_000}, dial=kafka.door.dial)
+        call(kafka.brokers[1], "CreateTopics", 5, {"Topics": [topic], "timeoutMs": 30_000}, dial=kafka.dialer.dial)
         until(lambda: len(asked.layout().replicas) == 6, 30, "the topic is known")
 
         def balance(name, *words):

@@ -10,7 +10,8 @@ from pathlib import Path
 import pytest
 from harness import ROOT
 
-from ordeal import OrdealError, librdkafka, paths
+from ordeal import OrdealError, paths
+from ordeal.config import librdkafka
 from ordeal.package import home, notices
 from ordeal.package.notices import Notices
 

@@ -10,7 +10,7 @@ import json
 import pytest
 from harness import ordeal, told
 
-from ordeal.corpus_real import PLANS
+from ordeal.validation.corpus_real import PLANS
 
 pytestmark = pytest.mark.slow
 

@@ -12,7 +12,7 @@ from harness import ordeal, row, told, until, verdict
 from proxy import APIS, Proxy
 
 from ordeal.commands.conform import UNSUPPORTED_VERSION
-from ordeal.conform import codec
+from ordeal.kafka import codec
 
 KEPT = {"ApiVersions", "Metadata", "Produce", "Fetch", "ListOffsets", "CreateTopics", "DeleteTopics", "OffsetForLeaderEpoch"}
 ALONE = ("--rf", "1", "--min-isr", "1", "--plan", "none", "--time", "2s", "--rate", "300")

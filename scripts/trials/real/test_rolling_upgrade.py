@@ -11,7 +11,7 @@ from harness import ROOT, until
 from ordeal import paths
 from ordeal.balance.cluster import BROKER
 from ordeal.errors import OrdealError
-from ordeal.throwaway.admin import ask
+from ordeal.kafka.admin import call
 
 RELEASED = "7ce1db7"
 UNSUPPORTED_VERSION = 35
@@ -19,12 +19,12 @@ UNSUPPORTED_VERSION = 35
 
 def joins(cluster):
     member = {"GroupId": "g", "MemberId": "m", "RebalanceTimeoutMs": 1000, "SubscribedTopicNames": ["t"], "TopicPartitions": []}
-    return ask(("127.0.0.1", cluster.client_ports[0]), "ConsumerGroupHeartbeat", 1, member)
+    return call(("127.0.0.1", cluster.client_ports[0]), "ConsumerGroupHeartbeat", 1, member)
 
 
 def shares(cluster):
     member = {"GroupId": "s", "MemberId": "m", "SubscribedTopicNames": ["t"]}
-    return ask(("127.0.0.1", cluster.client_ports[0]), "ShareGroupHeartbeat", 1, member)
+    return call(("127.0.0.1", cluster.client_ports[0]), "ShareGroupHeartbeat", 1, member)
 
 
 @pytest.fixture(scope="module")

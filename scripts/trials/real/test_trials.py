@@ -10,10 +10,10 @@ import threading
 import time
 
 import pytest
-from harness import ROOT, environment, events, kill, command, ordeal, processes_of, row, start, told, until, until_driving, verdict
+from harness import ROOT, command, environment, events, kill, ordeal, processes_of, row, start, told, until, until_driving, verdict
 
 from ordeal import paths
-from ordeal.options import plan_names
+from ordeal.trial.options import plan_names
 
 NOBODY = pwd.getpwnam("nobody")
 

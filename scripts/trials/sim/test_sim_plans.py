@@ -6,7 +6,8 @@ import subprocess
 import pytest
 from harness import ordeal, told
 
-from ordeal import paths, plans
+from ordeal import paths
+from ordeal.config import plans
 
 KILL = "steps: [{when: 1s, do: proc.kill, on: n1, hold: 1s, required: True}]\n"
 SHORT = ("--plain", "--time", "3s", "--seeds", "1")

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- Apache Kafka's Java client behind the adapter protocol (docs/formats/adapter.md).
-     scripts/ordeal/clients.py builds it into build/adapters/java-VERSION: a jar, the libraries in lib, and an archive of the classes.
+     scripts/ordeal/config/clients.py builds it into build/adapters/java-VERSION: a jar, the libraries in lib, and an archive of the classes.
      Another client: mvn -Dkafka.version=3.9.1, which the option client-version of ./ordeal run says. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>

@@ -1,0 +1,108 @@
+"""Reads a scenario for a trial on real processes, and refuses by name what they cannot play."""
+
+import json
+import os
+import subprocess
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from ordeal import paths
+from ordeal.config import plans
+from ordeal.errors import HARNESS, USAGE, OrdealError, meant, usage
+
+FOLDER = paths.ROOT / "faults" / "scenario"
+HELP = "docs/formats/scenario.md describes the format"
+LONGEST_S = 600.0  # that a script may take, unless --time says otherwise
+ONLY_OURS = ("log.segment.bytes",)  # of the defaults: Kafka has no segments as small
+
+
+@dataclass(frozen=True)
+class Scenario:
+    path: Path
+    read: dict[str, Any]  # what `ordeal-nemesis --read-scenario` says
+
+    @property
+    def bugs(self) -> list[str]:
+        return [self.read["bug"], *self.read.get("with", [])] if self.read.get("bug") else []
+
+    def refusals(self, watched: bool) -> list[tuple[str, str, str]]:
+        """(what, why, where) of all that cannot be played; `watched`: the brokers are seen from outside."""
+        return [(what, why, where) for what, why, where in self.read.get("refused_if_watched" if watched else "refused", [])]
+
+    def as_plan(self, ours: bool) -> plans.Plan:
+        """Its cluster and load, with the defaults that a simulated world has, as the fields of a plan."""
+        cluster = self.read["cluster"]
+        whole = self._with_defaults()
+        defaults = {key: value for key, value in whole["brokers"].items() if ours or key not in ONLY_OURS}
+        settings = {key: value for key, value in (defaults | cluster.get("set", {})).items() if ours or not key.startswith("ordeal.")}
+        load, own = whole["workload"], len(self.read["clients"])
+        first = load["topics"][0]
+        minimum = first.get("configs", {}).get("min.insync.replicas", settings["min.insync.replicas"])
+        if not minimum.isdecimal():
+            place = next((at for path, at in self.read["places"].items() if path.endswith("min.insync.replicas")), self.path.name)
+            raise usage(f"{place}: min.insync.replicas: a whole number is expected, not {minimum!r}", HELP)
+        if own and not load.get("audit_stable_s"):
+            load["audit_stable_s"] = 40  # longer than their transactions last
+        if "script" in self.read:
+            load["value_stride"] = own + 2  # the workload, each client of the script, and its sends
+        time_s = self.read.get("time_s", LONGEST_S)
+        fields = self.read.get("plan", {}) | {
+            "name": "scenario",
+            "seed": self.read.get("seed", 1),
+            "time": self.read.get("time", f"{LONGEST_S:g}s"),
+            "cluster": {
+                "nodes": cluster["nodes"],
+                "rf": first["replication"],
+                "min_isr": min(int(minimum), first["replication"]),
+                "config": settings,
+                **({"durability": "page-cache"} if settings.get("log.flush.interval.messages", "1") != "1" else {}),
+            },
+            "workload": load | {"name": whole["name"], "client": "native", "clients": 1, "partitions": first["partitions"]},
+        }
+        return plans.Plan(self.read.get("name") or self.path.stem, plans.as_text(fields), fields, self.read["places"], time_s)
+
+    def _with_defaults(self) -> dict[str, Any]:
+        given = json.dumps({"cluster": {"nodes": self.read["cluster"]["nodes"]}, "workload": self.read.get("workload", {})})
+        done = subprocess.run([paths.binary("ordeal-workload"), "scenario", given], capture_output=True, text=True, errors="replace")
+        if done.returncode == USAGE:
+            raise usage(plans.located(self.read["places"], "workload", done.stderr.strip()), HELP)
+        if done.returncode != 0:
+            raise OrdealError(f"ordeal-workload scenario ended with code {done.returncode}", "./ordeal doctor", HARNESS, done.stderr)
+        return dict(json.loads(done.stdout))
+
+    def script(self) -> dict[str, Any]:
+        """What a trial keeps of it; nothing if it has a plan."""
+        if "script" not in self.read:
+            return {}
+        unclean = any(part.get("unclean") or part.get("unclean.leader.election.enable") == "true" for part in mappings(self.read["script"]))
+        return {
+            "text": self.read["text"],
+            "origin": self.path.name,
+            "clients": self.read["clients"],
+            "faults": self.read.get("faults", []),
+            "unclean": unclean,
+        }
+
+
+def find(name: str) -> Scenario:
+    """A file, or one that comes with the program, by the name that `ordeal sim --scenario` takes."""
+    known = {("" if file.parent.name == "corpus" else f"{file.parent.name}.") + file.stem: file for file in FOLDER.glob("*/*.yaml")}
+    path = Path(name) if os.path.isfile(name) else known.get(name, Path(name) if os.path.exists(name) else None)
+    if path is None:
+        raise usage(f"there is no scenario '{name}'{meant(name, known)}", "a file, or a name that ./ordeal corpus shows")
+    return Scenario(path, plans.ask_parser("--read-scenario", plans.read_bounded(path), paths.shown(path), HELP))
+
+
+def has_conditions(plan: dict[str, Any]) -> bool:
+    """Whether a step, or one of a manoeuvre, waits for a condition."""
+    steps = (step for part in (plan, *plan.get("random", {}).get("choose", [])) for step in part.get("steps", []))
+    return any("condition" in step.get(key, {}) for step in steps for key in ("when", "until"))
+
+
+def mappings(part: object) -> Iterator[dict[str, Any]]:
+    if isinstance(part, dict):
+        yield part
+    for inner in part.values() if isinstance(part, dict) else part if isinstance(part, list) else ():
+        yield from mappings(inner)

@@ -1,0 +1,83 @@
+"""Holds everything that is decided about one trial before it starts."""
+
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+PAGE_CACHE = "9223372036854775807"  # as log.flush.interval.messages: never
+PRODUCER_BUGS = ("txn.reinit_after_expiry", "txn.timeout_as_invalid_state")  # of the native client, despite their names
+
+
+@dataclass
+class Spec:
+    """One trial, fully decided."""
+
+    seed: int
+    time_s: float
+    nodes: int
+    acks: int
+    idempotence: bool
+    min_isr: int
+    rf: int
+    partitions: int
+    producers: int
+    consumers: int
+    clients: int
+    rate: int
+    value_size: int
+    compression: str
+    client: str
+    durability: str
+    promises: str
+    plan_name: str
+    plan_text: str
+    min_faults: int
+    required: list[str]
+    target: str = "ordeal"
+    topic: str = "t"  # what the workload writes to
+    workload: str = "log"
+    order: str = ""  # of a pipeline's fetch, process and commit
+    workers: int = 0  # of a pipeline or a group; 0: the workload's default
+    client_version: str = ""
+    librdkafka: str = ""  # the file of another build than the usual one
+    target_options: dict[str, Any] = field(default_factory=dict)  # the target's own, by their names in OPTIONS
+    mutations: list[str] = field(default_factory=list)
+    settings: dict[str, Any] = field(default_factory=dict)  # --set, Kafka's names
+    workload_extra: dict[str, Any] = field(default_factory=dict)  # fields of the plan's workload that have no option
+    script: dict[str, Any] = field(default_factory=dict)  # of a scenario, in place of the plan's steps (scenarios.py)
+    app: dict[str, Any] = field(default_factory=dict)  # a user's program (app/declaration.py)
+    places: dict[str, str] = field(default_factory=dict)  # the positions of the plan's keys, for error messages
+    conditions: bool = False  # a step of the plan waits for one
+    keep: bool = False
+    fail_fast: bool = False  # the driving ends with the first thing that is certainly wrong
+    out: str | None = None
+    command: str = ""
+
+    @property
+    def needs_states(self) -> bool:
+        """Whether conditions are asked, for which brokers and clients have to tell their state."""
+        return bool(self.script) or self.conditions
+
+    @property
+    def client_mutations(self) -> list[str]:
+        also = PRODUCER_BUGS if self.client == "native" else ()
+        return [name for name in self.mutations if name.startswith("cli.") or name in also]
+
+    @property
+    def broker_mutations(self) -> list[str]:
+        return [name for name in self.mutations if not name.startswith("cli.")]
+
+    @property
+    def name(self) -> str:
+        mine = f"{'app' if self.app else self.workload}-{self.seed}"
+        return mine if self.target == "ordeal" else f"{Path(self.target).stem}-{mine}"
+
+
+def cluster_spec(target: str, nodes: int, durability: str, settings: dict[str, Any], options: dict[str, Any], topic: str = "f") -> Spec:
+    """A specification for starting a target's brokers without a trial, as benchmarks and `conform` do."""
+    return Spec(
+        seed=1, time_s=60, nodes=nodes, acks=-1, idempotence=False, min_isr=min(2, nodes), rf=nodes, partitions=12, producers=1,
+        consumers=1, clients=1, rate=0, value_size=1024, compression="none", client="librdkafka", durability=durability,
+        promises="declared", plan_name="none", plan_text="", min_faults=0, required=[], topic=topic, target=target,
+        target_options=options, settings={key: str(value) for key, value in settings.items()},
+    )  # fmt: skip

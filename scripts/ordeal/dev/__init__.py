@@ -1,0 +1,1 @@
+"""Selects and runs the project's own test suites."""

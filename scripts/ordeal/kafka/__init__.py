@@ -1,0 +1,1 @@
+"""The Kafka protocol in Python: message schemas, the codec, connections and an admin client."""

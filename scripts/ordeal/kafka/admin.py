@@ -1,0 +1,102 @@
+"""Makes topics on a throwaway broker, and asks whether it serves."""
+
+import contextlib
+import socket
+import time
+from collections.abc import Callable, Collection, Mapping
+
+from ordeal.errors import OrdealError, usage
+from ordeal.kafka import codec, schema
+from ordeal.kafka.connection import Connection, Disconnected, NoResponse
+from ordeal.kafka.primitives import Malformed
+
+Endpoint = tuple[str, int]
+Dial = Callable[[Endpoint, float], socket.socket]
+TIMEOUT_S, DISCOVERY_S, HEALTH_S = 30, 10, 3
+TOPIC_ALREADY_EXISTS = 36
+BAD_REQUESTS = (17, 37, 38, 40, 42, 44)  # name, partitions, replicas, settings, request, policy
+
+
+def call(
+    at: Endpoint, name: str, version: int, request: codec.Values, timeout_s: float = TIMEOUT_S, dial: Dial = socket.create_connection
+) -> codec.Values:
+    api = schema.find(name)
+    try:
+        with contextlib.closing(Connection(dial(at, timeout_s))) as broker:
+            broker.send(api, version, codec.encode(api.request, version, request))
+            return broker.receive(timeout_s)
+    except (OSError, Disconnected, NoResponse, Malformed) as error:
+        raise OrdealError(f"no broker answers on port {at[1]} of {at[0]}: {_reason(error)}") from error
+
+
+def endpoints(text: str | None) -> list[tuple[str, int]]:
+    if not text:
+        raise usage("--target external needs to know where the cluster is", "--bootstrap host:port[,host:port]")
+    found = []
+    for part in text.split(","):
+        host, sign, port = part.strip().rpartition(":")
+        if not sign or not host or not port.isdigit() or not 0 < int(port) < 65536:
+            raise usage(f"--bootstrap {part.strip()}: not host:port")
+        found.append((host.strip("[]"), int(port)))
+    return found
+
+
+def discover_brokers(bootstrap: Collection[Endpoint]) -> dict[int, Endpoint]:
+    """Returns each broker's advertised address by node id, from the first bootstrap server that lists any."""
+    failures = []
+    for host, port in bootstrap:
+        try:
+            brokers = call((host, port), "Metadata", 1, {"Topics": []}, DISCOVERY_S)["Brokers"]
+        except OrdealError as error:
+            failures.append(f"{host}:{port}: {_reason(error.__cause__ or error)}")
+            continue
+        if brokers:
+            return {broker["NodeId"]: (broker["Host"], broker["Port"]) for broker in brokers}
+        failures.append(f"{host}:{port}: its metadata lists no broker")
+    hint = "check that the cluster is running and reachable from here without TLS or SASL"
+    raise OrdealError("no broker of the cluster answers", hint, detail="\n".join(failures))
+
+
+def _reason(error: BaseException) -> str:
+    if isinstance(error, Malformed):
+        return f"the response is not valid in the Kafka protocol ({error})"
+    return getattr(error, "strerror", "") or str(error) or type(error).__name__
+
+
+def _metadata(at: Endpoint, timeout_s: float = TIMEOUT_S) -> codec.Values:
+    return call(at, "Metadata", 7, {"Topics": None}, timeout_s)
+
+
+def create_topics(at: Endpoint, topics: Mapping[str, int]) -> None:
+    for name, partitions in topics.items():
+        if not (partitions == -1 or 0 < partitions < 2**31):
+            raise usage(f"topic {name}: it cannot have {partitions} partitions")
+        wanted = {"Name": name, "NumPartitions": partitions, "ReplicationFactor": -1}
+        (answer,) = call(at, "CreateTopics", 5, {"Topics": [wanted]})["Topics"]
+        if answer["ErrorCode"] == TOPIC_ALREADY_EXISTS:
+            await_served([at], [name])
+            has = next(len(topic["Partitions"]) for topic in _metadata(at)["Topics"] if topic["Name"] == name)
+            if partitions not in (has, -1):
+                raise usage(f"topic {name} is there with {has} partitions, not {partitions}", "another name, or another folder for --data")
+        elif answer["ErrorCode"]:
+            message = f"topic {name}: {answer['ErrorMessage'] or answer['ErrorCode']}"
+            raise usage(message) if answer["ErrorCode"] in BAD_REQUESTS else OrdealError(message)
+
+
+def health_problem(at: Endpoint, nodes: int, topics: Collection[str] = (), timeout_s: float = HEALTH_S) -> str:
+    """What keeps the cluster from serving, as one broker sees it; empty if nothing does."""
+    seen = _metadata(at, timeout_s)
+    if len(seen["Brokers"]) < nodes:
+        return f"{len(seen['Brokers'])} of {nodes} brokers serve"
+    missing = set(topics) - {topic["Name"] for topic in seen["Topics"]}
+    unled = [f"{t['Name']}/{p['PartitionIndex']}" for t in seen["Topics"] for p in t["Partitions"] if p["LeaderId"] < 0]
+    return next((f"{name} has no leader" for name in (*missing, *unled)), "")
+
+
+def await_served(nodes: Collection[Endpoint], topics: Collection[str]) -> None:
+    until = time.monotonic() + TIMEOUT_S
+    for at in nodes:
+        while why := health_problem(at, len(nodes), topics, TIMEOUT_S):
+            if time.monotonic() > until:
+                raise OrdealError(f"after {TIMEOUT_S} s, {why}")
+            time.sleep(0.005)

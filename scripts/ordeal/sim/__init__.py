@@ -1,0 +1,1 @@
+"""Drives the deterministic simulator: sweeps of seeds, replays and soaks."""

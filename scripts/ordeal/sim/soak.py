@@ -1,0 +1,85 @@
+"""`ordeal soak --sim`: many simulated worlds, resumable, and on request entered into the ledger of clean seeds."""
+
+import json
+import time
+from collections import Counter
+
+from ordeal import facts, paths, runs
+from ordeal.app import declaration
+from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, usage, worst
+from ordeal.errors import OUTCOME_WORDS as WORDS
+from ordeal.sim import ledger, simulator, sweeps
+from ordeal.tail import Tail, append
+from ordeal.terminal import count, seconds
+from ordeal.toolchain import build
+
+BATCH = 200  # worlds between two looks at --hours, and between two entries of the ledger
+FOREIGN = ("seed", "acks", "idempotence", "min_isr", "rf", "partitions", "producers", "consumers", "clients", "rate", "compression", "client", "client_version", "durability",
+           "promise", "out", "order", "workers", "librdkafka", "app", *(f"app_{name}" for name in declaration.OPTIONS))
+
+
+def main(arguments, terminal) -> int:
+    for name in FOREIGN:
+        if getattr(arguments, name, None) is not None:
+            raise usage(f"--{name.replace('_', '-')} belongs to trials on real processes", "with --sim each seed draws its own world; --time, --plan, --nodes and --set shape it")
+    if arguments.target not in (None, "ordeal"):
+        raise usage(f"--target {arguments.target}: only our own broker can be simulated", "leave out --sim")
+    if arguments.seeds is not None and arguments.seeds < 1:
+        raise usage("--seeds must be at least 1")
+    words = sweeps.arguments_of(arguments)
+    if arguments.ledger and arguments.mutate:
+        raise usage("--ledger with --mutate: the ledger is about the broker as it is")
+    commit = ledger.refuse_unless_exact() if arguments.ledger else facts.versions().get("commit", "")
+    build.ensure(terminal, ("ordeal-sim",))
+    folder = runs.of_soak(arguments.name)
+    done = _read(folder / "sim-ledger.jsonl", commit, words)
+    first = arguments.first or (ledger.next_seed(ledger.read(), commit, words) if arguments.ledger else 1)
+    wanted = list(range(first, first + (arguments.seeds or 1000)))
+    rows = [done[s] for s in wanted if s in done] if not arguments.ledger else []
+    todo = [s for s in wanted if s not in done] if not arguments.ledger else wanted
+    if rows:
+        terminal.line(f"{count(len(rows), 'world')} of {len(wanted)} are in {paths.shown(folder / 'sim-ledger.jsonl')} already")
+    counts = Counter()
+    began = time.monotonic()
+    while todo and not (arguments.hours and time.monotonic() - began > arguments.hours * 3600):
+        batch, todo = todo[:BATCH], todo[BATCH:]
+        rows += _batch(batch, words, commit, folder, counts, arguments, terminal)
+    return _finish(rows, counts, words, arguments, terminal, time.monotonic() - began)
+
+
+def _batch(seeds: list[int], words: list[str], commit: str, folder, counts: Counter, arguments, terminal) -> list[dict]:
+    began = time.monotonic()
+    sweep = simulator.Sweep(words, seeds, arguments.jobs or build.jobs(), out=folder)
+    found = sweeps.run(sweep, terminal)
+    counts.update(sweep.counts)
+    for row in found:
+        row["again"] = sweeps.replay_command(row, words)
+        append(folder / "sim-ledger.jsonl", {"commit": commit, "words": words, **{k: row.get(k) for k in (
+            "seed", "exit", "digest", "again", "folder", "cpu_ms", "simulated_s", "sentence")}})
+    if arguments.ledger:
+        new = ledger.entry(commit, words, found, sweep.counts, time.monotonic() - began, time.strftime("%Y-%m-%d"))
+        ledger.write(ledger.add(ledger.read(), new))
+    return found
+
+
+def _read(path, commit: str, words: list[str]) -> dict[int, dict]:
+    """What was played at this commit with these options; a harness failure is played again."""
+    return {row["seed"]: row for row in Tail(path).read() if row["commit"] == commit and row["words"] == words and row["exit"] != HARNESS}
+
+
+def _finish(rows: list[dict], counts: dict, words: list[str], arguments, terminal, took: float) -> int:
+    codes = [row["exit"] for row in rows]
+    tally = ", ".join(f"{codes.count(code):,} {word}" for code, word in WORDS.items() if codes.count(code)) or "nothing was played"
+    reached = sum(1 for many in counts.values() if many)
+    if arguments.json:
+        print(json.dumps({"exit": worst(codes), "worlds": len(rows), **{WORDS[c]: codes.count(c) for c in WORDS}, "marks": len(counts), "reached": reached,
+                          "bad": [row["seed"] for row in rows if row["exit"] != PASS]}))
+    if counts:
+        terminal.line(f"marks: {reached} of {len(counts)} rare branches reached")
+    bad = next((row for code in (VIOLATION, HARNESS, UNKNOWN) for row in rows if row["exit"] == code), None)
+    terminal.line(f"{count(len(rows), 'world')} in {seconds(took)}: {tally}")
+    if arguments.ledger:
+        terminal.line(f"entered: {paths.shown(ledger.FILE)} and the table in {paths.shown(ledger.PAGE)}")
+    if bad:
+        terminal.line(f"next: {bad['again']}")
+    return worst(codes)

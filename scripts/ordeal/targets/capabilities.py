@@ -1,0 +1,81 @@
+"""Fits a trial to a broker that lacks APIs, or that librdkafka cannot talk to, and names what is left out.
+
+Only defaults give way. What was asked for by name and cannot be had ends the trial before it starts: a pass must not seem to be
+about transactions, or about a client, that never ran.
+"""
+
+import json
+import os
+import shlex
+import subprocess
+from collections.abc import Collection, Iterable
+
+from ordeal import paths
+from ordeal.config import group_protocol, librdkafka, plans, workloads
+from ordeal.config.spec import Spec
+from ordeal.errors import HARNESS, UNKNOWN, OrdealError
+
+RECORDS = ("CreateTopics", "Produce", "Fetch", "ListOffsets")
+OFFSETS = ("FindCoordinator", "OffsetCommit", "OffsetFetch")
+GROUPS = (*OFFSETS, "JoinGroup", "SyncGroup", "Heartbeat", "LeaveGroup")
+TRANSACTIONS = (*GROUPS, "InitProducerId", "AddPartitionsToTxn", "AddOffsetsToTxn", "TxnOffsetCommit", "EndTxn")
+SHARES = ("FindCoordinator", "ShareGroupHeartbeat", "ShareFetch", "ShareAcknowledge", "IncrementalAlterConfigs")
+# Beside RECORDS.
+NEEDS = {"records": (), "offsets": OFFSETS, "groups": GROUPS, "transactions": TRANSACTIONS, "shares": SHARES}
+
+
+def librdkafka_trouble(bootstrap: str, file: str = "") -> str:
+    """Why it cannot talk to these brokers, with its version; empty if it can."""
+    done = subprocess.run(
+        [str(paths.binary("ordeal-workload")), "probe", bootstrap],
+        env=os.environ | librdkafka.environment(file),
+        capture_output=True,
+        text=True,
+    )
+    if done.returncode not in (0, UNKNOWN):
+        raise OrdealError(f"ordeal-workload probe ended with {done.returncode}", "./ordeal doctor", HARNESS, done.stderr)
+    return str(json.loads(done.stdout)["text"]) if done.returncode else ""
+
+
+def fit(spec: Spec, served: Collection[str], client_trouble: str) -> list[str]:
+    """Changes `spec`; returns what is not tried now, and why."""
+    left_out = []
+
+    def lacking(apis: Iterable[str]) -> str:
+        missing = [api for api in apis if api not in served]
+        return f"the cluster does not serve {', '.join(missing)}" if missing else ""
+
+    def give_up(what: str, why: str, options: set[str], instead: str) -> None:
+        if options & _asked_for(spec):
+            raise OrdealError(f"{what} cannot be tried: {why}", instead, HARNESS)
+        left_out.append(f"{what}: {why}")
+
+    if why := lacking(RECORDS):
+        raise OrdealError(f"no trial can be held: {why}", "./ordeal conform with the same --target shows what it serves", HARNESS)
+    if group_protocol.of(spec) != "classic" and (why := lacking(["ConsumerGroupHeartbeat"])):
+        raise OrdealError(f"the consumer protocol cannot be tried: {why}", "--group-protocol classic", HARNESS)
+    why = lacking(NEEDS[workloads.find(spec.workload).needs] if spec.order in ("", "exactly-once") else GROUPS)
+    if client_trouble:
+        give_up("the client librdkafka", client_trouble, {"client", "librdkafka"}, "--client native, java or python")
+        spec.client = "native"
+        why = (
+            why
+            or "the native client drives instead, with plain records, since offsets are audited through librdkafka "
+            f"({client_trouble.partition(':')[0]})"
+        )
+    if why and spec.workload != "log":
+        give_up("groups and transactions", why, {"workload", "order", "workers", "promise"}, "--workload log")
+        spec.workload, spec.order, spec.workload_extra = "log", "", {}
+    if spec.idempotence and (why := lacking(["InitProducerId"])):
+        give_up("idempotent producers", why, {"idempotence", "promise"}, "--no-idempotence")
+        spec.idempotence = False
+    return left_out
+
+
+def _asked_for(spec: Spec) -> set[str]:
+    """The options that the command line or the plan names."""
+    of_plan = plans.parse(spec.plan_text.encode(), spec.plan_name).fields.get("workload", {})
+    asked = {word[2:].partition("=")[0] for word in shlex.split(spec.command) if word.startswith("--")} | set(of_plan)
+    return asked | {
+        name for name, said in (("workload", of_plan or spec.workload != "full"), ("promise", spec.promises != "declared")) if said
+    }

@@ -1,0 +1,66 @@
+"""Connections into a trial's network: a small process in there dials, and hands the open socket out over a Unix socket.
+
+`python door.py PATH` is that process; it needs nothing else of the project, and ends with the one that asked.
+"""
+
+import socket
+import sys
+import threading
+from pathlib import Path
+
+CONNECT_S = 10
+WORD_MAX = 300
+
+
+class Dialer:
+    """The asking side. Any thread may ask."""
+
+    def __init__(self, path: Path):
+        self._server = socket.socket(socket.AF_UNIX)
+        self._server.bind(str(path))
+        self._server.listen(1)
+        self._lock = threading.Lock()
+        self._link: socket.socket | None = None
+
+    def wait(self, timeout_s: float) -> None:
+        self._server.settimeout(timeout_s)
+        self._link, _ = self._server.accept()
+        self._link.settimeout(CONNECT_S + 5)
+
+    def connect(self, host: str, port: int) -> socket.socket:
+        if self._link is None:
+            raise ConnectionError("nobody stands at the door")
+        with self._lock:
+            self._link.sendall(f"{host} {port}\n".encode())
+            said, handles, _, _ = socket.recv_fds(self._link, WORD_MAX, 1)
+        if not handles:
+            raise ConnectionError(f"{host}:{port}: {said.decode() or 'the door is shut'}")
+        return socket.socket(fileno=handles[0])
+
+    def dial(self, at: tuple[str, int], patience_s: float) -> socket.socket:
+        """As socket.create_connection."""
+        found = self.connect(*at)
+        found.settimeout(patience_s)
+        return found
+
+    def close(self) -> None:
+        if self._link:
+            self._link.close()
+        self._server.close()
+
+
+def serve(path: str) -> None:
+    with socket.socket(socket.AF_UNIX) as link:
+        link.connect(path)
+        for line in link.makefile("r"):
+            host, port = line.split()
+            try:
+                with socket.create_connection((host, int(port)), CONNECT_S) as found:
+                    found.settimeout(None)
+                    socket.send_fds(link, [b"+"], [found.fileno()])
+            except OSError as error:
+                link.sendall(str(error).encode()[:WORD_MAX])
+
+
+if __name__ == "__main__":
+    serve(sys.argv[1])

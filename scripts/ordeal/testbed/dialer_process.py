@@ -1,0 +1,26 @@
+"""Starts the process of door.py in a network that a nemesis has set up."""
+
+import contextlib
+import sys
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+
+from ordeal.errors import OrdealError
+from ordeal.testbed import dialer
+from ordeal.testbed.nemesis import Nemesis
+
+
+@contextlib.contextmanager
+def opened(nemesis: Nemesis, folder: Path) -> Iterator[dialer.Dialer]:
+    log = str(folder / "door.log")
+    with tempfile.TemporaryDirectory(prefix="ordeal-door-") as scratch:  # a Unix socket's path has to be short
+        path = Path(scratch) / "door"
+        with contextlib.closing(dialer.Dialer(path)) as made:
+            argv = [sys.executable, dialer.__file__, str(path)]
+            nemesis.call("spawn", id="door", kind="client", host="harness", argv=argv, cwd=str(folder), stdout=log, stderr=log)
+            try:
+                made.wait(30)
+            except TimeoutError as error:
+                raise OrdealError("the process that dials into the trial's network did not start", f"its log: {log}") from error
+            yield made

@@ -1,0 +1,26 @@
+"""Runs a throwaway broker in the foreground until a signal stops it."""
+
+import contextlib
+import json
+import signal
+
+from ordeal.throwaway.cluster import Broker
+
+ENDING = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+
+
+def serve(broker: Broker, as_json: bool = False, more: str = "") -> None:
+    for number in ENDING:
+        if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:  # as under nohup
+            signal.signal(number, _interrupt)
+    with broker, contextlib.suppress(KeyboardInterrupt):
+        facts = {"ready": True, "bootstrap": broker.bootstrap, "data": str(broker.folder), "pids": broker.pids}
+        print(json.dumps(facts) if as_json else f"ready bootstrap={broker.bootstrap}{more}", flush=True)
+        broker.wait()
+
+
+def _interrupt(*_: object) -> None:
+    """Once: a second Ctrl-C would interrupt the clearing up."""
+    for number in ENDING:
+        signal.signal(number, signal.SIG_IGN)
+    raise KeyboardInterrupt

@@ -1,0 +1,1 @@
+"""Builds the C++ programs and finds Java."""

@@ -1,0 +1,1 @@
+"""Runs one trial on real processes, from its options to its verdict."""

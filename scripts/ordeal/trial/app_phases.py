@@ -1,0 +1,221 @@
+"""The program's part of a trial: inputs and a quiet start before the faults, its drain and the evidence after them."""
+
+import json
+import time
+from collections import Counter
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any
+
+from ordeal import paths
+from ordeal.app import inputs
+from ordeal.app.collector import Collector
+from ordeal.app.declaration import App
+from ordeal.app.drain import Drain
+from ordeal.app.evidence import Evidence
+from ordeal.app.image import Image
+from ordeal.app.instances import Instances, SinkFailed, host_of, instance_on
+from ordeal.app.logs import OFFSETS, Logs
+from ordeal.app.quiet import Quiet
+from ordeal.errors import UNKNOWN, USAGE, OrdealError
+from ordeal.tail import Tail, last_lines
+from ordeal.terminal import count, seconds
+from ordeal.testbed.nemesis import Nemesis, exit_words
+
+if TYPE_CHECKING:
+    from ordeal.trial.trial import Trial
+
+NOT_STARTED = (126, 127)  # the shell's codes for a command that it cannot run or find
+ENDS_MAX = 3  # of one instance, before anything was written
+LOOK_EVERY_S = 0.5
+STOP_S = 30
+READ_S = 120
+
+
+class AppPhases:
+    def __init__(self, trial: "Trial"):
+        self.trial, self.app, self.folder = trial, App.of(trial.spec.app), trial.folder / "app"
+        self.image = Image(self.app, trial.terminal) if self.app.image else None
+        self.instances = Instances(self.app, self.folder, trial.target.bootstrap())
+        self.collector = Collector(self.app, self.instances.by_address, self.instances.read_sink)
+        self.quiet = Quiet(self.collector)
+        self.feed = inputs.Feed(self.app, self.folder / "inputs.jsonl")
+        self.logs = Logs()
+        self.ends: Counter[int] = Counter()  # by instance, those that nobody asked for
+        self._followed, self._fed = Tail(self.folder / "followed.jsonl"), Tail(self.folder / "feed.log")
+        self._topics_ready = False
+        self._faults_from_ms = 0
+        self._wall_to_monotonic_ns = time.monotonic_ns() - time.time_ns()
+
+    @property
+    def nemesis(self) -> Nemesis:
+        assert self.trial.nemesis
+        return self.trial.nemesis
+
+    def topology(self, of_trial: dict[str, Any]) -> dict[str, Any]:
+        aliases = {"aliases": {self.app.bootstrap: self.instances.bootstrap.split(",")[0]}} if self.app.bootstrap else {}
+        hosts = self.image.hosts(self.instances) if self.image else self.instances.hosts()
+        return of_trial | {"clients": [*of_trial["clients"], *hosts]} | aliases
+
+    def prepare(self) -> None:
+        s = self.trial.spec
+        self.instances.prepare()
+        if self.image:
+            self.image.prepare(self.instances)
+        self.feed.keep_ahead(0)
+        stamped = {to.topic: {"message.timestamp.type": "LogAppendTime"} for to in self.app.outputs}
+        configs = {name: {"min.insync.replicas": str(s.min_isr)} | stamped.get(name, {}) for name in self.app.topics}
+        topics = [{"name": name, "partitions": s.partitions, "replication": s.rf, "configs": own} for name, own in configs.items()]
+        config = {"run_id": self.trial.run_id, "bootstrap": self.instances.bootstrap, "topics": topics, "rate": self.feed.lines_a_second}
+        (self.folder / "workload.json").write_text(json.dumps(config | {"audit_budget_s": READ_S}, indent=2) + "\n")
+
+    def close(self) -> None:
+        if self.image:
+            self.image.containers.close()
+
+    def tick(self) -> None:
+        for line in self._followed.read():
+            self.logs.add(line)
+        for row in self._fed.read():
+            self._topics_ready |= row.get("event") == "topics_ready"
+            if row.get("event") == "status":
+                self.feed.keep_ahead(row["taken"])
+
+    def event(self, event: dict[str, Any]) -> None:
+        kind, name = event.get("event"), event.get("id", "")
+        if kind == "app.failed":
+            raise OrdealError(f"instance {instance_on(name)} could not be started again: {event['why']}")
+        if kind == "client.exit" and name in ("feed", "follow") and not event.get("expected"):
+            raise self._helper_failed(name, event)
+        if kind != "app.exit" or event.get("expected"):
+            return
+        instance = instance_on(name)
+        self.ends[instance] += 1
+        if any(self.logs.sizes[to.topic] for to in self.app.outputs) or self.logs.commits:
+            return
+        if event.get("code") in NOT_STARTED:
+            raise self._with_log(f"the program does not start: {self.app.image or self.app.command}", instance)
+        if self.ends[instance] >= ENDS_MAX:
+            raise self._with_log(
+                f"the program ends at once, {ENDS_MAX} times in a row, with {exit_words(event)} and before any output", instance
+            )
+
+    def line(self) -> str:
+        read, written = (sum(self.logs.sizes[one.topic] for one in some) for some in (self.app.inputs, self.app.outputs))
+        ends = f" · it ended {count(self.ends.total(), 'time')} by itself" if self.ends else ""
+        return f"{read:,} inputs · {written:,} outputs · {len(self.logs.commits):,} offsets committed{ends}"
+
+    def begin(self) -> None:
+        """Returns when the program works, and all is known that is needed to judge it."""
+        self._spawn("feed", "inputs.jsonl")
+        self.trial.wait_for(lambda: self._topics_ready, 2 * READ_S, "program", "making its topics")
+        self._spawn("follow", "followed.jsonl")
+        for instance in self.instances.numbers:
+            self.nemesis.call("spawn", **(self.image.spawn(self.instances, instance) if self.image else self.instances.spawn(instance)))
+        began = time.monotonic()
+
+        def works() -> bool:
+            last = time.monotonic() - began > self.app.start_s
+            try:
+                return self.quiet.look(self.logs, time.time_ns() // 10**6, last)
+            except SinkFailed:
+                if last:
+                    raise
+                return False
+            except OrdealError as error:
+                error.detail = error.detail or last_lines(self.instances.log(1))
+                raise
+
+        self._until(works, "program", "without faults")
+        self._faults_from_ms = time.time_ns() // 10**6
+        took = seconds(time.monotonic() - began)
+        self.trial.terminal.phase("program", f"{count(self.app.instances, 'instance')} at work after {took}, as group {self.app.group}")
+        for words in self.quiet.proposed:
+            self.trial.terminal.phase("proposed", words)
+
+    def end(self) -> None:
+        """After the heal: no more inputs, the program does what is left and is stopped, the logs are read."""
+        drain = Drain(self.app, time.monotonic())
+        self._stop("feed")
+
+        def drained() -> bool:
+            try:
+                evidence = self.collector.collect(self.logs, self.collector.records(self.logs))
+            except SinkFailed:
+                if time.monotonic() - drain.progress_at > self.app.patience_s:
+                    raise
+                return False
+            return drain.over(evidence, self.logs.open_topics(), time.monotonic())
+
+        self._until(drained, "drain", "waiting for the program")
+        for pending in [self.nemesis.send("stop", id=host_of(n), timeout_ms=STOP_S * 1000) for n in self.instances.numbers]:
+            self.trial.wait_while(pending, "drain", "stopping the program", STOP_S + 10)
+        self._stop("follow")
+        evidence = self._final_evidence()
+        drain.conclude(evidence, self.trial.not_whole or ("the plan leaves a process down" if self.trial.left_down else ""))
+        evidence.write(self.trial.folder)
+        self.trial.terminal.phase("drain", f"the program {drain.words()} · {self.line()}")
+
+    def _final_evidence(self) -> Evidence:
+        self._spawn("transcript", "transcript.jsonl")
+        waiting = self.nemesis.send("wait", id="transcript", timeout_ms=2 * READ_S * 1000)
+        ended = self.trial.wait_while(waiting, "drain", "reading the program's topics", 2 * READ_S + 10)
+        if ended.get("code") not in (0, UNKNOWN):
+            raise self._helper_failed("transcript", ended)
+        final = Logs()
+        for line in Tail(self.folder / "transcript.jsonl").read():
+            final.add(line)
+        evidence = self.collector.collect(final, self.collector.records(final))
+        said = Tail(self.folder / "transcript.log").read()
+        evidence.cluster_doubts = [f"the logs were not read to their ends: {row['text']}" for row in said if row.get("event") == "error"]
+        evidence.cluster_doubts += _losses(self.logs, final, [*self.app.topics, OFFSETS])
+        evidence.promise, evidence.ordered, evidence.settle_s = self.app.promise, self.app.ordered, self.app.settle_s
+        evidence.proposed, evidence.wall_to_monotonic_ns = self.quiet.proposed, self._wall_to_monotonic_ns
+        evidence.aborted, evidence.faults_from_ms = self.app.aborted, self._faults_from_ms
+        evidence.repeating = self.quiet.repeating
+        if not evidence.cluster_doubts:
+            for name in ("inputs.jsonl", "followed.jsonl"):  # the transcript has all of it
+                (self.folder / name).unlink()
+        return evidence
+
+    def _until(self, ready: Callable[[], bool], phase: str, words: str) -> None:
+        """Looking takes longer as the logs grow, and is to leave the processors to the program."""
+        began = time.monotonic()
+        while True:
+            self.trial.tick()
+            before = time.monotonic()
+            if ready():
+                return
+            self.trial.terminal.live(phase, f"{words} · {self.line()} · {seconds(before - began)}")
+            self.trial.wait_for(lambda: False, max(LOOK_EVERY_S, 3 * (time.monotonic() - before)))
+
+    def _spawn(self, command: str, file: str) -> None:
+        """On the harness's host, which no fault cuts off."""
+        words = [command, "--config", str(self.folder / "workload.json"), "--out", str(self.folder / file)]
+        argv, log = [str(paths.binary("ordeal-workload")), *words], str(self.folder / f"{command}.log")
+        self.nemesis.call("spawn", id=command, kind="client", host="harness", argv=argv, stdout=log)
+
+    def _stop(self, name: str) -> None:
+        ended = self.trial.wait_while(self.nemesis.send("stop", id=name, timeout_ms=READ_S * 1000), "drain", f"ending {name}", READ_S + 10)
+        if ended.get("code") != 0:
+            raise self._helper_failed(name, ended)
+
+    def _helper_failed(self, name: str, event: dict[str, Any]) -> OrdealError:
+        log = self.folder / f"{name}.log"
+        return OrdealError(f"ordeal-workload {name} ended with {exit_words(event)}", f"its log: {paths.shown(log)}", detail=last_lines(log))
+
+    def _with_log(self, message: str, instance: int) -> OrdealError:
+        log = self.instances.log(instance)
+        return OrdealError(message, f"its output: {paths.shown(log)}", USAGE, last_lines(log))
+
+
+def _losses(followed: Logs, final: Logs, topics: list[str]) -> list[str]:
+    """What a reader had got, and the cluster has no more."""
+
+    def held(logs: Logs, topic: str) -> set[tuple[object, ...]]:
+        if topic == OFFSETS:
+            return {(commit.batch.time_ms, commit.group, commit.of, commit.offset) for commit in logs.commits}
+        return {(record.batch.partition, record.offset, record.key, record.value) for record in logs.records[topic]}
+
+    gaps = [f"{topic}/{partition} is not whole: {why}" for (topic, partition), why in sorted(final.gaps.items()) if topic in topics]
+    gone = {topic: len(held(followed, topic) - held(final, topic)) for topic in topics}
+    return gaps[:3] + [f"the cluster lost {count(many, 'record')} of {topic} that had been read" for topic, many in gone.items() if many]

@@ -1,0 +1,37 @@
+"""Writes trial.json: what the trial was, for the checker and the last section of the report (docs/formats/trial.md)."""
+
+import dataclasses
+import json
+
+from ordeal import facts, layout
+from ordeal.config import clients, workloads
+from ordeal.trial.effective import settings, untold
+
+
+def write(trial) -> None:
+    """Before the first client starts, and again when what was read back and the phases are known."""
+    s = trial.spec
+    effective = settings(s, trial.read_back)
+    load = {"name": s.workload, **layout.workload(s, trial.run_id, 1, trial.target.bootstrap()), "producers": s.producers, "consumers": s.consumers,
+            "rate": s.rate, "acks": effective["acks"], "client_hosts": s.clients}
+    logs = [trial.folder / "clients" / host / "out.log" for host in trial.hosts]
+    document = {
+        "schema": 1, "run_id": trial.run_id, "name": s.name, "command": s.command, "world": "real", "promises": s.promises,
+        "min_faults": s.min_faults, "required_faults": s.required, "effective": effective, "read_back": trial.read_back, "phases": trial.phases,
+        "nodes": [{"id": n, "address": trial.target.address(n)} for n in trial.target.nodes()], "seed": s.seed,
+        "time_s": s.time_s, "target": s.target, "broker": trial.target.title, "plan": s.plan_name, "durability": s.durability, "mutations": s.mutations,
+        "config": trial.target.settings() | {"log.flush.interval.messages": effective["log.flush.interval.messages"]},
+        "started": trial.started, "workload": load, "machine": facts.machine(trial.folder), "versions": facts.versions() | trial.target.versions() | clients.versions(logs),
+        "protocol_versions": clients.protocol_versions(logs),
+        **({"unmet": trial.unmet} if trial.unmet else {}),
+        "histories": sorted(path.name for path in (trial.folder / "history").glob("*.ohist")),
+        "crashes": trial.crashes, "not_covered": _not_covered(trial), "spec": dataclasses.asdict(s) | {"plan_text": "see plan.yaml", "places": {}},
+    }
+    (trial.folder / "trial.json").write_text(json.dumps(document, indent=2) + "\n")
+
+
+def _not_covered(trial) -> list[str]:
+    missing = [*trial.target.not_covered(), workloads.find(trial.spec.workload).not_covered, *untold(trial.spec, trial.read_back)]
+    if trial.spec.nodes < 3:
+        missing.append("failover: fewer than three brokers")
+    return missing

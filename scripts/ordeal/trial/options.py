@@ -1,0 +1,288 @@
+"""The options of a trial, and what they resolve to. The command line wins over the plan, the plan over the defaults."""
+
+import argparse
+import dataclasses
+import random
+import shlex
+import sys
+from pathlib import Path
+
+from ordeal import confinement, paths, targets
+from ordeal.app import declaration
+from ordeal.arguments import seconds_of, setting
+from ordeal.config import clients, group_protocol, plans, scenarios, workloads
+from ordeal.config.spec import PAGE_CACHE as PAGE_CACHE  # users' targets import both from here
+from ordeal.config.spec import Spec as Spec
+from ordeal.errors import USAGE, OrdealError, meant, usage
+
+MAX_NODES = 7
+CLUSTER_PROMISES = ("declared", "durable", "ordered", "idempotent", "exactly-once", "client")
+PROMISES = (*CLUSTER_PROMISES, *declaration.PROMISES[1:])
+# Beside a user's program a few records show whether the cluster keeps its own promises.
+BESIDE_APP = {"name": "log", "rate": 30, "producers": 1, "consumers": 1, "clients": 1}
+PIPELINES = ("full", *(name for name, work in workloads.SINGLE.items() if "order" in work.fields))  # workloads that have one
+CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
+DEFAULTS = {"nodes": 3, "time": "60s", "plan": "mixed", "acks": "all", "idempotence": True, "min_isr": 2, "rf": 3,
+            "partitions": 6, "producers": 4, "consumers": 4, "rate": 6000, "value_size": 100, "compression": "none",
+            "durability": "fsync", "client": "librdkafka", "client_version": "", "clients": 2, "workload": "full", "order": "", "workers": 0}
+# Plan fields (under `workload:` and `cluster:`) that stand for an option of the same meaning.
+PLAN_WORKLOAD = workloads.PLAN_OPTIONS
+PLAN_CLUSTER = {"nodes": "nodes", "min_isr": "min_isr", "rf": "rf", "durability": "durability"}
+
+
+def add_trial_options(p) -> None:
+    """Options without a default here have one in DEFAULTS; None means `not given`, so that a plan may decide."""
+    targets.add_options(p)
+    p.add_argument("--seed", type=int, metavar="N", help="draws the faults and the load (default: a random one, printed)")
+    p.add_argument("--time", metavar="T", help="how long to drive and break: 60s, 2m (default 60s)")
+    p.add_argument("--plan", metavar="FILE|NAME", help=f"fault plan: a file, or one of {', '.join(plan_names())} (default mixed; with --app, app)")
+    p.add_argument("--nodes", type=int, metavar="N", help=f"brokers, 1 to {MAX_NODES} (default 3)")
+    p.add_argument("--acks", choices=("0", "1", "all"), help="what producers wait for (default all)")
+    p.add_argument("--idempotence", dest="idempotence", action="store_true", default=None, help="idempotent producers (default)")
+    p.add_argument("--no-idempotence", dest="idempotence", action="store_false", help="plain producers")
+    p.add_argument("--min-isr", type=int, metavar="N", help="min.insync.replicas (default 2)")
+    p.add_argument("--rf", type=int, metavar="N", help="replicas of each partition (default 3)")
+    p.add_argument("--partitions", type=int, metavar="N", help="partitions of the topic (default 6)")
+    p.add_argument("--producers", type=int, metavar="N", help="producers over all client hosts (default 4)")
+    p.add_argument("--consumers", type=int, metavar="N", help="assigned consumers over all client hosts (default 4)")
+    p.add_argument("--clients", type=int, metavar="N", help="client hosts, each with its own network (default 2)")
+    p.add_argument("--rate", type=int, metavar="N", help="records a second over all producers (default 6000; 0: no limit); with --app its inputs (default 300)")
+    p.add_argument("--compression", choices=CODECS, help="codec of the producers (default none)")
+    p.add_argument("--client", choices=clients.CHOICES, help="which Kafka client drives (default librdkafka)")
+    p.add_argument("--client-version", metavar="V", help="with --client java: which release of kafka-clients (default the newest known here)")
+    p.add_argument("--librdkafka", metavar="FILE", help="drive with this build of librdkafka (a shared library) instead of the usual one")
+    p.add_argument("--workload", choices=workloads.CHOICES, help="what the clients do: full is log, eos and register beside one another (default, unless the plan or weak producers are about plain records); log writes and reads, eos carries records from topic to topic, "
+                   "group commits in a group, txn mixes sends and polls in transactions, register commits and fetches offsets")
+    p.add_argument("--order", choices=workloads.ORDERS, help="of a pipeline (full, eos): how fetch, process and commit follow one another (default exactly-once)")
+    p.add_argument("--group-protocol", choices=group_protocol.CHOICES, help="what the members of full, eos and group speak: classic (default), consumer (KIP-848), or either by chance")
+    p.add_argument("--workers", type=int, metavar="N", help="workers, members or clients of every workload but log, over all client hosts (default 4 to 8)")
+    p.add_argument("--durability", choices=("fsync", "page-cache"), help="what an acknowledgement waits for (default fsync; Kafka: page-cache)")
+    p.add_argument("--promise", choices=PROMISES, help="judge against this promise set (default: what the configuration declares); "
+                   f"with --app {', '.join(declaration.PROMISES)} are the program's (default: the strongest that it keeps is named)")
+    p.add_argument("--mutate", action="append", default=[], metavar="NAME", help="switch a known bug on in every broker, or in the clients (cli.*, with --client native)")
+    p.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", dest="settings", help="a broker setting, Kafka's name")
+    p.add_argument("--fail-fast", action="store_true", help="end the driving as soon as something is certainly broken; the full check judges as ever")
+    p.add_argument("--keep", action="store_true", help="keep the brokers' data after a pass")
+    p.add_argument("--out", metavar="DIR", help="the run's folder (default runs/<time>-<name>)")
+    p.add_argument("--json", action="store_true", help="print the verdict as JSON on stdout; progress goes to stderr")
+    declaration.add_options(p)
+
+
+def plan_names() -> list[str]:
+    return plans.names()
+
+
+def _plan(arguments, target) -> plans.Plan:
+    """The plan that the user named, with the default faults if it names none and does not ask for a run without them."""
+    def default(with_app: bool) -> plans.Plan:
+        return plans.read("app" if with_app else target.defaults.get("plan", DEFAULTS["plan"]))
+
+    plan = default(declaration.named(arguments)) if arguments.plan is None else plans.read(arguments.plan)
+    return plan.with_faults_of(default(declaration.wanted(arguments, plan.fields))) if plan.needs_default_faults else plan
+
+
+def resolve(arguments) -> Spec:
+    target = arguments.target or targets.DEFAULT
+    target = str(Path(target).resolve()) if target.endswith(".py") else target  # so that a replay finds it from anywhere
+    scenario = _scenario(arguments, targets.find(target))
+    source = scenario.as_plan(ours=targets.find(target).traces) if scenario else _plan(arguments, targets.find(target))
+    plan, plan_name = source.fields, source.name
+    app = _app(arguments, source, targets.find(target)) if declaration.wanted(arguments, plan) else None
+    workload, cluster = plan.get("workload", {}), plan.get("cluster", {})
+    _check_names(source)
+    if app:
+        workload = BESIDE_APP | workload
+    work = workloads.find(arguments.workload or workload.get("name") or _usual_workload(arguments, workload))
+    if arguments.group_protocol:
+        workload = workload | {group_protocol.FIELD: arguments.group_protocol}
+    if app and work.name != "log":
+        raise usage(f"beside a program of yours only the workload log runs, not {work.name}", "leave out --workload")
+    chosen = DEFAULTS | targets.find(target).defaults | {k: v for k, v in work.defaults.items() if k in DEFAULTS and k != "workers"}
+    chosen |= {PLAN_WORKLOAD[k]: v for k, v in workload.items() if k in PLAN_WORKLOAD}
+    chosen |= {PLAN_CLUSTER[k]: v for k, v in cluster.items() if k in PLAN_CLUSTER}
+    chosen |= {k: v for k, v in vars(arguments).items() if k in DEFAULTS and v is not None and not (app and k == "rate")}
+    time_s = source.time_s if source.time_s is not None and arguments.time is None else seconds_of(str(chosen["time"]))
+    seed = arguments.seed if arguments.seed is not None else plan.get("seed")
+    # Brokers that run already keep their settings.
+    settings = (dict(workloads.TRANSACTIONS if app else work.brokers) | group_protocol.broker_settings(workload) if targets.find(target).controlled else {}) | cluster.get("config", {})
+    confinement.check_broker_settings(settings, f"plan {plan_name}")
+    settings |= dict(map(setting, arguments.settings))
+    nodes, acks = int(chosen["nodes"]), str(chosen["acks"])
+    given_rf = arguments.rf is not None or "rf" in cluster or "rf" in workload
+    rf = int(chosen["rf"]) if given_rf else min(int(chosen["rf"]), nodes)
+    given_min = arguments.min_isr is not None or "min_isr" in cluster
+    if not given_min and settings.get("min.insync.replicas", "").isdecimal():  # the topics' own value would hide the brokers'
+        chosen["min_isr"], given_min = settings["min.insync.replicas"], True
+    spec = Spec(
+        seed=random.SystemRandom().randrange(1, 1_000_000) if seed is None else int(seed), time_s=time_s,
+        nodes=nodes, acks=-1 if acks in ("all", "-1") else int(acks), idempotence=bool(chosen["idempotence"]),
+        min_isr=int(chosen["min_isr"]) if given_min else min(int(chosen["min_isr"]), rf), rf=rf,
+        partitions=int(chosen["partitions"]), producers=int(chosen["producers"]), consumers=int(chosen["consumers"]),
+        clients=int(chosen["clients"]), rate=int(chosen["rate"]), value_size=int(chosen["value_size"]),
+        compression=chosen["compression"], client=chosen["client"], client_version=str(chosen["client_version"]), durability=chosen["durability"],
+        promises=(None if app and arguments.promise == app.promise else arguments.promise) or plan.get("promises") or "declared",
+        app=dataclasses.asdict(app) if app else {}, plan_name=plan_name, plan_text=source.text, places=source.places,
+        min_faults=plan.get("min_faults", 0),
+        required=[step["id"] for step in plan.get("steps", []) if step.get("required")],
+        target=target, target_options=targets.options_of(target, arguments), mutations=list(arguments.mutate), settings=settings,
+        workload_extra={k: v for k, v in workload.items() if k not in PLAN_WORKLOAD},
+        keep=arguments.keep, fail_fast=arguments.fail_fast, out=arguments.out, workload=work.name, order=str(chosen["order"]), workers=int(chosen["workers"]))
+    spec.conditions = scenarios.has_conditions(plan)
+    if spec.conditions and not targets.find(target).plays_scenarios():
+        raise usage(f"plan {plan_name}: a condition needs brokers that the trial starts and can look at, which --target {target} has not",
+                    "wait for an event, or --target ordeal or kafka")
+    if arguments.librdkafka:
+        spec.librdkafka = str(Path(arguments.librdkafka).resolve())
+    if scenario:
+        spec.script, spec.topic, spec.order = scenario.script(), workload["topics"][0]["name"], workload.get("eos", {}).get("order", "")
+        if scenario.bugs[:1] == spec.mutations:
+            spec.mutations = scenario.bugs
+    if work.name in PIPELINES and not spec.order:
+        spec.order = workloads.ORDERS[0]
+    if spec.acks != -1 and spec.idempotence and arguments.idempotence is None and "idempotence" not in workload:
+        spec.idempotence = False  # as Kafka's own clients do: idempotence needs acks=all and yields when only acks is given
+    _check(spec, arguments)
+    if not scenario:
+        _reject_ignored(spec, arguments, source, targets.find(target))
+    group_protocol.check(spec)
+    if work.needs == "shares" and spec.client == "librdkafka":
+        raise usage("the librdkafka of --client librdkafka is not used for share groups", "--client python, which brings a current one; or java, native")
+    if work.needs == "shares" and spec.client == "java" and not clients.java_has_shares(spec.client_version):
+        raise usage(f"--client-version {spec.client_version}: share groups need 4.2 or later", "leave it out")
+    spec.command = command_line(sys.argv[1:], spec.seed)
+    return spec
+
+
+def _app(arguments, plan: plans.Plan, target) -> declaration.App:
+    if getattr(arguments, "scenario", None):
+        raise usage("--scenario brings its own clients, and cannot hold a program of yours", "--plan with --app")
+    if not target.controlled:
+        raise usage(f"a program is judged on a cluster that the trial starts, which --target {target.name} is not", "--target ordeal or kafka")
+    beside = Path(arguments.plan).parent if arguments.plan and Path(arguments.plan).is_file() else Path.cwd()
+    try:
+        return declaration.read(arguments, plan.fields.get("app", {}), beside)
+    except OrdealError as error:
+        raise OrdealError(plans.located(plan.places, "app", error.message), error.hint, error.code, error.detail) from error
+
+
+def _rejected(plan: plans.Plan, path: str, cause: str) -> OrdealError:
+    return usage(f"{plan.places.get(path, plan.name)}: {path}: {cause}", plans.HELP)
+
+
+def _check_names(plan: plans.Plan) -> None:
+    """The parser knows that these values are texts; which names exist is known here."""
+    choices = {"promises": CLUSTER_PROMISES, "workload.name": tuple(workloads.ALL), "workload.client": clients.CHOICES, "workload.compression": CODECS,
+               "workload.order": workloads.ORDERS, f"workload.{group_protocol.FIELD}": group_protocol.CHOICES}
+    for path, known in choices.items():
+        section, _, key = path.rpartition(".")
+        value = (plan.fields.get(section, {}) if section else plan.fields).get(key)
+        if value is not None and value not in known:
+            raise _rejected(plan, path, f"{value!r} is unknown{meant(value, known) or '; known: ' + ', '.join(known)}")
+
+
+def _reject_ignored(spec: Spec, arguments, plan: plans.Plan, target) -> None:
+    """Rejects the keys of a plan that would have no effect in this trial, unless the command line overrides them."""
+    work, load = workloads.find(spec.workload), plan.fields.get("workload", {})
+    ignored = {f"workload.{name}": f"the workload is {work.name}; write `name: {name}` and put its fields beside that"
+               for name in workloads.SINGLE if name != work.name and name not in work.own_fields}
+    if not work.own_fields and not arguments.workload:
+        ignored["workload.workers"] = f"the workload {work.name} has no workers; set `producers` and `consumers`, or select another with `name`"
+    if not arguments.client and spec.client != "librdkafka" and arguments.plan not in plans.names():
+        ignored["workload.librdkafka"] = f"the client is {spec.client}, which does not read these properties"
+    if not arguments.client and spec.client not in clients.ADAPTERS:
+        ignored["workload.adapter"] = f"the client is {spec.client}, which has no adapter"
+    if not target.controlled:
+        ignored |= dict.fromkeys(("cluster.nodes", "cluster.durability", "cluster.config"), f"--target {target.name} does not configure its brokers")
+    for path, cause in ignored.items():
+        if path in plan.places:
+            raise _rejected(plan, path, cause)
+    if "group" in load and not isinstance(load["group"], str) and "group" in work.own_fields:
+        raise _rejected(plan, "workload.group", "a group id is expected; write `name: group` and put the workload's fields beside that")
+
+
+def _scenario(arguments, target) -> scenarios.Scenario | None:
+    if not getattr(arguments, "scenario", None):
+        return None
+    for option in ("plan", "nodes", "rf", "min_isr", "partitions", "clients", "workload", "order", "workers", "group_protocol"):
+        if getattr(arguments, option) is not None:
+            raise usage(f"--{option.replace('_', '-')}: the scenario decides that", "change it in a copy of its file")
+    if not target.plays_scenarios():
+        raise usage(f"--scenario needs brokers that the trial starts and can look at, which --target {target.name} has not", "--target ordeal or kafka")
+    found = scenarios.find(arguments.scenario)
+    if refusals := found.refusals(watched=not target.traces):
+        raise OrdealError(f"{found.path.name} needs {', '.join(what for what, _, _ in refusals)}, which these real processes do not offer",
+                          f"./ordeal sim --scenario {shlex.quote(arguments.scenario)}", USAGE, "\n".join(f"{where}: {what}: {why}" for what, why, where in refusals))
+    return found
+
+
+def add_scenario_option(p) -> None:
+    p.add_argument("--scenario", metavar="FILE|NAME", help="play a scenario, as ./ordeal sim does: its cluster, load and script (--time: at most so long, default 10m)")
+
+
+def _usual_workload(arguments, workload: dict) -> str:
+    """The full picture, unless this is about plain records: the plan has a load of its own, the producers are to be weak, or the client
+    is the native one."""
+    client = arguments.client or workload.get("client") or DEFAULTS["client"]
+    plain = workload or arguments.acks in ("0", "1") or arguments.idempotence is False or client == "native"
+    if plain and not declaration.named(arguments) and (arguments.group_protocol or group_protocol.FIELD in workload):
+        return "group"
+    return "log" if plain else DEFAULTS["workload"]
+
+
+def of_command(command: str, out: Path) -> Spec:
+    """The spec of `./ordeal run ...`, with a folder of its own; a campaign shows the command to whoever wants that trial alone."""
+    parser = argparse.ArgumentParser()
+    add_trial_options(parser)
+    add_scenario_option(parser)
+    spec = resolve(parser.parse_args([*shlex.split(command)[2:], "--out", str(out)]))
+    spec.command = command
+    return spec
+
+
+def _check(spec: Spec, arguments) -> None:
+    """Each rule names the option that it is about, so that the error can point to the plan if the value came from there."""
+    of_clients = next(iter(spec.client_mutations), "")
+    rules = (("", not of_clients or spec.client == "native", f"--mutate {of_clients}: the native client has this bug, and {spec.client} drives this trial: --client native"),
+             ("nodes", 1 <= spec.nodes <= MAX_NODES, f"--nodes must be 1 to {MAX_NODES}"),
+             ("rf", 1 <= spec.rf <= spec.nodes, f"--rf {spec.rf}: there are {spec.nodes} brokers"),
+             ("min_isr", 1 <= spec.min_isr <= spec.rf, f"--min-isr {spec.min_isr}: there are {spec.rf} replicas"),
+             ("partitions", 1 <= spec.partitions <= 1000, "--partitions must be 1 to 1000"),
+             ("producers", (0 if spec.script or workloads.find(spec.workload).defaults.get("producers") == 0 else 1) <= spec.producers <= 100, "--producers must be 1 to 100"),
+             ("consumers", 0 <= spec.consumers <= 100, "--consumers must be 0 to 100"),
+             ("clients", 1 <= spec.clients <= 20, "--clients must be 1 to 20"),
+             ("client", spec.client in clients.CHOICES, f"there is no client '{spec.client}': one of {', '.join(clients.CHOICES)}"),
+             ("", not spec.librdkafka or spec.client == "librdkafka", f"--librdkafka: {spec.client} drives this trial: --client librdkafka"),
+             ("rate", 0 <= spec.rate <= 10_000_000, "--rate must be 0 to 10,000,000"),
+             ("order", not spec.order or spec.workload in PIPELINES, f"--order is for --workload {' and '.join(PIPELINES)}, not {spec.workload}"),
+             ("order", spec.order in ("", *workloads.ORDERS), f"there is no order '{spec.order}': one of {', '.join(workloads.ORDERS)}"),
+             ("workers", 0 <= spec.workers <= 100, "--workers must be 1 to 100"),
+             ("time", 1 <= spec.time_s <= 86400, "--time must be 1s to 24h"),
+             ("seed", 0 <= spec.seed < 18 * 10**15, "--seed must be at least 0 and less than 18,000,000,000,000,000"),  # workloads get seed * 1000 + host
+             ("", not any("\n" in key + value for key, value in spec.settings.items()), "--set: a setting cannot contain a line break"),
+             ("idempotence", not (spec.idempotence and spec.acks != -1), "idempotent producers need acks=all: add --no-idempotence"))
+    for option, holds, message in rules:
+        if not holds:
+            keys = (option, f"cluster.{option}", f"workload.{option}") if getattr(arguments, option, None) is None else ()
+            place = next((f"{spec.places[key]}: {key}: " for key in keys if key in spec.places), "")
+            raise usage(place + message, "./ordeal run --help")
+
+
+def without(argv: list[str], *options: str) -> list[str]:
+    """What was typed, less these options and their values."""
+    words, skip = [], False
+    for word in argv:
+        if skip:
+            skip = False
+        elif word in options:
+            skip = True
+        elif word.partition("=")[0] not in options:
+            words.append(word)
+    return words
+
+
+def command_line(argv: list[str], seed: int) -> str:
+    """The command that repeats this trial: what was typed, with the seed that was drawn and without its output folder."""
+    words = without(argv, "--out")
+    if not any(w == "--seed" or w.startswith("--seed=") for w in words):
+        words += ["--seed", str(seed)]
+    return f"{paths.COMMAND} " + " ".join(shlex.quote(w) for w in words)

@@ -1,0 +1,64 @@
+"""Checks a trial's plan and workload before any process starts, with the programs that will run them."""
+
+import json
+import re
+import subprocess
+from pathlib import Path
+
+from ordeal import paths
+from ordeal.config import plans, scenarios, workloads
+from ordeal.config.spec import Spec
+from ordeal.errors import HARNESS, USAGE, OrdealError, meant, usage
+from ordeal.targets.base import Target
+
+
+def check_plan(spec: Spec, file: Path, watched: bool) -> None:
+    """Rejects faults that real processes do not support, and plans that would generate too many steps."""
+    run = ["--seed", str(spec.seed), "--time", f"{round(spec.time_s * 1000)}ms", *(["--watched"] if watched else [])]
+    done = _run("ordeal-nemesis", *run, "--check-plan", str(file))
+    if done.returncode == USAGE:
+        raise usage(f"plan {spec.plan_name}: {done.stderr.strip().removeprefix(f'{file}: ')}", plans.HELP)
+
+
+def check_target(spec: Spec, target: Target) -> None:
+    """Rejects faults that the nemesis supports, but not with this target."""
+    if not target.impossible:
+        return
+    plan = plans.parse(spec.plan_text.encode(), spec.plan_name).fields
+    verbs = {part["do"] for part in scenarios.mappings([plan["steps"], plan.get("random")]) if "do" in part}
+    for verb in sorted(verbs.union(spec.script.get("faults", ())) & set(target.impossible)):
+        cause = f"{verb} is not supported with {target.title}: {target.impossible[verb]}"
+        raise usage(f"plan {spec.plan_name}: {cause}", "another plan, or another --target")
+
+
+def check_workload(spec: Spec, file: Path) -> None:
+    """Rejects the fields of a plan's `workload` section that the workload does not have, and wrong values."""
+    done = _run("ordeal-workload", "check", spec.workload, str(file))
+    if done.returncode == 0:
+        return
+    found = json.loads(done.stdout)
+    message = found["error"].removeprefix(f"{file}: ").removeprefix("parts: ")
+    if unknown := re.fullmatch(r"unknown field '(.*)'", message):
+        known = [*found["fields"], *workloads.find(spec.workload).own_fields, *workloads.PLAN_OPTIONS]
+        message = f"the workload {spec.workload} has no field '{unknown[1]}'{meant(unknown[1], known)}"
+        place = spec.places.get(f"workload.{unknown[1]}")
+        raise usage(f"{place}: {message}" if place else message, "docs/formats/workload.md lists the fields")
+    raise usage(plans.located(spec.places, "workload", f"workload: {message}"), "docs/formats/workload.md lists the fields")
+
+
+def prepare_brokers(spec: Spec, target: Target, folder: Path) -> None:
+    """Lets the target write and check its configuration, and adds the position in the plan to a rejected setting."""
+    try:
+        target.prepare(folder)
+    except OrdealError as error:
+        section = "cluster.set" if "cluster.set" in spec.places else "cluster.config"
+        if error.code == USAGE:
+            error.detail = plans.located(spec.places, section, error.detail)
+        raise
+
+
+def _run(program: str, *arguments: str) -> subprocess.CompletedProcess[str]:
+    done = subprocess.run([paths.binary(program), *arguments], capture_output=True, text=True, errors="replace")
+    if done.returncode not in (0, USAGE):
+        raise OrdealError(f"{program} ended with code {done.returncode}", "./ordeal doctor", HARNESS, done.stderr)
+    return done

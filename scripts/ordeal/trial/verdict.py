@@ -1,0 +1,174 @@
+"""Runs the checker over a run folder, renders the reports, and prints the verdict block of the terminal."""
+
+import json
+import subprocess
+import textwrap
+from pathlib import Path
+
+from ordeal import paths
+from ordeal.app import declaration
+from ordeal.app import judge as app_judge
+from ordeal.app.evidence import FILE as EVIDENCE
+from ordeal.app.evidence import Evidence
+from ordeal.errors import HARNESS, USAGE, VERDICT_CODES, OrdealError, usage
+from ordeal.terminal import Terminal, seconds
+
+COLOURS = {"pass": "green", "fail": "red", "unknown": "yellow"}
+STORY_WIDTH = 100
+# Properties that the one-line tally of a pass names, and the word it uses.
+TALLY = (("lost-write", "lost"), ("duplicate", "duplicated"), ("nonmonotonic-send", "reordered"))
+NEVER_RECOVERED_BEFORE = "every fault was healed, but "  # how earlier versions began that reason
+
+
+def judge(folder: Path, promise: str | None = None) -> int:
+    """Checks a trial from its run directory alone, writes verdict.json, and returns the exit code that the verdict means.
+
+    This is the only writer of a trial's verdict: `run` and `check` both end here. An earlier verdict stays until the new one is complete.
+    """
+    has_app = (folder / "app" / "workload.json").is_file()
+    app_promise = promise if has_app and promise in declaration.PROMISES else None
+    if promise in declaration.PROMISES[1:] and not has_app:
+        raise usage(f"--promise {promise} is about a program of yours, and this trial had none", "./ordeal run --app COMMAND")
+    _migrate(folder)
+    found = _of_cluster(folder, None if app_promise else promise)
+    if has_app and (found["verdict"] == "pass" or (folder / EVIDENCE).exists()):  # a trial that ended early has no evidence
+        found = app_judge.combine(folder, Evidence.read(folder), app_promise, found)
+    _replace(folder / "verdict.json", found)
+    return VERDICT_CODES[found["verdict"]]
+
+
+def _of_cluster(folder: Path, promise: str | None) -> dict:
+    command = [str(paths.binary("ordeal-check")), str(folder), "--cluster-only", *(["--promise", promise] if promise else [])]
+    done = subprocess.run(command, capture_output=True, text=True, errors="replace")
+    if done.returncode in (HARNESS, USAGE) and done.stderr:
+        cause = done.stderr.splitlines()[0].removeprefix("ordeal-check: ")
+        raise OrdealError(f"the run cannot be checked, so there is no verdict: {cause}", code=done.returncode)
+    try:
+        found = json.loads(done.stdout)
+        if VERDICT_CODES[found["verdict"]] == done.returncode:
+            return found
+    except (ValueError, LookupError, TypeError):
+        pass  # reported below, with what the checker printed
+    raise OrdealError(f"the checker ended with code {done.returncode} and no verdict", f"the history is stored: ./ordeal check {paths.shown(folder)}",
+                      HARNESS, done.stdout[-2000:] + done.stderr)
+
+
+def _migrate(folder: Path) -> None:
+    """Earlier versions recorded a cluster that never recovered in verdict.json only. It moves to trial.json before that file is replaced."""
+    try:
+        reasons = [reason for reason in load(folder)["reasons"] if reason.startswith(NEVER_RECOVERED_BEFORE)]
+        trial = json.loads((folder / "trial.json").read_bytes())
+        missing = [reason for reason in reasons if reason not in trial.get("unmet", [])]
+    except (OSError, ValueError, LookupError, TypeError, AttributeError, RecursionError):
+        return  # there is no earlier verdict to take it from, or the checker will name what is wrong with trial.json
+    if missing:
+        _replace(folder / "trial.json", trial | {"unmet": [*trial.get("unmet", []), *missing]})
+
+
+def _replace(path: Path, document: dict) -> None:
+    fresh = path.with_name(path.name + ".new")
+    fresh.unlink(missing_ok=True)  # a link here must not be followed
+    fresh.write_text(json.dumps(document, indent=1) + "\n")
+    fresh.replace(path)
+
+
+def render(folder: Path) -> Path:
+    from ordeal.reports.render import render as write
+
+    return write(folder)
+
+
+def draw(folder: Path, terminal: Terminal) -> None:
+    """render() of what was just judged: that a page cannot be drawn must not hide what was found."""
+    try:
+        render(folder)
+    except Exception as error:
+        terminal.line(f"  the report could not be drawn: {error!r}")
+
+
+def load(folder: Path) -> dict:
+    return json.loads((folder / "verdict.json").read_text())
+
+
+def checked_line(verdict: dict) -> str:
+    checker, counts = verdict.get("checker") or {}, verdict.get("counts") or {}
+    took = (checker.get("load_s") or 0) + (checker.get("check_s") or 0)
+    if app := counts.get("app"):
+        return f"{app['inputs']:,} inputs of the program, {counts.get('operations', 0):,} operations beside it"
+    return f"{counts.get('operations', 0):,} operations in {seconds(took)}"
+
+
+def show(terminal: Terminal, folder: Path, verdict: dict, replay: str) -> None:
+    kind = verdict.get("verdict", "unknown")
+    word = {"pass": "PASS", "fail": "FAIL"}.get(kind, "UNKNOWN")
+    indent = " " * (len(word) + 2)
+    terminal.line()
+    terminal.line(f"{terminal.paint(word, COLOURS.get(kind, 'yellow'), 'bold')}  {verdict.get('sentence', '')}")
+    for line in _details(kind, verdict):
+        for i, part in enumerate(textwrap.wrap(line, STORY_WIDTH) or [""]):
+            terminal.line(indent + ("  " if i else "") + part)
+    page = _page(folder)
+    terminal.line(f"{indent}report  {page}     again  {replay}")
+
+
+def _page(folder: Path) -> str:
+    latest = paths.runs_dir() / "latest"
+    if latest.is_symlink() and latest.resolve() == folder.resolve():
+        return paths.shown(latest / "report.html")
+    return paths.shown(folder / "report.html")
+
+
+def _details(kind: str, verdict: dict) -> list[str]:
+    from ordeal.reports.model import app_tally, not_checked
+
+    lines = [f"- {reason}" for reason in verdict.get("reasons", []) if reason not in verdict.get("sentence", "")]
+    broken = [v for v in verdict.get("violations", []) if v.get("status") == "violated"]
+    for violation in broken[:1]:
+        lines += [f"first: {violation['story'][0]}"] if violation.get("story") else []
+        lines += violation.get("story", [])[1:None if "inputs" in violation else 3]
+        if violation.get("faults") and "inputs" not in violation:  # the story of a program's has them
+            lines.append(f"active then: {', '.join(violation['faults'])}")
+    if len(broken) > 1:
+        lines.append("also: " + "; ".join(v.get("title", v.get("property", "?")) for v in broken[1:4]))
+    allowed = [p for p in verdict.get("properties", []) if p.get("status") == "allowed" and p.get("count")]
+    if allowed:
+        lines.append("seen, and allowed: " + ", ".join(f"{p['count']} {p['name']}" for p in allowed))
+    lines += [f"not checked: {', '.join(names)} ({why})" for why, names in not_checked(verdict.get("properties", [])).items()]
+    if app := (verdict.get("counts") or {}).get("app"):
+        lost, doubled, reordered = app_tally(verdict)
+        return [*lines, f"{app['inputs']:,} inputs · {app['outputs']:,} outputs · lost {lost} · doubled {doubled} · reordered {reordered}"]
+    more = _more(verdict.get("counts") or {})
+    return lines + ([_tally(verdict), more] if more else [f"{_tally(verdict)} · {_drained(verdict)}"])
+
+
+def _drained(verdict: dict) -> str:
+    counts = verdict.get("counts") or {}
+    return f"{counts.get('partitions_drained', 0)}/{counts.get('partitions', 0)} partitions read to their end"
+
+
+def _more(counts: dict) -> str:
+    """What transactions, pipelines and groups add to the tally, where there were any."""
+    words = []
+    if txns := counts.get("transactions"):
+        words.append(f"{txns['committed']:,} of {txns['total']:,} transactions committed")
+    if pipeline := counts.get("pipeline"):
+        words.append(f"{pipeline['inputs_done']:,}/{pipeline['inputs']:,} inputs have their output")
+    if groups := counts.get("groups"):
+        words.append(f"{groups['offset_commits']:,} offset commits")
+    return " · ".join(words)
+
+
+def _counted(word: str, row: dict) -> str:
+    if row.get("checked") is False and not row.get("count"):
+        return f"{word}: not checked"
+    return f"{word} {row.get('count', 0):,}" + (f" ({row['by_client']:,} by the client library)" if row.get("by_client") else "")
+
+
+def _tally(verdict: dict) -> str:
+    rows = {p.get("name"): p for p in verdict.get("properties", [])}
+    counts = verdict.get("counts") or {}
+    words = [_counted(word, rows[name]) for name, word in TALLY if name in rows]
+    unknown = counts.get("sends_info") or 0
+    words.append(f"{unknown:,} unknown writes: {counts.get('info_landed') or 0:,} landed, {counts.get('info_absent') or 0:,} did not"
+                 if unknown else "no write with unknown outcome")
+    return " · ".join(words)

@@ -1,0 +1,132 @@
+"""Known bugs on real processes: each by its own script, or by a plan that repeats its schedule until real time plays along.
+
+Which schedule the machine plays is its own affair, so a bug gets a few seeds. Only what the history shows can be named: with a plan, a bug
+that the simulator names by an invariant is named by what clients see of it.
+"""
+
+import json
+import time
+from pathlib import Path
+from typing import NamedTuple
+
+from ordeal import paths, runs
+from ordeal.config import scenarios
+from ordeal.errors import HARNESS, VIOLATION
+from ordeal.tail import Tail
+from ordeal.toolchain import build
+from ordeal.trial import options
+from ordeal.trial.trial import Trial
+
+SEEDS = (1, 2, 3)
+SCRIPT_SEEDS = range(1, 9)  # a script may expect leaders and coordinators on different nodes, and ends at once where they are not
+
+
+class Real(NamedTuple):
+    """How real processes show a bug. `named`: what the history shows of it, where that is not what the registry names."""
+
+    plan: str
+    time: str
+    named: str | None = None
+
+    @property
+    def words(self) -> list[str]:
+        # The schedules are made for leaders that keep their place until their session is over, as those of Kafka do.
+        return ["--time", self.time, "--set", "ordeal.broker.suspicion.timeout.ms=0"]
+
+
+PLANS = {
+    "repl.truncate_to_hw": Real("double-failover", "24s"),
+    "repl.epoch_reply_offset_only": Real("turncoats", "22s"),
+    "repl.ignore_fetch_leader_epoch": Real("deaf-follower", "28s"),
+    "repl.skip_truncate_if_same_leader": Real("deaf-follower", "28s"),
+    "repl.session_skips_epoch_check": Real("deaf-follower", "28s"),
+    "isr.expand_at_hw_only": Real("forgetful-leader", "22s"),
+    # Consumers were shown what the next leader does not have; whether an acknowledgement got out before the kill is a matter of luck.
+    "repl.count_diverging_fetch": Real("longer-follower", "22s", "inconsistent-offsets"),
+    "repl.hw_counts_old_epoch_fetch": Real("hard-of-hearing", "26s", "inconsistent-offsets"),
+    "isr.hw_below_min_isr": Real("lonely-leader", "22s", "inconsistent-offsets"),
+    "repl.list_offsets_before_leso": Real("double-failover", "24s"),
+    "repl.oor_resets_to_start": Real("longer-follower", "22s"),
+    "repl.hw_over_empty_replica_map": Real("short-heir", "22s"),
+    "idem.dup_is_out_of_order": Real("lost-replies", "24s"),
+    "disk.epoch0_skipped": Real("lone-tail", "22s"),
+    "raft.apply_uncommitted": Real("zombie-controller", "22s", "lost-write"),
+    "ctl.accept_stale_epoch": Real("late-proposal", "22s"),
+}
+JUDGED_AS = {"MoveKeepsCommitted": "unsafe-move"}  # invariants that the checker has as properties
+ALONE = "needs one request lost alone: on a real connection those behind it are dropped with it"
+ITSELF = "needs a fault of a message that a node sends to itself, which passes no relay"
+# Scripts that real processes play, without coming to the point.
+UNSHOWN = {
+    "idem.accept_gap": ALONE, "idem.any_first_seq": ALONE, "idem.evict_state_with_log_start": ALONE,
+    "txn.drop_marker_on_error": ITSELF, "txn.marker_epoch_ge": ITSELF,
+    "isr.hw_uses_committed_isr_only": "needs a cut between a leader's proposal and the follower's next fetch, within one round trip",
+    "cli.resend_in_doubt": "needs a written batch in doubt at the moment when an older one is given up, which real time does not bring about",
+    "repl.epoch_start_on_first_append": "needs a kill between a follower's cut and its next fetch, within one round trip",
+}
+
+
+def why_not(bug: dict) -> str:
+    """The missing fault or condition; empty if its script is played."""
+    if not bug.get("scripted"):
+        return "it has no script: only the search of simulated worlds finds it"
+    if refusals := scenarios.find(bug["name"]).refusals(watched=False):
+        return "needs " + "; ".join(f"`{what}`: {why}" for what, why, _ in refusals)
+    if bug["property"][:1].isupper() and bug["property"] not in JUDGED_AS:
+        return f"{bug['property']} is asserted by the simulator only"
+    return UNSHOWN.get(bug["name"], "")
+
+
+def play(bug: dict, folder: Path, terminal) -> dict:
+    """What goes into the row as `real`: caught or not, by which plan or script, or why it is not tried."""
+    name = bug["name"]
+    build.ensure(terminal)
+    if real := PLANS.get(name):
+        option, plan, words, expected = "--plan", real.plan, real.words, real.named or bug["property"]
+    elif why := why_not(bug):
+        return {"tried": False, "why": why}
+    else:
+        option, plan, words, expected = "--scenario", name, [], JUDGED_AS.get(bug["property"], bug["property"])
+    row, began = {"tried": True, "option": option, "plan": plan, "caught": False, "seeds": 0, "expected": expected}, time.monotonic()
+    for seed in SEEDS if real else SCRIPT_SEEDS:
+        row["seeds"] += 1
+        row["again"] = " ".join([paths.COMMAND, "run", option, plan, "--seed", str(seed), *words, "--mutate", name])
+        code, where = _trial(row["again"], folder / f"real-{bug['id']}-{seed}", terminal)
+        named = _broken(where)
+        row |= {"seed": seed, "folder": str(where), "ran": ran(where, name), "named": named, "exit": code}
+        if code == VIOLATION and expected in named and row["ran"]:
+            row["caught"] = True
+            break
+    row["took_s"] = round(time.monotonic() - began, 1)
+    return row
+
+
+def _trial(command: str, where: Path, terminal) -> tuple[int, Path]:
+    where = runs.vacate(where)
+    spec = options.of_command(command, where)
+    code, why = runs.attempt(lambda: Trial(spec, terminal).run())
+    if why:
+        terminal.line(f"  {why}")
+    return HARNESS if why else code, where
+
+
+def _broken(folder: Path) -> list[str]:
+    path = folder / "verdict.json"
+    if not path.is_file():
+        return []
+    return [p["name"] for p in json.loads(path.read_text()).get("properties", []) if p.get("status") == "violated"]
+
+
+def ran(folder: Path, bug: str) -> int:
+    """How often the switched-on branch decided, over all brokers and clients. One that was stopped told the sum at the end; one that was
+    killed had told at least its first time."""
+    total = sum(row["count"] for log in folder.glob("clients/*/out.log") for row in Tail(log).read() if row.get("event") == "mutation.ran" and row["name"] == bug)
+    for trace in folder.glob("nodes/*/trace.jsonl"):
+        told = 0
+        for line in trace.read_text().splitlines():
+            if '"broker.start"' in line:
+                total, told = total + told, 0
+            elif '"mutation.ran"' in line and line.endswith("}") and (event := json.loads(line)).get("name") == bug:
+                told = event.get("count", 0)
+        total += told
+    return total

@@ -1,0 +1,58 @@
+"""What a trial leaves out for a broker that lacks APIs, and what it refuses to leave out."""
+
+from pathlib import Path
+
+import pytest
+
+from ordeal.errors import HARNESS, OrdealError
+from ordeal.targets import capabilities
+from ordeal.trial import effective, options
+
+EVERYTHING = {*capabilities.RECORDS, *capabilities.TRANSACTIONS}
+TROUBLE = "librdkafka 2.0.2 cannot talk to this cluster: ApiVersionRequest failed"
+
+
+def spec_of(words=""):
+    return options.of_command(f"./ordeal run --target external --bootstrap 127.0.0.1:9 {words}", Path("out"))
+
+
+@pytest.mark.parametrize(
+    ("words", "missing", "trouble", "becomes", "named"),
+    [
+        ("", "", "", ("full", "librdkafka", True), []),
+        ("", "EndTxn", "", ("log", "librdkafka", True), ["EndTxn"]),
+        ("", "InitProducerId", "", ("log", "librdkafka", False), ["transactions", "idempotent"]),
+        ("", "", TROUBLE, ("log", "native", True), ["2.0.2", "transactions"]),
+        ("--workload log", "JoinGroup", TROUBLE, ("log", "native", True), ["2.0.2"]),
+        ("--workload group", "EndTxn", "", ("group", "librdkafka", True), []),
+    ],
+)
+def test_defaults_give_way_and_are_named(words, missing, trouble, becomes, named):
+    spec = spec_of(words)
+    left_out = capabilities.fit(spec, EVERYTHING - {missing}, trouble)
+    assert (spec.workload, spec.client, spec.idempotence) == becomes
+    assert all(word in line for word, line in zip(named, left_out, strict=True))
+
+
+@pytest.mark.parametrize(
+    ("words", "missing", "trouble"),
+    [
+        ("", "Fetch", ""),
+        ("--workload eos", "EndTxn", ""),
+        ("--workload=full", "EndTxn", ""),
+        ("--promise exactly-once", "EndTxn", ""),
+        ("--idempotence", "InitProducerId", ""),
+        ("--client librdkafka", "", TROUBLE),
+        ("--workload txn", "", TROUBLE),
+    ],
+)
+def test_what_was_asked_for_is_never_left_out(words, missing, trouble):
+    with pytest.raises(OrdealError, match=missing or "librdkafka 2.0.2") as caught:
+        capabilities.fit(spec_of(words), EVERYTHING - {missing}, trouble)
+    assert caught.value.code == HARNESS
+
+
+def test_settings_that_are_not_told_promise_no_flush():
+    spec, told = spec_of(), {"brokers": {"1": {}}, "topics": {}, "replication": {}}
+    assert effective.settings(spec, told)["log.flush.interval.messages"] == options.PAGE_CACHE
+    assert "DescribeConfigs" in effective.untold(spec, told)[0]
