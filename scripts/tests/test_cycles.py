@@ -7,7 +7,7 @@ import pytest
 from test_check_operations import EXAMPLES, check
 
 from ordeal.reports import cycles
-from ordeal.trial.trial import failfast
+from ordeal.trial import failfast
 
 STEP = {"from": "T1", "to": "T2", "relation": "rw", "key": "x", "text": "T1 read [] of key <b>x</b>"}
 

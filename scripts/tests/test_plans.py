@@ -12,7 +12,7 @@ from ordeal.commands import run
 from ordeal.config import plans
 from ordeal.errors import USAGE, OrdealError
 from ordeal.targets.ordeal import OrdealBroker
-from ordeal.trial.trial import options, preflight
+from ordeal.trial import options, preflight
 
 KILL = "steps: [{when: 1h, do: proc.kill, on: n1}]\n"
 

@@ -14,7 +14,7 @@ from harness import events, ordeal, start, told, until_driving, verdict
 
 from ordeal import paths
 from ordeal.errors import HARNESS, PASS, UNKNOWN, USAGE, OrdealError
-from ordeal.trial.trial import verdict as writer
+from ordeal.trial import verdict as writer
 
 NEVER_RECOVERED = "every fault was healed, but 60 s later the cluster was not whole: t/0 has 2 of 3 replicas in sync"
 
