@@ -24,11 +24,11 @@ def render(folder: Path, document: dict) -> Path:
     tiles = [(f"{row['operations'] / row['seconds'] / 1e6:,.1f} million/s", row["title"].split(",")[0], f"{row['operations']:,} operations in {duration(row['seconds'])}")
              for row in operations if row["operations"] >= 1_000_000]
     return write(
-        Path(folder) / "report.html", "checker.html.j2", name=Path(folder).name, kind="pass", word="FIGURES", sentence=f"{decided:,} histories decided, by processor time",
-        command=document["command"], configuration=[f"{document['preset']} build", *(["a quick look, not a record"] if document.get("quick") else []),
-                                                    *(["Porcupine beside it"] if compared else [])],
+        Path(folder) / "report.html", "checker.html.j2", name=Path(folder).name, kind="pass", word="BENCHMARK", sentence=f"CPU time of the checker on {decided:,} decided histories",
+        command=document["command"], configuration=[f"{document['preset']} build", *(["quick mode, so the measurements are approximate"] if document.get("quick") else []),
+                                                    *(["compared with Porcupine"] if compared else [])],
         tiles=tiles, charts=[(c, Markup(chart(c))) for c in curves], operations=operations, compared=compared, duration=duration, times=times,
-        sections=[*((c["name"], c["title"]) for c in curves), ("rows", "Figures"), ("facts", "Facts")], facts=facts_of(document))
+        sections=[*((c["name"], c["title"]) for c in curves), ("rows", "Measurements"), ("facts", "Details")], facts=facts_of(document))
 
 
 def duration(seconds: float) -> str:
@@ -63,7 +63,7 @@ def chart(curve: dict) -> str:
     grid += f'<text x="{(LEFT + WIDTH - RIGHT) / 2}" y="{HEIGHT - 6}" class="along">{escape(curve["x"])}</text>'
     names = spread([y(line["points"][-1]["seconds"]) for line in lines])
     drawn = "".join(_line(number, line, name, x, y) for number, (line, name) in enumerate(zip(lines, names, strict=True), 1))
-    return f'<svg viewBox="0 0 {WIDTH} {HEIGHT}" width="{WIDTH}" role="img" aria-label="Processor time against {escape(curve["title"].lower())}, a line for each engine">{grid}{drawn}</svg>'
+    return f'<svg viewBox="0 0 {WIDTH} {HEIGHT}" width="{WIDTH}" role="img" aria-label="CPU time against {escape(curve["title"].lower())}, with one line per engine">{grid}{drawn}</svg>'
 
 
 def spread(wanted: list[float]) -> list[float]:

@@ -13,8 +13,8 @@ from .operations import skipped_facts
 from .simulation import write
 
 NODE = (92, 34)  # of a transaction in the picture
-MEANING = {"ww": "wrote before the other did", "wr": "wrote what the other read", "rw": "read before the other wrote",
-           "process": "came earlier in the same process", "realtime": "had returned before the other was invoked"}
+MEANING = {"ww": "wrote before the second wrote", "wr": "wrote what the second read", "rw": "read before the second wrote",
+           "process": "came earlier in the same process", "realtime": "completed before the second was invoked"}
 
 
 def render(page: Path, found: dict, history: str, command: str) -> Path:
@@ -22,9 +22,9 @@ def render(page: Path, found: dict, history: str, command: str) -> Path:
     for anomaly in found["anomalies"]:
         for witness in anomaly["witnesses"]:
             witness["ring"] = ring(witness.get("steps") or [])
-    tiles = [(number(counts["transactions"]), "transactions", f"{counts['committed']:,} committed, {counts['unanswered']:,} without an answer"),
-             (number(counts["dependencies"]), "dependencies", "one read or changed what another wrote"),
-             (number(len(broken)), "anomalies ruled out by the profile", f"{len(found['anomalies']) - len(broken)} more are allowed by it")]
+    tiles = [(number(counts["transactions"]), "transactions", f"{counts['committed']:,} committed, {counts['unanswered']:,} with unknown outcome"),
+             (number(counts["dependencies"]), "dependencies", "between pairs of transactions"),
+             (number(len(broken)), "anomalies that the profile forbids", f"{len(found['anomalies']) - len(broken)} more are allowed")]
     used = sorted({s["relation"] for a in found["anomalies"] for w in a["witnesses"] for s in w.get("steps") or []}, key=list(MEANING).index)
     return write(page, "cycles.html.j2", name=history, kind=found["verdict"], word=VERDICT_WORDS.get(found["verdict"], "UNKNOWN"), sentence=found["sentence"],
                  command=command, configuration=[f"profile {found['profile']}", plural(counts["transactions"], "transaction")], tiles=tiles,
@@ -34,9 +34,9 @@ def render(page: Path, found: dict, history: str, command: str) -> Path:
 
 def facts_of(found: dict) -> list[tuple[str, list[tuple[str, str]]]]:
     counts, checker = found["counts"], found.get("checker") or {}
-    history = [(name.replace("_", " "), f"{counts[name]:,}") for name in ("transactions", "committed", "failed", "unanswered", "dependencies") if name in counts]
-    search = [("stretches with a backward dependency", f"{counts.get('windows', 0):,}"), ("transactions in the longest", f"{counts.get('largest_window', 0):,}")]
-    return [("History", history), ("Search", search + [(words, f"{checker[key]:.3f} s") for key, words in (("load_s", "reading"), ("check_s", "checking")) if key in checker])]
+    history = [(name.replace("unanswered", "unknown outcome"), f"{counts[name]:,}") for name in ("transactions", "committed", "failed", "unanswered", "dependencies") if name in counts]
+    search = [("windows with a backward dependency", f"{counts.get('windows', 0):,}"), ("transactions in the largest window", f"{counts.get('largest_window', 0):,}")]
+    return [("History", history), ("Search", search + [(words, f"{checker[key]:.3f} s") for key, words in (("load_s", "history loaded in"), ("check_s", "checked in")) if key in checker])]
 
 
 def ring(steps: list[dict]) -> Markup:

@@ -5,10 +5,10 @@ from .model import Run, number, words_of
 
 def facts(run: Run) -> list[tuple[str, list[tuple[str, str]]]]:
     trial = run.trial
-    groups = [("The trial", _trial(run)),
-              ("Your program", _app((trial.get("spec") or {}).get("app"))),
+    groups = [("Run", _trial(run)),
+              ("Your application", _app((trial.get("spec") or {}).get("app"))),
               ("Versions", _flat(trial.get("versions"))),
-              ("Protocol versions that clients and brokers share", _protocol(trial.get("protocol_versions"))),
+              ("API versions supported by clients and brokers", _protocol(trial.get("protocol_versions"))),
               ("Broker settings that differ from the default", _flat(trial.get("config"))),
               ("Machine", _flat(trial.get("machine"))),
               ("Checker", _checker(run.verdict.get("checker") or {}))]
@@ -31,7 +31,7 @@ def _app(app: dict | None) -> list[tuple[str, str]]:
     if not app:
         return []
     topics = {side: [one["topic"] for one in app[side]] for side in ("inputs", "outputs")}
-    return _flat({name: app[name] for name in ("command", "folder", "instances", "spare", "services")} | topics | {"inputs a second": app["rate"]})
+    return _flat({name: app[name] for name in ("command", "folder", "instances", "spare", "services")} | topics | {"inputs per second": app["rate"]})
 
 
 def _protocol(found) -> list[tuple[str, str]]:
@@ -43,10 +43,10 @@ def _trial(run: Run) -> list[tuple[str, str]]:
     trial, load = run.trial, run.trial.get("workload") or {}
     rows = [("run", words_of(run.verdict.get("run_id"))), ("started", words_of(trial.get("started"))),
             ("seed", words_of(trial.get("seed"))), ("plan", words_of(trial.get("plan"))),
-            ("promises", words_of(run.verdict.get("promise_set"))),
+            ("guarantee set", words_of(run.verdict.get("promise_set"))),
             ("mutations", words_of(trial.get("mutations") or "none"))]
     if trial.get("world") == "sim":
-        rows += [("digest", words_of(trial.get("digest"))), ("last draw", words_of(trial.get("last_draw")))]
+        rows += [("digest", words_of(trial.get("digest"))), ("last random number", words_of(trial.get("last_draw")))]
     for key in ("name", "client", "producers", "consumers", "acks", "idempotence", "rate", "value_size", "compression"):
         if key in load:
             value = load[key]
@@ -64,7 +64,7 @@ def _checker(checker: dict) -> list[tuple[str, str]]:
     if checker.get("ops_per_s"):
         rows.append(("speed", f"{number(round(checker['ops_per_s']))} operations/s"))
     if checker.get("bytes_per_op"):
-        rows.append(("memory", f"{checker['bytes_per_op']:.1f} bytes an operation"))
+        rows.append(("memory", f"{checker['bytes_per_op']:.1f} bytes per operation"))
     if checker.get("peak_rss"):
         rows.append(("peak memory", f"{checker['peak_rss'] / 2**20:.0f} MiB"))
     return rows

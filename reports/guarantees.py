@@ -2,22 +2,22 @@
 
 from dataclasses import dataclass
 
-from .model import NOT_CHECKED, outcome, sentence_case
+from .model import NOT_CHECKED, label, outcome, sentence_case
 
 # For stored verdicts whose rows name no area. It does not grow.
 STORED_AREAS = (
-    ("Writes", "what was acknowledged is there, once and in order",
+    ("Writes", "acknowledged records are in the log, once and in order",
      ("lost-write", "unseen", "vanished-read", "inconsistent-offsets", "duplicate", "aborted-read", "phantom-value", "wrong-partition", "corrupt-value",
       "nonmonotonic-send", "int-nonmonotonic-send", "real-time-order", "log-epoch-order", "broken-sequence")),
-    ("Reads", "consumers get everything in turn",
+    ("Reads", "consumers receive every record in order",
      ("read-before-write", "end-offset-regression", "poll-skip", "int-poll-skip", "nonmonotonic-poll", "int-nonmonotonic-poll")),
-    ("Transactions", "all or nothing, and nothing before its time",
+    ("Transactions", "atomic commits, no dirty reads",
      ("aborted-transaction-read", "intermediate-read", "lost-commit", "torn-transaction", "fused-transactions", "hanging-transaction", "zombie-write")),
-    ("Groups", "one owner a partition, and positions that stay", ("double-ownership", "fenced-commit", "committed-offset-regression")),
-    ("Pipeline", "each input has its output, as often as was declared",
+    ("Groups", "one owner per partition, and durable offset commits", ("double-ownership", "fenced-commit", "committed-offset-regression")),
+    ("Pipeline", "each input is processed as often as declared",
      ("input-skipped", "input-processed-twice", "output-without-commit", "commit-without-output")),
 )
-OTHERS = ("Further", "what this trial was judged by besides")
+OTHERS = ("Other", "further properties that were checked in this run")
 LONG = 12  # rows
 WORST_FIRST = ("violated", "unknown", "allowed", "held", NOT_CHECKED)  # an area has held if any of its rows was checked
 
@@ -40,7 +40,7 @@ class Area:
     @property
     def figure(self) -> str:
         counts = {status: sum(outcome(row) == status for row in self.rows) for status in ("held", "allowed", NOT_CHECKED, "unknown", "violated")}
-        return ", ".join(f"{count} {status}" for status, count in counts.items() if count)
+        return ", ".join(f"{count} {label(status)}" for status, count in counts.items() if count)
 
 
 def _area_of(row: dict) -> tuple[str, str]:

@@ -4,7 +4,8 @@ import re
 from xml.etree import ElementTree
 
 from .escaping import xml_document
-from .model import NOT_CHECKED, VERDICT_WORDS, Run, outcome
+from .model import NOT_CHECKED, VERDICT_WORDS, Run, outcome, plural
+from .violations import explanation
 
 
 def junit(run: Run) -> str:
@@ -46,11 +47,11 @@ def _outcome(run: Run, row: dict) -> tuple[str, str, str] | None:
         return "skipped", f"{NOT_CHECKED}: {row.get('why', '')}", row.get("why", "")
     stories = [v for v in run.violations if v.get("property") == row.get("name")]
     if status == "violated":
-        text = "\n\n".join("\n".join([v.get("title", ""), *v.get("story", [])]) for v in stories)
-        return "failure", f"{row.get('title')}: violated {row.get('count')} times", text or row.get("why", "")
+        text = "\n\n".join("\n".join([v.get("title", ""), *explanation(v).lines()]) for v in stories)
+        return "failure", f"{row.get('title')}: violated {plural(row.get('count'), 'time')}", text or row.get("why", "")
     if status == "unknown":
         return "error", f"{row.get('title')}: unknown", row.get("why", "")
     if status == "allowed":
-        words = {"promised": "promised, with exceptions that cover what happened", "not-judged": "not judged"}.get(row.get("promised"), "not promised by this configuration")
-        return "skipped", f"{words}; {row.get('count')} seen", row.get("why", "")
+        words = {"promised": "guaranteed, but a documented exception applies", "not-judged": "not applicable"}.get(row.get("promised"), "not guaranteed by this configuration")
+        return "skipped", f"{words}; {plural(row.get('count'), 'occurrence')}", row.get("why", "")
     return None

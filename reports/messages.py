@@ -12,7 +12,7 @@ from .model import Run, json_lines, plural
 MOST = 20_000  # messages and marks embedded; those nearest to the violation stay
 IDLE_SPREAD = 4  # bytes that terms and offsets add to an empty append as they grow
 
-ROLE_WORDS = {"leader": "Raft leader", "candidate": "Raft candidate", "follower": "Raft follower", "observer": "Raft observer", "prevote": "asks for votes"}
+ROLE_WORDS = {"leader": "Raft leader", "candidate": "Raft candidate", "follower": "Raft follower", "observer": "Raft observer", "prevote": "Raft pre-vote"}
 
 
 def diagram(run: Run) -> dict | None:
@@ -135,12 +135,12 @@ def _told(event: dict) -> dict | None:
             "partition.follower": ("follow", f"follows n{event.get('leader')} in {where}, epoch {event.get('leader_epoch')}"),
             "partition.isr": ("isr", f"ISR of {where}: {event.get('isr')}"),
             "partition.hw": ("hw", f"HW of {where}: {event.get('hw')}"),
-            "partition.truncate": ("cut", f"cuts {where} from {event.get('from')} to {event.get('to')}"),
+            "partition.truncate": ("cut", f"truncates {where} from {event.get('from')} to {event.get('to')}"),
             "raft.role": ("raft", f"{ROLE_WORDS.get(event.get('role'), 'Raft ' + str(event.get('role')))}, term {event.get('term')}"),
             "controller.active": ("raft", f"active controller, term {event.get('term')}"), "controller.resigned": ("raft", "no longer the controller"),
-            "controller.suspects": ("node", f"suspects n{event.get('broker')}: silent"), "controller.trusts": ("node", f"hears n{event.get('broker')} again"),
-            "broker.start": ("node", "starts"), "broker.ready": ("node", "serves"), "broker.fenced": ("node", "fenced"), "broker.unfenced": ("node", "unfenced"),
-            "mutation.ran": ("cut", f"bug {event.get('name')} decided")}.get(kind)
+            "controller.suspects": ("node", f"suspects that n{event.get('broker')} has failed"), "controller.trusts": ("node", f"no longer suspects n{event.get('broker')}"),
+            "broker.start": ("node", "starts"), "broker.ready": ("node", "ready"), "broker.fenced": ("node", "fenced"), "broker.unfenced": ("node", "unfenced"),
+            "mutation.ran": ("cut", f"mutation {event.get('name')} ran")}.get(kind)
     if not told:
         return None
     return {"class": told[0], "text": told[1]} | ({"p": where} if "topic" in event else {})
@@ -148,7 +148,7 @@ def _told(event: dict) -> dict | None:
 
 def _bands(run: Run, lanes: list[str], t0: int, t1: int) -> list:
     """Where a broker was down, paused or cut off: [lane, from, to, words]."""
-    words = {"down": "down", "paused": "paused", "cut": "cut off"}
+    words = {"down": "down", "paused": "paused", "cut": "partitioned"}
     out = []
     for lane in run.aggregates.get("lanes", {}).get("brokers", []):
         name = f"n{lane.get('node')}"

@@ -16,19 +16,21 @@ ROOT = Path(__file__).resolve().parent.parent
 COMMAND = "./ordeal" if (ROOT / "ordeal").is_file() else "ordeal"
 SECOND = 1_000_000_000
 
-PROMISE_WORDS = {"promised": "promised", "allowed": "not promised", "not-judged": "not judged"}
+PROMISE_WORDS = {"promised": "yes", "allowed": "no", "not-judged": "not applicable"}
 NOT_CHECKED = "not checked"
 APP_COUNTS = {"lost": {"app-lost-input"}, "doubled": {"app-doubled-output", "app-doubled-in-sink"}, "reordered": {"app-key-order"}}
 VERDICT_WORDS = {"pass": "PASS", "fail": "FAIL", "unknown": "UNKNOWN"}
-VERDICT_SAYS = {"pass": "no guarantee was violated, and every requested guarantee was checked", "fail": "a promise of this configuration was broken",
-                "unknown": "nothing was found broken, but something is missing to say that every promise was kept"}
+VERDICT_SAYS = {"pass": "no guarantee was violated, and every requested guarantee was checked", "fail": "a guarantee was violated",
+                "unknown": "no violation was found, but the evidence is not sufficient for a pass"}
 
 KIND_WORDS = {
-    "net.isolate": "cut off", "net.partition": "partitioned", "net.link": "link cut",
-    "net.simplex": "cut one way", "net.message": "messages touched", "proc.kill": "killed", "proc.pause": "paused",
+    "net.isolate": "isolated", "net.partition": "network partition", "net.link": "link blocked",
+    "net.simplex": "one-way network partition", "net.message": "message fault", "proc.kill": "killed", "proc.pause": "paused",
     "proc.restart": "restarted", "proc.stop": "stopped", "net.reset": "connections reset", "proc.start": "added",
-    "partition.move": "replica moved",
+    "partition.move": "replica reassigned", "partition.elect": "leader election", "node.power_cut": "power loss", "node.crash": "crashed",
+    "clients.pause": "paused", "net.damage": "network corruption",
 }
+FAULT_FAMILIES = {"net": "network ", "disk": "disk ", "clock": "clock "}
 
 
 @dataclass
@@ -63,6 +65,10 @@ class Run:
     @property
     def properties(self) -> list:
         return self.verdict.get("properties", [])
+
+    def command(self, name: str) -> str:
+        """The command line that applies a command, such as replay, to this run directory."""
+        return f"{COMMAND} {name} {shlex.quote(_shown(self.folder))}"
 
     def faults(self) -> list:
         return self.aggregates.get("faults", [])
@@ -144,6 +150,11 @@ def outcome(row: dict) -> str:
     return NOT_CHECKED if row.get("checked") is False else row.get("status", "unknown")
 
 
+def label(status: str) -> str:
+    """The word that reports show for a status of verdict.json."""
+    return "upheld" if status == "held" else status
+
+
 def not_checked(rows: list) -> dict[str, list[str]]:
     """The names of the properties that were not checked, by reason."""
     names: dict[str, list[str]] = {}
@@ -156,7 +167,7 @@ def not_checked(rows: list) -> dict[str, list[str]]:
 def promised(row: dict) -> str:
     """Whether the configuration guarantees a property. Anomalies of the client library are allowed where the brokers guarantee it."""
     if row.get("promised") == "promised" and row.get("by_client") and row.get("status") == "allowed":
-        return "promised by the brokers"
+        return "by the brokers"
     return PROMISE_WORDS.get(row.get("promised"), "–")
 
 
@@ -197,7 +208,8 @@ def words_of(value) -> str:
 
 
 def kind_words(kind: str) -> str:
-    return KIND_WORDS.get(kind, kind.split(".")[-1].replace("_", " "))
+    family, _, name = kind.rpartition(".")
+    return KIND_WORDS.get(kind, FAULT_FAMILIES.get(family, "") + name.replace("_", " "))
 
 
 def sentence_case(text: str) -> str:
@@ -219,7 +231,7 @@ def configuration(run: Run) -> list[str]:
         parts.append(plural(len(trial["nodes"]), "broker"))
     if trial.get("target"):
         parts.append("simulated" if trial.get("world") == "sim" else trial.get("broker") or trial["target"])
-    durability = {"fsync": "fsync before acknowledging", "page-cache": "page cache"}
+    durability = {"fsync": "fsync before acknowledging", "page-cache": "no fsync before acknowledging"}
     parts.append(durability.get(trial.get("durability"), trial.get("durability")))
     if app := (trial.get("spec") or {}).get("app"):
         parts.append(f"{plural(app['instances'], 'instance')} of {app['command']}")
@@ -232,12 +244,12 @@ def configuration(run: Run) -> list[str]:
     if isinstance(config, dict) and config.get("min.insync.replicas"):
         parts.append(f"min ISR {config['min.insync.replicas']}")
     if topics[0].get("replication"):
-        parts.append(f"{plural(sum(t.get('partitions', 0) for t in topics), 'partition')} × {topics[0]['replication']} replicas")
+        parts.append(f"{plural(sum(t.get('partitions', 0) for t in topics), 'topic partition')} × {topics[0]['replication']} replicas")
     if trial.get("time_s"):
         parts.append(f"{number(trial['time_s'])} s")
     if trial.get("seed") is not None:
         parts.append(f"seed {trial['seed']}")
-    parts += [f"bug switched on: {m}" for m in trial.get("mutations", [])]
+    parts += [f"mutation {m}" for m in trial.get("mutations", [])]
     return [p for p in parts if p]
 
 
@@ -245,11 +257,11 @@ def more_tiles(counts: dict) -> list[tuple[str, str, str]]:
     """Only what the workload has."""
     rows = []
     if txns := counts.get("transactions"):
-        rows.append((number(txns.get("committed")), "transactions committed", f"{number(txns.get('aborted'))} aborted, {number(txns.get('unknown'))} unanswered"))
+        rows.append((number(txns.get("committed")), "transactions committed", f"{number(txns.get('aborted'))} aborted, {number(txns.get('unknown'))} with unknown outcome"))
     if pipeline := counts.get("pipeline"):
         rows.append((f"{number(pipeline.get('inputs_done'))} / {number(pipeline.get('inputs'))}", "inputs with an output", f"{number(pipeline.get('outputs'))} outputs"))
     if groups := counts.get("groups"):
-        rows.append((number(groups.get("offset_commits")), "offset commits accepted", f"{number(groups.get('gains'))} partitions given to members"))
+        rows.append((number(groups.get("offset_commits")), "offset commits accepted", f"{number(groups.get('gains'))} partition assignments"))
     return rows
 
 
@@ -264,10 +276,10 @@ def app_tiles(verdict: dict, acted: int, planned: int) -> list[tuple[str, str, s
     app, (lost, doubled, reordered) = verdict["counts"]["app"], app_tally(verdict)
     recovery = "–" if app["recovery_s"] is None else f"{number(app['recovery_s'])} s"
     return [(number(app["inputs"]), "inputs", f"{number(app['commits'])} offsets committed"),
-            (number(app["outputs"]), "outputs", f"{number(app['outputs_aborted'])} more were aborted"),
-            (f"{lost} / {doubled}", "lost / doubled", f"out of order: {reordered}"),
-            (recovery, "to catch up after the faults", f"ended {plural(app['ends'], 'time')} by itself"),
-            (f"{acted} / {planned}", "faults took hold", f"{number(app['faults_at_work'])} met it at work")]
+            (number(app["outputs"]), "outputs", f"{number(app['outputs_aborted'])} more in aborted transactions"),
+            (f"{lost} / {doubled}", "inputs lost / duplicated", f"out of order: {reordered}"),
+            (recovery, "to catch up after the faults", plural(app["ends"], "unexpected exit")),
+            (f"{acted} / {planned}", "faults took effect", f"{number(app['faults_at_work'])} while it was processing records")]
 
 
 def tiles(run: Run) -> list[tuple[str, str, str]]:
@@ -276,11 +288,11 @@ def tiles(run: Run) -> list[tuple[str, str, str]]:
     acted = [f for f in run.faults() if f.get("status") in ("acted", "healed", "ok", None) and f.get("verified", True)]
     if c.get("app"):
         return app_tiles(run.verdict, len(acted), len(run.faults()))
-    landed = f"{number(c.get('info_landed'))} landed, {number(c.get('info_absent'))} did not"
-    rows = [(number(c.get("sends_ok")), "writes acknowledged", f"{number(c.get('sends_fail'))} refused"),
+    landed = f"{number(c.get('info_landed'))} were appended, {number(c.get('info_absent'))} were not"
+    rows = [(number(c.get("sends_ok")), "writes acknowledged", f"{number(c.get('sends_fail'))} failed"),
             (number(c.get("sends_info")), "writes with unknown outcome", landed),
             (number(c.get("reads")), "records read", plural(c.get("polls") or 0, "poll")),
             (f"{number(c.get('partitions_drained'))} / {number(c.get('partitions'))}", "partitions read to their end",
              f"{number(c.get('audited'))} records audited"),
-            (f"{len(acted)} / {len(run.faults())}", "faults took hold", "each verified")]
+            (f"{len(acted)} / {len(run.faults())}", "faults took effect", "each one was verified")]
     return rows + more_tiles(c)

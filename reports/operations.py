@@ -19,13 +19,13 @@ SHOWN_MAX = 40  # operations of one proof
 
 def render(page: Path, document: dict, history: str, command: str) -> Path:
     counts, violations = document["counts"], document["violations"]
-    tiles = [(number(counts["ok"]), "operations answered", f"{counts['fail']:,} failed"), (number(counts["info"]), "without an answer", "each may have happened or not"),
-             (number(counts["objects"]), "objects", "each judged by itself"), (number(counts["violated"]), "not linearizable", "")]
+    tiles = [(number(counts["ok"]), "operations succeeded", f"{counts['fail']:,} failed"), (number(counts["info"]), "with unknown outcome", "each may or may not have taken effect"),
+             (number(counts["objects"]), "objects", "each is checked independently"), (number(counts["violated"]), "not linearizable", "")]
     return write(
         page, "operations.html.j2", name=Path(history).name, kind=document["verdict"], word=VERDICT_WORDS.get(document["verdict"], "UNKNOWN"), sentence=document["sentence"], command=command,
-        configuration=[f"model {document['model']}", *(f"{plural(n, 'object')} judged by {engine}" for engine, n in document["engines"].items())], tiles=tiles,
+        configuration=[f"model {document['model']}", *(f"{plural(n, 'object')} checked by {engine}" for engine, n in document["engines"].items())], tiles=tiles,
         violations=[(v, Markup(diagram(v)), told(v)) for v in violations], reasons=document["reasons"], more=counts["violated"] - len(violations),
-        sections=[*([("violations", "What has no order")] if violations else []), ("facts", "Facts")], facts=[("Checker", [("reading", f"{document['checker']['load_s'] * 1000:,.1f} ms"), ("judging", f"{document['checker']['check_s'] * 1000:,.1f} ms"),
+        sections=[*([("violations", "Non-linearizable operations")] if violations else []), ("facts", "Details")], facts=[("Checker", [("history loaded in", f"{document['checker']['load_s'] * 1000:,.1f} ms"), ("checked in", f"{document['checker']['check_s'] * 1000:,.1f} ms"),
                             ("configurations searched", number(document["configurations"]))]), *skipped_facts(document)])
 
 
@@ -33,7 +33,7 @@ def skipped_facts(document: dict) -> list[tuple[str, list[tuple[str, str]]]]:
     """Returns the section of facts about input that was not checked, or no section."""
     rows = [(what, where) for what, _, where in (text.rpartition(": ") for text in document.get("skipped", []))]
     if objects := document["counts"].get("not_checked"):
-        rows.append(("objects of which nothing was observed", number(objects)))
+        rows.append(("objects without an observed result", number(objects)))
     return [("Not checked", rows)] if rows else []
 
 
@@ -43,7 +43,7 @@ def told(violation: dict) -> str:
     if violation.get("blocked") is None:
         return ""
     order = ", ".join(by_line[line] for line in violation.get("order") or [])
-    return f"As far as it goes: {order or 'nothing'}; then {by_line[violation['blocked']]} (line {violation['blocked']}) is impossible."
+    return f"Linearizable prefix: {order or 'empty'}. It cannot be followed by {by_line[violation['blocked']]} (line {violation['blocked']})."
 
 
 def diagram(violation: dict) -> str:
@@ -62,7 +62,7 @@ def diagram(violation: dict) -> str:
         left += wide
     clock = {t: ns for o in operations for t, ns in ((o["invoke"], o.get("invoke_ns")), (o.get("return"), o.get("return_ns"))) if t is not None}
     when = "".join(f'<text class="when" x="4" y="{y[t] + 4}">{moment(clock.get(t), t)}</text><line class="lane" x1="{WHEN - 8}" x2="{left}" y1="{y[t]}" y2="{y[t]}"/>' for t in times)
-    title = escape(f"Operations that have no order: {violation['why']}")
+    title = escape(f"Non-linearizable operations: {violation['why']}")
     return (f'<svg class="spacetime intervals" viewBox="0 0 {left} {bottom + 12}" width="{left}" height="{bottom + 12}" role="img" aria-label="{title}">'
             f'{when}{"".join(lanes)}{"".join(bars)}</svg>')
 
@@ -81,6 +81,6 @@ def bar(operation: dict, x: int, y: dict, bottom: int, place: int | None, blocke
     begin, end = y[operation["invoke"]], y[operation["return"]] if ended else bottom
     tone = "blocked" if blocked else "open" if not ended or operation.get("end_dropped") else "done"
     mark = f'<text class="place" x="{x + BAR / 2}" y="{begin + 14}" text-anchor="middle">{place or ("✕" if blocked else "")}</text>'
-    said = f"{operation['text']}, line {operation['line']}{'' if ended else ', no answer'}"
+    said = f"{operation['text']}, line {operation['line']}{'' if ended else ', no response'}"
     return (f'<rect class="{tone}" x="{x}" y="{begin}" width="{BAR}" height="{max(4, end - begin)}" rx="4"><title>{escape(said)}</title></rect>{mark}'
             f'<text class="label{" broken" if blocked else ""}" x="{x + BAR + 6}" y="{begin + 14}">{escape(label(operation))}</text>')

@@ -1,4 +1,4 @@
-"""Takes the README's picture of a report, from the top to the end of the timeline: `python -m reports.picture RUN OUT.png`.
+"""Takes the README's picture of a report, from the top to the end of the timeline: `python -m ordeal.reports.picture RUN OUT.png`.
 
 Needs what the browser tests need (chromium, chromium-driver, selenium).
 """
@@ -34,5 +34,5 @@ def take(page: Path, out: Path) -> None:
 
 if __name__ == "__main__":
     if len(sys.argv) != 3:
-        sys.exit("usage: python -m reports.picture RUN OUT.png")
+        sys.exit("usage: python -m ordeal.reports.picture RUN OUT.png")
     take(Path(sys.argv[1]) / "report.html", Path(sys.argv[2]))

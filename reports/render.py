@@ -1,6 +1,6 @@
 """Renders a run folder: report.html (one file, no network), junit.xml and summary.md.
 
-`python -m reports.render RUN` does it by hand; `./ordeal report RUN` and every trial call render().
+`python -m ordeal.reports.render RUN` does it by hand; `./ordeal report RUN` and every trial call render().
 """
 
 import json
@@ -9,7 +9,7 @@ from pathlib import Path
 
 from markupsafe import Markup
 
-from . import facts, messages, model, simulation
+from . import facts, messages, model, simulation, violations
 from .escaping import printable
 from .files import unlinked
 from .guarantees import areas
@@ -34,11 +34,11 @@ def render(folder: Path) -> Path:
 def html(run: model.Run) -> str:
     environment = simulation.environment()
     environment.filters.update(moment=run.moment, words=model.words_of, kind=model.kind_words, process=model.process_words,
-                               outcome=model.outcome, promised=model.promised)
+                               outcome=model.outcome, promised=model.promised, label=model.label, plural=model.plural)
     assets, lanes = HERE / "assets", messages.diagram(run)
     return environment.get_template("page.html.j2").render(
         run=run, verdict_word=model.VERDICT_WORDS.get(run.kind, "UNKNOWN"), verdict_says=model.VERDICT_SAYS.get(run.kind, ""), areas=areas(run.properties), configuration=model.configuration(run),
-        tiles=model.tiles(run),
+        tiles=model.tiles(run), violations=violations, leading=violations.leading(run), others=violations.heading_of_others(run),
         diagrams=[Markup(diagram(run, v, i)) for i, v in enumerate(run.violations)], facts=facts.facts(run),
         messages=lanes, messages_data=Markup(_inside_script(lanes)) if lanes else "",
         not_covered=run.trial.get("not_covered", []),
@@ -59,5 +59,5 @@ def _inside_script(value) -> str:
 
 if __name__ == "__main__":
     if len(sys.argv) != 2:
-        sys.exit("usage: python -m reports.render RUN")
+        sys.exit("usage: python -m ordeal.reports.render RUN")
     print(render(Path(sys.argv[1])))

@@ -46,10 +46,10 @@ def render_sweep(folder: Path, document: dict) -> Path:
     return write(
         unlinked(Path(folder) / "sim.html"), "sweep.html.j2", name=folder.name, kind={PASS: "pass", VIOLATION: "fail"}.get(worst, "unknown"),
         word={PASS: "PASS", VIOLATION: "FAIL", HARNESS: "HARNESS FAILED"}.get(worst, "UNKNOWN"),
-        sentence=f"{plural(len(worlds), 'simulated world')}: {tally}", command=document.get("command", "./ordeal sim"),
+        sentence=f"{plural(len(worlds), 'simulated run')}: {tally}", command=document.get("command", "./ordeal sim"),
         configuration=_seeds(worlds), tiles=_tiles(worlds, marks), bad=[w for w in worlds if w.get("exit") != PASS], chip=CHIPS,
         outcome=OUTCOMES, components=sorted(components.items()), never=sorted(n for n, many in marks.items() if not many),
-        sections=[("worlds", "Worlds"), *([("marks", "Rare branches")] if marks else []), ("facts", "Facts")], facts=facts_of(document))
+        sections=[("worlds", "Runs"), *([("marks", "Rare branches")] if marks else []), ("facts", "Details")], facts=facts_of(document))
 
 
 def _seeds(worlds: list) -> list[str]:
@@ -64,12 +64,12 @@ def _tiles(worlds: list, marks: dict) -> list[tuple[str, str, str]]:
         return sum(w.get(key) or 0 for w in worlds)
 
     simulated, real = total("simulated_s"), total("real_ms") / 1000
-    rows = [(number(len(worlds)), "worlds", f"{sum(w.get('exit') == PASS for w in worlds):,} passed"),
-            (f"{number(round(simulated / 60))} min", "simulated", f"{simulated / real:,.0f} times real time on a core" if real else "–"),
-            (number(total("sends_ok")), "writes acknowledged", f"{number(total('operations'))} operations judged"),
-            (number(total("faults")), "faults took hold", "each verified")]
+    rows = [(number(len(worlds)), "simulated runs", f"{sum(w.get('exit') == PASS for w in worlds):,} passed"),
+            (f"{number(round(simulated / 60))} min", "of simulated time", f"{simulated / real:,.0f} times real time per core" if real else "–"),
+            (number(total("sends_ok")), "writes acknowledged", f"{number(total('operations'))} operations checked"),
+            (number(total("faults")), "faults took effect", "each one was verified")]
     if marks:
-        rows.append((f"{sum(1 for n in marks.values() if n)} / {len(marks)}", "rare branches reached", "marks in the broker and its world"))
+        rows.append((f"{sum(1 for n in marks.values() if n)} / {len(marks)}", "rare branches reached", "coverage marks in the broker and the simulator"))
     return rows
 
 

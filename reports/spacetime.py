@@ -28,11 +28,12 @@ class Step:
     text: str = ""
     tone: str = ""
     fault: str = ""
+    timed: bool = True  # False for a transaction marker, which the final audit reads without a timestamp
 
 
 def diagram(run: Run, violation: dict, index: int = 1) -> str:
     """SVG text, or nothing when the violation names no operation that can be placed."""
-    steps = sorted(_operations(run, violation) + _traces(violation) + _faults(run, violation), key=lambda s: s.t)
+    steps = sorted(_operations(run, violation) + _traces(violation) + _faults(run, violation), key=lambda s: (not s.timed, s.t))
     if not any(s.kind == "arrow" for s in steps):
         return ""
     lanes = _lanes(steps)
@@ -91,8 +92,10 @@ def _operations(run: Run, violation: dict) -> list[Step]:
         if asked:
             steps.append(Step(o["time_ns"], "arrow", client, broker, f"{function} {number(value)}".removesuffix(" –")))
         elif function == "send":
-            said = {"ok": f"{number(value)} at {where}{aged}", "fail": f"refused {o.get('error') or ''}", "info": f"unknown {o.get('error') or ''}"}
+            said = {"ok": f"{number(value)} at {where}{aged}", "fail": f"failed {o.get('error') or ''}", "info": f"unknown {o.get('error') or ''}"}
             steps.append(Step(o["time_ns"], "arrow", broker, client, said.get(o.get("type"), ""), o.get("type", "")))
+        elif o.get("marker"):
+            steps.append(Step(o["time_ns"], "arrow", broker, client, f"{o['marker']} marker at {where}{aged}", "read", timed=bool(o["time_ns"])))
         elif value is None:
             steps.append(Step(o["time_ns"], "arrow", broker, client, f"{_FUNCTIONS.get(function, function)} {where}{aged}", "read"))
         else:
@@ -109,10 +112,10 @@ def _traces(violation: dict) -> list[Step]:
         text = {
             "partition.leader": f"leads, epoch {event.get('leader_epoch')}",
             "partition.follower": f"follows n{event.get('leader')}, e{event.get('leader_epoch')}",
-            "partition.truncate": f"cuts {number(event.get('from'))} → {number(event.get('to'))}",
+            "partition.truncate": f"truncates {number(event.get('from'))} → {number(event.get('to'))}",
             "partition.isr": f"ISR {event.get('isr')}",
             "log.recovered": f"recovered to {number(event.get('end'))}",
-            "controller.active": "is controller",
+            "controller.active": "becomes controller",
         }.get(kind, kind)
         steps.append(Step(event["t"], "event", f"n{node}", text=text, tone="cut" if kind == "partition.truncate" else ""))
     return steps
@@ -173,7 +176,7 @@ def _row(run: Run, row: tuple, x: dict, width: int, index: int) -> str:
     if what == "break":
         return (f'<line class="gap" x1="{TIME_WIDTH}" x2="{width}" y1="{y - 12}" y2="{y - 12}"/>'
                 f'<text class="gaptext" x="{TIME_WIDTH - 8}" y="{y - 8}" text-anchor="end">+{step:.1f} s</text>')
-    out = f'<text class="when" x="4" y="{y + 4}">{run.moment(step.t)}</text>'
+    out = f'<text class="when" x="4" y="{y + 4}">{run.moment(step.t) if step.timed else "audit"}</text>'
     if step.kind == "arrow":
         from_x, to_x = x[step.lane], x[step.to]
         middle = (from_x + to_x) / 2

@@ -5,11 +5,11 @@ A verb that is not known here is shown as its YAML, so that nothing of a schedul
 
 import re
 
-DISK = {"eio": "fails with an I/O error", "enospc": "fails for lack of space", "short_write": "writes less than asked", "stall": "hangs until healed",
-        "slow": "is slow", "lie": "answers a sync without doing it", "flip": "has a bit flipped", "full": "is full", "wipe": "loses everything"}
-PLAIN = {"run": "{} pass", "kill": "kill {}", "start": "start {}", "stop": "stop {} in an orderly way", "power_cut": "cut the power of {}: what was not synced is gone",
+DISK = {"eio": "fails with an I/O error", "enospc": "fails for lack of space", "short_write": "writes fewer bytes than requested", "stall": "hangs until healed",
+        "slow": "is slow", "lie": "acknowledges a sync without persisting the data", "flip": "has a bit flipped", "full": "is full", "wipe": "loses all its data"}
+PLAIN = {"run": "run for {}", "kill": "kill {}", "start": "start {}", "stop": "shut down {} cleanly", "power_cut": "power off {}, which loses unsynced data",
          "pause": "pause {}", "resume": "resume {}", "release": "release the messages held as {}", "disk_heal": "end the disk faults of {}",
-         "clients": "producers {}", "expect": "now {} must hold"}
+         "clients": "producers {}", "expect": "assert that {}"}
 
 
 def words(script: list, indent: int = 0) -> list[tuple[int, str]]:
@@ -36,18 +36,18 @@ def _step(step, depth: int) -> list[tuple[int, str]]:
 
 def _sentence(verb: str, value, step: dict) -> str:
     if verb == "let":
-        return "; ".join(f"{name} stands for {_value(v)}" for name, v in value.items())
+        return "; ".join(f"let {name} be {_value(v)}" for name, v in value.items())
     if verb == "wait":
         within = f", for at most {step['within']}" if step.get("within") else ""
-        exact = ", looking between single steps" if step.get("every") == "step" else ""
+        exact = ", checked after every simulator step" if step.get("every") == "step" else ""
         return f"wait until {value}{within}{exact}"
     if verb == "crash":
-        how = "in a power cut " if step.get("kind", "power") == "power" else ""
-        return f"{value} dies {how}inside its {_ordinal(step.get('call', 1))} changing file call" + (f" on {step['path']}" if step.get("path") else "")
+        how = "loses power" if step.get("kind", "power") == "power" else "crashes"
+        return f"{value} {how} during its {_ordinal(step.get('call', 1))} mutating file operation" + (f" on {step['path']}" if step.get("path") else "")
     if verb == "clients":
-        return "producers stop sending new records" if value in ("off", False) else "producers send again"
+        return "producers stop sending new records" if value in ("off", False) else "producers resume sending"
     if verb == "heal_all":
-        return "heal every cut, held message and disk fault"
+        return "heal all network partitions and disk faults, and release all held messages"
     if verb in PLAIN and not isinstance(value, dict):
         return PLAIN[verb].format(_value(value))
     if isinstance(value, dict) and verb in _SHAPED:
@@ -74,10 +74,10 @@ def _node(v: dict, clients: str) -> str:
 
 def _message(v: dict) -> str:
     many = v.get("count", 1)
-    what = f"{v.get('api', 'any')} {'reply' if v.get('reply') else 'request'}" if not str(v.get("api", "")).islower() else f"{v['api']} message"
-    skip = f" after {v['skip']} that pass" if v.get("skip") else ""
+    what = f"{v.get('api', 'any')} {'response' if v.get('reply') else 'request'}" if not str(v.get("api", "")).islower() else f"{v['api']} message"
+    skip = f" after skipping {v['skip']}" if v.get("skip") else ""
     ends = "".join(f" {word} {v[word]}" for word in ("from", "to") if word in v)
-    return (f"the next {what}" if many == 1 else f"the next {many} times a {what}") + ends + skip
+    return (f"the next {what}" if many == 1 else f"the next {many} {what}s") + ends + skip
 
 
 def _disk(v: dict) -> str:
@@ -95,20 +95,20 @@ def _clock(v: dict) -> str:
 def _txn(v: dict) -> str:
     does = []
     if "id" in v:
-        does.append(f"takes the transactional id {v['id']}" + (f" (version {v['version']})" if "version" in v else ""))
+        does.append(f"uses the transactional id {v['id']}" + (f" (version {v['version']})" if "version" in v else ""))
     if v.get("send"):
         does.append("writes " + " and ".join(f"{many} to {at}" for at, many in v["send"].items()))
     if v.get("offsets"):
-        does.append("moves the offsets " + " and ".join(f"of {at} to {to}" for at, to in v["offsets"].items()))
+        does.append("sets the offsets " + " and ".join(f"of {at} to {to}" for at, to in v["offsets"].items()))
     if v.get("end"):
         does.append(f"{v['end']}s")
-    return f"producer {v.get('client')} " + (", ".join(does) or "comes into being")
+    return f"producer {v.get('client')} " + (", ".join(does) or "is created")
 
 
 _SHAPED = {
     "txn": _txn,
-    "cut": lambda v: f"cut the link {_link(v)}", "heal": lambda v: f"heal the link {_link(v)}",
-    "isolate": lambda v: "cut off " + _node(v, " from clients too"), "rejoin": lambda v: "reconnect " + _node(v, ", with clients"),
+    "cut": lambda v: f"block the link {_link(v)}", "heal": lambda v: f"heal the link {_link(v)}",
+    "isolate": lambda v: "isolate " + _node(v, " from clients too"), "rejoin": lambda v: "reconnect " + _node(v, ", with clients"),
     "reset": lambda v: f"reset the connections from {v.get('from')} to {v.get('to')}",
     "delay": lambda v: f"delay {_message(v)} by {v.get('by')}", "drop": lambda v: f"drop {_message(v)}",
     "duplicate": lambda v: f"deliver {_message(v)} twice", "hold": lambda v: f"hold back {_message(v)} as {v.get('as')}",
@@ -116,7 +116,7 @@ _SHAPED = {
     "send": lambda v: f"send {v.get('count', 1)} records to {v.get('topic')}/{v.get('partition', 0)}"
                       + (f" with acks={v['acks']}" if "acks" in v else "") + ("" if v.get("wait", True) else " without waiting"),
     "make_leader": lambda v: f"kill and restart leaders until {v.get('node')} leads {v.get('partition')}",
-    "elect": lambda v: f"{'an unclean election' if v.get('unclean') else 'elect the preferred replica'} for {v.get('partition')}",
+    "elect": lambda v: f"{'run an unclean election' if v.get('unclean') else 'elect the preferred replica'} for {v.get('partition')}",
     "alter": lambda v: f"topic {v.get('topic')}: set {_value(v.get('set'))}",
     "create": lambda v: f"create topic {v.get('topic')} with {v.get('partitions', 1)} partitions and {v.get('replication', 1)} replicas",
     "delete": lambda v: f"delete topic {v.get('topic')}",

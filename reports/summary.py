@@ -3,7 +3,8 @@
 from collections import Counter
 
 from .escaping import markdown, markdown_code
-from .model import NOT_CHECKED, VERDICT_WORDS, Run, configuration, not_checked, number, outcome, plural, promised, sentence_case
+from .model import NOT_CHECKED, VERDICT_WORDS, Run, configuration, label, not_checked, number, outcome, plural, promised, sentence_case
+from .violations import explanation
 
 MARKS = {"held": "✅", "violated": "❌", "allowed": "➖", NOT_CHECKED: "➖", "unknown": "❔"}
 VERDICT_MARKS = {"pass": "✅", "fail": "❌", "unknown": "❔"}
@@ -20,20 +21,20 @@ def summary(run: Run) -> str:
         out += [markdown(f"Not checked: {', '.join(names)} ({why})."), ""]
     for violation in run.violations[:STORIES]:
         out += [f"**{markdown(violation.get('title', ''))}**", ""]
-        out += [f"> {markdown(line)}" for line in violation.get("story", [])[:STORY_LINES]]
+        out += [f"> {markdown(line)}" for line in explanation(violation).lines()[:STORY_LINES]]
         out.append("")
     if len(run.violations) > STORIES:
-        out += [f"… and {plural(len(run.violations) - STORIES, 'more violation')} in report.html.", ""]
-    out += [markdown(_faults(run)), "", f"Again: {markdown_code(run.trial.get('command', './ordeal run'))}"]
+        out += [f"See report.html for {len(run.violations) - STORIES} more.", ""]
+    out += [markdown(_faults(run)), "", f"To run it again: {markdown_code(run.trial.get('command', './ordeal run'))}"]
     return "\n".join(_squeeze(out)) + "\n"
 
 
 def _table(run: Run) -> list[str]:
-    rows = ["| guarantee | here | outcome | seen |", "|---|---|---|---:|"]
+    rows = ["| property | guaranteed | outcome | count |", "|---|---|---|---:|"]
     for row in run.properties:
         status = outcome(row)
         rows.append(f"| {markdown(sentence_case(row.get('title') or row.get('name', '')))} | {promised(row)} "
-                    f"| {MARKS.get(status, '❔')} {status} | {number(row.get('count') or 0)} |")
+                    f"| {MARKS.get(status, '❔')} {label(status)} | {number(row.get('count') or 0)} |")
     return rows
 
 
@@ -44,7 +45,7 @@ def _faults(run: Run) -> str:
     acted = [f for f in faults if f.get("verified")]
     kinds = Counter(fault.get("kind", "?") for fault in acted)
     listed = ", ".join(f"{many} × {kind}" for kind, many in sorted(kinds.items()))
-    return f"Faults that took hold: {len(acted)} of {len(faults)}" + (f" ({listed})." if listed else ".")
+    return f"Faults that took effect: {len(acted)} of {len(faults)}" + (f" ({listed})." if listed else ".")
 
 
 def _squeeze(lines: list[str]) -> list[str]:

@@ -24,14 +24,14 @@ def render(folder: Path, document: dict) -> Path:
     held, asked = sum(r["holds"] is True for r in rows), sum(r["aim"] is not None for r in rows)
     kind = "pass" if asked and held == asked else "unknown"
     return write(
-        Path(folder) / "report.html", "versus.html.j2", name=Path(folder).name, kind=kind, word="ALL AIMS HOLD" if kind == "pass" else "FIGURES",
-        sentence=f"Beside {theirs}, {held} of the {asked} figures that have an aim reach it", command=document["command"],
-        configuration=[f"{figures['nodes']} nodes each", f"median of {figures['rounds']} alternating turn{'s' if figures['rounds'] != 1 else ''}",
-                       *(["a quick look, not a record"] if document.get("quick") else [])],
+        Path(folder) / "report.html", "versus.html.j2", name=Path(folder).name, kind=kind, word="ALL GOALS MET" if kind == "pass" else "BENCHMARK",
+        sentence=f"Compared with {theirs}, {held} of {asked} performance goals are met", command=document["command"],
+        configuration=[f"{figures['nodes']} nodes each", f"median of {figures['rounds']} alternating round{'s' if figures['rounds'] != 1 else ''}",
+                       *(["quick mode, so the measurements are approximate"] if document.get("quick") else [])],
         tiles=[(f"{a['holds']} / {a['of']}", a["title"].lower(), f"at least {a['factor']:g} times better") for a in figures["aims"]],
         groups=groups, theirs=theirs, chip={True: "held", False: "violated", None: "allowed"}, chart=Markup(chart(groups)), spread=spread,
         failures=figures["failures"], rates=figures["rates"], equal=figures["equal_timeouts"],
-        sections=[("chart", "Chart"), ("rows", "Figures"), ("how", "How it was measured"), ("facts", "Facts")], facts=facts_of(document))
+        sections=[("chart", "Chart"), ("rows", "Measurements"), ("how", "Method"), ("facts", "Details")], facts=facts_of(document))
 
 
 def spread(side: dict | None) -> str:
@@ -50,7 +50,7 @@ def chart(groups: list) -> str:
     """Bars from 1, to the right where we are better; a mark where the aim is. Words carry what colours say."""
     rows = [r for _, members in groups for r in members if r["times"]]
     if not rows:
-        return "<p>Nothing was measured on both sides.</p>"
+        return "<p>No metric was measured for both systems.</p>"
     low, high = span(rows)
 
     def x(value: float) -> float:
@@ -71,14 +71,14 @@ def chart(groups: list) -> str:
     ticks = [t for t in TICKS if low <= t <= high]
     grid = "".join(f'<line x1="{x(t):.1f}" x2="{x(t):.1f}" y1="{HEAD - 8}" y2="{y}" class="{"one" if t == 1 else "grid"}"/>'
                    f'<text x="{x(t):.1f}" y="{HEAD - 14}" class="tick">{t:g}x</text>' for t in ticks)
-    return (f'<svg viewBox="0 0 {WIDTH} {y + 6}" width="{WIDTH}" role="img" aria-label="How many times better our broker is, row by row, on a logarithmic axis">'
+    return (f'<svg viewBox="0 0 {WIDTH} {y + 6}" width="{WIDTH}" role="img" aria-label="Relative performance for each metric, on a logarithmic axis">'
             f'{grid}{"".join(parts)}</svg>')
 
 
 def _bar(row: dict, x, y: int) -> str:
     state = {True: "holds", False: "short", None: "plain"}[row["holds"]]
     begin, end = sorted((x(1.0), x(row["times"])))
-    aim = f'<path d="M{x(row["aim"]):.1f} {y + 1}v{LINE - 4}" class="aim"><title>aim: {row["aim"]:g} times</title></path>' if row["aim"] else ""
+    aim = f'<path d="M{x(row["aim"]):.1f} {y + 1}v{LINE - 4}" class="aim"><title>goal: {row["aim"]:g} times</title></path>' if row["aim"] else ""
     verdict = f" · {row['shown']['verdict']}" if row["shown"]["verdict"] else ""
     return (f'<text x="{LABEL - 10}" y="{y + 16}" class="label">{escape(row["title"])}</text>'
             f'<rect x="{begin:.1f}" y="{y + 4}" width="{max(end - begin, 1.5):.1f}" height="{LINE - 10}" rx="2" class="{state}">'
@@ -87,10 +87,10 @@ def _bar(row: dict, x, y: int) -> str:
 
 
 def markdown(document: dict) -> str:
-    """The rows as a table for docs/benchmarks.md."""
+    """The rows as a table for docs/evidence/benchmarks.md."""
     figures = document["figures"]
     theirs = figures["titles"].get(figures["theirs"], figures["theirs"])
-    out = [f"| median of {figures['rounds']} alternating turns | ours | {theirs} | better by | aim |", "|---|---|---|---|---|"]
+    out = [f"| median of {figures['rounds']} alternating rounds | Ordeal | {theirs} | better by | goal |", "|---|---|---|---|---|"]
     titles = dict(figures["kinds"])
     for row in figures["rows"]:
         said = row["shown"]
@@ -103,5 +103,5 @@ if __name__ == "__main__":
     import sys
 
     if len(sys.argv) != 2:
-        sys.exit("usage: python -m reports.versus FIGURES.json    prints the table of docs/benchmarks.md")
+        sys.exit("usage: python -m ordeal.reports.versus FIGURES.json    prints the table of docs/evidence/benchmarks.md")
     print(markdown(json.loads(Path(sys.argv[1]).read_text())), end="")

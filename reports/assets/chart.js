@@ -10,7 +10,7 @@ const SERIES = [
   { key: "send_ok", name: "acknowledged", colour: "var(--ok)", panel: "rate", area: true },
   { key: "read", name: "read", colour: "var(--read)", panel: "rate" },
   { key: "send_info", name: "unknown", colour: "var(--info)", panel: "rate" },
-  { key: "send_fail", name: "refused", colour: "var(--fail)", panel: "rate" },
+  { key: "send_fail", name: "failed", colour: "var(--fail)", panel: "rate" },
   { key: "p50", name: "p50", colour: "var(--p50)", panel: "latency" },
   { key: "p99", name: "p99", colour: "var(--p99)", panel: "latency" },
   { key: "p999", name: "p99.9", colour: "var(--p999)", panel: "latency" },

@@ -1,7 +1,7 @@
 "use strict";
 // Lanes of the timeline: faults, brokers, partitions. Each row function draws one lane into `group` at frame.top.
 
-const STATES = { up: "up", down: "down", paused: "paused", cut: "cut off" };
+const STATES = { up: "up", down: "down", paused: "paused", cut: "partitioned" };
 const LIGHT_LEADERS = new Set([2, 5]);
 
 function lanePatterns() {

@@ -162,7 +162,7 @@ const Messages = (() => {
 
   // What it says in one line; of several partitions the chosen one, else the first.
   function label(m) {
-    const say = data.texts[m[7]], name = data.apis[m[4]] + (m[5] ? " reply" : "");
+    const say = data.texts[m[7]], name = data.apis[m[4]] + (m[5] ? " response" : "");
     if (m[6].length < 2) return say || name;
     const at = Math.max(0, m[6].indexOf(state.partition)), words = m[9] ? " " + data.texts[m[9][at]] : "";
     return `${say || name} ${data.partitions[m[6][at]]}${words} +${m[6].length - 1}`;
@@ -247,12 +247,12 @@ const Messages = (() => {
   const pan = (share) => { const by = (state.to - state.from) * share; show(state.from + by, state.to + by); };
 
   function words(m) {
-    const end = m[1] < 0 ? `lost: ${data.texts[m[8]] || "never arrived"}` : `${((m[1] - m[0]) / 1000).toFixed(3)} ms later`;
+    const end = m[1] < 0 ? `lost: ${data.texts[m[8]] || "never arrived"}` : `arrived ${((m[1] - m[0]) / 1000).toFixed(3)} ms later`;
     const order = m[6].map((_, i) => i).sort((a, b) => (m[6][b] === state.partition) - (m[6][a] === state.partition));
     const each = m[6].length > 1 ? order.slice(0, 8).map((i) => `${data.partitions[m[6][i]]} ${m[9] ? data.texts[m[9][i]] : ""}`) : [];
     if (m[6].length > 8) each.push(`and ${m[6].length - 8} more partitions`);
     const about = m[6].length === 1 && !data.texts[m[7]].includes(data.partitions[m[6][0]]) ? data.partitions[m[6][0]] : "";
-    return [`${data.apis[m[4]]}${m[5] ? " reply" : ""}`, `${data.lanes[m[2]]} → ${data.lanes[m[3]]}`, `sent ${when(m[0])}, ${end}`, data.texts[m[10]], about, data.texts[m[7]], ...each].filter(Boolean);
+    return [`${data.apis[m[4]]}${m[5] ? " response" : ""}`, `${data.lanes[m[2]]} → ${data.lanes[m[3]]}`, `sent ${when(m[0])}, ${end}`, data.texts[m[10]], about, data.texts[m[7]], ...each].filter(Boolean);
   }
 
   function nearest(px, py) {

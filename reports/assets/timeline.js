@@ -47,13 +47,13 @@ const Timeline = (() => {
   function panels(narrow) {
     const shown = (name) => series.filter((s) => s.panel === name && !hidden.has(s.key)), list = [];
     const lines = (name, title, height, log) => list.push({ title, height, lines: true, draw: (g, f) => drawLines(g, f, shown(name), { points: pointsOf, log }) });
-    if (series.some((s) => s.panel === "app")) lines("app", "Your program, per second", narrow ? 120 : 150, false);
-    (lanes.instances || []).forEach((lane, i) => list.push({ title: i ? "" : "Its instances: up, down, paused or cut off", name: `#${lane.instance}`, height: 22, lane, row: "instance", draw: (g, f) => drawBrokerLane(g, f, lane) }));
+    if (series.some((s) => s.panel === "app")) lines("app", "Application records per second", narrow ? 120 : 150, false);
+    (lanes.instances || []).forEach((lane, i) => list.push({ title: i ? "" : "Application instances: up, down, paused or partitioned from the network", name: `#${lane.instance}`, height: 22, lane, row: "instance", draw: (g, f) => drawBrokerLane(g, f, lane) }));
     if (series.some((s) => s.panel === "rate")) lines("rate", "Operations per second", narrow ? 120 : 150, false);
     if (series.some((s) => s.panel === "latency")) lines("latency", "Produce latency, milliseconds (log scale)", narrow ? 105 : 130, true);
     packFaults(frame, faults, end).forEach((row, i) => list.push({ title: i ? "" : "Faults: solid until healed, pale until converged", name: "", height: 22, row: "fault", draw: (g, f) => drawFaultLane(g, f, row, end) }));
-    brokers.forEach((lane, i) => list.push({ title: i ? "" : "Brokers: up, down, paused or cut off; the dark foot marks the controller", name: `n${lane.node}`, height: 22, lane, row: "broker", draw: (g, f) => drawBrokerLane(g, f, lane) }));
-    (state.all ? partitions : partitions.slice(0, FEW)).forEach((lane, i) => list.push({ title: i ? "" : "Partitions: leader by colour, epoch, height = in-sync replicas, line = high watermark", name: `${lane.topic}/${lane.partition}`, height: 24, lane, row: "partition", draw: (g, f) => drawPartitionLane(g, f, lane, REPLICAS) }));
+    brokers.forEach((lane, i) => list.push({ title: i ? "" : "Brokers: up, down, paused or partitioned from the network; a dark underline marks the controller", name: `n${lane.node}`, height: 22, lane, row: "broker", draw: (g, f) => drawBrokerLane(g, f, lane) }));
+    (state.all ? partitions : partitions.slice(0, FEW)).forEach((lane, i) => list.push({ title: i ? "" : "Topic partitions: colour = leader, e = leader epoch, height = in-sync replicas, line = high watermark", name: `${lane.topic}/${lane.partition}`, height: 24, lane, row: "partition", draw: (g, f) => drawPartitionLane(g, f, lane, REPLICAS) }));
     return list;
   }
 

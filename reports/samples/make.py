@@ -132,7 +132,7 @@ def fault_rows(missed: bool) -> list[dict]:
                "evidence": evidence, "status": "acted"}
         if missed and number == 1:
             row |= {"verified": False, "status": "failed", "converged_ns": None,
-                    "evidence": "3 of 8 probes still passed after 2 s: the cut did not take hold"}
+                    "evidence": "3 of 8 probes still passed after 2 s: the network partition did not take effect"}
         rows.append(row)
     return rows
 
@@ -160,10 +160,10 @@ def lost_write() -> dict:
             "Client c1 sent value 88,213 to t/0 at 00:23.409. n2, leader in epoch 4, acknowledged it at offset 4,117 nine "
             "milliseconds later, with acks=all and both n2 and n3 in sync.",
             "At 00:23.502 n2 was killed. n3 was elected leader of t/0 in epoch 5 at 00:24.180.",
-            "n3 had cut its log back to its own high watermark, 4,117, when it became a follower, and so no longer held "
+            "n3 had truncated its log to its own high watermark, 4,117, when it became a follower, and so no longer held "
             "offsets 4,117 to 4,119 when it was elected.",
             "Every read of offset 4,117 since 00:31 returns value 88,240, written in epoch 6. The final drain read t/0 to "
-            "its proven end and found none of the three values.",
+            "its verified end and found none of the three values.",
         ],
         "operations": [
             op | {"process": "c1/p3", "function": "send", "type": "invoke", "time_ns": at(23.409), "offset": None,
@@ -231,7 +231,7 @@ def verdict(kind: str) -> dict:
                       "partitions_drained": 12, "partitions": 12},
            "checker": {"load_s": 0.21, "check_s": 0.19, "ops_per_s": 5_743_894, "bytes_per_op": 41.2,
                        "peak_rss": 71_303_168}}
-    out["sentence"] = "acknowledged writes survived 7 faults (2 kills, 3 partitions, 1 pause, 1 restart)"
+    out["sentence"] = "acknowledged writes survived 7 faults (2 kills, 3 network partitions, 1 pause, 1 restart)"
     if kind == "fail":
         out["sentence"] = "lost-write: 3 acknowledged records of t/0 are gone (promised: acks=all, min ISR 2)"
         out["violations"] = [lost_write(), duplicates()]
@@ -239,13 +239,13 @@ def verdict(kind: str) -> dict:
             row = next(r for r in rows if r["name"] == name)
             row |= {"status": "violated", "count": many, "first_violation": index}
     if kind == "unknown":
-        out["sentence"] = "nothing was found broken, but a required fault did not take hold and t/4 was not read to its end"
-        out["reasons"] = ["fault f2 (net.isolate n3) is marked required and did not take hold: 3 of 8 probes still passed",
+        out["sentence"] = "no violation was found, but a required fault did not take effect and t/4 was not read to its end"
+        out["reasons"] = ["fault f2 (net.isolate n3) is marked required and did not take effect: 3 of 8 probes still passed",
                           "t/4 was drained to 5,120 of 5,377: no leader answered within 30 s"]
         out["counts"]["partitions_drained"] = 11
         for row in rows:
             if row["name"] in ("lost-write", "unseen"):
-                row |= {"status": "unknown", "why": "t/4 was not read to its proven end"}
+                row |= {"status": "unknown", "why": "t/4 was not read to its verified end"}
     return out
 
 

@@ -114,8 +114,8 @@ def test_steps_are_told_in_words():
               {"if": "x", "then": [{"run": "2s"}], "else": [{"clients": False}]}, {"something_new": {"a": 1}}]
     told_steps = steps.words(script)
     assert [line for _, line in told_steps] == [
-        "old stands for leader(t/0)", "kill old", "wait until leader(t/0) != old, for at most 20s, looking between single steps",
-        "delay the next Fetch reply from n1 to n2 by 2s", "n2 dies in a power cut inside its 3rd changing file call on checkpoint",
-        "cut the link between n1 and others (replication listener)", "3 times:", "cut the power of nodes(): what was not synced is gone",
-        "if x:", "2s pass", "else:", "producers stop sending new records", "something_new: a 1"]
+        "let old be leader(t/0)", "kill old", "wait until leader(t/0) != old, for at most 20s, checked after every simulator step",
+        "delay the next Fetch response from n1 to n2 by 2s", "n2 loses power during its 3rd mutating file operation on checkpoint",
+        "block the link between n1 and others (replication listener)", "3 times:", "power off nodes(), which loses unsynced data",
+        "if x:", "run for 2s", "else:", "producers stop sending new records", "something_new: a 1"]
     assert [depth for depth, _ in told_steps] == [0, 0, 0, 0, 0, 0, 0, 1, 0, 1, 0, 1, 0]

@@ -20,4 +20,4 @@ def test_a_row_stands_in_the_area_that_it_names():
         {"name": "poll-skip"},
         {"name": "unlucky-offset", "area": {"title": "Luck", "says": "none is bad"}},
     ]
-    assert [(area.title, area.rows) for area in areas(rows)] == [("Reads", [rows[1]]), ("Luck", [rows[2]]), ("Further", [rows[0]])]
+    assert [(area.title, area.rows) for area in areas(rows)] == [("Reads", [rows[1]]), ("Luck", [rows[2]]), ("Other", [rows[0]])]

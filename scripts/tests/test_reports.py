@@ -8,7 +8,7 @@ from xml.etree import ElementTree
 import pytest
 from ordeal.reports.samples import make
 
-from ordeal.reports import model, render
+from ordeal.reports import model, render, violations
 
 KINDS = ("pass", "fail", "unknown")
 VOID = {"meta", "link", "br", "hr", "input", "img"}
@@ -132,7 +132,7 @@ def test_a_simulated_world_has_its_messages_on_the_page(tmp_path):
 
     folder = world.write(tmp_path)
     page = render.render(folder).read_text()
-    assert 'id="message-lanes"' in page and "Show its messages" in page
+    assert 'id="message-lanes"' in page and "Show the messages" in page
     found = messages.diagram(model.load(folder))
     assert found["lanes"] == ["c1", "c2", "n1", "n2", "n3"]
     assert {"Fetch", "Produce", "BrokerHeartbeat"} == set(found["apis"]) and "t/0" in found["partitions"]
@@ -207,12 +207,12 @@ def test_a_broken_invariant_is_told_in_words_with_what_happened_before(tmp_path)
                                      "records": [], "faults": [], "trace": [], "from_ns": moment, "to_ns": moment})
     (folder / "verdict.json").write_text(json.dumps(verdict))
     run = model.load(folder)
-    assert run.properties[0]["title"] == "a leader holds all that is committed"
+    assert run.properties[0]["title"] == "the leader has all committed records"
     told = run.violations[0]
-    assert told["story"][0] == "The invariant: a leader holds all that is committed."
+    assert told["story"][0] == "The invariant requires that the leader has all committed records."
     assert {"f3", "f4"} <= set(told["faults"]) and all(e["t"] <= moment and e["k"] != "partition.hw" for e in told["trace"]) and told["trace"]
     page = render.render(folder).read_text()
-    assert "A leader holds all that is committed" in page and "<h3>t-0: leader 3 ends at 4117</h3>" in page
+    assert "The leader has all committed records" in page and "<h3>t-0: leader 3 ends at 4117</h3>" in page
     assert model.load(make.write("fail", tmp_path / "real")).violations[0]["property"] == "lost-write", "real trials are left alone"
 
 
@@ -253,7 +253,7 @@ def test_junit_names_outlive_the_seed_and_say_what_the_table_says(tmp_path):
     rows = [{"name": promised, "promised": promised, "status": "allowed", "count": 1} for promised in ("promised", "allowed")]
     root = ElementTree.fromstring(render.junit(model.Run(tmp_path, {"verdict": "pass", "properties": rows}, trial={"name": "kafka-log-4711"})))
     assert {case.get("classname") for case in root.iter("testcase")} == {"ordeal.kafka-log"}
-    assert ["not promised" in one.get("message") for one in root.iter("skipped")] == [False, True]
+    assert ["not guaranteed" in one.get("message") for one in root.iter("skipped")] == [False, True]
 
 
 def test_the_headline_is_not_its_own_first_reason(tmp_path):
@@ -274,6 +274,43 @@ def test_a_property_that_was_not_checked_says_so_with_its_reason_in_every_output
         assert "not checked" in text and "no consumer read a record" in text
     suite = ElementTree.fromstring(render.junit(run)).find("testsuite")
     assert suite.get("errors") == "0" and suite.find("testcase/skipped").get("message") == "not checked: no consumer read a record"
+
+
+def test_the_steps_of_a_witness_are_in_time_order_in_every_output(tmp_path):
+    run = model.load(make.write("fail", tmp_path))
+    run.violations[0]["story"] = ["c1 third at 100:00.000", "c1 first at 00:08.140, until 99:00.000", "c1 remark", "c1 second at 99:59.999",
+                                  "faults active then: n2 killed 00:01.000"]
+    for text in (render.html(run), render.summary(run), render.junit(run)):
+        assert text.index("c1 first") < text.index("c1 second") < text.index("c1 third")
+    assert violations.explanation(run.violations[0]).lines()[3:] == ["c1 remark", "faults active then: n2 killed 00:01.000"]
+
+
+def test_a_marker_without_a_timestamp_is_shown_after_the_operations(tmp_path):
+    run = model.load(make.write("fail", tmp_path))
+    operations = run.violations[0]["operations"]
+    operations.insert(0, marker := operations[-1] | {"time_ns": 0, "value": None, "marker": "abort"})
+    assert violations.operations(run.violations[0])[-1] is marker
+    diagram = render.diagram(run, run.violations[0])
+    assert diagram.index("abort marker at offset 4,117") > diagram.rindex("88,240")
+
+
+def test_a_violation_names_the_active_faults_or_the_last_one_before_it(tmp_path):
+    run = model.load(make.write("fail", tmp_path))
+    assert violations.faults(run, run.violations[0]).items[1] == "00:23.502 to 00:27.600, n2: killed (fault f4)"
+    later = violations.faults(run, {"faults": [], "from_ns": make.at(34)})
+    assert later.remark.startswith("No fault was active") and later.items == ["00:23.502 to 00:27.600, n2: killed (fault f4)"]
+    assert violations.faults(run, {"faults": [], "from_ns": make.at(1)}).items == []
+    assert violations.faults(run, {"inputs": [7], "story": ["It goes to a dead-letter topic."], "from_ns": make.at(34)}).items == []
+    run.aggregates.clear()
+    assert violations.faults(run, {"faults": ["f4"], "story": ["active then: n2 killed 00:23.502"]}).items == ["n2 killed 00:23.502"]
+
+
+def test_a_failure_without_a_violation_does_not_open_with_an_allowed_anomaly(tmp_path):
+    run = model.load(make.write("fail", tmp_path))
+    for violation in run.violations:
+        violation["status"] = "allowed"
+    page = render.html(run)
+    assert 'id="first-violation"' not in page and "<h2>Anomalies</h2>" in page and 'id="violation-1"' in page
 
 
 def test_the_tally_of_an_application_shows_a_zero_only_for_what_was_checked():

@@ -40,7 +40,7 @@ def test_worlds_that_pass_leave_a_summary_and_a_page(tmp_path):
     assert [w["seed"] for w in found["worlds"]] == list(range(1, 41))
     assert found["marks"] == {"raft.vote_refused": 40, "log.tail_cut": 80, "replica.never_seen": 0}, "summed over all processes"
     [page] = tmp_path.glob("*-sim/sim.html")
-    assert "Every world passed" in page.read_text() and "replica.never_seen" in page.read_text()
+    assert "Every simulated run passed" in page.read_text() and "replica.never_seen" in page.read_text()
 
 
 def test_a_world_that_fails_is_stored_drawn_and_replayed_by_one_command(tmp_path):

@@ -68,6 +68,21 @@ def test_the_verdict_stands_first_and_nothing_overflows(show, kind, word):
     assert len(rows) == 10 and all(row.is_displayed() for row in rows)
 
 
+def test_a_failing_report_opens_with_its_first_violation(show):
+    """A wide screen shows all of it without scrolling. A phone shows what was violated and the first step, and the rest follows directly."""
+    driver = show("fail")
+    parts = {"h3": "3 acknowledged records of t/0 are gone", ".guarantee": "lost-write", ".witness-steps li": "Client c1 sent value 88,213",
+             ".records": "88,240", ".preceding": "n2: killed", ".next": "ordeal replay"}
+    width, height = driver.execute_script("return [innerWidth, innerHeight]")
+    guarantees = driver.find_element(By.ID, "guarantees").rect["y"]
+    for number, (selector, expected) in enumerate(parts.items()):
+        part = driver.find_element(By.CSS_SELECTOR, f"#first-violation {selector}")
+        assert expected in part.text
+        assert part.rect["y"] + part.rect["height"] <= (height if width > 500 or number < 3 else guarantees), selector
+    steps = [step.text for step in driver.find_elements(By.CSS_SELECTOR, "#first-violation .witness-steps li")]
+    assert len(steps) == 2 and "00:23.409" in steps[0] and "00:23.502" in steps[1]
+
+
 def test_a_violation_moves_the_axis_to_itself(show):
     driver = show("fail")
     assert visible_range(driver) == [0, 66]
@@ -140,7 +155,7 @@ def test_series_partitions_and_theme_toggle(show):
 
 def test_raw_events_open_and_print_opens_them_all(show):
     driver = show("fail")
-    summary = driver.find_element(By.CSS_SELECTOR, "#violation-1 summary")
+    summary = driver.find_element(By.CSS_SELECTOR, "#violation-1 .raw summary")
     driver.execute_script("arguments[0].scrollIntoView({block: 'center', behavior: 'instant'})", summary)
     summary.click()
     assert "partition.truncate" in text_of(driver, "#violation-1 pre")

@@ -207,7 +207,7 @@ def test_the_rows_of_the_corpus_open(show):
 
 def test_a_comparison_with_kafka_leads_from_an_api_to_its_differences(show):
     driver = show("conform")
-    assert "1 of 3 conversations" in driver.find_element(By.ID, "sentence").text
+    assert "1 of 3 test cases" in driver.find_element(By.ID, "sentence").text
     driver.find_element(By.LINK_TEXT, "Fetch").click()
     driver.find_element(By.CSS_SELECTOR, "#differences summary").click()
     assert driver.find_element(By.CSS_SELECTOR, "#differences pre b").text.strip() == "≠ ErrorCode: Kafka 1, here 0"
