@@ -1,7 +1,7 @@
 # H3 (KAFKA-17228): an application is moved to the consumer protocol. Its static member ends without a word, as classic
 # ones do, and has a long session.
 name: cgrp.classic_instance_unreleased
-title: a static member of the classic protocol is succeeded by one of the consumer protocol
+title: a static classic member is replaced by a consumer-protocol member
 bug: cgrp.classic_instance_unreleased
 cluster:
   nodes: 3

@@ -1,7 +1,7 @@
 # H5 (KAFKA-19546, KAFKA-20273): the last member of the consumer protocol is succeeded by a classic one that wants another
 # topic too, before the group may be assigned again.
 name: cgrp.downgrade_unsettled
-title: a group goes back to the classic protocol while a new assignment is due
+title: a group downgrades to the classic protocol while a new assignment is pending
 bug: cgrp.downgrade_unsettled
 cluster:
   nodes: 3

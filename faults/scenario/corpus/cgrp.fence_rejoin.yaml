@@ -1,7 +1,7 @@
 # H2 (KAFKA-19233): a member that stands still leaves by itself, and its word is lost. It joins again long before its
 # session has ended.
 name: cgrp.fence_rejoin
-title: a member joins again while its group still knows it
+title: a member rejoins while it is still in its group
 bug: cgrp.fence_rejoin
 cluster:
   nodes: 3
@@ -12,7 +12,7 @@ script:
   - member: {client: a, group: g, topics: [t], protocol: consumer, max_poll: 2s, session: 2s}
   - {wait: received(a) > 20, say: it reads and commits}
   - member: {client: b, group: g, topics: [t], protocol: consumer}
-  - {wait: owned(a) == 1 and owned(b) == 1, say: they share}
+  - {wait: owned(a) == 1 and owned(b) == 1, say: the members share the partitions}
   - cut: {from: a, to: nodes()}
   - member: {client: a, polls: false}
   - run: 8s

@@ -1,6 +1,6 @@
 # H4 (KAFKA-20601): the group has as many members as it may have, and one of them is started again.
 name: cgrp.full_refuses_successor
-title: a static member of a full group is succeeded
+title: a static member of a full group is replaced
 bug: cgrp.full_refuses_successor
 cluster:
   nodes: 3

@@ -1,7 +1,7 @@
 # H1 (KAFKA-16147): a member is slow to give a partition up, and by then it is meant for that member again. Then it is slow
 # once more, and somebody else waits for the partition.
 name: cgrp.regained_is_nobodys
-title: a partition comes back to the member that was giving it up, and is then wanted by another
+title: a partition returns to the member that was revoking it, and is then assigned to another
 bug: cgrp.regained_is_nobodys
 cluster:
   nodes: 3

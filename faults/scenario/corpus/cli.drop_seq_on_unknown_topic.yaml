@@ -1,7 +1,7 @@
 # B11 (librdkafka 1.9.0) takes two: a broker that starts says that it knows no topic, and a producer that hears so begins its
 # sequences anew. The broker takes its next record for the repetition of an old one.
 name: cli.drop_seq_on_unknown_topic
-title: a producer hears of its topic from a broker that has just started
+title: a producer fetches metadata from a broker that has just started
 bug: cli.drop_seq_on_unknown_topic
 with: [meta.unknown_topic_on_boot]
 cluster: {nodes: 3}

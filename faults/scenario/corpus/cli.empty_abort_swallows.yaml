@@ -1,7 +1,7 @@
 # G5 (librdkafka 1.7.0): a transaction is aborted in a partition that it had joined and not yet written to. The same
 # producer's next transaction there commits, and a consumer reads both at once.
 name: cli.empty_abort_swallows
-title: an aborted transaction without a record, and then a committed one
+title: an empty transaction aborts, and the next one commits
 bug: cli.empty_abort_swallows
 cluster:
   nodes: 3
@@ -15,5 +15,5 @@ script:
   - txn: {client: p, send: {t/0: 3}, end: commit}
   - run: 500ms
   - member: {client: a, group: g, topics: [t]}
-  - {wait: received(a) > 20, say: somebody reads from the start}
+  - {wait: received(a) > 20, say: a consumer reads from the start}
   - run: 500ms

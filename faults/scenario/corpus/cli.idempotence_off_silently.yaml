@@ -1,6 +1,6 @@
 # B12 (KAFKA-13598, KIP-679): the documented default did not take effect. Replies are lost, and the client sends again.
 name: cli.idempotence_off_silently
-title: the leader's replies to the clients are dropped for a while
+title: the leader's responses to clients are dropped for a while
 bug: cli.idempotence_off_silently
 cluster:
   nodes: 3

@@ -1,7 +1,7 @@
 # G4 (KAFKA-12257, KAFKA-13488): a producer knows who leads a topic, in an epoch above the first. The topic is deleted and created anew
 # where that broker has no part in it; its epochs begin at 0 again. Nothing was ever written to the first one: too few replicas.
 name: cli.ignore_topic_id
-title: a topic is created anew, and its leader is another
+title: a topic is recreated with a different leader
 bug: cli.ignore_topic_id
 cluster: {nodes: 3, set: {replica.lag.time.max.ms: 500}}
 workload:

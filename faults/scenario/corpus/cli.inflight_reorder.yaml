@@ -1,7 +1,7 @@
 # G1 (KAFKA-3197, KAFKA-1762): without idempotence, order rests on having one request in flight. The first of several is
 # damaged on its way and refused; it comes again behind those that were accepted.
 name: cli.inflight_reorder
-title: one request of a producer is damaged on its way, and sent again
+title: a produce request is corrupted in transit and retried
 bug: cli.inflight_reorder
 cluster:
   nodes: 3

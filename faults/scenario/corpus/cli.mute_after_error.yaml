@@ -1,6 +1,6 @@
 # H8 (KAFKA-16215, KAFKA-16178): a member is cut off for longer than its session, and its next heartbeat is refused.
 name: cli.mute_after_error
-title: a heartbeat is answered with an error
+title: a heartbeat gets an error response
 bug: cli.mute_after_error
 cluster:
   nodes: 3

@@ -1,7 +1,7 @@
 # G6 (franz-go v1.21.4, KAFKA-17582): a transaction with the group's offsets is aborted; what was read for it is to be read
 # again.
 name: cli.no_rewind_on_abort
-title: the transaction with a member's offsets is aborted
+title: the transaction that contains a member's offsets is aborted
 bug: cli.no_rewind_on_abort
 cluster:
   nodes: 3

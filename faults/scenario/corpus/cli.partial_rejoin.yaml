@@ -1,6 +1,6 @@
 # H9 (KAFKA-16190): a member is cut off for longer than its session, and has to join again.
 name: cli.partial_rejoin
-title: a member joins for the second time
+title: a member rejoins after its session has expired
 bug: cli.partial_rejoin
 cluster:
   nodes: 3

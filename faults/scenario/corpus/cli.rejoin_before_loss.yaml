@@ -1,7 +1,7 @@
 # H7 (KAFKA-16251): a member is cut off until another has its partitions. It hears so while its application stands still,
 # which then commits.
 name: cli.rejoin_before_loss
-title: a member is fenced while its application stands still
+title: a member is fenced while its application is stalled
 bug: cli.rejoin_before_loss
 cluster:
   nodes: 3

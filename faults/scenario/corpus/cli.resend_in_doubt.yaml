@@ -1,7 +1,7 @@
 # B4 (KAFKA-14034): a leader writes what a producer sends, and its answers are lost until the first record is given up. That leaves a
 # gap in the sequences, so the producer takes a new epoch. What else is under way may be in the log, and must not be sent under it.
 name: cli.resend_in_doubt
-title: the leader's answers are lost until a producer gives up its oldest batch
+title: the leader's responses are lost until a producer abandons its oldest batch
 bug: cli.resend_in_doubt
 cluster: {nodes: 3}
 workload:

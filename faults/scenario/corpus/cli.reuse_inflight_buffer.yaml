@@ -1,7 +1,7 @@
 # G2 (KAFKA-19012): a request got no answer. While its batch waits to be sent again, its buffer is used for another
 # partition's records.
 name: cli.reuse_inflight_buffer
-title: the leader of one partition does not answer while that of another does
+title: the leader of one partition stops responding while that of another continues
 bug: cli.reuse_inflight_buffer
 cluster:
   nodes: 3

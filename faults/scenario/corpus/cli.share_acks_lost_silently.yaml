@@ -1,6 +1,6 @@
 # I11 (KAFKA-20330): the leader restarts while consumers work on their records.
 name: cli.share_acks_lost_silently
-title: a session is lost before its acknowledgements are sent
+title: a share session is lost before its acknowledgements are sent
 bug: cli.share_acks_lost_silently
 cluster:
   nodes: 3

@@ -1,6 +1,6 @@
 # I12 (KAFKA-18164): the leader restarts while the consumer works on its records.
 name: cli.share_stuck_on_reset
-title: a session is lost before its acknowledgements are sent
+title: a share session is lost before its acknowledgements are sent
 bug: cli.share_stuck_on_reset
 cluster:
   nodes: 3

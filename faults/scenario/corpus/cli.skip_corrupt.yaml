@@ -1,6 +1,6 @@
 # G9 (KAFKA-5211, KAFKA-5630, KAFKA-6502): what a consumer fetched is damaged on its way.
 name: cli.skip_corrupt
-title: a fetched batch is damaged on its way to a consumer
+title: a fetched batch is corrupted in transit
 bug: cli.skip_corrupt
 cluster:
   nodes: 3

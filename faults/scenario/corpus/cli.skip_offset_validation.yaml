@@ -1,7 +1,7 @@
 # G3 (KAFKA-7747, KAFKA-8429, KAFKA-9840): an unclean election cuts away what a consumer has read. The new leader's log has
 # grown past the consumer's position when that comes back.
 name: cli.skip_offset_validation
-title: a stale replica is elected, and takes more records than a consumer had read
+title: a stale replica is elected and grows beyond a consumer's position
 bug: cli.skip_offset_validation
 cluster:
   nodes: 3

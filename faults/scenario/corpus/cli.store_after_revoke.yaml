@@ -1,6 +1,6 @@
 # D12 (librdkafka 1.9.0, KAFKA-14196): a second member joins; the first one still has positions in what it gave up.
 name: cli.store_after_revoke
-title: a second member joins a group that commits all the time
+title: a second member joins a group that commits continuously
 bug: cli.store_after_revoke
 cluster:
   nodes: 3
@@ -10,5 +10,5 @@ script:
   - member: {client: a, group: g, topics: [t]}
   - {wait: received(a) > 20, say: it reads and commits}
   - member: {client: b, group: g, topics: [t]}
-  - {wait: owned(a) == 1 and owned(b) == 1, say: they share}
+  - {wait: owned(a) == 1 and owned(b) == 1, say: the members share the partitions}
   - run: 1s

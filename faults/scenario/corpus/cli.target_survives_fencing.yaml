@@ -1,7 +1,7 @@
 # H6 (KAFKA-16375, librdkafka 4634): a member is told of a partition while its application stands still, and is put out
 # before it has taken it up. When it is back the partition is another's.
 name: cli.target_survives_fencing
-title: a member is fenced between an assignment and taking it up
+title: a member is fenced between receiving and applying an assignment
 bug: cli.target_survives_fencing
 cluster:
   nodes: 3
@@ -11,7 +11,7 @@ workload: {rate: 50, topics: [{name: t, partitions: 2, replication: 3}]}
 script:
   - member: {client: a, group: g, topics: [t], protocol: consumer, assignor: roundrobin, max_poll: 30s}
   - member: {client: b, group: g, topics: [t], protocol: consumer, assignor: roundrobin}
-  - {wait: owned(a) == 1 and owned(b) == 1, say: they share}
+  - {wait: owned(a) == 1 and owned(b) == 1, say: the members share the partitions}
   - member: {client: a, polls: false}
   - member: {client: b, end: leave}
   - run: 1s

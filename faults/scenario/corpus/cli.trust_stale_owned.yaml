@@ -11,5 +11,5 @@ script:
   - member: {client: a, group: g, topics: [t], assignor: cooperative-sticky}
   - {wait: received(a) > 20, say: it reads and commits}
   - member: {client: b, group: g, topics: [t], assignor: cooperative-sticky}
-  - {wait: owned(a) == 2 and owned(b) == 2, say: they share}
+  - {wait: owned(a) == 2 and owned(b) == 2, say: the members share the partitions}
   - run: 1s

@@ -1,7 +1,7 @@
 # E8 (KAFKA-13194): a leader takes records that nobody copies, and compacts its log: they would replace committed ones of the same
 # keys. Then another leads, so they are cut; and the first one leads again.
 name: compact.above_hw
-title: a leader that nobody copies compacts its log, and loses what it had not committed
+title: a leader compacts unreplicated records and later loses them
 bug: compact.above_hw
 cluster:
   nodes: 3

@@ -1,7 +1,7 @@
 # C13 (KAFKA-13727, KAFKA-14055): compaction takes the marker of a committed transaction and leaves its record. The producer's
 # next transaction is aborted, and the record with it.
 name: compact.drop_marker_early
-title: a log is compacted between a transaction that commits and one that aborts
+title: a log is compacted between a committed and an aborted transaction
 bug: compact.drop_marker_early
 cluster:
   nodes: 1

@@ -1,7 +1,7 @@
 # C21: a consumer reads so many partitions that its commits are larger than the log of the offsets takes. It is told so each time, and
 # goes on. Another group has the same coordinator, and must not notice.
 name: coord.refusal_drops_shard
-title: a group forms while the commits of another are too large for the log
+title: a group forms while another group's commits are too large for the log
 bug: coord.refusal_drops_shard
 cluster:
   nodes: 3

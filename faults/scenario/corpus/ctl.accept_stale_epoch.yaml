@@ -15,21 +15,21 @@ script:
   - if: controller() == old
     then:
       - isolate: {node: old, listener: control}
-      - {wait: "controller() != old and controller() != 0", every: step, say: another controller}
+      - {wait: "controller() != old and controller() != 0", every: step, say: another controller is elected}
       - rejoin: {node: old, listener: control}
   - run: 1s
   - {expect: leader(t/0) == old, say: the leader stayed}
   - let: {judge: controller()}
   - hold: {as: late, api: alter_partition, from: old, to: judge, count: 100}
   - cut: {from: old, to: other, listener: replication}
-  - {wait: held(late) > 0, within: 10s, say: the leader wants to go on without a follower}
+  - {wait: held(late) > 0, within: 10s, say: the leader proposes to remove a follower from the ISR}
   - cut: {from: old, to: next, listener: replication}
   - cut: {from: old, to: clients}
   - cut: {from: old, to: "nodes() - {old}", listener: control, one_way: true}
   - {wait: leader(t/0) == next, within: 10s, say: its successor leads}
   - let: {then: "hw(next, t/0)"}
-  - {wait: "hw(next, t/0) > then + 20", within: 20s, say: and commits}
-  - {expect: "controller() == judge", say: the same controller}
+  - {wait: "hw(next, t/0) > then + 20", within: 20s, say: the new leader commits records}
+  - {expect: "controller() == judge", say: the controller is unchanged}
   - release: late
   - heal: {from: old, to: "nodes() - {old}", listener: control, one_way: true}
   - run: 2s

@@ -1,7 +1,7 @@
 # F11 (KAFKA-13916, KIP-841): a replica that fetches well has lost the controller, and is fenced while its leader asks
 # for its admission to the ISR.
 name: ctl.isr_allows_fenced
-title: a joiner is fenced while its admission is under way, and its data path goes on working
+title: a joining replica is fenced while its ISR proposal is in flight, but keeps replicating
 bug: ctl.isr_allows_fenced
 cluster:
   nodes: 5
@@ -16,13 +16,13 @@ script:
   - if: controller() == old
     then:
       - isolate: {node: old, listener: control}
-      - {wait: "controller() != old and controller() != 0", every: step, say: another controller}
+      - {wait: "controller() != old and controller() != 0", every: step, say: another controller is elected}
       - rejoin: {node: old, listener: control}
   - run: 1s
   - {expect: leader(t/0) == old, say: the leader stayed}
   - drop: {api: alter_partition, from: old}
   - start: joiner
-  - {wait: "joiner in maximal_isr(old, t/0)", within: 20s, every: step, say: the replica is to join}
+  - {wait: "joiner in maximal_isr(old, t/0)", within: 20s, every: step, say: the replica is proposed for the ISR}
   - isolate: {node: joiner, listener: control}
   - {wait: fenced(joiner), within: 10s, say: it is fenced}
   - run: 6s  # the leader has given up waiting for an answer and has asked again

@@ -1,7 +1,7 @@
 # F14 (KUDU-568): a broker passes a deletion on to the controller. The topic goes, the answer is lost, and the topic is created
 # anew and written to. Then the controller dies, and the broker asks the next one what it has no answer to.
 name: ctl.repeat_acts_again
-title: a topic is deleted and created anew, and the deletion is repeated at the next controller
+title: a topic is deleted and recreated, and the deletion is retried at the next controller
 bug: ctl.repeat_acts_again
 cluster: {nodes: 3}
 workload: {producers: 0, linger_ms: 0, topics: [{name: t, partitions: 1, replication: 3}]}
@@ -20,7 +20,7 @@ script:
   - {wait: whole(), within: 10s, say: it is there again}
   - send: {topic: t, count: 10}
   - kill: first
-  - {wait: "not controller() in {0, first}", say: another controller}
+  - {wait: "not controller() in {0, first}", say: another controller is elected}
   - run: 1s
   - start: first
   - if: leader(t/0) == 0

@@ -1,7 +1,7 @@
 # E9a (KAFKA-5634): a leader takes records that its followers have not copied, and they are old enough to be deleted
 # before they are committed.
 name: disk.delete_past_hw
-title: records expire on a leader while its followers cannot copy them
+title: records expire on a leader while its followers cannot replicate them
 bug: disk.delete_past_hw
 cluster:
   nodes: 3
@@ -11,7 +11,7 @@ script:
   - run: 2s
   - let: {old: leader(t/0)}
   - cut: {from: old, to: followers(t/0), listener: replication}
-  - {wait: "end(old, t/0) > hw(old, t/0) + 10", say: it has many records that nobody has copied}
+  - {wait: "end(old, t/0) > hw(old, t/0) + 10", say: it has many unreplicated records}
   - alter: {topic: t, set: {retention.ms: 1500}}
   - run: 4s
   - alter: {topic: t, set: {retention.ms: -1}}

@@ -4,7 +4,7 @@
 # A value larger than a batch makes every batch hold one record, so that the tail ends where a batch of the new leader
 # begins; a short delivery timeout keeps the producers from writing the same values there again.
 name: disk.epoch0_skipped
-title: the first leader restarts uncleanly with records of epoch 0 that nobody else has
+title: the first leader restarts uncleanly with unreplicated records from epoch 0
 bug: disk.epoch0_skipped
 cluster:
   nodes: 3
@@ -15,12 +15,12 @@ script:
   - let: {old: leader(t/0)}
   - {expect: "epoch(t/0) == 0", say: the first leader still leads}
   - isolate: {node: old}
-  - {wait: "end(old, t/0) > hw(old, t/0) + 4", say: it writes on}
+  - {wait: "end(old, t/0) > hw(old, t/0) + 4", say: it continues to write}
   - {wait: "leader(t/0) != old and leader(t/0) != 0", within: 20s, say: another replica leads}
   - kill: old
   - heal_all: true
   - run: 3s
   - start: old
-  - {wait: whole(), within: 30s, say: the cluster is whole}
+  - {wait: whole(), within: 30s, say: the cluster is healthy}
   - make_leader: {node: old, partition: t/0}
   - run: 1s

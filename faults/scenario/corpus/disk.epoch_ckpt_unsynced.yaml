@@ -1,7 +1,7 @@
 # E4a (KAFKA-15046, KAFKA-16541): the leader-epoch checkpoint is torn by a power cut. Its broker no longer knows where
 # the first epoch ended; a replica with uncommitted records of that epoch asks it, and keeps them.
 name: disk.epoch_ckpt_unsynced
-title: a leader whose epoch checkpoint was torn tells a diverging replica that nothing diverges
+title: a leader with a torn epoch checkpoint reports no divergence to a diverging replica
 bug: disk.epoch_ckpt_unsynced
 cluster:
   nodes: 3
@@ -13,7 +13,7 @@ script:
   - let: {old: leader(t/0), next: "followers(t/0)[0]", other: "followers(t/0)[1]"}
   # The first leader, cut off, writes what nobody copies.
   - isolate: {node: old}
-  - {wait: "end(old, t/0) > hw(old, t/0) + 4", say: it writes on}
+  - {wait: "end(old, t/0) > hw(old, t/0) + 4", say: it continues to write}
   - {wait: "leader(t/0) != old and leader(t/0) != 0", within: 20s, say: another replica leads}
   - kill: old
   - heal_all: true
@@ -28,6 +28,6 @@ script:
         - {wait: "serving(next) and serving(other) and leader(t/0) != 0", within: 30s, say: both are back}
         - run: 1s
   - start: old
-  - {wait: whole(), within: 30s, say: the cluster is whole}
+  - {wait: whole(), within: 30s, say: the cluster is healthy}
   - make_leader: {node: old, partition: t/0}
   - run: 1s

@@ -2,7 +2,7 @@
 # anything is loaded. The power fails, the last batch is torn inside (here: a bit of it flips), and a marker that came
 # back says that there is nothing to recover.
 name: disk.keep_clean_marker
-title: a broker starts after a clean stop, then loses power, and its last batch is torn
+title: a broker restarts cleanly and then loses power with a torn last batch
 bug: disk.keep_clean_marker
 cluster:
   nodes: 3
@@ -17,12 +17,12 @@ script:
       times: 16
       do:
         - stop: victim
-        - {wait: down(victim), within: 20s, say: it stops in order}
+        - {wait: down(victim), within: 20s, say: it shuts down cleanly}
         - start: victim
         - {wait: "leads(victim, t/0)", within: 20s, say: it leads again}
         - run: 1s
         - power_cut: victim
         - disk: {node: victim, fault: flip, path: t-0/00000000000000000000.log, offset: -8}
         - start: victim
-        - {wait: "leads(victim, t/0)", within: 20s, say: it leads after the power cut}
+        - {wait: "leads(victim, t/0)", within: 20s, say: it leads after the power loss}
         - run: 1s

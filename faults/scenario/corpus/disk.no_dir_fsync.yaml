@@ -1,7 +1,7 @@
 # E1 (KAFKA-3968): a log rolls, the new segment is synced and its records are acknowledged. Then the power fails
 # everywhere at once, and what nobody synced is the directory that names the segment.
 name: disk.no_dir_fsync
-title: the power fails in the whole cluster after logs have rolled
+title: the entire cluster loses power after its logs have rolled
 bug: disk.no_dir_fsync
 cluster:
   nodes: 3
@@ -16,5 +16,5 @@ script:
         - power_cut: nodes()
         - run: 300ms
         - start: nodes()
-        - {wait: whole(), within: 30s, say: the cluster is whole again}
+        - {wait: whole(), within: 30s, say: the cluster is healthy again}
   - run: 1s

@@ -1,7 +1,7 @@
 # E5 (KAFKA-9892): batches are appended, their replies are lost, their segments are rolled and flushed. The power fails
 # everywhere; the snapshot of the producers was not synced, and the clients send the batches again.
 name: disk.producer_snapshot_unsynced
-title: the power fails in the whole cluster before clients have heard of what is stored, and they send it again
+title: the entire cluster loses power before stored records are acknowledged, and clients retry them
 bug: disk.producer_snapshot_unsynced
 cluster:
   nodes: 3
@@ -19,5 +19,5 @@ script:
         - heal_all: true
         - run: 300ms
         - start: nodes()
-        - {wait: whole(), within: 30s, say: the cluster is whole again}
+        - {wait: whole(), within: 30s, say: the cluster is healthy again}
         - run: 1s

@@ -1,7 +1,7 @@
 # E9b (Redpanda 3709f81080): nobody writes for a while, and retention deletes every segment. The next record's offset is
 # that after the last, although nothing is left to tell it.
 name: disk.reuse_offset_after_prefix_truncate
-title: retention empties an idle log, then producers go on
+title: retention empties an idle log, and then producers resume
 bug: disk.reuse_offset_after_prefix_truncate
 cluster:
   nodes: 3

@@ -1,7 +1,7 @@
 # E11 (KAFKA-4384, KAFKA-14104): a bit of a stored value rots while its broker is down. The broker recovers its log,
 # rejoins, and comes to lead.
 name: disk.skip_crc
-title: a bit of a stored value flips while its broker is down; the broker recovers and comes to lead
+title: a stored bit flips while its broker is down, and that broker later becomes leader
 bug: disk.skip_crc
 cluster:
   nodes: 3
@@ -15,6 +15,6 @@ script:
   - run: 500ms
   - disk: {node: victim, fault: flip, path: t-0/00000000000000000000.log, at: value}
   - start: victim
-  - {wait: whole(), within: 30s, say: the damaged replica rejoins}
+  - {wait: whole(), within: 30s, say: the corrupt replica rejoins}
   - make_leader: {node: victim, partition: t/0}
   - run: 1s

@@ -1,7 +1,7 @@
 # E10 (KAFKA-6492, KAFKA-6388): a deposed leader cuts its tail off; the index entries of what it cut must go with it, or
 # lookups in what it then copies land past their target. A replica that was away reads through that part, step by step.
 name: disk.stale_index_after_truncate
-title: a deposed leader truncates its tail, copies other records in its place, leads again and is read from there
+title: a deposed leader truncates, replicates other records, is re-elected and serves them
 bug: disk.stale_index_after_truncate
 cluster:
   nodes: 3
@@ -12,7 +12,7 @@ script:
   - run: 2s
   - let: {old: leader(t/0), next: "followers(t/0)[0]", away: "followers(t/0)[1]"}
   - isolate: {node: away, listener: replication}
-  - {wait: "isr(t/0) == {old, next}", within: 20s, say: one follower is away}
+  - {wait: "isr(t/0) == {old, next}", within: 20s, say: one follower is absent}
   - clients: off
   - run: 300ms
   - isolate: {node: old}
@@ -20,7 +20,7 @@ script:
   - send: {topic: t, partition: 0, count: 3, wait: false}
   - run: 100ms
   - clients: on
-  - {wait: "end(old, t/0) > hw(old, t/0) + 20", say: it writes on}
+  - {wait: "end(old, t/0) > hw(old, t/0) + 20", say: it continues to write}
   - {wait: leader(t/0) == next, within: 20s, say: another replica leads}
   - run: 500ms
   - rejoin: {node: old}
@@ -31,5 +31,5 @@ script:
   - {wait: leader(t/0) == old, within: 20s, say: it leads again}
   - heal_all: true
   - start: next
-  - {wait: whole(), within: 30s, say: the cluster is whole}
+  - {wait: whole(), within: 30s, say: the cluster is healthy}
   - run: 1s

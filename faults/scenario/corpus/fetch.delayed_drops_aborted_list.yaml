@@ -1,6 +1,6 @@
 # C11 (KAFKA-5376): while a reader waits for records a transaction writes and is aborted.
 name: fetch.delayed_drops_aborted_list
-title: a transaction begins and is aborted while a reader waits
+title: a transaction begins and aborts while a fetch is waiting
 bug: fetch.delayed_drops_aborted_list
 cluster:
   nodes: 1

@@ -1,6 +1,6 @@
 # C9 (KAFKA-9807): a reader waits at the end of the log, where nothing is open, until a transaction writes there.
 name: fetch.lso_double_read
-title: a reader waits while a transaction begins
+title: a transaction begins while a fetch is waiting
 bug: fetch.lso_double_read
 cluster:
   nodes: 1

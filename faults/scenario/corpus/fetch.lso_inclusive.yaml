@@ -1,6 +1,6 @@
 # C10 (Redpanda 3036): the last stable offset is the first that may not be read.
 name: fetch.lso_inclusive
-title: a reader looks while a transaction is open
+title: a consumer fetches while a transaction is open
 bug: fetch.lso_inclusive
 cluster:
   nodes: 1

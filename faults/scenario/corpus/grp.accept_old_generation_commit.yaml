@@ -1,6 +1,6 @@
 # D5 (KAFKA-9823, KAFKA-8104): a second member joins; the first one has a commit left from the generation before.
 name: grp.accept_old_generation_commit
-title: a member commits late, in the name of the generation before
+title: a member commits with the previous generation
 bug: grp.accept_old_generation_commit
 cluster:
   nodes: 3
@@ -11,7 +11,7 @@ script:
   - {wait: received(a) > 20, say: it reads and commits}
   - let: {before: generation(a)}
   - member: {client: b, group: g, topics: [t]}
-  - {wait: owned(a) == 1 and owned(b) == 1, say: they share}
+  - {wait: owned(a) == 1 and owned(b) == 1, say: the members share the partitions}
   - run: 1s
   - member: {client: a, commit: {t/0: 1}, generation: before}
   - run: 500ms

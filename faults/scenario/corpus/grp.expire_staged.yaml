@@ -1,7 +1,7 @@
 # D11 (Redpanda PR#31483): an offset was committed long ago. A transaction that is open holds the next one, so it is in use; the
 # transaction aborts, and the group goes on from the old one.
 name: grp.expire_staged
-title: old offsets expire while a transaction is open that would replace one
+title: old offsets expire while an open transaction would replace one
 bug: grp.expire_staged
 cluster:
   nodes: 1

@@ -1,7 +1,7 @@
 # D2 (KAFKA-13636, KIP-211): a group that reads has not committed for longer than unused offsets are kept. Then somebody
 # joins, and a member keeps the round waiting.
 name: grp.expire_while_rebalancing
-title: a round takes long, in a group whose last commit is old
+title: a group with an old last commit has a long rebalance
 bug: grp.expire_while_rebalancing
 cluster:
   nodes: 3
@@ -18,4 +18,4 @@ script:
   - member: {client: b, group: g, topics: [t], commits: false}
   - run: 3s
   - member: {client: a, polls: true}
-  - {wait: owned(a) == 1 and owned(b) == 1, say: the round ends}
+  - {wait: owned(a) == 1 and owned(b) == 1, say: the rebalance ends}

@@ -1,7 +1,7 @@
 # D9 (KIP-447): a transaction that moves the group's offsets is committed, and its markers are still on their way when a
 # member asks where to go on.
 name: grp.ignore_pending_txn_offsets
-title: the markers of a committed transaction are late, and a member asks for offsets
+title: a member fetches offsets while the markers of a committed transaction are delayed
 bug: grp.ignore_pending_txn_offsets
 cluster:
   nodes: 3
@@ -12,7 +12,7 @@ script:
   - {wait: received(a) > 20, say: it reads}
   - member: {client: a, commit: {t/0: 5}}
   - txn: {client: p, id: w, send: {t/1: 1}, offsets: {t/0: 7}, member: a, end: commit}
-  - {expect: "leader('__transaction_state'/0) != leader('__consumer_offsets'/0)", say: the coordinators are two}
+  - {expect: "leader('__transaction_state'/0) != leader('__consumer_offsets'/0)", say: there are two coordinators}
   - hold: {api: WriteTxnMarkers, as: late, count: 100}
   - txn: {client: p, offsets: {t/0: 9}, member: a, end: commit}
   - {expect: "said(p) == 'committed'"}

@@ -12,5 +12,5 @@ script:
   - member: {client: a, end: leave}
   - let: {old: "leader('__consumer_offsets'/0)"}
   - kill: old
-  - {wait: "leader('__consumer_offsets'/0) != old and leader('__consumer_offsets'/0) != 0", say: another coordinator}
+  - {wait: "leader('__consumer_offsets'/0) != old and leader('__consumer_offsets'/0) != 0", say: another coordinator takes over}
   - run: 2s

@@ -1,7 +1,7 @@
 # D13 (KAFKA-12890): two members join. The one that is to assign the partitions hangs before it has done so, and its
 # heartbeats go on.
 name: grp.no_sync_timeout
-title: the member that leads a round hangs in it
+title: the group leader hangs during a rebalance
 bug: grp.no_sync_timeout
 cluster:
   nodes: 3

@@ -1,7 +1,7 @@
 # D11 (KAFKA-5247, Redpanda PR#31483): a member commits an offset while a transaction holds another one, and then the
 # transaction commits. The member's is the later record, and stays.
 name: grp.order_by_marker
-title: an offset is committed beside a transaction that commits one too, and later
+title: an offset is committed while a transaction has staged another, which commits later
 bug: grp.order_by_marker
 cluster:
   nodes: 3

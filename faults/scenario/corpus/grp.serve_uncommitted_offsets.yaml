@@ -1,6 +1,6 @@
 # D7 (KAFKA-16030, KAFKA-15910): the coordinator cannot reach its followers; a member commits; the coordinator dies.
 name: grp.serve_uncommitted_offsets
-title: a member commits to a coordinator that is cut off from its followers, and dies
+title: a member commits to a coordinator that is isolated from its followers and then dies
 bug: grp.serve_uncommitted_offsets
 cluster:
   nodes: 3
@@ -16,6 +16,6 @@ script:
   - {member: {client: a, commit: {t/0: 1}}, wait: false}
   - run: 300ms
   - kill: old
-  - {wait: "leader('__consumer_offsets'/0) != old and leader('__consumer_offsets'/0) != 0", say: another coordinator}
+  - {wait: "leader('__consumer_offsets'/0) != old and leader('__consumer_offsets'/0) != 0", say: another coordinator takes over}
   - heal_all: true
   - run: 1s

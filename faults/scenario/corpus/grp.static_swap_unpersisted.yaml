@@ -1,7 +1,7 @@
 # D3 (KAFKA-9801, KAFKA-10284): a static member is cut off and its successor takes its place. The coordinator dies; then
 # the first one is back and commits.
 name: grp.static_swap_unpersisted
-title: a static member is replaced, the coordinator dies, and the one that was replaced comes back
+title: a static member is replaced, the coordinator dies, and the old member returns
 bug: grp.static_swap_unpersisted
 cluster:
   nodes: 3
@@ -16,7 +16,7 @@ script:
   - run: 500ms
   - let: {old: "leader('__consumer_offsets'/0)"}
   - kill: old
-  - {wait: "leader('__consumer_offsets'/0) != old and leader('__consumer_offsets'/0) != 0", say: another coordinator}
+  - {wait: "leader('__consumer_offsets'/0) != old and leader('__consumer_offsets'/0) != 0", say: another coordinator takes over}
   - run: 1s
   - heal: {from: a, to: nodes()}
   - run: 2s

@@ -1,7 +1,7 @@
 # D8 (KIP-447, KAFKA-9365): a worker reads, and is cut off for longer than its session. Another one has taken over when its
 # producer commits the first one's offsets in a transaction.
 name: grp.txn_commit_unfenced
-title: a producer commits offsets for a member whose partitions are somebody else's
+title: a producer commits offsets for a member whose partitions were reassigned
 bug: grp.txn_commit_unfenced
 cluster:
   nodes: 3

@@ -2,7 +2,7 @@
 # compaction takes it. A replica that copies the log afterwards knows the producer only by what compaction left of it; it leads
 # when the producer asks again.
 name: idem.compact_drops_last_seq
-title: a record is sent again that compaction has taken, to a leader that knows the log only as it is now
+title: a producer retries a compacted record at a leader that replicated only the compacted log
 bug: idem.compact_drops_last_seq
 cluster:
   nodes: 3

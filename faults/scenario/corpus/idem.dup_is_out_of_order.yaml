@@ -1,6 +1,6 @@
 # B1 (KAFKA-5494): batches are appended but their replies are lost; the client sends them again.
 name: idem.dup_is_out_of_order
-title: the leader's replies to the clients are dropped for a while
+title: the leader's responses to clients are dropped for a while
 bug: idem.dup_is_out_of_order
 cluster:
   nodes: 3

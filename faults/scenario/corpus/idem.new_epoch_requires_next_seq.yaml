@@ -1,7 +1,7 @@
 # B3 (KAFKA-12152): a producer gives up a record, which leaves a gap in its sequence that only a new epoch closes. There it
 # begins at 0 again, also in the partition that it wrote to before.
 name: idem.new_epoch_requires_next_seq
-title: a producer gives a record up and goes on in a new epoch
+title: a producer abandons a record and continues in a new epoch
 bug: idem.new_epoch_requires_next_seq
 cluster:
   nodes: 1
@@ -11,6 +11,6 @@ script:
   - txn: {client: a, id: pay, version: 1, send: {t/0: 1}, end: commit, owed: true}
   - drop: {api: Produce, from: a, count: 100}
   - txn: {client: a, send: {t/0: 1}}
-  - {expect: "said(a) != 'ok'", say: it gave the record up}
+  - {expect: "said(a) != 'ok'", say: it abandoned the record}
   - heal_all: true
   - txn: {client: a, end: abort}

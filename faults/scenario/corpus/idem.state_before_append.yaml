@@ -1,6 +1,6 @@
 # B10 (KAFKA-6683): batches are refused while the leader has too few replicas, and sent again when it has enough.
 name: idem.state_before_append
-title: a leader has too few replicas for a while
+title: a leader temporarily has too few in-sync replicas
 bug: idem.state_before_append
 cluster:
   nodes: 2

@@ -1,7 +1,7 @@
 # B1, a variant (KAFKA-5494): several batches of a producer are appended, and none of the answers arrives. It sends all of
 # them again, and each has to be known.
 name: idem.window_1
-title: the answers to several batches of a producer are lost together
+title: the responses to several batches of one producer are lost
 bug: idem.window_1
 cluster: {nodes: 1}
 # A value larger than a batch makes every batch hold one record.

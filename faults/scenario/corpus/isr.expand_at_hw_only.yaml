@@ -12,7 +12,7 @@ script:
   - run: 2s
   - let: {old: leader(t/0), full: "followers(t/0)[0]", lacking: "followers(t/0)[1]"}
   - isolate: {node: lacking, listener: replication}
-  - {wait: "isr(t/0) == {old, full}", say: the cut replica leaves the ISR}
+  - {wait: "isr(t/0) == {old, full}", say: the isolated replica leaves the ISR}
   - run: 1s
   - kill: old
   - {wait: leader(t/0) == full, say: the full replica leads}
@@ -23,7 +23,7 @@ script:
   - start: old  # a vote for the quorum; it cannot fetch
   - {wait: serving(old), say: the first leader is back}
   - heal: {from: full, to: lacking, listener: replication}
-  - {wait: "lacking in maximal_isr(full, t/0)", every: step, say: the lacking replica is to join}
+  - {wait: "lacking in maximal_isr(full, t/0)", every: step, say: the incomplete replica is proposed for the ISR}
   - cut: {from: full, to: lacking, listener: replication, one_way: true}
   - {wait: "lacking in isr(t/0)", within: 10s, say: it has joined}
   - kill: full

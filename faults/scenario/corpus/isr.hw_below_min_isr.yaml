@@ -1,7 +1,7 @@
 # A15a (KIP-966, KAFKA-15583): a leader loses both followers. The ISR falls below its minimum, and nothing may be
 # committed; the leader's machine loses power, and a follower that stayed eligible leads.
 name: isr.hw_below_min_isr
-title: a leader alone, below the minimum of its ISR, shows records that the next leader has not
+title: a leader below the minimum ISR exposes records that the next leader lacks
 bug: isr.hw_below_min_isr
 property: LeaderCompleteness
 cluster:

@@ -1,7 +1,7 @@
 # A21 (KAFKA-4485): the ISR is the leader alone, and clients write all the time. A follower is always one fetch behind, so it
 # gets there only if the high watermark waits for it.
 name: isr.hw_leaves_joiner_behind
-title: a leader is alone in its ISR, and clients write on when its follower is back
+title: a follower returns while clients keep writing to the only in-sync replica
 bug: isr.hw_leaves_joiner_behind
 cluster:
   nodes: 3

@@ -1,7 +1,7 @@
 # A13 (KIP-497, KAFKA-12686): the controller takes a replica into the ISR, the leader does not hear of it. Until it does
 # it must wait for that replica too. It dies, the only member that had everything dies with it, and the newcomer leads.
 name: isr.hw_uses_committed_isr_only
-title: the answer to an ISR proposal is late; the leader dies, and the new member leads
+title: the response to an ISR proposal is delayed, the leader dies, and the new member becomes leader
 bug: isr.hw_uses_committed_isr_only
 cluster:
   nodes: 7
@@ -16,21 +16,21 @@ script:
           then:
             - let: {deposed: controller()}
             - kill: deposed
-            - {wait: "controller() != 0 and controller() != deposed", say: another controller}
+            - {wait: "controller() != 0 and controller() != deposed", say: another controller is elected}
             - start: deposed
-            - {wait: whole(), within: 30s, say: the cluster is whole}
+            - {wait: whole(), within: 30s, say: the cluster is healthy}
   - {expect: "not controller() in replicas(t/0)", say: the controller is a node without a replica}
   - let: {old: leader(t/0), second: "followers(t/0)[0]", joiner: "followers(t/0)[1]"}
   - cut: {from: joiner, to: "{old, second}", listener: replication}
-  - {wait: "not joiner in isr(t/0)", within: 10s, say: the cut replica leaves the ISR}
+  - {wait: "not joiner in isr(t/0)", within: 10s, say: the isolated replica leaves the ISR}
   - run: 300ms
   - hold: {as: late, api: alter_partition, reply: true, to: old, count: 1}
   - drop: {api: raft_append, to: old, count: 100000}
   - heal: {from: joiner, to: old, listener: replication}
-  - {wait: "joiner in maximal_isr(old, t/0)", within: 10s, every: step, say: the replica is to join}
+  - {wait: "joiner in maximal_isr(old, t/0)", within: 10s, every: step, say: the replica is proposed for the ISR}
   - cut: {from: joiner, to: old, listener: replication}
-  - {wait: "joiner in isr(t/0)", within: 5s, say: the controller has taken it in}
-  - {expect: held(late) == 1, say: the answer is late}
+  - {wait: "joiner in isr(t/0)", within: 5s, say: the controller has admitted it to the ISR}
+  - {expect: held(late) == 1, say: the response is delayed}
   - run: 300ms
   - kill: "{old, second}"
   - {wait: "leads(joiner, t/0)", say: the newcomer leads}

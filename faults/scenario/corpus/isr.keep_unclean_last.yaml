@@ -1,7 +1,7 @@
 # A15b (KIP-966): the last member of the ISR loses power and with it records that were never synced, while another
 # replica that has them all is down. The last member is back first.
 name: isr.keep_unclean_last
-title: the last in-sync replica loses power and returns before an eligible replica that has everything
+title: the last in-sync replica loses power and returns before an eligible replica that has all records
 bug: isr.keep_unclean_last
 cluster:
   nodes: 5
@@ -28,5 +28,5 @@ script:
         - {wait: serving(third), within: 20s, say: the third is back}
         - run: 1s
         - start: eligible
-        - {wait: whole(), within: 30s, say: the cluster is whole}
+        - {wait: whole(), within: 30s, say: the cluster is healthy}
         - run: 1s

@@ -1,6 +1,6 @@
 # A24 (KAFKA-13972): a move is cancelled while its new replica is still copying. That one has to go again.
 name: move.cancel_leaves_replica
-title: a move is cancelled before its new replica is in sync
+title: a reassignment is cancelled before its new replica is in sync
 bug: move.cancel_leaves_replica
 cluster:
   nodes: 4
@@ -12,6 +12,6 @@ script:
   - move: {partition: t/0, to: "(before | newcomer) - {old}"}
   - run: 1s
   - move: {partition: t/0}
-  - {wait: "replicas(t/0) == before", say: the replicas are those from before}
+  - {wait: "replicas(t/0) == before", say: the original replicas are restored}
   - heal_all: true
   - run: 2s

@@ -1,7 +1,7 @@
 # A23 (KAFKA-15665): of three replicas one is down, and another is to go. The move has to wait for the first: else what two
 # replicas were promised to hold is on one.
 name: move.ends_without_target
-title: a replica is taken away while another one is down
+title: a replica is removed while another one is down
 bug: move.ends_without_target
 cluster:
   nodes: 5
@@ -15,5 +15,5 @@ script:
   - move: {partition: t/0, to: "replicas(t/0) - {leaving}"}
   - run: 2s
   - start: dead
-  - {wait: "not (leaving in replicas(t/0))", say: the move has ended}
+  - {wait: "not (leaving in replicas(t/0))", say: the reassignment has ended}
   - run: 1s

@@ -2,7 +2,7 @@
 # others). y leads the next term and writes what nobody else gets. s leads again and brings its old entries to z: now a
 # majority has them, but nothing of s's own term. Then s dies, and y, whose last term is higher, replaces them.
 name: raft.commit_old_term
-title: entries of an old term reach a majority, and their leader dies
+title: entries from an old term reach a majority, and their leader dies
 bug: raft.commit_old_term
 cluster:
   nodes: 3
@@ -15,7 +15,7 @@ script:
   - drop: {api: raft_append_request, from: "{one, two}", to: "{one, two}", count: 100000}
   - let: {before: raft_end(s)}
   - isolate: {node: s, listener: control}
-  - {wait: "raft_leader(one) == one or raft_leader(two) == two", within: 10s, say: another leader}
+  - {wait: "raft_leader(one) == one or raft_leader(two) == two", within: 10s, say: another leader is elected}
   - if: raft_leader(one) == one
     then:
       - let: {y: one, z: two}
@@ -23,12 +23,12 @@ script:
       - let: {y: two, z: one}
   - run: 200ms
   - let: {second: raft_term(y)}
-  - {wait: "raft_end(s) > before + 1", within: 5s, say: the first leader wrote on alone}
+  - {wait: "raft_end(s) > before + 1", within: 5s, say: the first leader continued to write alone}
   - kill: y
   - let: {short: raft_end(z)}
   - heal: {from: s, to: z, listener: control}
   - {wait: "raft_leader(s) == s and raft_term(s) > second", within: 20s, every: step, say: the first leads again}
-  - {wait: raft_end(z) > short, within: 5s, every: step, say: an old entry reached the third}
+  - {wait: raft_end(z) > short, within: 5s, every: step, say: an old entry reached the third node}
   - drop: {api: raft_append_request, from: s, to: z, count: 100000}
   - run: 300ms
   - kill: s

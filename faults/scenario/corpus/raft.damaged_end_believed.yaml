@@ -2,7 +2,7 @@
 # metadata log of one of the two flips. It must not come back as a node that has never heard of any of it: with the one that
 # was away it would be a majority, which decides again what was committed.
 name: raft.damaged_end_believed
-title: a majority starts of which one node was away, and the other has a damaged metadata log
+title: a lagging node and a node with a corrupt metadata log start and form a majority
 bug: raft.damaged_end_believed
 cluster: {nodes: 3, set: {replica.lag.time.max.ms: 1000}}
 workload: {rate: 50, linger_ms: 0, topics: [{name: t, partitions: 1, replication: 3}]}
@@ -10,7 +10,7 @@ script:
   - run: 1s
   - let: {keeper: controller(), away: "(nodes() - {keeper})[0]", damaged: "(nodes() - {keeper})[1]"}
   - kill: away
-  - {wait: "isr(t/0) == {keeper, damaged}", within: 20s, say: the others go on}
+  - {wait: "isr(t/0) == {keeper, damaged}", within: 20s, say: the others continue}
   - repeat:
       times: 6
       do:

@@ -2,7 +2,7 @@
 # both without waiting for the first change to be committed: three of five are then on its side, two of three on the
 # other.
 name: raft.overlapping_reconfig
-title: a leader that is cut off adds two voters at once
+title: an isolated leader adds two voters concurrently
 bug: raft.overlapping_reconfig
 cluster:
   nodes: 5
@@ -10,7 +10,7 @@ cluster:
 workload: {rate: 50, linger_ms: 0, topics: [{name: t, partitions: 1, replication: 3}]}
 script:
   - run: 2s
-  - {expect: "voters() == {1, 2, 3}", say: three voters}
+  - {expect: "voters() == {1, 2, 3}", say: there are three voters}
   - let: {old: controller()}
   - let: {others: "{1, 2, 3} - {old}"}
   - cut: {from: "{old, 4, 5}", to: others, listener: control}

@@ -1,7 +1,7 @@
 # F9 (KAFKA-14238, KAFKA-14618): a node that is far behind gets a snapshot while the leader's last entry is not
 # committed yet. The snapshot must not claim that entry.
 name: raft.snapshot_off_by_one
-title: a node that was down gets a snapshot while entries are under way
+title: a returning node receives a snapshot while entries are in flight
 bug: raft.snapshot_off_by_one
 cluster:
   nodes: 3
@@ -21,7 +21,7 @@ script:
   # Nothing is committed any more, and the fencing of the other node waits for it.
   - let: {before: raft_end(first)}
   - isolate: {node: other, listener: control}
-  - {wait: "raft_end(first) > before", within: 5s, say: an entry is under way}
+  - {wait: "raft_end(first) > before", within: 5s, say: an entry is in flight}
   - start: behind
   - {wait: "raft_end(behind) >= before", within: 10s, say: the snapshot is there}
   - run: 1s

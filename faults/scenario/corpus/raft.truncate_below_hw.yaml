@@ -2,7 +2,7 @@
 # that all had committed. The third node has it still. It must not follow a leader that has other entries there: it
 # stops, and comes back from the others after its disk was wiped.
 name: raft.truncate_below_hw
-title: a majority loses what was committed, and the third node is asked to forget it too
+title: a majority loses committed entries, and the third node is directed to truncate them too
 bug: raft.truncate_below_hw
 # A node that remembers how far it had synced refuses to start with less. Here the disks lose that note too, by draw.
 seed: 11
@@ -24,7 +24,7 @@ script:
                 do:
                   - alter: {topic: t, set: {retention.ms: 700000000}}
                   - alter: {topic: t, set: {retention.ms: 800000000}}
-            - {wait: "raft_commit(s) == raft_end(old)", within: 2s, every: step, say: all have it}
+            - {wait: "raft_commit(s) == raft_end(old)", within: 2s, every: step, say: every node has committed the change}
             - isolate: {node: s, listener: control}
             - power_cut: "nodes() - {s}"
             - disk_heal: nodes()

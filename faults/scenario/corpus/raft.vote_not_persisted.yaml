@@ -1,7 +1,7 @@
 # F2 (KAFKA-10527): of five voters a is elected with the votes of b and c. b restarts; then e, who had everything but
 # the last answer to its pre-vote, asks for votes in the same term. With b's second vote it leads that term too.
 name: raft.vote_not_persisted
-title: a voter restarts between two candidates of one term
+title: a voter restarts between the requests of two candidates in one term
 bug: raft.vote_not_persisted
 cluster: {nodes: 5}
 workload: {rate: 50, linger_ms: 0, topics: [{name: t, partitions: 1, replication: 3}]}
@@ -27,7 +27,7 @@ script:
   - drop: {api: raft_pre_vote_response, from: "{a, e}", to: "{b, c, x}", count: 1000}
   - heal: {from: a, to: "{b, c}", listener: control}
   - heal: {from: e, to: "{b, c, x}", listener: control}
-  - {wait: "held(first) >= 2 and held(second) > 0 and held(third) > 0", within: 5s, every: step, say: each of them has a majority to come}
+  - {wait: "held(first) >= 2 and held(second) > 0 and held(third) > 0", within: 5s, every: step, say: the pre-vote responses to both candidates are held}
   # a is elected; nobody hears more of it.
   - drop: {api: raft_append_request, from: a, count: 1000}
   - release: first

@@ -3,7 +3,7 @@
 #
 # The producers give up on that tail before the leader dies, so that its values are not written again.
 name: repl.count_diverging_fetch
-title: a new leader hears from a longer follower whose log diverges, and dies before the follower knows
+title: a new leader receives a fetch from a longer, diverging follower and dies before that follower truncates
 bug: repl.count_diverging_fetch
 cluster:
   nodes: 5
@@ -22,11 +22,11 @@ script:
   - cut: {from: next, to: "{old, longer}", listener: replication}
   - {wait: "end(longer, t/0) > end(next, t/0) + 10", within: 5s, say: one follower has a tail that is not committed}
   - clients: off
-  - {wait: unacked() == 0, within: 10s, say: the producers have given up on the tail}
+  - {wait: unacked() == 0, within: 10s, say: the producers have abandoned the tail}
   - kill: old
   - {wait: "leads(next, t/0) and follows(longer, t/0) == next", say: the shorter one leads}
   - clients: on
-  - {wait: "end(next, t/0) > hw(next, t/0) + 3", within: 5s, say: the new leader has records of its own}
+  - {wait: "end(next, t/0) > hw(next, t/0) + 3", within: 5s, say: the new leader has appended records}
   - hold: {as: late, api: Fetch, reply: true, from: next, to: longer, count: 1000}
   - heal: {from: next, to: longer, listener: replication}
   - {wait: held(late) > 0, within: 5s, say: the longer one has fetched}

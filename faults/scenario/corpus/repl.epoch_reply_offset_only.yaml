@@ -4,7 +4,7 @@
 # Two replicas, both of which must be in sync: whoever is alone commits nothing, but acks=1 lets it write, and the other
 # one stays electable. A value larger than a batch makes every batch hold one record.
 name: repl.epoch_reply_offset_only
-title: a leader comes back before it followed its successor, and is asked where the successor's epoch ends
+title: a former leader is re-elected before it has followed its successor, and is queried for that epoch's end
 bug: repl.epoch_reply_offset_only
 cluster:
   nodes: 5

@@ -5,7 +5,7 @@
 # A value larger than a batch makes every batch hold one record, so that the stale tail ends where a batch begins. The
 # producers give up on that tail, so that its values are not written again.
 name: repl.fetch_without_epoch_lookup
-title: all replicas lose power; the one that lost records by it is back first and leads
+title: all replicas lose power, and the one that lost records returns first and becomes leader
 bug: repl.fetch_without_epoch_lookup
 cluster:
   nodes: 5
@@ -35,7 +35,7 @@ script:
   - {wait: "leads(first, t/0)", within: 30s, say: the first one leads again}
   - {wait: "hw(first, t/0) > tail + 10", within: 20s, say: it has written past the tail}
   - start: others
-  - {wait: whole(), within: 30s, say: the cluster is whole}
+  - {wait: whole(), within: 30s, say: the cluster is healthy}
   - run: 500ms
   - make_leader: {node: "replicas(t/0)[1]", partition: t/0}
   - run: 1s

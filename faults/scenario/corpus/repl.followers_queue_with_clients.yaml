@@ -1,7 +1,7 @@
 # A22 (KIP-402, KAFKA-7730): more clients want a connection than max.connections allows. A follower restarts, and while it is away
 # a client takes its place.
 name: repl.followers_queue_with_clients
-title: clients use up the connections of a leader, and a follower comes back
+title: clients exhaust a leader's connections, and then a follower returns
 bug: repl.followers_queue_with_clients
 cluster: {nodes: 3, set: {max.connections: 5, replica.lag.time.max.ms: 1000}}
 workload: {rate: 50, linger_ms: 0, producers: 2, consumers: 6, topics: [{name: t, partitions: 1, replication: 3}]}

@@ -4,7 +4,7 @@
 # The controller fences slowly, so that the replica keeps its place in the ISR while it is cut off. The producers give
 # up on that tail, so that its values are not written again.
 name: repl.hw_counts_old_epoch_fetch
-title: a replica of an older epoch, still in the ISR, fetches past records that it does not have, and leads
+title: an in-sync replica in an old epoch fetches past records that it lacks and becomes leader
 bug: repl.hw_counts_old_epoch_fetch
 cluster:
   nodes: 7
@@ -25,13 +25,13 @@ script:
   - isolate: {node: deaf, listener: control}
   - cut: {from: first, to: deaf, listener: replication}
   - clients: off
-  - {wait: unacked() == 0, within: 10s, say: the producers have given up on the tail}
+  - {wait: unacked() == 0, within: 10s, say: the producers have abandoned the tail}
   - kill: first
   - heal: {from: first, to: second, listener: replication}
   - start: first
   - {wait: "leads(second, t/0)", say: the second one leads}
   - wait: "first in isr(t/0) and deaf in isr(t/0)"
-    say: the first one has caught up and the deaf one is still a member
+    say: the first one has caught up and the isolated one is still in the ISR
   - elect: {partition: t/0}
   - {wait: "leads(first, t/0) and follows(second, t/0) == first", within: 5s, say: the first one leads again}
   - clients: on
@@ -43,7 +43,7 @@ script:
   - stop: first
   - stop: second
   - rejoin: {node: deaf, listener: control}
-  - {wait: "leads(deaf, t/0)", say: the deaf one leads}
+  - {wait: "leads(deaf, t/0)", say: the isolated replica leads}
   - run: 1s
   - heal_all: true
   - start: "{first, second}"

@@ -1,7 +1,7 @@
 # A18b (KAFKA-10301): a new leader holds records that the other member of its ISR has not got. Before it has heard of
 # that member nothing of them is committed; it dies, and the other one leads.
 name: repl.hw_over_empty_replica_map
-title: a new leader has records that nobody else has, and dies
+title: a new leader has unreplicated records and dies
 bug: repl.hw_over_empty_replica_map
 cluster:
   nodes: 5
@@ -12,7 +12,7 @@ script:
   - let: {old: "replicas(t/0)[0]", next: "replicas(t/0)[1]", shorter: "replicas(t/0)[2]"}
   - {expect: leader(t/0) == old, say: the preferred replica leads}
   - cut: {from: shorter, to: "{old, next}", listener: replication}
-  - {wait: "end(next, t/0) > end(shorter, t/0) + 5", within: 5s, say: one follower has what the other has not}
+  - {wait: "end(next, t/0) > end(shorter, t/0) + 5", within: 5s, say: one follower has records that the other lacks}
   - kill: old
   - {wait: "leads(next, t/0)", say: the longer one leads}
   - run: 1s

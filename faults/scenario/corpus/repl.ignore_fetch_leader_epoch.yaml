@@ -4,7 +4,7 @@
 # A value larger than a batch makes every batch hold one record, so that the stale tail ends where a batch begins; a
 # short delivery timeout keeps the producers from writing the same values there again.
 name: repl.ignore_fetch_leader_epoch
-title: a replica cut from the controller fetches in an old epoch from a leader that lost and regained the lead
+title: a replica isolated from the controller fetches in an old epoch from a re-elected leader
 bug: repl.ignore_fetch_leader_epoch
 cluster:
   nodes: 5
@@ -36,5 +36,5 @@ script:
   - start: other
   - run: 2s
   - rejoin: {node: zombie, listener: control}
-  - {wait: whole(), within: 30s, say: the cluster is whole}
+  - {wait: whole(), within: 30s, say: the cluster is healthy}
   - make_leader: {node: zombie, partition: t/0}

@@ -1,7 +1,7 @@
 # A18a: a replica is moved away from a log that rests, deletes it, and is moved back. No record reaches it. If its leader
 # still knows how far it once was, it joins the ISR empty, and is the first to be elected.
 name: repl.keep_follower_leo_across_epochs
-title: a replica is moved away and back, and its leader dies before it has copied anything
+title: a replica is removed and added again, and its leader dies before it has replicated anything
 bug: repl.keep_follower_leo_across_epochs
 cluster:
   nodes: 5
@@ -18,7 +18,7 @@ script:
   - move: {partition: t/0, to: before, first: mover}
   - run: 2s
   - kill: old
-  - {wait: "leader(t/0) != old and leader(t/0) != 0", say: another leader}
+  - {wait: "leader(t/0) != old and leader(t/0) != 0", say: another leader is elected}
   - heal_all: true
   - clients: "on"
   - start: old

@@ -3,7 +3,7 @@
 #
 # It keeps its place in the ISR because the preferred replica is elected over it.
 name: repl.oor_resets_to_start
-title: a follower is ahead of its leader, and the leader dies when it has cut its log
+title: a follower is ahead of its leader, which dies after the follower has truncated
 bug: repl.oor_resets_to_start
 cluster:
   nodes: 5
@@ -15,13 +15,13 @@ script:
   - make_leader: {node: second, partition: t/0}
   - run: 1s
   - cut: {from: second, to: "nodes() - {second}", listener: replication}
-  - {wait: "end(second, t/0) > end(first, t/0) + 3", within: 5s, say: the leader has a tail of its own}
+  - {wait: "end(second, t/0) > end(first, t/0) + 3", within: 5s, say: the leader has an unreplicated tail}
   - clients: off
   - let: {tail: "end(second, t/0)"}
   - elect: {partition: t/0}
   - {wait: "leads(first, t/0) and follows(second, t/0) == first", within: 5s, say: the preferred replica leads}
   - heal: {from: second, to: first, listener: replication}
-  - {wait: "end(second, t/0) < tail", within: 10s, every: step, say: the second one has cut its log}
+  - {wait: "end(second, t/0) < tail", within: 10s, every: step, say: the second one has truncated its log}
   - kill: first
   - {wait: "leads(second, t/0)", say: the second one leads again}
   - heal_all: true

@@ -4,7 +4,7 @@
 # A value larger than a batch makes every batch hold one record, so that the stale tail ends where a batch begins; a
 # short delivery timeout keeps the producers from writing the same values there again.
 name: repl.session_skips_epoch_check
-title: a replica cut from the controller goes on fetching in its session with a leader of a later epoch
+title: a replica isolated from the controller continues its fetch session into a later leader epoch
 bug: repl.session_skips_epoch_check
 cluster:
   nodes: 5
@@ -36,6 +36,6 @@ script:
   - start: other
   - run: 2s
   - rejoin: {node: zombie, listener: control}
-  - {wait: whole(), within: 30s, say: the cluster is whole}
+  - {wait: whole(), within: 30s, say: the cluster is healthy}
   - make_leader: {node: zombie, partition: t/0}
   - run: 1s

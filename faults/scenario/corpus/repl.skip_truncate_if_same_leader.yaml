@@ -4,7 +4,7 @@
 # A value larger than a batch makes every batch hold one record, so that the stale tail ends where a batch begins; a
 # short delivery timeout keeps the producers from writing the same values there again.
 name: repl.skip_truncate_if_same_leader
-title: a replica cut from the controller misses that its leader followed another one for a while
+title: a replica isolated from the controller misses that its leader was temporarily a follower
 bug: repl.skip_truncate_if_same_leader
 cluster:
   nodes: 5
@@ -36,7 +36,7 @@ script:
   - start: other
   - run: 1s
   - rejoin: {node: behind, listener: control}
-  - {wait: whole(), within: 30s, say: the cluster is whole}
+  - {wait: whole(), within: 30s, say: the cluster is healthy}
   - run: 500ms
   - make_leader: {node: behind, partition: t/0}
   - run: 1s

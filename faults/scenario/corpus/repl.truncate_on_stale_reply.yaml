@@ -3,7 +3,7 @@
 #
 # It has a tail that nobody else has, and keeps its place in the ISR because the preferred replica is elected over it.
 name: repl.truncate_on_stale_reply
-title: the answer that says where to cut arrives when the follower leads
+title: a truncation response arrives after the follower has become leader
 bug: repl.truncate_on_stale_reply
 cluster:
   nodes: 5
@@ -15,12 +15,12 @@ script:
   - make_leader: {node: second, partition: t/0}
   - run: 1s
   - cut: {from: second, to: "{first, third}", listener: replication}
-  - {wait: "end(second, t/0) > end(first, t/0) + 3", within: 5s, say: the leader has a tail of its own}
+  - {wait: "end(second, t/0) > end(first, t/0) + 3", within: 5s, say: the leader has an unreplicated tail}
   - hold: {as: late, api: Fetch, reply: true, from: first, to: second, count: 1}
   - elect: {partition: t/0}
   - {wait: "leads(first, t/0) and follows(second, t/0) == first", within: 5s, say: the preferred replica leads}
   - heal: {from: second, to: "{first, third}", listener: replication}
-  - {wait: held(late) == 1, within: 5s, say: the answer is on its way}
+  - {wait: held(late) == 1, within: 5s, say: the response is in flight}
   - isolate: {node: first, listener: control}
   - {wait: "leads(second, t/0)", within: 10s, say: the second one leads again}
   - {wait: "hw(second, t/0) > end(first, t/0)", within: 10s, say: it has written and committed}

@@ -1,7 +1,7 @@
 # A1 (KIP-101 scenario 1, KAFKA-1211): the followers hold a record but have not heard that it is committed. The leader
 # dies; the follower that does not win cuts to its own high watermark; the winner dies before it could fetch again.
 name: repl.truncate_to_hw
-title: the leader dies, then its successor, before the third replica fetched again
+title: two leaders die in succession before the third replica fetches again
 bug: repl.truncate_to_hw
 cluster:
   nodes: 3
@@ -13,17 +13,17 @@ script:
   - wait: "all(x in others: hw(x, t/0) < hw(old, t/0) and flushed(x, t/0) >= hw(old, t/0))"
     within: 10s
     every: step
-    say: followers that hold a record but have not heard that it is committed
+    say: the followers have a record but have not learned that it is committed
   - cut: {from: old, to: others, listener: replication}
   - cut: {from: "others[0]", to: "others[1]", listener: replication}
   - run: 50ms  # the acknowledgements reach the clients
   - kill: old
-  - {wait: "leader(t/0) != old and leader(t/0) != 0", say: a second leader}
+  - {wait: "leader(t/0) != old and leader(t/0) != 0", say: a second leader is elected}
   - let: {second: leader(t/0), third: "only(others - {second})"}
   - {wait: "follows(third, t/0) == second", within: 10s, say: the third node follows the second}
   - start: old  # a vote for the quorum; it cannot fetch
   - {wait: serving(old), say: the first node is back}
   - kill: second
-  - {wait: leader(t/0) == third, say: a third leader}
+  - {wait: leader(t/0) == third, say: a third leader is elected}
   - heal_all: true
   - run: 1s

@@ -1,6 +1,6 @@
 # I1 (KAFKA-18494): one consumer lingers over its records while the other settles later ones, and the leader dies.
 name: share.gap_skipped
-title: a leader dies while settled records lie behind locked ones
+title: a leader dies while settled records follow locked ones
 bug: share.gap_skipped
 cluster:
   nodes: 3

@@ -1,6 +1,6 @@
 # I6 (KAFKA-18084): consumers linger and then release; the next one lingers too.
 name: share.leaked_timer
-title: records change hands late in their lock
+title: records are released and reacquired shortly before their locks expire
 bug: share.leaked_timer
 cluster:
   nodes: 3

@@ -1,6 +1,6 @@
 # I5 (KAFKA-18084): what one consumer releases another is waiting for. Consumers die often, some with their connections open.
 name: share.lock_without_timer
-title: a consumer hangs with records that were just released
+title: a consumer hangs while holding records that were just released
 bug: share.lock_without_timer
 cluster:
   nodes: 3

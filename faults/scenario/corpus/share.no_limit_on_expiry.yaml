@@ -1,6 +1,6 @@
 # I7 (KAFKA-19476): consumers stand still for longer than their locks last, with a limit of two deliveries.
 name: share.no_limit_on_expiry
-title: the last lock of a record runs out
+title: the lock of a record's last delivery expires
 bug: share.no_limit_on_expiry
 cluster:
   nodes: 3

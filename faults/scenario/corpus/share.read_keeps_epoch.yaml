@@ -1,7 +1,7 @@
 # I3 (KAFKA-17796): a leader does not hear that it is deposed, and its consumers go on acknowledging. Those who come anew find its
 # successor, which has read the state but cannot write.
 name: share.read_keeps_epoch
-title: a deposed leader writes after its successor has read
+title: a deposed leader writes state after its successor has read it
 bug: share.read_keeps_epoch
 cluster:
   nodes: 3
@@ -16,7 +16,7 @@ script:
   - let: {others: "nodes() - {keeper}"}
   - move: {partition: t/0, to: nodes(), first: "others[0]"}
   - elect: {partition: t/0}
-  - {wait: "leader(t/0) != keeper and whole()", say: another broker than the coordinator leads}
+  - {wait: "leader(t/0) != keeper and whole()", say: a broker other than the coordinator leads}
   - let: {old: leader(t/0)}
   - run: 2s
   - move: {partition: t/0, to: "others", first: old}

@@ -1,6 +1,6 @@
 # I9 (KAFKA-19463): what one consumer releases another is waiting for, up to the last release of the trial.
 name: share.release_overlooked
-title: a fetch waits while a release is written
+title: a fetch waits while a release is being persisted
 bug: share.release_overlooked
 cluster:
   nodes: 3

@@ -1,6 +1,6 @@
 # I2 (apache/kafka 23074): a write of state is held until its leader has written many more. It arrives last, and the leader dies.
 name: share.start_regresses
-title: an old write of state arrives after newer ones
+title: an old state write arrives after newer ones
 bug: share.start_regresses
 cluster:
   nodes: 3
@@ -15,7 +15,7 @@ script:
   - let: {others: "nodes() - {keeper}"}
   - move: {partition: t/0, to: nodes(), first: "others[0]"}
   - elect: {partition: t/0}
-  - {wait: "leader(t/0) != keeper and whole()", say: another broker than the coordinator leads}
+  - {wait: "leader(t/0) != keeper and whole()", say: a broker other than the coordinator leads}
   - let: {old: leader(t/0)}
   - run: 2s
   - hold: {as: late, api: WriteShareGroupState, from: old}

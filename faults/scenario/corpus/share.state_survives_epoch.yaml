@@ -1,6 +1,6 @@
 # I10 (KAFKA-17002): a broker hands its partition over, keeps its sessions, and gets it back.
 name: share.state_survives_epoch
-title: a broker leads again after another has
+title: a broker is re-elected after another broker has led
 bug: share.state_survives_epoch
 cluster:
   nodes: 3
@@ -15,7 +15,7 @@ script:
   - let: {others: "nodes() - {keeper}"}
   - move: {partition: t/0, to: nodes(), first: "others[0]"}
   - elect: {partition: t/0}
-  - {wait: "leader(t/0) != keeper and whole()", say: another broker than the coordinator leads}
+  - {wait: "leader(t/0) != keeper and whole()", say: a broker other than the coordinator leads}
   - let: {old: leader(t/0)}
   - run: 2s
   - move: {partition: t/0, to: nodes(), first: keeper}

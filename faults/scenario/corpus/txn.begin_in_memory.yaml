@@ -1,7 +1,7 @@
 # C15 (Redpanda 1a301657fd): the coordinator dies while a transaction is open. What it had of it only in memory gets no
 # marker.
 name: txn.begin_in_memory
-title: a coordinator restarts between the two halves of a transaction
+title: a coordinator restarts in the middle of a transaction
 bug: txn.begin_in_memory
 cluster:
   nodes: 1

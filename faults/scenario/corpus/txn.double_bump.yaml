@@ -1,7 +1,7 @@
 # C17 (KAFKA-19367): a transaction is open in the last epoch there is. Who takes its id over has it aborted, in the epoch above, and
 # needs one more.
 name: txn.double_bump
-title: a producer takes over an id whose open transaction has the last epoch
+title: a producer takes over an ID whose open transaction has the highest epoch
 bug: txn.double_bump
 cluster:
   nodes: 1

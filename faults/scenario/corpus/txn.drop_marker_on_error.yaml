@@ -1,6 +1,6 @@
 # C14 (KAFKA-5610): the request for a marker is lost on its way. Without the marker readers wait for ever.
 name: txn.drop_marker_on_error
-title: the request for a marker is lost
+title: a request to write a marker is lost
 bug: txn.drop_marker_on_error
 cluster:
   nodes: 1

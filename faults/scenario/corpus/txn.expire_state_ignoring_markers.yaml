@@ -1,7 +1,7 @@
 # C6 (KAFKA-9144): a transaction ends long after its last record. Its coordinator is deposed when it has asked for the marker,
 # its successor has it written, and the producer goes on. The log has to remember the marker, or it takes the late one.
 name: txn.expire_state_ignoring_markers
-title: the marker of a deposed coordinator comes, and the producer's last record before the newer marker was old
+title: a deposed coordinator's marker arrives for a producer with an old last record and a recent marker
 bug: txn.expire_state_ignoring_markers
 cluster:
   nodes: 3
@@ -21,7 +21,7 @@ script:
   - txn: {client: a, end: commit}
   - {wait: held(late) == 1, within: 2s}
   - isolate: {node: old, listener: control}
-  - {wait: "not leader(__transaction_state/0) in {0, old}", say: another coordinates}
+  - {wait: "not leader(__transaction_state/0) in {0, old}", say: another coordinator takes over}
   - rejoin: {node: old, listener: control}  # else it goes on answering the producer from the past
   - run: 1s
   - txn: {client: a, send: {t/0: 1}}

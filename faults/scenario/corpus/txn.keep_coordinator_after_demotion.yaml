@@ -1,7 +1,7 @@
 # C14 (KAFKA-9307): a coordinator has asked for a marker when it is deposed. Its successor has the marker written, and the
 # producer begins its next transaction; then the request of the old coordinator arrives.
 name: txn.keep_coordinator_after_demotion
-title: the marker of a deposed coordinator comes when the next transaction is open
+title: a deposed coordinator's marker arrives while the next transaction is open
 bug: txn.keep_coordinator_after_demotion
 cluster:
   nodes: 3
@@ -16,7 +16,7 @@ script:
   - txn: {client: a, end: commit}
   - {wait: held(late) == 1, within: 2s}
   - isolate: {node: old, listener: control}
-  - {wait: "not leader(__transaction_state/0) in {0, old}", say: another coordinates}
+  - {wait: "not leader(__transaction_state/0) in {0, old}", say: another coordinator takes over}
   - rejoin: {node: old, listener: control}  # else it goes on answering the producer from the past
   - txn: {client: a, send: {t/0: 1}}
   - {expect: "said(a) == 'ok' and held(late) == 1"}

@@ -1,7 +1,7 @@
 # C17 (KAFKA-19446): a marker is late. It was asked for again and written, and the producer has begun its next transaction
 # in the epoch that the marker names.
 name: txn.marker_epoch_ge
-title: a marker comes when the next transaction is open
+title: a delayed marker arrives while the next transaction is open
 bug: txn.marker_epoch_ge
 cluster:
   nodes: 1

@@ -1,6 +1,6 @@
 # C17 (KAFKA-19999): a marker is written and the answer lost. It is asked for again, and has to count as written.
 name: txn.marker_retry_rejected
-title: the answer to the request for a marker is lost
+title: the response to a marker request is lost
 bug: txn.marker_retry_rejected
 cluster:
   nodes: 1

@@ -1,7 +1,7 @@
 # C1 (KAFKA-17754): the first request to commit is late. The client asks again, is answered, and begins its next
 # transaction, which the late request then commits halfway.
 name: txn.no_epoch_bump_on_end
-title: a request to commit comes when the next transaction is open
+title: a delayed commit request arrives while the next transaction is open
 bug: txn.no_epoch_bump_on_end
 cluster:
   nodes: 1
@@ -11,7 +11,7 @@ script:
   - txn: {client: a, id: pay, version: 2, send: {t/0: 1}}
   - hold: {as: late, api: EndTxn, from: a}
   - txn: {client: a, end: commit}
-  - {expect: "said(a) == 'committed' and held(late) == 1", say: it asked again and was answered}
+  - {expect: "said(a) == 'committed' and held(late) == 1", say: it retried and got a response}
   - txn: {client: a, send: {t/0: 1}}
   - release: late
   - run: 300ms

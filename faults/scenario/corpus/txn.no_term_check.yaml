@@ -1,7 +1,7 @@
 # C15 (Redpanda f2eb9149a5): a coordinator is deposed for a while and leads again. Meanwhile the transaction that it knew has ended, and
 # the producer's next one has begun elsewhere.
 name: txn.no_term_check
-title: a coordinator comes back in the middle of a transaction that another one began
+title: a coordinator is re-elected during a transaction that another coordinator began
 bug: txn.no_term_check
 cluster:
   nodes: 3
@@ -11,7 +11,7 @@ script:
   - txn: {client: a, id: pay, version: 1, timeout: 30s, send: {t/0: 1}}
   - let: {first: leader(__transaction_state/0)}
   - isolate: {node: first, listener: control}
-  - {wait: "not leader(__transaction_state/0) in {0, first}", say: another coordinates}
+  - {wait: "not leader(__transaction_state/0) in {0, first}", say: another coordinator takes over}
   - rejoin: {node: first, listener: control}
   - {wait: whole(), within: 30s}
   - txn: {client: a, end: commit}

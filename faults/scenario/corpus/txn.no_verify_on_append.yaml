@@ -1,6 +1,6 @@
 # C2 (KAFKA-14402): a record is late. Its producer has given it up and aborted; nobody will ever end what the record opens.
 name: txn.no_verify_on_append
-title: a record comes after its transaction was aborted
+title: a record arrives after its transaction was aborted
 bug: txn.no_verify_on_append
 cluster:
   nodes: 1
@@ -10,7 +10,7 @@ script:
   - txn: {client: a, id: pay, version: 1, timeout: 3s}
   - hold: {as: late, api: Produce, from: a, count: 100}
   - txn: {client: a, send: {t/0: 1}}
-  - {expect: "said(a) != 'ok'", say: it gave the record up}
+  - {expect: "said(a) != 'ok'", say: it abandoned the record}
   - txn: {client: a, end: abort}
   - {expect: said(a) == 'aborted'}
   - release: late

@@ -1,7 +1,7 @@
 # C16 (KAFKA-18019): a producer has aborted and asks for its next epoch, which takes long. Meanwhile another takes its id
 # over, and then the id is forgotten, since nobody uses it.
 name: txn.reinit_after_expiry
-title: a producer that was fenced comes back when its id is forgotten
+title: a fenced producer returns after its transactional ID has expired
 bug: txn.reinit_after_expiry
 cluster:
   nodes: 1
@@ -20,7 +20,7 @@ script:
   - txn: {client: b, id: pay, version: 1, send: {t/1: 1}, end: commit}
   - {expect: said(b) == 'committed'}
   - run: 4s
-  - {expect: not idle(a), say: it still asks}
+  - {expect: not idle(a), say: it is still retrying}
   - heal_all: true
   - {wait: idle(a)}
   - txn: {client: a, send: {t/0: 1}, end: commit}

@@ -1,6 +1,6 @@
 # C4 (KAFKA-6119): a producer stands still for longer than its transaction may last, and then goes on with it.
 name: txn.timeout_abort_same_epoch
-title: a producer goes on with a transaction that has timed out
+title: a producer continues a transaction that has timed out
 bug: txn.timeout_abort_same_epoch
 cluster:
   nodes: 1

@@ -1,7 +1,7 @@
 # KAFKA-9911 (KIP-588): a producer commits when its transaction has run out of time. Nobody else has its id, so it may go on after an
 # abort, if it is told what happened.
 name: txn.timeout_as_invalid_state
-title: a producer stands still for longer than its transaction may last, and commits
+title: a producer stalls beyond its transaction timeout and then commits
 bug: txn.timeout_as_invalid_state
 cluster:
   nodes: 1

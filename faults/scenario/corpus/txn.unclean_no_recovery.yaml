@@ -1,7 +1,7 @@
 # C18 (KAFKA-7408, KIP-704): a replica without the marker of a transaction is elected uncleanly. The coordinator has seen the marker
 # written, and never asks for it again.
 name: txn.unclean_no_recovery
-title: a replica is elected that has a transaction's record and not its end
+title: a replica that has a transaction's record but not its marker is elected
 bug: txn.unclean_no_recovery
 cluster:
   nodes: 3

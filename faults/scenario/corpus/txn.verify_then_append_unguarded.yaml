@@ -1,7 +1,7 @@
 # C3 (KAFKA-14884): the leader of a partition asks whether a record belongs to the producer's open transaction. It does, but
 # the answer takes long: the producer gives the record up, aborts, and the marker is written before the answer is there.
 name: txn.verify_then_append_unguarded
-title: a transaction is aborted while a leader waits for the word that it is open
+title: a transaction is aborted while a leader waits for its verification
 bug: txn.verify_then_append_unguarded
 cluster:
   nodes: 2
@@ -15,8 +15,8 @@ script:
   # Its producer gives up after two seconds, the leader a second after it has the record.
   - delay: {api: Produce, from: a, by: 1500ms}
   - {txn: {client: a, send: {t/0: 1}}, wait: false}
-  - {wait: held(word) == 1, within: 3s, say: the answer is on its way}
-  - {wait: idle(a), say: the record is given up}
+  - {wait: held(word) == 1, within: 3s, say: the response is in flight}
+  - {wait: idle(a), say: the record is abandoned}
   - {expect: "held(word) == 1 and said(a) != 'ok'"}
   - txn: {client: a, end: abort}
   - release: word

@@ -2,7 +2,7 @@
 # tell found the directory that it had made itself, took it for what it had before, and was elected with nothing in it.
 # Now a new directory is marked as such until the cluster knows.
 name: found.disk_lost_unheard
-title: a broker loses its disk, starts, and dies again before anybody has heard of the loss
+title: a broker loses its disk, starts, and dies again before it has registered
 cluster:
   nodes: 3
 workload: {rate: 50, linger_ms: 0, topics: [{name: t, partitions: 1, replication: 2, configs: {min.insync.replicas: "2"}}]}
@@ -20,6 +20,6 @@ script:
   - kill: lead
   - start: other
   - run: 5s
-  - {expect: leader(t/0) != other, say: who has nothing does not lead}
+  - {expect: leader(t/0) != other, say: the empty replica does not lead}
   - start: lead
-  - {wait: whole(), within: 30s, say: the cluster is whole}
+  - {wait: whole(), within: 30s, say: the cluster is healthy}

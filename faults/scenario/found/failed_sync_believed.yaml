@@ -2,7 +2,7 @@
 # read them, synced once more, which now succeeded, and counted them as flushed; the disk had never taken them. Now
 # recovery writes again what it accepts above the recovery point, so that the next sync has something to store.
 name: found.failed_sync_believed
-title: a follower's sync fails, it starts again over the same cache, then its machine loses power
+title: a follower's sync fails, it restarts with the same page cache, and then it loses power
 cluster:
   nodes: 3
   set: {replica.lag.time.max.ms: 30000}
@@ -11,7 +11,7 @@ script:
   - run: 500ms
   - let: {x: "followers(t/0)[0]"}
   - disk: {node: x, fault: eio, op: sync, path: t-0/00000000000000000000.log}
-  - {wait: down(x), within: 5s, say: a sync fails and the broker ends itself}
+  - {wait: down(x), within: 5s, say: a sync fails and the broker exits}
   - let: {had: count(log.recovered)}
   - start: x
   - {wait: count(log.recovered) > had, within: 10s, every: step, say: it has recovered its log}

@@ -2,7 +2,7 @@
 # machine that lost power in between had stored records, and no name to find them by. Now names of new segments are
 # synced before their bytes: what is safe can be found.
 name: found.names_after_bytes
-title: a follower loses power inside a flush, after the bytes of a new segment were synced
+title: a follower loses power during a flush, after the data of a new segment was synced
 cluster:
   nodes: 3
   set: {log.segment.bytes: 1024, replica.lag.time.max.ms: 30000}  # every batch gets a segment, every segment a snapshot

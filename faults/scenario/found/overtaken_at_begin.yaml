@@ -3,7 +3,7 @@
 # refused as out of order. Its producer had to abort, and the next transaction began in the same way, for ever. Now the
 # requests of a producer wait for one another.
 name: found.overtaken_at_begin
-title: a transaction begins with many batches at once, and its coordinator is far away
+title: a transaction begins with many concurrent batches and a slow link to its coordinator
 cluster:
   nodes: 2
   set: {transaction.state.log.num.partitions: 1}

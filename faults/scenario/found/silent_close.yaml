@@ -2,7 +2,7 @@
 # clean, but the log did not know that it had failed: it said nothing of it, and would have taken more records. Now it
 # ends with the first error, and says so with its path.
 name: found.silent_close
-title: the last sync of an orderly stop fails
+title: the last sync of a controlled shutdown fails
 cluster:
   nodes: 3
   set: {replica.lag.time.max.ms: 30000}
@@ -10,13 +10,13 @@ workload: {rate: 50, linger_ms: 0, topics: [{name: t, partitions: 1, replication
 script:
   - run: 500ms
   - clients: off
-  - {wait: unacked() == 0, within: 5s, say: nothing is under way}
+  - {wait: unacked() == 0, within: 5s, say: nothing is in flight}
   - run: 300ms
   - let: {x: "followers(t/0)[0]"}
   - disk: {node: x, fault: eio, op: sync_directory, path: t-0, skip: 1}  # the flush before it syncs the directory, too
   - stop: x
   - {wait: down(x), within: 20s, say: it stops}
-  - {expect: "count(log.failed, n=x) == 1", say: the log says that it failed}
+  - {expect: "count(log.failed, n=x) == 1", say: the log reports its failure}
   - start: x
   - {wait: whole(), within: 30s, say: it is back}
   - clients: on

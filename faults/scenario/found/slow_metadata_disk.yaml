@@ -2,7 +2,7 @@
 # waited answered nothing, and the controller resigned for want of a majority. Under full load that happened to healthy
 # clusters again and again. Now a controller tells that it lives while it waits, and counts who answers its pings.
 name: found.slow_metadata_disk
-title: the disks under the metadata of the controller, then of its followers, take more than half a second for a sync
+title: metadata syncs take more than half a second, first on the controller and then on its followers
 cluster:
   nodes: 3
 workload: {rate: 50, linger_ms: 0, topics: [{name: t, partitions: 1, replication: 3}]}
@@ -13,9 +13,9 @@ script:
   - disk: {node: c, fault: slow, op: sync, path: __cluster_metadata, by: 600ms, count: 3}
   - alter: {topic: t, set: {retention.ms: 3600000}}
   - run: 4s
-  - {expect: "controller() == c and count(controller.active) == had", say: a controller whose disk is slow stays}
+  - {expect: "controller() == c and count(controller.active) == had", say: a controller with a slow disk remains active}
   - disk: {node: "others[0]", fault: slow, op: sync, path: __cluster_metadata, by: 600ms, count: 3}
   - disk: {node: "others[1]", fault: slow, op: sync, path: __cluster_metadata, by: 600ms, count: 3}
   - alter: {topic: t, set: {retention.ms: 7200000}}
   - run: 4s
-  - {expect: "controller() == c and count(controller.active) == had", say: a controller whose followers' disks are slow stays}
+  - {expect: "controller() == c and count(controller.active) == had", say: a controller whose followers have slow disks remains active}

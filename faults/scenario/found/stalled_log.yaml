@@ -1,7 +1,7 @@
 # Log writes were made on the thread that also sends heartbeats and answers votes and fetches: when the disk stood still
 # under one partition, so did the broker, and others took over what it led. Now what waits for a disk waits beside it.
 name: found.stalled_log
-title: every access to the log of one partition stalls on its leader, and all else that this broker does goes on
+title: all I/O on one partition's log stalls on its leader while the broker's other work continues
 cluster:
   nodes: 3
   set: {replica.lag.time.max.ms: 30000, log.segment.bytes: 4096}
@@ -16,6 +16,6 @@ script:
   - run: 100ms
   - send: {topic: u, partition: 0, count: 20, within: 1s}
   - run: 1500ms
-  - {expect: epoch(t/0) == epoch_t and epoch(u/0) == epoch_u, say: nobody took that broker for silent}
+  - {expect: epoch(t/0) == epoch_t and epoch(u/0) == epoch_u, say: that broker was not suspected}
   - disk_heal: old
   - send: {topic: t, partition: 0, count: 20, within: 5s}

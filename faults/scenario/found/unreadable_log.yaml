@@ -2,7 +2,7 @@
 # a storage error: nobody could copy or read what it had, and nobody else could lead. Now a refused read ends the broker
 # as a refused write does (KIP-112), and another replica leads.
 name: found.unreadable_log
-title: a leader's disk refuses every read of its log, and takes writes
+title: a leader's disk fails every read of its log but accepts writes
 cluster:
   nodes: 3
   set: {replica.lag.time.max.ms: 30000}
@@ -12,7 +12,7 @@ script:
   - let: {old: leader(t/0), before: acked()}
   - disk: {node: old, fault: eio, op: read, path: t-0/00000000000000000000.log, count: 1000000}
   - {wait: "leader(t/0) != old and leader(t/0) != 0", within: 10s, say: another replica leads}
-  - {wait: acked() > before + 20, within: 10s, say: clients go on}
+  - {wait: acked() > before + 20, within: 10s, say: clients resume}
   - disk_heal: old
   - start: old
-  - {wait: whole(), within: 30s, say: the cluster is whole}
+  - {wait: whole(), within: 30s, say: the cluster is healthy}

@@ -2,7 +2,7 @@
 # stayed, and the start after a crash believed it, and took damage for sound. Now files are read, and only the error that
 # says so means that one is missing; any other ends the start.
 name: found.unseen_marker
-title: the lookup of the clean-shutdown marker fails, and the marker outlives the start
+title: the lookup of the clean-shutdown marker fails, and the marker survives the start
 cluster:
   nodes: 3
   # No checkpoint is written meanwhile, so that a start after a crash has to verify all of the log.
@@ -13,7 +13,7 @@ script:
   - let: {x: "replicas(t/0)[1]"}  # next in line
   - {expect: "leader(t/0) == replicas(t/0)[0]", say: the preferred replica leads}
   - stop: x
-  - {wait: down(x), within: 20s, say: it stops in order}
+  - {wait: down(x), within: 20s, say: it shuts down cleanly}
   - {expect: "end(leader(t/0), t/0) == 0", say: nothing is written yet}
   - disk: {node: x, fault: eio, op: exists, path: .kafka_cleanshutdown, count: 100}
   - start: x

@@ -2,7 +2,7 @@
 # commit that comes late looks like one for the next transaction, and commits what is there of it. The client aborts that
 # transaction, and the first half of it is committed all the same: Kafka's own doing, shown as allowed.
 name: protocol.late_commit_version_1
-title: a request to commit comes when the next transaction is open; the producer has kept its epoch
+title: a delayed commit request arrives during the next transaction, which has the same producer epoch
 cluster:
   nodes: 1
   set: {transaction.state.log.num.partitions: 1}
@@ -11,7 +11,7 @@ script:
   - txn: {client: a, id: pay, version: 1, send: {t/0: 1}}
   - hold: {as: late, api: EndTxn, from: a}
   - txn: {client: a, end: commit}
-  - {expect: "said(a) == 'committed' and held(late) == 1", say: it asked again and was answered}
+  - {expect: "said(a) == 'committed' and held(late) == 1", say: it retried and got a response}
   - txn: {client: a, send: {t/0: 1}}
   - release: late
   - run: 300ms

@@ -1,7 +1,7 @@
 # The same schedule under version 2 (KIP-890): every end of a transaction gives its producer another epoch, so the late
 # request names one that is over, and nothing happens.
 name: protocol.late_commit_version_2
-title: a request to commit comes when the next transaction is open; the producer has another epoch by then
+title: a delayed commit request arrives during the next transaction, which has a new producer epoch
 cluster:
   nodes: 1
   set: {transaction.state.log.num.partitions: 1}
@@ -10,7 +10,7 @@ script:
   - txn: {client: a, id: pay, version: 2, send: {t/0: 1}}
   - hold: {as: late, api: EndTxn, from: a}
   - txn: {client: a, end: commit}
-  - {expect: "said(a) == 'committed' and held(late) == 1", say: it asked again and was answered}
+  - {expect: "said(a) == 'committed' and held(late) == 1", say: it retried and got a response}
   - txn: {client: a, send: {t/0: 1}}
   - release: late
   - run: 300ms
