@@ -1,4 +1,4 @@
-"""The known bugs as a page (corpus.html), as JUnit, and as docs/corpus.md: all from corpus.json, so that none can claim more."""
+"""The known bugs as a page (corpus.html), as JUnit, and as docs/evidence/known-bugs.md: all from corpus.json, so that none can claim more."""
 
 import json
 import os
@@ -23,7 +23,8 @@ KEPT = ("id", "group", "name", "source", "summary", "property", "code", "why", "
 
 
 def _caps(searches: list[dict]) -> str:
-    return " or ".join(f"{cap:g}" for cap in sorted({search["cap_s"] for search in searches}))
+    caps = [search["cap_s"] for search in searches]
+    return f"{min(caps):g}" + (f" to {max(caps):g}" if max(caps) > min(caps) else "")
 
 
 def render(folder: Path, document: dict, scripts: Path) -> Path:
@@ -36,7 +37,7 @@ def render(folder: Path, document: dict, scripts: Path) -> Path:
     missed = [row["id"] for row in rows if row["code"] == MISSED]
     kind = "fail" if missed else "pass"
     return write(
-        unlinked(folder / "corpus.html"), "corpus.html.j2", name=folder.name, kind=kind, word="BLIND SPOTS" if missed else "ALL CAUGHT",
+        unlinked(folder / "corpus.html"), "corpus.html.j2", name=folder.name, kind=kind, word="BUGS MISSED" if missed else "ALL CAUGHT",
         sentence=headline(rows), command=document["command"], configuration=[], tiles=tiles(rows), groups=grouped(rows), chip=CHIPS, missed=missed,
         sections=[*[(f"group-{g}", f"{g} {title.split(' ')[0].rstrip(',')}") for g, title, _ in grouped(rows)], ("facts", "Facts")], facts=facts_of(document))
 
@@ -79,19 +80,19 @@ def headline(rows: list) -> str:
     applicable = [row for row in rows if row["code"] in (CAUGHT, MISSED)]
     caught = [row for row in applicable if row["code"] == CAUGHT]
     rest = len(rows) - len(applicable)
-    return f"{len(caught)} of {len(applicable)} known bugs are caught and named" + (f"; {rest} cannot be switched on in this broker" if rest else "")
+    return f"{len(caught)} of {len(applicable)} known bugs are caught" + (f"; {rest} more cannot be reproduced in this broker" if rest else "")
 
 
 def tiles(rows: list) -> list[tuple[str, str, str]]:
     codes = [row["code"] for row in rows]
-    out = [(f"{codes.count(CAUGHT)} / {codes.count(CAUGHT) + codes.count(MISSED)}", "caught by their scripts", "off: passes; on: runs and is named")]
+    out = [(f"{codes.count(CAUGHT)} / {codes.count(CAUGHT) + codes.count(MISSED)}", "caught by their scenarios", "each must pass without its mutation and fail with it")]
     searched = [row["search"] for row in rows if row.get("search")]
     if searched:
-        out.append((f"{sum(s['found'] > 0 for s in searched)} / {len(searched)}", "found by seed alone", f"cap {_caps(searched)} s of a processor each"))
+        out.append((f"{sum(s['found'] > 0 for s in searched)} / {len(searched)}", "found by random search", f"limited to {_caps(searched)} s of CPU time each"))
     tried = [row["real"] for row in rows if (row.get("real") or {}).get("tried")]
     if tried:
-        out.append((f"{sum(bool(r['caught']) for r in tried)} / {len(tried)}", "caught on real processes", "of those that real faults can show"))
-    for code, what in (("needs feature", "wait for a feature"), ("not applicable", "do not apply")):
+        out.append((f"{sum(bool(r['caught']) for r in tried)} / {len(tried)}", "caught on real processes", "of those that real faults can trigger"))
+    for code, what in (("needs feature", "need a missing feature"), ("not applicable", "do not apply")):
         if code in codes:
             out.append((str(codes.count(code)), what, "see their rows"))
     return out
@@ -135,28 +136,27 @@ def order(bug_id: str) -> tuple:
 
 
 def markdown(record: dict) -> str:
-    """docs/corpus.md."""
+    """docs/evidence/known-bugs.md."""
     rows = record["bugs"]
-    out = ["# The known bugs", "", "<!-- Written by `./ordeal corpus --record` from docs/corpus.json. -->", "",
-           "Every bug of the Kafka family that this broker can be told to have is a switch at one decision point, with a script that shows it. "
-           "`./ordeal corpus` plays each script twice: with the switch off it must pass, with it on the mutated branch must run and the property "
-           "named here must be what breaks. `--search` looks for each without its script, by seed alone, three times; `--real` plays those that real "
-           "processes under real faults can show. [simulation.md](simulation.md) says what a world is; [scenarios.md](scenarios.md) how to write a script.", "",
-           headline(rows) + ".", ""]
+    out = ["# Known bugs", "", "<!-- Written by `./ordeal corpus --record` from docs/corpus.json. -->", "",
+           "Ordeal is tested against bugs that were reported in Apache Kafka, its clients and related systems. Each bug is reimplemented as a "
+           "*mutation* of one decision in Ordeal's broker or native client, and has a [scenario](../formats/scenario.md) that triggers it.", "",
+           headline(rows) + ".", "",
+           "```", "ordeal corpus                      # run every scenario without and with its mutation",
+           "ordeal corpus --bug A1 --search    # also search for the bug without its scenario",
+           "ordeal corpus --bug B1 --real      # also run it on real processes", "```", "",
+           "A bug is *caught* if its scenario passes without the mutation, and with it reaches the mutated code and violates the expected "
+           "property or simulator invariant. [corpus.json](../corpus.json) records the commit and command of each result.", ""]
+    searched = [row["search"] for row in rows if row.get("search")]
+    if searched:
+        out += ["The *search* column shows how many independent [searches](simulation.md#searching-for-known-bugs) found the bug, with their median "
+                f"number of seeds and CPU time. Each search was limited to {_caps(searched)} s of CPU time. A dash means not measured.", ""]
     for letter, title, members in grouped(rows):
-        out += [f"## {letter}: {title}", "", "| id | switch, source | what the bug does | code | named | search, seeds and CPU s | real processes |",
+        out += [f"## {letter}: {title}", "", "| ID | Mutation and source | Bug | Scenario | Violation | Search | Real processes |",
                 "|---|---|---|---|---|---|---|"]
         out += [_line(row) for row in members]
         out.append("")
-    searched = [row["search"] for row in rows if row.get("search")]
-    if searched:
-        out += [f"Search: cap {_caps(searched)} s of one core each, worlds drawn by `--small` and, of those in which the switch's branch ran "
-                "without harm, variants to which more happens afterwards: the search sees that the branch runs, it knows neither the script nor what must "
-                "break. \"2 of 3\" says how many of the searches, each with seeds of its own and three in a whole campaign, broke something while the branch "
-                "ran; seeds and seconds are their median.", ""]
-    commits = sorted({row["commit"] for row in rows if row.get("commit")})
-    out.append("Taken at " + ", ".join(f"`{c}`" for c in commits) + ".")
-    return "\n".join(out) + "\n"
+    return "\n".join(out)
 
 
 def _line(row: dict) -> str:
@@ -172,10 +172,10 @@ def _searched(row: dict) -> str:
     found = row.get("search")
     if not found:
         return "–"
-    median = f": {found['median_seeds']:,} seeds, {found['median_cpu_s']:g} s" if "median_seeds" in found else ""
+    median = f": {model.plural(found['median_seeds'], 'seed')}, {found['median_cpu_s']:g} s" if "median_seeds" in found else ""
     if not found["found"]:
         ran = found.get("exercised", 0)
-        return f"0 of {found['searches']}: its branch " + (f"ran in {ran:,} of {found['seeds_tried']:,} worlds, without harm" if ran else f"never ran in {found['seeds_tried']:,} worlds")
+        return f"0 of {found['searches']}: the mutation ran in {ran:,} of {found['seeds_tried']:,} simulations"
     other = [n for n in found["named"] if n != row["property"]] if found["found"] and row["property"] not in found["named"] else []
     return f"{found['found']} of {found['searches']}{median}" + (f" (as {', '.join(other)})" if other else "")
 
@@ -187,5 +187,5 @@ def _real(row: dict) -> str:
     if not real["tried"]:
         return real["why"]
     other = f" (as {real['expected']})" if real.get("expected", row["property"]) != row["property"] else ""
-    by = "its script" if real.get("option") == "--scenario" else f"`--plan {real['plan']}`"
+    by = "its scenario" if real.get("option") == "--scenario" else f"`--plan {real['plan']}`"
     return f"caught by {by}{other}" if real["caught"] else f"**not caught** by {by} in {model.plural(real['seeds'], 'trial')}"

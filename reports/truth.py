@@ -1,7 +1,7 @@
-"""docs/truth.json and the table in docs/truth.md: what was measured of each configuration, on each broker.
+"""docs/truth.json and the table in docs/evidence/ground-truth.md: what was measured of each configuration, on each broker.
 
 Rows replace those of the same configuration and broker; the others stay as they were, each with its own commit and date. Of
-truth.md only what stands between the two marks is written: the prose around it is by people.
+that page only what stands between the two marks is written: the prose around it is by people.
 """
 
 import json
@@ -9,9 +9,11 @@ from pathlib import Path
 
 BEGIN, END = "<!-- table: ./ordeal truth --record -->", "<!-- end of table -->"
 PAGE = "evidence/ground-truth.md"  # relative to the directory of truth.json
-BROKERS = {"ordeal": "our broker", "kafka": "Apache Kafka"}
+BROKERS = {"ordeal": "Ordeal", "kafka": "Apache Kafka"}
 SETTLED = "undecided"
-QUESTIONS = {"durable": "what becomes of acknowledged writes", "exactly-once": "what a pipeline makes of its inputs"}  # by the strict promise set
+QUESTIONS = {"durable": "Acknowledged writes", "exactly-once": "Pipelines"}  # by the strict promise set
+AMOUNTS = {"none": "none", "found": "some", "may": "possibly some"}
+COUNTED = {"lost-write": "lost", "input-skipped": "skipped", "input-processed-twice": "duplicated"}
 OMITTED = ("folder", "strictly", "reasons")  # of the machine that ran it, or told elsewhere in the row
 
 
@@ -46,7 +48,7 @@ def filled(text: str, middle: str) -> str:
     before, mark, rest = text.partition(BEGIN)
     _, end, after = rest.partition(END)
     if not mark or not end:
-        raise ValueError(f"docs/truth.md lacks the marks {BEGIN} and {END}")
+        raise ValueError(f"docs/{PAGE} lacks the markers {BEGIN} and {END}")
     return f"{before}{BEGIN}\n{middle}{END}{after}"
 
 
@@ -54,38 +56,38 @@ def table(rows: list[dict]) -> str:
     lines = []
     for strict, question in QUESTIONS.items():
         if asked := [r for r in rows if r["strict"] == strict]:
-            lines += [*answers(question, asked), ""]
-    return "\n".join([*lines, *holdings(rows)]) + "\n"
+            lines += [f"### {question}", "", *answers(asked), ""]
+    return "\n".join([*lines, _load(rows)]) + "\n"
 
 
-def answers(question: str, rows: list[dict]) -> list[str]:
+def answers(rows: list[dict]) -> list[str]:
     targets = [t for t in BROKERS if any(r["target"] == t for r in rows)]
-    head = ["configuration", "plan", question, *(BROKERS[t] for t in targets)]
+    head = ["Configuration", "Plan", "Expected", *(BROKERS[t] for t in targets)]
     lines = ["| " + " | ".join(head) + " |", "|---" * len(head) + "|"]
     for name in dict.fromkeys(r["name"] for r in rows):
         mine = {r["target"]: r for r in rows if r["name"] == name}
         first = next(iter(mine.values()))
-        lines.append("| " + " | ".join([f"**{name}**: {first['settings']}", f"`{first['plan']}`", f"{first['expected']}: {first['why']}",
+        expected = ", ".join(f"{AMOUNTS[ask['seen']]} {COUNTED[ask['property']]}" for ask in first["asks"])
+        lines.append("| " + " | ".join([f"**{name}**: {first['settings']}", f"`{first['plan']}`", f"{expected}: {first['why']}",
                                         *(cell(mine[t]) if t in mine else "" for t in targets)]) + " |")
     return lines
 
 
-def holdings(rows: list[dict]) -> list[str]:
-    lines = ["How each was held:", "", "| configuration | broker | driven | faults that acted | writes acknowledged / unknown | load at the start | took | commit | programs |", "|---" * 9 + "|"]
-    for row in rows:
-        sends = row.get("sends") or {}
-        kinds = ", ".join(f"{n} {kind}" for kind, n in (row.get("faults") or {}).items())
-        commit = row.get("commit", "")
-        built = f"`{commit.split()[0]}`{'+' if 'local' in commit else ''}" if commit else ""
-        lines.append(f"| {row['name']} | {row.get('broker') or BROKERS[row['target']]} | {row['time_s']:g} s, seed {row['seed']} | {kinds or '-'} | "
-                     f"{sends.get('ok', 0):,} / {sends.get('info', 0):,} | {row.get('busy', 0):g} | {row.get('took_s', 0):.0f} s | {built} | "
-                     f"`{row.get('programs', '')}` |")
-    return lines
+def _load(rows: list[dict]) -> str:
+    """One sentence about the duration, faults and writes of the trials."""
+    def span(values: list[float]) -> str:
+        return " to ".join(f"{value:,.0f}" for value in sorted({min(values, default=0), max(values, default=0)}))
+
+    ran = [row for row in rows if "found" in row]
+    faults = [sum((row.get("faults") or {}).values()) for row in ran]
+    writes = [(row.get("sends") or {}).get("ok", 0) for row in ran]
+    return f"Each trial ran for {span([row['time_s'] for row in ran])} s, with {span(faults)} verified faults and {span(writes)} acknowledged writes."
 
 
 def cell(row: dict) -> str:
     if "found" not in row:
-        return f"{row['code']}: not held"
+        return f"{row['code']}: the trial could not run"
     verdict = row["verdict"] if not row.get("violated") else f"{row['verdict']} ({', '.join(row['violated'])})"
     code = row["code"] if row["code"] == "agrees" else f"**{row['code']}**"
-    return f"{code}: {verdict}, {row['counted']}" + (f" ({row['why_not']})" if row.get("why_not") else "")
+    counted = ", ".join(f"{found['count']:,} {COUNTED[name]}" for name, found in row["found"].items())
+    return f"{code}: {verdict}, {counted}" + (f" ({row['why_not']})" if row.get("why_not") else "")

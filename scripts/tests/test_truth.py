@@ -170,7 +170,7 @@ def test_the_record_replaces_the_table_and_nothing_else(tmp_path):
     pages.record(tmp_path / "truth.json", [row(), row(target="ordeal", code="differs", why_not="no lost write was found")])
     text = page.read_text()
     assert text.startswith("before\n") and text.endswith("after\n") and "old" not in text
-    assert "agrees: pass, 5 lost, allowed" in text and "**differs**" in text and "no lost write was found" in text
+    assert "| agrees: pass, 5 lost |" in text and "**differs**" in text and "no lost write was found" in text
     assert "folder" not in json.loads((tmp_path / "truth.json").read_text())["rows"][0]
 
 

@@ -56,7 +56,7 @@ def main(arguments, terminal) -> int:
         from ordeal.reports import truth as pages
 
         pages.record(RECORD, rows)
-        terminal.line(f"recorded: {paths.shown(RECORD)}, {paths.shown(RECORD.with_suffix('.md'))}")
+        terminal.line(f"recorded: {paths.shown(RECORD)}, {paths.shown(RECORD.parent / pages.PAGE)}")
     codes = [row["code"] for row in rows]
     terminal.line(" · ".join([f"{codes.count(truth.AGREES)} of {len(rows)} as expected",
                               *(f"{codes.count(code)} {code}" for code in (truth.DIFFERS, truth.OPEN) if code in codes)]))
