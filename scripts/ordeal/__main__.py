@@ -23,7 +23,7 @@ def ended(argv):
         if not isinstance(error, BrokenPipeError):  # nobody reads any more: `./ordeal ... | head`
             import traceback
 
-            message = f"ordeal: the harness failed, which says nothing about any cluster: {type(error).__name__}: {error}"
+            message = f"ordeal: internal error in the harness, not a finding about the cluster: {type(error).__name__}: {error}"
             # ordeal.printable may be what cannot be imported, so repr() escapes the control characters here.
             for line in (*traceback.format_exc().splitlines(), message):
                 print(line if line.isprintable() else repr(line), file=sys.stderr)

@@ -9,6 +9,7 @@ import json
 import os
 import signal
 import sys
+import textwrap
 
 from ordeal import __version__, paths, runs
 from ordeal.errors import HARNESS, INTERRUPTED, USAGE, OrdealError, meant
@@ -16,29 +17,33 @@ from ordeal.printable import error_text
 from ordeal.terminal import Terminal
 
 COMMANDS = {
-    "run": "a trial on real processes: start, drive, break, heal, drain, check, report",
-    "broker": "a throwaway broker on loopback, for your own tests",
-    "balance": "spread a running cluster's replicas and leaders evenly; empty a broker",
-    "sim": "simulated worlds by seed",
-    "replay": "a simulated world again, exactly; a real trial again with the same plan",
-    "shrink": "a failing simulated world, cut down to a small scenario",
-    "check": "judge a recorded history",
-    "corpus": "the known bugs, switched on one by one",
-    "conform": "the same conversations with Apache Kafka and another broker: where answers differ",
-    "truth": "configurations that must lose writes and such that must not, on either broker",
-    "bench": "figures, never verdicts",
-    "soak": "many trials by seed, resumable, with a ledger",
+    "run": "run a fault-injection trial on real processes",
+    "broker": "start a disposable broker for your tests",
+    "balance": "balance the replicas and leaders of a running cluster, or drain a broker",
+    "sim": "run deterministic simulations of a cluster",
+    "replay": "repeat a trial or a simulation",
+    "shrink": "minimize a failing simulation",
+    "check": "check a recorded history",
+    "plans": "list the built-in fault plans, or print one",
+    "faults": "list the faults that plans and scenarios can inject",
+    "corpus": "test the checker against known bugs",
+    "conform": "compare a broker's responses with Apache Kafka's",
+    "truth": "test the checker against configurations with known outcomes",
+    "bench": "run benchmarks",
+    "soak": "run many trials or simulations, resumably",
     "report": "render the report of a run again",
-    "test": "all tests, or the quick ones",
-    "doctor": "what this machine can do, and what each missing thing costs",
-    "build": "build only",
-    "lint": "formatters, linters and types, for files that are new",
-    "package": "a wheel with the programs, their libraries and the Python side",
+    "test": "run Ordeal's tests",
+    "doctor": "check whether this machine can run trials",
+    "build": "build the programs",
+    "lint": "run the formatters, linters and type checker",
+    "docs": "regenerate the reference pages of the manual",
+    "package": "build the wheel",
 }
-OF_A_CHECKOUT = ("test", "build", "lint", "package")
+OF_A_CHECKOUT = ("test", "build", "lint", "docs", "package")
 WRITING_TO_IT = ("record", "ledger", "document", "describe")  # options
 
-TOP_HELP = """ordeal {version}: puts a Kafka-protocol cluster through faults and judges what its guarantees were worth
+TOP_HELP = """ordeal {version}: Jepsen-style fault injection for Kafka-protocol clusters
+It kills, pauses and partitions brokers, then checks the history for lost, duplicated and reordered records.
 
 usage: ./ordeal COMMAND [options]        ./ordeal COMMAND --help shows its options and an example
 
@@ -46,12 +51,23 @@ commands:
 {commands}
 
 start here:
-  ./ordeal run                 one trial: three brokers, kills and partitions, a verdict, a report
-  ./ordeal broker              a broker for your own tests, gone with Ctrl-C
+  ./ordeal run                 inject faults into three brokers and get a verdict and a report
+  ./ordeal broker              start a broker for your tests; Ctrl-C stops it
 
-anywhere: {yes}--json prints for a machine where a command has it
-exit codes: 0 pass · 1 violation · 2 unknown · 3 the harness itself failed · 64 bad usage
+common options: {yes}--json prints machine-readable output
+exit codes: 0 pass · 1 violation · 2 unknown · 3 harness failure · 64 bad usage
 """
+
+
+class HelpFormatter(argparse.HelpFormatter):
+    """Wraps text at spaces only, so that options and paths stay intact. Indented lines are examples and are not wrapped."""
+
+    def _split_lines(self, text: str, width: int) -> list[str]:
+        return textwrap.wrap(paths.spelt(text), width, break_on_hyphens=False, break_long_words=False)
+
+    def _fill_text(self, text: str, width: int, indent: str) -> str:
+        blocks = ([line] if line.startswith(" ") else self._split_lines(line, width - len(indent)) for line in text.splitlines())
+        return "\n".join(indent + line for block in blocks for line in block)
 
 
 class Parser(argparse.ArgumentParser):
@@ -59,7 +75,7 @@ class Parser(argparse.ArgumentParser):
 
     def __init__(self, command: str, description: str, example: str):
         super().__init__(prog=f"ordeal {command}", description=description, epilog=f"example:\n{example}",
-                         formatter_class=argparse.RawDescriptionHelpFormatter, allow_abbrev=False)
+                         formatter_class=HelpFormatter, allow_abbrev=False)
 
     def format_help(self) -> str:
         return paths.spelt(super().format_help())
@@ -76,7 +92,7 @@ class Parser(argparse.ArgumentParser):
 
 def top_help() -> str:
     rows = "\n".join(f"  {name:<9} {text}" for name, text in COMMANDS.items() if not (paths.INSTALLED and name in OF_A_CHECKOUT))
-    return paths.spelt(TOP_HELP.format(version=__version__, commands=rows, yes="" if paths.INSTALLED else "--yes installs what is missing without asking; "))
+    return paths.spelt(TOP_HELP.format(version=__version__, commands=rows, yes="" if paths.INSTALLED else "--yes installs missing packages without a prompt; "))
 
 
 def main(argv: list[str]) -> int:
@@ -109,7 +125,7 @@ def main(argv: list[str]) -> int:
         return _report(error, terminal, json_mode)
     except KeyboardInterrupt:
         terminal.clear()
-        sys.stderr.write("ordeal: interrupted; what was started has been stopped\n")
+        sys.stderr.write("ordeal: interrupted; all processes that it started have been stopped\n")
         return INTERRUPTED
     except BrokenPipeError:
         return HARNESS
@@ -118,8 +134,8 @@ def main(argv: list[str]) -> int:
     except Exception as error:  # a mistake of the harness, which must not end with Python's 1: that is a verdict
         import traceback
 
-        return _report(OrdealError(f"the harness failed, which says nothing about any cluster: {type(error).__name__}: {error}",
-                                   "please report what stands above", detail=traceback.format_exc()), terminal, json_mode)
+        return _report(OrdealError(f"internal error in the harness, not a finding about the cluster: {type(error).__name__}: {error}",
+                                   "please report this as a bug and include the output above", detail=traceback.format_exc()), terminal, json_mode)
 
 
 def _report(error: OrdealError, terminal: Terminal, json_mode: bool) -> int:

@@ -61,7 +61,7 @@ def test_searches_find_bugs_without_their_scripts_and_resume(tmp_path):
     assert (found["A2"]["found"], found["A2"]["searches"], found["A2"]["seeds_tried"]) == (0, 3, 30), "a search ends at its cap"
     assert done.returncode == 3, "finding it by seed does not repair its script"
     done = ordeal(*words, runs=tmp_path)
-    assert "6 of 6 searches are in" in done.stderr and done.returncode == 0, told(done)
+    assert "6 of 6 searches are already recorded in" in done.stderr and done.returncode == 0, told(done)
     done = ordeal(*words[:-3], "--cap", "11s", runs=tmp_path)
     assert "are in" not in done.stdout, "another cap is another search"
 
@@ -83,7 +83,7 @@ def test_a_search_goes_on_behind_a_world_that_kills_the_simulator(tmp_path):
 def test_a_search_can_stop_early_and_go_on(tmp_path):
     words = ("corpus", "--bug", "A1", "--search", "--jobs", "1", "--json")
     done = ordeal(*words, "--budget", "1ms", runs=tmp_path)
-    assert done.returncode == 0 and "searches are left" in done.stderr, told(done)
+    assert done.returncode == 0 and "searches remain" in done.stderr, told(done)
     done = ordeal(*words, runs=tmp_path)
     assert rows(done)[0]["search"]["searches"] == 3, told(done)
 

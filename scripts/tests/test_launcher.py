@@ -76,7 +76,7 @@ def test_an_environment_that_lost_its_interpreter_is_made_again_before_anything_
     lose(checkout.venv)
     done = checkout.run("run")
     assert done.returncode == 0 and done.stdout == "ran run\n", done.stderr
-    assert "making a Python environment" in done.stderr
+    assert "creating a Python environment" in done.stderr
     assert checkout.run("run").stderr == "", "once"
 
 
@@ -85,7 +85,7 @@ def test_an_environment_that_lost_its_interpreter_is_made_again_before_anything_
     [
         ({"making": "exit 1"}, "python3 -m venv failed"),
         ({"pip": "exit 1"}, "pip could not install"),
-        ({"how": "-S"}, "does not work although it was just made"),
+        ({"how": "-S"}, "newly created Python environment in .venv does not work"),
     ],
 )
 def test_an_environment_that_cannot_be_made_is_no_verdict(checkout: Checkout, wrong: dict[str, str], says: str) -> None:
@@ -125,7 +125,7 @@ def test_an_old_python_is_named(checkout: Checkout) -> None:
     (checkout.bin / "python3").write_text('#!/bin/sh\n[ "$1" = --version ] && echo Python 3.9.2\n')
     for word in ("run", "--help"):
         done = checkout.run(word)
-        assert done.returncode == 3 and "3.11 or later is needed, and python3 is Python 3.9.2" in done.stderr, done.stderr
+        assert done.returncode == 3 and "3.11 or later is needed, but python3 is Python 3.9.2" in done.stderr, done.stderr
 
 
 def test_without_dpkg_the_advice_can_be_followed(checkout: Checkout) -> None:

@@ -84,7 +84,7 @@ def tree(tmp_path, monkeypatch, capsys):
 
 
 def test_old_files_are_not_looked_at(tree):
-    assert tree.lint() == (0, "nothing to lint: no new C++ or Python file here\n")
+    assert tree.lint() == (0, "nothing to lint: the selection has no new C++ or Python file\n")
     assert tree.lint("scripts/old.py")[0] == 0
     tree.lint("--fix")
     assert (tree.root / "scripts/old.py").read_text() == UGLY_PYTHON

@@ -35,7 +35,7 @@ def test_bad_usage_is_refused_with_what_next(words, tmp_path):
 def test_worlds_that_pass_leave_a_summary_and_a_page(tmp_path):
     done = ordeal("sim", "--seeds", "40", "--jobs", "2", runs=tmp_path)
     assert done.returncode == 0, told(done)
-    assert "40 worlds: 40 passed" in done.stdout and "marks: 2 of 3 rare branches reached" in done.stdout
+    assert "40 simulations: 40 passed" in done.stdout and "marks: 2 of 3 rare branches reached" in done.stdout
     found = sweep(tmp_path)
     assert [w["seed"] for w in found["worlds"]] == list(range(1, 41))
     assert found["marks"] == {"raft.vote_refused": 40, "log.tail_cut": 80, "replica.never_seen": 0}, "summed over all processes"
@@ -48,7 +48,7 @@ def test_a_world_that_fails_is_stored_drawn_and_replayed_by_one_command(tmp_path
     assert done.returncode == 1, told(done)
     [folder] = tmp_path.glob("*-sim/seed-9")
     assert (folder / "report.html").is_file() and (folder / "junit.xml").is_file()
-    assert "8 worlds: 7 passed, 1 failed" in done.stdout
+    assert "8 simulations: 7 passed, 1 failed" in done.stdout
     again = next(line for line in done.stdout.splitlines() if "next: ./ordeal replay" in line).split("./ordeal ")[1].split()
     assert again[1].endswith("seed-9")
     done = ordeal("replay", str(folder), runs=tmp_path)
@@ -67,7 +67,7 @@ def test_a_crash_or_a_hang_is_that_seeds_harness_failure_and_the_others_are_play
 
 def test_a_world_in_which_a_broker_ends_the_process_is_a_violation_that_is_stored(tmp_path):
     done = ordeal("sim", "--seeds", "12", "--jobs", "2", runs=tmp_path, ORDEAL_FAKE_DEADLY="4")
-    assert done.returncode == 1 and "12 worlds: 11 passed, 1 failed" in done.stdout, told(done)
+    assert done.returncode == 1 and "12 simulations: 11 passed, 1 failed" in done.stdout, told(done)
     [folder] = tmp_path.glob("*-sim/seed-4")
     assert (folder / "scenario.yaml").is_file() and (folder / "report.html").is_file()
     assert folder.samefile(done.stdout.partition("next: ./ordeal replay ")[2].strip()), told(done)
@@ -162,7 +162,7 @@ def test_shrinking_a_stored_world_a_seed_and_a_file(tmp_path):
     [folder] = tmp_path.glob("*-sim/seed-9")
     done = ordeal("shrink", str(folder), runs=tmp_path)
     assert done.returncode == 0 and (folder / "shrunk.yaml").is_file(), told(done)
-    assert "faults" in done.stdout and "9 -> 2" in done.stdout and "all of it is needed" in done.stdout
+    assert "faults" in done.stdout and "9 -> 2" in done.stdout and "not reducible within the budget" in done.stdout
     assert "--mutate repl.truncate_to_hw" in done.stdout.splitlines()[-1]
     out = tmp_path / "s.yaml"
     assert ordeal("shrink", "9", "--mutate", "repl.truncate_to_hw", "--out", str(out), runs=tmp_path).returncode == 0 and out.is_file()
@@ -176,7 +176,7 @@ def test_bench_prints_the_medians_of_its_repetitions(tmp_path):
     assert done.returncode == 0, told(done)
     figures = json.loads(done.stdout)["figures"]
     assert len(figures["repetitions"]) == 3 and figures["median"]["worlds_per_minute"] == 41.5
-    assert "worlds a minute and core" in done.stderr and "610,000" in done.stderr
+    assert "runs per minute per core" in done.stderr and "610,000" in done.stderr
 
 
 def test_a_sweep_that_fails_everywhere_does_not_fill_the_disk(tmp_path, monkeypatch):

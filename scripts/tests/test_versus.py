@@ -236,9 +236,9 @@ def test_when_every_leader_is_the_controller_its_row_says_so(pretended, tmp_path
 @pytest.mark.parametrize("words, said", [
     (["broker", "--target", "kafka"], "--target is an option of `bench versus`"),
     (["sim", "--full"], "--full is an option of `bench versus`"),
-    (["versus", "--target", "ordeal"], "there is nothing to compare"),
+    (["versus", "--target", "ordeal"], "would compare Ordeal's broker with itself"),
     (["versus", "--target", "kafak"], "did you mean kafka?"),
-    (["versus", "--target", "kafka", "--quick", "--full"], "exclude each other"),
+    (["versus", "--target", "kafka", "--quick", "--full"], "--quick cannot be combined with --full"),
     (["versus", "--target", "kafka", "--rounds", "0"], "--rounds must be at least 1"),
 ])
 def test_bad_usage_is_refused(words, said, tmp_path, pretended):

@@ -1,4 +1,4 @@
-"""`ordeal balance`: shows the moves that would even a running cluster out, and makes them."""
+"""`ordeal balance`: shows the reassignments that would balance a running cluster, and executes them."""
 
 import argparse
 import dataclasses
@@ -20,18 +20,19 @@ UNITS = {"": 1, "k": 10**3, "m": 10**6, "g": 10**9}
 def parser() -> Parser:
     p = Parser(
         "balance",
-        "Spread replicas and leaders evenly over the brokers and racks of a running cluster, by the fewest moves.\n"
-        "It shows the plan, and changes nothing without --execute. Exit: 0 shown or done, 3 the cluster refused, 64 bad usage.",
+        "Balance the replicas and leaders of a running cluster across its brokers and racks, with the fewest "
+        "reassignments. Without --execute, the command only prints the reassignments.\nExit codes: 0 success, 3 the "
+        "cluster rejected a request, 64 bad usage.",
         "  ./ordeal balance --bootstrap localhost:9092\n  ./ordeal balance --execute --throttle 50M\n"
         "  ./ordeal balance --drain 3 --execute --unregister",
     )
-    p.add_argument("--bootstrap", default="localhost:9092", metavar="HOST:PORT,...", help="brokers to ask (default localhost:9092)")
-    p.add_argument("--drain", type=int, action="append", default=[], metavar="ID", help="empty this broker; it may be down")
-    p.add_argument("--topic", action="append", default=[], metavar="NAME", help="count and move only this topic (default: all)")
-    p.add_argument("--execute", action="store_true", help="make the moves, wait for them, and elect the preferred leaders")
-    p.add_argument("--throttle", metavar="BYTES", help="copy at most so much a second to or from a broker: 500k, 50M")
-    p.add_argument("--unregister", action="store_true", help="then wait until the drained brokers are stopped, and unregister them")
-    p.add_argument("--json", action="store_true", help="print the plan as kafka-reassign-partitions.sh reads it")
+    p.add_argument("--bootstrap", default="localhost:9092", metavar="HOST:PORT,...", help="the bootstrap servers (default localhost:9092)")
+    p.add_argument("--drain", type=int, action="append", default=[], metavar="ID", help="move all replicas off this broker, which may be down; can be repeated")
+    p.add_argument("--topic", action="append", default=[], metavar="NAME", help="balance only this topic; can be repeated (default: all topics)")
+    p.add_argument("--execute", action="store_true", help="execute the reassignments, wait for them, and elect the preferred leaders")
+    p.add_argument("--throttle", metavar="BYTES", help="limit replication to or from each broker to this many bytes per second: 500k, 50M")
+    p.add_argument("--unregister", action="store_true", help="afterwards, wait until the drained brokers stop, and unregister them")
+    p.add_argument("--json", action="store_true", help="print the reassignments in the format of kafka-reassign-partitions.sh")
     return p
 
 
@@ -40,7 +41,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     if (rate or arguments.unregister) and not arguments.execute:
         raise usage(f"--{'throttle' if rate else 'unregister'} needs --execute")
     if arguments.unregister and (arguments.topic or not arguments.drain):
-        raise usage("--unregister is for brokers that --drain empties of all topics")
+        raise usage("--unregister needs --drain and cannot be combined with --topic")
     cluster = Cluster(endpoints(arguments.bootstrap))
     _check_names(cluster.layout(), arguments)
     build.ensure(terminal, ("ordeal-workload",))
@@ -50,7 +51,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
         if not arguments.execute:
             raise
         raise OrdealError(
-            "interrupted; moves that were begun go on, and a throttle stays", "the same command waits for them and finishes", INTERRUPTED
+            "interrupted; reassignments in progress continue, and any throttle remains in place", "run the same command again to wait for them and finish", INTERRUPTED
         ) from None
     return 0
 
@@ -58,7 +59,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
 def _balance(cluster: Cluster, arguments: argparse.Namespace, rate: int | None, terminal: Terminal) -> None:
     began, earlier = time.monotonic(), cluster.moving()
     if earlier and not arguments.execute:
-        raise OrdealError(f"moves are under way, such as of {name_of(min(earlier))}", "wait for them; --execute does")
+        raise OrdealError(f"reassignments are in progress, for example of {name_of(min(earlier))}", "wait for them to finish, or add --execute, which waits")
     if earlier and rate:
         execution.limit_rates(cluster, rate)
     execution.await_moves(cluster, terminal)
@@ -69,7 +70,7 @@ def _balance(cluster: Cluster, arguments: argparse.Namespace, rate: int | None, 
         print(json.dumps({"version": 1, "partitions": plan.as_rows(moves)}), flush=True)
     if not arguments.execute:
         if moves:
-            terminal.line("next: the same with --execute")
+            terminal.line("next: run the same command with --execute")
         return
     if moves:
         if rate:
@@ -80,7 +81,7 @@ def _balance(cluster: Cluster, arguments: argparse.Namespace, rate: int | None, 
     if rate:
         execution.lift_throttle(cluster, {*earlier, *moves})
     after = _chosen(execution.settled(cluster, moves), arguments)
-    terminal.phase("move", f"{count(plan.copies(layout, moves), 'replica')} copied in {seconds(time.monotonic() - began)}")
+    terminal.phase("reassign", f"{count(plan.copies(layout, moves), 'replica')} copied in {seconds(time.monotonic() - began)}")
     execution.elect_preferred(cluster, after, terminal)
     for broker in dict.fromkeys(arguments.drain) if arguments.unregister else ():
         execution.unregister(cluster, broker, terminal)
@@ -91,8 +92,8 @@ def _check_names(layout: Layout, arguments: argparse.Namespace) -> None:
     if unknown := [topic for topic in arguments.topic if topic not in topics]:
         raise usage(f"--topic {unknown[0]}: there is no such topic{meant(unknown[0], topics)}")
     brokers = {*layout.racks, *(broker for brokers in layout.replicas.values() for broker in brokers)}
-    if (strangers := sorted(set(arguments.drain) - brokers)) and not arguments.unregister:  # that one may be empty and stopped
-        raise usage(f"--drain {strangers[0]}: the brokers are {', '.join(map(str, sorted(brokers)))}")
+    if (missing := sorted(set(arguments.drain) - brokers)) and not arguments.unregister:  # a drained broker may have stopped
+        raise usage(f"--drain {missing[0]}: there is no such broker; the brokers are {', '.join(map(str, sorted(brokers)))}")
 
 
 def _chosen(layout: Layout, arguments: argparse.Namespace) -> Layout:
@@ -104,5 +105,5 @@ def _rate(text: str) -> int:
     found = re.fullmatch(r"(\d{1,12}(?:\.\d+)?)\s*([kmg]?)(?:b(?:/s)?)?", text.strip().lower())
     rate = round(float(found[1]) * UNITS[found[2]]) if found else 0
     if not 1 <= rate < 2**63:
-        raise usage(f"--throttle {text}: write bytes a second, such as 500k or 50M")
+        raise usage(f"--throttle {text}: expected bytes per second, such as 500k or 50M")
     return rate

@@ -28,20 +28,22 @@ SIM_TURNS = 3
 
 
 def parser() -> Parser:
-    p = Parser("bench", "Figures, never verdicts. The brokers of `bench broker` are a release build without bug switches.",
-               "  ./ordeal bench broker\n  ./ordeal bench broker --only full-load --rounds 20\n  ./ordeal bench versus --target kafka\n  ./ordeal bench moves --target kafka\n  ./ordeal bench check --json\n  ./ordeal bench check --versus porcupine\n  ./ordeal bench broker --quick --out figures.json")
-    p.add_argument("what", choices=sorted(TARGETS), help="what is measured")
-    p.add_argument("--quick", action="store_true", help="fewer and shorter repetitions: a look, not a record")
-    versus = p.add_argument_group("versus and moves", "our broker and another, turn by turn, under the same load and faults or moving the same replicas: ratios (20 minutes)")
+    p = Parser("bench", "Run benchmarks. A benchmark reports measurements and gives no verdict. `bench broker` measures a release build "
+                        "without mutations.",
+               "  ./ordeal bench broker\n  ./ordeal bench broker --only full-load --rounds 20\n  ./ordeal bench versus --target kafka\n  ./ordeal bench moves --target kafka\n  ./ordeal bench check --json\n  ./ordeal bench check --versus porcupine\n  ./ordeal bench broker --quick --out results.json")
+    p.add_argument("what", choices=sorted(TARGETS), help="the benchmark to run")
+    p.add_argument("--quick", action="store_true", help="run fewer and shorter repetitions, for a rough result")
+    versus = p.add_argument_group("versus and moves", "Compare Ordeal's broker with another in alternating rounds, under the same load and faults or with the same "
+                        "reassignments. This takes about 20 minutes.")
     targets.add_options(versus)
-    versus.add_argument("--full", action="store_true", help="every combination, longer and more often (over an hour)")
-    versus.add_argument("--rounds", type=int, metavar="N", help="turns of each side (default 3; with --full 5); of `bench broker`, how often the section full-load runs (default 1)")
-    p.add_argument("--only", choices=(FULL_LOAD,), help="of `bench broker`: only this section, whether leaders are kept under full load")
-    p.add_argument("--log", type=int, metavar="N", help="of `bench check`: only a log of N operations (some 50 bytes of memory each)")
-    p.add_argument("--versus", choices=judges.JUDGES, help="of `bench check`: another judge of the same histories beside ours")
-    p.add_argument("--preset", help="the build measured (default release; of sim dev, which is what ./ordeal sim runs)")
-    p.add_argument("--out", metavar="FILE", help="also write the JSON there")
-    p.add_argument("--json", action="store_true", help="print JSON only")
+    versus.add_argument("--full", action="store_true", help="run every combination, with longer and more rounds (over an hour)")
+    versus.add_argument("--rounds", type=int, metavar="N", help="rounds per broker (default 3, or 5 with --full); with `bench broker`, repetitions of the full-load section (default 1)")
+    p.add_argument("--only", choices=(FULL_LOAD,), help="with `bench broker`: run only this section, which tests whether leadership is stable under full load")
+    p.add_argument("--log", type=int, metavar="N", help="with `bench check`: check only a log of N operations (about 50 bytes of memory each)")
+    p.add_argument("--versus", choices=judges.JUDGES, help="with `bench check`: also run this checker on the same histories")
+    p.add_argument("--preset", help="the CMake preset to measure (default release; dev for sim and throwaway)")
+    p.add_argument("--out", metavar="FILE", help="also write the results to this file, as JSON")
+    p.add_argument("--json", action="store_true", help="print the results as JSON")
     return p
 
 
@@ -69,7 +71,7 @@ def main(arguments, terminal) -> int:
     terminal.line()
     machine = document["machine"]
     terminal.line("machine: " + ", ".join(f"{key} {value}" for key, value in machine.items() if isinstance(value, (str, int, float))))
-    terminal.line(f"measured in {seconds(time.monotonic() - began)}; figures: {paths.shown(folder / 'figures.json')}")
+    terminal.line(f"measured in {seconds(time.monotonic() - began)}; results: {paths.shown(folder / 'figures.json')}")
     return 0
 
 
@@ -77,11 +79,11 @@ def _refuse(arguments) -> None:
     if arguments.what == "throwaway":
         paths.need_checkout("bench throwaway")
         if arguments.preset != "dev":
-            raise usage("--preset: `bench throwaway` measures the wheel, which holds the dev build")
+            raise usage("--preset: `bench throwaway` measures the wheel, which contains the dev build")
     if arguments.versus and arguments.what != "check":
-        raise usage("--versus is an option of `bench check`; two brokers are compared by `bench versus`")
+        raise usage("--versus is an option of `bench check`; use `bench versus` to compare two brokers")
     if arguments.log is not None and (arguments.what != "check" or arguments.versus):
-        raise usage("--log is an option of `bench check` alone: only our checker judges logs")
+        raise usage("--log is an option of `bench check` and cannot be combined with --versus: only Ordeal's checker supports logs")
     if arguments.log is not None and not 0 < arguments.log < 2**32:
         raise usage("--log must be at least 1 and less than 2^32")
     if arguments.only and arguments.what != "broker":
@@ -100,11 +102,11 @@ def _refuse(arguments) -> None:
     target = targets.find(arguments.target or "kafka")
     arguments.target = target.name
     if target.name == targets.DEFAULT:
-        raise usage("--target ordeal is our own broker: there is nothing to compare", "./ordeal bench versus --target kafka")
+        raise usage("--target ordeal would compare Ordeal's broker with itself", "./ordeal bench versus --target kafka")
     if not target.controlled:
-        raise usage(f"--target {target.name}: its nodes cannot be started and killed from here", "./ordeal bench versus --target kafka")
+        raise usage(f"--target {target.name} is not supported: the benchmark cannot start and kill its brokers", "./ordeal bench versus --target kafka")
     if arguments.quick and arguments.full:
-        raise usage("--quick and --full exclude each other")
+        raise usage("--quick cannot be combined with --full")
     targets.options_of(arguments.target, arguments)
 
 
@@ -164,7 +166,7 @@ def _check(arguments, folder, terminal) -> dict:
         operations = judges.figures(arguments.preset, arguments.quick, f"--log={arguments.log}")
         terminal.clear()
         judges.show(terminal, operations)
-        terminal.line(f"peak memory, the history included: {operations[0]['peak_rss'] / 1e9:.2f} GB")
+        terminal.line(f"peak memory, including the history: {operations[0]['peak_rss'] / 1e9:.2f} GB")
         return {"rows": [], "operations": operations, "curves": []}
     rows = []
     for size in CHECK_SIZES[:1] if arguments.quick else CHECK_SIZES:
@@ -182,13 +184,13 @@ def _check(arguments, folder, terminal) -> dict:
         program = judges.build_porcupine(terminal)
         operations += judges.figures(arguments.preset, arguments.quick, f"--recorded={judges.recorded()}")
         judges.beside(program, operations, judges.LIMIT_S[arguments.quick], terminal, turns=3 if arguments.quick else 7)
-    terminal.live("check", "what length, concurrency and unknown outcomes cost")
+    terminal.live("check", "measuring the cost of length, concurrency and unknown outcomes")
     curves = judges.figures(arguments.preset, arguments.quick, "--curves", part="curves")
     terminal.clear()
     judges.show(terminal, operations)
     contradicted = judges.contradictions(operations)
     if contradicted:
-        raise OrdealError(f"the judges disagree about {len(contradicted)} histories, first {contradicted[0]}", "please report the file")
+        raise OrdealError(f"the checkers disagree on {len(contradicted)} histories; the first is {contradicted[0]}", "please report this as a bug and attach the history")
     return {"rows": rows, "operations": operations, "curves": curves}
 
 
@@ -199,11 +201,11 @@ def _sim(arguments, folder, terminal) -> dict:
         terminal.live("sim", f"repetition {turn + 1} of {turns}")
         rows.append(_program("ordeal-sim", arguments.preset, "--bench", "--seeds", str(2 if arguments.quick else SIM_SEEDS), "--json"))
     middle = {key: statistics.median(row[key] for row in rows) for key in rows[0] if isinstance(rows[0][key], (int, float))}
-    terminal.line(f"\n{'worlds a minute and core':>26}{'CPU s a world':>15}{'slowest':>9}{'simulated / real':>18}{'events/s':>12}{'records, least':>16}")
+    terminal.line(f"\n{'runs per minute per core':>26}{'CPU s per run':>15}{'slowest':>9}{'simulated / real':>18}{'events/s':>12}{'min. records':>16}")
     for name, row in [*[(str(i + 1), row) for i, row in enumerate(rows)], ("median", middle)]:
         terminal.line(f"{name:<8}{row['worlds_per_minute']:>18.1f}{row['cpu_s_per_world']:>15.2f}{row['slowest_cpu_s']:>9.2f}{row['simulated_to_real']:>18.1f}"
                       f"{row['events_per_s']:>12,.0f}{row['acknowledged_least']:>16,}")
-    terminal.line("a world: three brokers, 60 simulated seconds, clients at work, a kill, a power cut and a partition")
+    terminal.line("each run simulates three brokers for 60 s under load, with a kill, a power cut and a network partition")
     return {"repetitions": rows, "median": middle}
 
 
@@ -211,7 +213,7 @@ def _program(name: str, preset: str, *words: str) -> dict:
     done = subprocess.run([str(paths.binary(name, preset)), *words], capture_output=True, text=True)
     lines = done.stdout.strip().splitlines()
     if done.returncode != 0 or not lines:
-        raise OrdealError(f"{name} {' '.join(words)} ended with {done.returncode}", detail=done.stdout + done.stderr)
+        raise OrdealError(f"{name} {' '.join(words)} exited with code {done.returncode}", detail=done.stdout + done.stderr)
     try:
         return json.loads(done.stdout)
     except ValueError:

@@ -1,4 +1,4 @@
-"""`ordeal broker`: a throwaway broker until Ctrl-C."""
+"""`ordeal broker`: runs a disposable broker until it is interrupted."""
 
 import argparse
 import json
@@ -15,18 +15,19 @@ from ordeal.throwaway.foreground import serve
 def parser() -> Parser:
     p = Parser(
         "broker",
-        "A broker for your own tests. It prints `ready bootstrap=HOST:PORT` when it serves, and leaves nothing behind.\n"
-        "Exit: 0 stopped by Ctrl-C or SIGTERM, 3 could not start or ended by itself, 64 bad usage.",
+        "Start a disposable broker for your tests. It prints `ready bootstrap=HOST:PORT` when it accepts requests, and "
+        "deletes its temporary data when it stops.\nExit codes: 0 stopped by Ctrl-C or SIGTERM, 3 failed to start or "
+        "exited unexpectedly, 64 bad usage.",
         "  ./ordeal broker\n  ./ordeal broker --nodes 3 --topic orders:12 --set log.retention.hours=1\n  ./ordeal broker --health",
     )
-    p.add_argument("--nodes", type=int, default=1, metavar="N", help="brokers (default 1)")
-    p.add_argument("--port", type=int, default=9092, metavar="N", help="of the first, the others follow (default 9092; 0: free ones)")
-    p.add_argument("--host", default="", metavar="ADDRESS", help="where to listen (default 127.0.0.1); there is no TLS and no login")
-    p.add_argument("--advertise", default="", metavar="NAME[:PORT]", help="what clients are told to connect to (default: where it listens)")
-    p.add_argument("--data", metavar="DIR", help="keep the data there, and serve what is there (default: a temporary folder)")
-    p.add_argument("--topic", action="append", default=[], metavar="NAME[:PARTITIONS]", help="make this topic before the ready line")
-    p.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", dest="settings", help="a broker setting, Kafka's name")
-    p.add_argument("--health", action="store_true", help="start nothing: exit 0 if --nodes brokers serve at --port, else 3")
+    p.add_argument("--nodes", "--brokers", type=int, default=1, metavar="N", help="the number of brokers (default 1)")
+    p.add_argument("--port", type=int, default=9092, metavar="N", help="the port of the first broker; the others use the following ports (default 9092; 0 picks free ports)")
+    p.add_argument("--host", default="", metavar="ADDRESS", help="the address to listen on (default 127.0.0.1); the broker has no TLS or authentication")
+    p.add_argument("--advertise", default="", metavar="NAME[:PORT]", help="the address that is advertised to clients (default: the listen address)")
+    p.add_argument("--data", metavar="DIR", help="store the data in this directory, and serve any data already in it (default: a temporary directory)")
+    p.add_argument("--topic", action="append", default=[], metavar="NAME[:PARTITIONS]", help="create this topic before printing the ready line; can be repeated")
+    p.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", dest="settings", help="set a broker setting, by its Kafka name; can be repeated")
+    p.add_argument("--health", action="store_true", help="check a running cluster instead: exit 0 if --nodes brokers are serving at --port, otherwise 3")
     p.add_argument("--json", action="store_true", help="print the ready line as JSON")
     return p
 
@@ -61,5 +62,5 @@ def _health(arguments: argparse.Namespace, topics: dict[str, int]) -> int:
 
 def _topic(text: str) -> tuple[str, int]:
     if not (found := re.fullmatch(r"([\w.-]+)(?::([1-9]\d*))?", text, re.ASCII)):
-        raise usage(f"--topic {text}: write NAME or NAME:PARTITIONS; a name has letters, digits, '.', '_' and '-'")
+        raise usage(f"--topic {text}: expected NAME or NAME:PARTITIONS; a name consists of letters, digits, '.', '_' and '-'")
     return found[1], int(found[2] or -1)

@@ -10,11 +10,11 @@ PRESETS = ("dev", "release", "asan", "tsan", "fuzz", "arm64")
 
 
 def parser() -> Parser:
-    p = Parser("build", "Build only. Ninja decides what is stale; compiler output is shown in full on an error.",
+    p = Parser("build", "Build the programs that are out of date. If the build fails, the full compiler output is printed.",
                "  ./ordeal build\n  ./ordeal build --preset asan ordeal-broker")
     p.add_argument("targets", nargs="*", help="CMake targets (default: everything)")
-    p.add_argument("--preset", choices=PRESETS, default="dev", help="which CMake preset (default: dev)")
-    p.add_argument("--json", action="store_true", help="print the outcome as JSON")
+    p.add_argument("--preset", choices=PRESETS, default="dev", help="the CMake preset (default dev)")
+    p.add_argument("--json", action="store_true", help="print the result as JSON")
     return p
 
 
@@ -24,5 +24,5 @@ def main(arguments, terminal) -> int:
     folder = paths.prebuilt() or paths.build_dir(arguments.preset) / "bin"
     if arguments.json:
         print(json.dumps({"exit": 0, "preset": arguments.preset, "seconds": round(took, 3), "binaries": str(folder)}))
-    terminal.line(f"built: binaries in {paths.shown(folder)}; next: ./ordeal run")
+    terminal.line(f"built: the binaries are in {paths.shown(folder)}; next: ./ordeal run")
     return 0

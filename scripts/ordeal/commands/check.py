@@ -17,28 +17,33 @@ from ordeal.trial.options import PROMISES
 
 # What only a history of operations has: argument, the checker's option, help.
 OF_OPERATIONS = (
-    ("semantics", "S", "whose conventions hold: jepsen (default), knossos, porcupine, or single rules (--model help)"),
-    ("profile", "P", "what must hold of transactions: strict-serializable (default), serializable, snapshot-isolation and others (--model help)"),
-    ("initial", "V", "what a register held before the first write, as EDN (default: nil)"),
-    ("export", "FILE", "also write the history there, as .jsonl or .edn"),
-    ("seconds", "N", "how long one object may be searched before the answer is unknown (default 60)"),
+    ("semantics", "S", "the conventions for interpreting the history: jepsen (default), knossos, porcupine, or individual rules (see "
+                       "--model help)"),
+    ("profile", "P", "the consistency model for transactions: strict-serializable (default), serializable, snapshot-isolation and "
+                     "others (see --model help)"),
+    ("initial", "V", "the initial value of a register, as EDN (default nil)"),
+    ("export", "FILE", "also write the history to this .jsonl or .edn file"),
+    ("seconds", "N", "the search timeout per object in seconds, after which the result is unknown (default 60)"),
 )
+ALIASES = {"profile": ["--consistency"], "seconds": ["--timeout"]}
 
 
 def parser() -> Parser:
-    p = Parser("check", "Judge a recorded history: a trial's folder, or with --model any history that clients of any system left (docs/formats/operations.md).",
+    p = Parser("check", "Check a recorded history. Give a run directory to check a trial again, or a file and --model to check a history "
+                        "from any system, such as a Jepsen test (see docs/formats/operations.md).",
                "  ./ordeal check latest --promise durable\n"
                "  ./ordeal check docs/examples/register-stale.jsonl --model register\n"
                "  ./ordeal check docs/examples/cas-register.edn --model cas-register --json\n"
                "  ./ordeal check docs/examples/transactions.edn --model list-append --profile serializable\n"
                "  ./ordeal check --model help")
-    p.add_argument("history", nargs="?", help="a run's folder or name, or a history file (also gzip, a pipe, or - for standard input)")
-    p.add_argument("--promise", choices=PROMISES, help="judge a trial against this promise set instead of its own")
-    p.add_argument("--model", metavar="M", help="what the operations of a file were done to: register, cas-register, mutex, queue, log, list-append and others; 'help' lists them")
-    p.add_argument("--format", choices=("ordeal", "jsonl", "edn", "log"), help="of a history file (default: by its content)")
+    p.add_argument("history", nargs="?", help="a run directory, the name of a run, or a history file (which may be gzipped, a pipe, or - for standard input)")
+    p.add_argument("--promise", "--guarantee", choices=PROMISES, help="check the trial against this set of guarantees instead of the one it ran with")
+    p.add_argument("--model", metavar="M", help="the data type that the operations act on: register, cas-register, mutex, queue, log, list-append and others; "
+                        "'help' lists them")
+    p.add_argument("--format", choices=("ordeal", "jsonl", "edn", "log"), help="the format of the history file (default: detected from its content)")
     for name, metavar, text in OF_OPERATIONS:
-        p.add_argument(f"--{name}", metavar=metavar, help=text)
-    p.add_argument("--report", metavar="PAGE", help="with --model: also draw what has no order, or goes in circles, as a page (one HTML file)")
+        p.add_argument(f"--{name}", *ALIASES.get(name, []), metavar=metavar, help=text)
+    p.add_argument("--report", metavar="PAGE", help="with --model: also render the non-linearizable operations or dependency cycles to this HTML file")
     p.add_argument("--json", action="store_true", help="print the verdict as JSON")
     return p
 
@@ -56,7 +61,7 @@ def main(arguments, terminal) -> int:
         return _program(arguments, ["--format", arguments.format or "ordeal", *(["--promise", arguments.promise] if arguments.promise else [])])
     folder = runs.find(arguments.history)
     if (folder / "scenario.yaml").is_file():  # its verdict also says what broke inside the cluster, which no history shows
-        raise usage(f"{paths.shown(folder)} is a simulated world, judged while it runs", f"./ordeal replay {paths.shown(folder)}")
+        raise usage(f"{paths.shown(folder)} is a simulated run, which can only be checked by replaying it", f"./ordeal replay {paths.shown(folder)}")
     code = verdict.judge(folder, arguments.promise)
     verdict.draw(folder, terminal)
     found = verdict.load(folder)
@@ -75,18 +80,18 @@ def _is_file(given: Path) -> bool:
 def _refuse(arguments, given: Path) -> None:
     if arguments.model:
         if arguments.promise:
-            raise usage("--promise is about trials, --model about any other history")
+            raise usage("--promise cannot be combined with --model: it applies only to trials")
         if arguments.model == "kafka" and arguments.history and not _is_file(given):  # a trial's own transactions
             arguments.history = str(runs.find(arguments.history))
         elif arguments.model != "help" and not _is_file(given):
-            problem = "none was named" if not arguments.history else f"{given} is a directory" if given.is_dir() else f"{given} does not exist"
+            problem = "no file was given" if not arguments.history else f"{given} is a directory" if given.is_dir() else f"{given} does not exist"
             raise usage(f"--model checks a history file, but {problem}", "./ordeal check docs/examples/register-stale.jsonl --model register")
         return
     alone = next((name for name in (*(name for name, _, _ in OF_OPERATIONS), "report") if getattr(arguments, name)), None)
     if alone or (_is_file(given) and (arguments.format in ("edn", "log") or given.suffix == ".edn")):
-        raise usage(f"--{alone} needs --model" if alone else f"{given} is a history of operations: what were they done to?", f"./ordeal check {arguments.history or 'FILE'} --model register")
+        raise usage(f"--{alone} needs --model" if alone else f"{given} is a history of operations, so it needs --model", f"./ordeal check {arguments.history or 'FILE'} --model register")
     if not arguments.history:
-        raise usage("which history?", "./ordeal check latest")
+        raise usage("no history was given", "./ordeal check latest")
 
 
 def _operations_options(arguments) -> list[str]:
@@ -100,7 +105,7 @@ def _page(arguments, terminal) -> int:
 
     words = ["--model", arguments.model, *_operations_options(arguments)]
     if not Path(arguments.report).parent.is_dir() or Path(arguments.report).is_dir():
-        raise usage(f"--report {arguments.report}: name a file in a directory that exists")
+        raise usage(f"--report {arguments.report}: expected a file name in an existing directory")
     with tempfile.NamedTemporaryFile(suffix=".json") as result:
         code = _program(arguments, [*words, f"--json-file={result.name}"])
         if code not in VERDICT_CODES.values():
@@ -120,7 +125,7 @@ def _program(arguments, words: list[str]) -> int:
     # The shell's <(...) names a descriptor, which the checker has to inherit.
     done = subprocess.run(command, stderr=subprocess.PIPE, text=True, errors="replace", close_fds=False)
     if done.returncode not in (*VERDICT_CODES.values(), HARNESS, USAGE):
-        raise OrdealError(f"the checker crashed (code {done.returncode}) on {arguments.history}", "please report the file", detail=done.stderr)
+        raise OrdealError(f"the checker crashed (code {done.returncode}) on {arguments.history}", "please report this as a bug and attach the history", detail=done.stderr)
     sys.stderr.write(done.stderr)
     if arguments.json and done.returncode in (HARNESS, USAGE):
         print(json.dumps({"exit": done.returncode, "error": done.stderr.strip(), "next": ""}))

@@ -1,4 +1,4 @@
-"""`ordeal conform`: the same conversations with Apache Kafka and with another broker, and every field in which their answers differ."""
+"""`ordeal conform`: runs the same test cases against Apache Kafka and another broker, and reports the fields that differ."""
 
 import argparse
 import fnmatch
@@ -28,24 +28,24 @@ DOUBTFUL_MAX = 100  # that are held a second time
 
 
 def parser() -> Parser:
-    p = Parser("conform", "Hold the same conversations with Apache Kafka and with another broker, and show every field in which "
-               "their answers differ. Kafka's answers are recorded; --fresh asks a real Kafka instead.",
+    p = Parser("conform", "Test a broker's protocol conformance. The command sends it the same requests that were sent to Apache Kafka, "
+                        "and reports every field in which the responses differ. It uses recorded Kafka responses unless --fresh is given.",
                "  ./ordeal conform\n  ./ordeal conform OffsetCommit 'generated/Fetch*'\n  ./ordeal conform --target external "
                "--bootstrap localhost:9092\n"
                "  ./ordeal conform --target mine.py --junit conform.xml")  # fmt: skip
     p.add_argument(
-        "what", nargs="*", metavar="API|NAME", help="only conversations about these APIs, or with these names (* stands for anything)"
+        "what", nargs="*", metavar="API|NAME", help="run only the test cases of these APIs, or with these names (* is a wildcard)"
     )
     targets.add_options(p)
-    p.add_argument("--fresh", action="store_true", help="ask Apache Kafka now, not its recorded answers (needs Java)")
-    p.add_argument("--record", action="store_true", help="ask Apache Kafka now and record its answers")
-    p.add_argument("--document", action="store_true", help="write the table of known differences into docs/conform.md")
-    p.add_argument("--all", action="store_true", help=f"show every differing conversation, not only {SHOWN}")
-    p.add_argument("--list", action="store_true", help="show the conversations and hold none")
-    p.add_argument("--fields", metavar="API", help="show the fields of an API's request and answer")
-    p.add_argument("--describe", action="store_true", help="make the descriptions of Kafka's messages anew, from its client library")
-    p.add_argument("--json", action="store_true", help="print the outcome as JSON")
-    p.add_argument("--junit", metavar="FILE", help="write the outcome as JUnit XML too")
+    p.add_argument("--fresh", "--live", action="store_true", help="start Apache Kafka instead of using its recorded responses (needs Java)")
+    p.add_argument("--record", action="store_true", help="start Apache Kafka and record its responses")
+    p.add_argument("--document", action="store_true", help="update the table of known differences in docs/broker/differences.md")
+    p.add_argument("--all", action="store_true", help=f"show every test case that differs, not only the first {SHOWN}")
+    p.add_argument("--list", action="store_true", help="list the test cases without running them")
+    p.add_argument("--fields", metavar="API", help="show the request and response fields of an API")
+    p.add_argument("--describe", action="store_true", help="regenerate the message schemas from Kafka's client library")
+    p.add_argument("--json", action="store_true", help="print the results as JSON")
+    p.add_argument("--junit", metavar="FILE", help="also write the results to this file, as JUnit XML")
     return p
 
 

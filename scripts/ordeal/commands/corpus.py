@@ -20,21 +20,23 @@ RECORD = paths.ROOT / "docs" / "corpus.json"
 
 
 def parser() -> Parser:
-    p = Parser("corpus", "Switch the known bugs on, one by one, and see whether what they break is named. Each has a scripted schedule in "
-               "faults/scenario/corpus: with the bug off it must pass; with it on its branch must run and the right property must be named. "
-               "--search looks for each by seed, without the script; --real plays those that real processes can show.",
+    p = Parser("corpus", "Test the checker against known bugs. Each bug is a mutation with a scenario in faults/scenario/corpus. The "
+                        "scenario must pass without the mutation. With the mutation, the mutated code must run and the checker must "
+                        "report the expected property.",
                "  ./ordeal corpus\n  ./ordeal corpus --bug A1\n  ./ordeal corpus --group F --search --cap 60s\n  ./ordeal corpus --real --bug B1")
-    p.add_argument("--group", metavar="LETTER", help="only bugs of this group: A (replication), B (idempotence), C (transactions), D (groups), E (disk), F (metadata), G (clients), H (consumer groups), I (share groups)")
-    p.add_argument("--bug", metavar="NAME", help="only this bug, by id (A1) or name (repl.truncate_to_hw)")
-    p.add_argument("--search", action="store_true", help=f"look for each by seed, {corpus.SEARCHES} times; interrupted, it goes on where it stopped")
-    p.add_argument("--cap", default="120s", metavar="T", help="processor time of one search (default 120s)")
-    p.add_argument("--budget", metavar="T", help="real time for all searches of this call; what is left is for the next one (default: no limit)")
-    p.add_argument("--time", metavar="T", help="simulated time of the worlds of a search (default: the simulator's)")
-    p.add_argument("--real", action="store_true", help="also trials on real processes, for the bugs that real faults can show")
-    p.add_argument("--jobs", type=int, metavar="N", help="bugs at a time (default: one a processor)")
-    p.add_argument("--record", action="store_true", help="enter the results into docs/corpus.json and write docs/corpus.md from it")
-    p.add_argument("--out", metavar="DIR", help="where corpus.json, junit.xml and corpus.html go (default runs/<time>-corpus)")
-    p.add_argument("--json", action="store_true", help="print one JSON object a bug")
+    p.add_argument("--group", metavar="LETTER", help="run only the bugs of this group: A (replication), B (idempotence), C (transactions), D (groups), E (disk), F "
+                        "(metadata), G (clients), H (consumer groups), I (share groups)")
+    p.add_argument("--bug", metavar="NAME", help="run only this bug, given by id (A1) or name (repl.truncate_to_hw)")
+    p.add_argument("--search", action="store_true", help=f"also search for each bug with random seeds instead of its scenario, {corpus.SEARCHES} times; an interrupted "
+                        "search resumes where it stopped")
+    p.add_argument("--cap", "--cpu-time", default="120s", metavar="T", help="the CPU time limit of each search (default 120s)")
+    p.add_argument("--budget", metavar="T", help="the wall-clock limit for all searches; the next invocation runs the remaining ones (default: no limit)")
+    p.add_argument("--time", metavar="T", help="the simulated duration of each run in a search (default: chosen by the simulator)")
+    p.add_argument("--real", action="store_true", help="also run trials on real processes, for the bugs that real faults can trigger")
+    p.add_argument("--jobs", type=int, metavar="N", help="the number of bugs to run in parallel (default: one per CPU)")
+    p.add_argument("--record", action="store_true", help="record the results in docs/corpus.json and regenerate docs/evidence/known-bugs.md")
+    p.add_argument("--out", metavar="DIR", help="the directory for corpus.json, junit.xml and corpus.html (default runs/<time>-corpus)")
+    p.add_argument("--json", action="store_true", help="print one JSON object per bug")
     return p
 
 
@@ -43,7 +45,7 @@ def main(arguments, terminal) -> int:
     if arguments.budget and not arguments.search:
         raise usage("--budget needs --search")
     if cap_s <= 0 or budget_s == 0 or (arguments.jobs is not None and arguments.jobs < 1):
-        raise usage("--cap and --budget must be more than nothing and --jobs at least 1")
+        raise usage("--cap and --budget must be positive, and --jobs must be at least 1")
     build.ensure(terminal, ("ordeal-sim",))
     chosen = wanted(arguments, corpus.bugs())
     folder, jobs, began = runs.create("corpus", arguments.out), arguments.jobs or build.jobs(), time.monotonic()
@@ -88,7 +90,7 @@ def scripts(bugs: list[dict], folder: Path, jobs: int, arguments, terminal) -> l
             for future in as_completed(futures):
                 row = future.result()
                 found[row["id"]] = row
-                terminal.live("corpus", f"{len(found)}/{len(bugs)} played · {sum(r['code'] == corpus.CAUGHT for r in found.values())} caught", row["id"])
+                terminal.live("corpus", f"{len(found)}/{len(bugs)} run · {sum(r['code'] == corpus.CAUGHT for r in found.values())} caught", row["id"])
         finally:
             for future in futures:
                 future.cancel()
@@ -106,7 +108,7 @@ def search(rows: list[dict], cap_s: float, budget_s: float | None, words: list[s
     todo = campaign.todo([row["name"] for row in applicable])
     known = corpus.SEARCHES * len(applicable) - len(todo)
     if known:
-        terminal.line(f"  search    {known} of {corpus.SEARCHES * len(applicable)} searches are in {paths.shown(campaign.path)} already")
+        terminal.line(f"  search    {known} of {corpus.SEARCHES * len(applicable)} searches are already recorded in {paths.shown(campaign.path)}")
     state = {"ended": 0, "hits": 0}
 
     def on_world(name, turn, before, row):
@@ -124,7 +126,7 @@ def search(rows: list[dict], cap_s: float, budget_s: float | None, words: list[s
                 state["hits"] += result["found"]
                 terminal.line(f"  search    {name} {turn + 1}/{corpus.SEARCHES}: {_searched(result)}")
         except TimeoutError:
-            terminal.line(f"  search    the budget is spent: {len(todo) - state['ended']} searches are left for the next time")
+            terminal.line(f"  search    the time budget is used up; {len(todo) - state['ended']} searches remain for the next invocation")
         finally:
             for future in futures:
                 future.cancel()
@@ -132,12 +134,12 @@ def search(rows: list[dict], cap_s: float, budget_s: float | None, words: list[s
     for row in applicable:
         row["search"] = corpus.summary_of(campaign.results(row["name"]), cap_s)
         if row["code"] == corpus.MISSED and not row.get("scripted") and row["search"] and row["property"] in row["search"]["named"]:
-            row |= {"code": corpus.CAUGHT, "caught": True, "named": row["property"], "why": "by seed; it has no script"}
+            row |= {"code": corpus.CAUGHT, "caught": True, "named": row["property"], "why": "found by search; it has no scenario"}
 
 
 def _searched(result: dict) -> str:
     world = f"seed {result['seed']}" + (f", variant {result['variant']}," if result.get("variant") else "")
-    what = f"{world} breaks {', '.join(result['named'])}" if result["found"] else f"not found; it decided something in {result['exercised']}"
+    what = f"{world} violates {', '.join(result['named'])}" if result["found"] else f"not found; the mutation took effect in {result['exercised']}"
     crashed = f" · {result['crashed']} crashed" if result["crashed"] else ""
     return f"{what} · {count(result['seeds'], 'seed')}, {count(result['variants'], 'variant')}, {result['cpu_s']:.0f} s{crashed}"
 
@@ -191,7 +193,7 @@ def _more(row: dict) -> list[str]:
     lines = []
     if found := row.get("search"):
         median = f"; median {found['median_seeds']:,} seeds, {found['median_cpu_s']:g} s" if "median_seeds" in found else ""
-        why = "" if found["found"] else f": its branch ran in {found['exercised']:,} of {found['seeds_tried']:,} worlds"
+        why = "" if found["found"] else f": the mutation took effect in {found['exercised']:,} of {found['seeds_tried']:,} runs"
         lines.append(f"search: found in {found['found']} of {found['searches']}" + (f" as {', '.join(found['named'])}" if found["named"] else "") + median + why)
     if (found := row.get("real")) and found["tried"]:
         lines.append(f"real processes, {found['option'].lstrip('-')} {found['plan']}: " + (f"caught at seed {found['seed']}" if found["caught"] else f"MISSED in {found['seeds']} seeds"))

@@ -26,7 +26,8 @@ class Finding:
 
 
 def parser() -> Parser:
-    p = Parser("doctor", "What this machine can do. Changes nothing.", "  ./ordeal doctor\n  ./ordeal doctor --json")
+    p = Parser("doctor", "Check whether this machine can run trials, and list the features that each missing tool disables. The command "
+                        "changes nothing.\nExit codes: 0 nothing required is missing, 3 something required is missing.", "  ./ordeal doctor\n  ./ordeal doctor --json")
     p.add_argument("--json", action="store_true", help="print the findings as JSON")
     return p
 
@@ -43,13 +44,15 @@ def main(arguments, terminal) -> int:
         terminal.line(f"  {mark}  {f.name:<29} {f.detail if f.there else f.cost}")
     missing = [f.name for f in findings if not f.there and f.weight == NEEDED]
     if missing:
-        terminal.line(f"not ready: {', '.join(missing)}; next: what stands beside each above" + ("" if paths.INSTALLED else "; ./ordeal build --yes installs what Debian has"))
+        terminal.line(f"not ready: {', '.join(missing)}; next: see the lines marked 'no' above" + ("" if paths.INSTALLED else "; ./ordeal build --yes installs missing Debian packages"))
     elif nemesis is None:
-        terminal.line(f"not checked: only the fault injector can find out whether trials run here, and {problem}; next: ./ordeal build, then ./ordeal doctor")
+        terminal.line(f"not checked: the fault injector is needed to test whether trials can run here, but {problem}; next: ./ordeal "
+                      "build, then ./ordeal doctor")
     elif any(f.name == TRANSLATION and not f.there for f in findings):
-        terminal.line("partly ready: trials with kills, pauses and partitions can run here, but not those that need address translation (see above); next: ./ordeal run")
+        terminal.line("partly ready: trials with kills, pauses and network partitions can run here, except those that need address "
+                      "translation (see above); next: ./ordeal run")
     else:
-        terminal.line("ready: trials with kills, pauses and partitions can run here; next: ./ordeal run")
+        terminal.line("ready: trials with kills, pauses and network partitions can run here; next: ./ordeal run")
     return 3 if missing else 0
 
 
@@ -70,19 +73,19 @@ def _tool(name: str, weight: str, cost: str, *command: str) -> Finding:
 def _tools() -> list[Finding]:
     if paths.INSTALLED:
         return [
-            _tool("broker", NEEDED, "it does not start here: the package was built for a newer system", str(paths.binary("ordeal-broker")), "--version"),
-            _tool("java", EXTRA, "no --target kafka and no --client java", "java", "-version"),
-            _tool("maven", EXTRA, "--target kafka needs --kafka-home; no --client java", "mvn", "--version"),
+            _tool("broker", NEEDED, "the broker does not start: the package was built for a newer system", str(paths.binary("ordeal-broker")), "--version"),
+            _tool("java", EXTRA, "--target kafka and --client java are unavailable", "java", "-version"),
+            _tool("maven", EXTRA, "--target kafka needs --kafka-home, and --client java is unavailable", "mvn", "--version"),
         ]
     return [
-        _tool("clang 19", NEEDED, "the compiler of record; g++ 12 miscompiles coroutines", "clang++-19", "--version"),
+        _tool("clang 19", NEEDED, "this is the only supported compiler; g++ 12 miscompiles coroutines", "clang++-19", "--version"),
         _tool("cmake, ninja", NEEDED, "nothing can be built", "ninja", "--version"),
         _tool("ccache", WANTED, "rebuilds after a branch switch take minutes", "ccache", "--version"),
-        _tool("kcat", EXTRA, "its client test fails", "kcat", "-V"),
+        _tool("kcat", EXTRA, "the kcat client test fails", "kcat", "-V"),
         _tool("chromium", EXTRA, "the report's browser test fails", "chromium", "--version"),
-        _tool("java", EXTRA, "no --target kafka and no --client java; the Java client test and dump-log comparison fail", "java", "-version"),
-        _tool("maven", EXTRA, "--target kafka needs --kafka-home; --client java cannot be built, its tests fail", "mvn", "--version"),
-        _tool("docker engine", EXTRA, "no --target compose; its tests start an engine of their own where they may, or are skipped", "docker", "version", "--format", "{{.Server.Version}}"),
+        _tool("java", EXTRA, "--target kafka and --client java are unavailable; the Java client test and the dump-log comparison fail", "java", "-version"),
+        _tool("maven", EXTRA, "--target kafka needs --kafka-home; --client java cannot be built, and its tests fail", "mvn", "--version"),
+        _tool("docker engine", EXTRA, "--target compose is unavailable; its tests start their own engine if permitted, and are skipped otherwise", "docker", "version", "--format", "{{.Server.Version}}"),
     ]
 
 
@@ -97,16 +100,16 @@ def _namespaces() -> tuple[bool, str]:
 def _kernel() -> list[Finding]:
     there, how = _namespaces()
     limit = Path("/proc/sys/kernel/unprivileged_userns_clone")
-    advice = "no partitions. Run as root" + (", or: sysctl kernel.unprivileged_userns_clone=1" if limit.exists() else "")
+    advice = "network partitions cannot be injected. Run as root" + (", or: sysctl kernel.unprivileged_userns_clone=1" if limit.exists() else "")
     apparmor = Path("/proc/sys/kernel/apparmor_restrict_unprivileged_userns")
     if os.geteuid() == 0:
-        advice = "no partitions. Start the container with --privileged"
+        advice = "network partitions cannot be injected. Start the container with --privileged"
     elif apparmor.exists():
-        advice = "no partitions. Run as root, or: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0"
+        advice = "network partitions cannot be injected. Run as root, or: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0"
     uname = os.uname()
     return [
         Finding("network namespaces", there, NEEDED, how, advice),
-        Finding("FUSE", os.access("/dev/fuse", os.R_OK | os.W_OK), EXTRA, "/dev/fuse", "no disk faults on real processes (the simulator has them)"),
+        Finding("FUSE", os.access("/dev/fuse", os.R_OK | os.W_OK), EXTRA, "/dev/fuse", "disk faults are available only in simulation"),
         Finding("kernel", True, EXTRA, f"{uname.sysname} {uname.release} {uname.machine}", ""),
     ]
 
@@ -116,9 +119,9 @@ def _machine() -> list[Finding]:
     free = shutil.disk_usage(next(p for p in (paths.runs_dir(), *paths.runs_dir().parents) if p.exists())).free / 2**30
     least, needs = (1, "a trial needs") if paths.INSTALLED else (5, "a build and a trial need")
     return [
-        Finding("processors", capacity.cpus() >= 2, WANTED, str(capacity.cpus()), "one: trials are slow, pauses look like faults"),
-        Finding("memory", memory >= 3.5, WANTED, f"{memory:.0f} GiB", f"{memory:.1f} GiB: the build may run out; 4 GiB are comfortable"),
-        Finding("disk", free >= least, NEEDED, f"{free:.0f} GiB free", f"{free:.1f} GiB free: {needs} {least}"),
+        Finding("processors", capacity.cpus() >= 2, WANTED, str(capacity.cpus()), "only one CPU: trials are slow, and scheduling delays look like faults"),
+        Finding("memory", memory >= 3.5, WANTED, f"{memory:.0f} GiB", f"{memory:.1f} GiB: the build may run out of memory; 4 GiB is recommended"),
+        Finding("disk", free >= least, NEEDED, f"{free:.0f} GiB free", f"{free:.1f} GiB free: {needs} {least} GiB"),
     ]
 
 
@@ -147,5 +150,5 @@ def _tried(nemesis: dict | None, problem: str) -> list[Finding]:
         for row in nemesis.get("capabilities", [])
     ]
     if not nemesis.get("able") and all(f.there or f.weight != NEEDED for f in found):
-        found.append(Finding("fault injector", False, NEEDED, "", problem or "it reports that trials cannot run here"))
+        found.append(Finding("fault injector", False, NEEDED, "", problem or "the fault injector reports that trials cannot run here"))
     return found

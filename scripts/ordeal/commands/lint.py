@@ -1,4 +1,4 @@
-"""`ordeal lint`: formatters, linters and types for the files that are not in the list of old ones."""
+"""`ordeal lint`: runs the formatters, linters and type checker on the files that are not listed as old."""
 
 import argparse
 import json
@@ -14,12 +14,12 @@ from ordeal.terminal import Terminal, count, seconds
 def parser() -> Parser:
     p = Parser(
         "lint",
-        f"Check the files that are new: all C++ and Python but what {files.OLD_FILES} names.",
+        f"Run the formatters, linters and type checker on all C++ and Python files except those listed in {files.OLD_FILES}.",
         "  ./ordeal lint\n  ./ordeal lint --fix broker/log scripts/ordeal/lint/files.py",
     )
-    p.add_argument("paths", nargs="*", metavar="PATH", help="only these files, and what is in these folders (default: everything)")
-    p.add_argument("--fix", action="store_true", help="first let clang-format and ruff write what they would change")
-    p.add_argument("--json", action="store_true", help="print the outcome as JSON")
+    p.add_argument("paths", nargs="*", metavar="PATH", help="check only these files and directories (default: all)")
+    p.add_argument("--fix", action="store_true", help="first apply the fixes of clang-format and ruff")
+    p.add_argument("--json", action="store_true", help="print the result as JSON")
     return p
 
 
@@ -27,25 +27,25 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     began, names = time.monotonic(), files.new_files()
     if arguments.paths:
         names = files.within(names, arguments.paths)
-    wrong = [] if arguments.paths else files.wrong_lines(names)
-    written = tools.rewrite(names) if arguments.fix and not wrong else []
+    list_errors = [] if arguments.paths else files.wrong_lines(names)
+    written = tools.rewrite(names) if arguments.fix and not list_errors else []
     for name in written:
-        terminal.line(f"  written       {name}")
+        terminal.line(f"  fixed         {name}")
     outcomes = []
-    for outcome in _outcomes(terminal, names, wrong):
+    for outcome in _outcomes(terminal, names, list_errors):
         _show(terminal, outcome)
         outcomes.append(outcome)
     code = worst([VIOLATION if o.findings else HARNESS if o.broken else PASS for o in outcomes])
     if arguments.json:
-        whole = {"exit": code, "files": len(names), "seconds": round(time.monotonic() - began, 3), "written": written}
-        print(json.dumps({**whole, "tools": [_machine(o) for o in outcomes]}))
-    terminal.line(_sum(names, outcomes, arguments.fix))
+        summary = {"exit": code, "files": len(names), "seconds": round(time.monotonic() - began, 3), "written": written}
+        print(json.dumps({**summary, "tools": [_as_json(o) for o in outcomes]}))
+    terminal.line(_summary(names, outcomes, arguments.fix))
     return code
 
 
-def _outcomes(terminal: Terminal, names: list[str], wrong: list[files.Finding]) -> Iterator[tools.Outcome]:
-    if wrong:  # the list decides what the tools look at: it is mended first
-        yield tools.Outcome("old files", 1, findings=wrong, output="".join(f"{finding}\n" for finding in wrong))
+def _outcomes(terminal: Terminal, names: list[str], list_errors: list[files.Finding]) -> Iterator[tools.Outcome]:
+    if list_errors:  # the list selects the files to check, so it must be valid first
+        yield tools.Outcome("old files", 1, findings=list_errors, output="".join(f"{finding}\n" for finding in list_errors))
         return
     yield from tools.quick(names)
     if cpp := [name for name in names if files.is_cpp(name)]:
@@ -56,7 +56,7 @@ def _show(terminal: Terminal, outcome: tools.Outcome) -> None:
     word = terminal.paint("ok  ", "green") if outcome.ok else terminal.paint("FAIL", "red", "bold")
     text = f"  {outcome.tool:<13} {word} {count(outcome.files, 'file'):>10}  {seconds(outcome.took_s):>9}"
     if outcome.findings:
-        text += f"  {len(outcome.findings)} to mend"
+        text += f"  {len(outcome.findings)} to fix"
     if outcome.broken:
         text += f"  could not run: {outcome.broken}"
     terminal.line(text)
@@ -64,7 +64,7 @@ def _show(terminal: Terminal, outcome: tools.Outcome) -> None:
         terminal.lines(outcome.output.rstrip("\n").split("\n"))
 
 
-def _machine(outcome: tools.Outcome) -> dict:
+def _as_json(outcome: tools.Outcome) -> dict:
     return {
         "tool": outcome.tool,
         "ok": outcome.ok,
@@ -75,13 +75,13 @@ def _machine(outcome: tools.Outcome) -> dict:
     }
 
 
-def _sum(names: list[str], outcomes: list[tools.Outcome], fixed: bool) -> str:
+def _summary(names: list[str], outcomes: list[tools.Outcome], fixed: bool) -> str:
     if not outcomes:
-        return "nothing to lint: no new C++ or Python file here"
+        return "nothing to lint: the selection has no new C++ or Python file"
     findings = sum(len(o.findings) for o in outcomes)
     if findings:
-        by_itself = not fixed and any(o.findings and o.tool in tools.WRITERS for o in outcomes)
-        return f"{findings} to mend; next: {'./ordeal lint --fix mends what the tools can' if by_itself else 'mend what is shown above'}"
+        fixable = not fixed and any(o.findings and o.tool in tools.WRITERS for o in outcomes)
+        return f"{findings} to fix; next: {'./ordeal lint --fix applies the automatic fixes' if fixable else 'fix the problems above'}"
     if any(o.broken for o in outcomes):
-        return "not everything was checked; next: see above what could not run"
+        return "the check is incomplete; next: see which tools could not run above"
     return f"clean: {count(len(names), 'new file')}"

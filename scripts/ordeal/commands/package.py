@@ -1,4 +1,4 @@
-"""`ordeal package`: makes the wheel."""
+"""`ordeal package`: builds the wheel."""
 
 import argparse
 import json
@@ -17,24 +17,24 @@ from ordeal.toolchain import build
 def parser() -> Parser:
     p = Parser(
         "package",
-        "Make a wheel that needs nothing of a machine but Python and a C library as new as this one's.",
+        "Build a self-contained wheel. It needs only Python and a C library at least as new as this machine's.",
         "  ./ordeal package && pipx install dist/ordeal-*.whl",
     )
-    p.add_argument("--out", metavar="DIR", type=Path, default=paths.ROOT / "dist", help="where it goes (default dist)")
-    p.add_argument("--json", action="store_true", help="print the outcome as JSON")
+    p.add_argument("--out", metavar="DIR", type=Path, default=paths.ROOT / "dist", help="the output directory (default dist)")
+    p.add_argument("--json", action="store_true", help="print the result as JSON")
     return p
 
 
 def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     arguments.out.mkdir(parents=True, exist_ok=True)
     build.ensure(terminal, home.PROGRAMS)
-    terminal.live("package", "programs, libraries, data")
+    terminal.live("package", "collecting programs, libraries and data")
     command = [sys.executable, "-m", "hatchling", "build", "-t", "wheel", "-d", str(arguments.out.resolve())]
     done = subprocess.run(command, cwd=paths.ROOT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     if done.returncode != 0:
-        raise OrdealError("the wheel could not be made", "mend what is said above", detail=done.stdout)
+        raise OrdealError("the wheel could not be built", "fix the error above", detail=done.stdout)
     wheel = paths.ROOT / done.stdout.splitlines()[-1]
     if arguments.json:
         print(json.dumps({"exit": 0, "wheel": str(wheel), "bytes": wheel.stat().st_size}))
-    terminal.line(f"{paths.shown(wheel)}, {wheel.stat().st_size / 1e6:.0f} MB; next: pipx install it, here or elsewhere")
+    terminal.line(f"{paths.shown(wheel)}, {wheel.stat().st_size / 1e6:.0f} MB; next: install it with pipx, on this or another machine")
     return 0

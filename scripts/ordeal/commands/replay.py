@@ -16,15 +16,15 @@ from ordeal.trial.trial import Trial
 
 
 def parser() -> Parser:
-    p = Parser("replay", "Run something again. A real trial gets the same plan, with the targets its roles resolved to; real time may differ, "
-               "so --times says how often it failed. A number is a seed of the simulator and a stored world is a scenario: both repeat exactly, "
-               "and the digest says whether they did. A replayed world gets a report of its own.",
+    p = Parser("replay", "Repeat a trial or a simulation. A trial runs again with the same plan, and its faults hit the same brokers. Its "
+                        "timing can differ, so use --times to see how often it fails. A simulation, given by seed or by directory, "
+                        "repeats exactly; its digest verifies this, and it gets a new report.",
                "  ./ordeal replay latest --times 5\n  ./ordeal replay 4711 --trace\n  ./ordeal replay runs/20260301-120000-sim/seed-4711")
-    p.add_argument("what", help="a run's folder or name, a stored world, or a simulated seed")
-    p.add_argument("--times", type=int, default=1, metavar="N", help="repeat N times and count the outcomes (real trials)")
-    p.add_argument("--trace", action="store_true", help="print a line for every event (simulated worlds)")
+    p.add_argument("what", help="a run directory, the name of a run, or a simulation seed")
+    p.add_argument("--times", "--repeat", type=int, default=1, metavar="N", help="repeat a trial N times and count the outcomes")
+    p.add_argument("--trace", action="store_true", help="print every event of a simulation")
     sim.add_world_options(p)
-    p.add_argument("--json", action="store_true", help="print the outcomes as JSON")
+    p.add_argument("--json", action="store_true", help="print the results as JSON")
     return p
 
 
@@ -37,18 +37,18 @@ def main(arguments, terminal) -> int:
     folder = runs.find(arguments.what)
     if (folder / "scenario.yaml").is_file():
         if extra := sweeps.arguments_of(arguments):
-            raise usage(f"{extra[0]}: a stored world is replayed as it was", f"./ordeal sim --scenario {paths.shown(folder / 'scenario.yaml')} {' '.join(extra)}")
+            raise usage(f"{extra[0]} cannot be used when replaying a stored simulation", f"./ordeal sim --scenario {paths.shown(folder / 'scenario.yaml')} {' '.join(extra)}")
         _once(arguments)
         return replay.stored(folder, arguments, terminal)
     if arguments.trace or sweeps.arguments_of(arguments):
-        raise usage(f"{paths.shown(folder)} is a real trial: --trace and the options of a drawn world are for simulated ones",
-                    f"its brokers' traces are in {paths.shown(folder)}/nodes")
+        raise usage(f"{paths.shown(folder)} is a trial on real processes; --trace and the simulation options do not apply to it",
+                    f"the broker traces are in {paths.shown(folder)}/nodes")
     return _real(arguments, terminal)
 
 
 def _once(arguments) -> None:
     if arguments.times > 1:
-        raise usage("--times: a simulated world repeats exactly, so once is enough")
+        raise usage("--times does not apply to a simulation, which repeats exactly")
 
 
 def _real(arguments, terminal) -> int:
@@ -78,10 +78,10 @@ def load_spec(name: str) -> Spec:
     folder = runs.find(name)
     trial = folder / "trial.json"
     if not trial.is_file():
-        raise usage(f"{paths.shown(folder)} has no trial.json: it is no run of a trial")
+        raise usage(f"{paths.shown(folder)} is not the directory of a trial: it has no trial.json")
     saved = json.loads(trial.read_text()).get("spec")
     if not saved:
-        raise usage(f"{paths.shown(trial)} does not say how the trial was set up")
+        raise usage(f"{paths.shown(trial)} does not contain the trial's settings")
     known = {f.name for f in dataclasses.fields(Spec)}
     spec = Spec(**{k: v for k, v in saved.items() if k in known})
     confinement.check_broker_settings(layout.node_properties(spec, 1, Path()), paths.shown(trial))

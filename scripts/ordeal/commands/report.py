@@ -10,9 +10,9 @@ from ordeal.validation import corpus
 
 
 def parser() -> Parser:
-    p = Parser("report", "Render the pages of a run, of a sweep of worlds or of the corpus again, from what they wrote.",
+    p = Parser("report", "Render the report of a trial, a simulation or a corpus run again from its stored results.",
                "  ./ordeal report latest\n  ./ordeal report log-7")
-    p.add_argument("run", nargs="?", default="latest", help="a run's folder, its name, or latest (default)")
+    p.add_argument("run", nargs="?", default="latest", help="a run directory, the name of a run, or latest (default)")
     p.add_argument("--json", action="store_true", help="print the paths as JSON")
     return p
 
@@ -25,7 +25,7 @@ def main(arguments, terminal) -> int:
         terminal.line(f"rendered: open {paths.shown(page)}")
         return 0
     if not (folder / "verdict.json").is_file():
-        raise OrdealError(f"{paths.shown(folder)} was never judged: it has no verdict.json", f"./ordeal check {paths.shown(folder)}")
+        raise OrdealError(f"{paths.shown(folder)} has not been checked: it has no verdict.json", f"./ordeal check {paths.shown(folder)}")
     page = verdict.render(folder)
     if arguments.json:
         names = {"report": page, "junit": folder / "junit.xml", "summary": folder / "summary.md"}

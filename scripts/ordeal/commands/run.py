@@ -10,7 +10,9 @@ from ordeal.trial.trial import Trial
 
 
 def parser() -> Parser:
-    p = Parser("run", "A trial on real processes: start brokers, drive them with Kafka clients, break things, heal, drain, check, report.",
+    p = Parser("run", "Run a fault-injection trial on real processes. Ordeal starts the brokers, runs a workload with Kafka clients "
+                      "and injects faults. It then heals the faults, reads back every partition, checks the history and writes a "
+                      "report.\nOptions override the plan, and the plan overrides the defaults.",
                "  ./ordeal run --seed 7\n  ./ordeal run --plan acks1-loss --promise durable\n  ./ordeal run --workload eos --order at-least-once\n"
                "  ./ordeal run --app 'java -jar pipeline.jar' --promise exactly-once\n"
                "  ./ordeal run --scenario repl.ignore_fetch_leader_epoch --target kafka\n"

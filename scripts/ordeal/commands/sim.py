@@ -20,49 +20,49 @@ DEFAULT_SEEDS = 10
 
 
 def parser() -> Parser:
-    p = Parser("sim", "Whole clusters in one process: virtual time, network and disk, the same broker code. Each seed draws its own world "
-               "and its faults, or takes those of --plan or --scenario, and repeats exactly; one seed in twenty is played twice to prove it. "
-               "A world that does not pass is stored under runs/ with the command that replays it "
-               f"(the first {sweeps.MOST_STORED} of a sweep).",
+    p = Parser("sim", "Run deterministic simulations. Each one runs a cluster of Ordeal's brokers in a single process, with a virtual "
+                      "clock, network and disk. The seed generates the cluster, workload and faults, unless --plan or --scenario "
+                      "provides them, and the same seed always gives the same run. One seed in twenty runs twice to verify this. The "
+                      f"first {sweeps.MOST_STORED} runs that do not pass are stored under runs/, with the command that replays them.",
                "  ./ordeal sim --seeds 1000 --jobs 2\n  ./ordeal sim 7 100-120 --marks\n  ./ordeal sim --seeds 20 --mutate repl.truncate_to_hw\n"
                "  ./ordeal sim --scenario repl.truncate_to_hw --mutate repl.truncate_to_hw")
-    p.add_argument("given", nargs="*", metavar="SEED", help="these seeds: 7, or 100-120 (default: --seeds from --first on)")
-    p.add_argument("--seeds", type=int, metavar="N", help=f"how many worlds (default {DEFAULT_SEEDS})")
-    p.add_argument("--first", type=int, metavar="N", help="the first seed (default: the plan's, or 1)")
-    p.add_argument("--jobs", type=int, metavar="N", help="processes at a time (default: one a processor)")
-    p.add_argument("--scenario", metavar="FILE|NAME", help="this world (docs/formats/scenario.md) instead of a drawn one; without seeds: with its own")
+    p.add_argument("given", nargs="*", metavar="SEED", help="the seeds to run, such as 7 or 100-120 (default: --seeds seeds, starting at --first)")
+    p.add_argument("--seeds", type=int, metavar="N", help=f"the number of seeds to run (default {DEFAULT_SEEDS})")
+    p.add_argument("--first", "--first-seed", type=int, metavar="N", help="the first seed (default: the seed in the plan, or 1)")
+    p.add_argument("--jobs", type=int, metavar="N", help="the number of parallel processes (default: one per CPU)")
+    p.add_argument("--scenario", metavar="FILE|NAME", help="run this scenario instead of a generated one, with its own seed unless seeds are given (see docs/formats/scenario.md)")
     add_world_options(p)
-    p.add_argument("--twice", action="store_true", help="play every seed twice and compare (default: one in twenty, drawn)")
-    p.add_argument("--marks", action="store_true", help="list the rare branches that were reached, and those that never were")
-    p.add_argument("--until-fail", action="store_true", help="stop at the first world that does not pass")
-    p.add_argument("--keep", action="store_true", help="store the worlds that passed, too")
-    p.add_argument("--limit", default="180s", metavar="T", help="real time after which a silent world counts as a harness failure (default 180s)")
-    p.add_argument("--out", metavar="DIR", help="where to store (default runs/<time>-sim)")
-    p.add_argument("--json", action="store_true", help="print one JSON object a seed")
+    p.add_argument("--twice", "--check-determinism", action="store_true", help="run every seed twice and compare the runs (default: a random one in twenty)")
+    p.add_argument("--marks", "--coverage", action="store_true", help="list the rare code branches that were reached and those that were not")
+    p.add_argument("--until-fail", action="store_true", help="stop at the first run that does not pass")
+    p.add_argument("--keep", action="store_true", help="also store the runs that pass")
+    p.add_argument("--limit", "--timeout", default="180s", metavar="T", help="the wall-clock time after which an unresponsive simulation counts as a harness failure (default 180s)")
+    p.add_argument("--out", metavar="DIR", help="the output directory (default runs/<time>-sim)")
+    p.add_argument("--json", action="store_true", help="print one JSON object per seed")
     return p
 
 
 def add_world_options(p) -> None:
     """What shapes a drawn world; `replay` takes the same."""
-    p.add_argument("--time", metavar="T", help="simulated time of each world (default: drawn)")
-    p.add_argument("--plan", metavar="FILE|NAME", help="fault plan: a file or a built-in name (default: each seed draws its own)")
-    p.add_argument("--workload", choices=[c for c in workloads.CHOICES if c != "full"], help="what clients do (default: drawn)")
-    p.add_argument("--group-protocol", choices=group_protocol.CHOICES, help="what the members of group and eos speak (default: drawn)")
-    p.add_argument("--nodes", type=int, metavar="N", help="brokers (default: drawn)")
-    p.add_argument("--plain", action="store_true", help="three nodes and default settings instead of a drawn world")
-    p.add_argument("--small", action="store_true", help="short worlds with strong faults")
-    p.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", dest="settings", help="a broker setting, Kafka's name")
-    p.add_argument("--mutate", action="append", default=[], metavar="NAME", help="switch a known bug on")
+    p.add_argument("--time", metavar="T", help="the simulated duration of each run (default: random)")
+    p.add_argument("--plan", metavar="FILE|NAME", help="the fault plan: a file, or a name from `./ordeal plans` (default: generated from the seed)")
+    p.add_argument("--workload", choices=[c for c in workloads.CHOICES if c != "full"], help="the client workload (default: random)")
+    p.add_argument("--group-protocol", choices=group_protocol.CHOICES, help="the group protocol of the group and eos workloads (default: random)")
+    p.add_argument("--nodes", "--brokers", type=int, metavar="N", help="the number of brokers (default: random)")
+    p.add_argument("--plain", "--default-settings", action="store_true", help="use three brokers and default settings instead of random ones")
+    p.add_argument("--small", action="store_true", help="generate short runs with severe faults")
+    p.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", dest="settings", help="set a broker setting, by its Kafka name; can be repeated")
+    p.add_argument("--mutate", action="append", default=[], metavar="NAME", help="enable a mutation, which injects a known bug; can be repeated")
 
 
 def seeds_of(arguments) -> list[int]:
     if arguments.given and (arguments.seeds is not None or arguments.first is not None):
-        raise usage("seeds are given twice: as a list, and with --seeds or --first")
+        raise usage("a list of seeds cannot be combined with --seeds or --first")
     if arguments.given:
         return simulator.seeds_of(arguments.given)
     wanted, first = DEFAULT_SEEDS if arguments.seeds is None else arguments.seeds, 1 if arguments.first is None else arguments.first
     if wanted < 1 or first < 0:
-        raise usage("--seeds must be at least 1 and --first not negative")
+        raise usage("--seeds must be at least 1, and --first must not be negative")
     return simulator.seed_range(first, wanted)
 
 
@@ -70,7 +70,7 @@ def main(arguments, terminal) -> int:
     if arguments.jobs is not None and arguments.jobs < 1:
         raise usage("--jobs must be at least 1")
     if arguments.scenario and (more := [w for w in ("time", "plan", "workload", "group_protocol", "nodes", "plain", "small", "settings") if getattr(arguments, w)]):
-        raise usage(f"--{'set' if more[0] == 'settings' else more[0].replace('_', '-')}: a scenario says that itself", f"edit {arguments.scenario}, or leave --scenario out")
+        raise usage(f"--{'set' if more[0] == 'settings' else more[0].replace('_', '-')} cannot be combined with --scenario, which sets it", f"edit {arguments.scenario}, or omit --scenario")
     limit_s = seconds_of(arguments.limit, "--limit")
     own_seed = arguments.scenario and not (arguments.given or arguments.seeds or arguments.first)
     seeds = [] if own_seed else seeds_of(arguments)
@@ -115,7 +115,7 @@ def finish(arguments, terminal, rows: list[dict], counts: dict, folder: Path) ->
             marks.show(terminal, counts)
     tally = ", ".join(f"{codes.count(code)} {word}" for code, word in WORDS.items() if codes.count(code))
     bad = next((row for row in rows if row["exit"] == worst(codes)), None) if worst(codes) != PASS else None
-    terminal.line(f"{count(len(codes), 'world')}: {tally} · {paths.shown(page)}")
+    terminal.line(f"{count(len(codes), 'simulation')}: {tally} · {paths.shown(page)}")
     if bad:
         terminal.line(f"  next: {bad['again']}")
     return worst(codes)
@@ -134,7 +134,7 @@ def _render(row: dict, terminal) -> None:
         try:
             row["report"] = str(verdict.render(folder))
         except (OSError, ValueError, KeyError, TypeError) as error:
-            terminal.line(f"  seed {row['seed']}: its report could not be drawn: {error!r}")
+            terminal.line(f"  seed {row['seed']}: its report could not be rendered: {error!r}")
 
 
 def _small(row: dict) -> dict:

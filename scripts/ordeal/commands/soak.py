@@ -22,28 +22,28 @@ from ordeal.toolchain import build
 from ordeal.trial import options
 from ordeal.trial.trial import Trial
 
-OWN_OPTIONS = ("--trials", "--hours", "--first", "--name", "--seed")  # no part of the command that repeats one trial
+OWN_OPTIONS = ("--trials", "--hours", "--first", "--first-seed", "--name", "--seed")  # no part of the command that repeats one trial
 
 
 def parser() -> Parser:
-    p = Parser("soak", "Many trials, one seed after another, each with all options of `ordeal run`; with --sim many simulated worlds instead. "
-               "Resumable.",
+    p = Parser("soak", "Run many trials with consecutive seeds, or many simulations with --sim. Every option of `ordeal run` is "
+                       "accepted. Results are recorded in a ledger, so an interrupted soak test resumes where it stopped.",
                "  ./ordeal soak --trials 10 --time 90s\n  ./ordeal soak --name night --hours 8 --plan kills\n  ./ordeal soak --sim --seeds 1000 --jobs 2 --ledger")
-    p.add_argument("--trials", type=int, default=10, metavar="N", help="how many (default 10)")
-    p.add_argument("--hours", type=float, metavar="H", help="start no trial after so many hours")
-    p.add_argument("--first", type=int, metavar="N", help="the first seed (default 1; with --ledger: behind the last one that this commit went through)")
-    p.add_argument("--name", default="default", help="names the ledger; the same name resumes (default: default)")
-    p.add_argument("--sim", action="store_true", help="simulated worlds, each drawn from its seed, instead of trials on real processes")
-    p.add_argument("--seeds", type=int, metavar="N", help="with --sim: how many worlds (default 1000)")
-    p.add_argument("--jobs", type=int, metavar="N", help="with --sim: processes at a time (default: one a processor)")
-    p.add_argument("--ledger", action="store_true", help="with --sim: enter the seeds into docs/ledger.json, for this commit")
+    p.add_argument("--trials", type=int, default=10, metavar="N", help="the number of trials (default 10)")
+    p.add_argument("--hours", type=float, metavar="H", help="start no new trial after this many hours")
+    p.add_argument("--first", "--first-seed", type=int, metavar="N", help="the first seed (default 1; with --ledger, the seed after the last one recorded for this commit)")
+    p.add_argument("--name", default="default", help="the name of the ledger; use the same name to resume (default: default)")
+    p.add_argument("--sim", action="store_true", help="run generated simulations instead of trials on real processes")
+    p.add_argument("--seeds", type=int, metavar="N", help="with --sim: the number of seeds (default 1000)")
+    p.add_argument("--jobs", type=int, metavar="N", help="with --sim: the number of parallel processes (default: one per CPU)")
+    p.add_argument("--ledger", action="store_true", help="with --sim: record the seeds for this commit in docs/ledger.json")
     options.add_trial_options(p)
     return p
 
 
 def main(arguments, terminal) -> int:
     if (arguments.jobs is not None and arguments.jobs < 1) or (arguments.first is not None and arguments.first < 0):
-        raise usage("--jobs must be at least 1 and --first not negative")
+        raise usage("--jobs must be at least 1, and --first must not be negative")
     if arguments.sim:
         from ordeal.sim import soak
 
@@ -119,7 +119,7 @@ def finish(arguments, terminal, rows: list[dict], folder: Path) -> int:
     kinds = ", ".join(f"{n} {kind}" for kind, n in sorted(faults.items()))
     terminal.line()
     terminal.line(f"{count(len(rows), 'trial')}: {tally['passed']} passed, {tally['failed']} failed, {tally['unknown']} unknown, "
-                  f"{tally['harness failed']} harness failed · {count(sum(faults.values()), 'fault')} took hold ({kinds or 'none'})")
+                  f"{tally['harness failed']} harness failed · {count(sum(faults.values()), 'fault')} took effect ({kinds or 'none'})")
     bad = next((row for row in rows if row["exit"] in (VIOLATION, HARNESS, UNKNOWN)), None)
     terminal.line(f"next: open {paths.shown(Path(bad['folder']) / 'report.html')}" if bad else f"ledger: {paths.shown(folder / 'ledger.jsonl')}")
     return worst(codes)

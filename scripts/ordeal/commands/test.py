@@ -16,16 +16,17 @@ from ordeal.toolchain import build
 
 def parser() -> Parser:
     names = ", ".join(s.name for s in suites.SUITES)
-    p = Parser("test", "Run the tests. Each suite is a step with its time; what failed is shown in full.",
+    p = Parser("test", "Run Ordeal's tests. The command prints the duration of each suite and the full output of each failure.",
                "  ./ordeal test --quick\n  ./ordeal test unit browser --junit build/tests.xml\n"
-               "  ./ordeal test broker/log/append.cpp      what stands beside it or above, and builds only that\n  ./ordeal test --changed")
-    p.add_argument("what", nargs="*", metavar="SUITE|PATH", help=f"only these suites: {names}; or the tests of these files and folders (default: all)")
-    p.add_argument("--changed", action="store_true", help="the tests of what differs from the last commit")
+               "  ./ordeal test broker/log/append.cpp\n  ./ordeal test --changed")
+    p.add_argument("what", nargs="*", metavar="SUITE|PATH", help=f"run only these suites ({names}), or build and run only the tests nearest to these files and directories "
+                        "(default: all)")
+    p.add_argument("--changed", action="store_true", help="run the tests of the files that differ from the last commit")
     depth = p.add_mutually_exclusive_group()
-    depth.add_argument("--quick", action="store_true", help="the subset that takes minutes")
-    depth.add_argument("--long", action="store_true", help="also the trials that are left out otherwise, so that the tests take no longer than 40 minutes")
-    p.add_argument("--junit", metavar="FILE", help="write the outcome as JUnit XML too")
-    p.add_argument("--json", action="store_true", help="print the outcome as JSON")
+    depth.add_argument("--quick", action="store_true", help="run a subset that takes a few minutes")
+    depth.add_argument("--long", action="store_true", help="also run the long trials, which the default run omits to stay within 40 minutes")
+    p.add_argument("--junit", metavar="FILE", help="also write the results to this file, as JUnit XML")
+    p.add_argument("--json", action="store_true", help="print the results as JSON")
     return p
 
 
@@ -52,8 +53,8 @@ def _beside(terminal: Terminal, level: str, files: list[str], changed: list[str]
     chosen = selection.choose([*files, *changed], table)
     for name in chosen.alone:
         if name in files:
-            raise usage(f"no test stands beside {name} or above it", "./ordeal test runs them all")
-        terminal.line(f"  {name} has no test beside it or above")
+            raise usage(f"there is no test for {name} in its directory or a parent directory", "./ordeal test runs all tests")
+        terminal.line(f"  {name} has no test in its directory or a parent directory")
     if targets := chosen.targets():  # none would mean everything
         build.ensure(terminal, targets)
     outcomes = []
@@ -69,7 +70,7 @@ def _changed() -> list[str]:
     command = ["git", "status", "--porcelain", "-z", "--no-renames", "--untracked-files=all"]
     done = subprocess.run(command, cwd=paths.ROOT, capture_output=True, text=True)
     if done.returncode != 0:
-        raise OrdealError("git does not say what has changed", "name the files instead", detail=done.stderr)
+        raise OrdealError("git could not list the changed files", "name the files instead", detail=done.stderr)
     return [line[3:] for line in done.stdout.split("\0") if line]
 
 
@@ -84,9 +85,9 @@ def _sum(arguments: argparse.Namespace, terminal: Terminal, outcomes: list[suite
                           "slowest": [{"seconds": round(took, 2), "name": name} for took, name in slowest]}))
     terminal.line()
     if slowest:
-        terminal.line("the slowest:")
+        terminal.line("slowest tests:")
         for took, name in slowest:
             terminal.line(f"  {seconds(took):>9}  {name}")
-    terminal.line(f"tests took {seconds(took_s)}{f'; {skipped} skipped' if skipped else ''}" + ("; next: mend what is shown above" if failed else ""))
+    terminal.line(f"tests took {seconds(took_s)}{f'; {skipped} skipped' if skipped else ''}" + ("; next: fix the failures above" if failed else ""))
     terminal.line(f"{passed} passed, {failed} failed")
     return 1 if failed else 0

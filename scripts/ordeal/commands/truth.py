@@ -18,18 +18,19 @@ RECORD = paths.ROOT / "docs" / "truth.json"
 
 
 def parser() -> Parser:
-    p = Parser("truth", "Trials of configurations whose fate is known beforehand, one after the other: acks, idempotence, min ISR, replicas and unclean "
-               "election, or a pipeline's order of fetch, process and commit, under kills, pauses and partitions. Some must lose acknowledged writes and the checker must find them; the others must not. "
-               "Interrupted, it goes on where it stopped.",
+    p = Parser("truth", "Test the checker against configurations whose outcome is known in advance. The trials vary acks, idempotence, "
+                        "min.insync.replicas, the replication factor, unclean leader election and a pipeline's delivery semantics, under "
+                        "kills, pauses and network partitions. Some configurations must lose acknowledged writes, and the checker must "
+                        "detect the loss. The others must lose nothing. An interrupted run resumes where it stopped.",
                "  ./ordeal truth --target kafka\n  ./ordeal truth --only acks1 --only unclean\n  ./ordeal truth --record")
-    p.add_argument("--target", choices=truth.TARGETS, help="only this broker (default: both)")
-    p.add_argument("--only", action="append", default=[], metavar="NAME", help=f"only this configuration: {', '.join(c.name for c in truth.CONFIGS)}")
-    p.add_argument("--time", default="90s", metavar="T", help="how long each is driven and broken (default 90s; under 70s the drawn faults have no room)")
-    p.add_argument("--seed", type=int, default=1, metavar="N", help="draws the faults after the scripted ones (default 1)")
-    p.add_argument("--afresh", action="store_true", help="also those that the ledger has already")
-    p.add_argument("--keep", action="store_true", help="keep the folder of a trial that ended as it had to")
-    p.add_argument("--record", action="store_true", help="enter the rows into docs/truth.json and the table of docs/truth.md")
-    p.add_argument("--json", action="store_true", help="print one JSON object a row")
+    p.add_argument("--target", choices=truth.TARGETS, help="test only this broker (default: both)")
+    p.add_argument("--only", action="append", default=[], metavar="NAME", help=f"run only this configuration; can be repeated: {', '.join(c.name for c in truth.CONFIGS)}")
+    p.add_argument("--time", default="90s", metavar="T", help="the duration of each trial (default 90s; below 70s there is no time for the random faults)")
+    p.add_argument("--seed", type=int, default=1, metavar="N", help="the seed of the random faults that follow the scripted ones (default 1)")
+    p.add_argument("--afresh", "--rerun", action="store_true", help="also rerun the configurations that are already in the ledger")
+    p.add_argument("--keep", action="store_true", help="keep the run directory of a trial that had the expected outcome")
+    p.add_argument("--record", action="store_true", help="record the results in docs/truth.json and in the table of docs/evidence/ground-truth.md")
+    p.add_argument("--json", action="store_true", help="print one JSON object per configuration")
     return p
 
 

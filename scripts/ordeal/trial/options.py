@@ -33,37 +33,40 @@ PLAN_CLUSTER = {"nodes": "nodes", "min_isr": "min_isr", "rf": "rf", "durability"
 def add_trial_options(p) -> None:
     """Options without a default here have one in DEFAULTS; None means `not given`, so that a plan may decide."""
     targets.add_options(p)
-    p.add_argument("--seed", type=int, metavar="N", help="draws the faults and the load (default: a random one, printed)")
-    p.add_argument("--time", metavar="T", help="how long to drive and break: 60s, 2m (default 60s)")
-    p.add_argument("--plan", metavar="FILE|NAME", help=f"fault plan: a file, or one of {', '.join(plan_names())} (default mixed; with --app, app)")
-    p.add_argument("--nodes", type=int, metavar="N", help=f"brokers, 1 to {MAX_NODES} (default 3)")
-    p.add_argument("--acks", choices=("0", "1", "all"), help="what producers wait for (default all)")
-    p.add_argument("--idempotence", dest="idempotence", action="store_true", default=None, help="idempotent producers (default)")
-    p.add_argument("--no-idempotence", dest="idempotence", action="store_false", help="plain producers")
+    p.add_argument("--seed", type=int, metavar="N", help="the seed that generates the faults and the workload (default: random, and printed)")
+    p.add_argument("--time", metavar="T", help="how long the workload and the faults run, such as 90s or 2m (default 60s)")
+    p.add_argument("--plan", metavar="FILE|NAME", help="the fault plan: a file, or a name from `./ordeal plans` (default mixed, or app with --app)")
+    p.add_argument("--nodes", "--brokers", type=int, metavar="N", help=f"the number of brokers, 1 to {MAX_NODES} (default 3)")
+    p.add_argument("--acks", choices=("0", "1", "all"), help="the producers' acks setting (default all)")
+    p.add_argument("--idempotence", dest="idempotence", action="store_true", default=None, help="enable idempotent producers (default)")
+    p.add_argument("--no-idempotence", dest="idempotence", action="store_false", help="disable idempotent producers")
     p.add_argument("--min-isr", type=int, metavar="N", help="min.insync.replicas (default 2)")
-    p.add_argument("--rf", type=int, metavar="N", help="replicas of each partition (default 3)")
-    p.add_argument("--partitions", type=int, metavar="N", help="partitions of the topic (default 6)")
-    p.add_argument("--producers", type=int, metavar="N", help="producers over all client hosts (default 4)")
-    p.add_argument("--consumers", type=int, metavar="N", help="assigned consumers over all client hosts (default 4)")
-    p.add_argument("--clients", type=int, metavar="N", help="client hosts, each with its own network (default 2)")
-    p.add_argument("--rate", type=int, metavar="N", help="records a second over all producers (default 6000; 0: no limit); with --app its inputs (default 300)")
-    p.add_argument("--compression", choices=CODECS, help="codec of the producers (default none)")
-    p.add_argument("--client", choices=clients.CHOICES, help="which Kafka client drives (default librdkafka)")
-    p.add_argument("--client-version", metavar="V", help="with --client java: which release of kafka-clients (default the newest known here)")
-    p.add_argument("--librdkafka", metavar="FILE", help="drive with this build of librdkafka (a shared library) instead of the usual one")
-    p.add_argument("--workload", choices=workloads.CHOICES, help="what the clients do: full is log, eos and register beside one another (default, unless the plan or weak producers are about plain records); log writes and reads, eos carries records from topic to topic, "
-                   "group commits in a group, txn mixes sends and polls in transactions, register commits and fetches offsets")
-    p.add_argument("--order", choices=workloads.ORDERS, help="of a pipeline (full, eos): how fetch, process and commit follow one another (default exactly-once)")
-    p.add_argument("--group-protocol", choices=group_protocol.CHOICES, help="what the members of full, eos and group speak: classic (default), consumer (KIP-848), or either by chance")
-    p.add_argument("--workers", type=int, metavar="N", help="workers, members or clients of every workload but log, over all client hosts (default 4 to 8)")
-    p.add_argument("--durability", choices=("fsync", "page-cache"), help="what an acknowledgement waits for (default fsync; Kafka: page-cache)")
-    p.add_argument("--promise", choices=PROMISES, help="judge against this promise set (default: what the configuration declares); "
-                   f"with --app {', '.join(declaration.PROMISES)} are the program's (default: the strongest that it keeps is named)")
-    p.add_argument("--mutate", action="append", default=[], metavar="NAME", help="switch a known bug on in every broker, or in the clients (cli.*, with --client native)")
-    p.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", dest="settings", help="a broker setting, Kafka's name")
-    p.add_argument("--fail-fast", action="store_true", help="end the driving as soon as something is certainly broken; the full check judges as ever")
-    p.add_argument("--keep", action="store_true", help="keep the brokers' data after a pass")
-    p.add_argument("--out", metavar="DIR", help="the run's folder (default runs/<time>-<name>)")
+    p.add_argument("--rf", "--replication-factor", type=int, metavar="N", help="the replication factor (default 3)")
+    p.add_argument("--partitions", type=int, metavar="N", help="the number of partitions in the topic (default 6)")
+    p.add_argument("--producers", type=int, metavar="N", help="the total number of producers (default 4)")
+    p.add_argument("--consumers", type=int, metavar="N", help="the total number of consumers with manually assigned partitions (default 4)")
+    p.add_argument("--clients", "--client-hosts", type=int, metavar="N", help="the number of client hosts, each in its own network namespace (default 2)")
+    p.add_argument("--rate", type=int, metavar="N", help="the total records per second (default 6000; 0 means no limit); with --app, the input records per second (default 300)")
+    p.add_argument("--compression", choices=CODECS, help="the producers' compression codec (default none)")
+    p.add_argument("--client", choices=clients.CHOICES, help="the Kafka client that runs the workload (default librdkafka)")
+    p.add_argument("--client-version", metavar="V", help="with --client java: the version of kafka-clients (default: the newest that Ordeal knows)")
+    p.add_argument("--librdkafka", metavar="FILE", help="use this librdkafka shared library instead of the default one")
+    p.add_argument("--workload", choices=workloads.CHOICES, help="the client workload: log produces and consumes records, eos is a consume-transform-produce pipeline, group "
+                        "commits offsets in a consumer group, txn mixes sends and polls in transactions, register commits and fetches "
+                        "offsets, share consumes through a share group, and full runs log, eos and register together (default full; log "
+                        "if the plan has workload settings, or with --acks 0, --acks 1, --no-idempotence or --client native)")
+    p.add_argument("--order", "--delivery", choices=workloads.ORDERS, help="the delivery semantics of the pipeline in the full and eos workloads (default exactly-once)")
+    p.add_argument("--group-protocol", choices=group_protocol.CHOICES, help="the group protocol of the full, eos and group workloads: classic (default), consumer (KIP-848), or mixed for a random choice")
+    p.add_argument("--workers", type=int, metavar="N", help="the total number of workers, members or clients in each workload other than log (default 4 to 8)")
+    p.add_argument("--durability", choices=("fsync", "page-cache"), help="whether brokers fsync before they acknowledge a write (default fsync; page-cache for Apache Kafka)")
+    p.add_argument("--promise", "--guarantee", choices=PROMISES, help="the set of guarantees to check (default: those that the configuration provides); with --app, "
+                        f"{', '.join(declaration.PROMISES)} apply to the application (default: report the strongest one that it upholds)")
+    p.add_argument("--mutate", action="append", default=[], metavar="NAME", help="enable a mutation, which injects a known bug into every broker, or into the clients (cli.*, with --client "
+                        "native); can be repeated")
+    p.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", dest="settings", help="set a broker setting, by its Kafka name; can be repeated")
+    p.add_argument("--fail-fast", action="store_true", help="stop the workload at the first definite violation; the full check still runs")
+    p.add_argument("--keep", action="store_true", help="keep the brokers' data even if the trial passes")
+    p.add_argument("--out", metavar="DIR", help="the run directory (default runs/<time>-<name>)")
     p.add_argument("--json", action="store_true", help="print the verdict as JSON on stdout; progress goes to stderr")
     declaration.add_options(p)
 
@@ -216,7 +219,8 @@ def _scenario(arguments, target) -> scenarios.Scenario | None:
 
 
 def add_scenario_option(p) -> None:
-    p.add_argument("--scenario", metavar="FILE|NAME", help="play a scenario, as ./ordeal sim does: its cluster, load and script (--time: at most so long, default 10m)")
+    p.add_argument("--scenario", metavar="FILE|NAME", help="run a scenario, which defines the cluster, the workload and a script of faults; --time then limits its duration "
+                        "(default 10m)")
 
 
 def _usual_workload(arguments, workload: dict) -> str:

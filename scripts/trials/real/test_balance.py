@@ -42,7 +42,7 @@ def test_a_new_broker_gets_its_share_and_is_emptied_again(grown, tmp_path):
 
     stopped = start(tmp_path, *balance, "--execute", "--throttle", "1k")
     until(lambda: placed.asked(grown).moving(), 30, "the moves have begun")
-    assert "the same command waits for them" in kill(stopped, signal.SIGINT)
+    assert "run the same command again to wait for them" in kill(stopped, signal.SIGINT)
     assert placed.asked(grown).moving()
     done = ordeal(tmp_path, *balance, "--execute", "--throttle", "100M")
     assert done.returncode == 0, told(done)
@@ -74,7 +74,7 @@ def test_what_cannot_be_done_is_said_and_changes_nothing(grown, tmp_path):
         (("--drain", "9"), 64, "--drain 9: the brokers are 1, 2, 3, 4"),
         (("--drain", "3", "--drain", "4", "--execute"), 64, "t-0 has 3 replicas, and 2 brokers would be left"),
         (("--topic", "tt"), 64, "there is no such topic; did you mean t?"),
-        (("--throttle", "fast", "--execute"), 64, "--throttle fast: write bytes a second"),
+        (("--throttle", "fast", "--execute"), 64, "--throttle fast: expected bytes per second"),
         (("--unregister",), 64, "--unregister needs --execute"),
         (("--bootstrap", "127.0.0.1:1"), 3, "no broker answers on port 1"),
     ):

@@ -1,0 +1,167 @@
+"""Describes the faults and the built-in plans to users.
+
+`ordeal-nemesis` is the source for which faults exist, their parameters and where they are supported. This module adds the
+descriptions, and a test checks that the two agree.
+"""
+
+import subprocess
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from ordeal import paths, plans
+from ordeal.errors import OrdealError
+
+LINKS = "`from` and `to` for one direction, or a set of nodes for all its links"
+
+# The targets and the effect of each fault.
+DESCRIPTIONS = {
+    "net.partition": ("depend on `shape`", "Drops all traffic between two groups of hosts, in both directions."),
+    "net.simplex": ("`from` and `to`, or a set of nodes with `direction`", "Drops traffic in one direction only."),
+    "net.delay": (LINKS, "Delays all traffic on the links. It needs `by` or `jitter`."),
+    "net.clog": (LINKS, "Delivers nothing on the links until the fault is healed."),
+    "net.reset": (LINKS, "Resets every connection on the links when the fault begins."),
+    "net.half_open": (LINKS, "Makes the `from` end forget its connections. The other end notices when it next sends."),
+    "net.refuse": ("nodes", "Refuses new connections."),
+    "net.message": (
+        "`from` and `to`; an omitted end matches every host",
+        "Delays, drops or duplicates individual requests or responses. Later messages on the connection stay in order.",
+    ),
+    "proc.kill": ("nodes", "Kills the process with SIGKILL. The process restarts when the fault is healed."),
+    "proc.pause": ("nodes", "Pauses the process with SIGSTOP. The process resumes when the fault is healed."),
+    "proc.restart": ("nodes", "Stops the process with SIGTERM and starts it again. The default `hold` is 0s."),
+    "proc.start": (
+        "`spare`",
+        "Starts one more instance of your application. The instance gets SIGTERM when the fault is healed. Simulations do not support it.",
+    ),
+    "node.crash": ("nodes", "Crashes the machine during a file operation. The node goes silent and loses its unsynced data."),
+    "node.power_cut": ("nodes", "Cuts the machine's power. The node goes silent and loses its unsynced data."),
+    "node.amnesia": ("nodes", "Cuts the machine's power and replaces its disk with an empty one. It restarts as after `proc.kill`."),
+    "disk.eio": ("nodes", "Fails file operations without any effect on the file. The default `op` is `write`."),
+    "disk.short_write": ("nodes", "Fails writes after part of the data is written."),
+    "disk.full": ("nodes", "Fills the disk."),
+    "disk.slow": ("nodes", "Slows down file operations. It needs `by`, and the default `op` is `sync`."),
+    "disk.stall": ("nodes", "Blocks file operations until the fault is healed. The default `op` is `sync`."),
+    "disk.fsync_lie": ("nodes", "Makes fsync report success without persisting anything."),
+    "disk.bitflip": ("nodes", "Flips one bit in a file."),
+    "disk.wipe": ("nodes that are down", "Replaces the disk with an empty one."),
+    "clock.jump": ("nodes", "Shifts the wall clock until the fault is healed. It needs `offset`."),
+    "clock.drift": ("nodes", "Makes the wall clock run fast or slow. It needs `ppm`."),
+    "partition.elect": ("a partition role, or none", "Sends an ElectLeaders request for the preferred replica. It is instantaneous."),
+    "partition.move": (
+        "a partition role",
+        "Reassigns one replica to a random node that has none. If there is no such node, the replica is removed, provided that two "
+        "replicas and `min.insync.replicas` remain. Healing requests the original assignment. Neither step waits for the data to be "
+        "copied.",
+    ),
+    "quorum.voters": (
+        "nodes",
+        "Adds or removes voters of the metadata quorum, one at a time. At least three voters remain. It is instantaneous.",
+    ),
+    "clients.pause": ("none", "Stops all producers from sending new records."),
+    "topic.set": ("none", "Changes topic settings until the fault is healed. It needs `set`."),
+}
+
+PARAMETERS = {
+    "action": "`delay` (default), `drop`, `duplicate`, or `hold` until the step ends; simulations also support `damage`, which corrupts it",
+    "api": "the API to match, such as `Fetch`, `raft_append` or `alter_partition` (default: any)",
+    "at": "`byte` flips at position `byte`, and `value` inside a record value, in the first matching file (default: a random position)",
+    "back": "`false` leaves the new assignment in place when the fault is healed",
+    "bit": "the bit to flip when `at` is given, 0 to 7 (default 3)",
+    "by": "the added delay",
+    "byte": "the position in the file for `at: byte`; a negative position counts from the end",
+    "call": "crash during the Nth file operation from now that changes data (default: one of the next few)",
+    "change": "`add` or `remove`",
+    "clients": "`keep` or `cut`: whether clients can still reach the targets (default: depends on `shape`)",
+    "count": "the number of operations, or of messages per pair of hosts, to affect (default 1; faults that describe a state, such as "
+    "`disk.slow`, last until they are healed)",
+    "direction": "`out` (default) drops what the targets send, and `in` drops what they receive",
+    "error": "`io` (default) or `no_space`",
+    "jitter": "the maximum random delay on top of `by`",
+    "listeners": "affect only these listeners: a list of `client`, `replication` and `control` (default: all traffic)",
+    "offset": "the clock shift; `-90s` sets the clock back",
+    "one_in": "also reset the connection on one in this many writes (default 0: never); only simulations support it",
+    "op": "the file operation to affect, such as `read`, `write`, `sync`, `rename` or `any`",
+    "path": "affect only files whose path contains this text",
+    "ppm": "the drift in parts per million; a negative value slows the clock",
+    "process": "`true` crashes only the process, not the machine",
+    "purge": "`false` keeps the affected connections open at the heal, so that TCP delivers the stuck data late",
+    "reply": "`true` matches responses instead of requests",
+    "restart": "`false` leaves the node down when the fault is healed",
+    "restart_after": "the same as the step's `hold`",
+    "room": "the number of bytes that can still be written (default 0)",
+    "set": "the topic settings, such as `{retention.ms: 800}`",
+    "shape": "`isolate` (default), `brokers-not-clients`, `halves`, `link`, `bridge`, `ring` or `client-broker`",
+    "skip": "the number of matching operations or messages to let through first (default 0)",
+    "timeout": "how long to wait for a clean stop, for the node to serve again, or for a reassignment to be reverted (default 30s)",
+    "timers": "`true` also makes the node's timeouts drift",
+    "topic": "the topic (default: the topic of the step's partition)",
+    "transient": "`true` corrupts the data returned by `count` reads instead of the stored data",
+    "unclean": "`true` requests an unclean election, which may choose any replica",
+}
+
+
+@dataclass(frozen=True)
+class Fault:
+    name: str
+    description: str
+    targets: str
+    parameters: dict[str, str]
+    verified_by: str
+    real: bool  # whether a plan can inject it into real processes
+    why_not_real: str
+
+    @property
+    def summary(self) -> str:
+        return self.description.partition(". ")[0].removesuffix(".") + "."
+
+
+@dataclass(frozen=True)
+class BuiltinPlan:
+    name: str
+    description: str
+    faults: list[str]
+    real: bool  # whether real processes support all of its faults
+
+
+def printed_table(program: str, option: str) -> list[list[str]]:
+    """Runs a program that prints a Markdown table, and returns the cells of the rows below the header."""
+    done = subprocess.run([paths.binary(program), option], capture_output=True, text=True)
+    rows = [[cell.strip() for cell in line.split("|")[1:-1]] for line in done.stdout.splitlines()[2:]]
+    if done.returncode != 0 or not rows:
+        raise OrdealError(f"{program} {option} printed no table (exit code {done.returncode})", "./ordeal build", detail=done.stderr)
+    return rows
+
+
+def faults() -> list[Fault]:
+    """Returns all faults, grouped by the prefix of their names."""
+    found = {}
+    for quoted, parameters, verified_by, real in printed_table("ordeal-nemesis", "--faults"):
+        name = quoted.strip("`")
+        targets, description = DESCRIPTIONS[name]
+        described = {parameter: PARAMETERS[parameter] for parameter in parameters.split()}
+        found[name] = Fault(name, description, targets, described, verified_by, real == "yes", real.partition(": ")[2])
+    return [found[name] for name in DESCRIPTIONS]
+
+
+def plan_text(name: str) -> str:
+    return (paths.PLANS / f"{name}.yaml").read_text(encoding="utf-8")
+
+
+def builtin_plans() -> list[BuiltinPlan]:
+    real = {fault.name for fault in faults() if fault.real}
+    found = []
+    for name in plans.names():
+        fields = plans.parse(plan_text(name).encode(), name).fields
+        used = sorted(set(_fault_names([fields.get("steps"), fields.get("random")])))
+        found.append(BuiltinPlan(name, " ".join(fields["description"].split()), used, real.issuperset(used)))
+    return found
+
+
+def _fault_names(node: object) -> Iterator[str]:
+    if isinstance(node, dict):
+        if "do" in node:
+            yield node["do"]
+        node = list(node.values())
+    if isinstance(node, list):
+        for item in node:
+            yield from _fault_names(item)
