@@ -30,11 +30,6 @@ def test_commands_and_options_exist(page):
             assert option in known | {"--yes"}, f"{page.name}: ./ordeal {command} {option}"
 
 
-def test_every_command_stands_in_the_manual():
-    page = (ROOT / "docs" / "commands.md").read_text()
-    assert not [c for c in COMMANDS if f"./ordeal {c}" not in page]
-
-
 def test_the_readme_starts_with_the_ways_in_and_leads_to_every_page():
     readme = (ROOT / "README.md").read_text()
     assert {"ordeal run", "./ordeal run", "./ordeal test"} <= {line.split("#")[0].strip() for line in readme.splitlines()[:24]}

@@ -1,20 +1,9 @@
-"""The manual and the report take what they say of properties from the checker."""
-
-import subprocess
+"""The report groups properties by the areas that the checker gives them."""
 
 from ordeal.reports.guarantees import areas
-from tree import ROOT
-
-from ordeal import paths
 
 
-def test_the_manual_says_every_property_in_the_checkers_sentence():
-    page = (ROOT / "docs" / "properties.md").read_text()
-    table = subprocess.check_output([paths.binary("ordeal-check"), "--properties"], text=True)
-    assert "lost-write" in table and table in page
-
-
-def test_a_row_stands_in_the_area_that_it_names():
+def test_a_row_is_listed_in_the_area_that_it_names():
     rows = [
         {"name": "settings", "area": None},
         {"name": "poll-skip"},

@@ -27,8 +27,17 @@ def parser() -> Parser:
         "  ./ordeal balance --drain 3 --execute --unregister",
     )
     p.add_argument("--bootstrap", default="localhost:9092", metavar="HOST:PORT,...", help="the bootstrap servers (default localhost:9092)")
-    p.add_argument("--drain", type=int, action="append", default=[], metavar="ID", help="move all replicas off this broker, which may be down; can be repeated")
-    p.add_argument("--topic", action="append", default=[], metavar="NAME", help="balance only this topic; can be repeated (default: all topics)")
+    p.add_argument(
+        "--drain",
+        type=int,
+        action="append",
+        default=[],
+        metavar="ID",
+        help="move all replicas off this broker, which may be down; can be repeated",
+    )
+    p.add_argument(
+        "--topic", action="append", default=[], metavar="NAME", help="balance only this topic; can be repeated (default: all topics)"
+    )
     p.add_argument("--execute", action="store_true", help="execute the reassignments, wait for them, and elect the preferred leaders")
     p.add_argument("--throttle", metavar="BYTES", help="limit replication to or from each broker to this many bytes per second: 500k, 50M")
     p.add_argument("--unregister", action="store_true", help="afterwards, wait until the drained brokers stop, and unregister them")
@@ -51,7 +60,9 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
         if not arguments.execute:
             raise
         raise OrdealError(
-            "interrupted; reassignments in progress continue, and any throttle remains in place", "run the same command again to wait for them and finish", INTERRUPTED
+            "interrupted; reassignments in progress continue, and any throttle remains in place",
+            "run the same command again to wait for them and finish",
+            INTERRUPTED,
         ) from None
     return 0
 
@@ -59,7 +70,10 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
 def _balance(cluster: Cluster, arguments: argparse.Namespace, rate: int | None, terminal: Terminal) -> None:
     began, earlier = time.monotonic(), cluster.moving()
     if earlier and not arguments.execute:
-        raise OrdealError(f"reassignments are in progress, for example of {name_of(min(earlier))}", "wait for them to finish, or add --execute, which waits")
+        raise OrdealError(
+            f"reassignments are in progress, for example of {name_of(min(earlier))}",
+            "wait for them to finish, or add --execute, which waits",
+        )
     if earlier and rate:
         execution.limit_rates(cluster, rate)
     execution.await_moves(cluster, terminal)

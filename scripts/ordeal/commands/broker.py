@@ -21,13 +21,45 @@ def parser() -> Parser:
         "  ./ordeal broker\n  ./ordeal broker --nodes 3 --topic orders:12 --set log.retention.hours=1\n  ./ordeal broker --health",
     )
     p.add_argument("--nodes", "--brokers", type=int, default=1, metavar="N", help="the number of brokers (default 1)")
-    p.add_argument("--port", type=int, default=9092, metavar="N", help="the port of the first broker; the others use the following ports (default 9092; 0 picks free ports)")
-    p.add_argument("--host", default="", metavar="ADDRESS", help="the address to listen on (default 127.0.0.1); the broker has no TLS or authentication")
-    p.add_argument("--advertise", default="", metavar="NAME[:PORT]", help="the address that is advertised to clients (default: the listen address)")
-    p.add_argument("--data", metavar="DIR", help="store the data in this directory, and serve any data already in it (default: a temporary directory)")
-    p.add_argument("--topic", action="append", default=[], metavar="NAME[:PARTITIONS]", help="create this topic before printing the ready line; can be repeated")
-    p.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", dest="settings", help="set a broker setting, by its Kafka name; can be repeated")
-    p.add_argument("--health", action="store_true", help="check a running cluster instead: exit 0 if --nodes brokers are serving at --port, otherwise 3")
+    p.add_argument(
+        "--port",
+        type=int,
+        default=9092,
+        metavar="N",
+        help="the port of the first broker; the others use the following ports (default 9092; 0 picks free ports)",
+    )
+    p.add_argument(
+        "--host",
+        default="",
+        metavar="ADDRESS",
+        help="the address to listen on (default 127.0.0.1); the broker has no TLS or authentication",
+    )
+    p.add_argument(
+        "--advertise", default="", metavar="NAME[:PORT]", help="the address that is advertised to clients (default: the listen address)"
+    )
+    p.add_argument(
+        "--data", metavar="DIR", help="store the data in this directory, and serve any data already in it (default: a temporary directory)"
+    )
+    p.add_argument(
+        "--topic",
+        action="append",
+        default=[],
+        metavar="NAME[:PARTITIONS]",
+        help="create this topic before printing the ready line; can be repeated",
+    )
+    p.add_argument(
+        "--set",
+        action="append",
+        default=[],
+        metavar="KEY=VALUE",
+        dest="settings",
+        help="set a broker setting, by its Kafka name; can be repeated",
+    )
+    p.add_argument(
+        "--health",
+        action="store_true",
+        help="check a running cluster instead: exit 0 if --nodes brokers are serving at --port, otherwise 3",
+    )
     p.add_argument("--json", action="store_true", help="print the ready line as JSON")
     return p
 

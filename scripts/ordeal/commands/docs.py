@@ -4,11 +4,12 @@ import argparse
 import importlib
 import json
 
-from ordeal import build, paths
+from ordeal import paths
 from ordeal.cli import COMMANDS, OF_A_CHECKOUT, Parser
 from ordeal.dev import reference
 from ordeal.errors import PASS, VIOLATION
 from ordeal.terminal import Terminal
+from ordeal.toolchain import build
 
 
 def parser() -> Parser:

@@ -4,12 +4,12 @@ import argparse
 import json
 from dataclasses import asdict
 
-from ordeal import build, plans
 from ordeal.cli import Parser
 from ordeal.commands import listing
-from ordeal.config import catalog
+from ordeal.config import catalog, plans
 from ordeal.errors import PASS, meant, usage
 from ordeal.terminal import Terminal
+from ordeal.toolchain import build
 
 
 def parser() -> Parser:

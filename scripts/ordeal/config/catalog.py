@@ -8,7 +8,8 @@ import subprocess
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from ordeal import paths, plans
+from ordeal import paths
+from ordeal.config import plans
 from ordeal.errors import OrdealError
 
 LINKS = "`from` and `to` for one direction, or a set of nodes for all its links"

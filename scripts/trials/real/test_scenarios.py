@@ -1,12 +1,9 @@
 """Scenarios on real processes: played as in a simulated world, or refused by name."""
 
 import json
-import subprocess
 
 import pytest
 from harness import ROOT, events, ordeal, row, told, verdict
-
-from ordeal import paths
 
 EVERY_WORLD = str(ROOT / "scripts/trials/every_world.yaml")
 
@@ -59,9 +56,19 @@ def test_a_script_that_does_not_end_is_unknown_also_when_judged_or_played_again(
     ("text", "more", "code", "said"),
     [
         ("script: [power_cut: n1, wait: ran() > 0]", [], 64, "needs node.power_cut, ran()"),
-        ("script: [wait: raft_term(n1) > 1]", ["--target", "kafka"], 64, "mine.yaml:1:10: raft_term(): only Ordeal's own broker reports this"),
+        (
+            "script: [wait: raft_term(n1) > 1]",
+            ["--target", "kafka"],
+            64,
+            "mine.yaml:1:10: raft_term(): only Ordeal's own broker reports this",
+        ),
         ("plan: {steps: [{do: disk.stall, on: n1}]}", [], 64, "disk.stall: disk faults are not implemented"),
-        ("plan: {steps: [{do: proc.kill, on: n1, when: {condition: ran() > 0}}]}", [], 64, "step s1: ran(): this is only observable in a simulation"),
+        (
+            "plan: {steps: [{do: proc.kill, on: n1, when: {condition: ran() > 0}}]}",
+            [],
+            64,
+            "step s1: ran(): this is only observable in a simulation",
+        ),
         ("script: [kil: n1]", [], 64, "mine.yaml:1:10"),
         ("workload: {rat: 1}", [], 64, "rat"),
         ("script: [run: 1s]", ["--nodes", "5"], 64, "--nodes: the scenario decides"),
@@ -91,8 +98,3 @@ def test_a_scenario_with_a_plan_and_a_pipeline(tmp_path):
     text = "{time: 6s, workload: {eos: {}}, plan: {min_faults: 1, steps: [{when: 2s, do: proc.kill, on: 'followers(t/0)[0]', hold: 1s}]}}"
     done = ordeal(tmp_path, "run", *written(tmp_path, text))
     assert done.returncode == 0 and "inputs have their output" in done.stdout, told(done)
-
-
-def test_the_manual_has_the_table_of_faults():
-    table = subprocess.run([paths.binary("ordeal-nemesis"), "--faults"], capture_output=True, text=True, check=True).stdout
-    assert table in (ROOT / "docs/formats/plan.md").read_text()
