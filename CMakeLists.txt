@@ -1,4 +1,4 @@
-# One library target a folder. The arrows between folders are ARCHITECTURE.md's and are
+# One library target per directory. The dependencies between them (docs/internals/architecture.md) are
 # enforced twice: by the link lines here and by scripts/tests over the include graph.
 cmake_minimum_required(VERSION 3.25)
 project(ordeal VERSION 0.1.0 LANGUAGES C CXX)

@@ -1,7 +1,7 @@
-"""The arrows between folders, as data. ARCHITECTURE.md draws them; test_include_graph.py enforces them.
+"""The arrows between folders, as data. docs/internals/architecture.md draws them; test_include_graph.py enforces them.
 
 A folder may include itself and what it lists here, nothing else. Reading a row aloud should sound right; when it does
-not, the design changed and ARCHITECTURE.md has to say so first.
+not, the design changed and docs/internals/architecture.md has to say so first.
 """
 
 from tree import ROOT

@@ -1,4 +1,4 @@
-"""Reads every #include "..." in the tree and fails on an arrow that ARCHITECTURE.md does not have.
+"""Reads every #include "..." in the tree and fails on an arrow that docs/internals/architecture.md does not have.
 
 The rules are in include_rules.py. The tests at the end feed the checks a wrong file each, so that a check that went
 blind is noticed.

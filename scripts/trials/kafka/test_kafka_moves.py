@@ -17,7 +17,7 @@ from ordeal.terminal import Terminal
 
 @pytest.mark.long
 def test_moves_and_reads_from_followers_lose_nothing_on_kafka(tmp_path):
-    """With the Java client: librdkafka now and then does lose writes there (docs/replicas.md)."""
+    """With the Java client: librdkafka now and then does lose writes there (docs/broker/reassignment.md)."""
     words = ("--target", "kafka", "--client", "java", "--plan", "moves", "--time", "30s", "--rate", "500", "--seed", "3")
     done = ordeal(tmp_path, "run", *words, timeout_s=900)
     assert done.returncode == 0, told(done)
