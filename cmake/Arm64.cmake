@@ -1,6 +1,6 @@
 # Cross-builds for arm64. ORDEAL_SYSROOT of the environment names a folder with Debian's arm64 packages unpacked.
 if(NOT IS_DIRECTORY "$ENV{ORDEAL_SYSROOT}/usr/lib/aarch64-linux-gnu")
-  message(FATAL_ERROR "ORDEAL_SYSROOT names no folder of arm64 packages: docs/install.md says how to make one")
+  message(FATAL_ERROR "ORDEAL_SYSROOT names no folder of arm64 packages: docs/start/install.md says how to make one")
 endif()
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)

@@ -4,7 +4,7 @@
         ./ordeal run --target docs/examples/command_target.py --plan kills
 
 The command is started once a node, in the node's network namespace and folder; the words in braces are filled in below.
-Copy it and put what your broker needs (files, exit codes, patience) where the command is made. docs/targets.md lists what
+Copy it and put what your broker needs (files, exit codes, patience) where the command is made. docs/reference/targets.md lists what
 else a target may say.
 """
 

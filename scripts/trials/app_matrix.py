@@ -1,4 +1,4 @@
-"""Tries right and wrong programs for every promise in default trials, and prints the table of docs/app-examples.md.
+"""Tries right and wrong programs for every promise in default trials, and prints the table that docs/guides/application.md summarises.
 
 .venv/bin/python scripts/trials/app_matrix.py FOLDER [--target kafka] [--seeds 20] [--jobs 3] [more options of ordeal run]
 Each trial is noted in FOLDER/ledger.jsonl, so a second start goes on where the first one ended.

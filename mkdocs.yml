@@ -1,0 +1,82 @@
+# `mkdocs serve` shows the manual, and `mkdocs build` writes it to build/site. scripts/tests/test_documents.py builds it too.
+site_name: Ordeal
+site_description: Fault injection for Kafka-protocol clusters
+site_dir: build/site
+use_directory_urls: false
+strict: true
+
+theme:
+  name: readthedocs
+  highlightjs: false
+  navigation_depth: 2
+
+exclude_docs: |
+  /examples/app/java/target/
+  /examples/app/go/service
+  __pycache__/
+
+markdown_extensions:
+  - toc:
+      permalink: true
+
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+
+nav:
+  - index.md
+  - changelog.md
+  - Start:
+      - start/install.md
+      - start/tutorial.md
+      - start/glossary.md
+  - Guides:
+      - guides/application.md
+      - guides/cluster.md
+      - guides/client.md
+      - guides/fault-plan.md
+      - guides/simulation.md
+      - guides/history.md
+      - guides/ci.md
+      - guides/test-broker.md
+  - Reference:
+      - reference/commands.md
+      - reference/faults.md
+      - reference/plans.md
+      - reference/guarantees.md
+      - reference/verdicts.md
+      - reference/workloads.md
+      - reference/targets.md
+      - reference/application.md
+      - reference/python.md
+      - reference/run-directory.md
+  - Formats:
+      - formats/plan.md
+      - formats/scenario.md
+      - formats/operations.md
+      - formats/adapter.md
+      - formats/verdict.md
+      - formats/trial.md
+      - formats/workload.md
+      - formats/history.md
+      - formats/nemesis.md
+      - formats/sim.md
+      - formats/app.md
+  - Broker:
+      - broker/settings.md
+      - broker/groups.md
+      - broker/share-groups.md
+      - broker/reassignment.md
+      - broker/differences.md
+  - Evidence:
+      - evidence/benchmarks.md
+      - evidence/known-bugs.md
+      - evidence/ground-truth.md
+      - evidence/simulation.md
+  - Internals:
+      - internals/architecture.md
+      - internals/broker-design.md
+      - internals/checker.md
+      - internals/contributing.md
