@@ -10,6 +10,9 @@ theme:
   highlightjs: false
   navigation_depth: 2
 
+extra_css:
+  - site.css
+
 exclude_docs: |
   /examples/app/java/target/
   /examples/app/go/service

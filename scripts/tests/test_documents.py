@@ -26,7 +26,7 @@ def test_links_lead_somewhere(page):
 
 @pytest.mark.parametrize("page", [*PAGES, WORKFLOW], ids=lambda p: str(p.relative_to(ROOT)))
 def test_commands_and_options_exist(page):
-    for command, rest in re.findall(r"(?:\./|`|\n)ordeal (?!trial )(\w+)([^\n`|\"]*)", page.read_text()):
+    for command, rest in re.findall(r"(?:\./|`|\n)ordeal (?!trial )([a-z]\w*)([^\n`|\"']*)", page.read_text()):
         assert command in COMMANDS, f"{page.name}: ./ordeal {command}"
         known = {o for a in importlib.import_module(f"ordeal.commands.{command}").parser()._actions for o in a.option_strings}
         for option in re.findall(r"(?<!\S)(--[a-z-]+)", rest.split("#")[0]):
