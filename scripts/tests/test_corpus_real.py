@@ -2,7 +2,7 @@
 
 import json
 
-from ordeal.trial import options
+from ordeal.config import plans
 from ordeal.validation import corpus_real
 
 BUG = "repl.count_diverging_fetch"
@@ -34,5 +34,5 @@ def test_a_line_cut_short_by_a_kill_is_no_event(tmp_path):
 
 
 def test_a_bug_has_a_built_in_plan_or_a_reason_why_not():
-    assert {real.plan for real in corpus_real.PLANS.values()} <= set(options.plan_names())
+    assert {real.plan for real in corpus_real.PLANS.values()} <= set(plans.names())
     assert not set(corpus_real.PLANS) & set(corpus_real.UNSHOWN)

@@ -13,9 +13,10 @@ from ordeal.testbed.containers import Containers
 OPTION = "--app-image"
 
 
-class Image:
-    def __init__(self, app: App, terminal: Terminal):
-        self.app, self.containers = app, Containers()
+class ContainerInstances(Instances):
+    def __init__(self, app: App, folder: Path, bootstrap: str, terminal: Terminal):
+        super().__init__(app, folder, bootstrap)
+        self.containers = Containers()
         self.containers.docker.engine(OPTION)
         found = self.containers.docker.run("image", "inspect", "--format", "{{.Id}}", "--", app.image, check=False)
         if found.returncode != 0:
@@ -23,31 +24,35 @@ class Image:
         self.id = found.stdout.strip()
         self.containers.make_ready(terminal, OPTION)
 
-    def prepare(self, instances: Instances) -> None:
-        with self.containers.making(instances.folder.parent):
-            for address, instance in instances.by_address.items():
+    def prepare(self) -> None:
+        super().prepare()
+        with self.containers.making(self.folder.parent):
+            for address, instance in self.by_address.items():
                 name = f"instance-{instance}"  # a JVM looks its own name up
-                log = instances.log(instance).with_name("holder.log")
+                log = self.log(instance).with_name("holder.log")
                 self.containers.hold(host_of(instance), log, "--hostname", name, "--add-host", f"{name}:{address}")
-            for instance in instances.numbers:
-                arguments = shlex.split(instances.line(self.app.command, instance))
-                self.containers.create(host_of(instance), *self._options(instances, instance), self.id, *arguments)
+            for instance in self.numbers:
+                arguments = shlex.split(self.line(self.app.command, instance))
+                self.containers.create(host_of(instance), *self._options(instance), self.id, *arguments)
 
-    def _options(self, instances: Instances, instance: int) -> list[str]:
+    def _options(self, instance: int) -> list[str]:
         """Its folders and its configuration are where they are outside, and open to whichever user the image runs as."""
-        values, options = instances.values(instance), []
+        values, options = self.values(instance), []
         for name, mode in (("state_dir", 0o777), ("shared_dir", 0o777), ("config", 0o644)):
             if name in values:
                 Path(values[name]).chmod(mode)
                 quoted = values[name].replace('"', '""')
                 options += ["--mount", f'type=bind,"source={quoted}","target={quoted}"']
-        variables = [f"{name}={value}" for name, value in instances.environment(instance).items()]
+        variables = [f"{name}={value}" for name, value in self.environment(instance).items()]
         variables += [name for name, value in self.app.env.items() if value is None]
         return options + [word for variable in variables for word in ("--env", variable)]
 
-    def hosts(self, instances: Instances) -> list[dict[str, str]]:
-        own = set(map(host_of, instances.numbers))
-        return [host | self.containers.place(host["id"]) if host["id"] in own else host for host in instances.hosts()]
+    def hosts(self) -> list[dict[str, str]]:
+        own = set(map(host_of, self.numbers))
+        return [host | self.containers.place(host["id"]) if host["id"] in own else host for host in super().hosts()]
 
-    def spawn(self, instances: Instances, instance: int) -> dict[str, Any]:
-        return instances.spawn(instance) | {"env": {}} | self.containers.launcher(host_of(instance))
+    def spawn(self, instance: int) -> dict[str, Any]:
+        return super().spawn(instance) | {"env": {}} | self.containers.launcher(host_of(instance))
+
+    def close(self) -> None:
+        self.containers.close()

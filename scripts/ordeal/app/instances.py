@@ -70,6 +70,9 @@ class Instances:
                 template = Path(self.app.folder, self.app.config).read_bytes().decode(errors="surrogateescape")
                 Path(values["config"]).write_bytes(fill(template, values).encode(errors="surrogateescape"))
 
+    def close(self) -> None:
+        """Releases what outlives the nemesis. Plain processes leave nothing behind."""
+
     def environment(self, instance: int) -> dict[str, str]:
         values = self.values(instance)
         given = {VARIABLES.get(name, f"ORDEAL_{name.upper()}"): value for name, value in values.items()}

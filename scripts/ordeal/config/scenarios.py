@@ -76,7 +76,9 @@ class Scenario:
         """What a trial keeps of it; nothing if it has a plan."""
         if "script" not in self.read:
             return {}
-        unclean = any(part.get("unclean") or part.get("unclean.leader.election.enable") == "true" for part in mappings(self.read["script"]))
+        unclean = any(
+            part.get("unclean") or part.get("unclean.leader.election.enable") == "true" for part in _mappings(self.read["script"])
+        )
         return {
             "text": self.read["text"],
             "origin": self.path.name,
@@ -101,8 +103,13 @@ def has_conditions(plan: dict[str, Any]) -> bool:
     return any("condition" in step.get(key, {}) for step in steps for key in ("when", "until"))
 
 
-def mappings(part: object) -> Iterator[dict[str, Any]]:
+def fault_kinds(plan: dict[str, Any]) -> list[str]:
+    """Returns the verb of every fixed and random step."""
+    return sorted({part["do"] for part in _mappings([plan.get("steps"), plan.get("random")]) if "do" in part})
+
+
+def _mappings(part: object) -> Iterator[dict[str, Any]]:
     if isinstance(part, dict):
         yield part
     for inner in part.values() if isinstance(part, dict) else part if isinstance(part, list) else ():
-        yield from mappings(inner)
+        yield from _mappings(inner)

@@ -47,6 +47,7 @@ class Spec:
     script: dict[str, Any] = field(default_factory=dict)  # of a scenario, in place of the plan's steps (scenarios.py)
     app: dict[str, Any] = field(default_factory=dict)  # a user's program (app/declaration.py)
     places: dict[str, str] = field(default_factory=dict)  # the positions of the plan's keys, for error messages
+    faults: list[str] = field(default_factory=list)  # the kinds of fault that the plan can inject
     conditions: bool = False  # a step of the plan waits for one
     keep: bool = False
     fail_fast: bool = False  # the driving ends with the first thing that is certainly wrong

@@ -12,9 +12,6 @@ from ordeal import paths
 from ordeal.errors import usage
 
 ORDERS = ("exactly-once", "at-least-once", "at-most-once", "effectively-once")
-# The keys of a plan's `workload` section that stand for an option of a trial, and the names of those options.
-PLAN_OPTIONS = {"name": "workload"} | {key: key for key in ("acks", "idempotence", "producers", "consumers", "rate", "value_size", "compression", "client",
-                                                            "client_version", "partitions", "rf", "clients", "order", "workers")}
 
 
 @dataclass(frozen=True)

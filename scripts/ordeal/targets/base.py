@@ -23,7 +23,7 @@ class Target:
     name = ""  # of --target
     title = ""  # as the report and the terminal call it
     OPTIONS: tuple[str, ...] = ()  # names of its own options, as argparse stores them
-    defaults: dict = {}  # trial options that have another default with this broker (options.DEFAULTS)
+    defaults: dict = {}  # trial options that have another default with this broker (config/settings.py)
     controlled = True  # its nodes are ours to start, stop, kill, pause and cut; otherwise they run already, in the caller's network
     quorum = True  # the active controller can be seen: the cluster is whole only with one
     controllers = "kafka"  # what is spoken on the controllers' listener: Kafka's protocol, or our own (`ordeal`)

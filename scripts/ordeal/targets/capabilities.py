@@ -20,7 +20,8 @@ OFFSETS = ("FindCoordinator", "OffsetCommit", "OffsetFetch")
 GROUPS = (*OFFSETS, "JoinGroup", "SyncGroup", "Heartbeat", "LeaveGroup")
 TRANSACTIONS = (*GROUPS, "InitProducerId", "AddPartitionsToTxn", "AddOffsetsToTxn", "TxnOffsetCommit", "EndTxn")
 SHARES = ("FindCoordinator", "ShareGroupHeartbeat", "ShareFetch", "ShareAcknowledge", "IncrementalAlterConfigs")
-# Beside RECORDS.
+ALIASES = {"delivery": "order", "guarantee": "promise"}  # other spellings of the options that fit() looks for
+# The APIs that each kind of workload needs in addition to RECORDS.
 NEEDS = {"records": (), "offsets": OFFSETS, "groups": GROUPS, "transactions": TRANSACTIONS, "shares": SHARES}
 
 
@@ -75,7 +76,8 @@ def fit(spec: Spec, served: Collection[str], client_trouble: str) -> list[str]:
 def _asked_for(spec: Spec) -> set[str]:
     """The options that the command line or the plan names."""
     of_plan = plans.parse(spec.plan_text.encode(), spec.plan_name).fields.get("workload", {})
-    asked = {word[2:].partition("=")[0] for word in shlex.split(spec.command) if word.startswith("--")} | set(of_plan)
+    typed = (word[2:].partition("=")[0] for word in shlex.split(spec.command) if word.startswith("--"))
+    asked = {ALIASES.get(name, name) for name in typed} | set(of_plan)
     return asked | {
         name for name, said in (("workload", of_plan or spec.workload != "full"), ("promise", spec.promises != "declared")) if said
     }

@@ -4,14 +4,13 @@ Kafka writes no trace, so a watcher tells who leads what. Settings go to it unch
 no setting for is refused, and so is what its storage tool does not take.
 """
 
-import base64
 import hashlib
 from pathlib import Path
 
 from ordeal import layout
 from ordeal.config.spec import PAGE_CACHE
 from ordeal.errors import meant, usage
-from ordeal.kafka.primitives import Malformed
+from ordeal.kafka.primitives import Malformed, of_id
 from ordeal.targets import kafka_files, kafka_metadata
 from ordeal.targets.base import Target, no_mutations
 from ordeal.terminal import Terminal
@@ -103,7 +102,7 @@ def refuse_unknown(settings: dict, known: set[str], title: str) -> None:
 
 def cluster_id(name: str) -> str:
     """Any 16 bytes in Kafka's alphabet; the first letter is fixed, since a leading dash would look like an option."""
-    return "o" + base64.urlsafe_b64encode(hashlib.sha256(name.encode()).digest()[:16]).decode().rstrip("=")[1:]
+    return "o" + of_id(hashlib.sha256(name.encode()).digest()[:16])[1:]
 
 
 def properties(spec, node: int, folder: Path) -> dict:

@@ -10,16 +10,14 @@ trace stays.
 """
 
 import json
-import struct
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ordeal.kafka import primitives
+from ordeal.kafka import batches, primitives
 from ordeal.kafka.primitives import Malformed
 
 FOLDER = "__cluster_metadata-0"
-HEADER = struct.Struct(">qiibIhiqqqhii")  # base offset .. record count
-CONTROL, COMPRESSED = 0x20, 0x07
+HEADER_SIZE = batches.HEAD.size + batches.BODY.size
 TOPIC, PARTITION, PARTITION_CHANGE, REMOVE_TOPIC = 2, 3, 5, 9
 NO_LEADER, NO_LEADER_CHANGE = -1, -2
 OF_PARTITIONS = ("partition.leader", "partition.follower", "partition.isr", "trace.dropped")
@@ -128,17 +126,18 @@ def _joined(nodes: list) -> str:
 def records(log: bytes):
     """(offset, wall ms, value) of every record of a segment; a torn end is left out, as Kafka's own recovery would."""
     at = 0
-    while at + HEADER.size <= len(log):
-        base, length, _, magic, _, attributes, _, first_ms, _, _, _, _, count = HEADER.unpack_from(log, at)
+    while at + HEADER_SIZE <= len(log):
+        base, length, _, magic, _ = batches.HEAD.unpack_from(log, at)
+        attributes, _, first_ms, *_, count = batches.BODY.unpack_from(log, at + batches.HEAD.size)
         if magic != 2 or length <= 0:
             raise Malformed(f"no record batch at byte {at}")
         if at + 12 + length > len(log):
             return
-        if attributes & COMPRESSED:
+        if attributes & batches.CODEC:
             raise Malformed(f"a compressed batch at byte {at}")
-        body = Reader(log[at + HEADER.size:at + 12 + length])
+        body = Reader(log[at + HEADER_SIZE:at + 12 + length])
         at += 12 + length
-        for _ in range(count if not attributes & CONTROL else 0):
+        for _ in range(count if not attributes & batches.CONTROL else 0):
             one = Reader(body.take(body.varint()))
             one.take(1)
             wall_ms, offset = first_ms + one.varint(), base + one.varint()

@@ -4,7 +4,8 @@ import json
 import time
 from collections import Counter
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from pathlib import Path
+from typing import Any, Protocol
 
 from ordeal import paths
 from ordeal.app import inputs
@@ -12,17 +13,16 @@ from ordeal.app.collector import Collector
 from ordeal.app.declaration import App
 from ordeal.app.drain import Drain
 from ordeal.app.evidence import Evidence
-from ordeal.app.image import Image
+from ordeal.app.image import ContainerInstances
 from ordeal.app.instances import Instances, SinkFailed, host_of, instance_on
 from ordeal.app.logs import OFFSETS, Logs
 from ordeal.app.quiet import Quiet
+from ordeal.config.spec import Spec
 from ordeal.errors import UNKNOWN, USAGE, OrdealError
 from ordeal.tail import Tail, last_lines
-from ordeal.terminal import count, seconds
-from ordeal.testbed.nemesis import Nemesis, exit_words
-
-if TYPE_CHECKING:
-    from ordeal.trial.trial import Trial
+from ordeal.targets.base import Target
+from ordeal.terminal import Terminal, count, seconds
+from ordeal.testbed.nemesis import Nemesis, Pending, exit_words
 
 NOT_STARTED = (126, 127)  # the shell's codes for a command that it cannot run or find
 ENDS_MAX = 3  # of one instance, before anything was written
@@ -31,11 +31,30 @@ STOP_S = 30
 READ_S = 120
 
 
+class RunningTrial(Protocol):
+    """What the application's phases use of the trial that owns them."""
+
+    spec: Spec
+    terminal: Terminal
+    target: Target
+    folder: Path
+    run_id: str
+    nemesis: Nemesis | None
+    not_whole: str
+    left_down: bool
+
+    def tick(self) -> None: ...
+
+    def wait_for(self, ready: Callable[[], bool], timeout: float, phase: str = "", words: str = "") -> None: ...
+
+    def wait_while(self, pending: Pending, phase: str, words: str, timeout: float) -> dict[str, Any]: ...
+
+
 class AppPhases:
-    def __init__(self, trial: "Trial"):
+    def __init__(self, trial: RunningTrial):
         self.trial, self.app, self.folder = trial, App.of(trial.spec.app), trial.folder / "app"
-        self.image = Image(self.app, trial.terminal) if self.app.image else None
-        self.instances = Instances(self.app, self.folder, trial.target.bootstrap())
+        placement = (self.app, self.folder, trial.target.bootstrap())
+        self.instances = ContainerInstances(*placement, trial.terminal) if self.app.image else Instances(*placement)
         self.collector = Collector(self.app, self.instances.by_address, self.instances.read_sink)
         self.quiet = Quiet(self.collector)
         self.feed = inputs.Feed(self.app, self.folder / "inputs.jsonl")
@@ -53,14 +72,11 @@ class AppPhases:
 
     def topology(self, of_trial: dict[str, Any]) -> dict[str, Any]:
         aliases = {"aliases": {self.app.bootstrap: self.instances.bootstrap.split(",")[0]}} if self.app.bootstrap else {}
-        hosts = self.image.hosts(self.instances) if self.image else self.instances.hosts()
-        return of_trial | {"clients": [*of_trial["clients"], *hosts]} | aliases
+        return of_trial | {"clients": [*of_trial["clients"], *self.instances.hosts()]} | aliases
 
     def prepare(self) -> None:
         s = self.trial.spec
         self.instances.prepare()
-        if self.image:
-            self.image.prepare(self.instances)
         self.feed.keep_ahead(0)
         stamped = {to.topic: {"message.timestamp.type": "LogAppendTime"} for to in self.app.outputs}
         configs = {name: {"min.insync.replicas": str(s.min_isr)} | stamped.get(name, {}) for name in self.app.topics}
@@ -69,8 +85,7 @@ class AppPhases:
         (self.folder / "workload.json").write_text(json.dumps(config | {"audit_budget_s": READ_S}, indent=2) + "\n")
 
     def close(self) -> None:
-        if self.image:
-            self.image.containers.close()
+        self.instances.close()
 
     def tick(self) -> None:
         for line in self._followed.read():
@@ -110,7 +125,7 @@ class AppPhases:
         self.trial.wait_for(lambda: self._topics_ready, 2 * READ_S, "program", "making its topics")
         self._spawn("follow", "followed.jsonl")
         for instance in self.instances.numbers:
-            self.nemesis.call("spawn", **(self.image.spawn(self.instances, instance) if self.image else self.instances.spawn(instance)))
+            self.nemesis.call("spawn", **self.instances.spawn(instance))
         began = time.monotonic()
 
         def works() -> bool:

@@ -11,44 +11,37 @@ from ordeal import confinement, paths, targets
 from ordeal.app import declaration
 from ordeal.arguments import seconds_of, setting
 from ordeal.config import clients, group_protocol, plans, scenarios, workloads
+from ordeal.config.settings import DEFAULTS, MAX_NODES, WORKLOAD_WITH_APP, plan_keys, range_rule
 from ordeal.config.spec import PAGE_CACHE as PAGE_CACHE  # users' targets import both from here
 from ordeal.config.spec import Spec as Spec
 from ordeal.errors import USAGE, OrdealError, meant, usage
 
-MAX_NODES = 7
 CLUSTER_PROMISES = ("declared", "durable", "ordered", "idempotent", "exactly-once", "client")
 PROMISES = (*CLUSTER_PROMISES, *declaration.PROMISES[1:])
-# Beside a user's program a few records show whether the cluster keeps its own promises.
-BESIDE_APP = {"name": "log", "rate": 30, "producers": 1, "consumers": 1, "clients": 1}
 PIPELINES = ("full", *(name for name, work in workloads.SINGLE.items() if "order" in work.fields))  # workloads that have one
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
-DEFAULTS = {"nodes": 3, "time": "60s", "plan": "mixed", "acks": "all", "idempotence": True, "min_isr": 2, "rf": 3,
-            "partitions": 6, "producers": 4, "consumers": 4, "rate": 6000, "value_size": 100, "compression": "none",
-            "durability": "fsync", "client": "librdkafka", "client_version": "", "clients": 2, "workload": "full", "order": "", "workers": 0}
-# Plan fields (under `workload:` and `cluster:`) that stand for an option of the same meaning.
-PLAN_WORKLOAD = workloads.PLAN_OPTIONS
-PLAN_CLUSTER = {"nodes": "nodes", "min_isr": "min_isr", "rf": "rf", "durability": "durability"}
+PLAN_WORKLOAD, PLAN_CLUSTER = plan_keys("workload"), plan_keys("cluster")
 
 
 def add_trial_options(p) -> None:
     """Options without a default here have one in DEFAULTS; None means `not given`, so that a plan may decide."""
     targets.add_options(p)
     p.add_argument("--seed", type=int, metavar="N", help="the seed that generates the faults and the workload (default: random, and printed)")
-    p.add_argument("--time", metavar="T", help="how long the workload and the faults run, such as 90s or 2m (default 60s)")
+    p.add_argument("--time", metavar="T", help=f"how long the workload and the faults run, such as 90s or 2m (default {DEFAULTS['time']})")
     p.add_argument("--plan", metavar="FILE|NAME", help="the fault plan: a file, or a name from `./ordeal plans` (default mixed, or app with --app)")
-    p.add_argument("--nodes", "--brokers", type=int, metavar="N", help=f"the number of brokers, 1 to {MAX_NODES} (default 3)")
-    p.add_argument("--acks", choices=("0", "1", "all"), help="the producers' acks setting (default all)")
+    p.add_argument("--nodes", "--brokers", type=int, metavar="N", help=f"the number of brokers, 1 to {MAX_NODES} (default {DEFAULTS['nodes']})")
+    p.add_argument("--acks", choices=("0", "1", "all"), help=f"the producers' acks setting (default {DEFAULTS['acks']})")
     p.add_argument("--idempotence", dest="idempotence", action="store_true", default=None, help="enable idempotent producers (default)")
     p.add_argument("--no-idempotence", dest="idempotence", action="store_false", help="disable idempotent producers")
-    p.add_argument("--min-isr", type=int, metavar="N", help="min.insync.replicas (default 2)")
-    p.add_argument("--rf", "--replication-factor", type=int, metavar="N", help="the replication factor (default 3)")
-    p.add_argument("--partitions", type=int, metavar="N", help="the number of partitions in the topic (default 6)")
-    p.add_argument("--producers", type=int, metavar="N", help="the total number of producers (default 4)")
-    p.add_argument("--consumers", type=int, metavar="N", help="the total number of consumers with manually assigned partitions (default 4)")
-    p.add_argument("--clients", "--client-hosts", type=int, metavar="N", help="the number of client hosts, each in its own network namespace (default 2)")
-    p.add_argument("--rate", type=int, metavar="N", help="the total records per second (default 6000; 0 means no limit); with --app, the input records per second (default 300)")
-    p.add_argument("--compression", choices=CODECS, help="the producers' compression codec (default none)")
-    p.add_argument("--client", choices=clients.CHOICES, help="the Kafka client that runs the workload (default librdkafka)")
+    p.add_argument("--min-isr", type=int, metavar="N", help=f"min.insync.replicas (default {DEFAULTS['min_isr']})")
+    p.add_argument("--rf", "--replication-factor", type=int, metavar="N", help=f"the replication factor (default {DEFAULTS['rf']})")
+    p.add_argument("--partitions", type=int, metavar="N", help=f"the number of partitions in the topic (default {DEFAULTS['partitions']})")
+    p.add_argument("--producers", type=int, metavar="N", help=f"the total number of producers (default {DEFAULTS['producers']})")
+    p.add_argument("--consumers", type=int, metavar="N", help=f"the total number of consumers with manually assigned partitions (default {DEFAULTS['consumers']})")
+    p.add_argument("--clients", "--client-hosts", type=int, metavar="N", help=f"the number of client hosts, each in its own network namespace (default {DEFAULTS['clients']})")
+    p.add_argument("--rate", type=int, metavar="N", help=f"the total records per second (default {DEFAULTS['rate']}; 0 means no limit); with --app, the input records per second (default 300)")
+    p.add_argument("--compression", choices=CODECS, help=f"the producers' compression codec (default {DEFAULTS['compression']})")
+    p.add_argument("--client", choices=clients.CHOICES, help=f"the Kafka client that runs the workload (default {DEFAULTS['client']})")
     p.add_argument("--client-version", metavar="V", help="with --client java: the version of kafka-clients (default: the newest that Ordeal knows)")
     p.add_argument("--librdkafka", metavar="FILE", help="use this librdkafka shared library instead of the default one")
     p.add_argument("--workload", choices=workloads.CHOICES, help="the client workload: log produces and consumes records, eos is a consume-transform-produce pipeline, group "
@@ -71,10 +64,6 @@ def add_trial_options(p) -> None:
     declaration.add_options(p)
 
 
-def plan_names() -> list[str]:
-    return plans.names()
-
-
 def _plan(arguments, target) -> plans.Plan:
     """The plan that the user named, with the default faults if it names none and does not ask for a run without them."""
     def default(with_app: bool) -> plans.Plan:
@@ -94,7 +83,7 @@ def resolve(arguments) -> Spec:
     workload, cluster = plan.get("workload", {}), plan.get("cluster", {})
     _check_names(source)
     if app:
-        workload = BESIDE_APP | workload
+        workload = WORKLOAD_WITH_APP | workload
     work = workloads.find(arguments.workload or workload.get("name") or _usual_workload(arguments, workload))
     if arguments.group_protocol:
         workload = workload | {group_protocol.FIELD: arguments.group_protocol}
@@ -125,7 +114,7 @@ def resolve(arguments) -> Spec:
         compression=chosen["compression"], client=chosen["client"], client_version=str(chosen["client_version"]), durability=chosen["durability"],
         promises=(None if app and arguments.promise == app.promise else arguments.promise) or plan.get("promises") or "declared",
         app=dataclasses.asdict(app) if app else {}, plan_name=plan_name, plan_text=source.text, places=source.places,
-        min_faults=plan.get("min_faults", 0),
+        min_faults=plan.get("min_faults", 0), faults=scenarios.fault_kinds(plan),
         required=[step["id"] for step in plan.get("steps", []) if step.get("required")],
         target=target, target_options=targets.options_of(target, arguments), mutations=list(arguments.mutate), settings=settings,
         workload_extra={k: v for k, v in workload.items() if k not in PLAN_WORKLOAD},
@@ -247,19 +236,19 @@ def _check(spec: Spec, arguments) -> None:
     """Each rule names the option that it is about, so that the error can point to the plan if the value came from there."""
     of_clients = next(iter(spec.client_mutations), "")
     rules = (("", not of_clients or spec.client == "native", f"--mutate {of_clients}: the native client has this bug, and {spec.client} drives this trial: --client native"),
-             ("nodes", 1 <= spec.nodes <= MAX_NODES, f"--nodes must be 1 to {MAX_NODES}"),
+             range_rule("nodes", spec.nodes),
              ("rf", 1 <= spec.rf <= spec.nodes, f"--rf {spec.rf}: there are {spec.nodes} brokers"),
              ("min_isr", 1 <= spec.min_isr <= spec.rf, f"--min-isr {spec.min_isr}: there are {spec.rf} replicas"),
-             ("partitions", 1 <= spec.partitions <= 1000, "--partitions must be 1 to 1000"),
-             ("producers", (0 if spec.script or workloads.find(spec.workload).defaults.get("producers") == 0 else 1) <= spec.producers <= 100, "--producers must be 1 to 100"),
-             ("consumers", 0 <= spec.consumers <= 100, "--consumers must be 0 to 100"),
-             ("clients", 1 <= spec.clients <= 20, "--clients must be 1 to 20"),
+             range_rule("partitions", spec.partitions),
+             range_rule("producers", spec.producers, zero_allowed=bool(spec.script) or workloads.find(spec.workload).defaults.get("producers") == 0),
+             range_rule("consumers", spec.consumers),
+             range_rule("clients", spec.clients),
              ("client", spec.client in clients.CHOICES, f"there is no client '{spec.client}': one of {', '.join(clients.CHOICES)}"),
              ("", not spec.librdkafka or spec.client == "librdkafka", f"--librdkafka: {spec.client} drives this trial: --client librdkafka"),
-             ("rate", 0 <= spec.rate <= 10_000_000, "--rate must be 0 to 10,000,000"),
+             range_rule("rate", spec.rate),
              ("order", not spec.order or spec.workload in PIPELINES, f"--order is for --workload {' and '.join(PIPELINES)}, not {spec.workload}"),
              ("order", spec.order in ("", *workloads.ORDERS), f"there is no order '{spec.order}': one of {', '.join(workloads.ORDERS)}"),
-             ("workers", 0 <= spec.workers <= 100, "--workers must be 1 to 100"),
+             range_rule("workers", spec.workers, zero_allowed=True),
              ("time", 1 <= spec.time_s <= 86400, "--time must be 1s to 24h"),
              ("seed", 0 <= spec.seed < 18 * 10**15, "--seed must be at least 0 and less than 18,000,000,000,000,000"),  # workloads get seed * 1000 + host
              ("", not any("\n" in key + value for key, value in spec.settings.items()), "--set: a setting cannot contain a line break"),

@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 from ordeal import paths
-from ordeal.config import plans, scenarios, workloads
+from ordeal.config import plans, settings, workloads
 from ordeal.config.spec import Spec
 from ordeal.errors import HARNESS, USAGE, OrdealError, meant, usage
 from ordeal.targets.base import Target
@@ -22,11 +22,7 @@ def check_plan(spec: Spec, file: Path, watched: bool) -> None:
 
 def check_target(spec: Spec, target: Target) -> None:
     """Rejects faults that the nemesis supports, but not with this target."""
-    if not target.impossible:
-        return
-    plan = plans.parse(spec.plan_text.encode(), spec.plan_name).fields
-    verbs = {part["do"] for part in scenarios.mappings([plan["steps"], plan.get("random")]) if "do" in part}
-    for verb in sorted(verbs.union(spec.script.get("faults", ())) & set(target.impossible)):
+    for verb in sorted({*spec.faults, *spec.script.get("faults", ())} & set(target.impossible)):
         cause = f"{verb} is not supported with {target.title}: {target.impossible[verb]}"
         raise usage(f"plan {spec.plan_name}: {cause}", "another plan, or another --target")
 
@@ -39,7 +35,7 @@ def check_workload(spec: Spec, file: Path) -> None:
     found = json.loads(done.stdout)
     message = found["error"].removeprefix(f"{file}: ").removeprefix("parts: ")
     if unknown := re.fullmatch(r"unknown field '(.*)'", message):
-        known = [*found["fields"], *workloads.find(spec.workload).own_fields, *workloads.PLAN_OPTIONS]
+        known = [*found["fields"], *workloads.find(spec.workload).own_fields, *settings.plan_keys("workload")]
         message = f"the workload {spec.workload} has no field '{unknown[1]}'{meant(unknown[1], known)}"
         place = spec.places.get(f"workload.{unknown[1]}")
         raise usage(f"{place}: {message}" if place else message, "docs/formats/workload.md lists the fields")

@@ -11,6 +11,7 @@ from ordeal.app import judge as app_judge
 from ordeal.app.evidence import FILE as EVIDENCE
 from ordeal.app.evidence import Evidence
 from ordeal.errors import HARNESS, USAGE, VERDICT_CODES, OrdealError, usage
+from ordeal.reports.files import unlinked
 from ordeal.terminal import Terminal, seconds
 
 COLOURS = {"pass": "green", "fail": "red", "unknown": "yellow"}
@@ -66,8 +67,8 @@ def _migrate(folder: Path) -> None:
 
 
 def _replace(path: Path, document: dict) -> None:
-    fresh = path.with_name(path.name + ".new")
-    fresh.unlink(missing_ok=True)  # a link here must not be followed
+    """Replaces the file atomically."""
+    fresh = unlinked(path.with_name(path.name + ".new"))
     fresh.write_text(json.dumps(document, indent=1) + "\n")
     fresh.replace(path)
 

@@ -13,7 +13,7 @@ import pytest
 from harness import ROOT, command, environment, events, kill, ordeal, processes_of, row, start, told, until, until_driving, verdict
 
 from ordeal import paths
-from ordeal.trial.options import plan_names
+from ordeal.config import plans
 
 NOBODY = pwd.getpwnam("nobody")
 
@@ -85,7 +85,7 @@ def test_a_bad_plan_is_refused(tmp_path, text):
 
 
 def test_a_plan_that_needs_what_this_world_cannot_do_is_refused(tmp_path):
-    assert "power" in plan_names()
+    assert "power" in plans.names()
     assert ordeal(tmp_path, "run", "--plan", "power", "--time", "5s").returncode == 64
 
 
