@@ -41,6 +41,7 @@ def test_defaults_give_way_and_are_named(words, missing, trouble, becomes, named
         ("--workload eos", "EndTxn", ""),
         ("--workload=full", "EndTxn", ""),
         ("--promise exactly-once", "EndTxn", ""),
+        ("--delivery exactly-once", "EndTxn", ""),
         ("--idempotence", "InitProducerId", ""),
         ("--client librdkafka", "", TROUBLE),
         ("--workload txn", "", TROUBLE),

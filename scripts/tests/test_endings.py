@@ -12,7 +12,7 @@ from tree import ROOT
 
 from ordeal import __main__, cli
 from ordeal.errors import HARNESS, INTERRUPTED, USAGE, OrdealError
-from ordeal.sim import simulator
+from ordeal.simulation import simulator
 from ordeal.terminal import Terminal
 from ordeal.trial import verdict
 

@@ -98,7 +98,9 @@ def test_parts_import_only_earlier_layers():
 
 
 def test_modules_form_no_cycle():
-    graphlib.TopologicalSorter({name: set(imported_by(file, for_types=False)) for name, file in MODULES.items() if name != "ordeal"}).prepare()
+    graphlib.TopologicalSorter(
+        {name: set(imported_by(file, for_types=False)) for name, file in MODULES.items() if name != "ordeal"}
+    ).prepare()
 
 
 def test_every_module_is_imported_under_one_name():

@@ -5,6 +5,7 @@ import struct
 
 import pytest
 
+from ordeal.kafka.batches import CONTROL
 from ordeal.kafka.primitives import Malformed
 from ordeal.targets import kafka_metadata as metadata
 
@@ -89,7 +90,7 @@ def test_every_state_of_a_move_is_told_as_by_our_controller():
 
 
 def test_records_of_other_kinds_and_control_batches_are_passed_over_and_a_torn_end_is_left_out():
-    log = batch(0, 1, b"\0\0\0\0", attributes=metadata.CONTROL) + batch(1, 2, frame(17, b"whatever"), topic(), partition(1))
+    log = batch(0, 1, b"\0\0\0\0", attributes=CONTROL) + batch(1, 2, frame(17, b"whatever"), topic(), partition(1))
     assert len(of_brokers(log + batch(4, 3, change(_1=struct.pack(">i", 2)))[:-3])) == 3
 
 

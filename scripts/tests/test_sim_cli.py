@@ -180,7 +180,7 @@ def test_bench_prints_the_medians_of_its_repetitions(tmp_path):
 
 
 def test_a_sweep_that_fails_everywhere_does_not_fill_the_disk(tmp_path, monkeypatch):
-    from ordeal.sim import simulator, sweeps
+    from ordeal.simulation import simulator, sweeps
     from ordeal.terminal import Terminal
 
     for name, value in (("ORDEAL_BIN", str(FAKES)), ("ORDEAL_FAKE_FAIL", "1,2,3,4,5")):

@@ -8,7 +8,7 @@ from test_sim_cli import told
 from tree import ROOT
 
 from ordeal.errors import OrdealError
-from ordeal.sim import ledger
+from ordeal.simulation import ledger
 
 SIM = ("soak", "--sim", "--name", "s")
 

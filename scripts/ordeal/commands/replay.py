@@ -10,7 +10,7 @@ from ordeal.commands import sim
 from ordeal.config.spec import Spec
 from ordeal.errors import HARNESS, VIOLATION, OrdealError, usage, worst
 from ordeal.errors import OUTCOME_WORDS as WORDS
-from ordeal.sim import replay, sweeps
+from ordeal.simulation import replay, sweeps
 from ordeal.toolchain import build
 from ordeal.trial.trial import Trial
 

@@ -12,7 +12,7 @@ from ordeal.arguments import seconds_of
 from ordeal.cli import Parser
 from ordeal.commands import sim
 from ordeal.errors import HARNESS, PASS, USAGE, VIOLATION, OrdealError, usage
-from ordeal.sim import simulator, sweeps
+from ordeal.simulation import simulator, sweeps
 from ordeal.terminal import seconds
 from ordeal.toolchain import build
 

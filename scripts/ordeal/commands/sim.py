@@ -11,7 +11,7 @@ from ordeal.cli import Parser
 from ordeal.config import group_protocol, workloads
 from ordeal.errors import OUTCOME_WORDS as WORDS
 from ordeal.errors import PASS, usage, worst
-from ordeal.sim import marks, simulator, sweeps
+from ordeal.simulation import marks, simulator, sweeps
 from ordeal.terminal import count
 from ordeal.toolchain import build
 from ordeal.trial import verdict

@@ -45,7 +45,7 @@ def main(arguments, terminal) -> int:
     if (arguments.jobs is not None and arguments.jobs < 1) or (arguments.first is not None and arguments.first < 0):
         raise usage("--jobs must be at least 1, and --first must not be negative")
     if arguments.sim:
-        from ordeal.sim import soak
+        from ordeal.simulation import soak
 
         return soak.main(arguments, terminal)
     for name in ("seeds", "jobs", "ledger"):

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from ordeal import facts, paths
 from ordeal.errors import HARNESS, PASS, UNKNOWN, USAGE, VIOLATION, OrdealError
-from ordeal.sim import simulator
+from ordeal.simulation import simulator
 
 CAUGHT, MISSED, NEEDS, NOT = "caught", "MISSED", "needs feature", "not applicable"
 SEARCHES = 3

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from ordeal import paths, runs
 from ordeal.errors import HARNESS, OUTCOME_WORDS, PASS
-from ordeal.sim import simulator
+from ordeal.simulation import simulator
 from ordeal.terminal import Terminal, count, seconds
 
 VIOLATIONS_SHOWN = 3  # per simulated run

@@ -13,7 +13,7 @@ from pathlib import Path
 from ordeal import paths, runs
 from ordeal.errors import HARNESS, PASS, USAGE, OrdealError
 from ordeal.printable import quoted
-from ordeal.sim import simulator, sweeps
+from ordeal.simulation import simulator, sweeps
 from ordeal.terminal import Terminal
 from ordeal.toolchain import build
 from ordeal.trial import verdict

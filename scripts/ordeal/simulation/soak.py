@@ -8,7 +8,7 @@ from ordeal import facts, paths, runs
 from ordeal.app import declaration
 from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, usage, worst
 from ordeal.errors import OUTCOME_WORDS as WORDS
-from ordeal.sim import ledger, simulator, sweeps
+from ordeal.simulation import ledger, simulator, sweeps
 from ordeal.tail import Tail, append
 from ordeal.terminal import count, seconds
 from ordeal.toolchain import build
