@@ -1,5 +1,5 @@
-# A trial in GitHub Actions: the verdict is the job's result, the report its artifact, the summary a comment in the pull
-# request. Copy to .github/workflows/ordeal.yml, and set the repository variable ORDEAL_WHEEL to the wheel's address.
+# Runs a trial in GitHub Actions. The verdict decides the job, the report is uploaded, and the summary is posted to the pull
+# request. Copy this file to .github/workflows/ordeal.yml, and set the repository variable ORDEAL_WHEEL to the wheel's URL.
 name: ordeal
 
 on:
@@ -12,7 +12,7 @@ on:
         description: Seed of the trial
         default: "1"
       wheel:
-        description: URL or path of Ordeal's wheel, if not the usual one
+        description: URL or path of Ordeal's wheel (default is the variable ORDEAL_WHEEL)
 
 permissions:
   contents: read
@@ -32,7 +32,7 @@ jobs:
     env:
       ORDEAL_WHEEL: ${{ github.event.inputs.wheel || vars.ORDEAL_WHEEL }}
       TIME: 90s
-      # Fixed in pull requests, so that red means the change; the night takes a new one.
+      # Pull requests use a fixed seed, so that a failure points to the change. Each nightly run uses a new seed.
       SEED: ${{ github.event.inputs.seed || (github.event_name == 'schedule' && github.run_number) || '1' }}
     steps:
       - uses: actions/checkout@v4
@@ -41,7 +41,7 @@ jobs:
         run: |
           python3 -c 'import ensurepip' 2>/dev/null || { apt-get update -q && apt-get install -qy --no-install-recommends python3-venv ca-certificates; }
           python3 -m venv "$RUNNER_TEMP/ordeal"
-          "$RUNNER_TEMP/ordeal/bin/pip" install -q "${ORDEAL_WHEEL:?set it to the address of the wheel}"
+          "$RUNNER_TEMP/ordeal/bin/pip" install -q "${ORDEAL_WHEEL:?set it to the URL of the wheel}"
           echo "$RUNNER_TEMP/ordeal/bin" >> "$GITHUB_PATH"
 
       - name: Trial
@@ -63,7 +63,7 @@ jobs:
             runs/latest/verdict.json
           if-no-files-found: ignore
 
-      - name: Everything, when it did not pass
+      - name: Upload the run directory after a failure
         if: failure()
         uses: actions/upload-artifact@v4
         with:
@@ -73,7 +73,7 @@ jobs:
           if-no-files-found: ignore
 
       - name: Comment in the pull request
-        # The token of a fork's pull request may only read, and a comment that fails is no verdict.
+        # A pull request from a fork has a read-only token, and a failed comment must not fail the job.
         if: always() && github.event.pull_request.head.repo.full_name == github.repository
         continue-on-error: true
         uses: actions/github-script@v7

@@ -1,11 +1,11 @@
-"""A target in one file: whatever broker your own command line starts. Nothing of the project names this file.
+"""An example target in a single file. It runs any broker that a command line starts, and needs no change to Ordeal.
 
     ORDEAL_BROKER='mybroker --id {node} --listen {address}:{client} --peers {voters} --data {data}' \\
         ./ordeal run --target docs/examples/command_target.py --plan kills
 
-The command is started once a node, in the node's network namespace and folder; the words in braces are filled in below.
-Copy it and put what your broker needs (files, exit codes, patience) where the command is made. docs/reference/targets.md lists what
-else a target may say.
+The command runs once per node, in that node's network namespace and directory, with the placeholders in braces filled in.
+Copy this file and add what your broker needs, such as files, exit codes and timeouts. docs/reference/targets.md lists the
+other attributes and methods of a target.
 """
 
 import os
@@ -18,16 +18,16 @@ from ordeal.targets.base import Target, no_mutations
 
 class CommandTarget(Target):
     name = "command"
-    title = "a broker by command line"
-    traces = False  # it writes no trace of ours: a watcher asks it who leads what
-    quorum = False  # True for a broker that answers DescribeQuorum on port 9094: then `controller` is a role
+    title = "a broker started by ORDEAL_BROKER"
+    traces = False  # the broker writes no Ordeal trace, so a watcher polls it for partition leaders
+    quorum = False  # set this if the broker serves DescribeQuorum on port 9094; plans can then target `controller`
     start_s = 60
 
     def make_ready(self, terminal):
         no_mutations(self.spec, self.title)
         if not os.environ.get("ORDEAL_BROKER"):
             raise usage("ORDEAL_BROKER is not set", "ORDEAL_BROKER='mybroker --id {node} --listen {address}:{client} --data {data}'")
-        self._words(1, data="/nowhere")  # so that a bad command is refused before anything starts
+        self._words(1, data="/nowhere")  # rejects an invalid command before anything starts
 
     def prepare(self, run):
         for node in self.nodes():
@@ -45,7 +45,7 @@ class CommandTarget(Target):
         try:
             return [word.format(**facts) for word in shlex.split(os.environ["ORDEAL_BROKER"])]
         except (KeyError, IndexError, ValueError) as error:
-            raise usage(f"ORDEAL_BROKER: {error} is no word that is known here", f"one of: {', '.join('{' + name + '}' for name in facts)}") from error
+            raise usage(f"ORDEAL_BROKER: {error} is not a known placeholder", f"use one of: {', '.join('{' + name + '}' for name in facts)}") from error
 
 
 TARGET = CommandTarget

@@ -1,225 +1,225 @@
-"""Tests how a user's program is declared, matched and judged, on logs that are written here."""
+"""Tests how a user's application is declared, matched and checked, on synthetic logs."""
 
 import base64
 import json
 from dataclasses import replace
 
 import pytest
-from app_world import DECLARED, ID, World, broken, story
+from app_recording import DECLARED, ID, Recording, explanation, violated
 
 from ordeal.app import inputs, matching
-from ordeal.app.declaration import SINK, App, Destination, Source
+from ordeal.app.assessment import Assessment
+from ordeal.app.declaration import ALIASES, SINK, App, Destination, Source
+from ordeal.app.disruptions import Disruptions
 from ordeal.app.drain import Drain
 from ordeal.app.evidence import Evidence
-from ordeal.app.happenings import Happenings
-from ordeal.app.judge import Judgement
 from ordeal.app.logs import Batch, Record
-from ordeal.app.quiet import Quiet
+from ordeal.app.warmup import Warmup
 from ordeal.commands import run
 from ordeal.errors import USAGE, OrdealError
 from ordeal.trial import options
 
 
 def test_transactions_with_an_aborted_attempt_are_exactly_once():
-    world = World(4)
-    world.transaction([0, 1], 2)
-    world.transaction([2, 3], 4, "abort")
-    world.transaction([2, 3], 4, producer=2)
-    assert world.judge("exactly-once").verdict == "pass"
-    assert world.judge().kept == ["exactly-once", "at-least-once", "at-most-once"]
+    recording = Recording(4)
+    recording.transaction([0, 1], 2)
+    recording.transaction([2, 3], 4, "abort")
+    recording.transaction([2, 3], 4, producer=2)
+    assert recording.assess("exactly-once").verdict == "pass"
+    assert recording.assess().upheld == ["exactly-once", "at-least-once", "at-most-once"]
 
 
-def test_a_loss_is_told_with_its_moment_its_fault_and_its_cause():
-    world = World(3)
-    world.commit(2)
-    moment = world.now * 10**6
-    world.commit(3)
-    world.output(2)
+def test_a_loss_is_reported_with_its_time_its_fault_and_its_cause():
+    recording = Recording(3)
+    recording.commit(2)
+    moment = recording.now * 10**6
+    recording.commit(3)
+    recording.output(2)
     kill = {"id": "r1", "kind": "proc.kill", "targets": "c102", "verified": True, "begin_ns": moment + 10**7, "heal_ns": moment + 10**9}
-    found = world.judge("at-least-once", [kill])
-    assert broken(found) == {"app-lost-input": 2}
-    for words in ("the group committed 2 at 00:01.500", "instance 2 killed at 00:01.510", "offsets are committed before the output"):
-        assert words in story(found)
-    assert world.judge("at-most-once").verdict == "pass"
+    found = recording.assess("at-least-once", [kill])
+    assert violated(found) == {"app-lost-input": 2}
+    for words in ("the group committed offset 2 at 00:01.500", "instance 2 killed at 00:01.510", "offsets are committed before the output"):
+        assert words in explanation(found)
+    assert recording.assess("at-most-once").verdict == "pass"
 
 
-def test_going_on_after_an_abort_loses_and_says_so():
-    world = World(3)
-    world.transaction([0, 1], 2, "abort")
-    world.transaction([2], 3)
-    assert "went on without writing it again" in story(world.judge("exactly-once"))
+def test_continuing_after_an_abort_is_reported_as_the_cause_of_a_loss():
+    recording = Recording(3)
+    recording.transaction([0, 1], 2, "abort")
+    recording.transaction([2], 3)
+    assert "continued without writing it again" in explanation(recording.assess("exactly-once"))
 
 
-def test_repetitions_break_only_the_promises_that_forbid_them():
-    world = World(3)
-    world.output(0, 2, 1, 2, producer=1)  # the write of 1 failed, and both were done again
-    world.commit(3)
-    assert world.judge("at-least-once").verdict == "pass"
-    assert broken(world.judge("exactly-once")) == {"app-doubled-output": 1, "app-output-without-commit": 3}
-    assert "strongest promise that the program kept is at-least-once," in world.judge().sentence()
+def test_duplicates_violate_only_the_guarantees_that_forbid_them():
+    recording = Recording(3)
+    recording.output(0, 2, 1, 2, producer=1)  # the write of 1 failed, and both were retried
+    recording.commit(3)
+    assert recording.assess("at-least-once").verdict == "pass"
+    assert violated(recording.assess("exactly-once")) == {"app-doubled-output": 1, "app-output-without-commit": 3}
+    assert "strongest guarantee that the application upheld is at-least-once," in recording.assess().sentence()
 
 
-def test_who_loses_and_doubles_keeps_no_promise():
-    world = World(3)
-    world.output(0, 0, 2)
-    world.commit(3)
-    assert broken(world.judge()) == {"app-lost-input": 1, "app-doubled-output": 1}
+def test_loss_together_with_duplicates_violates_every_guarantee():
+    recording = Recording(3)
+    recording.output(0, 0, 2)
+    recording.commit(3)
+    assert violated(recording.assess()) == {"app-lost-input": 1, "app-doubled-output": 1}
 
 
-def test_offsets_outside_of_the_transaction_are_not_exactly_once_although_nothing_is_doubled():
-    world = World(1)
-    world.output(0, producer=1, transactional=True)
-    world.end(1, "commit")
-    world.commit(1)
-    assert "its offset was committed outside" in story(world.judge("exactly-once"))
+def test_offsets_outside_of_the_transaction_are_not_exactly_once_although_nothing_is_duplicated():
+    recording = Recording(1)
+    recording.output(0, producer=1, transactional=True)
+    recording.end(1, "commit")
+    recording.commit(1)
+    assert "its offset was committed outside" in explanation(recording.assess("exactly-once"))
 
 
 def test_committing_the_last_offset_instead_of_the_next_is_found():
-    world = World(2)
-    world.transaction([0, 1], 1)
-    assert broken(world.judge("exactly-once")) == {"app-output-without-commit": 1}
+    recording = Recording(2)
+    recording.transaction([0, 1], 1)
+    assert violated(recording.assess("exactly-once")) == {"app-output-without-commit": 1}
 
 
 def test_an_output_of_an_aborted_input_names_the_isolation_level():
-    world = World(1)
-    world.input(0, aborted=True)
-    world.output(0, aborted_input=True, producer=1, transactional=True)
-    world.transaction([0], 3)
-    assert "isolation.level" in story(world.judge("exactly-once"))
-    assert world.judge("at-least-once").verdict == "pass"
+    recording = Recording(1)
+    recording.input(0, aborted=True)
+    recording.output(0, aborted_input=True, producer=1, transactional=True)
+    recording.transaction([0], 3)
+    assert "isolation.level" in explanation(recording.assess("exactly-once"))
+    assert recording.assess("at-least-once").verdict == "pass"
 
 
-def test_order_is_judged_and_a_zombie_that_committed_first_is_excused():
-    world = World(3)
-    world.commit(3)
-    world.output(1, 2, producer=2)
-    world.output(0, producer=1)
-    assert broken(world.judge("at-least-once")) == {"app-key-order": 2}
-    assert world.judge("at-least-once", ordered=False).verdict == "pass"
-    assert world.judge("at-most-once").verdict == "pass"
-    alone = World(2)
+def test_order_is_checked_but_a_zombie_that_committed_first_may_write_late():
+    recording = Recording(3)
+    recording.commit(3)
+    recording.output(1, 2, producer=2)
+    recording.output(0, producer=1)
+    assert violated(recording.assess("at-least-once")) == {"app-key-order": 2}
+    assert recording.assess("at-least-once", ordered=False).verdict == "pass"
+    assert recording.assess("at-most-once").verdict == "pass"
+    alone = Recording(2)
     alone.output(1, 0, producer=1)
     alone.commit(2)
-    assert "handed them over in this order" in story(alone.judge("at-most-once"))
+    assert "sent them in this order" in explanation(alone.assess("at-most-once"))
 
 
-def test_effectively_once_is_judged_in_the_sink():
-    world = World(2, outputs=[DECLARED, replace(DECLARED, topic=SINK, command="rows")])
-    world.output(0, 1, 1)
-    world.commit(2)
-    world.rows = [b"%d" % ID(0), b"%d" % ID(1)]
-    assert world.judge().promise == "effectively-once"
-    world.rows.append(world.rows[0])
-    assert broken(world.judge("effectively-once")) == {"app-doubled-in-sink": 1}
+def test_effectively_once_is_checked_in_the_sink():
+    recording = Recording(2, outputs=[DECLARED, replace(DECLARED, topic=SINK, command="rows")])
+    recording.output(0, 1, 1)
+    recording.commit(2)
+    recording.rows = [b"%d" % ID(0), b"%d" % ID(1)]
+    assert recording.assess().promise == "effectively-once"
+    recording.rows.append(recording.rows[0])
+    assert violated(recording.assess("effectively-once")) == {"app-doubled-in-sink": 1}
 
 
-def test_filters_and_several_outputs_go_by_the_expectation():
-    world = World(3, outputs=[replace(DECLARED, expect="2 if amount else 0")])
-    world.output(1, 1, 2, 2)
-    world.commit(3)
-    assert world.judge().kept == ["at-least-once", "at-most-once"]
-    world.output(0)
-    assert "although none is expected" in world.judge().sentence()
+def test_filters_and_several_outputs_follow_the_expectation():
+    recording = Recording(3, outputs=[replace(DECLARED, expect="2 if amount else 0")])
+    recording.output(1, 1, 2, 2)
+    recording.commit(3)
+    assert recording.assess().upheld == ["at-least-once", "at-most-once"]
+    recording.output(0)
+    assert "although none is expected" in recording.assess().sentence()
 
 
-def test_a_join_owes_an_output_only_when_all_its_parts_are_there():
-    world = World(3, inputs=[Source(), Source("right")], joined=True)
-    world.commit(0, "right")
-    world.input(0, "right")
-    world.input(1, "right")
-    world.output(1)
-    world.commit(3)
-    world.commit(2, "right")
-    assert broken(world.judge("at-least-once")) == {"app-lost-input": 1}
+def test_a_join_needs_an_output_only_when_all_its_parts_were_written():
+    recording = Recording(3, inputs=[Source(), Source("right")], joined=True)
+    recording.commit(0, "right")
+    recording.input(0, "right")
+    recording.input(1, "right")
+    recording.output(1)
+    recording.commit(3)
+    recording.commit(2, "right")
+    assert violated(recording.assess("at-least-once")) == {"app-lost-input": 1}
 
 
 @pytest.mark.parametrize("why", ["open", "unmatched", "held back", "filter", "cluster"])
 def test_what_cannot_be_decided_is_unknown(why):
-    world = World(2, outputs=[replace(DECLARED, expect="(0, 1)" if why == "filter" else "1")])
-    world.output(0 if why == "held back" else 1)
+    recording = Recording(2, outputs=[replace(DECLARED, expect="(0, 1)" if why == "filter" else "1")])
+    recording.output(0 if why == "held back" else 1)
     if why == "open":
-        world.output(0, producer=1, transactional=True)
+        recording.output(0, producer=1, transactional=True)
     if why == "unmatched":
-        world.batch("app-out", None, b"something else")
-    world.commit(2)
-    found = world.judge("at-least-once", cluster_doubts=["the cluster lost records"] * (why == "cluster"))
-    assert (found.verdict, broken(found)) == ("unknown", {})
+        recording.batch("app-out", None, b"something else")
+    recording.commit(2)
+    found = recording.assess("at-least-once", cluster_doubts=["the cluster lost records"] * (why == "cluster"))
+    assert (found.verdict, violated(found)) == ("unknown", {})
 
 
-def test_nothing_is_owed_before_the_first_commit():
-    world = World(4)
-    world.logs.commits.clear()
-    world.output(2, 3)
-    world.commit(3)
-    world.commit(4)
-    assert world.judge("at-least-once").verdict == "pass"
+def test_no_output_is_required_before_the_first_commit():
+    recording = Recording(4)
+    recording.logs.commits.clear()
+    recording.output(2, 3)
+    recording.commit(3)
+    recording.commit(4)
+    assert recording.assess("at-least-once").verdict == "pass"
 
 
-@pytest.mark.parametrize(("unhealed", "verdict"), [("", "fail"), ("n1 is down", "unknown")])
-def test_a_program_that_only_repeats_itself_has_not_recovered(unhealed, verdict):
-    world = World(2)
-    drain, now = Drain(world.app, 0), 0
-    while not drain.over(world.evidence(), set(), now):
-        world.output(0)
+@pytest.mark.parametrize(("unhealthy", "verdict"), [("", "fail"), ("n1 is down", "unknown")])
+def test_an_application_that_only_repeats_itself_has_not_recovered(unhealthy, verdict):
+    recording = Recording(2)
+    drain, now = Drain(recording.app, 0), 0
+    while not drain.is_finished(recording.evidence(), set(), now):
+        recording.output(0)
         now += 10
-    assert now == world.app.patience_s + 10
-    drain.conclude(evidence := world.evidence(), unhealed)
-    assert world.judge("at-least-once", recovery=evidence.recovery, doubts=evidence.doubts).verdict == verdict
+    assert now == recording.app.patience_s + 10
+    drain.conclude(evidence := recording.evidence(), unhealthy)
+    assert recording.assess("at-least-once", recovery=evidence.recovery, doubts=evidence.doubts).verdict == verdict
 
 
-def test_a_program_of_several_steps_gets_all_its_patience_for_missing_outputs():
-    world = World(1)
-    world.commit(1)
-    drain = Drain(world.app, 0)
-    assert not drain.over(world.evidence(), set(), 0)
-    assert drain.over(world.evidence(), set(), 2)
-    world.commit(5, "repartition")
-    assert not drain.over(world.evidence(), set(), 2)
+def test_an_application_of_several_stages_gets_the_full_recovery_timeout_for_missing_outputs():
+    recording = Recording(1)
+    recording.commit(1)
+    drain = Drain(recording.app, 0)
+    assert not drain.is_finished(recording.evidence(), set(), 0)
+    assert drain.is_finished(recording.evidence(), set(), 2)
+    recording.commit(5, "repartition")
+    assert not drain.is_finished(recording.evidence(), set(), 2)
 
 
-def test_commits_by_the_clock_are_named():
-    world = World(12)
-    world.output(0, 0, *range(1, 12))
+def test_periodic_commits_are_reported():
+    recording = Recording(12)
+    recording.output(0, 0, *range(1, 12))
     for offset in range(1, 13):
-        world.now += 4900
-        world.commit(offset)
-    assert "every 5.0 s, as automatic commits" in story(world.judge("at-most-once"))
+        recording.now += 4900
+        recording.commit(offset)
+    assert "every 5.0 s, which suggests automatic commits" in explanation(recording.assess("at-most-once"))
 
 
-def test_evidence_is_read_as_it_was_written_and_damage_is_named(tmp_path):
-    world = World(3)
-    world.output(0, 0, 2)
-    world.commit(3)
+def test_evidence_is_read_as_it_was_written_and_corruption_is_reported(tmp_path):
+    recording = Recording(3)
+    recording.output(0, 0, 2)
+    recording.commit(3)
     (tmp_path / "app").mkdir()
-    replace(world.evidence(), settle_s=1).write(tmp_path)
-    assert broken(Judgement(Evidence.read(tmp_path), Happenings({}, []), False)) == broken(world.judge())
+    replace(recording.evidence(), settle_s=1).write(tmp_path)
+    assert violated(Assessment(Evidence.read(tmp_path), Disruptions({}, []), False)) == violated(recording.assess())
     (tmp_path / "app" / "evidence.json").write_text('{"schema": 1, "inputs": [3]}')
     with pytest.raises(OrdealError, match=r"evidence\.json cannot be read"):
         Evidence.read(tmp_path)
 
 
-def quiet_world(outputs_of):
-    world = World(1100, group="", outputs=[Destination()])
+def warmup_recording(outputs_of):
+    recording = Recording(1100, group="", outputs=[Destination()])
     for serial in range(1100):
-        world.output(*[serial] * outputs_of(serial))
-    world.commit(1100)
-    return world, Quiet(world.collector)
+        recording.output(*[serial] * outputs_of(serial))
+    recording.commit(1100)
+    return recording, Warmup(recording.collector)
 
 
-def test_what_is_not_declared_is_proposed():
-    world, quiet = quiet_world(lambda serial: 3 if serial < 50 else 2)  # the first rebalance repeated some
-    assert quiet.look(world.logs, 10**9, False)
-    assert (world.app.group, world.app.outputs[0].match, world.app.outputs[0].expect) == ("g", "json:order", "2")
-    assert len(quiet.proposed) == 2
+def test_undeclared_settings_are_inferred():
+    recording, warmup = warmup_recording(lambda serial: 3 if serial < 50 else 2)  # the first rebalance repeated some
+    assert warmup.poll(recording.logs, 10**9, False)
+    assert (recording.app.group, recording.app.outputs[0].match, recording.app.outputs[0].expect) == ("g", "json:order", "2")
+    assert len(warmup.proposed) == 2
 
 
 def test_a_filter_is_watched_to_the_end_and_varying_numbers_must_be_declared():
-    world, quiet = quiet_world(lambda serial: serial % 2)
-    assert not quiet.look(world.logs, 10**9, False)
-    assert quiet.look(world.logs, 10**9, True) and world.app.outputs[0].expect == "(0, 1)"
-    world, quiet = quiet_world(lambda serial: 1 + serial % 2)
-    with pytest.raises(OrdealError, match="500 have 1, 500 have 2"):
-        quiet.look(world.logs, 10**9, True)
+    recording, warmup = warmup_recording(lambda serial: serial % 2)
+    assert not warmup.poll(recording.logs, 10**9, False)
+    assert warmup.poll(recording.logs, 10**9, True) and recording.app.outputs[0].expect == "(0, 1)"
+    recording, warmup = warmup_recording(lambda serial: 1 + serial % 2)
+    with pytest.raises(OrdealError, match="500 inputs have 1, 500 inputs have 2"):
+        warmup.poll(recording.logs, 10**9, True)
 
 
 @pytest.mark.parametrize(
@@ -234,7 +234,7 @@ def test_a_filter_is_watched_to_the_end_and_varying_numbers_must_be_declared():
         ("python:mine.py", None, (b"%d" % ID(5))[::-1], {}),
     ],
 )
-def test_each_way_of_naming_an_input(tmp_path, how, key, value, headers):
+def test_each_match_method_finds_the_input_id(tmp_path, how, key, value, headers):
     (tmp_path / "mine.py").write_text("def match(record):\n    return record.value[::-1]\n")
     match = matching.matcher(how, tmp_path)
     assert match(Record(Batch("t"), 0, key, value, headers)) == [ID(5)]
@@ -254,7 +254,15 @@ def spec_of(tmp_path, section, *words):
     return options.resolve(run.parser().parse_args(["--plan", str(tmp_path / "plan.yaml"), *words]))
 
 
-def test_the_command_line_wins_and_released_promises_stay_the_clusters(tmp_path):
+def test_an_alias_means_the_same_as_the_released_key(tmp_path):
+    (tmp_path / "sub").mkdir()
+    values = {"folder": "sub", "promise": "at-most-once", "spare": 3, "aborted": False, "start_s": 4, "settle_s": 5, "patience_s": 6}
+    released = spec_of(tmp_path, json.dumps(values), "--app", "a").app
+    assert spec_of(tmp_path, json.dumps({alias: values[key] for alias, key in ALIASES.items()}), "--app", "a").app == released
+    assert (released["folder"], released["patience_s"]) == (str(tmp_path / "sub"), 6)
+
+
+def test_the_command_line_overrides_the_plan_and_other_guarantee_sets_apply_to_the_cluster(tmp_path):
     spec = spec_of(tmp_path, "{command: a, rate: 5, promise: at-most-once}", "--rate", "9", "--app-match", "key", "--promise", "durable")
     app = App.of(spec.app)
     assert (app.rate, app.promise, app.folder, app.inputs[0].key) == (9, "at-most-once", str(tmp_path), "{id}")
@@ -264,36 +272,41 @@ def test_the_command_line_wins_and_released_promises_stay_the_clusters(tmp_path)
 
 
 @pytest.mark.parametrize(
-    ("section", "said"),
+    ("section", "message"),
     [
         ("7", "app: a mapping is expected"),
-        ("{}", "which program"),
+        ("{}", "no application was specified"),
         ("{command: a, instance: 2}", "did you mean instances"),
-        ("{command: a, instances: two}", "app.instances: a whole number"),
-        ("{command: a, folder: nowhere}", "is no folder"),
+        ("{command: a, instances: two}", "app.instances: an integer"),
+        ("{command: a, folder: nowhere}", "is not a directory"),
+        ("{command: a, directory: nowhere}", r"plan.yaml:1:\d+: app.directory: .* is not a directory"),
+        ("{command: a, recovery_timeout_s: 0}", "app.recovery_timeout_s must be at least 1"),
+        ("{command: a, recovery_timeout_s: soon}", "app.recovery_timeout_s: an integer"),
+        ("{command: a, recovery_timeout_s: 5, patience_s: 5}", "another name for patience_s"),
+        ("{command: a, outputs: [{guarantee: at-most-once}]}", "there is no field 'guarantee'"),
         ("{command: a, inputs: 3}", "app.inputs: a list"),
-        ("{command: a, inputs: [{value: {id: 1}}]}", r"app.inputs\[0\].value: a text"),
+        ("{command: a, inputs: [{value: {id: 1}}]}", r"app.inputs\[0\].value: a string"),
         ("{command: a, inputs: [{python: bad.py}]}", "bad.py:2: KeyError"),
-        ("{command: a, inputs: [{python: pairs.py}]}", "as headers, where a dict belongs"),
-        ("{command: a, outputs: [app-in]}", "named twice"),
-        ("{command: a, outputs: [{match: body}]}", "match 'body' is none of"),
+        ("{command: a, inputs: [{python: pairs.py}]}", "as headers, where a dict is expected"),
+        ("{command: a, outputs: [app-in]}", "listed twice"),
+        ("{command: a, outputs: [{match: body}]}", "match 'body' is not valid"),
         ("{command: a, outputs: [{match: 'regex:('}]}", "regex:"),
         ("{command: a, outputs: [{match: 'python:none.py'}]}", "FileNotFoundError"),
         ("{command: a, outputs: [{expect: price > 3}]}", "NameError"),
-        ("{command: a, outputs: [{expect: key}]}", "no number of outputs"),
+        ("{command: a, outputs: [{expect: key}]}", "not a number of outputs"),
         ("{command: a, promise: effectively-once}", "app.sink"),
         ("{command: a, services: {db: 5432}}", "app.services.db: HOST:PORT"),
     ],
 )
-def test_a_wrong_declaration_is_refused_by_its_place(tmp_path, section, said):
+def test_a_wrong_declaration_is_rejected_with_its_key(tmp_path, section, message):
     (tmp_path / "bad.py").write_text("def make(input):\n    return {}['x']\n")
     (tmp_path / "pairs.py").write_text("def make(input):\n    return {'value': 'v', 'headers': [('a', 'b')]}\n")
-    with pytest.raises(OrdealError, match=said) as refused:
+    with pytest.raises(OrdealError, match=message) as refused:
         spec_of(tmp_path, section)
     assert refused.value.code == USAGE
 
 
 @pytest.mark.parametrize("words", [("--promise", "at-least-once"), ("--app-match", "key")])
-def test_what_is_about_a_program_needs_one(words):
-    with pytest.raises(OrdealError, match="about a program of yours"):
+def test_application_options_require_an_application(words):
+    with pytest.raises(OrdealError, match="requires an application"):
         options.resolve(run.parser().parse_args(words))

@@ -318,7 +318,7 @@ def test_the_documented_example_runs_what_its_command_says(tmp_path):
                   ORDEAL_BROKER="otterd --id {node} --listen {address}:{client} 'two words'")
     assert done.returncode == 0, done.stdout + done.stderr
     run = (tmp_path / "runs" / "latest").resolve()
-    assert run.name.endswith("command_target-full-7") and "a broker by command line" in done.stdout
+    assert run.name.endswith("command_target-full-7") and "a broker started by ORDEAL_BROKER" in done.stdout
     assert json.loads((run / "trial.json").read_text())["spec"]["target"] == str(EXAMPLE)
     assert [n["id"] for n in json.loads((run / "nodes" / "watch" / "watch.json").read_text())["nodes"]] == [1, 2, 3]
 
@@ -332,7 +332,7 @@ def test_a_file_that_is_no_target_is_refused(text, said, tmp_path):
     assert done.returncode == USAGE and said in done.stderr and "Traceback" not in done.stderr, done.stderr
 
 
-@pytest.mark.parametrize("command, said", [("", "ORDEAL_BROKER is not set"), ("otterd {nodes}", "'nodes' is no word")])
+@pytest.mark.parametrize("command, said", [("", "ORDEAL_BROKER is not set"), ("otterd {nodes}", "'nodes' is not a known placeholder")])
 def test_the_example_refuses_a_command_that_means_nothing(command, said, tmp_path):
     done = ordeal(tmp_path / "runs", "run", "--target", str(EXAMPLE), ORDEAL_BROKER=command)
     assert done.returncode == USAGE and said in done.stderr, done.stderr

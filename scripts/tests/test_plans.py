@@ -104,7 +104,7 @@ def test_a_plan_is_read_from_a_pipe_and_as_utf_16():
         ("cluster:\n  rf: 4", (), "p.yaml:2:3: cluster.rf: --rf 4: there are 3 brokers"),
         ("cluster:\n  nodes: 5", ("--target", "external"), "p.yaml:2:3: cluster.nodes: --target external does not configure"),
         ("app:\n  comand: x", (), "p.yaml:2:3: app: there is no field 'comand'; did you mean command?"),
-        ("app: {command: x, env: {\n  A: [1]}}", (), "p.yaml:2:3: app.env.A: a text"),
+        ("app: {command: x, env: {\n  A: [1]}}", (), "p.yaml:2:3: app.env.A: a string"),
         ("app: {command: x, sink: {command: y,\n  topic: z}}", (), "p.yaml:2:3: app.sink.topic: a sink has no topic"),
         ("random: {every: 1ms, hold: 0s, choose: [{do: proc.pause, on: n1}]}", ("--time", "24h"), "plan p: random: more than 100,000"),
         (KILL, ("--set", "a=1\nb=2"), "--set: a setting cannot contain a line break"),

@@ -13,7 +13,7 @@ from harness import ROOT, ordeal, told, verdict
 
 EXAMPLES = ROOT / "docs" / "examples" / "app"
 BUILT = ROOT / "build" / "examples"
-# Whichever broker an instance waits for between output and commit, it dies there once.
+# Blocks the link to each broker in turn and then kills the instances, so that one dies between an output and its commit.
 HALFWAY = [
     step
     for n in (1, 2, 3)
@@ -46,7 +46,7 @@ def python(name, *words):
 
 
 def changed(folder, name, *pairs):
-    """A copy with each first text of a pair replaced by the second."""
+    """Returns the command that runs a copy of an example with each (old, new) replacement applied."""
     source = (EXAMPLES / "python" / name).read_text()
     for old, new in pairs:
         assert old in source
@@ -78,7 +78,7 @@ def trial(folder, command, *words, steps=HALFWAY, time="24s", **declared):
     return ordeal(folder, "run", "--plan", str(folder / "plan.yaml"), "--time", time, *words)
 
 
-def holds(folder, command, promise, *words, **more):
+def passes(folder, command, promise, *words, **more):
     done = trial(folder, command, "--promise", promise, *words, **more)
     assert done.returncode == 0, told(done)
     found = verdict(folder)["counts"]["app"]
@@ -86,9 +86,11 @@ def holds(folder, command, promise, *words, **more):
     return found
 
 
-def fails(folder, command, promise, broken, why, *words, **more):
+def fails(folder, command, promise, violated, why, *words, **more):
     done = trial(folder, command, "--promise", promise, *words, **more)
     assert done.returncode == 1, told(done)
-    stories = [" ".join(one["story"]) for one in verdict(folder)["violations"] if one["property"] == broken and one["status"] == "violated"]
-    assert stories and why in stories[0], told(done)
-    return stories[0]
+    explanations = [
+        " ".join(one["story"]) for one in verdict(folder)["violations"] if one["property"] == violated and one["status"] == "violated"
+    ]
+    assert explanations and why in explanations[0], told(done)
+    return explanations[0]

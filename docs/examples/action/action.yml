@@ -1,16 +1,16 @@
-# A trial as one step of a GitHub workflow. Copy this folder to .github/actions/ordeal.
+# Runs a trial as one step of a GitHub workflow. Copy this directory to .github/actions/ordeal.
 name: Ordeal
-description: Installs Ordeal and holds a trial, whose verdict is the step's result. Needs Python 3.11 or later, and root or sudo.
+description: Installs Ordeal and runs a trial. The verdict is the result of the step. Requires Python 3.11 or later, and root or sudo.
 
 inputs:
   wheel:
     description: URL or path of Ordeal's wheel
     required: true
   options:
-    description: Options of `ordeal run`; quotes keep words together
+    description: Options of `ordeal run`; quote arguments that contain spaces
     default: --seed 1
   folder:
-    description: A new folder for the run, and the name of its artifact
+    description: A new directory for the run, which is also the name of the artifact
     default: ordeal-run
 
 outputs:
@@ -27,7 +27,7 @@ runs:
         ORDEAL_WHEEL: ${{ inputs.wheel }}
       run: |
         python3 -m venv "$RUNNER_TEMP/ordeal"
-        "$RUNNER_TEMP/ordeal/bin/pip" install -q "${ORDEAL_WHEEL:?give the input wheel}"
+        "$RUNNER_TEMP/ordeal/bin/pip" install -q "${ORDEAL_WHEEL:?the input wheel is required}"
 
     - name: Trial
       id: trial
@@ -39,9 +39,9 @@ runs:
         xargs -r printf '%s\0' <<< "$ORDEAL_ACTION_OPTIONS" > "$RUNNER_TEMP/ordeal-options"
         mapfile -d '' options < "$RUNNER_TEMP/ordeal-options"
         folder=$ORDEAL_ACTION_FOLDER cache=$RUNNER_TEMP/ordeal-cache
-        root=(); ((EUID == 0)) || root=(sudo)  # Ubuntu's runners refuse user namespaces
-        # A program under --app needs the job's environment. Even `sudo -E` replaces PATH and drops PYTHONPATH and
-        # LD_LIBRARY_PATH, so the variables travel through standard input and are restored after sudo.
+        root=(); ((EUID == 0)) || root=(sudo)  # Ubuntu runners do not allow user namespaces
+        # An application under --app needs the job's environment. Even `sudo -E` replaces PATH and drops PYTHONPATH and
+        # LD_LIBRARY_PATH, so the variables are passed through standard input and are restored after sudo.
         restore='mapfile -d "" variables; exec env -i -- "${variables[@]}" "$@"'
         code=0
         env -0 PATH="$PATH:/usr/sbin:/sbin" ORDEAL_CACHE="${ORDEAL_CACHE:-$cache}" |

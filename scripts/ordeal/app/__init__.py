@@ -1,1 +1,1 @@
-"""Puts a user's own consume-transform-produce program through a trial: `ordeal run --app` (docs/app.md)."""
+"""Tests a user's consume-transform-produce application under faults: `ordeal run --app` (docs/guides/application.md)."""

@@ -1,4 +1,4 @@
-"""Checks that each output was committed in the same transaction as the offset of its input, for the program's group."""
+"""Checks that each output was committed in the same transaction as the offset of its input, for the application's group."""
 
 from collections import defaultdict
 from collections.abc import Iterator
@@ -11,13 +11,13 @@ from ordeal.app.transactions import UNIDENTIFIED
 
 
 class Link(Enum):
-    """How an output is tied to the offset of its input. A value that is a sentence says why the logs leave this undecided."""
+    """How an output is tied to the offset of its input. A string value is the reason why the logs leave this undecided."""
 
     ATOMIC = 1
     SEPARATE = 2
     UNIDENTIFIED = "belong to transactions that __transaction_state does not describe"
     PENDING = "belong to transactions that are still open in some partition"
-    IN_STATE = "were written after their offsets were committed; the program may keep inputs in a state store, which is not checked"
+    IN_STATE = "were written after their offsets were committed; the application may keep inputs in a state store, which is not checked"
 
 
 def without_commit(evidence: Evidence) -> Iterator[Finding]:
@@ -33,14 +33,16 @@ def doubts(evidence: Evidence) -> list[str]:
     for _, _, link in _links(evidence):
         counts[link] += 1
     if evidence.destinations == [SINK]:
-        return ["exactly-once is about transactions, and the program has no output topic (for a sink, use --promise effectively-once)"]
+        return [
+            "exactly-once applies to transactions, but the application has no output topic (for a sink, use --promise effectively-once)"
+        ]
     if not counts:
-        return ["no committed output in a topic names an input"]
+        return ["no committed output in a topic contains an input id"]
     return [f"{many:,} outputs {link.value}" for link, many in counts.items() if isinstance(link.value, str)]
 
 
 def offset_in(evidence: Evidence, output: Output, one: Input) -> Committed | None:
-    """The commit for the input's partition in the output's transaction; of a join's partitions, the one that is furthest ahead."""
+    """Returns the commit for the input's partition in the output's transaction. For a join, returns the one that is furthest ahead."""
     own = evidence.commits_in.get(output.transaction, ())
     ahead = [(commit.place.offset - place.offset, commit) for commit in own for place in one.places if commit.place[:2] == place[:2]]
     return max(ahead)[1] if ahead else None
@@ -52,15 +54,15 @@ def covers(commit: Committed | None, one: Input) -> bool:
 
 def _links(evidence: Evidence) -> Iterator[tuple[Input, Output, Link]]:
     downstream = _downstream(evidence)
-    for one in evidence.there:
+    for one in evidence.visible_inputs:
         for to, name in enumerate(evidence.destinations):
-            for output in evidence.made.get((to, one.id), ()) if name != SINK else ():
+            for output in evidence.visible_outputs.get((to, one.id), ()) if name != SINK else ():
                 yield one, output, _link(evidence, one, output, downstream)
 
 
 def _link(evidence: Evidence, one: Input, output: Output, downstream: dict[str, set[str]]) -> Link:
     passing = evidence.passing(one)
-    if output.fate == "plain" or (passing and passing.producer < 0):
+    if output.outcome == "plain" or (passing and passing.producer < 0):
         return Link.SEPARATE
     numbers = [output.transaction, *([passing.transaction] if passing else [])]
     if UNIDENTIFIED in numbers:
@@ -71,14 +73,14 @@ def _link(evidence: Evidence, one: Input, output: Output, downstream: dict[str, 
         return Link.SEPARATE
     if output.transaction == passing.transaction:
         return Link.ATOMIC
-    # A duplicate is atomic too if it has the offset again, provided that the first commit of the offset had its own outputs.
-    together = sum(other.transaction == passing.transaction for other in evidence.made[output.destination, one.id])
+    # A duplicate is also atomic if its transaction commits the offset again and the first commit included the expected outputs.
+    together = sum(other.transaction == passing.transaction for other in evidence.visible_outputs[output.destination, one.id])
     if together >= max(1, one.expected[output.destination][0]) and covers(offset_in(evidence, output, one), one):
         return Link.ATOMIC
     first, last = evidence.transactions[passing.transaction], evidence.transactions[output.transaction]
     if last.time_ms < first.time_ms:
         return Link.SEPARATE
-    # A program with several stages commits the offset with a write to an intermediate topic, and the output with that topic's offset.
+    # An application with several stages commits the offset with a write to an intermediate topic, and the output with that topic's offset.
     if any(downstream.get(topic, {topic}).intersection(last.reads) for topic in first.writes):
         return Link.ATOMIC
     return Link.IN_STATE if set(first.writes) - set(evidence.destinations) else Link.SEPARATE

@@ -8,8 +8,8 @@ from functools import cached_property
 from ordeal.app import atomicity, checks
 from ordeal.app.checks import Finding
 from ordeal.app.declaration import GROUP
+from ordeal.app.disruptions import Disruption, Disruptions
 from ordeal.app.evidence import Committed, Evidence, Input, Output
-from ordeal.app.happenings import Happening, Happenings
 from ordeal.app.inputs import Fields
 from ordeal.app.transactions import UNIDENTIFIED
 from ordeal.terminal import count
@@ -17,29 +17,30 @@ from ordeal.terminal import count
 SLACK_MS = 2000  # how long before or after a record an instance may have been working on it
 RESUMED_MS = 10_000  # how long a resumed instance may take to finish the transaction that it was in
 PATTERN = 3  # fewer occurrences than this may be coincidence
-STOPS = ("proc.kill", "proc.restart", "")  # the kinds of happening that end an instance; the empty one is its own exit
+STOPS = ("proc.kill", "proc.restart", "")  # the kinds of disruption that stop an instance; "" is an unexpected exit
 
 
 class Causes:
-    def __init__(self, evidence: Evidence, happenings: Happenings):
-        self.evidence, self.happenings = evidence, happenings
+    def __init__(self, evidence: Evidence, disruptions: Disruptions, lost: list[Finding], ahead: list[Finding]):
+        """`lost` and `ahead` are the findings of the checks with those names."""
+        self.evidence, self.disruptions, self._lost, self._ahead = evidence, disruptions, lost, ahead
 
     def signs_of_routing(self, finding: Finding) -> list[str]:
-        """Returns observations which suggest that the program drops or reroutes this input on purpose, and not because of a fault."""
+        """Returns observations which suggest that the application drops or reroutes this input on purpose, and not because of a fault."""
         evidence, one, signs = self.evidence, finding.input, []
         optional = [name for to, name in enumerate(evidence.destinations) if one.expected[to][0] == 0 and evidence.count(one, to)]
         if optional:
             signs.append(f"It has an output in {optional[0]}. If that replaces the missing one, declare it with app.outputs[].expect.")
         missing, lost = self._missing[finding.destination], sum(other.destination == finding.destination for other in self._lost)
         signs += [
-            f"The program also wrote {count(many, 'record')} to {topic}, which is not a declared output, and {missing:,} inputs lack an "
-            "output. If that is a dead-letter topic, declare which inputs go there (app.outputs, --app-expect)."
+            f"The application also wrote {count(many, 'record')} to {topic}, which is not a declared output, and {missing:,} inputs lack "
+            "an output. If that is a dead-letter topic, declare which inputs go there (app.outputs, --app-expect)."
             for topic, many in evidence.other_topics.items()
             if lost <= many <= 2 * missing
         ]
         alike = self._by_amount[_amount(one)]
         if len(alike) >= PATTERN and all(finding.destination in evidence.lacking(other) for other in alike):
-            signs.append(f"All {len(alike)} inputs with amount {_amount(one)} lack this output, whenever they were written.")
+            signs.append(f"All {len(alike)} inputs with amount {_amount(one)} lack this output, regardless of when they were written.")
         if self._lost_without_faults >= PATTERN:
             signs.append(f"{self._lost_without_faults:,} of the lost inputs were written and committed while no fault was active.")
         return signs
@@ -48,17 +49,17 @@ class Causes:
         commit = finding.commit
         assert commit
         if finding.outputs and commit.producer < 0:
-            return "its output was in a transaction that was aborted, and its offset was committed outside of it"
+            return "its output was in a transaction that was aborted, and its offset was committed outside of that transaction"
         if any(output.producer == commit.producer for output in finding.outputs):
-            return "its output was in a transaction that was aborted, and the same producer went on without writing it again"
+            return "its output was in a transaction that was aborted, and the same producer continued without writing it again"
         stop = self._stop_of(commit.instance, self._while_in_flight(finding))
         if finding.outputs or commit.producer >= 0 or not stop or not self._ahead:
             return ""
-        others = count(self._ahead, "other input")
-        return f"offsets are committed before the output is written, as {others} show, and the instance stopped in between"
+        others = count(len(self._ahead), "other input")
+        return f"offsets are committed before the output is written (seen for {others}), and the instance stopped between the two"
 
     def of_duplicate(self, one: Input, first: Output, second: Output) -> str:
-        if first.fate != "plain":
+        if first.outcome != "plain":
             return self._not_fenced(one, first, second) or self._not_fenced(one, second, first) or self._read_again(one, first, second)
         commit = self.evidence.passing(one)
         if commit and commit.time_ms <= second.time_ms:
@@ -69,14 +70,14 @@ class Causes:
         before = [c for c in self.evidence.commits_of.get(one.places[0][:2], ()) if c.time_ms <= first.time_ms]
         stopped = first.producer < 0 and self._stop_of(before[-1].instance if before else 0, self._during(first.time_ms, second.time_ms))
         if other_producer or stopped:
-            return "there is no transaction around output and offset, and the program was interrupted between the two"
+            return "there is no transaction around the output and the offset commit, and the application was interrupted between the two"
         return ""
 
     def of_separation(self, one: Input, output: Output) -> str:
-        """Says how the output's transaction fails to hold the offset of its input."""
+        """Describes why the output's transaction does not include the offset of its input."""
         evidence, passing = self.evidence, self.evidence.passing(one)
-        if output.fate == "plain":
-            return "there is no transaction around output and offset"
+        if output.outcome == "plain":
+            return "there is no transaction around the output and the offset commit"
         own = atomicity.offset_in(evidence, output, one)
         if passing and passing.producer < 0:
             if atomicity.covers(own, one):
@@ -86,12 +87,12 @@ class Causes:
             return ""
         transaction = evidence.transactions[output.transaction]
         if own and own.place in one.places:
-            return f"its transaction commits offset {own.place.offset:,}, its own; a committed offset names the next record to read"
+            return f"its transaction commits the input's offset, {own.place.offset:,}, but a committed offset names the next record to read"
         if own and not atomicity.covers(own, one):
             return f"its transaction commits only offset {own.place.offset:,} of its partition"
         if transaction.groups and output.transaction not in evidence.commits_in:
-            held = f"{', '.join(transaction.reads)} for group {', '.join(transaction.groups)}"
-            return f"its transaction commits offsets of {held}, but none of the inputs for the program's group"
+            committed = f"{', '.join(transaction.reads)} for group {', '.join(transaction.groups)}"
+            return f"its transaction commits offsets of {committed}, but no input offsets for the application's group"
         if passing and passing.transaction not in (UNIDENTIFIED, output.transaction):
             when = "an earlier" if evidence.transactions[passing.transaction].time_ms < transaction.time_ms else "a later"
             return f"its output was committed in one transaction, and its offset in {when} one"
@@ -102,11 +103,11 @@ class Causes:
         processed = sum(any(self.evidence.count(one, to) for to in range(len(one.expected))) for one in offered)
         if len(offered) < PATTERN or processed < 0.9 * len(offered):
             return ""
-        return f"the program receives uncommitted records, as {processed:,} of {len(offered):,} aborted inputs have an output"
+        return f"the application receives uncommitted records: {processed:,} of {len(offered):,} aborted inputs have an output"
 
     @cached_property
     def reordered_before_faults(self) -> int:
-        first_ns = min((one.from_ns for one in (*self.happenings.faults, *self.happenings.ends)), default=None)
+        first_ns = min((one.from_ns for one in (*self.disruptions.faults, *self.disruptions.exits)), default=None)
         if first_ns is None:
             return 0
         return sum(self.evidence.monotonic_ns(one.to_ms) < first_ns for one in checks.reordered(self.evidence, by_writer=True))
@@ -125,11 +126,11 @@ class Causes:
                 continue
             overtaken = fresh_ns < min(fault.to_ns, evidence.monotonic_ns(decided_ms))
             if overtaken or commit.instance not in (0, instance):
-                was = "paused" if fault.kind == "proc.pause" else "cut off"
+                was = "paused" if fault.kind == "proc.pause" else "partitioned from the network"
                 return (
-                    f"instance {instance} was {was} at {self.happenings.moment(fault.from_ns)} and was not fenced: another instance took "
+                    f"instance {instance} was {was} at {self.disruptions.moment(fault.from_ns)} and was not fenced: another instance took "
                     f"over the partition, and instance {instance} still committed this input at "
-                    f"{self.happenings.moment(evidence.monotonic_ns(decided_ms))} (fencing needs the consumer's group metadata in "
+                    f"{self.disruptions.moment(evidence.monotonic_ns(decided_ms))} (fencing needs the consumer's group metadata in "
                     "sendOffsetsToTransaction)"
                 )
         return ""
@@ -141,7 +142,7 @@ class Causes:
             return ""
         if first.transaction == second.transaction or atomicity.covers(atomicity.offset_in(self.evidence, first, one), one):
             return ""
-        return "the transaction with its first output was committed without an offset beyond it, so it was read again"
+        return "the transaction with its first output was committed without an offset past this input, so the input was read again"
 
     def _instance_of(self, producer: int, before_ns: int) -> int:
         """Returns the instance that used a transactional producer before that moment, or 0."""
@@ -151,28 +152,24 @@ class Causes:
         owners = [c.instance for c in self._commits_by[producer] if evidence.monotonic_ns(c.time_ms) < before_ns]
         return owners[-1] if owners else 0
 
-    def _during(self, from_ms: int, to_ms: int) -> list[Happening]:
-        return self.happenings.overlapping(self.evidence.monotonic_ns(from_ms), self.evidence.monotonic_ns(to_ms))
+    def _during(self, from_ms: int, to_ms: int) -> list[Disruption]:
+        return self.disruptions.overlapping(self.evidence.monotonic_ns(from_ms), self.evidence.monotonic_ns(to_ms))
 
-    def _while_in_flight(self, finding: Finding) -> list[Happening]:
-        """Returns what happened from the write of a lost input until the program had had time to write its output."""
+    def _while_in_flight(self, finding: Finding) -> list[Disruption]:
+        """Returns the disruptions between the write of a lost input and the time by which its output was due."""
         assert finding.commit
         times = self._commit_times[finding.commit.place[:2]]
         following = times[bisect.bisect_right(times, finding.commit.time_ms) :][:1]
         found = self._during(finding.input.time_ms, max([finding.commit.time_ms + SLACK_MS, *following]))
         # A producer buffers its outputs for as long as a network fault lasts.
         return found + [
-            later for fault in found if fault.kind.startswith("net.") for later in self.happenings.overlapping(fault.to_ns, fault.to_ns)
+            later for fault in found if fault.kind.startswith("net.") for later in self.disruptions.overlapping(fault.to_ns, fault.to_ns)
         ]
 
     @staticmethod
-    def _stop_of(instance: int, happenings: list[Happening]) -> Happening | None:
-        """Returns the first happening that ended this instance, or any instance if it is not known (0)."""
-        return next((one for one in happenings if one.kind in STOPS and one.instances and instance in (0, *one.instances)), None)
-
-    @cached_property
-    def _lost(self) -> list[Finding]:
-        return list(checks.lost(self.evidence))
+    def _stop_of(instance: int, disruptions: list[Disruption]) -> Disruption | None:
+        """Returns the first disruption that stopped this instance. If the instance is not known (0), any instance counts."""
+        return next((one for one in disruptions if one.kind in STOPS and one.instances and instance in (0, *one.instances)), None)
 
     @cached_property
     def _lost_without_faults(self) -> int:
@@ -181,19 +178,15 @@ class Causes:
     @cached_property
     def _missing(self) -> list[int]:
         """Counts the inputs that lack an output, per destination."""
-        lacking = [to for one in self.evidence.there for to in self.evidence.lacking(one)]
+        lacking = [to for one in self.evidence.visible_inputs for to in self.evidence.lacking(one)]
         return [lacking.count(to) for to in range(len(self.evidence.destinations))]
 
     @cached_property
     def _by_amount(self) -> dict[int, list[Input]]:
         found = defaultdict(list)
-        for one in filter(self.evidence.passed, self.evidence.there):
+        for one in filter(self.evidence.passed, self.evidence.visible_inputs):
             found[_amount(one)].append(one)
         return found
-
-    @cached_property
-    def _ahead(self) -> int:
-        return sum(1 for _ in checks.ahead(self.evidence))
 
     @cached_property
     def _commit_times(self) -> dict[tuple[str, int], list[int]]:

@@ -1,4 +1,4 @@
-"""Finds what a program did wrong, whatever it promised. Each check gives findings; coverage.py says what it could miss."""
+"""Finds an application's anomalies, regardless of the requested guarantee. coverage.py reports what a check could have missed."""
 
 import bisect
 from collections import defaultdict
@@ -24,18 +24,18 @@ def written_at(output: Output, one: Input) -> int:
     return output.time_ms or one.time_ms
 
 
-def owed(evidence: Evidence) -> Iterator[tuple[Input, int, bool]]:
-    """Outputs that are missing although the group has passed their input, each with whether that is certain."""
-    open_ones = {(o.destination, number) for o in evidence.outputs if o.fate == "open" for number in o.ids or ()}
-    unmatched = {output.destination for output in evidence.outputs if output.ids is None and output.fate != "aborted"}
-    # What is held back until more comes, as in a window, is not lost.
+def missing_outputs(evidence: Evidence) -> Iterator[tuple[Input, int, bool]]:
+    """Yields the outputs that are missing although the group has committed past their input, and whether each loss is certain."""
+    open_ones = {(o.destination, number) for o in evidence.outputs if o.outcome == "open" for number in o.ids or ()}
+    unmatched = {output.destination for output in evidence.outputs if output.ids is None and output.outcome != "aborted"}
+    # An output that waits for later inputs, as in a window, is not lost.
     newest: dict[tuple[int, str, int], int] = {}
-    for one in evidence.there:
+    for one in evidence.visible_inputs:
         newest |= {(to, *one.places[0][:2]): one.id for to in range(len(one.expected)) if evidence.count(one, to)}
-    tail_ms = max((one.time_ms for one in evidence.there), default=0) - evidence.settle_s * 1000
+    tail_ms = max((one.time_ms for one in evidence.visible_inputs), default=0) - evidence.settle_s * 1000
     # An open transaction blocks a later stage, or the restoration of a state store, after the first stage has committed.
     blocked = bool(evidence.held_up) and (evidence.stages or any(set(t.writes) - set(evidence.destinations) for t in evidence.transactions))
-    for one in evidence.there:
+    for one in evidence.visible_inputs:
         for to in evidence.lacking(one) if evidence.passed(one) else ():
             if not evidence.before_first_commit(one):
                 held_back = one.time_ms > tail_ms and newest.get((to, *one.places[0][:2]), 0) <= one.id
@@ -47,38 +47,40 @@ def owed(evidence: Evidence) -> Iterator[tuple[Input, int, bool]]:
 def lost(evidence: Evidence) -> Iterator[Finding]:
     aborted = defaultdict(list)
     for output in evidence.outputs:
-        for number in (output.ids or ()) if output.fate == "aborted" else ():
+        for number in (output.ids or ()) if output.outcome == "aborted" else ():
             aborted[output.destination, number].append(output)
-    for one, to, certain in owed(evidence):
+    for one, to, certain in missing_outputs(evidence):
         if certain and (commit := evidence.passing(one)):
             yield Finding(one, commit.time_ms, commit.time_ms, to, aborted[to, one.id], commit)
 
 
 def _too_many(evidence: Evidence, in_sink: bool) -> Iterator[Finding]:
-    for one in evidence.there:
+    for one in evidence.visible_inputs:
         for to, (_, most) in enumerate(one.expected):
             if most and evidence.count(one, to) > most and (evidence.destinations[to] == SINK) == in_sink:
-                outputs = sorted(evidence.made[to, one.id], key=lambda output: output.time_ms)
+                outputs = sorted(evidence.visible_outputs[to, one.id], key=lambda output: output.time_ms)
                 commit = evidence.passing(one)
                 until = outputs[most].time_ms or (commit or one).time_ms
                 yield Finding(one, written_at(outputs[0], one), until, to, outputs, commit)
 
 
-def doubled(evidence: Evidence) -> Iterator[Finding]:
+def duplicated(evidence: Evidence) -> Iterator[Finding]:
     return _too_many(evidence, False)
 
 
-def doubled_in_sink(evidence: Evidence) -> Iterator[Finding]:
+def duplicated_in_sink(evidence: Evidence) -> Iterator[Finding]:
     return _too_many(evidence, True)
 
 
 def _in_topics(evidence: Evidence, one: Input) -> list[Output]:
-    return [output for to, name in enumerate(evidence.destinations) if name != SINK for output in evidence.made.get((to, one.id), ())]
+    return [
+        output for to, name in enumerate(evidence.destinations) if name != SINK for output in evidence.visible_outputs.get((to, one.id), ())
+    ]
 
 
 def commits_and_first_outputs(evidence: Evidence) -> Iterator[tuple[Input, Committed, Output]]:
-    """The inputs whose offset was committed outside of a transaction, and whose first output has an append time."""
-    for one in evidence.there:
+    """Yields the inputs whose offset was committed outside of a transaction and whose first output has an append time."""
+    for one in evidence.visible_inputs:
         outputs, commit = _in_topics(evidence, one), evidence.passing(one)
         first = min(outputs, key=lambda output: output.time_ms, default=None)
         if first and first.time_ms and commit and commit.producer < 0:
@@ -86,15 +88,15 @@ def commits_and_first_outputs(evidence: Evidence) -> Iterator[tuple[Input, Commi
 
 
 def ahead(evidence: Evidence) -> Iterator[Finding]:
-    """By the brokers' clock, which is one. A program with state or several steps does this and loses nothing."""
+    """Compares broker timestamps, which share one clock. An application with state or several stages can do this without loss."""
     for one, commit, first in commits_and_first_outputs(evidence):
         if first.time_ms > commit.time_ms:
             yield Finding(one, commit.time_ms, first.time_ms, first.destination, [first], commit)
 
 
 def aborted_and_passed(evidence: Evidence) -> list[Input]:
-    """The aborted inputs that a program which reads uncommitted records would have written an output for."""
-    parts = max((len(one.places) for one in evidence.there), default=1)
+    """Returns the aborted inputs that would have an output if the application read uncommitted records."""
+    parts = max((len(one.places) for one in evidence.visible_inputs), default=1)
     whole = [one for one in evidence.inputs if one.state == "aborted" and len(one.places) == parts]
     passed = [one for one in whole if evidence.passed(one) and not evidence.before_first_commit(one)]
     return [one for one in passed if any(most != 0 for _, most in one.expected)]
@@ -103,20 +105,20 @@ def aborted_and_passed(evidence: Evidence) -> list[Input]:
 def of_aborted(evidence: Evidence) -> Iterator[Finding]:
     for one in evidence.inputs:
         for to in range(len(evidence.destinations)) if one.state == "aborted" else ():
-            if outputs := evidence.made.get((to, one.id)):
+            if outputs := evidence.visible_outputs.get((to, one.id)):
                 yield Finding(one, written_at(outputs[0], one), written_at(outputs[0], one), to, outputs)
                 break
 
 
 def _writer(evidence: Evidence, one: Input, output: Output) -> tuple[int, int] | Committed | None:
-    """Identifies who wrote an output. Without a producer id, the inputs that one commit passed were processed by one instance."""
+    """Identifies the writer of an output. Without a producer id it uses the commit, since one instance processed all its inputs."""
     return (output.producer, output.epoch) if output.producer >= 0 else evidence.passing(one)
 
 
 def _keyed(evidence: Evidence, by_writer: bool) -> Iterator[list[tuple[Input, list[Output]]]]:
-    """For each key and partition of outputs: its inputs in their order, with their outputs there."""
+    """Yields, per input key and output partition, the inputs in offset order with their outputs in that partition."""
     runs: dict[tuple[object, ...], dict[int, tuple[Input, list[Output]]]] = defaultdict(dict)
-    for one in evidence.there:
+    for one in evidence.visible_inputs:
         for output in _in_topics(evidence, one) if one.key is not None and len(one.places) == 1 else ():
             if len(output.ids or ()) == 1 and (writer := _writer(evidence, one, output) if by_writer else "any"):
                 run = (one.key, *one.places[0][:2], *output.place[:2], writer)
@@ -129,9 +131,9 @@ def order_shows(evidence: Evidence, by_writer: bool) -> bool:
 
 
 def reordered(evidence: Evidence, by_writer: bool) -> Iterator[Finding]:
-    """In order is a key of which one output of each input can be picked so that they ascend: repetitions may stand anywhere.
+    """A key is in order if one output per input can be chosen such that their offsets ascend. Duplicates may appear anywhere.
 
-    `by_writer`: an instance that commits first and is then paused cannot avoid writing after its successor.
+    With `by_writer`, order is checked per writer: an instance that commits first and is then paused writes after its successor.
     """
     for run in _keyed(evidence, by_writer):
         before, picked = run[0][0], run[0][1][0]

@@ -1,4 +1,4 @@
-"""Makes evidence of logs and of the sink's rows, by what was declared or proposed."""
+"""Builds the evidence from the logs and the sink's rows, according to the declared or inferred settings."""
 
 from collections import defaultdict
 from collections.abc import Callable
@@ -7,11 +7,11 @@ from pathlib import Path
 from ordeal.app import inputs, matching, transactions
 from ordeal.app.declaration import SINK, App
 from ordeal.app.evidence import Committed, Evidence, Input, Output, Place
-from ordeal.app.logs import THERE, Batch, Logs, Record
+from ordeal.app.logs import VISIBLE, Batch, Logs, Record
 
 
 class Collector:
-    """Asked again and again while logs grow, so it remembers what the user's code has said."""
+    """Caches the results of the user's code, because it is called repeatedly while the logs grow."""
 
     def __init__(self, app: App, instances: dict[str, int], read_sink: Callable[[str], list[bytes]]):
         self.app, self.instances, self.read_sink = app, instances, read_sink
@@ -21,12 +21,12 @@ class Collector:
         self._expected: dict[tuple[str, int], inputs.Bounds] = {}
 
     def groups(self, logs: Logs) -> list[str]:
-        """Those that have committed offsets of the inputs."""
+        """Returns the consumer groups that have committed offsets of the input topics."""
         topics = {source.topic for source in self.app.inputs}
-        return sorted({commit.group for commit in logs.commits if commit.of[0] in topics and commit.batch.fate in THERE})
+        return sorted({commit.group for commit in logs.commits if commit.of[0] in topics and commit.batch.outcome in VISIBLE})
 
     def records(self, logs: Logs) -> list[list[Record]]:
-        """By destination."""
+        """Returns the records of each destination."""
         sink = Batch(SINK)
         return [
             [Record(sink, n, None, row) for n, row in enumerate(self.read_sink(to.command), 1)] if to.command else logs.records[to.topic]
@@ -35,7 +35,7 @@ class Collector:
 
     def collect(self, logs: Logs, records: list[list[Record]]) -> Evidence:
         topics = {source.topic for source in self.app.inputs}
-        counted = [commit for commit in logs.commits if commit.batch.fate in THERE]
+        counted = [commit for commit in logs.commits if commit.batch.outcome in VISIBLE]
         identified = transactions.identify(logs)
         return Evidence(
             destinations=[to.topic for to in self.app.outputs],
@@ -63,9 +63,9 @@ class Collector:
         return [self._input(number, parts[number]) for number in sorted(parts)]
 
     def _input(self, number: int, records: list[Record]) -> Input:
-        fates, first = {record.batch.fate for record in records}, records[0]
+        outcomes, first = {record.batch.outcome for record in records}, records[0]
         whole = len(records) == len({record.topic for record in records}) == (len(self.app.inputs) if self.app.joined else 1)
-        state = "aborted" if fates == {"aborted"} else "there" if whole and fates == {"plain"} else "unclear"
+        state = "aborted" if outcomes == {"aborted"} else "there" if whole and outcomes == {"plain"} else "unclear"
         key = None if first.key is None else first.key.decode(errors="backslashreplace")
         expected = [self._expect(to.expect, number, first.topic) for to in self.app.outputs]
         return Input(number, key, first.batch.time_ms, state, [_place(record) for record in records], expected)
@@ -90,7 +90,7 @@ class Collector:
     def _output(self, to: int, record: Record) -> Output:
         batch, ids = record.batch, self.match(self.app.outputs[to].match, record)
         time_ms = batch.time_ms if batch.append_time else 0
-        return Output(to, _place(record), time_ms, batch.producer, batch.epoch, batch.fate, ids, batch.transaction)
+        return Output(to, _place(record), time_ms, batch.producer, batch.epoch, batch.outcome, ids, batch.transaction)
 
 
 def _place(record: Record) -> Place:

@@ -1,4 +1,4 @@
-"""Says why a run could not have shown a property violated, so that the property is reported as not checked.
+"""Explains why a run could not have shown a property violated, so that the property is reported as not checked.
 
 A `no_*` function returns the reason why there is nothing to check, which leaves the guarantee intact.
 A `doubts_*` function returns the reasons why a violation could have gone unnoticed, which make the guarantee unknown.
@@ -7,26 +7,26 @@ A `doubts_*` function returns the reasons why a violation could have gone unnoti
 from ordeal.app import checks
 from ordeal.app.declaration import SINK
 from ordeal.app.evidence import Evidence
-from ordeal.app.logs import THERE
+from ordeal.app.logs import VISIBLE
 
 
 def no_topic(evidence: Evidence) -> str:
-    return "the program has no output topic" if evidence.destinations == [SINK] else ""
+    return "the application has no output topic" if evidence.destinations == [SINK] else ""
 
 
 def no_sink(evidence: Evidence) -> str:
-    return "" if SINK in evidence.destinations else "the program has no sink"
+    return "" if SINK in evidence.destinations else "the application has no sink"
 
 
 def no_aborted_inputs(evidence: Evidence) -> str:
-    declared_away = not evidence.aborted and all(one.state != "aborted" for one in evidence.inputs)
-    return "the plan turns aborted inputs off (app.aborted)" if declared_away else ""
+    disabled = not evidence.aborted and all(one.state != "aborted" for one in evidence.inputs)
+    return "the plan disables aborted inputs (app.aborted)" if disabled else ""
 
 
 def no_order(evidence: Evidence) -> str:
     if no_topic(evidence) or checks.order_shows(evidence, by_writer=False):
         return no_topic(evidence)
-    return "no two inputs with the same key have outputs of their own in one partition"
+    return "no two inputs with the same key have separate outputs in one partition"
 
 
 def no_plain_commits(evidence: Evidence) -> str:
@@ -39,14 +39,14 @@ def no_plain_commits(evidence: Evidence) -> str:
 
 def doubts_of_loss(evidence: Evidence) -> list[str]:
     doubts = []
-    if undecided := sum(not certain for _, _, certain in checks.owed(evidence)):
-        doubts.append(f"{undecided:,} missing outputs may be held back, unmatched, in an open transaction or before the first commit")
-    done = [one for one in evidence.there if evidence.passed(one) and not evidence.before_first_commit(one)]
+    if undecided := sum(not certain for _, _, certain in checks.missing_outputs(evidence)):
+        doubts.append(f"{undecided:,} missing outputs may be delayed, unmatched or in an open transaction, or precede the first commit")
+    done = [one for one in evidence.visible_inputs if evidence.passed(one) and not evidence.before_first_commit(one)]
     for to, name in enumerate(evidence.destinations):
-        if evidence.there and all(one.expected[to][0] == 0 for one in evidence.there):
-            doubts.append(f"it is not known which inputs are to have an output in {name}, so a loss would not show (--app-expect)")
+        if evidence.visible_inputs and all(one.expected[to][0] == 0 for one in evidence.visible_inputs):
+            doubts.append(f"it is not known which inputs must have an output in {name}, so a loss cannot be detected (--app-expect)")
         elif all(one.expected[to][0] == 0 for one in done):
-            doubts.append(f"after its first commit the group passed no input that is to have an output in {name}")
+            doubts.append(f"after its first commit, the group consumed no input that must have an output in {name}")
     return doubts
 
 
@@ -55,13 +55,13 @@ def doubts_of_duplicates(evidence: Evidence, in_sink: bool) -> list[str]:
     for to, name in enumerate(evidence.destinations):
         if (name == SINK) != in_sink:
             continue
-        if evidence.there and all(one.expected[to][1] is None for one in evidence.there):
-            doubts.append(f"an input may have any number of outputs in {name}, so a duplicate would not show (--app-expect)")
+        if evidence.visible_inputs and all(one.expected[to][1] is None for one in evidence.visible_inputs):
+            doubts.append(f"an input may have any number of outputs in {name}, so duplicates cannot be detected (--app-expect)")
         elif name in evidence.repeating:
             doubts.append(f"even without faults each input has several outputs in {name} that look like duplicates (--app-expect)")
-        elif not any(one.expected[to][1] and evidence.count(one, to) for one in evidence.there):
-            doubts.append(f"no input with a limited number of outputs has one in {name}")
-    pending = sum(output.fate == "open" and output.transaction >= 0 for output in evidence.outputs)
+        elif not any(one.expected[to][1] and evidence.count(one, to) for one in evidence.visible_inputs):
+            doubts.append(f"no input with a limited number of outputs has an output in {name}")
+    pending = sum(output.outcome == "open" and output.transaction >= 0 for output in evidence.outputs)
     if pending and not in_sink:
         doubts.append(f"{pending:,} outputs belong to a committed transaction that has no marker in their partition yet")
     return doubts
@@ -69,7 +69,7 @@ def doubts_of_duplicates(evidence: Evidence, in_sink: bool) -> list[str]:
 
 def doubts_of_aborted(evidence: Evidence) -> list[str]:
     if not checks.aborted_and_passed(evidence):
-        return ["the group passed no aborted input that would have had an output, so reading uncommitted records would not show"]
+        return ["the group reached no aborted input that would have had an output, so dirty reads cannot be detected"]
     return doubts_of_naming(evidence)
 
 
@@ -81,22 +81,28 @@ def doubts_of_order(evidence: Evidence, by_writer: bool) -> list[str]:
 
 def doubts_of_recovery(evidence: Evidence) -> list[str]:
     if evidence.recovery == "undecided":
-        return evidence.doubts[:1] or ["it is not known whether the program would have recovered"]
-    if not any(least for one in evidence.there for least, _ in one.expected) and not all(map(evidence.passed, evidence.there)):
-        return ["the group did not pass all inputs, and it is not known which of them are to have an output (--app-expect)"]
+        return evidence.doubts[:1] or ["it is not known whether the application would have recovered"]
+    if not any(least for one in evidence.visible_inputs for least, _ in one.expected) and not all(
+        map(evidence.passed, evidence.visible_inputs)
+    ):
+        return ["the group did not commit all inputs, and it is not known which of them must have an output (--app-expect)"]
     return []
 
 
 def doubts_of_naming(evidence: Evidence) -> list[str]:
     known = {one.id for one in evidence.inputs}
-    strange = [o for o in evidence.outputs if o.fate in THERE and (o.ids is None or not known.issuperset(o.ids))]
-    return [f"{len(strange):,} outputs name no input, the first at {strange[0].place} (--app-match)"] if strange else []
+    unmatched = [o for o in evidence.outputs if o.outcome in VISIBLE and (o.ids is None or not known.issuperset(o.ids))]
+    return (
+        [f"{len(unmatched):,} outputs contain no known input id; the first is at {unmatched[0].place} (--app-match)"] if unmatched else []
+    )
 
 
 def doubts_of_matching(evidence: Evidence) -> list[str]:
-    """The declaration does not fit the outputs, which leaves every guarantee unknown."""
+    """Reports outputs that contradict the declaration. They make every guarantee unknown."""
     doubts = doubts_of_naming(evidence)
-    unwanted = [one for one in evidence.there for to, (_, most) in enumerate(one.expected) if most == 0 and evidence.count(one, to)]
+    unwanted = [
+        one for one in evidence.visible_inputs for to, (_, most) in enumerate(one.expected) if most == 0 and evidence.count(one, to)
+    ]
     if unwanted:
-        doubts.append(f"{len(unwanted):,} inputs have an output although none is expected, the first is {unwanted[0].id} (--app-expect)")
+        doubts.append(f"{len(unwanted):,} inputs have an output although none is expected; the first is {unwanted[0].id} (--app-expect)")
     return doubts

@@ -1,4 +1,4 @@
-"""Joins inputs, outputs and committed offsets. What is kept of it holds no code of the user's, so any run can be judged again."""
+"""Joins inputs, outputs and committed offsets. The stored form needs none of the user's code, so any run can be checked again."""
 
 import bisect
 import itertools
@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from ordeal.app import stored
 from ordeal.app.inputs import Bounds
-from ordeal.app.logs import THERE, Partition
+from ordeal.app.logs import VISIBLE, Partition
 from ordeal.app.transactions import UNIDENTIFIED, Transaction
 
 FILE = "app/evidence.json"
@@ -30,7 +30,7 @@ class Input(NamedTuple):
     id: int
     key: str | None
     time_ms: int
-    state: str  # there; aborted; unclear: its transaction is open, a part of a join is missing, or the log has it twice
+    state: str  # "there" (visible), "aborted", or "unclear": in an open transaction, missing a part of a join, or in the log twice
     places: Sequence[Place]  # several for a join
     expected: Sequence[Bounds]  # by destination
 
@@ -38,19 +38,19 @@ class Input(NamedTuple):
 class Output(NamedTuple):
     destination: int
     place: Place
-    time_ms: int  # when its leader appended it; 0: not known
+    time_ms: int  # when the leader appended it, or 0 if unknown
     producer: int
     epoch: int
-    fate: str
-    ids: Sequence[int] | None  # None: it cannot be matched
+    outcome: str
+    ids: Sequence[int] | None  # None if it cannot be matched to an input
     transaction: int = UNIDENTIFIED  # index into Evidence.transactions
 
 
 class Committed(NamedTuple):
     place: Place
     time_ms: int
-    producer: int  # -1: outside of a transaction
-    instance: int  # that owned the partition; 0: not known
+    producer: int  # -1 outside of a transaction
+    instance: int  # the instance that owned the partition, or 0 if unknown
     transaction: int = UNIDENTIFIED
 
 
@@ -59,35 +59,35 @@ class Evidence:
     destinations: list[str]
     inputs: list[Input]
     outputs: list[Output]
-    commits: list[Committed]  # those that count, in the order of the log
-    stages: bool = False  # offsets of other topics are committed too: the program has more than one step
+    commits: list[Committed]  # the offset commits that took effect, in log order
+    stages: bool = False  # offsets of other topics are committed too: the application has more than one stage
     transactions: list[Transaction] = field(default_factory=list)
     other_topics: dict[str, int] = field(default_factory=dict)  # record counts of undeclared topics that no group reads
     transactional_ids: dict[str, str] = field(default_factory=dict)  # by producer id
-    members: list[int] = field(default_factory=list)  # the instances that the group gave partitions to
+    members: list[int] = field(default_factory=list)  # the instances that were assigned partitions
     session_timeout_ms: int = 0
-    # The trial adds the rest.
+    # The trial sets the remaining fields.
     promise: str = ""
     ordered: bool = True
-    aborted: bool = True  # the plan asks for aborted inputs
+    aborted: bool = True  # whether the plan enables aborted inputs
     settle_s: int = 0
-    faults_from_ms: int = 0  # 0: not known
+    faults_from_ms: int = 0  # 0 if unknown
     wall_to_monotonic_ns: int = 0
-    recovery: str = "recovered"  # or stuck, or undecided
-    recovery_s: float = 0  # from the heal to its last progress
-    waited_s: float = 0  # without progress after that
+    recovery: str = "recovered"  # "recovered", "stuck" or "undecided"
+    recovery_s: float = 0  # from the healing of the faults to the last progress
+    waited_s: float = 0  # how long the trial waited after the last progress
     held_up: list[str] = field(default_factory=list)  # the topics with an open transaction when the wait ended
     proposed: list[str] = field(default_factory=list)
-    repeating: list[str] = field(default_factory=list)  # destinations whose proposed number of outputs may count duplicates
-    doubts: list[str] = field(default_factory=list)  # no pass
-    cluster_doubts: list[str] = field(default_factory=list)  # neither a pass nor an accusation
+    repeating: list[str] = field(default_factory=list)  # destinations whose inferred number of outputs may count duplicates
+    doubts: list[str] = field(default_factory=list)  # reasons that rule out a pass
+    cluster_doubts: list[str] = field(default_factory=list)  # reasons that rule out both a pass and a violation
 
     @cached_property
-    def made(self) -> dict[tuple[int, int], list[Output]]:
-        """The outputs that are there, by destination and input."""
+    def visible_outputs(self) -> dict[tuple[int, int], list[Output]]:
+        """The visible outputs, by destination and input id."""
         found = defaultdict(list)
         for output in self.outputs:
-            for number in (output.ids or ()) if output.fate in THERE else ():
+            for number in (output.ids or ()) if output.outcome in VISIBLE else ():
                 found[output.destination, number].append(output)
         return dict(found)
 
@@ -112,48 +112,49 @@ class Evidence:
         return {of: list(itertools.accumulate((c.place.offset for c in commits), max)) for of, commits in self.commits_of.items()}
 
     @cached_property
-    def there(self) -> list[Input]:
+    def visible_inputs(self) -> list[Input]:
         return [one for one in self.inputs if one.state == "there"]
 
     def monotonic_ns(self, wall_ms: int) -> int:
         return wall_ms * 10**6 + self.wall_to_monotonic_ns
 
     def first_beyond(self, place: Place) -> Committed | None:
-        """The first commit that passed it."""
+        """Returns the first commit of a higher offset in that partition."""
         highest = self._highest.get(place[:2], [])
         at = bisect.bisect_right(highest, place.offset)
         return self.commits_of[place[:2]][at] if at < len(highest) else None
 
     def passing(self, one: Input) -> Committed | None:
-        """The commit with which the group had passed all its parts."""
+        """Returns the first commit after which all records of the input were below the group's committed offsets."""
         commits = [self.first_beyond(place) for place in one.places]
         return None if None in commits else max(filter(None, commits), key=lambda commit: commit.time_ms)
 
     def passed(self, one: Input) -> bool:
-        """Whether the group's last word is that it is done with it."""
+        """Returns whether the group's latest committed offsets are past the input."""
         return all(place[:2] in self.commits_of and self.commits_of[place[:2]][-1].place.offset > place.offset for place in one.places)
 
     def before_first_commit(self, one: Input) -> bool:
-        """A group without a position may begin at the log's end: nothing before its first commit is owed."""
+        """A group without a committed offset may start at the end of the log, so inputs before its first commit need no output."""
         return any(place[:2] in self.commits_of and self.commits_of[place[:2]][0].place.offset > place.offset for place in one.places)
 
     def count(self, one: Input, destination: int) -> int:
-        return len(self.made.get((destination, one.id), ()))
+        return len(self.visible_outputs.get((destination, one.id), ()))
 
     def lacking(self, one: Input) -> list[int]:
-        """The destinations that have too few outputs of it."""
+        """Returns the destinations that have too few outputs for the input."""
         return [to for to, (least, _) in enumerate(one.expected) if self.count(one, to) < least]
 
     def untouched(self) -> list[Input]:
-        """Inputs that lack an output and that the group has not passed: late, not lost."""
-        return [one for one in self.there if self.lacking(one) and not self.passed(one)]
+        """Returns the inputs that lack an output and are not committed yet. They are late, not lost."""
+        return [one for one in self.visible_inputs if self.lacking(one) and not self.passed(one)]
 
     def leave_recovery_undecided(self, why: str = "") -> None:
-        """Records that inputs are unprocessed for a reason that may lie outside of the program."""
+        """Records that inputs are unprocessed for a reason that may lie outside of the application."""
         if not why and self.held_up:
-            why = f"an open transaction in {self.held_up[0]} may have blocked it (lower transaction.timeout.ms, or raise app.patience_s)"
+            why = f"an open transaction in {self.held_up[0]} may have blocked it "
+            why += "(lower transaction.timeout.ms, or raise app.recovery_timeout_s)"
         self.recovery = "undecided"
-        self.doubts.append(f"the program left {len(self.untouched()):,} inputs undone" + (f", but {why}" if why else ""))
+        self.doubts.append(f"the application left {len(self.untouched()):,} inputs unprocessed" + (f", but {why}" if why else ""))
 
     def write(self, run: Path) -> None:
         stored.write(self, run / FILE)

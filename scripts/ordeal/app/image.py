@@ -1,4 +1,4 @@
-"""Runs the instances of a program from its image, each in a container that the faults reach as they reach a process."""
+"""Runs each instance of an application in a container. Faults act on a container as they do on a process."""
 
 import shlex
 from pathlib import Path
@@ -20,7 +20,9 @@ class ContainerInstances(Instances):
         self.containers.docker.engine(OPTION)
         found = self.containers.docker.run("image", "inspect", "--format", "{{.Id}}", "--", app.image, check=False)
         if found.returncode != 0:
-            raise OrdealError(f"Docker has no image {app.image}", "build it or pull it: a trial pulls nothing", USAGE, found.stderr.strip())
+            raise OrdealError(
+                f"Docker has no image {app.image}", "build or pull it first; a trial does not pull images", USAGE, found.stderr.strip()
+            )
         self.id = found.stdout.strip()
         self.containers.make_ready(terminal, OPTION)
 
@@ -28,7 +30,7 @@ class ContainerInstances(Instances):
         super().prepare()
         with self.containers.making(self.folder.parent):
             for address, instance in self.by_address.items():
-                name = f"instance-{instance}"  # a JVM looks its own name up
+                name = f"instance-{instance}"  # a JVM resolves its host name
                 log = self.log(instance).with_name("holder.log")
                 self.containers.hold(host_of(instance), log, "--hostname", name, "--add-host", f"{name}:{address}")
             for instance in self.numbers:
@@ -36,7 +38,7 @@ class ContainerInstances(Instances):
                 self.containers.create(host_of(instance), *self._options(instance), self.id, *arguments)
 
     def _options(self, instance: int) -> list[str]:
-        """Its folders and its configuration are where they are outside, and open to whichever user the image runs as."""
+        """Mounts the instance's directories and configuration at their host paths, accessible to any user that the image runs as."""
         values, options = self.values(instance), []
         for name, mode in (("state_dir", 0o777), ("shared_dir", 0o777), ("config", 0o644)):
             if name in values:

@@ -1,7 +1,7 @@
-"""Makes inputs that can be told apart, and says how many outputs each is to have.
+"""Generates inputs with unique ids, and evaluates how many outputs each must have.
 
-An id has twelve digits: 7 (8 in an aborted transaction), a serial number, three check digits. So it survives changes of case,
-splitting into words and JSON's numbers, and another number is seldom taken for one.
+An id has twelve digits: a 7 (an 8 in an aborted transaction), a serial number and three check digits. This format survives case
+conversion, splitting into words and conversion to a JSON number, and other numbers are rarely mistaken for it.
 """
 
 import base64
@@ -20,10 +20,10 @@ if TYPE_CHECKING:
     from ordeal.app.declaration import App, Source
 
 HEADER = "ordeal-id"
-AMOUNTS = 1000  # so many inputs in a row have every amount once
+AMOUNTS = 1000  # this many consecutive inputs contain every amount once
 ABORTED_EVERY = 100
-Made = tuple[bytes | None, bytes, dict[str, bytes]]  # key, value, headers
-Bounds = tuple[int, int | None]  # of an input's outputs: at least, at most
+InputRecord = tuple[bytes | None, bytes, dict[str, bytes]]  # key, value, headers
+Bounds = tuple[int, int | None]  # the minimum and maximum number of outputs of an input
 
 
 def make_id(serial: int, aborted: bool = False) -> int:
@@ -40,7 +40,7 @@ def is_id(number: int) -> bool:
 
 
 def ids_in(data: bytes | None) -> list[int]:
-    """Written in digits anywhere, or as the whole of a 64-bit number; each once."""
+    """Returns the distinct ids that appear as decimal digits in the data. Eight bytes are read as one 64-bit integer."""
     data = data or b""
     found = [int.from_bytes(data)] if len(data) == 8 else map(int, re.findall(rb"(?<!\d)[78]\d{11}(?!\d)", data))
     return list(dict.fromkeys(filter(is_id, found)))
@@ -48,11 +48,11 @@ def ids_in(data: bytes | None) -> list[int]:
 
 @dataclass(frozen=True)
 class Fields:
-    """What templates, expectations and a user's make() know of an input."""
+    """The fields of an input that templates, expectations and a user's make() can use."""
 
     id: int
     key: str
-    n: int  # its number among those of its key
+    n: int  # the sequence number within its key
     amount: int
 
     @classmethod
@@ -62,12 +62,12 @@ class Fields:
 
 
 def fill(template: str, values: dict[str, str]) -> str:
-    """Other braces stay, those of JSON and of `${shell}` too."""
+    """Replaces each known `{name}`. Other braces, such as those of JSON and of `${shell}`, are left unchanged."""
     return re.sub(r"(?<!\$)\{(\w+)\}", lambda found: values.get(found[1], found[0]), template)
 
 
-def maker(source: "Source", folder: Path) -> Callable[[Fields], Made]:
-    def from_templates(fields: Fields) -> Made:
+def maker(source: "Source", folder: Path) -> Callable[[Fields], InputRecord]:
+    def from_templates(fields: Fields) -> InputRecord:
         values = {name: str(value) for name, value in vars(fields).items()}
         return None if source.key is None else fill(source.key, values).encode(), fill(source.value, values).encode(), {}
 
@@ -77,28 +77,32 @@ def maker(source: "Source", folder: Path) -> Callable[[Fields], Made]:
 
     def as_bytes(value: object) -> bytes:
         if not isinstance(value, str | bytes):
-            raise usage(f"{source.python}: make() gave {value!r} where text or bytes belong", "docs/app.md shows an example")
+            raise usage(f"{source.python}: make() returned {value!r} where str or bytes is expected", "see docs/reference/application.md")
         return value.encode() if isinstance(value, str) else value
 
-    def from_python(fields: Fields) -> Made:
+    def from_python(fields: Fields) -> InputRecord:
         made = make(fields)
         made = made if isinstance(made, dict) else {"value": made}
         key, headers = made.get("key", from_templates(fields)[0]), made.get("headers") or {}
         if not isinstance(headers, dict):
-            raise usage(f"{source.python}: make() gave {headers!r} as headers, where a dict belongs", "docs/app.md shows an example")
+            raise usage(
+                f"{source.python}: make() returned {headers!r} as headers, where a dict is expected", "see docs/reference/application.md"
+            )
         return None if key is None else as_bytes(key), as_bytes(made.get("value")), {str(k): as_bytes(v) for k, v in headers.items()}
 
     return from_python
 
 
 def expectation(text: str) -> Callable[[Fields, str], Bounds]:
-    """Of an expression over the input's fields and its topic: a number, true or false, a range as (0, 2), or None for any."""
+    """Compiles an expression over an input's fields and topic. It evaluates to a count, a boolean, a range (0, 2), or None for any."""
 
     def expect(fields: Fields, topic: str) -> Bounds:
         try:
             found = eval(code, vars(fields) | {"topic": topic})
         except Exception as error:
-            raise usage(f"expect '{text}': {type(error).__name__}: {error}", "it may use id, key, n, amount and topic") from error
+            raise usage(
+                f"expect '{text}': {type(error).__name__}: {error}", "the expression may use id, key, n, amount and topic"
+            ) from error
         match found:
             case None:
                 return 0, None
@@ -106,27 +110,27 @@ def expectation(text: str) -> Callable[[Fields, str], Bounds]:
                 return int(count), int(count)
             case (int(low), int(high)) if 0 <= low <= high:
                 return low, high
-        raise usage(f"expect '{text}' gives {found!r}, which is no number of outputs", "docs/app.md shows the form")
+        raise usage(f"expect '{text}' evaluates to {found!r}, which is not a number of outputs", "see docs/reference/application.md")
 
     try:
         code = compile(text.strip(), "expect", "eval")
     except (SyntaxError, ValueError) as error:
-        raise usage(f"expect '{text}' is no Python expression: {error}", "such as 1, or amount >= 500") from error
+        raise usage(f"expect '{text}' is not a Python expression: {error}", "valid examples are 1 and amount >= 500") from error
     return expect
 
 
 class Feed:
-    """The file that `ordeal-workload feed` reads, written a little ahead of it."""
+    """Writes the file that `ordeal-workload feed` reads, and stays a few seconds ahead of the reader."""
 
     def __init__(self, app: "App", file: Path):
         self.app, self.file = app, file
         self.makers = [(source.topic, maker(source, Path(app.folder))) for source in app.inputs]
         self.lines = self.serial = 0
-        self.lines_a_second = app.rate * (len(app.inputs) if app.joined else 1)
+        self.lines_per_second = app.rate * (len(app.inputs) if app.joined else 1)
 
     def keep_ahead(self, taken: int, seconds: int = 10) -> None:
         rows: list[str] = []
-        while self.lines + len(rows) < taken + seconds * self.lines_a_second:
+        while self.lines + len(rows) < taken + seconds * self.lines_per_second:
             turn = self.makers if self.app.joined else [self.makers[self.serial % len(self.makers)]]
             rows += [self._line(topic, make, False) for topic, make in turn]
             if self.app.aborted and self.serial % (ABORTED_EVERY + 1) == ABORTED_EVERY:
@@ -136,7 +140,7 @@ class Feed:
             file.writelines(rows)
         self.lines += len(rows)
 
-    def _line(self, topic: str, make: Callable[[Fields], Made], aborted: bool) -> str:
+    def _line(self, topic: str, make: Callable[[Fields], InputRecord], aborted: bool) -> str:
         def text(data: bytes) -> str:
             return base64.b64encode(data).decode()
 

@@ -1,4 +1,4 @@
-"""Gives each instance of the program its host, folder, environment and command line."""
+"""Gives each instance of the application its host, directory, environment and command line."""
 
 import os
 import shlex
@@ -11,9 +11,9 @@ from ordeal.app.declaration import GROUP, SINK, App
 from ordeal.app.inputs import fill
 from ordeal.errors import USAGE, OrdealError
 
-FIRST_INSTANCE, FIRST_SERVICE = 100, 200  # instance 1 is on host c101, the first service stands behind c201
+FIRST_INSTANCE, FIRST_SERVICE = 100, 200  # instance 1 is on host c101, and the first service is reached through c201
 SINK_S = 60
-VARIABLES = {"bootstrap": "ORDEAL_BOOTSTRAP_SERVERS"}  # the others are ORDEAL_ and their name
+VARIABLES = {"bootstrap": "ORDEAL_BOOTSTRAP_SERVERS"}  # every other variable is ORDEAL_ plus its name in upper case
 
 
 def host_of(instance: int) -> str:
@@ -21,7 +21,7 @@ def host_of(instance: int) -> str:
 
 
 def instance_on(host: str) -> int:
-    """0 for any other host."""
+    """Returns the number of the instance on a host, or 0 if the host has none."""
     number = int(host[1:]) if host.startswith("c") and host[1:].isdecimal() else 0
     return number - FIRST_INSTANCE if FIRST_INSTANCE < number <= FIRST_SERVICE else 0
 
@@ -85,7 +85,7 @@ class Instances:
         return ["/bin/sh", "-c", self.line(command, instance)], self.environment(instance)
 
     def spawn(self, instance: int) -> dict[str, Any]:
-        """The words of the nemesis's `spawn`."""
+        """Returns the arguments of the nemesis command `spawn`."""
         argv, env = self._shell(self.app.command, instance)
         kind = "app" if instance <= self.app.instances else "spare"
         return {"id": host_of(instance), "kind": kind, "argv": argv, "env": env, "cwd": self.app.folder, "stdout": str(self.log(instance))}
@@ -95,11 +95,11 @@ class Instances:
         try:
             done = subprocess.run(argv, cwd=self.app.folder, env=os.environ | env, input=b"", capture_output=True, timeout=SINK_S)
         except subprocess.TimeoutExpired as error:
-            raise SinkFailed(f"the sink's command did not end within {SINK_S} s", command, USAGE) from error
+            raise SinkFailed(f"the sink's command did not finish within {SINK_S} s", command, USAGE) from error
         if done.returncode != 0:
-            raise SinkFailed(f"the sink's command ended with code {done.returncode}", command, USAGE, done.stderr.decode(errors="replace"))
+            raise SinkFailed(f"the sink's command exited with code {done.returncode}", command, USAGE, done.stderr.decode(errors="replace"))
         return [row for row in done.stdout.splitlines() if row.strip()]
 
 
 class SinkFailed(OrdealError):
-    """Of no account while the program works: its table may not be there yet, or be locked."""
+    """Callers ignore this while the application runs, because its table may be locked or may not exist yet."""

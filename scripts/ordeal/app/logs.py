@@ -1,4 +1,4 @@
-"""Reads the lines of `ordeal-workload follow` and `transcript`: records with the fate of their transaction, and committed offsets."""
+"""Parses the output of `ordeal-workload follow` and `transcript` into records, transaction outcomes and committed offsets."""
 
 import base64
 from collections import Counter, defaultdict
@@ -8,28 +8,28 @@ from typing import Any
 from ordeal.kafka.primitives import Malformed, Reader
 
 OFFSETS, TRANSACTIONS = "__consumer_offsets", "__transaction_state"
-THERE = ("plain", "committed")  # the fates of what a reader of committed records gets; the others are aborted and open
+VISIBLE = ("plain", "committed")  # the outcomes that a read_committed consumer sees; the others are "aborted" and "open"
 PREPARE_COMMIT = 2  # a state in TransactionLogValue
 Partition = tuple[str, int]
 
 
 @dataclass(slots=True)
 class Batch:
-    """What the records of one batch have in common."""
+    """The attributes that the records of one batch share."""
 
     topic: str
     partition: int = 0
     time_ms: int = 0
-    append_time: bool = False  # the time is the leader's, not the producer's
+    append_time: bool = False  # whether the leader set the timestamp (LogAppendTime)
     producer: int = -1
     epoch: int = -1
-    fate: str = "plain"
+    outcome: str = "plain"
     transaction: int = -1  # set by transactions.identify()
 
 
 @dataclass(slots=True)
 class Record:
-    """What a user's match() gets."""
+    """The argument of a user's match()."""
 
     batch: Batch
     offset: int
@@ -48,7 +48,7 @@ class Commit:
     group: str
     of: Partition
     offset: int
-    owner: str  # the address of the member that the group had given the partition to; empty: not known
+    owner: str  # the address of the member that owned the partition, or an empty string if unknown
 
 
 @dataclass
@@ -77,30 +77,30 @@ class Decision:
 
 class Logs:
     def __init__(self) -> None:
-        self.records: dict[str, list[Record]] = defaultdict(list)  # by topic; those of a partition in their order
-        self.sizes: Counter[str] = Counter()  # records of each topic, also of those that are only counted
+        self.records: dict[str, list[Record]] = defaultdict(list)  # by topic, in offset order within a partition
+        self.sizes: Counter[str] = Counter()  # record counts per topic, including topics whose records are not stored
         self.commits: list[Commit] = []
         self.generations: dict[str, list[Generation]] = defaultdict(list)
         self.transactional_ids: dict[int, str] = {}
-        self.gaps: dict[Partition, str] = {}  # where the log is not all there, and why
+        self.gaps: dict[Partition, str] = {}  # the partitions whose log is incomplete, with the reason
         self.spans: dict[tuple[int, str, int], list[Span]] = defaultdict(list)  # committed and open ones, by producer and partition
         self.decisions: list[Decision] = []
         self._open: dict[tuple[int, str, int], Span] = {}
-        self._states: dict[int, int] = {}  # the latest, by producer id
+        self._states: dict[int, int] = {}  # the latest transaction state, by producer id
 
     def open_topics(self) -> set[str]:
-        """Those in which a transaction has not ended."""
+        """Returns the topics that have an open transaction."""
         return {topic for _, topic, _ in self._open}
 
     def other_topics(self, declared: list[str]) -> dict[str, int]:
-        """Counts the records of the topics that the program writes without declaring them, and that no group reads."""
+        """Counts the records of the topics that the application writes without declaring them, and that no group reads."""
         known = {"t", *declared, *(commit.of[0] for commit in self.commits)}
         return {topic: many for topic, many in sorted(self.sizes.items()) if topic not in known and not topic.startswith("__")}
 
     def add(self, line: dict[str, Any]) -> None:
         topic, partition = line["topic"], line["partition"]
         if "moved_to" in line:
-            self.gaps[topic, partition] = f"it has no offset {line['moved_from']} any more"
+            self.gaps[topic, partition] = f"offset {line['moved_from']} no longer exists"
             self._open = {key: span for key, span in self._open.items() if key[1:] != (topic, partition)}  # the gap may hold their markers
         if "unreadable" in line:
             self.gaps[topic, partition] = line["unreadable"]
@@ -112,7 +112,7 @@ class Logs:
             return
         batch = Batch(topic, partition, line["time_ms"], line["append_time"], line["producer"], line["epoch"])
         if line["transactional"]:
-            batch.fate = "open"
+            batch.outcome = "open"
             if key not in self._open:
                 self._open[key] = Span([])
                 self.spans[key].append(self._open[key])
@@ -122,7 +122,7 @@ class Logs:
             record = Record(batch, row["offset"], _bytes(row["key"]), _bytes(row["value"]), {k: _bytes(v) for k, v in row["headers"]})
             if topic not in (OFFSETS, TRANSACTIONS):
                 self.records[topic].append(record)
-            elif record.key and record.value:  # others delete
+            elif record.key and record.value:  # tombstones are skipped
                 try:
                     self._internal(batch, Reader(record.key), Reader(record.value))
                 except Malformed as error:
@@ -133,7 +133,7 @@ class Logs:
             return  # a repeated marker, or the transaction wrote nothing here
         span.ended_ms = time_ms
         for batch in span.batches:
-            batch.fate = "committed" if committed else "aborted"
+            batch.outcome = "committed" if committed else "aborted"
         if not committed:
             assert self.spans[key][-1] is span
             self.spans[key].pop()
@@ -161,7 +161,7 @@ class Logs:
             group, of = _text(key), (_text(key), key.number("int32"))
             owners = self.generations[group][-1].owners if self.generations[group] else {}
             self.commits.append(Commit(batch, group, of, value.number("int64"), owners.get(of, "")))
-        elif kind == 2:  # the records of the newer protocol's groups only add who owned what, and are passed over
+        elif kind == 2:  # records of KIP-848 groups are skipped, since they would only add the partition owners
             self.generations[_text(key)].append(_generation(batch.time_ms, version, value))
 
 
@@ -184,7 +184,7 @@ def _skip_tags(reader: Reader, compact: bool) -> None:
 
 
 def _generation(time_ms: int, version: int, value: Reader) -> Generation:
-    """Of Kafka's GroupMetadataValue."""
+    """Reads Kafka's GroupMetadataValue."""
     compact, found = version >= 4, Generation(time_ms, {}, 0)
     of_consumers = _text(value, compact) == "consumer"
     value.take(4)  # generation

@@ -1,4 +1,4 @@
-"""Finds the inputs that an output names, in the way that was declared; and proposes a way where none was."""
+"""Extracts the input ids from an output with the declared method, and infers a method if none was declared."""
 
 import json
 import re
@@ -11,7 +11,7 @@ from ordeal.app.logs import Record
 from ordeal.errors import usage
 
 FORMS = "key, value, header:NAME, json:FIELD, regex:PATTERN or python:FILE"
-Matcher = Callable[[Record], list[int] | None]  # None: it cannot be told; empty: of no input, on purpose
+Matcher = Callable[[Record], list[int] | None]  # None if the ids cannot be found; an empty list if the output has no input by design
 
 
 def matcher(how: str, folder: Path) -> Matcher:
@@ -26,7 +26,7 @@ def matcher(how: str, folder: Path) -> Matcher:
         return _by_pattern(argument)
     if kind == "python" and argument:
         return _by_function(folder / argument)
-    raise usage(f"match '{how}' is none of {FORMS}", "docs/app.md says what each means")
+    raise usage(f"match '{how}' is not valid; use {FORMS}", "see docs/reference/application.md")
 
 
 def _json(record: Record) -> object:
@@ -47,7 +47,9 @@ def _by_pattern(text: str) -> Matcher:
     try:
         pattern = re.compile(text.encode())
     except re.error as error:
-        raise usage(f"match 'regex:{text}': {error}", "its first group, or else all that it matches, is the id") from error
+        raise usage(
+            f"match 'regex:{text}': {error}", "the first group of the pattern must match the id; without a group, the entire match is used"
+        ) from error
 
     def match(record: Record) -> list[int] | None:
         parts = (found[min(1, pattern.groups)] or b"" for found in pattern.finditer(record.value or b""))
@@ -76,7 +78,7 @@ def _paths(value: object, before: str = "") -> Iterator[str]:
 
 
 def propose(records: Sequence[Record]) -> str | None:
-    """The first way that fits them all. Headers come last: frameworks copy them from whichever record set the output off."""
+    """Returns the first method that matches all records. Headers come last, because frameworks copy them from the triggering record."""
     first = records[0]
     ways = [*(f"json:{path}" for path in _paths(_json(first))), "key", "value", *(f"header:{name}" for name in first.headers)]
     return next((how for how in ways if all(map(matcher(how, Path()), records))), None)

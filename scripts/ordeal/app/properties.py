@@ -1,4 +1,4 @@
-"""Lists what a program is judged by: one record for each property, with its check, its story and the promises that include it."""
+"""Lists the properties of an application, each with its check, its explanation and the guarantees that include it."""
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
@@ -7,20 +7,20 @@ from ordeal.app import atomicity, checks, coverage
 from ordeal.app.checks import Finding
 from ordeal.app.declaration import PROMISES
 from ordeal.app.evidence import Evidence
-from ordeal.app.stories import Stories, Story
+from ordeal.app.explanations import Explainer, Explanation
 
-AREA = {"title": "Your program", "says": "each input has its outputs, as often as was promised"}
+AREA = {"title": "Your application", "says": "each input has the number of outputs that the guarantee requires"}
 
 
 @dataclass(frozen=True)
 class Property:
     name: str
     title: str
-    says: str
-    broken: str  # follows a number of inputs
-    promises: tuple[str, ...]
+    description: str
+    violation: str  # completes a phrase such as "3 inputs ..."
+    guarantees: tuple[str, ...]
     check: Callable[[Evidence], Iterable[Finding]]
-    tell: Callable[[Stories, Finding], Story]
+    explain: Callable[[Explainer, Finding], Explanation]
     doubts: Callable[[Evidence], list[str]] = lambda _: []  # why a violation could have gone unnoticed
     absent: Callable[[Evidence], str] = lambda _: ""  # why there is nothing to check
 
@@ -31,86 +31,86 @@ def _commits_first(evidence: Evidence) -> bool:
 
 LOST = Property(
     "app-lost-input",
-    "every input has its output",
-    "No input that the group counts as done lacks an output.",
+    "no input is lost",
+    "Every input below the consumer group's committed offset has its expected outputs.",
     "lost",
     ("exactly-once", "effectively-once", "at-least-once"),
     checks.lost,
-    Stories.lost,
+    Explainer.lost,
     coverage.doubts_of_loss,
 )
-DOUBLED = Property(
+DUPLICATED = Property(
     "app-doubled-output",
-    "no input has more outputs than it should",
-    "A reader of committed records gets each output once.",
-    "with doubled outputs",
+    "no output is duplicated",
+    "A read_committed consumer receives each output once.",
+    "with duplicated outputs",
     ("exactly-once", "at-most-once"),
-    checks.doubled,
-    Stories.doubled,
+    checks.duplicated,
+    Explainer.duplicated,
     lambda evidence: coverage.doubts_of_duplicates(evidence, in_sink=False),
     coverage.no_topic,
 )
-DOUBLED_IN_SINK = Property(
+DUPLICATED_IN_SINK = Property(
     "app-doubled-in-sink",
-    "the sink keeps no input twice",
-    "After the program's own deduplication each output is there once.",
-    "kept twice in the sink",
+    "the sink has no duplicates",
+    "After the application has deduplicated its outputs, the sink contains each of them once.",
+    "duplicated in the sink",
     ("exactly-once", "effectively-once", "at-most-once"),
-    checks.doubled_in_sink,
-    Stories.doubled_in_sink,
+    checks.duplicated_in_sink,
+    Explainer.duplicated_in_sink,
     lambda evidence: coverage.doubts_of_duplicates(evidence, in_sink=True),
     coverage.no_sink,
 )
 WITHOUT_COMMIT = Property(
     "app-output-without-commit",
-    "outputs and their offsets are committed together",
-    "One transaction holds an output and the offset of its input.",
-    "with outputs that were not committed with their offsets",
+    "outputs and offsets are committed atomically",
+    "An output and the offset of its input are committed in the same transaction.",
+    "with output and offset committed separately",
     ("exactly-once",),
     atomicity.without_commit,
-    Stories.without_commit,
+    Explainer.without_commit,
     lambda evidence: atomicity.doubts(evidence) + coverage.doubts_of_naming(evidence),
 )
 OF_ABORTED = Property(
     "app-aborted-input",
     "no aborted input is processed",
-    "What an aborted transaction wrote to the input topic has no output.",
-    "processed although aborted",
+    "An input that was written in an aborted transaction has no output.",
+    "from aborted transactions processed",
     ("exactly-once",),
     checks.of_aborted,
-    Stories.of_aborted,
+    Explainer.of_aborted,
     coverage.doubts_of_aborted,
     coverage.no_aborted_inputs,
 )
 REORDERED = Property(
     "app-key-order",
-    "outputs keep the order of their key",
+    "outputs preserve the order of each key",
     "Within a partition, outputs of one input key follow the order of their inputs.",
-    "out of order within their key",
+    "with outputs out of key order",
     PROMISES,
     lambda evidence: checks.reordered(evidence, _commits_first(evidence)),
-    Stories.reordered,
+    Explainer.reordered,
     lambda evidence: coverage.doubts_of_order(evidence, _commits_first(evidence)),
     coverage.no_order,
 )
 AHEAD = Property(
     "app-offset-ahead",
     "no offset is committed before its output",
-    "A crash in between loses the input, unless the program has kept it elsewhere.",
-    "committed before their output was written",
+    "A crash between the commit and the write loses the input, unless the application has persisted it elsewhere.",
+    "committed before the output was written",
     (),
     checks.ahead,
-    Stories.ahead,
+    Explainer.ahead,
     absent=coverage.no_plain_commits,
 )
 STUCK = Property(
     "app-recovery",
-    "the program recovers",
-    "Once every fault is healed it works off all inputs.",
-    "never processed: the program does not recover",
+    "the application recovers",
+    "After all faults are healed, the application processes the remaining inputs.",
+    "left unprocessed after the faults were healed",
     PROMISES,
     checks.stuck,
-    Stories.stuck,
+    Explainer.stuck,
     coverage.doubts_of_recovery,
 )
-ALL = (LOST, DOUBLED, DOUBLED_IN_SINK, WITHOUT_COMMIT, OF_ABORTED, REORDERED, AHEAD, STUCK)
+ALL = (LOST, DUPLICATED, DUPLICATED_IN_SINK, WITHOUT_COMMIT, OF_ABORTED, REORDERED, AHEAD, STUCK)

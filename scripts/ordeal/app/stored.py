@@ -1,4 +1,4 @@
-"""Writes a program's evidence into the run directory and reads it back, also from runs of earlier versions."""
+"""Writes an application's evidence into the run directory and reads it back, also from runs of earlier versions."""
 
 import json
 import typing
@@ -8,7 +8,7 @@ from types import NoneType, UnionType
 from typing import TYPE_CHECKING, Any
 
 from ordeal.app import transactions
-from ordeal.app.logs import THERE, Logs
+from ordeal.app.logs import VISIBLE, Logs
 from ordeal.errors import OrdealError
 
 if TYPE_CHECKING:
@@ -28,7 +28,7 @@ def read(kind: type["Evidence"], file: Path, run: Path) -> "Evidence":
     try:
         fields: dict[str, Any] = json.loads(file.read_bytes())
         if (schema := fields.pop("schema")) not in (1, SCHEMA):
-            raise ValueError(f"schema {schema} is not known to this version")
+            raise ValueError(f"schema {schema} is not supported by this version")
         if schema == 1:
             fields.pop("offsets_in_transactions", None)
         forms = typing.get_type_hints(kind)
@@ -43,7 +43,7 @@ def read(kind: type["Evidence"], file: Path, run: Path) -> "Evidence":
 
 def _unreadable(place: object, error: Exception) -> OrdealError:
     cause = f"the field {error} is missing or unknown" if isinstance(error, KeyError) else error
-    return OrdealError(f"{place} cannot be read, so the program cannot be checked: {cause}")
+    return OrdealError(f"{place} cannot be read, so the application cannot be checked: {cause}")
 
 
 def _reader(form: Any, name: str) -> Callable[[Any], Any]:
@@ -73,7 +73,7 @@ def _reader(form: Any, name: str) -> Callable[[Any], Any]:
 
 def _check_references(evidence: "Evidence") -> None:
     if not all(one.places and len(one.expected) == len(evidence.destinations) for one in evidence.inputs):
-        raise ValueError("an input has no place, or not one expectation per destination")
+        raise ValueError("an input has no offset, or does not have one expectation per destination")
     if any(least < 0 or (most is not None and most < least) for one in evidence.inputs for least, most in one.expected):
         raise ValueError("an input expects an impossible number of outputs")
     if not all(0 <= output.destination < len(evidence.destinations) for output in evidence.outputs):
@@ -92,7 +92,9 @@ def _upgrade(evidence: "Evidence", run: Path) -> None:
     logs = _transcript(run / TRANSCRIPT)
     evidence.transactions = transactions.identify(logs)
     batches = {(r.topic, r.batch.partition, r.offset): r.batch.transaction for records in logs.records.values() for r in records}
-    commits = {((*c.of, c.offset), c.batch.time_ms, c.batch.producer): c.batch.transaction for c in logs.commits if c.batch.fate in THERE}
+    commits = {
+        ((*c.of, c.offset), c.batch.time_ms, c.batch.producer): c.batch.transaction for c in logs.commits if c.batch.outcome in VISIBLE
+    }
     evidence.outputs = [one._replace(transaction=batches.get(one.place, one.transaction)) for one in evidence.outputs]
     evidence.commits = [one._replace(transaction=commits.get(one[:3], one.transaction)) for one in evidence.commits]
     evidence.other_topics = logs.other_topics(list(logs.records))

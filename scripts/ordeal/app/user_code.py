@@ -1,4 +1,4 @@
-"""Loads a function from a user's few lines of Python, and turns whatever goes wrong in it into one sentence."""
+"""Loads a function from a user's Python file, and turns any exception in it into a one-line usage error."""
 
 import runpy
 import traceback
@@ -15,7 +15,7 @@ def function(file: Path, name: str) -> Callable[[Any], Any]:
     except Exception as error:
         raise _failed(file, error) from error
     if not callable(found):
-        raise usage(f"{file} has no function {name}()", "docs/app.md shows one")
+        raise usage(f"{file} has no function {name}()", "see docs/reference/application.md")
 
     def guarded(argument: object) -> object:
         try:
@@ -28,4 +28,4 @@ def function(file: Path, name: str) -> Callable[[Any], Any]:
 
 def _failed(file: Path, error: Exception) -> OrdealError:
     lines = [frame.lineno for frame in traceback.extract_tb(error.__traceback__) if frame.filename == str(file)]
-    return usage(f"{file}{f':{lines[-1]}' if lines else ''}: {type(error).__name__}: {error}", "docs/app.md shows an example")
+    return usage(f"{file}{f':{lines[-1]}' if lines else ''}: {type(error).__name__}: {error}", "see docs/reference/application.md")

@@ -1,4 +1,4 @@
-"""The program's part of a trial: inputs and a quiet start before the faults, its drain and the evidence after them."""
+"""Runs the application in a trial: a warm-up before the faults, then the drain and the collection of evidence after them."""
 
 import json
 import time
@@ -16,7 +16,7 @@ from ordeal.app.evidence import Evidence
 from ordeal.app.image import ContainerInstances
 from ordeal.app.instances import Instances, SinkFailed, host_of, instance_on
 from ordeal.app.logs import OFFSETS, Logs
-from ordeal.app.quiet import Quiet
+from ordeal.app.warmup import Warmup
 from ordeal.config.spec import Spec
 from ordeal.errors import UNKNOWN, USAGE, OrdealError
 from ordeal.tail import Tail, last_lines
@@ -25,8 +25,8 @@ from ordeal.terminal import Terminal, count, seconds
 from ordeal.testbed.nemesis import Nemesis, Pending, exit_words
 
 NOT_STARTED = (126, 127)  # the shell's codes for a command that it cannot run or find
-ENDS_MAX = 3  # of one instance, before anything was written
-LOOK_EVERY_S = 0.5
+EXITS_MAX = 3  # exits of one instance before the first output or commit
+POLL_EVERY_S = 0.5
 STOP_S = 30
 READ_S = 120
 
@@ -45,9 +45,9 @@ class RunningTrial(Protocol):
 
     def tick(self) -> None: ...
 
-    def wait_for(self, ready: Callable[[], bool], timeout: float, phase: str = "", words: str = "") -> None: ...
+    def wait_for(self, ready: Callable[[], bool], timeout: float, phase: str = "", text: str = "") -> None: ...
 
-    def wait_while(self, pending: Pending, phase: str, words: str, timeout: float) -> dict[str, Any]: ...
+    def wait_while(self, pending: Pending, phase: str, text: str, timeout: float) -> dict[str, Any]: ...
 
 
 class AppPhases:
@@ -56,10 +56,10 @@ class AppPhases:
         placement = (self.app, self.folder, trial.target.bootstrap())
         self.instances = ContainerInstances(*placement, trial.terminal) if self.app.image else Instances(*placement)
         self.collector = Collector(self.app, self.instances.by_address, self.instances.read_sink)
-        self.quiet = Quiet(self.collector)
+        self.warmup = Warmup(self.collector)
         self.feed = inputs.Feed(self.app, self.folder / "inputs.jsonl")
         self.logs = Logs()
-        self.ends: Counter[int] = Counter()  # by instance, those that nobody asked for
+        self.exits: Counter[int] = Counter()  # unexpected exits per instance
         self._followed, self._fed = Tail(self.folder / "followed.jsonl"), Tail(self.folder / "feed.log")
         self._topics_ready = False
         self._faults_from_ms = 0
@@ -81,7 +81,7 @@ class AppPhases:
         stamped = {to.topic: {"message.timestamp.type": "LogAppendTime"} for to in self.app.outputs}
         configs = {name: {"min.insync.replicas": str(s.min_isr)} | stamped.get(name, {}) for name in self.app.topics}
         topics = [{"name": name, "partitions": s.partitions, "replication": s.rf, "configs": own} for name, own in configs.items()]
-        config = {"run_id": self.trial.run_id, "bootstrap": self.instances.bootstrap, "topics": topics, "rate": self.feed.lines_a_second}
+        config = {"run_id": self.trial.run_id, "bootstrap": self.instances.bootstrap, "topics": topics, "rate": self.feed.lines_per_second}
         (self.folder / "workload.json").write_text(json.dumps(config | {"audit_budget_s": READ_S}, indent=2) + "\n")
 
     def close(self) -> None:
@@ -98,31 +98,31 @@ class AppPhases:
     def event(self, event: dict[str, Any]) -> None:
         kind, name = event.get("event"), event.get("id", "")
         if kind == "app.failed":
-            raise OrdealError(f"instance {instance_on(name)} could not be started again: {event['why']}")
+            raise OrdealError(f"instance {instance_on(name)} could not be restarted: {event['why']}")
         if kind == "client.exit" and name in ("feed", "follow") and not event.get("expected"):
             raise self._helper_failed(name, event)
         if kind != "app.exit" or event.get("expected"):
             return
         instance = instance_on(name)
-        self.ends[instance] += 1
+        self.exits[instance] += 1
         if any(self.logs.sizes[to.topic] for to in self.app.outputs) or self.logs.commits:
             return
         if event.get("code") in NOT_STARTED:
-            raise self._with_log(f"the program does not start: {self.app.image or self.app.command}", instance)
-        if self.ends[instance] >= ENDS_MAX:
+            raise self._with_log(f"the application could not be started: {self.app.image or self.app.command}", instance)
+        if self.exits[instance] >= EXITS_MAX:
             raise self._with_log(
-                f"the program ends at once, {ENDS_MAX} times in a row, with {exit_words(event)} and before any output", instance
+                f"the application exited {EXITS_MAX} times in a row with {exit_words(event)} before it wrote any output", instance
             )
 
     def line(self) -> str:
         read, written = (sum(self.logs.sizes[one.topic] for one in some) for some in (self.app.inputs, self.app.outputs))
-        ends = f" · it ended {count(self.ends.total(), 'time')} by itself" if self.ends else ""
+        ends = f" · {count(self.exits.total(), 'unexpected exit')}" if self.exits else ""
         return f"{read:,} inputs · {written:,} outputs · {len(self.logs.commits):,} offsets committed{ends}"
 
     def begin(self) -> None:
-        """Returns when the program works, and all is known that is needed to judge it."""
+        """Returns when the application is processing records and all settings needed to check it are known."""
         self._spawn("feed", "inputs.jsonl")
-        self.trial.wait_for(lambda: self._topics_ready, 2 * READ_S, "program", "making its topics")
+        self.trial.wait_for(lambda: self._topics_ready, 2 * READ_S, "warm-up", "creating the application's topics")
         self._spawn("follow", "followed.jsonl")
         for instance in self.instances.numbers:
             self.nemesis.call("spawn", **self.instances.spawn(instance))
@@ -131,7 +131,7 @@ class AppPhases:
         def works() -> bool:
             last = time.monotonic() - began > self.app.start_s
             try:
-                return self.quiet.look(self.logs, time.time_ns() // 10**6, last)
+                return self.warmup.poll(self.logs, time.time_ns() // 10**6, last)
             except SinkFailed:
                 if last:
                     raise
@@ -140,15 +140,15 @@ class AppPhases:
                 error.detail = error.detail or last_lines(self.instances.log(1))
                 raise
 
-        self._until(works, "program", "without faults")
+        self._until(works, "warm-up", "running the application without faults")
         self._faults_from_ms = time.time_ns() // 10**6
         took = seconds(time.monotonic() - began)
-        self.trial.terminal.phase("program", f"{count(self.app.instances, 'instance')} at work after {took}, as group {self.app.group}")
-        for words in self.quiet.proposed:
-            self.trial.terminal.phase("proposed", words)
+        self.trial.terminal.phase("warm-up", f"{count(self.app.instances, 'instance')} ready after {took}, in group {self.app.group}")
+        for text in self.warmup.proposed:
+            self.trial.terminal.phase("inferred", text)
 
     def end(self) -> None:
-        """After the heal: no more inputs, the program does what is left and is stopped, the logs are read."""
+        """Runs after the faults are healed: stops the inputs, lets the application catch up, stops it, and reads the logs."""
         drain = Drain(self.app, time.monotonic())
         self._stop("feed")
 
@@ -159,78 +159,82 @@ class AppPhases:
                 if time.monotonic() - drain.progress_at > self.app.patience_s:
                     raise
                 return False
-            return drain.over(evidence, self.logs.open_topics(), time.monotonic())
+            return drain.is_finished(evidence, self.logs.open_topics(), time.monotonic())
 
-        self._until(drained, "drain", "waiting for the program")
+        self._until(drained, "drain", "waiting for the application")
         for pending in [self.nemesis.send("stop", id=host_of(n), timeout_ms=STOP_S * 1000) for n in self.instances.numbers]:
-            self.trial.wait_while(pending, "drain", "stopping the program", STOP_S + 10)
+            self.trial.wait_while(pending, "drain", "stopping the application", STOP_S + 10)
         self._stop("follow")
         evidence = self._final_evidence()
         drain.conclude(evidence, self.trial.not_whole or ("the plan leaves a process down" if self.trial.left_down else ""))
         evidence.write(self.trial.folder)
-        self.trial.terminal.phase("drain", f"the program {drain.words()} · {self.line()}")
+        self.trial.terminal.phase("drain", f"the application {drain.description()} · {self.line()}")
 
     def _final_evidence(self) -> Evidence:
         self._spawn("transcript", "transcript.jsonl")
         waiting = self.nemesis.send("wait", id="transcript", timeout_ms=2 * READ_S * 1000)
-        ended = self.trial.wait_while(waiting, "drain", "reading the program's topics", 2 * READ_S + 10)
+        ended = self.trial.wait_while(waiting, "drain", "reading the application's topics", 2 * READ_S + 10)
         if ended.get("code") not in (0, UNKNOWN):
             raise self._helper_failed("transcript", ended)
         final = Logs()
         for line in Tail(self.folder / "transcript.jsonl").read():
             final.add(line)
         evidence = self.collector.collect(final, self.collector.records(final))
-        said = Tail(self.folder / "transcript.log").read()
-        evidence.cluster_doubts = [f"the logs were not read to their ends: {row['text']}" for row in said if row.get("event") == "error"]
+        log = Tail(self.folder / "transcript.log").read()
+        evidence.cluster_doubts = [f"the logs were not read to their ends: {row['text']}" for row in log if row.get("event") == "error"]
         evidence.cluster_doubts += _losses(self.logs, final, [*self.app.topics, OFFSETS])
         evidence.promise, evidence.ordered, evidence.settle_s = self.app.promise, self.app.ordered, self.app.settle_s
-        evidence.proposed, evidence.wall_to_monotonic_ns = self.quiet.proposed, self._wall_to_monotonic_ns
+        evidence.proposed, evidence.wall_to_monotonic_ns = self.warmup.proposed, self._wall_to_monotonic_ns
         evidence.aborted, evidence.faults_from_ms = self.app.aborted, self._faults_from_ms
-        evidence.repeating = self.quiet.repeating
+        evidence.repeating = self.warmup.repeating
         if not evidence.cluster_doubts:
-            for name in ("inputs.jsonl", "followed.jsonl"):  # the transcript has all of it
+            for name in ("inputs.jsonl", "followed.jsonl"):  # the transcript contains the same records
                 (self.folder / name).unlink()
         return evidence
 
-    def _until(self, ready: Callable[[], bool], phase: str, words: str) -> None:
-        """Looking takes longer as the logs grow, and is to leave the processors to the program."""
+    def _until(self, ready: Callable[[], bool], phase: str, text: str) -> None:
+        """Polls `ready`. A poll takes longer as the logs grow, so the pause grows too, to leave CPU time for the application."""
         began = time.monotonic()
         while True:
             self.trial.tick()
             before = time.monotonic()
             if ready():
                 return
-            self.trial.terminal.live(phase, f"{words} · {self.line()} · {seconds(before - began)}")
-            self.trial.wait_for(lambda: False, max(LOOK_EVERY_S, 3 * (time.monotonic() - before)))
+            self.trial.terminal.live(phase, f"{text} · {self.line()} · {seconds(before - began)}")
+            self.trial.wait_for(lambda: False, max(POLL_EVERY_S, 3 * (time.monotonic() - before)))
 
     def _spawn(self, command: str, file: str) -> None:
-        """On the harness's host, which no fault cuts off."""
-        words = [command, "--config", str(self.folder / "workload.json"), "--out", str(self.folder / file)]
-        argv, log = [str(paths.binary("ordeal-workload")), *words], str(self.folder / f"{command}.log")
+        """Starts a helper on the harness's host, which network faults do not affect."""
+        arguments = [command, "--config", str(self.folder / "workload.json"), "--out", str(self.folder / file)]
+        argv, log = [str(paths.binary("ordeal-workload")), *arguments], str(self.folder / f"{command}.log")
         self.nemesis.call("spawn", id=command, kind="client", host="harness", argv=argv, stdout=log)
 
     def _stop(self, name: str) -> None:
-        ended = self.trial.wait_while(self.nemesis.send("stop", id=name, timeout_ms=READ_S * 1000), "drain", f"ending {name}", READ_S + 10)
+        ended = self.trial.wait_while(
+            self.nemesis.send("stop", id=name, timeout_ms=READ_S * 1000), "drain", f"stopping {name}", READ_S + 10
+        )
         if ended.get("code") != 0:
             raise self._helper_failed(name, ended)
 
     def _helper_failed(self, name: str, event: dict[str, Any]) -> OrdealError:
         log = self.folder / f"{name}.log"
-        return OrdealError(f"ordeal-workload {name} ended with {exit_words(event)}", f"its log: {paths.shown(log)}", detail=last_lines(log))
+        return OrdealError(
+            f"ordeal-workload {name} exited with {exit_words(event)}", f"see its log, {paths.shown(log)}", detail=last_lines(log)
+        )
 
     def _with_log(self, message: str, instance: int) -> OrdealError:
         log = self.instances.log(instance)
-        return OrdealError(message, f"its output: {paths.shown(log)}", USAGE, last_lines(log))
+        return OrdealError(message, f"see its output in {paths.shown(log)}", USAGE, last_lines(log))
 
 
 def _losses(followed: Logs, final: Logs, topics: list[str]) -> list[str]:
-    """What a reader had got, and the cluster has no more."""
+    """Reports gaps in the final logs, and records that were read during the trial but are missing from them."""
 
-    def held(logs: Logs, topic: str) -> set[tuple[object, ...]]:
+    def contents(logs: Logs, topic: str) -> set[tuple[object, ...]]:
         if topic == OFFSETS:
             return {(commit.batch.time_ms, commit.group, commit.of, commit.offset) for commit in logs.commits}
         return {(record.batch.partition, record.offset, record.key, record.value) for record in logs.records[topic]}
 
-    gaps = [f"{topic}/{partition} is not whole: {why}" for (topic, partition), why in sorted(final.gaps.items()) if topic in topics]
-    gone = {topic: len(held(followed, topic) - held(final, topic)) for topic in topics}
+    gaps = [f"{topic}/{partition} is incomplete: {why}" for (topic, partition), why in sorted(final.gaps.items()) if topic in topics]
+    gone = {topic: len(contents(followed, topic) - contents(final, topic)) for topic in topics}
     return gaps[:3] + [f"the cluster lost {count(many, 'record')} of {topic} that had been read" for topic, many in gone.items() if many]

@@ -7,7 +7,7 @@ here decides a verdict.
 from collections import Counter
 from dataclasses import dataclass, field
 
-from ordeal.app.happenings import in_its_terms
+from ordeal.app.disruptions import with_instance_names
 from ordeal.terminal import count
 
 RATE_WINDOW_S = 2.0
@@ -73,7 +73,7 @@ class Live:
         if event == "fault.begin" and row.get("verified"):
             self.kinds[row.get("kind", "?")] += 1
             words = row.get("evidence", "") if row.get("kind") == "net.message" else f"{_targets(row)} {row.get('kind', '')}"
-            self.faults[key] = (in_its_terms(words), now)
+            self.faults[key] = (with_instance_names(words), now)
         elif event == "fault.heal":
             self.faults.pop(key, None)
         elif event in ("fault.missed", "fault.failed"):

@@ -2,12 +2,12 @@
 
 import json
 import subprocess
+import tempfile
 import textwrap
 from pathlib import Path
 
 from ordeal import paths
-from ordeal.app import declaration
-from ordeal.app import judge as app_judge
+from ordeal.app import assessment, declaration
 from ordeal.app.evidence import FILE as EVIDENCE
 from ordeal.app.evidence import Evidence
 from ordeal.errors import HARNESS, USAGE, VERDICT_CODES, OrdealError, usage
@@ -31,15 +31,24 @@ def judge(folder: Path, promise: str | None = None) -> int:
     if promise in declaration.PROMISES[1:] and not has_app:
         raise usage(f"--promise {promise} is about a program of yours, and this trial had none", "./ordeal run --app COMMAND")
     _migrate(folder)
-    found = _of_cluster(folder, None if app_promise else promise)
-    if has_app and (found["verdict"] == "pass" or (folder / EVIDENCE).exists()):  # a trial that ended early has no evidence
-        found = app_judge.combine(folder, Evidence.read(folder), app_promise, found)
+    found = _with_application(folder, None if app_promise else promise, app_promise) if has_app else _of_cluster(folder, promise)
     _replace(folder / "verdict.json", found)
     return VERDICT_CODES[found["verdict"]]
 
 
-def _of_cluster(folder: Path, promise: str | None) -> dict:
-    command = [str(paths.binary("ordeal-check")), str(folder), "--cluster-only", *(["--promise", promise] if promise else [])]
+def _with_application(folder: Path, promise: str | None, app_promise: str | None) -> dict:
+    """The checker writes its aggregates elsewhere, so that the run directory never has them without the application's series."""
+    with tempfile.TemporaryDirectory() as scratch:
+        found = _of_cluster(folder, promise, "--out", scratch)
+        aggregates = json.loads(Path(scratch, "aggregates.json").read_bytes())
+    if found["verdict"] == "pass" or (folder / EVIDENCE).exists():  # a trial that ended early has no evidence
+        found, aggregates = assessment.combine(folder, Evidence.read(folder), app_promise, found, aggregates)
+    _replace(folder / "aggregates.json", aggregates)
+    return found
+
+
+def _of_cluster(folder: Path, promise: str | None, *options: str) -> dict:
+    command = [str(paths.binary("ordeal-check")), str(folder), "--cluster-only", *options, *(["--promise", promise] if promise else [])]
     done = subprocess.run(command, capture_output=True, text=True, errors="replace")
     if done.returncode in (HARNESS, USAGE) and done.stderr:
         cause = done.stderr.splitlines()[0].removeprefix("ordeal-check: ")

@@ -1,4 +1,4 @@
-"""A user's program from its image: faults reach it in its container, it gets its files, and nothing of it stays."""
+"""Runs applications from Docker images: faults reach the containers, files are mounted, and no container is left behind."""
 
 import os
 import shutil
@@ -15,7 +15,7 @@ pytestmark = pytest.mark.long
 TAG = "ordeal-test-billing"
 
 
-def tell(docker, *words):
+def run_docker(docker, *words):
     done = subprocess.run(["docker", *words], capture_output=True, text=True, env=os.environ | docker, timeout=300)
     assert done.returncode == 0, told(done)
     return done.stdout
@@ -26,29 +26,29 @@ def image(docker, tmp_path_factory):
     folder = tmp_path_factory.mktemp("image")
     shutil.copy(apps.go(), folder)
     shutil.copy(apps.EXAMPLES / "go" / "Dockerfile", folder)
-    tell(docker, "build", "--network", "none", "-t", TAG, str(folder))
+    run_docker(docker, "build", "--network", "none", "-t", TAG, str(folder))
     yield TAG
-    tell(docker, "image", "rm", TAG)
+    run_docker(docker, "image", "rm", TAG)
 
 
 @pytest.fixture(autouse=True)
 def engine(docker, monkeypatch):
     monkeypatch.setenv("DOCKER_HOST", docker["DOCKER_HOST"])
     yield
-    assert tell(docker, "ps", "--all", "--filter", "label=ordeal.trial", "--format", "{{.Names}}") == ""
+    assert run_docker(docker, "ps", "--all", "--filter", "label=ordeal.trial", "--format", "{{.Names}}") == ""
 
 
 def test_an_image_is_exactly_once_among_brokers_in_containers(image, tmp_path):
     steps = [step | {"when": f"{4 * n}s", "hold": "2s"} for n, step in enumerate(apps.EVERY_FAULT)]
-    apps.holds(tmp_path, "", "exactly-once", "--target", "compose", steps=steps, image=image)
+    apps.passes(tmp_path, "", "exactly-once", "--target", "compose", steps=steps, image=image)
     assert {event["id"] for event in events(tmp_path) if event["event"] == "app.start"} == {"c101", "c102", "c103"}
 
 
-def test_an_image_gets_its_arguments_and_is_told_why_it_fails(image, tmp_path):
+def test_an_image_gets_its_arguments_and_fails_with_a_cause(image, tmp_path):
     apps.fails(tmp_path, "-uncommitted", "exactly-once", "app-aborted-input", "isolation.level", steps=[], time="2s", image=image)
 
 
-def test_a_container_has_its_folders_its_template_and_its_variables(docker, tmp_path, monkeypatch):
+def test_a_container_has_its_directories_its_template_and_its_variables(docker, tmp_path, monkeypatch):
     monkeypatch.setenv("SECRET", "sesame")
     folder = tmp_path / 'a "b" c'
     folder.mkdir()
@@ -56,16 +56,16 @@ def test_a_container_has_its_folders_its_template_and_its_variables(docker, tmp_
     base = containers.broker_image(containers.Docker(), Terminal())  # it has a shell
     script = 'cat "$ORDEAL_CONFIG" > "$0"; echo $SECRET $PLAIN >> "$0"; mkdir -p "$ORDEAL_SHARED_DIR/made"; exit 9'
     (folder / "Dockerfile").write_text(f'FROM {base}\nENTRYPOINT ["/bin/sh", "-c"]\n')
-    tell(docker, "build", "--network", "none", "-t", "ordeal-test-shell", str(folder))
+    run_docker(docker, "build", "--network", "none", "-t", "ordeal-test-shell", str(folder))
     declared = {"image": "ordeal-test-shell", "config": "my.conf", "env": {"SECRET": None, "PLAIN": "{group_id}"}, "instances": 1}
     done = apps.trial(folder, f"'{script}' {{state_dir}}/seen", **declared)
-    tell(docker, "image", "rm", "ordeal-test-shell")
-    assert done.returncode == 64 and "ends at once, 3 times in a row, with code 9" in done.stderr, told(done)
+    run_docker(docker, "image", "rm", "ordeal-test-shell")
+    assert done.returncode == 64 and "exited 3 times in a row with code 9" in done.stderr, told(done)
     run = folder / "latest"
     assert (run / "app" / "instance-1" / "state" / "seen").read_text() == "I am 1sesame ordeal-app\n"
     assert (run / "app" / "shared" / "made").is_dir() and "sesame" not in (run / "trial.json").read_text()
 
 
-def test_an_image_that_is_not_there_is_named_and_not_pulled(tmp_path):
+def test_a_missing_image_is_reported_and_not_pulled(tmp_path):
     done = ordeal(tmp_path, "run", "--app-image", "no-such-image")
     assert done.returncode == 64 and "Docker has no image no-such-image" in done.stderr, told(done)

@@ -1,4 +1,4 @@
-"""A user's program in trials of our broker: right ones pass, wrong ones are told why, and unusable ones get a sentence."""
+"""Runs applications against Ordeal's broker: correct ones pass, faulty ones fail with a cause, and unusable ones get an error."""
 
 import http.server
 import json
@@ -11,40 +11,40 @@ import apps
 import pytest
 from harness import events, ordeal, row, told, verdict
 
-QUIETLY = {"steps": [], "time": "2s"}
+NO_FAULTS = {"steps": [], "time": "2s"}
 
 
 def test_transactions_are_exactly_once_under_every_fault_of_an_instance(tmp_path):
-    apps.holds(tmp_path, apps.python("transactional.py"), "exactly-once", steps=apps.EVERY_FAULT, time="6s")
+    apps.passes(tmp_path, apps.python("transactional.py"), "exactly-once", steps=apps.EVERY_FAULT, time="6s")
     assert {event["id"] for event in events(tmp_path) if event["event"] == "app.start"} == {"c101", "c102", "c103"}
     assert row(verdict(tmp_path), "app-aborted-input")["status"] == row(verdict(tmp_path), "app-key-order")["status"] == "held"
     assert row(verdict(tmp_path), "app-output-without-commit")["status"] == "held"
-    assert "proposed, not declared: an output in app-out names its input by json:order" in verdict(tmp_path)["reasons"]
-    assert "Your program" in (tmp_path / "latest" / "report.html").read_text()
+    assert "inferred: outputs in app-out are matched to inputs by json:order" in verdict(tmp_path)["reasons"]
+    assert "Your application" in (tmp_path / "latest" / "report.html").read_text()
     assert (tmp_path / "latest" / "app" / "instance-2" / "output.log").is_file()
 
 
 @pytest.mark.slow
-def test_committing_first_loses_and_can_be_judged_again(tmp_path):
+def test_committing_first_loses_and_can_be_checked_again(tmp_path):
     command = apps.python("loop.py", "--commit-first")
-    story = apps.fails(tmp_path, command, "at-least-once", "app-lost-input", "offsets are committed before the output", settle_s=2)
-    assert "killed at" in story
+    explanation = apps.fails(tmp_path, command, "at-least-once", "app-lost-input", "offsets are committed before the output", settle_s=2)
+    assert "killed at" in explanation
     again = ordeal(tmp_path, "check", "latest", "--promise", "at-most-once")
-    assert again.returncode == 0 and "kept at-most-once" in again.stdout, told(again)
+    assert again.returncode == 0 and "upheld at-most-once" in again.stdout, told(again)
 
 
 @pytest.mark.long
-def test_offsets_in_a_transaction_of_their_own_are_not_exactly_once(tmp_path):
+def test_offsets_in_a_separate_transaction_are_not_exactly_once(tmp_path):
     send = "    producer.send_offsets_to_transaction("
     command = apps.changed(
         tmp_path, "transactional.py", (send, "    producer.commit_transaction(30)\n    producer.begin_transaction()\n" + send)
     )
-    apps.fails(tmp_path, command, "exactly-once", "app-output-without-commit", "its offset in a later one", **QUIETLY)
+    apps.fails(tmp_path, command, "exactly-once", "app-output-without-commit", "its offset in a later one", **NO_FAULTS)
 
 
 @pytest.mark.long
 @pytest.mark.parametrize(("timeout_s", "patience_s", "codes"), [(30, 15, {0}), (240, 5, {0, 2})])
-def test_a_correct_program_is_not_accused_while_its_transaction_is_open(tmp_path, timeout_s, patience_s, codes):
+def test_a_correct_application_is_not_blamed_while_its_transaction_is_open(tmp_path, timeout_s, patience_s, codes):
     """With a new transactional id at each start, only the timeout ends the transaction that a kill leaves open."""
     commit = "    producer.commit_transaction(30)"
     command = apps.changed(
@@ -81,23 +81,23 @@ def test_a_correct_program_is_not_accused_while_its_transaction_is_open(tmp_path
 def test_dead_lettered_records_are_not_blamed_on_a_pause(tmp_path):
     command = apps.changed(tmp_path, "loop.py", ('os.environ["ORDEAL_OUTPUT_TOPIC"]', '"dead" if order["amount"] < 20 else "app-out"'))
     steps = [{"when": "1s", "do": "proc.pause", "on": "one(app)", "hold": "2s"}]
-    story = apps.fails(
+    explanation = apps.fails(
         tmp_path, command, "at-least-once", "app-lost-input", "to dead, which", "--app-expect", "1", steps=steps, time="6s", settle_s=2
     )
-    assert "paused" not in story and "Cause" not in story
+    assert "paused" not in explanation and "Cause" not in explanation
 
 
 @pytest.mark.long
-def test_committing_last_doubles_and_loses_nothing(tmp_path):
-    assert apps.holds(tmp_path, apps.python("loop.py"), "at-least-once")["doubled"] > 0
+def test_committing_last_duplicates_and_loses_nothing(tmp_path):
+    assert apps.passes(tmp_path, apps.python("loop.py"), "at-least-once")["doubled"] > 0
     again = ordeal(tmp_path, "check", "latest", "--promise", "at-most-once")
     assert again.returncode == 1 and "no transaction around" in again.stdout, told(again)
 
 
 @pytest.mark.long
-def test_a_loop_that_turns_its_batches_round_breaks_the_order(tmp_path):
+def test_a_loop_that_reverses_its_batches_violates_key_order(tmp_path):
     command = apps.changed(tmp_path, "loop.py", ("in batch:", "in batch[::-1]:"))
-    apps.fails(tmp_path, command, "at-least-once", "app-key-order", "handed them over in this order", keys=5, **QUIETLY)
+    apps.fails(tmp_path, command, "at-least-once", "app-key-order", "sent them in this order", keys=5, **NO_FAULTS)
 
 
 @pytest.mark.long
@@ -105,7 +105,7 @@ def test_a_loop_that_turns_its_batches_round_breaks_the_order(tmp_path):
 def test_a_table_is_effectively_once_only_with_its_key(tmp_path, key):
     declared = {"outputs": [], "sink": {"command": apps.python("to_table.py", "--rows", *["--no-key"] * (not key))}}
     if key:
-        apps.holds(tmp_path, apps.python("to_table.py"), "effectively-once", **declared)
+        apps.passes(tmp_path, apps.python("to_table.py"), "effectively-once", **declared)
     else:
         apps.fails(tmp_path, apps.python("to_table.py", "--no-key"), "effectively-once", "app-doubled-in-sink", "of the sink", **declared)
 
@@ -123,7 +123,7 @@ def test_of_several_outputs_the_one_that_is_left_out_is_named(tmp_path):
 
 
 @pytest.mark.long
-def test_faults_of_links_and_messages_reach_a_program(tmp_path):
+def test_faults_of_links_and_messages_reach_an_application(tmp_path):
     to_brokers = {"from": "app", "to": "all"}
     steps = [
         {"when": "0s", "do": "net.message", "on": to_brokers, "params": {"api": "OffsetCommit", "action": "delay", "by": "1s"}},
@@ -131,24 +131,24 @@ def test_faults_of_links_and_messages_reach_a_program(tmp_path):
         {"when": "6s", "do": "net.reset", "on": to_brokers},
     ]
     steps = [step | {"hold": "2s", "required": True} for step in steps]
-    apps.holds(tmp_path, apps.python("loop.py"), "at-least-once", steps=steps, time="9s")
+    apps.passes(tmp_path, apps.python("loop.py"), "at-least-once", steps=steps, time="9s")
 
 
 @pytest.mark.long
-def test_a_program_that_hangs_after_a_restart_does_not_recover(tmp_path):
+def test_an_application_that_hangs_after_a_restart_does_not_recover(tmp_path):
     command = "mkdir {state_dir}/lock || exec sleep 600; exec " + apps.python("loop.py")
     steps = [{"when": "1s", "do": "proc.kill", "on": "app", "hold": "0s"}]
     apps.fails(tmp_path, command, "at-least-once", "app-recovery", "no progress for", steps=steps, time="3s", patience_s=10)
 
 
 @pytest.mark.long
-def test_a_shared_transactional_id_is_named_and_ends_are_counted(tmp_path):
+def test_a_shared_transactional_id_is_named_and_exits_are_counted(tmp_path):
     command = "ORDEAL_TRANSACTIONAL_ID=one exec " + apps.python("transactional.py")
     done = apps.trial(tmp_path, command, "--app-expect", "1", "--rate", "10", steps=[], time="30s", start_s=20)
     assert "share the transactional id one" in done.stdout and verdict(tmp_path)["counts"]["app"]["ends"] > 1, told(done)
 
 
-def test_a_service_a_built_in_address_and_a_template_reach_the_program(tmp_path):
+def test_a_service_a_built_in_address_and_a_template_reach_the_application(tmp_path):
     asked = []
 
     class Service(http.server.BaseHTTPRequestHandler):
@@ -172,29 +172,29 @@ def test_a_service_a_built_in_address_and_a_template_reach_the_program(tmp_path)
             "hold": "1s",
             "required": True,
         }
-        for when in ("0s", "3s")  # twice, so that one finds the program at work on a busy machine too
+        for when in ("0s", "3s")  # twice, so that one hits the application while it processes records, even on a busy machine
     ]
     try:
-        apps.holds(tmp_path, command, "at-least-once", steps=steps, time="4s", env={"no_proxy": "*"}, **declared)
+        apps.passes(tmp_path, command, "at-least-once", steps=steps, time="4s", env={"no_proxy": "*"}, **declared)
     finally:
         server.shutdown()
     assert set(asked) == {"/1", "/2"}
 
 
 @pytest.mark.parametrize(
-    ("program", "said"),
+    ("application", "message"),
     [
-        ("no-such-program", "the program does not start"),
-        ("echo my last words; exit 7", "ends at once, 3 times in a row, with code 7"),
+        ("no-such-program", "the application could not be started"),
+        ("echo my last words; exit 7", "exited 3 times in a row with code 7"),
         (('{"order": order["id"], ', "{"), "cannot be matched"),
-        pytest.param("sleep 100", "shows no sign of reading app-in and wrote to no topic", marks=pytest.mark.long),
-        pytest.param(("consumer.commit(asynchronous=False)", "pass"), "committed no offset", marks=pytest.mark.long),
-        pytest.param(('os.environ["ORDEAL_OUTPUT_TOPIC"]', '"bills"'), "but to bills", marks=pytest.mark.long),
+        pytest.param("sleep 100", "committed no offset of app-in and wrote to no topic", marks=pytest.mark.long),
+        pytest.param(("consumer.commit(asynchronous=False)", "pass"), "committed no offset of its inputs", marks=pytest.mark.long),
+        pytest.param(('os.environ["ORDEAL_OUTPUT_TOPIC"]', '"bills"'), "only to bills", marks=pytest.mark.long),
     ],
 )
-def test_a_program_that_cannot_be_judged_gets_a_sentence_and_no_verdict(tmp_path, program, said):
-    done = apps.trial(tmp_path, program if isinstance(program, str) else apps.changed(tmp_path, "loop.py", program), start_s=10)
-    assert done.returncode == 64 and said in done.stderr + done.stdout, told(done)
+def test_an_application_that_cannot_be_checked_gets_an_error_and_no_verdict(tmp_path, application, message):
+    done = apps.trial(tmp_path, application if isinstance(application, str) else apps.changed(tmp_path, "loop.py", application), start_s=10)
+    assert done.returncode == 64 and message in done.stderr + done.stdout, told(done)
     assert not (tmp_path / "latest" / "verdict.json").exists()
 
 

@@ -1,5 +1,5 @@
-// A service on franz-go that commits outputs and offsets in one transaction.
-// With -uncommitted it reads as franz-go does by default, aborted records included.
+// A franz-go service that commits outputs and offsets in one transaction.
+// With -uncommitted it uses franz-go's default isolation level, which also returns aborted records.
 package main
 
 import (

@@ -1,4 +1,4 @@
-"""A consume-transform-produce loop: at least once, or with `--commit-first` at most once. Needs confluent-kafka."""
+"""A consume-transform-produce loop. It is at-least-once by default, and at-most-once with `--commit-first`. Requires confluent-kafka."""
 
 import json
 import os
@@ -39,7 +39,7 @@ def commit() -> bool:
     try:
         consumer.commit(asynchronous=False)
     except KafkaException as error:
-        print("not committed:", error, flush=True)
+        print("the commit failed:", error, flush=True)
         return False
     return True
 
@@ -47,11 +47,11 @@ def commit() -> bool:
 def finish() -> None:
     if batch and "--commit-first" in sys.argv:
         if not commit():
-            sys.exit("these records may be somebody else's by now")
+            sys.exit("another group member may own these partitions now")
         write()
     elif batch:
         write()
-        commit()  # if it fails, they are read again
+        commit()  # if the commit fails, the records are read again
     batch.clear()
 
 

@@ -1,6 +1,6 @@
-"""Keeps each order once in SQLite, however often it is read: effectively once. Needs confluent-kafka.
+"""An effectively-once consumer: it stores each order in SQLite once, however often it reads it. Requires confluent-kafka.
 
-`--no-key` leaves out the primary key that recognises repetitions; `--rows` prints the table.
+`--no-key` omits the primary key that removes duplicates. `--rows` prints the table.
 """
 
 import json
@@ -21,7 +21,7 @@ consumer = Consumer(
     {
         "bootstrap.servers": os.environ["ORDEAL_BOOTSTRAP_SERVERS"],
         "group.id": os.environ["ORDEAL_GROUP_ID"],
-        "enable.auto.offset.store": False,  # the automatic commits take only what was stored below
+        "enable.auto.offset.store": False,  # automatic commits include only offsets passed to store_offsets()
         "auto.commit.interval.ms": 1000,
         "auto.offset.reset": "earliest",
         "session.timeout.ms": 6000,

@@ -1,6 +1,6 @@
-"""A loop that commits outputs and offsets in one transaction: exactly once. Needs confluent-kafka.
+"""An exactly-once loop that commits outputs and offsets in one transaction. Requires confluent-kafka.
 
-Whatever goes wrong ends it, and the next start aborts what was open and reads on from what is committed.
+It exits on any error. The next start aborts the open transaction and resumes from the committed offsets.
 """
 
 import json
@@ -28,7 +28,7 @@ membership = consumer.consumer_group_metadata()
 
 
 def assigned(*_: object) -> None:
-    """Offsets are committed in the name of the generation that they were read in: that fences a zombie."""
+    """Saves the group metadata. Committing offsets with the generation in which they were read fences a zombie."""
     global membership
     membership = consumer.consumer_group_metadata()
 
@@ -49,7 +49,7 @@ def finish() -> None:
 producer.init_transactions(30)
 consumer.subscribe([os.environ["ORDEAL_INPUT_TOPIC"]], on_assign=assigned, on_revoke=lambda *_: batch.clear())
 while True:
-    signal.alarm(40)  # ends it too: when a coordinator dies, librdkafka 2.16 may never return from sending offsets
+    signal.alarm(40)  # a watchdog: after a coordinator fails, librdkafka 2.16 may hang in send_offsets_to_transaction()
     until = time.monotonic() + 0.1
     while (left := until - time.monotonic()) > 0:
         message = consumer.poll(left)

@@ -1,4 +1,4 @@
-// A consume-transform-produce loop: at least once, or with --commit-first at most once.
+// A consume-transform-produce loop. It is at-least-once by default, and at-most-once with --commit-first.
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +46,7 @@ public class Loop {
         try {
           if (!commitFirst) consumer.commitSync();
         } catch (CommitFailedException | RebalanceInProgressException refused) {
-          System.err.println("not committed, so read again: " + refused);
+          System.err.println("the commit failed, so these records will be read again: " + refused);
         }
       }
     }

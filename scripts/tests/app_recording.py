@@ -1,14 +1,14 @@
-"""Builds the logs of a program's trial batch by batch, as the transcript has them, and checks them."""
+"""Builds the logs of an application's trial batch by batch, in the format of the transcript, and checks them."""
 
 import base64
 import struct
 from dataclasses import replace
 
 from ordeal.app import inputs
+from ordeal.app.assessment import Assessment
 from ordeal.app.collector import Collector
 from ordeal.app.declaration import App, Destination
-from ordeal.app.happenings import Happenings
-from ordeal.app.judge import Judgement
+from ordeal.app.disruptions import Disruptions
 from ordeal.app.logs import OFFSETS, TRANSACTIONS, Logs
 
 ID = inputs.make_id
@@ -19,8 +19,8 @@ def text(value):
     return struct.pack(">h", len(value)) + value.encode()
 
 
-class World:
-    """One partition of each topic; each batch is 100 ms after the one before."""
+class Recording:
+    """Each topic has one partition, and consecutive batches are 100 ms apart."""
 
     def __init__(self, count=0, **declared):
         self.app = App(**{"group": "g", "outputs": [replace(DECLARED)], "settle_s": 1} | declared)
@@ -75,7 +75,7 @@ class World:
         self.state(producer, 4 if marker == "commit" else 5)
 
     def assign(self, instance, session_ms=6000):
-        """Appends a GroupMetadataValue of version 0 that gives app-in/0 to this instance."""
+        """Appends a GroupMetadataValue of version 0 that assigns app-in/0 to this instance."""
         assignment = struct.pack(">hi", 0, 1) + text("app-in") + struct.pack(">ii", 1, 0)
         member = text("m") + text("c") + text(f"/10.0.0.{instance}") + struct.pack(">iii", session_ms, 0, len(assignment)) + assignment
         self.batch(OFFSETS, b"\0\2" + text("g"), b"\0\0" + text("consumer") + bytes(4) + text("range") + text("m") + b"\0\0\0\1" + member)
@@ -93,14 +93,14 @@ class World:
     def evidence(self):
         return self.collector.collect(self.logs, self.collector.records(self.logs))
 
-    def judge(self, promise="", faults=(), wants_faults=False, **more):
+    def assess(self, promise="", faults=(), wants_faults=False, **more):
         evidence = replace(self.evidence(), promise=promise, settle_s=1, **{"aborted": False} | more)
-        return Judgement(evidence, Happenings({"t0_ns": 0, "t1_ns": 10**12, "faults": [*self.faults, *faults]}, []), wants_faults)
+        return Assessment(evidence, Disruptions({"t0_ns": 0, "t1_ns": 10**12, "faults": [*self.faults, *faults]}, []), wants_faults)
 
 
-def broken(judgement):
-    return {outcome.of.name: outcome.inputs for outcome in judgement.broken}
+def violated(assessment):
+    return {result.of.name: result.inputs for result in assessment.violated}
 
 
-def story(judgement):
-    return " ".join(judgement.episodes(judgement.broken[0])[0]["story"])
+def explanation(assessment):
+    return " ".join(assessment.episodes(assessment.violated[0])[0]["story"])

@@ -1,0 +1,127 @@
+"""Observes the application before the first fault, to confirm that it works and to infer the settings that were not declared."""
+
+from collections import Counter
+
+from ordeal.app import inputs, matching
+from ordeal.app.collector import Collector
+from ordeal.app.declaration import SINK, Destination
+from ordeal.app.evidence import Evidence, Input, Output
+from ordeal.app.logs import VISIBLE, Logs, Record
+from ordeal.errors import OrdealError, usage
+
+SAMPLE_MIN = 20  # the smallest number of outputs or inputs to infer a setting from
+IN_FLIGHT_MS = 1000  # the outputs of a more recent input may still be in flight
+DOCS = "see docs/reference/application.md for the application's environment and settings"
+
+
+class Warmup:
+    """Completes the collector's declaration: group, match and expect."""
+
+    def __init__(self, collector: Collector):
+        self.collector, self.app = collector, collector.app
+        self.proposed: list[str] = []
+        self.repeating: list[str] = []  # destinations whose inferred number of outputs may count duplicates
+
+    def poll(self, logs: Logs, now_ms: int, last: bool) -> bool:
+        """Returns whether the faults can begin. On the `last` poll it raises an error instead of returning False."""
+        records = self.collector.records(logs)
+        visible = [[record for record in some if record.batch.outcome in VISIBLE] for some in records]
+        for to, some in zip(self.app.outputs, visible):
+            if len(some) >= (1 if last else SAMPLE_MIN):
+                self._settle_match(to, some)
+        if silent := [(to, some) for to, some, committed in zip(self.app.outputs, records, visible) if not committed or not to.match]:
+            if last:
+                raise self._no_output(logs, *silent[0])
+            return False
+        if not self._settle_group(logs, last):
+            return False
+        evidence = self.collector.collect(logs, records)
+        # The last poll does not require a commit for every partition, because the application may filter out all inputs of one.
+        if not last and {place[:2] for one in evidence.visible_inputs for place in one.places} - set(evidence.commits_of):
+            return False
+        return self._settle_expectations(evidence, records, now_ms, last)
+
+    def _settle_match(self, to: Destination, records: list[Record]) -> None:
+        if not to.match and (how := matching.propose(records[-500:])):
+            to.match = how
+            self.proposed.append(f"outputs in {to.topic} are matched to inputs by {how}")
+        if to.match and any(self.collector.match(to.match, record) for record in records[-500:]):
+            return
+        first, way = records[0], f"in {to.match}" if to.match else "in a consistent place"
+        shown = f"key {first.key!r:.80}, value {first.value!r:.200}" + (f", headers {first.headers!r:.200}" if first.headers else "")
+        raise usage(
+            f"the outputs in {to.topic} cannot be matched: they do not contain an input id, such as {inputs.make_id(0)}, {way}",
+            f"the first output has {shown}; specify where the id is with --app-match (with 'key', Ordeal uses ids as input keys)",
+        )
+
+    def _settle_group(self, logs: Logs, last: bool) -> bool:
+        groups = self.collector.groups(logs)
+        if not self.app.group and len(groups) > 1:
+            raise usage(f"several groups commit offsets of the inputs: {', '.join(groups)}", "select one with app.group in a plan")
+        self.app.group = self.app.group or next(iter(groups), "")
+        if last and self.app.group not in groups:
+            others = f" for group {self.app.group}, only for {', '.join(groups)}" if groups else ""
+            raise usage(f"the application wrote outputs but committed no offset of its inputs within {self.app.start_s} s{others}", DOCS)
+        return self.app.group in groups
+
+    def _no_output(self, logs: Logs, to: Destination, records: list[Record]) -> OrdealError:
+        within = f"within {self.app.start_s} s"
+        if records:
+            return usage(f"the application wrote to {to.topic} but committed none of its transactions {within}", DOCS)
+        if to.topic == SINK:
+            return usage(f"the sink's command printed no row {within}", DOCS)
+        others = sorted(topic for topic in logs.sizes if topic not in ("t", *self.app.topics) and not topic.startswith("__"))
+        if others:
+            return usage(
+                f"the application wrote nothing to {to.topic} {within}, only to {', '.join(others)}", "set the topic with --app-output"
+            )
+        if any(logs.sizes[other.topic] for other in self.app.outputs):
+            return usage(f"the application wrote nothing to {to.topic} {within}", DOCS)
+        reads = "committed offsets" if self.collector.groups(logs) else f"committed no offset of {self.app.inputs[0].topic}"
+        return usage(f"the application {reads} and wrote to no topic {within}", DOCS)
+
+    def _settle_expectations(self, evidence: Evidence, records: list[list[Record]], now_ms: int, last: bool) -> bool:
+        open_ones = [(n, to) for n, to in enumerate(self.app.outputs) if not to.expect]
+        if not open_ones:
+            return True
+        sample = _sample(evidence, now_ms)
+        counts = [Counter(evidence.count(one, n) for one in sample) for n, _ in open_ones]
+        if not last and (len(sample) < inputs.AMOUNTS or any(len(seen) > 1 or 0 in seen for seen in counts)):
+            return False
+        if len(sample) < SAMPLE_MIN:
+            raise usage(
+                f"the application finished only {len(sample)} consecutive inputs within {self.app.start_s} s",
+                "if it cannot keep up, lower --rate or raise app.start_timeout_s; otherwise specify --app-expect",
+            )
+        for (n, to), seen in zip(open_ones, counts):
+            if max(seen) == 0 or (len(seen) > 1 and max(seen) > 1):
+                found = ", ".join(f"{many} inputs have {each}" for each, many in sorted(seen.items()))
+                raise usage(
+                    f"the number of outputs per input in {to.topic} cannot be inferred: without faults, {found}",
+                    "specify it with --app-expect",
+                )
+            to.expect = str(max(seen)) if len(seen) == 1 else "(0, 1)"
+            outputs = "one output or none" if len(seen) > 1 else "one output" if max(seen) == 1 else f"{max(seen)} outputs"
+            self.proposed.append(f"each input has {outputs} in {to.topic} (observed for {len(sample):,} consecutive inputs without faults)")
+            if max(seen) > 1 and _look_alike(evidence.visible_outputs[n, sample[-1].id], records[n]):
+                self.repeating.append(to.topic)
+        return True
+
+
+def _look_alike(outputs: list[Output], records: list[Record]) -> bool:
+    """Returns whether the outputs of one input may be duplicates: two are equal, or different producers wrote them."""
+    places = {output.place[1:] for output in outputs}
+    contents = {(record.key, record.value) for record in records if (record.batch.partition, record.offset) in places}
+    return len(contents) < len(outputs) or len({output.producer for output in outputs}) > 1
+
+
+def _sample(evidence: Evidence, now_ms: int) -> list[Input]:
+    """Returns the most recent consecutive inputs that the group has committed."""
+    done = 0
+    while (
+        done < len(evidence.visible_inputs)
+        and evidence.passed(evidence.visible_inputs[done])
+        and evidence.visible_inputs[done].time_ms < now_ms - IN_FLIGHT_MS
+    ):
+        done += 1
+    return evidence.visible_inputs[max(0, done - inputs.AMOUNTS) : done]
