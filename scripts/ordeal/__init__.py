@@ -1,4 +1,4 @@
-"""The command line of Ordeal, and the same for Python (docs/python.md): builds, starts, waits and renders.
+"""The command line of Ordeal, and the same for Python (docs/reference/python.md): builds, starts, waits and renders.
 
 It holds no broker logic, injects no fault itself and computes no statistic over operations: the nemesis acts, the
 checker judges and aggregates, and this package puts them together and shows what they said.

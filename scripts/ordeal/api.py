@@ -1,4 +1,4 @@
-"""Offers the commands to Python programs (docs/python.md). Each runs in a process of its own, as if typed."""
+"""Offers the commands to Python programs (docs/reference/python.md). Each command runs in a separate process."""
 
 import json
 import os
@@ -37,7 +37,7 @@ class Verdict:
 
     outcome: Outcome
     sentence: str
-    folder: Path | None  # of the run; a single file has none
+    folder: Path | None  # the run directory; None if a single history file was checked
     document: dict[str, Any] = field(repr=False)
 
     def __bool__(self) -> bool:
@@ -58,7 +58,7 @@ class Verdict:
 
 @dataclass(frozen=True)
 class World:
-    """A simulated world; true only for a pass."""
+    """The result of one simulation. It is true only for a pass."""
 
     seed: int
     outcome: Outcome
@@ -70,36 +70,36 @@ class World:
 
 
 def run(**options: Option) -> Verdict:
-    """A trial on real processes: `run(time="10s", plan="kills", min_isr=2, set={"log.segment.bytes": 65536})`."""
+    """Runs a trial on real processes: `run(time="10s", plan="kills", min_isr=2, set={"log.segment.bytes": 65536})`."""
     return read(command("run", **options)[-1]["run"])
 
 
 def read(run: Place = "latest") -> Verdict:
-    """The verdict that a run has, by its folder or name."""
+    """Reads the verdict of a run, given its directory or name."""
     folder = runs.find(os.fspath(run))
     try:
         return _verdict(json.loads((folder / "verdict.json").read_bytes()), folder)
     except (OSError, ValueError, KeyError, TypeError) as error:
-        raise OrdealError(f"{folder} has no verdict that can be read: {error!r}", "ordeal.check() judges it") from error
+        raise OrdealError(f"{folder} has no readable verdict: {error!r}", "call ordeal.check() to check it") from error
 
 
 def check(history: Place, **options: Option) -> Verdict:
-    """Judges a run again, or with `model=` any history."""
-    said = command("check", history, **options)[-1]
-    return read(history) if isinstance(said["verdict"], dict) else _verdict(said, None)
+    """Checks a run again. With `model=`, checks any history file."""
+    result = command("check", history, **options)[-1]
+    return read(history) if isinstance(result["verdict"], dict) else _verdict(result, None)
 
 
 def sim(*given: int, **options: Option) -> list[World]:
-    """Simulated worlds, by seed: `assert all(sim(seeds=20))`."""
+    """Runs one simulation per seed: `assert all(sim(seeds=20))`."""
     rows = sorted(command("sim", *map(str, given), **options), key=lambda row: row["seed"])
     for row in rows:
         if row["exit"] == HARNESS:  # beside a violation, which decided the exit code
-            raise OrdealError(f"the harness failed in the world of seed {row['seed']}", detail=json.dumps(rows))
+            raise OrdealError(f"the harness failed in the simulation of seed {row['seed']}", detail=json.dumps(rows))
     return [World(row["seed"], _OUTCOMES[row["exit"]], Path(row["folder"]) if row.get("folder") else None, row) for row in rows]
 
 
 def command(name: str, /, *words: Place, **options: Option) -> list[dict[str, Any]]:
-    """The JSON documents that any command prints. Raises OrdealError where it ends without a verdict."""
+    """Runs any command and returns the JSON documents that it prints. Raises OrdealError if it ends without a verdict."""
     argv = [sys.executable, "-P", "-m", "ordeal", name, *words, *(word for pair in options.items() for word in _words(*pair)), "--json"]
     path = os.pathsep.join(filter(None, [os.environ.get("PYTHONPATH"), str(paths.PACKAGE.parent)]))
     pipe = subprocess.PIPE
@@ -115,9 +115,9 @@ def command(name: str, /, *words: Place, **options: Option) -> list[dict[str, An
     documents = _documents(out)
     if child.returncode in VERDICT_CODES.values() and documents and "next" not in documents[-1]:
         return documents
-    said = documents[-1] if documents else {}
-    message = said.get("error") or progress.strip() or f"ordeal {name} ended with {child.returncode}"
-    raise OrdealError(message, said.get("next", ""), USAGE if child.returncode == USAGE else HARNESS, progress)
+    result = documents[-1] if documents else {}
+    message = result.get("error") or progress.strip() or f"ordeal {name} exited with code {child.returncode}"
+    raise OrdealError(message, result.get("next", ""), USAGE if child.returncode == USAGE else HARNESS, progress)
 
 
 def _words(name: str, value: Option) -> list[str]:

@@ -34,7 +34,7 @@ class OrdealError(Exception):
 
 
 def usage(message: str, hint: str = "") -> OrdealError:
-    return OrdealError(message, hint or "the command with --help shows its options", USAGE)
+    return OrdealError(message, hint or "run the command with --help to see its options", USAGE)
 
 
 def meant(word: str, known) -> str:

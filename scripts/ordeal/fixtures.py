@@ -1,4 +1,4 @@
-"""Gives pytest the fixtures `ordeal_broker` and `ordeal_trial`; an installed package registers them by itself."""
+"""Gives pytest the fixtures `ordeal_broker` and `ordeal_trial`; an installed package registers them automatically."""
 
 from collections.abc import Callable, Iterator
 
@@ -13,7 +13,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 @pytest.fixture
 def ordeal_broker(request: pytest.FixtureRequest) -> Iterator[api.Broker]:
-    """A broker of this test's own, on a free port."""
+    """Starts a broker for this test, on a free port."""
     mark = request.node.get_closest_marker("ordeal_broker")
     with api.Broker(*mark.args, **mark.kwargs) if mark else api.Broker() as broker:
         yield broker
@@ -21,13 +21,13 @@ def ordeal_broker(request: pytest.FixtureRequest) -> Iterator[api.Broker]:
 
 @pytest.fixture
 def ordeal_trial(tmp_path_factory: pytest.TempPathFactory) -> Callable[..., api.Verdict]:
-    """Holds a trial with the options of ordeal.run(), and fails the test unless it passes."""
+    """Runs a trial with the options of ordeal.run(), and fails the test unless it passes."""
 
-    def hold(**options: api.Option) -> api.Verdict:
+    def run(**options: api.Option) -> api.Verdict:
         options.setdefault("out", tmp_path_factory.mktemp("ordeal"))
         verdict = api.run(**options)
         if not verdict:
             pytest.fail(f"{verdict.outcome.upper()}: {verdict.sentence}\nreport: {verdict.report}", pytrace=False)
         return verdict
 
-    return hold
+    return run

@@ -30,7 +30,7 @@ def spelt(text: str) -> str:
 
 def need_checkout(what: str) -> None:
     if INSTALLED:
-        raise usage(f"{what} works on Ordeal's source, and this is an installed package", "run it in a clone of the repository")
+        raise usage(f"{what} needs Ordeal's source code, but this is an installed package", "run it in a clone of the repository")
 
 
 def runs_dir() -> Path:

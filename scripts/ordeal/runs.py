@@ -24,7 +24,7 @@ def create(name: str, out: str | None) -> Path:
     """Makes the directory of a new run. `name` may come from a file."""
     wanted = Path(out).resolve() if out else paths.runs_dir() / f"{time.strftime('%Y%m%d-%H%M%S')}-{confinement.directory_name(name)}"
     if out and wanted.exists() and (not wanted.is_dir() or any(wanted.iterdir())):
-        raise OrdealError(f"--out {out} exists and is not {'empty' if wanted.is_dir() else 'a directory'}", "give a new folder", USAGE)
+        raise OrdealError(f"--out {out} exists and is not {'empty' if wanted.is_dir() else 'a directory'}", "name a new or empty directory", USAGE)
     try:
         wanted.parent.mkdir(parents=True, exist_ok=True)
         if out:
@@ -34,7 +34,7 @@ def create(name: str, out: str | None) -> Path:
     except OSError as error:
         if error.errno == errno.ENOSPC:
             raise
-        raise OrdealError(f"no run can be stored in {wanted.parent}: {error.strerror}", "name a folder that you may write to, with --out or ORDEAL_RUNS") from error
+        raise OrdealError(f"no run can be stored in {wanted.parent}: {error.strerror}", "name a writable directory with --out or ORDEAL_RUNS") from error
 
 
 def _made(folder: Path) -> bool:
@@ -93,7 +93,7 @@ def point_latest(folder: Path) -> None:
         return
     if (parent / "latest").exists() and not (parent / "latest").is_symlink():
         if folder.name != "latest":
-            print(f"ordeal: {paths.shown(parent / 'latest')} is not a link, so it is left alone and does not name this run", file=sys.stderr)
+            print(f"ordeal: {paths.shown(parent / 'latest')} is not a link, so it was not updated to point to this run", file=sys.stderr)
         return
     fresh = parent / f".latest.{os.getpid()}"
     fresh.unlink(missing_ok=True)
@@ -121,7 +121,7 @@ def check_space(folder: Path, wanted: int) -> None:
     need = max(wanted, FREE_AT_LEAST)
     if free < need:
         raise OrdealError(f"{free / 2**20:.0f} MiB are free under {paths.shown(folder)}, this trial may need {need / 2**20:.0f} MiB",
-                          "free some space, shorten --time, lower --rate, or set ORDEAL_RUNS to a folder elsewhere")
+                          "free some space, shorten --time, lower --rate, or set ORDEAL_RUNS to a directory on another disk")
 
 
 def drop_node_data(folder: Path) -> None:
@@ -133,8 +133,8 @@ def drop_node_data(folder: Path) -> None:
 def harness_error(error: OSError) -> OrdealError:
     """What the operating system refused, in words; a full disk is the one that people meet."""
     if error.errno == errno.ENOSPC:
-        return OrdealError(f"the disk is full: could not write {error.filename or 'the run folder'}",
-                           "free some space or set ORDEAL_RUNS to a folder elsewhere; the run says nothing about the cluster")
+        return OrdealError(f"the disk is full: could not write {error.filename or 'the run directory'}",
+                           "free some space or set ORDEAL_RUNS to a directory on another disk; this is not a verdict on the cluster")
     return OrdealError(f"{error.strerror or error}: {error.filename or ''}".rstrip(": "), "./ordeal doctor")
 
 

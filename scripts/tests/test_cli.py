@@ -77,7 +77,7 @@ def test_the_verdict_is_the_exit_code(tmp_path, verdict, code):
 @pytest.mark.parametrize(("wrong", "code", "words"), [
     ("broker-never-starts", 3, "broker n2 did not start"),
     ("client-crashes", 3, "No space left on device"),
-    ("nemesis-dies", 3, "fault injector ended by itself"),
+    ("nemesis-dies", 3, "nemesis exited unexpectedly"),
 ])
 def test_what_goes_wrong_around_the_cluster_is_never_a_pass(tmp_path, wrong, code, words):
     done = trial(tmp_path, ORDEAL_FAKE=wrong)

@@ -35,7 +35,7 @@ def test_without_maven_too(nothing_installed):
     program(nothing_installed, "java", "exit 0")
     with pytest.raises(OrdealError) as found:
         clients.make_ready("java", "", Terminal())
-    assert "needs Maven" in found.value.message and "maven" in found.value.hint
+    assert "is built with Maven" in found.value.message and "maven" in found.value.hint
 
 
 def test_what_maven_says_is_shown_and_nothing_counts_as_built(nothing_installed):

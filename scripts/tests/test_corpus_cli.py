@@ -36,19 +36,19 @@ def test_the_table_names_every_bug_with_its_code(tmp_path):
 
 def test_a_missed_bug_is_a_failure_of_the_harness_and_says_why(tmp_path):
     done = ordeal("corpus", "--group", "A", runs=tmp_path, ORDEAL_FAKE_MISSED="repl.truncate_to_hw")
-    assert done.returncode == 3 and "missed: A1" in done.stdout and "nothing was found broken" in done.stdout, told(done)
+    assert done.returncode == 3 and "missed: A1" in done.stdout and "no violation was found" in done.stdout, told(done)
     [folder] = tmp_path.glob("*-corpus")
     assert ElementTree.parse(folder / "junit.xml").getroot().find(".//failure") is not None
 
 
 def test_a_script_that_fails_without_its_bug_accuses_the_broker(tmp_path):
     done = ordeal("corpus", "--bug", "repl.truncate_to_hw", runs=tmp_path, ORDEAL_FAKE_FAIL="4")
-    assert done.returncode == 1 and "its script fails without it" in done.stdout, told(done)
+    assert done.returncode == 1 and "its script fails without the mutation" in done.stdout, told(done)
 
 
 def test_a_crash_of_a_script_is_no_catch(tmp_path):
     done = ordeal("corpus", "--bug", "A1", runs=tmp_path, ORDEAL_FAKE_CRASH="4")
-    assert done.returncode == 3 and "ended with code -6" in done.stdout, told(done)
+    assert done.returncode == 3 and "exited with code -6" in done.stdout, told(done)
 
 
 def test_searches_find_bugs_without_their_scripts_and_resume(tmp_path):

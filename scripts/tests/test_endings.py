@@ -95,4 +95,4 @@ def test_a_simulator_that_fails_with_1_has_found_nothing_unless_a_world_says_so(
 
 def test_a_page_that_cannot_be_drawn_hides_no_verdict(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     verdict.draw(tmp_path, Terminal())  # an empty folder
-    assert "could not be drawn" in capsys.readouterr().out
+    assert "could not be rendered" in capsys.readouterr().out

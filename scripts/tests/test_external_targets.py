@@ -81,7 +81,7 @@ def test_the_brokers_are_those_that_the_cluster_tells(cluster):
 @pytest.mark.parametrize("answer", [b"HTTP/1.1 400 Bad Request\r\n\r\n", b"", struct.pack(">iii", 8, 2, 0), struct.pack(">iii", 8, 1, 0)])
 def test_what_is_no_broker_is_a_harness_failure_with_its_address(cluster, answer):
     cluster["answer"] = answer
-    with pytest.raises(OrdealError, match="no broker of the cluster answers") as caught:
+    with pytest.raises(OrdealError, match="no broker of the cluster responds") as caught:
         admin.discover_brokers([("127.0.0.1", cluster["port"])])
     assert f"127.0.0.1:{cluster['port']}" in caught.value.detail and caught.value.code == HARNESS
 
@@ -115,7 +115,7 @@ def test_of_a_plan_only_pauses_of_clients_are_left_and_the_rest_is_named():
     assert [s["id"] for s in plan["steps"]] == ["calm", "more"]
     assert [c.get("name") or c["on"] for c in plan["random"]["choose"]] == ["one(clients)", "calm"]
     assert left_out == ["step dead, proc.kill on leader", "step late, proc.pause on client", "step them, proc.pause on same(dead)", "proc.kill on leader",
-                        "proc.pause on all | clients", "the manoeuvre both"]
+                        "proc.pause on all | clients", "the sequence both"]
 
 
 LINKS = """name: p
@@ -153,7 +153,7 @@ def test_a_machine_that_cannot_cut_links_of_clients_says_what_it_lacks(monkeypat
     able = [{"name": name, "ok": True} for name in external.NEEDED_FOR_LINKS]
     assert doctor(json.dumps({"capabilities": able})) == ""
     assert doctor(json.dumps({"capabilities": able[1:]})) == f"this machine lacks {external.NEEDED_FOR_LINKS[0]}"
-    assert "does not say" in doctor("what?")
+    assert "did not report" in doctor("what?")
 
 
 def test_a_plan_that_is_possible_stays_as_it_was_written():
@@ -166,8 +166,8 @@ def test_a_plan_that_is_possible_stays_as_it_was_written():
     ([], "--bootstrap host:port"),
     (["--bootstrap", "localhost"], "--bootstrap localhost: not host:port"),
     (["--bootstrap", "a:1,b:70000"], "--bootstrap b:70000: not host:port"),
-    (["--bootstrap", "a:1", "--set", "x=1"], "--set x: the brokers run already"),
-    (["--bootstrap", "a:1", "--mutate", "hw-early"], "has no bugs that can be switched on"),
+    (["--bootstrap", "a:1", "--set", "x=1"], "--set x: Ordeal cannot configure the brokers"),
+    (["--bootstrap", "a:1", "--mutate", "hw-early"], "does not support mutations"),
     (["--bootstrap", "a:1", "--plan", "mixed"], "none of its faults is possible"),
 ])
 def test_bad_usage_is_refused_before_anything_is_asked(words, said, tmp_path):
@@ -203,12 +203,12 @@ def test_a_trial_says_what_was_not_possible_and_writes_to_a_topic_of_its_own(clu
     plan.write_text("name: some\nmin_faults: 1\nrandom:\n  choose:\n    - {do: proc.kill, on: leader}\n    - {do: proc.pause, on: client}\n")
     done = ordeal(tmp_path / "runs", "run", "--target", "external", "--bootstrap", f"127.0.0.1:{cluster['port']}", "--seed", "7", "--time", "1s", "--plan", str(plan))
     assert done.returncode == 0, done.stdout + done.stderr
-    assert "not possible here: proc.kill on leader" in done.stdout and "3/3 brokers answer" in done.stdout
+    assert "not supported: proc.kill on leader" in done.stdout and "3/3 brokers are responding" in done.stdout
     run = (tmp_path / "runs" / "latest").resolve()
     trial = json.loads((run / "trial.json").read_text())
     assert [n["id"] for n in trial["nodes"]] == [4, 7, 101] and trial["nodes"][0]["address"] == f"127.0.0.1:{cluster['port']}"
     assert trial["spec"]["topic"].startswith("ordeal-7-") and trial["spec"]["topic"] in trial["versions"]["cluster"]
-    assert any("not ours" in line for line in trial["not_covered"]) and any("proc.kill on leader" in line for line in trial["not_covered"])
+    assert any("the cluster is external" in line for line in trial["not_covered"]) and any("proc.kill on leader" in line for line in trial["not_covered"])
     assert "proc.kill" not in (run / "plan.yaml").read_text()
     workload = json.loads((run / "clients" / "c1" / "workload.json").read_text())
     assert workload["topics"][0]["name"] == trial["spec"]["topic"] and workload["bootstrap"].startswith("127.0.0.1:")
@@ -300,7 +300,7 @@ def test_without_docker_its_package_is_named(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize("change, said, hint", [
-    (lambda d, m: (d / "down").write_text(""), "no Docker engine answers", "dockerd"),
+    (lambda d, m: (d / "down").write_text(""), "the Docker engine does not respond", "dockerd"),
     (lambda d, m: m.setenv("DOCKER_HOST", "tcp://10.0.0.1:2375"), "must run on this machine", "DOCKER_HOST"),
     (lambda d, m: m.setattr(os, "geteuid", lambda: 1000), "needs root", "sudo"),
 ])
@@ -323,7 +323,7 @@ def test_the_documented_example_runs_what_its_command_says(tmp_path):
     assert [n["id"] for n in json.loads((run / "nodes" / "watch" / "watch.json").read_text())["nodes"]] == [1, 2, 3]
 
 
-@pytest.mark.parametrize("text, said", [(None, "there is no target file"), ("x = 1\n", "has no TARGET"), ("import nonsense_of_mine\n", "nonsense_of_mine")])
+@pytest.mark.parametrize("text, said", [(None, "there is no target file"), ("x = 1\n", "does not define TARGET"), ("import nonsense_of_mine\n", "nonsense_of_mine")])
 def test_a_file_that_is_no_target_is_refused(text, said, tmp_path):
     path = tmp_path / "mine.py"
     if text:

@@ -120,7 +120,7 @@ def test_a_mistake_is_one_sentence_with_its_position(resolve, content, arguments
     ("text", "message"),
     [
         ("workload:\n  rat: 1", "p.yaml:2:3: workload: unknown field 'rat'"),
-        ("cluster: {set: {\n  min.insync.replicas: many}}", "p.yaml:2:3: min.insync.replicas: a whole number"),
+        ("cluster: {set: {\n  min.insync.replicas: many}}", "p.yaml:2:3: min.insync.replicas: an integer"),
     ],
 )
 def test_a_mistake_in_a_scenario_has_its_position(resolve, text, message):

@@ -55,7 +55,7 @@ def test_a_world_that_fails_is_stored_drawn_and_replayed_by_one_command(tmp_path
     assert "digest" in done.stdout and "equal to the stored one" in done.stdout, told(done)
 
 
-@pytest.mark.parametrize(("fake", "why"), [("ORDEAL_FAKE_CRASH", "ended with code -6"), ("ORDEAL_FAKE_HANG", "no sign of life")])
+@pytest.mark.parametrize(("fake", "why"), [("ORDEAL_FAKE_CRASH", "exited with code -6"), ("ORDEAL_FAKE_HANG", "no output for")])
 def test_a_crash_or_a_hang_is_that_seeds_harness_failure_and_the_others_are_played(tmp_path, fake, why):
     done = ordeal("sim", "--seeds", "12", "--jobs", "2", "--json", "--limit", "1500ms", runs=tmp_path, **{fake: "4"})
     assert done.returncode == 3, told(done)
@@ -113,7 +113,7 @@ def test_a_seed_is_compared_with_the_newest_sweep_that_had_it(tmp_path):
     [path] = tmp_path.glob("*-sim/sim.json")
     path.write_text(path.read_text().replace('"commit": "', '"commit": "another '))
     done = ordeal("replay", "11", runs=tmp_path)
-    assert done.returncode == 0 and "equal to the one stored by another build" in done.stdout and "played twice, the same" in done.stdout, told(done)
+    assert done.returncode == 0 and "equal to the one stored by another build" in done.stdout and "run twice with the same digest" in done.stdout, told(done)
     done = ordeal("replay", "11", runs=tmp_path, ORDEAL_FAKE_DRIFT="11")
     assert done.returncode == 0 and ", the one stored by another build" in done.stdout, "another build may differ: " + told(done)
     assert "no earlier one is stored" in ordeal("replay", "11", "--time", "9s", runs=tmp_path).stdout, "other options are another world"

@@ -25,9 +25,9 @@ def test_what_makes_no_sense_is_refused(words, tmp_path):
 
 def test_a_soak_of_worlds_resumes(tmp_path):
     done = ordeal(*SIM, "--seeds", "30", runs=tmp_path, ORDEAL_FAKE_CRASH="7")
-    assert done.returncode == 3 and "30 worlds" in done.stdout and "29 passed, 1 harness failed" in done.stdout, told(done)
+    assert done.returncode == 3 and "30 simulations" in done.stdout and "29 passed, 1 harness failed" in done.stdout, told(done)
     done = ordeal(*SIM, "--seeds", "40", "--json", runs=tmp_path)
-    assert done.returncode == 0 and "29 worlds of 40 are in" in done.stderr, told(done)
+    assert done.returncode == 0 and "29 simulations of 40 are in" in done.stderr, told(done)
     said = json.loads(done.stdout)
     assert said["worlds"] == 40 and said["passed"] == 40 and said["marks"] == 3 and said["reached"] == 2
 
@@ -36,8 +36,8 @@ def test_a_torn_line_hides_nothing_that_came_after_it(tmp_path):
     ordeal(*SIM, "--seeds", "3", runs=tmp_path)
     path = tmp_path / "soak-s" / "sim-ledger.jsonl"
     path.write_bytes(path.read_bytes()[:-10])
-    assert "2 worlds of 6 are in" in ordeal(*SIM, "--seeds", "6", runs=tmp_path).stdout
-    assert "6 worlds of 7 are in" in ordeal(*SIM, "--seeds", "7", runs=tmp_path).stdout
+    assert "2 simulations of 6 are in" in ordeal(*SIM, "--seeds", "6", runs=tmp_path).stdout
+    assert "6 simulations of 7 are in" in ordeal(*SIM, "--seeds", "7", runs=tmp_path).stdout
 
 
 def test_a_violation_leads_to_its_replay(tmp_path):
@@ -101,5 +101,5 @@ def test_an_entry_changes_the_file_and_the_table_and_nothing_else(tmp_path):
     assert ledger.read(file)[0]["last"] == 50 and "| 1 to 50 | 50 | 0 |" in after
     assert after.split(ledger.BEGIN)[0] == before.split(ledger.BEGIN)[0] and after.split(ledger.END)[1] == before.split(ledger.END)[1]
     page.write_text("no place for it")
-    with pytest.raises(OrdealError, match="lost the place"):
+    with pytest.raises(OrdealError, match="lacks the markers"):
         ledger.write([row(1, 50)], file, page)

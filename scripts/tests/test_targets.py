@@ -73,10 +73,10 @@ def test_every_target_is_found_by_its_name_and_its_options_are_its_own():
 @pytest.mark.parametrize("words, said", [
     (["--target", "kafak"], "did you mean kafka?"),
     (["--kafka-version", "4.2.0"], "--kafka-version needs --target kafka"),
-    (["--target", "kafka", "--mutate", "hw-early"], "Apache Kafka has no bugs that can be switched on"),
+    (["--target", "kafka", "--mutate", "hw-early"], "Apache Kafka does not support mutations"),
     (["--target", "kafka", "--kafka-home", "no-such-folder"], "there is no libs/kafka_2.13-*.jar"),
-    (["--target", "kafka", "--kafka-home", "x", "--kafka-version", "4.2.0"], "--kafka-home has its version already"),
-    (["--target", "kafka", "--set", "log.segment.byte=1"], "has no such one; did you mean log.segment.bytes?"),
+    (["--target", "kafka", "--kafka-home", "x", "--kafka-version", "4.2.0"], "--kafka-home already determines the version"),
+    (["--target", "kafka", "--set", "log.segment.byte=1"], "has no such setting; did you mean log.segment.bytes?"),
     (["--target", "kafka", "--set", "num.partitions=-1"], "Invalid value -1 for configuration num.partitions"),
 ])
 def test_bad_usage_is_refused_by_name(words, said, java, tmp_path):
@@ -153,7 +153,7 @@ def test_what_is_in_the_cache_needs_no_maven_and_what_is_not_names_its_package(j
 def test_a_download_that_was_cut_short_is_no_cache(java, tmp_path, monkeypatch):
     (tmp_path / "cache" / "kafka" / kafka_files.DEFAULT_VERSION / "complete").unlink()
     monkeypatch.setenv("PATH", str(java.parent))
-    with pytest.raises(OrdealError, match="mvn is not here"):
+    with pytest.raises(OrdealError, match="mvn is not installed"):
         kafka_files.from_maven(kafka_files.DEFAULT_VERSION, Terminal())
 
 
@@ -208,7 +208,7 @@ def test_a_broker_that_is_never_registered_is_a_harness_failure(java, tmp_path, 
 
 def test_a_broker_that_does_not_answer_after_the_heal_is_no_pass(java, tmp_path, monkeypatch, capsys):
     assert pretended(tmp_path, monkeypatch, "broker-falls-silent").run() == UNKNOWN
-    assert "no answer of n2" in capsys.readouterr().out
+    assert "no response from n2" in capsys.readouterr().out
 
 
 def test_a_plan_that_needs_what_a_target_cannot_have_is_refused_at_once(tmp_path):

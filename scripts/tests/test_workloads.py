@@ -113,7 +113,7 @@ def test_a_known_bug_of_clients_goes_to_the_clients_that_have_it(tmp_path):
     found = spec("--plan", "none", "--client", "native", "--mutate", "cli.skip_corrupt", "--mutate", "repl.truncate_to_hw")
     assert all(one["mutations"] == ["cli.skip_corrupt"] for one in hosts(found))
     assert layout.node_properties(found, 1, tmp_path)["ordeal.mutations"] == "repl.truncate_to_hw"
-    with pytest.raises(OrdealError, match="the native client has this bug, and librdkafka drives this trial"):
+    with pytest.raises(OrdealError, match="this mutation is in the native client, but the trial uses librdkafka"):
         spec("--plan", "none", "--mutate", "cli.skip_corrupt")
 
 

@@ -64,7 +64,7 @@ class Java:
     def _build(self, version: str, folder: Path, terminal: Terminal) -> None:
         maven = shutil.which("mvn")
         if not maven:
-            raise OrdealError("the Java client needs Maven to be built, and there is none here", JAVA_PACKAGES)
+            raise OrdealError("the Java client is built with Maven, which is not installed", JAVA_PACKAGES)
         began = time.monotonic()
         terminal.live("build", f"the Java client {version}: Maven (the first time it downloads the libraries)")
         for part in ("classes", "lib"):
@@ -75,9 +75,9 @@ class Java:
         try:
             done = subprocess.run(command, capture_output=True, text=True, timeout=BUILD_S)
         except subprocess.TimeoutExpired as error:
-            raise OrdealError(f"Maven did not build the Java client within {BUILD_S} s", "is the network there?") from error
+            raise OrdealError(f"Maven did not build the Java client within {BUILD_S} s", "check the network connection") from error
         if done.returncode != 0 or not (folder / "lib").is_dir():
-            raise OrdealError(f"Maven could not build the Java client {version}", "mend what Maven says above; a download needs the network",
+            raise OrdealError(f"Maven could not build the Java client {version}", "fix the error that Maven reports above; a download needs the network",
                               detail=(done.stdout + done.stderr)[-4000:])
         _pack(folder / "classes", folder / "adapter.jar")
         self._archive(folder)
@@ -123,7 +123,7 @@ class Python:
 
     def make_ready(self, version: str, terminal: Terminal) -> None:
         if version:
-            raise usage("--client-version is for --client java", "the Python client's version stands in workloads/adapter/python/requirements.txt")
+            raise usage("--client-version is for --client java", "the Python client's version is set in workloads/adapter/python/requirements.txt")
         listed = SOURCES / "python" / "requirements.txt"
         name, pinned = re.search(r"^([\w-]+)==(\S+)$", listed.read_text(), re.MULTILINE).groups()
         try:
@@ -134,14 +134,14 @@ class Python:
         if paths.INSTALLED:  # the environment is the user's, and so is the choice of the version
             if importlib.util.find_spec("confluent_kafka"):
                 return
-            raise OrdealError(f"--client python needs {name} beside Ordeal", f"pip install {name}, or: pipx inject ordeal {name}")
+            raise OrdealError(f"--client python needs {name} in Ordeal's Python environment", f"pip install {name}, or: pipx inject ordeal {name}")
         if sys.prefix == sys.base_prefix:  # never into the system's own Python
-            raise OrdealError(f"{name} {pinned} is not installed, and this is not the project's Python environment", "start it as ./ordeal, which makes one")
+            raise OrdealError(f"{name} {pinned} is not installed, and this is not the project's Python environment", "start it as ./ordeal, which creates one")
         terminal.live("build", f"pip install {name}=={pinned}")
         command = [sys.executable, "-m", "pip", "install", "-q", "--no-input", "--disable-pip-version-check", "-r", str(listed)]
         done = subprocess.run(command, capture_output=True, text=True)
         if done.returncode != 0:
-            raise OrdealError(f"pip could not install {name} {pinned}", "is the network there?", detail=(done.stdout + done.stderr)[-4000:])
+            raise OrdealError(f"pip could not install {name} {pinned}", "check the network connection", detail=(done.stdout + done.stderr)[-4000:])
 
     def argv(self, version: str) -> list[str]:
         return [sys.executable, "-u", str(SOURCES / "python" / "adapter.py")]

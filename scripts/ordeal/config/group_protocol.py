@@ -1,4 +1,4 @@
-"""`--group-protocol`: what a trial needs when its members speak the consumer protocol (KIP-848)."""
+"""`--group-protocol`: configures a trial whose group members use the consumer protocol (KIP-848)."""
 
 from typing import Any
 
@@ -19,12 +19,12 @@ def of(spec: Spec) -> str:
 
 
 def broker_settings(workload: dict[str, Any]) -> dict[str, str]:
-    """With this protocol it is the brokers that give members the session which a plan's workload names."""
+    """With the consumer protocol the brokers set the session timeout, so the workload's value becomes broker settings."""
     if workload.get(FIELD, "classic") == "classic":
         return {}
     session = workload.get("session_timeout_ms", SESSION_MS)
     if not isinstance(session, int):
-        raise usage(f"session_timeout_ms: {session!r} is no whole number", "docs/formats/workload.md shows the fields")
+        raise usage(f"session_timeout_ms: {session!r} is not an integer", "docs/formats/workload.md shows the fields")
     wanted = {"session.timeout.ms": session, "min.session.timeout.ms": 1000, "max.session.timeout.ms": 1_800_000,
               "heartbeat.interval.ms": max(300, session // 10), "min.heartbeat.interval.ms": 100,
               "max.heartbeat.interval.ms": 180_000}  # fmt: skip
@@ -39,14 +39,14 @@ def check(spec: Spec) -> None:
     if spec.workload not in WORKLOADS:
         raise usage(f"--group-protocol is for --workload {', '.join(WORKLOADS)}, not {spec.workload}", "--workload group")
     if of(spec) == "mixed" and spec.target != "ordeal":
-        # Kafka counts epochs anew when a group that is empty changes its protocol, and the history does not show when it did.
-        raise usage(f"--group-protocol mixed is judged on our own broker only, not on {spec.target}", "--group-protocol consumer")
+        # Kafka restarts the epochs when an empty group changes its protocol, and the history does not show when that happens.
+        raise usage(f"--group-protocol mixed can be checked only on Ordeal's broker, not on {spec.target}", "--group-protocol consumer")
     if of(spec) != "classic" and spec.client == "java" and spec.client_version.partition(".")[0] in ("0", "1", "2", "3"):
         raise usage(f"--client-version {spec.client_version}: the consumer protocol needs 4.0 or later", "leave it out")
 
 
 def librdkafka_for(spec: Spec, terminal: Terminal) -> str:
-    """The file that drives, or nothing for the usual one. In a checkout that is the system's, which may be too old."""
+    """Returns the librdkafka file to load, or "" for the default. A checkout's default is the system's, which may be too old."""
     if spec.librdkafka or spec.client != "librdkafka" or of(spec) == "classic" or paths.INSTALLED:
         return spec.librdkafka
     clients.make_ready("python", "", terminal)

@@ -1,6 +1,6 @@
-"""Has the clients of a trial load another build of librdkafka: `--librdkafka FILE`.
+"""Makes the clients of a trial load another build of librdkafka: `--librdkafka FILE`.
 
-The file takes the place of the usual one. Preloaded, it would leave the functions that it lacks to the usual one.
+The file replaces the default library. With LD_PRELOAD, functions that it lacks would silently come from the default library.
 """
 
 import atexit
@@ -20,17 +20,17 @@ ADVICE = "name a shared librdkafka for this machine, 1.6 or later"
 
 
 def of_confluent_kafka() -> Path:
-    """A current one: its makers' own build, which needs no other library."""
+    """Returns the recent, self-contained librdkafka that the confluent-kafka wheel ships."""
     wheel = importlib.metadata.distribution("confluent-kafka")
     for file in wheel.files or ():
         if file.name.startswith("librdkafka"):
             return Path(str(file.locate()))
-    raise OrdealError(f"confluent-kafka {wheel.version} brings no librdkafka here", "install it from a wheel, not from source")
+    raise OrdealError(f"confluent-kafka {wheel.version} does not include librdkafka here", "install it from a wheel, not from source")
 
 
 @cache
 def environment(file: str) -> dict[str, str]:
-    """What makes ordeal-workload load it; nothing for no file. Refuses one that cannot drive a trial."""
+    """Returns the environment variables that make ordeal-workload load the file, if any. Rejects a file that cannot be loaded."""
     if not file:
         return {}
     if not Path(file).is_file():
@@ -38,7 +38,7 @@ def environment(file: str) -> dict[str, str]:
     folder = Path(tempfile.mkdtemp(prefix="ordeal-librdkafka-"))
     atexit.register(shutil.rmtree, folder)
     (folder / SONAME).symlink_to(file)
-    # What it brought along lies beside it.
+    # The library's own dependencies are expected in its directory.
     found = {"LD_LIBRARY_PATH": ":".join(filter(None, [str(folder), str(Path(file).parent), os.environ.get("LD_LIBRARY_PATH")]))}
 
     def load(**how: str) -> subprocess.CompletedProcess[str]:
@@ -47,7 +47,7 @@ def environment(file: str) -> dict[str, str]:
 
     if (done := load(LD_BIND_NOW="1")).returncode != 0:
         why = done.stderr.strip().rpartition(f"{SONAME}: ")[2].rpartition("ordeal-workload: ")[2]
-        raise usage(f"--librdkafka {file}: {why or f'loading it ends with {done.returncode}'}", ADVICE)
-    if str(folder) not in load(LD_TRACE_LOADED_OBJECTS="1").stdout:  # the loader passes over such a file without a word
-        raise usage(f"--librdkafka {file}: it cannot be read, or is built for another processor", ADVICE)
+        raise usage(f"--librdkafka {file}: {why or f'loading it fails with exit code {done.returncode}'}", ADVICE)
+    if str(folder) not in load(LD_TRACE_LOADED_OBJECTS="1").stdout:  # the loader silently skips such a file
+        raise usage(f"--librdkafka {file}: it cannot be read, or is built for another CPU architecture", ADVICE)
     return found

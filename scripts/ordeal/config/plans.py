@@ -78,7 +78,7 @@ def ask_parser(command: str, content: bytes, origin: str, hint: str) -> dict[str
     if done.returncode == USAGE and not message.startswith("ordeal-nemesis:"):  # that prefix marks an error in our own options
         raise usage(message, hint)
     if done.returncode != 0:
-        raise OrdealError(f"ordeal-nemesis {command} ended with code {done.returncode}", "./ordeal build", HARNESS, message)
+        raise OrdealError(f"ordeal-nemesis {command} exited with code {done.returncode}", "./ordeal build", HARNESS, message)
     return dict(json.loads(done.stdout))
 
 

@@ -1,4 +1,4 @@
-"""Reads a scenario for a trial on real processes, and refuses by name what they cannot play."""
+"""Reads a scenario for a trial on real processes, and reports the steps that they do not support."""
 
 import json
 import os
@@ -14,35 +14,35 @@ from ordeal.errors import HARNESS, USAGE, OrdealError, meant, usage
 
 FOLDER = paths.ROOT / "faults" / "scenario"
 HELP = "docs/formats/scenario.md describes the format"
-LONGEST_S = 600.0  # that a script may take, unless --time says otherwise
-ONLY_OURS = ("log.segment.bytes",)  # of the defaults: Kafka has no segments as small
+LONGEST_S = 600.0  # the time limit of a script, unless --time is given
+ONLY_OURS = ("log.segment.bytes",)  # defaults that Apache Kafka rejects: it does not allow segments this small
 
 
 @dataclass(frozen=True)
 class Scenario:
     path: Path
-    read: dict[str, Any]  # what `ordeal-nemesis --read-scenario` says
+    read: dict[str, Any]  # the output of `ordeal-nemesis --read-scenario`
 
     @property
     def bugs(self) -> list[str]:
         return [self.read["bug"], *self.read.get("with", [])] if self.read.get("bug") else []
 
     def refusals(self, watched: bool) -> list[tuple[str, str, str]]:
-        """(what, why, where) of all that cannot be played; `watched`: the brokers are seen from outside."""
+        """Returns (what, why, where) for each unsupported feature. `watched` means that the brokers write no trace."""
         return [(what, why, where) for what, why, where in self.read.get("refused_if_watched" if watched else "refused", [])]
 
     def as_plan(self, ours: bool) -> plans.Plan:
-        """Its cluster and load, with the defaults that a simulated world has, as the fields of a plan."""
+        """Converts the scenario's cluster and workload to a plan, using the simulator's defaults."""
         cluster = self.read["cluster"]
-        whole = self._with_defaults()
-        defaults = {key: value for key, value in whole["brokers"].items() if ours or key not in ONLY_OURS}
+        complete = self._with_defaults()
+        defaults = {key: value for key, value in complete["brokers"].items() if ours or key not in ONLY_OURS}
         settings = {key: value for key, value in (defaults | cluster.get("set", {})).items() if ours or not key.startswith("ordeal.")}
-        load, own = whole["workload"], len(self.read["clients"])
+        load, own = complete["workload"], len(self.read["clients"])
         first = load["topics"][0]
         minimum = first.get("configs", {}).get("min.insync.replicas", settings["min.insync.replicas"])
         if not minimum.isdecimal():
             place = next((at for path, at in self.read["places"].items() if path.endswith("min.insync.replicas")), self.path.name)
-            raise usage(f"{place}: min.insync.replicas: a whole number is expected, not {minimum!r}", HELP)
+            raise usage(f"{place}: min.insync.replicas: an integer is expected, not {minimum!r}", HELP)
         if own and not load.get("audit_stable_s"):
             load["audit_stable_s"] = 40  # longer than their transactions last
         if "script" in self.read:
@@ -59,7 +59,7 @@ class Scenario:
                 "config": settings,
                 **({"durability": "page-cache"} if settings.get("log.flush.interval.messages", "1") != "1" else {}),
             },
-            "workload": load | {"name": whole["name"], "client": "native", "clients": 1, "partitions": first["partitions"]},
+            "workload": load | {"name": complete["name"], "client": "native", "clients": 1, "partitions": first["partitions"]},
         }
         return plans.Plan(self.read.get("name") or self.path.stem, plans.as_text(fields), fields, self.read["places"], time_s)
 
@@ -69,11 +69,11 @@ class Scenario:
         if done.returncode == USAGE:
             raise usage(plans.located(self.read["places"], "workload", done.stderr.strip()), HELP)
         if done.returncode != 0:
-            raise OrdealError(f"ordeal-workload scenario ended with code {done.returncode}", "./ordeal doctor", HARNESS, done.stderr)
+            raise OrdealError(f"ordeal-workload scenario exited with code {done.returncode}", "./ordeal doctor", HARNESS, done.stderr)
         return dict(json.loads(done.stdout))
 
     def script(self) -> dict[str, Any]:
-        """What a trial keeps of it; nothing if it has a plan."""
+        """Returns the script as a trial stores it, or an empty dictionary if the scenario has a plan instead."""
         if "script" not in self.read:
             return {}
         unclean = any(
@@ -89,7 +89,7 @@ class Scenario:
 
 
 def find(name: str) -> Scenario:
-    """A file, or one that comes with the program, by the name that `ordeal sim --scenario` takes."""
+    """Reads a scenario file, or a built-in scenario by the name that `ordeal sim --scenario` accepts."""
     known = {("" if file.parent.name == "corpus" else f"{file.parent.name}.") + file.stem: file for file in FOLDER.glob("*/*.yaml")}
     path = Path(name) if os.path.isfile(name) else known.get(name, Path(name) if os.path.exists(name) else None)
     if path is None:
@@ -98,7 +98,7 @@ def find(name: str) -> Scenario:
 
 
 def has_conditions(plan: dict[str, Any]) -> bool:
-    """Whether a step, or one of a manoeuvre, waits for a condition."""
+    """Returns whether any step waits for a condition, including the steps of random sequences."""
     steps = (step for part in (plan, *plan.get("random", {}).get("choose", [])) for step in part.get("steps", []))
     return any("condition" in step.get(key, {}) for step in steps for key in ("when", "until"))
 

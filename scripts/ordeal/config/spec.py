@@ -1,4 +1,4 @@
-"""Holds everything that is decided about one trial before it starts."""
+"""The specification of a trial: everything that is decided before it starts."""
 
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -10,7 +10,7 @@ PRODUCER_BUGS = ("txn.reinit_after_expiry", "txn.timeout_as_invalid_state")  # o
 
 @dataclass
 class Spec:
-    """One trial, fully decided."""
+    """The resolved options of one trial."""
 
     seed: int
     time_s: float
@@ -39,7 +39,7 @@ class Spec:
     order: str = ""  # of a pipeline's fetch, process and commit
     workers: int = 0  # of a pipeline or a group; 0: the workload's default
     client_version: str = ""
-    librdkafka: str = ""  # the file of another build than the usual one
+    librdkafka: str = ""  # the path of a library that replaces the default one
     target_options: dict[str, Any] = field(default_factory=dict)  # the target's own, by their names in OPTIONS
     mutations: list[str] = field(default_factory=list)
     settings: dict[str, Any] = field(default_factory=dict)  # --set, Kafka's names
@@ -50,13 +50,13 @@ class Spec:
     faults: list[str] = field(default_factory=list)  # the kinds of fault that the plan can inject
     conditions: bool = False  # a step of the plan waits for one
     keep: bool = False
-    fail_fast: bool = False  # the driving ends with the first thing that is certainly wrong
+    fail_fast: bool = False  # stop the workload at the first definite violation
     out: str | None = None
     command: str = ""
 
     @property
     def needs_states(self) -> bool:
-        """Whether conditions are asked, for which brokers and clients have to tell their state."""
+        """Whether brokers and clients must report their state, so that conditions can be evaluated."""
         return bool(self.script) or self.conditions
 
     @property

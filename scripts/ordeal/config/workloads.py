@@ -85,7 +85,7 @@ def described_in(folder: Path) -> dict[str, Workload]:
 SINGLE = described_in(paths.ROOT / "workloads")
 LOG, EOS, REGISTER = SINGLE["log"], SINGLE["eos"], SINGLE["register"]
 FULL = Workload("full", {"rate": 4000, "consumers": 2, "producers": 2, "workers": 4}, (), ("-in", "-out"), EOS.needs, EOS.audit, EOS.finish_s,
-            "transactions over several topics and partitions at will, and members that commit outside of them: --workload txn and group",
+            "transactions across arbitrary topics and partitions, and offset commits by group members outside transactions: --workload txn and group cover those",
             # The pipeline first: where its sink recognises repetitions, that one stands on the host whose value ids begin at 0.
             parts=(Part(EOS, ("-in", "-out"), {"producers": 2, "consumers": 2, "rate": 300}), Part(LOG, ("",)),
                    Part(replace(REGISTER, defaults={"workers": 4}), ("",), {"producers": 0, "consumers": 0, "rate": 0})))

@@ -1,4 +1,4 @@
-"""Makes topics on a throwaway broker, and asks whether it serves."""
+"""A small admin client: sends single requests, discovers brokers, creates topics and checks a cluster's health."""
 
 import contextlib
 import socket
@@ -26,12 +26,12 @@ def call(
             broker.send(api, version, codec.encode(api.request, version, request))
             return broker.receive(timeout_s)
     except (OSError, Disconnected, NoResponse, Malformed) as error:
-        raise OrdealError(f"no broker answers on port {at[1]} of {at[0]}: {_reason(error)}") from error
+        raise OrdealError(f"no broker responds on port {at[1]} of {at[0]}: {_reason(error)}") from error
 
 
 def endpoints(text: str | None) -> list[tuple[str, int]]:
     if not text:
-        raise usage("--target external needs to know where the cluster is", "--bootstrap host:port[,host:port]")
+        raise usage("--target external needs the address of the cluster", "--bootstrap host:port[,host:port]")
     found = []
     for part in text.split(","):
         host, sign, port = part.strip().rpartition(":")
@@ -54,7 +54,7 @@ def discover_brokers(bootstrap: Collection[Endpoint]) -> dict[int, Endpoint]:
             return {broker["NodeId"]: (broker["Host"], broker["Port"]) for broker in brokers}
         failures.append(f"{host}:{port}: its metadata lists no broker")
     hint = "check that the cluster is running and reachable from here without TLS or SASL"
-    raise OrdealError("no broker of the cluster answers", hint, detail="\n".join(failures))
+    raise OrdealError("no broker of the cluster responds", hint, detail="\n".join(failures))
 
 
 def _reason(error: BaseException) -> str:
@@ -72,25 +72,25 @@ def create_topics(at: Endpoint, topics: Mapping[str, int]) -> None:
         if not (partitions == -1 or 0 < partitions < 2**31):
             raise usage(f"topic {name}: it cannot have {partitions} partitions")
         wanted = {"Name": name, "NumPartitions": partitions, "ReplicationFactor": -1}
-        (answer,) = call(at, "CreateTopics", 5, {"Topics": [wanted]})["Topics"]
-        if answer["ErrorCode"] == TOPIC_ALREADY_EXISTS:
+        (result,) = call(at, "CreateTopics", 5, {"Topics": [wanted]})["Topics"]
+        if result["ErrorCode"] == TOPIC_ALREADY_EXISTS:
             await_served([at], [name])
             has = next(len(topic["Partitions"]) for topic in _metadata(at)["Topics"] if topic["Name"] == name)
             if partitions not in (has, -1):
-                raise usage(f"topic {name} is there with {has} partitions, not {partitions}", "another name, or another folder for --data")
-        elif answer["ErrorCode"]:
-            message = f"topic {name}: {answer['ErrorMessage'] or answer['ErrorCode']}"
-            raise usage(message) if answer["ErrorCode"] in BAD_REQUESTS else OrdealError(message)
+                raise usage(f"topic {name} already exists with {has} partitions, not {partitions}", "use another name or --data directory")
+        elif result["ErrorCode"]:
+            message = f"topic {name}: {result['ErrorMessage'] or result['ErrorCode']}"
+            raise usage(message) if result["ErrorCode"] in BAD_REQUESTS else OrdealError(message)
 
 
 def health_problem(at: Endpoint, nodes: int, topics: Collection[str] = (), timeout_s: float = HEALTH_S) -> str:
-    """What keeps the cluster from serving, as one broker sees it; empty if nothing does."""
+    """Returns why the cluster is not ready, according to one broker's metadata, or "" if it is ready."""
     seen = _metadata(at, timeout_s)
     if len(seen["Brokers"]) < nodes:
-        return f"{len(seen['Brokers'])} of {nodes} brokers serve"
+        return f"{len(seen['Brokers'])} of {nodes} brokers are registered"
     missing = set(topics) - {topic["Name"] for topic in seen["Topics"]}
-    unled = [f"{t['Name']}/{p['PartitionIndex']}" for t in seen["Topics"] for p in t["Partitions"] if p["LeaderId"] < 0]
-    return next((f"{name} has no leader" for name in (*missing, *unled)), "")
+    leaderless = [f"{t['Name']}/{p['PartitionIndex']}" for t in seen["Topics"] for p in t["Partitions"] if p["LeaderId"] < 0]
+    return next((f"{name} has no leader" for name in (*missing, *leaderless)), "")
 
 
 def await_served(nodes: Collection[Endpoint], topics: Collection[str]) -> None:

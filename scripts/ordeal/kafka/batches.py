@@ -1,6 +1,6 @@
-"""Record batches, written from a description in which anything may be wrong, and read back.
+"""Encodes record batches from a description, which may be deliberately invalid, and decodes them.
 
-A description is a list of batches, or one. Every field that it does not name follows from its records:
+A description is a list of batches, or one. Fields that it omits are derived from the records:
 
     {Records: [{Key: a, Value: b, Headers: {h: x}}], ProducerId: 7, ProducerEpoch: 0, BaseSequence: 0, Transactional: true}
 """
@@ -65,8 +65,8 @@ def _batch(described: Any) -> bytes:
                         *producer, of.get("Count", len(records))) + body  # fmt: skip
     head = HEAD.pack(of.get("BaseOffset", 0), of.get("Length", len(checked) + 9), of.get("PartitionLeaderEpoch", -1), of.get("Magic", 2),
                      of.get("Crc", crc32c(checked)))  # fmt: skip
-    whole = head + checked
-    return whole[: len(whole) - int(of.get("Cut", 0))]
+    encoded = head + checked
+    return encoded[: len(encoded) - int(of.get("Cut", 0))]
 
 
 def _bytes(value: Any) -> bytes:
@@ -84,7 +84,7 @@ def _record(of: dict[str, Any], number: int, later: int) -> bytes:
 
 
 def read(data: bytes) -> list[dict[str, Any]]:
-    """Every whole batch; a last one that is cut short, as brokers may send it, counts by its presence alone."""
+    """Decodes every complete batch. Brokers may truncate the last one, which is then reported only as incomplete."""
     found: list[dict[str, Any]] = []
     reader = Reader(data)
     while reader.left:
@@ -109,7 +109,7 @@ def _records(body: bytes, attributes: int, count: int, first_ms: int) -> Any:
     if codec == GZIP:
         body = gzip.decompress(body)
     elif codec:
-        return raw.of_bytes(body)  # compared as it stands: a broker keeps what its producer has compressed
+        return raw.of_bytes(body)  # compared undecoded: a broker stores compressed batches unchanged
     reader, found = Reader(body), []
     for _ in range(count):
         one = Reader(reader.take(reader.varint()))

@@ -1,7 +1,7 @@
-"""Any message of Kafka's, written and read by its description (schema.py); nothing here knows our broker's codec.
+"""Encodes and decodes any Kafka message from its schema (schema.py), independently of the C++ broker's codec.
 
-Values are plain dictionaries by Kafka's names. Writing is as free as a faulty client: what is left out has its default, null is written
-also where it is forbidden. Reading is strict: bytes that are missing or left over are an error.
+Values are plain dictionaries with Kafka's field names. Encoding is lenient, to imitate faulty clients: omitted fields get their defaults,
+and null is written even where it is forbidden. Decoding is strict: missing or trailing bytes are an error.
 """
 
 from typing import Any
@@ -38,13 +38,13 @@ def default(field: Field) -> Any:
 
 
 def encode(message: Message, version: int, values: Values, tags: dict[int, bytes] | None = None) -> bytes:
-    """`tags`: tagged fields that nobody knows, by their number, at the end of the message."""
+    """`tags` holds unknown tagged fields to append to the message, by tag number."""
     return _write_fields(message.fields, version, version in message.flexible, values, message.name, tags or {})
 
 
 def _write_fields(fields: list[Field], version: int, flexible: bool, values: Values, where: str, more: dict[int, bytes]) -> bytes:
     if not isinstance(values, dict):
-        raise ValueError(f"{where} has fields, and '{values}' is none")
+        raise ValueError(f"{where} must be a mapping of fields, not '{values}'")
     for name in values:
         if not any(f.name == name for f in fields):
             raise ValueError(f"{where} has no field {name}; it has {', '.join(f.name for f in fields)}")
@@ -66,7 +66,7 @@ def _write_fields(fields: list[Field], version: int, flexible: bool, values: Val
 
 
 def _length(kind: str, flexible: bool, size: int) -> bytes:
-    """Of a text, bytes or a list; -1 is null."""
+    """Encodes the length of a string, a byte array or a list; -1 means null."""
     if flexible:
         return raw.uvarint(size + 1)
     return raw.number("int16" if kind == "string" else "int32", size)
@@ -77,7 +77,7 @@ def _write(field: Field, version: int, flexible: bool, value: Any, where: str) -
         if value is None:
             return _length("list", flexible, -1)
         if not isinstance(value, list):
-            raise ValueError(f"{where} is a list, and '{value}' is none")
+            raise ValueError(f"{where} must be a list, not '{value}'")
         return _length("list", flexible, len(value)) + b"".join(
             _write_one(field, version, flexible, v, f"{where}.{n}") for n, v in enumerate(value)
         )
@@ -98,7 +98,7 @@ def _write_one(field: Field, version: int, flexible: bool, value: Any, where: st
             return _length(kind, flexible, len(data)) + data
         return raw.to_id(value) if kind == "uuid" else raw.number(kind, value)
     except (TypeError, AttributeError) as error:
-        raise ValueError(f"{where}: '{value}' is no {kind}") from error
+        raise ValueError(f"{where}: '{value}' is not a valid {kind}") from error
 
 
 def decode(message: Message, version: int, data: bytes) -> Values:

@@ -1,4 +1,4 @@
-"""Numbers, texts and lengths as they stand in Kafka's messages."""
+"""Encodes and decodes the primitive types of the Kafka protocol."""
 
 import base64
 import struct
@@ -9,7 +9,7 @@ ZERO_ID = base64.urlsafe_b64encode(bytes(16)).decode().rstrip("=")
 
 
 class Malformed(Exception):
-    """Bytes that do not say what the description promises."""
+    """The bytes do not match the schema."""
 
 
 class Reader:
@@ -22,7 +22,7 @@ class Reader:
 
     def take(self, size: int) -> bytes:
         if size < 0 or size > self.left:
-            raise Malformed(f"{size} bytes wanted at {self.at} of {len(self.data)}")
+            raise Malformed(f"{size} bytes expected at {self.at} of {len(self.data)}")
         self.at += size
         return self.data[self.at - size : self.at]
 
@@ -47,7 +47,7 @@ class Reader:
 
 
 def number(kind: str, value: Any) -> bytes:
-    """A number that does not fit is cut to its size: what a client with an overflow would send."""
+    """Encodes a number. One that does not fit is truncated, as it would be by a client with an overflow."""
     form = NUMBERS[kind]
     if kind not in ("bool", "float64"):
         bits = 8 * struct.calcsize(form)
@@ -71,13 +71,13 @@ def varint(value: int) -> bytes:
 
 
 def to_id(text: str) -> bytes:
-    """The 16 bytes of an id as Kafka writes it."""
+    """Returns the 16 bytes of a UUID in Kafka's text form."""
     try:
         found = base64.urlsafe_b64decode(text + "==")
     except ValueError:
         found = b""
     if len(found) != 16:
-        raise ValueError(f"'{text}' is no id: 22 letters of Kafka's alphabet")
+        raise ValueError(f"'{text}' is not a UUID of 22 URL-safe Base64 characters")
     return found
 
 
@@ -86,7 +86,7 @@ def of_id(data: bytes) -> str:
 
 
 def to_bytes(value: str | bytes) -> bytes:
-    """`hex:00ff` are these bytes, any other text its own."""
+    """Decodes text of the form `hex:00ff` as hexadecimal, and encodes any other text as UTF-8."""
     if isinstance(value, bytes):
         return value
     return bytes.fromhex(value[4:]) if value.startswith("hex:") else value.encode()

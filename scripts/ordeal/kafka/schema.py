@@ -1,7 +1,7 @@
-"""What Kafka's messages consist of: every field with its type and versions, read from messages.txt.
+"""The schemas of Kafka's messages: every field with its type and versions, read from messages.txt.
 
-That file is made of the descriptions in Kafka's client library by `./ordeal conform --describe` (describe.py). One line a message, and
-one a field below it, indented by its depth:
+`./ordeal conform --describe` generates that file from the schemas in Kafka's client library. It has one line per message,
+followed by one line per field, indented by its depth:
 
     0 Produce request 3-13 flexible=9-
      TopicData []struct 0- key
@@ -16,7 +16,7 @@ from pathlib import Path
 from ordeal.errors import OrdealError, meant, usage
 
 FILE = Path(__file__).with_name("messages.txt")
-LAST = 32767  # the end of a range that has none
+LAST = 32767  # the end of an open-ended range
 
 
 @dataclass(frozen=True)
@@ -100,8 +100,8 @@ def _field(line: str) -> Field:
             found.tag = int(value)
         elif option == "default":
             found.default = value
-        elif option not in ("is", "key"):  # what it names, and whether it tells elements apart: for people
-            raise ValueError(f"{word} is no option of a field")
+        elif option not in ("is", "key"):  # informational: the entity type, and whether the field is a map key
+            raise ValueError(f"{word} is not a field option")
     return found
 
 
@@ -122,7 +122,7 @@ def parse(text: str) -> list[Message]:
             lists[depth - 1].append(fresh)
             lists[depth:] = [fresh.fields]
         except (ValueError, IndexError) as error:
-            raise OrdealError(f"{FILE.name}, line {number}: {error}", "./ordeal conform --describe writes it anew") from error
+            raise OrdealError(f"{FILE.name}, line {number}: {error}", "./ordeal conform --describe regenerates it") from error
     return messages
 
 
@@ -132,7 +132,7 @@ def apis() -> dict[str, Api]:
     try:
         messages = parse(FILE.read_text())
     except OSError as error:
-        raise OrdealError(f"the descriptions of Kafka's messages cannot be read: {error}", f"git checkout {FILE.name}") from error
+        raise OrdealError(f"the schemas of Kafka's messages cannot be read: {error}", f"git checkout {FILE.name}") from error
     requests = {m.name: m for m in messages if m.kind == "request"}
     responses = {m.name: m for m in messages if m.kind == "response"}
     return {name: Api(requests[name], responses[name]) for name in requests}
@@ -146,7 +146,7 @@ def find(name: str) -> Api:
 
 
 def shown(api: Api) -> str:
-    """Its part of messages.txt."""
+    """Returns the API's part of messages.txt."""
     text = FILE.read_text()
     blocks = re.split(r"\n(?=\d)", text)
     return "\n".join(block.rstrip() for block in blocks if block.startswith(f"{api.key} "))

@@ -32,7 +32,7 @@ def read(path: Path = FILE) -> list[dict]:
     try:
         return json.loads(path.read_text())["rows"] if path.is_file() else []
     except (ValueError, KeyError) as error:
-        raise OrdealError(f"{paths.shown(path)} is damaged: {error}", f"git checkout {paths.shown(path)}") from error
+        raise OrdealError(f"{paths.shown(path)} is corrupt: {error}", f"git checkout {paths.shown(path)}") from error
 
 
 def next_seed(rows: list[dict], commit: str, words: list[str]) -> int:
@@ -44,7 +44,7 @@ def entry(commit: str, words: list[str], worlds: list[dict], counts: dict, took_
     codes = [world["exit"] for world in worlds]
     seeds = sorted(world["seed"] for world in worlds)
     if seeds != list(range(seeds[0], seeds[-1] + 1)):
-        raise OrdealError("the sweep has holes; nothing was entered into the ledger")
+        raise OrdealError("the sweep skipped some seeds, so nothing was recorded in the ledger")
     return {"commit": commit, "date": date, "words": words, "first": seeds[0], "last": seeds[-1], "worlds": len(worlds), "violations": codes.count(1),
             "unknown": codes.count(2), "harness": codes.count(3), "bad": [w["seed"] for w in worlds if w["exit"]][:20],
             "took_s": round(took_s), "cpu_s": round(sum(w.get("cpu_ms") or 0 for w in worlds) / 1000),
@@ -71,14 +71,14 @@ def write(rows: list[dict], path: Path = FILE, page: Path = PAGE) -> None:
 
 def inserted(text: str, rows: list[dict]) -> str:
     if BEGIN not in text or END not in text:
-        raise OrdealError("docs/evidence/simulation.md has lost the place of the ledger", f"put the lines {BEGIN} and {END} back")
+        raise OrdealError("docs/evidence/simulation.md lacks the markers around the ledger", f"put the lines {BEGIN} and {END} back")
     return re.sub(re.escape(BEGIN) + ".*?" + re.escape(END), lambda _: BEGIN + "\n" + table(rows) + END, text, flags=re.DOTALL)
 
 
 def table(rows: list[dict]) -> str:
     if not rows:
-        return "No sweep has been entered yet.\n"
-    out = ["| commit | seeds | worlds | violations | unknown | harness failed | simulated | took | marks reached | command |", "|---|---|---:|---:|---:|---:|---|---|---|---|"]
+        return "No sweep has been recorded yet.\n"
+    out = ["| commit | seeds | simulations | violations | unknown | harness failed | simulated | took | marks reached | command |", "|---|---|---:|---:|---:|---:|---|---|---|---|"]
     for row in rows:
         command = " ".join(["./ordeal soak --sim", f"--first {row['first']}", f"--seeds {row['worlds']}", *row["words"]])
         out.append(f"| `{row['commit']}`<br>{row['date']} | {row['first']} to {row['last']} | {row['worlds']:,} | {row['violations']} | {row['unknown']} "

@@ -79,7 +79,7 @@ def _play(words: list[str], name: str, stored_one: Stored, arguments, terminal: 
     if not same and row.get("said"):
         terminal.lines(quoted(row["said"]))
     if not same and stored_one.binding:
-        terminal.line("  next: unless the scenario was edited, it is a bug of the simulator")
+        terminal.line("  next: unless the scenario was edited, this is a bug in the simulator")
     if page:
         terminal.line(f"  report  {paths.shown(page)}")
     return code
@@ -88,7 +88,7 @@ def _play(words: list[str], name: str, stored_one: Stored, arguments, terminal: 
 def _compared(digest: str | None, stored_one: Stored, same: bool) -> str:
     if stored_one.binding:
         return f"digest {digest}: " + (f"equal to the stored one ({stored_one.where})" if same else f"NOT the stored one, {stored_one.digest} ({stored_one.where})")
-    twice = "played twice, the same both times" if same else "played twice, NOT the same"
+    twice = "run twice with the same digest" if same else "run twice with DIFFERENT digests"
     if not stored_one.digest:
         return f"digest {digest}: no earlier one is stored; {twice}"
     word = "equal to" if digest == stored_one.digest else f"not {stored_one.digest},"
@@ -115,7 +115,7 @@ def _traced(words: list[str], folder: Path, terminal: Terminal) -> dict:
     if child.returncode == USAGE:
         raise simulator.refusal(said, "replay")
     if row is None or not simulator.explained(child.returncode, [row]):
-        raise OrdealError(f"the simulator ended with code {child.returncode}", f"again: {' '.join(command)}", HARNESS, said)
+        raise OrdealError(f"the simulator exited with code {child.returncode}", f"again: {' '.join(command)}", HARNESS, said)
     row |= {"exit": child.returncode, "said": said}
     if "--twice" in words:  # the trace is of one run; the second is played without one
         again = simulator.world([w for w in words if w != "--twice"])

@@ -39,12 +39,12 @@ def world(words: list[str], limit_s: float = WORLD_LIMIT_S) -> dict:
     try:
         done = subprocess.run(command, capture_output=True, text=True, errors="replace", timeout=limit_s)
     except subprocess.TimeoutExpired as error:
-        raise OrdealError(f"the simulator was still at it after {limit_s:.0f} s", again, HARNESS) from error
+        raise OrdealError(f"the simulator did not finish within {limit_s:.0f} s", again, HARNESS) from error
     if done.returncode == USAGE:
         raise refusal(done.stderr)
     rows = _rows(done.stdout)
     if not rows or not explained(done.returncode, rows):
-        raise OrdealError(f"the simulator ended with code {done.returncode}", again, HARNESS, done.stderr)
+        raise OrdealError(f"the simulator exited with code {done.returncode}", again, HARNESS, done.stderr)
     return rows[-1] | {"exit": done.returncode, "said": done.stderr.strip()}
 
 
@@ -63,7 +63,7 @@ def ask(*words: str):
     except ValueError:
         rows = _rows(done.stdout)
     if done.returncode != 0 or not rows:
-        raise OrdealError(f"ordeal-sim {' '.join(words)} ended with code {done.returncode}", "./ordeal build", HARNESS, done.stdout + done.stderr)
+        raise OrdealError(f"ordeal-sim {' '.join(words)} exited with code {done.returncode}", "./ordeal build", HARNESS, done.stdout + done.stderr)
     return rows
 
 
@@ -225,13 +225,13 @@ class _Pool:
         if left:
             row = self._alone(left[0])
             if row is None or row["exit"] != VIOLATION:  # nobody's fault but ours, whatever it was
-                why = f"no sign of life for {self.sweep.limit_s:.0f} s" if hung else f"the simulator ended with code {code}"
+                why = f"no output for {self.sweep.limit_s:.0f} s" if hung else f"the simulator exited with code {code}"
                 row = {"seed": left[0], "outcome": "harness", "exit": HARNESS, "sentence": why, "said": said, "violations": []}
             self.found.put(row)
             return left[1:]
         if code not in codes and code != PASS:
-            raise OrdealError(f"the simulator ended with code {code} after seeds {seeds[0]} to {seeds[-1]}, which no world explains",
-                              "two runs of one world that differ are a bug of the simulator; the message above names the seed", HARNESS, said)
+            raise OrdealError(f"the simulator exited with code {code} after seeds {seeds[0]} to {seeds[-1]}, although no simulation reported that outcome",
+                              "if two runs of one seed differ, the simulator has a bug; the message above names the seed", HARNESS, said)
         return []
 
     def _alone(self, seed: int) -> dict | None:

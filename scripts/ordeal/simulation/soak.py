@@ -21,14 +21,14 @@ FOREIGN = ("seed", "acks", "idempotence", "min_isr", "rf", "partitions", "produc
 def main(arguments, terminal) -> int:
     for name in FOREIGN:
         if getattr(arguments, name, None) is not None:
-            raise usage(f"--{name.replace('_', '-')} belongs to trials on real processes", "with --sim each seed draws its own world; --time, --plan, --nodes and --set shape it")
+            raise usage(f"--{name.replace('_', '-')} applies only to trials on real processes", "with --sim each seed generates its own configuration; --time, --plan, --nodes and --set constrain it")
     if arguments.target not in (None, "ordeal"):
-        raise usage(f"--target {arguments.target}: only our own broker can be simulated", "leave out --sim")
+        raise usage(f"--target {arguments.target}: only Ordeal's broker can be simulated", "leave out --sim")
     if arguments.seeds is not None and arguments.seeds < 1:
         raise usage("--seeds must be at least 1")
     words = sweeps.arguments_of(arguments)
     if arguments.ledger and arguments.mutate:
-        raise usage("--ledger with --mutate: the ledger is about the broker as it is")
+        raise usage("--ledger with --mutate: the ledger records only runs without mutations")
     commit = ledger.refuse_unless_exact() if arguments.ledger else facts.versions().get("commit", "")
     build.ensure(terminal, ("ordeal-sim",))
     folder = runs.of_soak(arguments.name)
@@ -38,7 +38,7 @@ def main(arguments, terminal) -> int:
     rows = [done[s] for s in wanted if s in done] if not arguments.ledger else []
     todo = [s for s in wanted if s not in done] if not arguments.ledger else wanted
     if rows:
-        terminal.line(f"{count(len(rows), 'world')} of {len(wanted)} are in {paths.shown(folder / 'sim-ledger.jsonl')} already")
+        terminal.line(f"{count(len(rows), 'simulation')} of {len(wanted)} are in {paths.shown(folder / 'sim-ledger.jsonl')} already")
     counts = Counter()
     began = time.monotonic()
     while todo and not (arguments.hours and time.monotonic() - began > arguments.hours * 3600):
@@ -69,7 +69,7 @@ def _read(path, commit: str, words: list[str]) -> dict[int, dict]:
 
 def _finish(rows: list[dict], counts: dict, words: list[str], arguments, terminal, took: float) -> int:
     codes = [row["exit"] for row in rows]
-    tally = ", ".join(f"{codes.count(code):,} {word}" for code, word in WORDS.items() if codes.count(code)) or "nothing was played"
+    tally = ", ".join(f"{codes.count(code):,} {word}" for code, word in WORDS.items() if codes.count(code)) or "nothing was run"
     reached = sum(1 for many in counts.values() if many)
     if arguments.json:
         print(json.dumps({"exit": worst(codes), "worlds": len(rows), **{WORDS[c]: codes.count(c) for c in WORDS}, "marks": len(counts), "reached": reached,
@@ -77,9 +77,9 @@ def _finish(rows: list[dict], counts: dict, words: list[str], arguments, termina
     if counts:
         terminal.line(f"marks: {reached} of {len(counts)} rare branches reached")
     bad = next((row for code in (VIOLATION, HARNESS, UNKNOWN) for row in rows if row["exit"] == code), None)
-    terminal.line(f"{count(len(rows), 'world')} in {seconds(took)}: {tally}")
+    terminal.line(f"{count(len(rows), 'simulation')} in {seconds(took)}: {tally}")
     if arguments.ledger:
-        terminal.line(f"entered: {paths.shown(ledger.FILE)} and the table in {paths.shown(ledger.PAGE)}")
+        terminal.line(f"recorded in {paths.shown(ledger.FILE)} and the table in {paths.shown(ledger.PAGE)}")
     if bad:
         terminal.line(f"next: {bad['again']}")
     return worst(codes)

@@ -28,19 +28,19 @@ def arguments_of(arguments: argparse.Namespace) -> list[str]:
 
 
 def run(sweep: simulator.Sweep, terminal: Terminal, as_json: bool = False, until_fail: bool = False, most: int = MOST_STORED) -> list[dict]:
-    """The whole sweep with progress; worlds that did not pass are printed as they come, and the first of them stay stored."""
+    """Runs the sweep. Simulations that do not pass are printed as they finish, and the first `most` stay stored."""
     rows: list[dict] = []
     began, total, stored = time.monotonic(), len(sweep.seeds), 0
 
     def show() -> None:
         took = time.monotonic() - began
         if not rows:
-            terminal.live("sim", f"0/{total:,} worlds")
+            terminal.live("sim", f"0/{total:,} simulations")
             return
         bad = sum(row["exit"] != PASS for row in rows)
         passed = f"{len(rows) - bad:,} passed" + (f", {bad} did not" if bad else "")
         left = f" · {seconds((total - len(rows)) * took / len(rows))} left" if len(rows) < total else ""
-        progress = f"{len(rows):,}/{total:,} worlds · {passed} · {len(rows) / took:.2f} seeds/s{left}"
+        progress = f"{len(rows):,}/{total:,} simulations · {passed} · {len(rows) / took:.2f} seeds/s{left}"
         terminal.live("sim", progress, lines_of(rows[-1])[0].strip())
 
     found = sweep.run(show)
@@ -63,7 +63,7 @@ def run(sweep: simulator.Sweep, terminal: Terminal, as_json: bool = False, until
 
 
 def replay_command(row: dict, words: list[str]) -> str:
-    """The one command that shows this world again: the stored one where there is a folder, else its seed and options."""
+    """Returns the command that replays a simulation: from its directory if it was stored, otherwise from its seed and options."""
     if row.get("folder"):
         return f"{paths.COMMAND} replay {shlex.quote(paths.shown(Path(row['folder'])))}"
     if "--scenario" in words:

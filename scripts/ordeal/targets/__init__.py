@@ -43,10 +43,10 @@ def from_file(path: Path) -> type[Target]:
     try:
         spec.loader.exec_module(module)
     except Exception as error:  # whatever a file of somebody else's raises
-        raise usage(f"{path} cannot be loaded: {type(error).__name__}: {error}", "docs/targets.md shows how to write one") from error
+        raise usage(f"{path} cannot be loaded: {type(error).__name__}: {error}", "docs/reference/targets.md shows how to write one") from error
     target = getattr(module, "TARGET", None)
     if not (isinstance(target, type) and issubclass(target, Target)):
-        raise usage(f"{path} has no TARGET that is a targets.base.Target", "docs/targets.md shows how to write one")
+        raise usage(f"{path} does not define TARGET as a subclass of ordeal.targets.base.Target", "docs/reference/targets.md shows how to write one")
     return target
 
 

@@ -1,4 +1,4 @@
-"""What a trial asks of the broker it is held with. docs/targets.md shows how to write one more.
+"""What a trial asks of the broker it is held with. docs/reference/targets.md shows how to write one more.
 
 The trial knows nodes n1, n2, ... with the addresses and ports of layout.py, starts each by the words that the target gives,
 and acts on processes and links through the nemesis. Everything that differs from broker to broker is asked here.
@@ -16,7 +16,7 @@ from ordeal.terminal import Terminal
 WATCH_FOLDER = "watch"  # under nodes/: where the watcher's trace stands, so that whoever reads traces finds it
 STATE = "state.jsonl"
 WATCH_EVERY_MS = 100
-DISK_FAULTS = "power loss and other disk faults: on real processes only crashes of processes were injected"
+DISK_FAULTS = "power loss and other disk faults: a trial on real processes can crash a process, but not a machine or a disk"
 
 
 class Target:
@@ -137,9 +137,9 @@ class Target:
 
 def refused(what: str, code: int, said: str) -> OrdealError:
     """A program that only checks its input said no: that is bad usage, unless it could not even run."""
-    return OrdealError(f"{what} refused", "mend it as said above", USAGE if code in (1, 2, 64) else HARNESS, said)
+    return OrdealError(f"{what} were rejected", "fix the error shown above", USAGE if code in (1, 2, 64) else HARNESS, said)
 
 
 def no_mutations(spec: Spec, title: str) -> None:
     if spec.broker_mutations:
-        raise usage(f"--mutate {spec.broker_mutations[0]}: {title} has no bugs that can be switched on", "leave out --target, or --mutate")
+        raise usage(f"--mutate {spec.broker_mutations[0]}: {title} does not support mutations", "leave out either --target or --mutate")

@@ -1,6 +1,6 @@
 """Fits a trial to a broker that lacks APIs, or that librdkafka cannot talk to, and names what is left out.
 
-Only defaults give way. What was asked for by name and cannot be had ends the trial before it starts: a pass must not seem to be
+Only defaults are dropped. An explicit option that is not supported ends the trial before it starts: a pass must not appear to be
 about transactions, or about a client, that never ran.
 """
 
@@ -26,7 +26,7 @@ NEEDS = {"records": (), "offsets": OFFSETS, "groups": GROUPS, "transactions": TR
 
 
 def librdkafka_trouble(bootstrap: str, file: str = "") -> str:
-    """Why it cannot talk to these brokers, with its version; empty if it can."""
+    """Returns librdkafka's version and the reason that it cannot talk to these brokers, or "" if it can."""
     done = subprocess.run(
         [str(paths.binary("ordeal-workload")), "probe", bootstrap],
         env=os.environ | librdkafka.environment(file),
@@ -34,34 +34,34 @@ def librdkafka_trouble(bootstrap: str, file: str = "") -> str:
         text=True,
     )
     if done.returncode not in (0, UNKNOWN):
-        raise OrdealError(f"ordeal-workload probe ended with {done.returncode}", "./ordeal doctor", HARNESS, done.stderr)
+        raise OrdealError(f"ordeal-workload probe exited with code {done.returncode}", "./ordeal doctor", HARNESS, done.stderr)
     return str(json.loads(done.stdout)["text"]) if done.returncode else ""
 
 
 def fit(spec: Spec, served: Collection[str], client_trouble: str) -> list[str]:
-    """Changes `spec`; returns what is not tried now, and why."""
+    """Reduces `spec` to what the cluster supports. Returns what is no longer tested, with the reasons."""
     left_out = []
 
     def lacking(apis: Iterable[str]) -> str:
         missing = [api for api in apis if api not in served]
-        return f"the cluster does not serve {', '.join(missing)}" if missing else ""
+        return f"the cluster does not support {', '.join(missing)}" if missing else ""
 
     def give_up(what: str, why: str, options: set[str], instead: str) -> None:
         if options & _asked_for(spec):
-            raise OrdealError(f"{what} cannot be tried: {why}", instead, HARNESS)
+            raise OrdealError(f"{what} cannot be tested: {why}", instead, HARNESS)
         left_out.append(f"{what}: {why}")
 
     if why := lacking(RECORDS):
-        raise OrdealError(f"no trial can be held: {why}", "./ordeal conform with the same --target shows what it serves", HARNESS)
+        raise OrdealError(f"no trial can run: {why}", "./ordeal conform with the same --target shows which APIs it supports", HARNESS)
     if group_protocol.of(spec) != "classic" and (why := lacking(["ConsumerGroupHeartbeat"])):
-        raise OrdealError(f"the consumer protocol cannot be tried: {why}", "--group-protocol classic", HARNESS)
+        raise OrdealError(f"the consumer protocol cannot be tested: {why}", "--group-protocol classic", HARNESS)
     why = lacking(NEEDS[workloads.find(spec.workload).needs] if spec.order in ("", "exactly-once") else GROUPS)
     if client_trouble:
         give_up("the client librdkafka", client_trouble, {"client", "librdkafka"}, "--client native, java or python")
         spec.client = "native"
         why = (
             why
-            or "the native client drives instead, with plain records, since offsets are audited through librdkafka "
+            or "the native client runs plain records instead, because offsets are audited through librdkafka "
             f"({client_trouble.partition(':')[0]})"
         )
     if why and spec.workload != "log":

@@ -17,7 +17,7 @@ class ComposeBrokers(Target):
     name = "compose"
     tells_settings = True
     title = "ordeal in containers"
-    impossible = {"net.message": "the process that carries single messages does not stand before containers"}
+    impossible = {"net.message": "the message proxy cannot intercept container traffic"}
     start_s = 90
     connect_s = 60
     converge_s = 90

@@ -34,7 +34,7 @@ BROKERS_MAX, NODE_ID_MAX = 80, 99999  # that our network has addresses and names
 
 class ExternalCluster(Target):
     name = "external"
-    title = "a cluster of somebody else's"
+    title = "an external cluster"
     OPTIONS = ("bootstrap",)
     defaults = {"plan": "clients"}
     controlled = False
@@ -58,19 +58,19 @@ class ExternalCluster(Target):
         p.add_argument("--bootstrap", metavar="HOST:PORT,...", help="with --target external: brokers of the cluster to try")
 
     def make_ready(self, terminal: Terminal) -> None:
-        no_mutations(self.spec, "a cluster that is not ours")
+        no_mutations(self.spec, "an external cluster")
         if self.spec.settings:
-            raise usage(f"--set {next(iter(self.spec.settings))}: the brokers run already, and are not ours to configure")
+            raise usage(f"--set {next(iter(self.spec.settings))}: Ordeal cannot configure the brokers of an external cluster")
         servers = endpoints(self.spec.target_options.get("bootstrap"))
         self._no_links = why_no_links()
         self._trim_plan(terminal)
         self._brokers = discover_brokers(servers)
         if not self._no_links and (len(self._brokers) > BROKERS_MAX or max(self._brokers) > NODE_ID_MAX):
-            self._no_links = f"our network has room for {BROKERS_MAX} brokers with ids up to {NODE_ID_MAX}"
+            self._no_links = f"the trial's network supports {BROKERS_MAX} brokers with ids up to {NODE_ID_MAX}"
             self._trim_plan(terminal)
         for node, (host, port) in self._brokers.items():
             if not numeric(host):
-                raise usage(f"broker {node} is advertised as {host}:{port}, and the auditor needs an IPv4 address there", "advertised.listeners with one")
+                raise usage(f"broker {node} is advertised as {host}:{port}, and the auditor needs an IPv4 address there", "use an IPv4 address in advertised.listeners")
         if self.spec.rf > len(self._brokers):
             raise usage(f"--rf {self.spec.rf}: the cluster has {count(len(self._brokers), 'broker')}", f"--rf {len(self._brokers)} --min-isr 1")
         self._fit(terminal)
@@ -81,13 +81,13 @@ class ExternalCluster(Target):
         trouble = capabilities.librdkafka_trouble(self.bootstrap(), self.spec.librdkafka) if self.spec.client == "librdkafka" else ""
         self._beyond_reach = capabilities.fit(self.spec, served(self._brokers[min(self._brokers)]), trouble)
         for words in self._beyond_reach:
-            terminal.line(f"  not tried here: {words}")
+            terminal.line(f"  not tested: {words}")
 
     def _trim_plan(self, terminal: Terminal) -> None:
         self.spec.plan_text, left_out = possible_part(self.spec.plan_name, self.spec.plan_text, self.spec.min_faults, not self._no_links)
         self._left_out += left_out
         for words in left_out:
-            terminal.line(f"  not possible here: {words}")
+            terminal.line(f"  not supported: {words}")
 
     def nodes(self) -> list[int]:
         return sorted(self._brokers)
@@ -107,15 +107,15 @@ class ExternalCluster(Target):
         return {"id": node, "client": self.address(node), "control": self.address(node)}
 
     def versions(self) -> dict:
-        return {"cluster": f"{count(len(self._brokers), 'broker')} at {self.bootstrap()}; it keeps the topic {self.spec.topic}"}
+        return {"cluster": f"{count(len(self._brokers), 'broker')} at {self.bootstrap()}; the topic {self.spec.topic} was not deleted"}
 
     def settings(self) -> dict:
         return {"min.insync.replicas": str(self.spec.min_isr)}  # of the topic that is made
 
     def not_covered(self) -> list[str]:
-        return ["every fault of brokers, links between them and disks: the cluster is not ours. If brokers died "
-                "or lost power meanwhile, this trial does not know, and what they lost then is found but not explained",
-                *([f"cuts of clients' links: {self._no_links}"] if self._no_links else []),
+        return ["all faults of brokers, their disks and the links between them: the cluster is external. If brokers crashed "
+                "or lost power during the trial, any resulting loss is detected, but the report cannot show its cause",
+                *([f"network partitions of clients: {self._no_links}"] if self._no_links else []),
                 *self._beyond_reach,
                 *(f"left out of the plan: {words}" for words in self._left_out)]
 
@@ -129,7 +129,7 @@ def why_no_links() -> str:
                               timeout=60)
         found = {row["name"]: row for row in json.loads(done.stdout)["capabilities"]}
     except (OSError, ValueError, KeyError, TypeError, subprocess.TimeoutExpired):
-        return "the fault injector does not say what this machine can do"
+        return "the nemesis did not report this machine's capabilities"
     lacking = [name for name in NEEDED_FOR_LINKS if not found.get(name, {}).get("ok")]
     return f"this machine lacks {', '.join(lacking)}" if lacking else ""
 
@@ -150,8 +150,8 @@ def possible_part(name: str, text: str, wanted: int, links: bool = True) -> tupl
     if not left_out:
         return text, []
     if not kept and not chosen and wanted:
-        raise usage(f"plan {name}: none of its faults is possible on a cluster that is not ours, only pauses {'and cut links ' if links else ''}of clients are",
-                    "--plan clients, or --plan none to look without faults")
+        raise usage(f"plan {name}: none of its faults is possible on an external cluster, which supports only pauses {'and network partitions ' if links else ''}of clients",
+                    "use --plan clients, or --plan none to run without faults")
     return plans.as_text(plan), left_out
 
 
@@ -161,7 +161,7 @@ def _choices(choices: list, plan: str, links: bool) -> tuple[list, list[str]]:
         if "steps" in choice:  # a manoeuvre means something only as a whole
             _, missing = _split(choice["steps"], plan, links)
             if missing:
-                left_out.append(f"the manoeuvre {choice['name'] or '?'}")
+                left_out.append(f"the sequence {choice['name'] or '?'}")
             else:
                 kept.append(choice)
         elif _possible(choice, set(), links):
@@ -181,8 +181,8 @@ def _split(steps: list, plan: str, links: bool) -> tuple[list, list[str]]:
             known.add(step.get("id"))
             continue
         if step.get("required"):
-            raise usage(f"plan {plan}: its step {step.get('id', '?')} is required and not possible on a cluster that is not ours "
-                        f"({_words(step)})", "with --target external clients can be paused" + (", and cut off" if links else ""))
+            raise usage(f"plan {plan}: its step {step.get('id', '?')} is required and not possible on an external cluster "
+                        f"({_words(step)})", "with --target external clients can be paused" + (", and partitioned from the brokers" if links else ""))
         left_out.append(f"step {step.get('id', '?')}, {_words(step)}")
     return kept, left_out
 

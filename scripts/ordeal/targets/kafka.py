@@ -57,7 +57,7 @@ class KafkaBroker(Target):
         given = self.spec.target_options
         no_mutations(self.spec, "Apache Kafka")
         if given.get("kafka_home") and given.get("kafka_version"):
-            raise usage("--kafka-home has its version already", "leave out --kafka-version")
+            raise usage("--kafka-home already determines the version", "leave out --kafka-version")
         java, self._java_version = kafka_files.find_java()
         home, version = given.get("kafka_home"), given.get("kafka_version") or kafka_files.DEFAULT_VERSION
         self.kafka = kafka_files.from_home(home) if home else kafka_files.from_maven(version, terminal)
@@ -87,9 +87,9 @@ class KafkaBroker(Target):
             self._unread = str(error)
 
     def not_covered(self) -> list[str]:
-        missing = [*super().not_covered(), "high watermarks of the brokers: Kafka does not tell them, the lanes show leaders and in-sync replicas only"]
+        missing = [*super().not_covered(), "high watermarks of the brokers: Kafka does not report them, so the timeline shows only leaders and in-sync replicas"]
         if self._unread:
-            missing.append(f"elections between two looks of the watcher: Kafka's metadata log could not be read ({self._unread})")
+            missing.append(f"elections between two polls of the watcher: Kafka's metadata log could not be read ({self._unread})")
         return missing
 
 
@@ -97,7 +97,7 @@ def refuse_unknown(settings: dict, known: set[str], title: str) -> None:
     for key in settings:
         if key in known or key.startswith(("listener.name.", "unstable.")):
             continue
-        raise usage(f"setting {key}: {title} has no such one{meant(key, known)}", "Kafka's documentation lists its broker settings")
+        raise usage(f"setting {key}: {title} has no such setting{meant(key, known)}", "Kafka's documentation lists its broker settings")
 
 
 def cluster_id(name: str) -> str:

@@ -68,7 +68,7 @@ def find_java() -> tuple[str, str]:
     found = re.search(r'version "(\d+)([^"]*)"', done.stderr + done.stdout)
     if not found or int(found[1]) < JAVA_AT_LEAST:
         raise OrdealError(f"Apache Kafka 4 needs Java {JAVA_AT_LEAST} or later, {java} is {found[0] if found else 'of an unknown version'}",
-                          "apt-get install -y openjdk-17-jre-headless, and see that JAVA_HOME does not name an older one")
+                          "apt-get install -y openjdk-17-jre-headless, and check that JAVA_HOME does not point to an older version")
     return java, found[1] + found[2]
 
 
@@ -77,7 +77,7 @@ def from_home(folder: str) -> Kafka:
     jars = sorted((home / "libs").glob("*.jar"))
     core = next((found for jar in jars if (found := re.fullmatch(r"kafka_2\.\d+-(\d[\w.]*)\.jar", jar.name))), None)
     if not core:
-        raise usage(f"--kafka-home {folder}: there is no libs/kafka_2.13-*.jar", "name the folder of an unpacked Kafka distribution")
+        raise usage(f"--kafka-home {folder}: there is no libs/kafka_2.13-*.jar", "name the directory of an unpacked Kafka distribution")
     key = hashlib.sha256("\n".join(f"{j} {j.stat().st_mtime_ns}" for j in jars).encode()).hexdigest()[:12]
     cache = cache_root() / f"home-{core[1]}-{key}"
     cache.mkdir(parents=True, exist_ok=True)
@@ -94,7 +94,7 @@ def from_maven(version: str, terminal: Terminal) -> Kafka:
 
 def _download(version: str, cache: Path, terminal: Terminal) -> None:
     if not shutil.which("mvn"):
-        raise OrdealError(f"Apache Kafka {version} is fetched by Maven, and mvn is not here",
+        raise OrdealError(f"Apache Kafka {version} is downloaded with Maven, but mvn is not installed",
                           "apt-get install -y maven, or give an unpacked distribution with --kafka-home")
     terminal.line(f"  kafka     Apache Kafka {version} is not in {paths.shown(cache)}: fetching about 45 MB by Maven, once (seconds to minutes)")
     fresh, began = cache / "libs.new", time.monotonic()
@@ -131,7 +131,7 @@ def _followed(command: list[str], terminal: Terminal) -> list[str]:
                 count, size = count + 1, size + float(found[2]) * {"B": 1e-6, "kB": 1e-3, "MB": 1}[found[3]]
                 terminal.live("kafka", f"{count} files, {size:.0f} MB · {found[1]}")
             if time.monotonic() > until:
-                raise OrdealError(f"Maven was not done after {DOWNLOAD_S / 60:.0f} minutes", "check the network", HARNESS, "\n".join(lines[-15:]))
+                raise OrdealError(f"Maven did not finish within {DOWNLOAD_S / 60:.0f} minutes", "check the network", HARNESS, "\n".join(lines[-15:]))
         child.wait()
     finally:
         if child.poll() is None:
@@ -149,7 +149,7 @@ def ensure_archive(kafka: Kafka, terminal: Terminal) -> bool:
             return True
         if (kafka.cache / "no-archive").is_file():
             return False
-        terminal.live("kafka", "making a class archive, so that nodes start faster (once)")
+        terminal.live("kafka", "creating a class archive, so that nodes start faster (once)")
         scratch = kafka.cache / "scratch"
         shutil.rmtree(scratch, ignore_errors=True)
         scratch.mkdir()
@@ -158,8 +158,8 @@ def ensure_archive(kafka: Kafka, terminal: Terminal) -> bool:
         finally:
             shutil.rmtree(scratch, ignore_errors=True)
         if not kafka.archive.is_file():
-            (kafka.cache / "no-archive").write_text("this Java made none; delete this file to try again\n")
-            terminal.line("  kafka     this Java makes no class archive: nodes will start slower")
+            (kafka.cache / "no-archive").write_text("this Java could not create a class archive; delete this file to try again\n")
+            terminal.line("  kafka     this Java cannot create a class archive, so brokers will start more slowly")
         return kafka.archive.is_file()
 
 
@@ -220,7 +220,7 @@ def format_all(kafka: Kafka, files: list[Path], cluster: str, *options: str) -> 
         outcomes = list(pool.map(lambda path: storage_format(kafka, path, cluster, *options), files))
     for done in outcomes:
         if done.returncode != 0:
-            raise OrdealError(f"Kafka {kafka.version} refused its settings", "mend them as said above", USAGE, _complaint(done.stdout + done.stderr))
+            raise OrdealError(f"Kafka {kafka.version} rejected its settings", "fix the error shown above", USAGE, _complaint(done.stdout + done.stderr))
 
 
 def _complaint(said: str) -> str:

@@ -90,7 +90,7 @@ class Image:
         number, topic = body.number("int32"), body.take(16)
         known = self.partitions.get((topic, number))
         if known is None:
-            raise Malformed(f"a change of partition {number} of a topic that was never made")
+            raise Malformed(f"a change of partition {number} of a topic that was never created")
         changed = body.tags()
         before = known.isr
         known.isr = changed[0].numbers() if 0 in changed else known.isr
@@ -150,7 +150,7 @@ def rows_of(log: bytes) -> list[dict]:
     for offset, wall_ms, value in records(log):
         body = Reader(value)
         if body.uvarint() != 1:
-            raise Malformed("a frame of another version")
+            raise Malformed("a metadata record has an unknown frame version")
         key, _version = body.uvarint(), body.uvarint()
         image.apply(key, body, wall_ms, offset)
     return image.rows
@@ -164,7 +164,7 @@ def whole_log(data_folders: list[Path]) -> bytes:
         if segments and int(segments[0].stem) == 0:
             found.append(b"".join(path.read_bytes() for path in segments))
     if not found:
-        raise Malformed("no node has its metadata log from the beginning on")
+        raise Malformed("no node has its metadata log from the beginning")
     return max(found, key=len)
 
 
@@ -173,7 +173,7 @@ def complete(trace: Path, data_folders: list[Path]) -> None:
     seen = [json.loads(line) for line in trace.read_text().splitlines() if line.endswith("}")]
     timed = [row["t"] - row["w"] * 1_000_000 for row in seen if "t" in row and "w" in row]
     if not timed:
-        raise Malformed("the watcher saw nothing, so the two clocks cannot be compared")
+        raise Malformed("the watcher recorded nothing, so the two clocks cannot be compared")
     # How far the monotonic clock is ahead. The wall clock's milliseconds are cut off, so the smallest is nearest; one less makes sure
     # that a leader never seems to come later than it did.
     ahead = min(timed) - 1_000_000

@@ -1,9 +1,9 @@
 """Runs a trial's hosts as Docker containers, for brokers (`--target compose`) and for a user's image (`--app-image`).
 
 A host is two containers. The first only waits (`cat`) and holds a network namespace without a network (`network: none`), into
-which the nemesis puts a cable of its switch, so that the same firewall table cuts containers and processes alike. The second is
+which the nemesis adds a link to its bridge, so that the same firewall table partitions containers and processes alike. The second is
 the program, in the namespaces of the first; kills, pauses and restarts act on what runs there (docs/formats/nemesis.md, launcher).
-Both share a PID namespace, so when we die, however we die, the first one's input ends, and with it every process of the host.
+Both share a PID namespace, so if the harness dies for any reason, the first one's input closes and all processes of the host end.
 """
 
 import atexit
@@ -27,7 +27,7 @@ FILES = paths.ROOT / "compose"
 LABEL = "ordeal.trial"
 PACKAGES = "apt-get install -y docker.io"
 ENGINE = "start it: systemctl start docker, or dockerd as root; a trial starts no daemon"
-ANSWER_S = 120  # a busy engine takes seconds for what takes it a tenth of one otherwise
+TIMEOUT_S = 120  # a busy engine can be many times slower than an idle one
 BUILD_S = 900
 
 
@@ -36,25 +36,25 @@ class Docker:
         self.program = shutil.which("docker") or ""
 
     def engine(self, option: str) -> str:
-        """The engine's version; refuses what a trial cannot work with. `option` is what asked for containers."""
+        """Returns the engine's version, and rejects a setup that a trial cannot use. `option` is the option that needs containers."""
         if not self.program:
-            raise OrdealError(f"{option} needs Docker, and there is none here", PACKAGES)
+            raise OrdealError(f"{option} needs Docker, which is not installed", PACKAGES)
         if os.geteuid() != 0:
             raise OrdealError(f"{option} needs root: links are put into the containers' network namespaces", f"sudo ./ordeal run {option}")
         if not os.environ.get("DOCKER_HOST", "unix://").startswith("unix://"):
             raise OrdealError(f"DOCKER_HOST is {os.environ['DOCKER_HOST']}: the containers must run on this machine", "unset DOCKER_HOST")
         done = self.run("version", "--format", "{{.Server.Version}}", check=False)
         if done.returncode != 0:
-            raise OrdealError("no Docker engine answers", ENGINE, HARNESS, done.stderr.strip())
+            raise OrdealError("the Docker engine does not respond", ENGINE, HARNESS, done.stderr.strip())
         return done.stdout.strip()
 
-    def run(self, *words: str, check: bool = True, timeout: float = ANSWER_S) -> subprocess.CompletedProcess[str]:
+    def run(self, *words: str, check: bool = True, timeout: float = TIMEOUT_S) -> subprocess.CompletedProcess[str]:
         try:
             done = subprocess.run([self.program, *words], capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=timeout)
         except subprocess.TimeoutExpired as error:
-            raise OrdealError(f"docker {words[0]} did not answer within {timeout:.0f} s", ENGINE) from error
+            raise OrdealError(f"docker {words[0]} did not finish within {timeout:.0f} s", ENGINE) from error
         if check and done.returncode != 0:
-            raise OrdealError(f"docker {words[0]} failed", "mend what it says above", HARNESS, (done.stdout + done.stderr).strip())
+            raise OrdealError(f"docker {words[0]} failed", "fix the error shown above", HARNESS, (done.stdout + done.stderr).strip())
         return done
 
 
@@ -64,7 +64,7 @@ class Holder(NamedTuple):
 
 
 class Containers:
-    """Those of some hosts of one trial: `hold` each host, then `create` each one's program, within `making`."""
+    """The containers of one trial: `hold` each host, then `create` each one's program, within `making`."""
 
     def __init__(self) -> None:
         self.docker = Docker()
@@ -86,7 +86,7 @@ class Containers:
         atexit.register(self.close)
         try:
             yield
-        except BaseException:  # an interrupt too: nobody else would take them away before we end
+        except BaseException:  # an interrupt too: nothing else would remove the containers before the process exits
             self.close()
             raise
 
@@ -109,26 +109,26 @@ class Containers:
         self.docker.run("create", "--name", name, "--label", self._label, *inside, "--log-driver", "none", *words)
 
     def _holder_pid(self, name: str, holder: Holder) -> int:
-        until, pid = time.monotonic() + ANSWER_S, 0
+        until, pid = time.monotonic() + TIMEOUT_S, 0
         while holder.client.poll() is None and time.monotonic() < until:
             done = self.docker.run("inspect", "-f", "{{.State.Pid}}", name, check=False)
             pid = int(done.stdout.strip() or 0) if done.returncode == 0 else 0
-            if pid and program_of(pid) == b"cat":  # before that it is the runtime, on its way to becoming it
+            if pid and program_of(pid) == b"cat":  # until its exec, the process is still the container runtime
                 return pid
             time.sleep(0.05)
         if pid and holder.client.poll() is None:
             raise OrdealError(
-                f"process {pid}, which Docker says holds {name}, is none of this machine",
+                f"process {pid}, which Docker says holds {name}, does not exist on this machine",
                 "the engine must run here, not in a container of its own",
             )
         raise OrdealError(f"the container {name} did not start", f"why: {paths.shown(holder.log)}", HARNESS, last_lines(holder.log))
 
     def place(self, host: str) -> dict[str, str]:
-        """Its words in the nemesis's `setup`."""
+        """Returns the host's arguments for the nemesis's `setup`."""
         return {"netns": f"/proc/{self._pids[host]}/ns/net"}
 
     def launcher(self, host: str) -> dict[str, Any]:
-        """Its words in the nemesis's `spawn`."""
+        """Returns the host's arguments for the nemesis's `spawn`."""
         return {"launcher": True, "argv": [self.docker.program, "start", "--attach", f"{self._prefix}-{host}"]}
 
     def close(self) -> None:
@@ -165,7 +165,7 @@ def broker_image(docker: Docker, terminal: Terminal) -> str:
         done = subprocess.run(command, capture_output=True, text=True, env={**os.environ, "ORDEAL_BIN": str(broker.parent)})
         if done.returncode != 0:
             raise OrdealError(
-                "the container's root file system could not be made", "mend what is said above", HARNESS, done.stdout + done.stderr
+                "the container's root file system could not be created", "fix the error shown above", HARNESS, done.stdout + done.stderr
             )
         docker.run("build", "--network", "none", "--label", "ordeal.image=1", "-t", tag, folder, timeout=BUILD_S)
     # Those of earlier builds of the broker; one that a container uses stays.
@@ -178,7 +178,7 @@ def broker_image(docker: Docker, terminal: Terminal) -> str:
 
 
 def owner(pid: int) -> str:
-    """A process for ever: its pid and when it started."""
+    """Identifies a process uniquely, by its pid and start time."""
     try:
         return f"{pid}-{Path(f'/proc/{pid}/stat').read_text().rpartition(')')[2].split()[19]}"
     except (OSError, IndexError):
@@ -193,7 +193,7 @@ def program_of(pid: int) -> bytes:
 
 
 def sweep(docker: Docker) -> None:
-    """Containers of trials that were killed: their processes are gone, their entries are not."""
+    """Removes the stopped containers that killed trials left behind."""
     rows = docker.run("ps", "--all", "--filter", f"label={LABEL}", "--format", '{{.ID}} {{.Label "' + LABEL + '"}}').stdout.splitlines()
     for row in rows:
         container, _, whose = row.partition(" ")

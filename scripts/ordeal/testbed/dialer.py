@@ -1,6 +1,6 @@
 """Connections into a trial's network: a small process in there dials, and hands the open socket out over a Unix socket.
 
-`python door.py PATH` is that process; it needs nothing else of the project, and ends with the one that asked.
+`python dialer.py PATH` runs that process. It imports nothing else from the project, and exits when its client disconnects.
 """
 
 import socket
@@ -9,11 +9,11 @@ import threading
 from pathlib import Path
 
 CONNECT_S = 10
-WORD_MAX = 300
+MESSAGE_MAX = 300
 
 
 class Dialer:
-    """The asking side. Any thread may ask."""
+    """The client of that process. It is thread-safe."""
 
     def __init__(self, path: Path):
         self._server = socket.socket(socket.AF_UNIX)
@@ -29,18 +29,18 @@ class Dialer:
 
     def connect(self, host: str, port: int) -> socket.socket:
         if self._link is None:
-            raise ConnectionError("nobody stands at the door")
+            raise ConnectionError("the dialer process has not connected")
         with self._lock:
             self._link.sendall(f"{host} {port}\n".encode())
-            said, handles, _, _ = socket.recv_fds(self._link, WORD_MAX, 1)
+            said, handles, _, _ = socket.recv_fds(self._link, MESSAGE_MAX, 1)
         if not handles:
-            raise ConnectionError(f"{host}:{port}: {said.decode() or 'the door is shut'}")
+            raise ConnectionError(f"{host}:{port}: {said.decode() or 'the dialer process has exited'}")
         return socket.socket(fileno=handles[0])
 
-    def dial(self, at: tuple[str, int], patience_s: float) -> socket.socket:
+    def dial(self, at: tuple[str, int], timeout_s: float) -> socket.socket:
         """As socket.create_connection."""
         found = self.connect(*at)
-        found.settimeout(patience_s)
+        found.settimeout(timeout_s)
         return found
 
     def close(self) -> None:
@@ -59,7 +59,7 @@ def serve(path: str) -> None:
                     found.settimeout(None)
                     socket.send_fds(link, [b"+"], [found.fileno()])
             except OSError as error:
-                link.sendall(str(error).encode()[:WORD_MAX])
+                link.sendall(str(error).encode()[:MESSAGE_MAX])
 
 
 if __name__ == "__main__":

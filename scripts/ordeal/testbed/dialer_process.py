@@ -1,4 +1,4 @@
-"""Starts the process of door.py in a network that a nemesis has set up."""
+"""Starts the process of dialer.py in a network that a nemesis has set up."""
 
 import contextlib
 import sys

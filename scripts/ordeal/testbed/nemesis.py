@@ -43,7 +43,7 @@ class Pending:
         if reply is None:
             if not self._owner.alive():
                 raise self._owner.died()
-            raise OrdealError(f"the fault injector did not answer '{self.cmd}' within {timeout:.0f} s")
+            raise OrdealError(f"the nemesis did not respond to '{self.cmd}' within {timeout:.0f} s")
         if not reply.get("ok"):
             raise Refused(str(reply.get("error", "no reason given")))
         return reply
@@ -111,7 +111,7 @@ class Nemesis:
         if refusal := next((row.get("error") for row in tuple(self._events) if row.get("event") == "error" and "t" not in row), None):
             return OrdealError(f"a trial needs network namespaces, and {refusal}")
         lines = self._log.read_text(errors="replace").splitlines()[-STDERR_SHOWN:] if self._log.exists() else []
-        return OrdealError(f"the fault injector ended by itself (code {code})", "./ordeal doctor", detail="\n".join(lines))
+        return OrdealError(f"the nemesis exited unexpectedly (code {code})", "./ordeal doctor", detail="\n".join(lines))
 
     def _write(self, message: dict) -> None:
         try:

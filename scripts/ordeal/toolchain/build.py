@@ -66,7 +66,7 @@ def _configure_when_stale(terminal: Terminal, preset: str, directory: Path) -> N
     done = subprocess.run(["cmake", "--preset", preset], cwd=paths.ROOT, capture_output=True, text=True)
     terminal.clear()
     if done.returncode != 0:
-        raise OrdealError(f"cmake --preset {preset} failed", "the messages above say what is missing; ./ordeal doctor",
+        raise OrdealError(f"cmake --preset {preset} failed", "the messages above show what is missing; see also ./ordeal doctor",
                           detail=done.stdout + done.stderr)
 
 
@@ -102,6 +102,6 @@ def _ninja(terminal: Terminal, directory: Path, targets) -> int:
     finally:
         terminal.clear()
     if code != 0:
-        raise OrdealError("the build failed", f"mend what the compiler says above, or: ninja -C {paths.shown(directory)}",
+        raise OrdealError("the build failed", f"fix the compiler errors above, or run: ninja -C {paths.shown(directory)}",
                           detail="".join(output))
     return total

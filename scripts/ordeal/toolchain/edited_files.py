@@ -1,4 +1,4 @@
-"""Names the C++ files that somebody is working on, so that the build compiles them alone (cmake/Batches.cmake).
+"""Lists the C++ files that are being edited, so that the build compiles them separately (cmake/Batches.cmake).
 
 They are those that differ from the last commit, and those that did at earlier builds: a file that went back to its batch
 after each commit would have all of the batch compiled again. Building everything starts afresh, as CI does.
@@ -15,7 +15,7 @@ EDITED, ADDED = "ORDEAL_EDITED", "ORDEAL_ADDED"
 
 
 def update(folder: Path, whole: bool, draft: bool = False) -> None:
-    """Writes the list into a build folder if it says something else by now; that makes CMake run again. With `draft` the files
+    """Writes the list into a build directory if it has changed, which makes CMake run again. With `draft` the files
     are not optimised."""
     file = folder / "apart.cmake"
     known = file.read_text() if file.is_file() else ""

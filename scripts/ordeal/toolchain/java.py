@@ -12,5 +12,5 @@ def find(who: str, packages: str) -> str:
     home = os.environ.get("JAVA_HOME")
     java = str(Path(home) / "bin" / "java") if home else shutil.which("java")
     if not java or not Path(java).is_file():
-        raise OrdealError(f"{who} needs Java, and there is none here", packages)
+        raise OrdealError(f"{who} needs Java, which is not installed", packages)
     return java

@@ -33,5 +33,5 @@ def write(trial) -> None:
 def _not_covered(trial) -> list[str]:
     missing = [*trial.target.not_covered(), workloads.find(trial.spec.workload).not_covered, *untold(trial.spec, trial.read_back)]
     if trial.spec.nodes < 3:
-        missing.append("failover: fewer than three brokers")
+        missing.append("failover: the cluster has fewer than three brokers")
     return missing

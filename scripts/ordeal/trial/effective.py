@@ -43,5 +43,5 @@ def untold(spec: Spec, read_back: dict | None) -> list[str]:
     """For the list of what a trial does not cover."""
     if read_back is None or "flush.messages" in read_back["topics"].get(spec.topic, {}):
         return []
-    return [f"the cluster's settings, which DescribeConfigs does not tell ({read_back.get('unread', 'its answer lacks them')}): "
-            "it is judged by the settings that were asked for, and as if it never flushed"]
+    return [f"the cluster's settings, which DescribeConfigs did not return ({read_back.get('unread', 'the response omits them')}): "
+            "the check assumes the requested settings, and that brokers never flush"]

@@ -95,8 +95,8 @@ class Live:
     def fault_words(self) -> str:
         kinds = ", ".join(f"{n} {kind}" for kind, n in sorted(self.kinds.items()))
         missed, superseded = self.counts["missed"], self.counts["superseded"]
-        return (f"{count(self.kinds.total(), 'fault')}" + (f" ({kinds})" if kinds else "") + (f", {missed} did not act" if missed else "")
-                + (f", {superseded} superseded by others" if superseded else ""))
+        return (f"{count(self.kinds.total(), 'fault')}" + (f" ({kinds})" if kinds else "") + (f", {missed} did not take effect" if missed else "")
+                + (f", {superseded} superseded by other faults" if superseded else ""))
 
 
 def _targets(row: dict) -> str:

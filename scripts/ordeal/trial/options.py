@@ -88,7 +88,7 @@ def resolve(arguments) -> Spec:
     if arguments.group_protocol:
         workload = workload | {group_protocol.FIELD: arguments.group_protocol}
     if app and work.name != "log":
-        raise usage(f"beside a program of yours only the workload log runs, not {work.name}", "leave out --workload")
+        raise usage(f"only the log workload can run alongside an application, not {work.name}", "leave out --workload")
     chosen = DEFAULTS | targets.find(target).defaults | {k: v for k, v in work.defaults.items() if k in DEFAULTS and k != "workers"}
     chosen |= {PLAN_WORKLOAD[k]: v for k, v in workload.items() if k in PLAN_WORKLOAD}
     chosen |= {PLAN_CLUSTER[k]: v for k, v in cluster.items() if k in PLAN_CLUSTER}
@@ -121,8 +121,8 @@ def resolve(arguments) -> Spec:
         keep=arguments.keep, fail_fast=arguments.fail_fast, out=arguments.out, workload=work.name, order=str(chosen["order"]), workers=int(chosen["workers"]))
     spec.conditions = scenarios.has_conditions(plan)
     if spec.conditions and not targets.find(target).plays_scenarios():
-        raise usage(f"plan {plan_name}: a condition needs brokers that the trial starts and can look at, which --target {target} has not",
-                    "wait for an event, or --target ordeal or kafka")
+        raise usage(f"plan {plan_name}: conditions are not supported with --target {target}: they need brokers that the trial starts and can inspect",
+                    "wait for an event instead, or use --target ordeal or kafka")
     if arguments.librdkafka:
         spec.librdkafka = str(Path(arguments.librdkafka).resolve())
     if scenario:
@@ -138,7 +138,7 @@ def resolve(arguments) -> Spec:
         _reject_ignored(spec, arguments, source, targets.find(target))
     group_protocol.check(spec)
     if work.needs == "shares" and spec.client == "librdkafka":
-        raise usage("the librdkafka of --client librdkafka is not used for share groups", "--client python, which brings a current one; or java, native")
+        raise usage("--client librdkafka does not support share groups", "use --client python (which has a recent librdkafka), java or native")
     if work.needs == "shares" and spec.client == "java" and not clients.java_has_shares(spec.client_version):
         raise usage(f"--client-version {spec.client_version}: share groups need 4.2 or later", "leave it out")
     spec.command = command_line(sys.argv[1:], spec.seed)
@@ -147,9 +147,9 @@ def resolve(arguments) -> Spec:
 
 def _app(arguments, plan: plans.Plan, target) -> declaration.App:
     if getattr(arguments, "scenario", None):
-        raise usage("--scenario brings its own clients, and cannot hold a program of yours", "--plan with --app")
+        raise usage("--scenario defines its own clients and cannot run an application", "use --plan with --app")
     if not target.controlled:
-        raise usage(f"a program is judged on a cluster that the trial starts, which --target {target.name} is not", "--target ordeal or kafka")
+        raise usage(f"an application cannot be tested with --target {target.name}: the trial must start the cluster", "use --target ordeal or kafka")
     beside = Path(arguments.plan).parent if arguments.plan and Path(arguments.plan).is_file() else Path.cwd()
     try:
         return declaration.read(arguments, plan.fields.get("app", {}), beside)
@@ -197,12 +197,12 @@ def _scenario(arguments, target) -> scenarios.Scenario | None:
         return None
     for option in ("plan", "nodes", "rf", "min_isr", "partitions", "clients", "workload", "order", "workers", "group_protocol"):
         if getattr(arguments, option) is not None:
-            raise usage(f"--{option.replace('_', '-')}: the scenario decides that", "change it in a copy of its file")
+            raise usage(f"--{option.replace('_', '-')}: this is set by the scenario", "change it in a copy of its file")
     if not target.plays_scenarios():
-        raise usage(f"--scenario needs brokers that the trial starts and can look at, which --target {target.name} has not", "--target ordeal or kafka")
+        raise usage(f"--scenario is not supported with --target {target.name}: it needs brokers that the trial starts and can inspect", "use --target ordeal or kafka")
     found = scenarios.find(arguments.scenario)
     if refusals := found.refusals(watched=not target.traces):
-        raise OrdealError(f"{found.path.name} needs {', '.join(what for what, _, _ in refusals)}, which these real processes do not offer",
+        raise OrdealError(f"{found.path.name} needs {', '.join(what for what, _, _ in refusals)}, which trials on real processes do not support",
                           f"./ordeal sim --scenario {shlex.quote(arguments.scenario)}", USAGE, "\n".join(f"{where}: {what}: {why}" for what, why, where in refusals))
     return found
 
@@ -235,7 +235,7 @@ def of_command(command: str, out: Path) -> Spec:
 def _check(spec: Spec, arguments) -> None:
     """Each rule names the option that it is about, so that the error can point to the plan if the value came from there."""
     of_clients = next(iter(spec.client_mutations), "")
-    rules = (("", not of_clients or spec.client == "native", f"--mutate {of_clients}: the native client has this bug, and {spec.client} drives this trial: --client native"),
+    rules = (("", not of_clients or spec.client == "native", f"--mutate {of_clients}: this mutation is in the native client, but the trial uses {spec.client}; add --client native"),
              range_rule("nodes", spec.nodes),
              ("rf", 1 <= spec.rf <= spec.nodes, f"--rf {spec.rf}: there are {spec.nodes} brokers"),
              ("min_isr", 1 <= spec.min_isr <= spec.rf, f"--min-isr {spec.min_isr}: there are {spec.rf} replicas"),
@@ -244,7 +244,7 @@ def _check(spec: Spec, arguments) -> None:
              range_rule("consumers", spec.consumers),
              range_rule("clients", spec.clients),
              ("client", spec.client in clients.CHOICES, f"there is no client '{spec.client}': one of {', '.join(clients.CHOICES)}"),
-             ("", not spec.librdkafka or spec.client == "librdkafka", f"--librdkafka: {spec.client} drives this trial: --client librdkafka"),
+             ("", not spec.librdkafka or spec.client == "librdkafka", f"--librdkafka: the trial uses the client {spec.client}; add --client librdkafka"),
              range_rule("rate", spec.rate),
              ("order", not spec.order or spec.workload in PIPELINES, f"--order is for --workload {' and '.join(PIPELINES)}, not {spec.workload}"),
              ("order", spec.order in ("", *workloads.ORDERS), f"there is no order '{spec.order}': one of {', '.join(workloads.ORDERS)}"),

@@ -34,7 +34,7 @@ def start(trial) -> None:
                            plan=s.plan_text, messages="net.message" in s.script.get("faults", ()), controllers=trial.target.controllers,
                            mover=[str(paths.binary("ordeal-workload")), "move", trial.target.bootstrap()], **trial.topology())
     except Refused as refused:
-        raise OrdealError(f"the trial's network could not be built: {refused}", "./ordeal doctor") from refused
+        raise OrdealError(f"the trial's network could not be set up: {refused}", "./ordeal doctor") from refused
     began_nodes, target = time.monotonic(), trial.target
     waiting = {n: trial.nemesis.send("spawn", **target.node(trial.folder, n)) for n in target.nodes()} if target.controlled else {}
     for node, pending in waiting.items():
@@ -46,7 +46,7 @@ def start(trial) -> None:
     up = time.monotonic()
     trial.wait_for(lambda: trial.live.controller[0] > 0, 5 if target.quorum else 0)
     controller = f" · controller n{trial.live.controller[0]}" if trial.live.controller[0] else ""
-    took = f"up in {seconds(up - began_nodes)} (network {seconds(began_nodes - began)})" if target.controlled else "answer; somebody else started them"
+    took = f"up in {seconds(up - began_nodes)} (network {seconds(began_nodes - began)})" if target.controlled else "are responding (external cluster)"
     trial.terminal.phase("start", f"{s.nodes}/{s.nodes} brokers {took}{controller}")
 
 
@@ -94,7 +94,7 @@ def _read_back(trial) -> None:
             break
         if not trial.target.tells_settings and len(errors) >= SETTINGS_TRIES:
             trial.read_back = {"brokers": {}, "topics": {}, "replication": {}, "unread": errors[-1]}
-            trial.terminal.line(f"  not tried here: {effective.untold(trial.spec, trial.read_back)[0]}")
+            trial.terminal.line(f"  not tested: {effective.untold(trial.spec, trial.read_back)[0]}")
             return
         if ended.get("code") != HARNESS or time.monotonic() - began > limit:
             raise trial.client_failed("reading the settings back", ended, log)
@@ -121,9 +121,9 @@ def _start_script(trial):
 
 
 def _end_script(trial, playing) -> None:
-    ended = playing.wait(1) if playing.done() else {"unmet": "the script had not ended when the driving did"}
+    ended = playing.wait(1) if playing.done() else {"unmet": "the script had not finished when the time limit was reached"}
     if "mistake" in ended:
-        raise OrdealError(ended["mistake"], "docs/formats/scenario.md says what each step takes")
+        raise OrdealError(ended["mistake"], "docs/formats/scenario.md describes the arguments of each step")
     if "unmet" in ended:
         trial.unmet.append(ended["unmet"])
         trial.terminal.phase("script", ended["unmet"])
@@ -133,7 +133,7 @@ def _start_plan(trial) -> None:
     for host in trial.hosts:
         _spawn_client(trial, host, host, [trial.spec.workload])
     limit = trial.target.connect_s + clients.start_s(trial.spec.client)
-    trial.wait_for(lambda: all(trial.live.totals.get(h, {}).get("ok") for h in trial.hosts), limit, "drive", "waiting for a first write")
+    trial.wait_for(lambda: all(trial.live.totals.get(h, {}).get("ok") for h in trial.hosts), limit, "drive", "waiting for the first write")
     late = [h for h in trial.hosts if not trial.live.totals.get(h, {}).get("ok")]
     if late:
         driving = "".join(f" ({name} {version})" for name, version in clients.versions([trial.folder / "clients" / late[0] / "out.log"]).items())
@@ -142,7 +142,7 @@ def _start_plan(trial) -> None:
     if workloads.find(trial.spec.workload).needs == "shares":
         # A fault that meets Kafka while it sets a share group up leaves the group idle for 30 s (group.share.initialize.retry.interval.ms).
         # A queue that never delivers is the checker's to name.
-        trial.wait_for(lambda: trial.live.total("member_commits"), limit, "drive", "waiting for a first delivery")
+        trial.wait_for(lambda: trial.live.total("member_commits"), limit, "drive", "waiting for the first delivery")
     _read_back(trial)
     if trial.app:
         trial.app.begin()
@@ -150,7 +150,7 @@ def _start_plan(trial) -> None:
         trial.nemesis.call("plan.start", plan=trial.spec.plan_text, seed=trial.spec.seed, time=f"{round(trial.spec.time_s * 1000)}ms",
                            states=_states(trial) if trial.spec.needs_states else [])
     except Refused as refused:
-        raise usage(f"plan {trial.spec.plan_name}: {refused}", "docs/formats/plan.md shows the form") from refused
+        raise usage(f"plan {trial.spec.plan_name}: {refused}", "docs/formats/plan.md describes the format") from refused
 
 
 def drive(trial) -> None:
@@ -168,7 +168,7 @@ def drive(trial) -> None:
     writes = f"{average:,.0f} writes/s · {trial.live.total('ok'):,} ok · {trial.live.total('info'):,} unknown · {trial.live.total('fail'):,} failed"
     trial.terminal.phase("drive", f"{clock(drove)}  {trial.app.line() if trial.app else writes} · {trial.live.fault_words()}")
     if trial.watch and trial.watch.alarm:
-        trial.terminal.phase("alarm", f"{trial.watch.words()}; so the driving ends here")
+        trial.terminal.phase("alarm", f"{trial.watch.words()}; stopping the workload")
     if playing:
         _end_script(trial, playing)
 
@@ -176,11 +176,11 @@ def drive(trial) -> None:
 def heal(trial) -> None:
     trial.phases["heal"] = time.monotonic_ns()
     limit, patience = trial.target.converge_s, max(trial.target.converge_s, trial.target.start_s)
-    reply = trial.wait_while(trial.nemesis.send("script.stop" if trial.spec.script else "plan.stop"), "heal", "healing what is still active", patience + 10)
+    reply = trial.wait_while(trial.nemesis.send("script.stop" if trial.spec.script else "plan.stop"), "heal", "healing active faults", patience + 10)
     trial.unmet += reply.get("unproven", [])
     summary = reply.get("summary") or {}
     if "mistake" in summary:
-        raise OrdealError(summary["mistake"], "docs/formats/scenario.md says what each function takes")
+        raise OrdealError(summary["mistake"], "docs/formats/scenario.md describes the arguments of each function")
     (trial.folder / "resolved-plan.json").write_text(json.dumps(reply.get("plan") or {}, indent=2) + "\n")
     left_down = trial.left_down = any((step.get("params") or {}).get("restart") is False for step in (reply.get("plan") or {}).get("steps", []))
     began = time.monotonic()
@@ -188,11 +188,11 @@ def heal(trial) -> None:
         if not left_down:
             _all_answer(trial, limit)
         trial.wait_while(trial.nemesis.send("converge", timeout_ms=limit * 1000), "heal", "waiting for full ISRs", limit + 10)
-        trial.terminal.phase("heal", f"{'all links open' if trial.target.controlled else 'every client goes on'}, verified · ISR full after {seconds(time.monotonic() - began)}")
+        trial.terminal.phase("heal", f"{'all links open' if trial.target.controlled else 'all clients resumed'}, verified · ISR full after {seconds(time.monotonic() - began)}")
     except Refused as refused:  # the drain finds out what can still be read
-        trial.terminal.phase("heal", f"the cluster is not whole after {limit} s: {refused}")
+        trial.terminal.phase("heal", f"the cluster did not recover within {limit} s: {refused}")
         if not left_down:
-            trial.not_whole = f"every fault was healed, but {limit} s later the cluster was not whole: {refused}"
+            trial.not_whole = f"every fault was healed, but the cluster did not recover within {limit} s: {refused}"
             trial.unmet.append(trial.not_whole)
     after = min(AFTER_HEAL_S, trial.spec.time_s / 5)
     until = time.monotonic() + after
@@ -204,11 +204,11 @@ def _all_answer(trial, limit: int) -> None:
     if trial.target.traces:
         return
     nodes = set(trial.target.nodes())
-    trial.wait_for(lambda: trial.live.answering >= nodes, limit, "heal", "waiting until every broker answers")
+    trial.wait_for(lambda: trial.live.answering >= nodes, limit, "heal", "waiting for every broker to respond")
     until = time.monotonic() + SETTLE_S
     trial.wait_for(lambda: time.monotonic() > until, SETTLE_S + 1)
     if silent := sorted(nodes - trial.live.answering):
-        raise Refused("no answer of " + ", ".join(f"n{n}" for n in silent))
+        raise Refused("no response from " + ", ".join(f"n{n}" for n in silent))
 
 
 def drain(trial) -> None:
@@ -217,7 +217,7 @@ def drain(trial) -> None:
     for hosts in (*([host] for host in trial.script_hosts), trial.hosts):  # those of a script would take each other's transactional ids
         stopping = {h: trial.nemesis.send("stop", id=h, timeout_ms=flush * 1000) for h in hosts if h not in trial.ended_clients}
         for host, pending in stopping.items():
-            ended = trial.wait_while(pending, "drain", "waiting for the fate of the last writes", flush + 10)
+            ended = trial.wait_while(pending, "drain", "waiting for the outcome of the last writes", flush + 10)
             if ended.get("code") != 0:
                 raise trial.client_failed("a client", ended, trial.folder / "clients" / host / "err.log")
             trial.unmet += [row["text"] for row in Tail(trial.folder / "clients" / host / "out.log").read() if row.get("event") == "unserved"]
@@ -236,7 +236,7 @@ def drain(trial) -> None:
 def stop(trial) -> None:
     limit = trial.target.stop_s
     if not trial.target.traces:  # how the brokers leave is no part of what is judged
-        trial.wait_while(trial.nemesis.send("stop", id="watch", timeout_ms=5000), "stop", "the watcher", 10)
+        trial.wait_while(trial.nemesis.send("stop", id="watch", timeout_ms=5000), "stop", "stopping the watcher", 10)
     mine = trial.target.nodes() if trial.target.controlled else []
     waiting = [trial.nemesis.send("stop", id=f"n{n}", timeout_ms=limit * 1000) for n in mine]
     slow = [p for p in waiting if trial.wait_while(p, "stop", "controlled shutdown", limit + 10).get("killed")]

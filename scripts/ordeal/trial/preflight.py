@@ -24,7 +24,7 @@ def check_target(spec: Spec, target: Target) -> None:
     """Rejects faults that the nemesis supports, but not with this target."""
     for verb in sorted({*spec.faults, *spec.script.get("faults", ())} & set(target.impossible)):
         cause = f"{verb} is not supported with {target.title}: {target.impossible[verb]}"
-        raise usage(f"plan {spec.plan_name}: {cause}", "another plan, or another --target")
+        raise usage(f"plan {spec.plan_name}: {cause}", "use another plan or another --target")
 
 
 def check_workload(spec: Spec, file: Path) -> None:
@@ -56,5 +56,5 @@ def prepare_brokers(spec: Spec, target: Target, folder: Path) -> None:
 def _run(program: str, *arguments: str) -> subprocess.CompletedProcess[str]:
     done = subprocess.run([paths.binary(program), *arguments], capture_output=True, text=True, errors="replace")
     if done.returncode not in (0, USAGE):
-        raise OrdealError(f"{program} ended with code {done.returncode}", "./ordeal doctor", HARNESS, done.stderr)
+        raise OrdealError(f"{program} exited with code {done.returncode}", "./ordeal doctor", HARNESS, done.stderr)
     return done

@@ -63,7 +63,7 @@ class Trial:
             phases.drain(self)
             phases.stop(self)
         except Refused as refused:
-            raise OrdealError(f"the fault injector refused: {refused}", "./ordeal doctor") from refused
+            raise OrdealError(f"the nemesis rejected a command: {refused}", "./ordeal doctor") from refused
         finally:
             if self.watch:
                 self.watch.close()
@@ -78,7 +78,7 @@ class Trial:
     def _headline(self) -> None:
         s = self.spec
         words = [f"ordeal trial {s.name}", *([self.target.title] if s.target != targets.DEFAULT else []), count(s.nodes, "broker") + (f" ({s.durability})" if self.target.controlled else ""),
-                 *([f"scenario {s.plan_name}"] if s.script else [f"plan {s.plan_name}", f"{s.time_s:g} s"]), f"seed {s.seed}"] + [f"bug {m} on" for m in s.mutations]
+                 *([f"scenario {s.plan_name}"] if s.script else [f"plan {s.plan_name}", f"{s.time_s:g} s"]), f"seed {s.seed}"] + [f"mutation {m}" for m in s.mutations]
         self.terminal.line(" · ".join(words))
 
     # Files, and everything that can be refused as bad usage before anything starts.
@@ -110,7 +110,7 @@ class Trial:
         found = verdict.load(self.folder)
         self.terminal.phase("check", verdict.checked_line(found))
         again = self.folder.name if self.folder.parent == paths.runs_dir().resolve() else paths.shown(self.folder)
-        verdict.show(self.terminal, self.folder, found, f"./ordeal replay {shlex.quote(again)}   (same plan, real time: may differ)")
+        verdict.show(self.terminal, self.folder, found, f"./ordeal replay {shlex.quote(again)}   (same plan; timing may differ)")
         if code == PASS and not self.spec.keep:
             self.target.tidy(self.folder)
         return code
@@ -142,8 +142,8 @@ class Trial:
         kind, name = event.get("event"), event.get("id", "?")
         how = exit_words(event)
         if kind == "node.exit" and not event.get("expected"):
-            self.crashes.append(f"broker {name} ended by itself with {how}")
-            self.terminal.line(f"  {'crash'.ljust(9)} broker {name} ended by itself with {how}: {paths.shown(self.target.log(self.folder, int(name[1:])))}")
+            self.crashes.append(f"broker {name} exited unexpectedly with {how}")
+            self.terminal.line(f"  {'crash'.ljust(9)} broker {name} exited unexpectedly with {how}: {paths.shown(self.target.log(self.folder, int(name[1:])))}")
         if kind == "client.exit" and name in self.hosts + self.script_hosts:
             self.ended_clients[name] = event
             if not event.get("expected"):
@@ -152,7 +152,7 @@ class Trial:
     def client_failed(self, who: str, event: dict, log: Path) -> OrdealError:
         how = exit_words(event)
         said = [r.get("text", "") for r in Tail(log.with_name(log.name.replace("err", "out", 1))).read() if r.get("event") == "error"]
-        return OrdealError(f"{who} ended with {how}, so the history is incomplete", f"its log: {paths.shown(log)}", HARNESS,
+        return OrdealError(f"{who} exited with {how}, so the history is incomplete", f"its log: {paths.shown(log)}", HARNESS,
                            "\n".join([last_lines(log), *said]).strip())
 
     def wait_for(self, ready, timeout: float, phase: str = "", words: str = "") -> None:

@@ -29,7 +29,7 @@ def judge(folder: Path, promise: str | None = None) -> int:
     has_app = (folder / "app" / "workload.json").is_file()
     app_promise = promise if has_app and promise in declaration.PROMISES else None
     if promise in declaration.PROMISES[1:] and not has_app:
-        raise usage(f"--promise {promise} is about a program of yours, and this trial had none", "./ordeal run --app COMMAND")
+        raise usage(f"--promise {promise} applies to an application, but this trial ran without one", "./ordeal run --app COMMAND")
     _migrate(folder)
     found = _with_application(folder, None if app_promise else promise, app_promise) if has_app else _of_cluster(folder, promise)
     _replace(folder / "verdict.json", found)
@@ -59,7 +59,7 @@ def _of_cluster(folder: Path, promise: str | None, *options: str) -> dict:
             return found
     except (ValueError, LookupError, TypeError):
         pass  # reported below, with what the checker printed
-    raise OrdealError(f"the checker ended with code {done.returncode} and no verdict", f"the history is stored: ./ordeal check {paths.shown(folder)}",
+    raise OrdealError(f"the checker exited with code {done.returncode} and no verdict", f"the history is stored: ./ordeal check {paths.shown(folder)}",
                       HARNESS, done.stdout[-2000:] + done.stderr)
 
 
@@ -93,7 +93,7 @@ def draw(folder: Path, terminal: Terminal) -> None:
     try:
         render(folder)
     except Exception as error:
-        terminal.line(f"  the report could not be drawn: {error!r}")
+        terminal.line(f"  the report could not be rendered: {error!r}")
 
 
 def load(folder: Path) -> dict:
@@ -104,7 +104,7 @@ def checked_line(verdict: dict) -> str:
     checker, counts = verdict.get("checker") or {}, verdict.get("counts") or {}
     took = (checker.get("load_s") or 0) + (checker.get("check_s") or 0)
     if app := counts.get("app"):
-        return f"{app['inputs']:,} inputs of the program, {counts.get('operations', 0):,} operations beside it"
+        return f"{app['inputs']:,} application inputs and {counts.get('operations', 0):,} workload operations"
     return f"{counts.get('operations', 0):,} operations in {seconds(took)}"
 
 
@@ -137,16 +137,16 @@ def _details(kind: str, verdict: dict) -> list[str]:
         lines += [f"first: {violation['story'][0]}"] if violation.get("story") else []
         lines += violation.get("story", [])[1:None if "inputs" in violation else 3]
         if violation.get("faults") and "inputs" not in violation:  # the story of a program's has them
-            lines.append(f"active then: {', '.join(violation['faults'])}")
+            lines.append(f"active faults: {', '.join(violation['faults'])}")
     if len(broken) > 1:
-        lines.append("also: " + "; ".join(v.get("title", v.get("property", "?")) for v in broken[1:4]))
+        lines.append("also violated: " + "; ".join(v.get("title", v.get("property", "?")) for v in broken[1:4]))
     allowed = [p for p in verdict.get("properties", []) if p.get("status") == "allowed" and p.get("count")]
     if allowed:
-        lines.append("seen, and allowed: " + ", ".join(f"{p['count']} {p['name']}" for p in allowed))
+        lines.append("observed, but allowed by the configuration: " + ", ".join(f"{p['count']} {p['name']}" for p in allowed))
     lines += [f"not checked: {', '.join(names)} ({why})" for why, names in not_checked(verdict.get("properties", [])).items()]
     if app := (verdict.get("counts") or {}).get("app"):
         lost, doubled, reordered = app_tally(verdict)
-        return [*lines, f"{app['inputs']:,} inputs · {app['outputs']:,} outputs · lost {lost} · doubled {doubled} · reordered {reordered}"]
+        return [*lines, f"{app['inputs']:,} inputs · {app['outputs']:,} outputs · lost {lost} · duplicated {doubled} · reordered {reordered}"]
     more = _more(verdict.get("counts") or {})
     return lines + ([_tally(verdict), more] if more else [f"{_tally(verdict)} · {_drained(verdict)}"])
 
@@ -162,7 +162,7 @@ def _more(counts: dict) -> str:
     if txns := counts.get("transactions"):
         words.append(f"{txns['committed']:,} of {txns['total']:,} transactions committed")
     if pipeline := counts.get("pipeline"):
-        words.append(f"{pipeline['inputs_done']:,}/{pipeline['inputs']:,} inputs have their output")
+        words.append(f"{pipeline['inputs_done']:,}/{pipeline['inputs']:,} inputs have an output")
     if groups := counts.get("groups"):
         words.append(f"{groups['offset_commits']:,} offset commits")
     return " · ".join(words)

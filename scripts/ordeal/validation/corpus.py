@@ -82,14 +82,14 @@ def _told(row: dict) -> dict:
 
 def _why(row: dict, off: dict, on: dict) -> str:
     if off["exit"] == VIOLATION:
-        return f"its script fails without it: {off.get('sentence')}"
+        return f"its script fails without the mutation: {off.get('sentence')}"
     if off["exit"] != PASS:
-        return f"its script shows nothing without it: {off.get('sentence') or off.get('said')}"
+        return f"its script is inconclusive without the mutation: {off.get('sentence') or off.get('said')}"
     if on["exit"] == UNKNOWN:
-        return f"its script did not come about with it on: {on.get('sentence')}"
+        return f"its script is inconclusive with the mutation: {on.get('sentence')}"
     if not row["ran"]:
-        return "its branch never ran"
-    return f"named {row['named']} instead of {row['property']}" if row["named"] else "nothing was found broken"
+        return "the mutated branch never ran"
+    return f"reported {row['named']} instead of {row['property']}" if row["named"] else "no violation was found"
 
 
 def again(row: dict) -> str:
@@ -140,7 +140,7 @@ class Search:
                 end = last
                 break
             if "searching" not in last:
-                raise OrdealError(f"the simulator ended with code {code} before its first world", f"ordeal-sim --search {name}", HARNESS, said)
+                raise OrdealError(f"the simulator exited with code {code} before its first simulation", f"ordeal-sim --search {name}", HARNESS, said)
             sums["crashed"] += 1
             first, left_s = int(last["seed"]) + 1 if not last["variant"] else first + int(last["seeds"]), self.cap_s - sums["cpu_s"]
         named = [end["named"]] if end["found"] else []
@@ -182,7 +182,7 @@ class Search:
             said.seek(0)
             text = said.read()
         if code == USAGE:
-            raise OrdealError((text.strip().splitlines() or ["the simulator refused its options"])[0], "./ordeal corpus --help", USAGE)
+            raise OrdealError((text.strip().splitlines() or ["the simulator rejected its options"])[0], "./ordeal corpus --help", USAGE)
         if code == HARNESS and not self.stopped:
             raise OrdealError(text.strip() or "the search gave up", f"ordeal-sim --search {name} --first {first}", HARNESS)
         return last, code, text

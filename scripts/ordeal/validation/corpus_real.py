@@ -54,26 +54,26 @@ PLANS = {
     "ctl.accept_stale_epoch": Real("late-proposal", "22s"),
 }
 JUDGED_AS = {"MoveKeepsCommitted": "unsafe-move"}  # invariants that the checker has as properties
-ALONE = "needs one request lost alone: on a real connection those behind it are dropped with it"
-ITSELF = "needs a fault of a message that a node sends to itself, which passes no relay"
+ALONE = "needs a single lost request, but a real connection also drops those behind it"
+ITSELF = "needs a fault on a message that a node sends to itself, which bypasses the proxy"
 # Scripts that real processes play, without coming to the point.
 UNSHOWN = {
     "idem.accept_gap": ALONE, "idem.any_first_seq": ALONE, "idem.evict_state_with_log_start": ALONE,
     "txn.drop_marker_on_error": ITSELF, "txn.marker_epoch_ge": ITSELF,
-    "isr.hw_uses_committed_isr_only": "needs a cut between a leader's proposal and the follower's next fetch, within one round trip",
-    "cli.resend_in_doubt": "needs a written batch in doubt at the moment when an older one is given up, which real time does not bring about",
-    "repl.epoch_start_on_first_append": "needs a kill between a follower's cut and its next fetch, within one round trip",
+    "isr.hw_uses_committed_isr_only": "needs a network partition between a leader's proposal and the follower's next fetch, within one round trip",
+    "cli.resend_in_doubt": "needs an appended batch with an unknown outcome at the moment when an older one expires",
+    "repl.epoch_start_on_first_append": "needs a kill between a follower's truncation and its next fetch, within one round trip",
 }
 
 
 def why_not(bug: dict) -> str:
     """The missing fault or condition; empty if its script is played."""
     if not bug.get("scripted"):
-        return "it has no script: only the search of simulated worlds finds it"
+        return "it has no script: only the search in simulation finds it"
     if refusals := scenarios.find(bug["name"]).refusals(watched=False):
         return "needs " + "; ".join(f"`{what}`: {why}" for what, why, _ in refusals)
     if bug["property"][:1].isupper() and bug["property"] not in JUDGED_AS:
-        return f"{bug['property']} is asserted by the simulator only"
+        return f"{bug['property']} is checked only in simulation"
     return UNSHOWN.get(bug["name"], "")
 
 

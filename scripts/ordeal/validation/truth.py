@@ -2,7 +2,7 @@
 
 A checker that never finds a loss and one that finds losses everywhere both look fine on one kind of configuration. So the table has
 both kinds, under the same faults: some must lose acknowledged writes, the others must not; some orders of fetch, process and commit must
-leave inputs out or repeat them, the others must not. Expected is what docs/promises.md says of the settings. What a configuration does
+leave inputs out or repeat them, the others must not. Expected is what docs/reference/guarantees.md says of the settings. What a configuration does
 not promise is *allowed* under the declared promises; where it must be found, the same history is judged again against a strict promise
 set (`durable`, `exactly-once`), under which each such record is a violation.
 """
@@ -28,7 +28,7 @@ PIPELINE = ("--partitions", "3", "--durability", "page-cache")  # at the workloa
 PROGRAMS = {"ordeal": ("ordeal-broker",), "kafka": ()}  # besides those that every trial needs
 
 LOST, SKIPPED, TWICE = "lost-write", "input-skipped", "input-processed-twice"
-WORDS = {LOST: "lost", SKIPPED: "skipped", TWICE: "done twice"}
+WORDS = {LOST: "lost", SKIPPED: "skipped", TWICE: "duplicated"}
 
 
 class Ask(NamedTuple):
@@ -41,7 +41,7 @@ class Ask(NamedTuple):
     @property
     def expected(self) -> str:
         some = {NONE: f"none {WORDS[self.property]}", FOUND: f"some {WORDS[self.property]}", MAY: f"any number {WORDS[self.property]}"}
-        return f"{some[self.seen]} ({'promised' if self.promised == 'promised' else 'not promised'})"
+        return f"{some[self.seen]} ({'guaranteed' if self.promised == 'promised' else 'not guaranteed'})"
 
 
 class Config(NamedTuple):
@@ -76,19 +76,19 @@ def pipeline(order: str, settings: str, skipped: str, twice: str, why: str) -> C
 
 
 CONFIGS = (
-    writes("acks1", "truth", ("1", False, 1, 3, False), "allowed", FOUND, "the leader that is cut off acknowledges alone until it learns of its successor"),
-    writes("all-min2", "truth", ("all", True, 2, 3, False), "promised", NONE, "an acknowledged record is on every in-sync replica, and one of those leads next"),
-    writes("unclean", "outsider", ("all", True, 1, 3, True), "allowed", FOUND, "what the leader acknowledged as the only in-sync replica is not on the one that takes over"),
-    writes("all-min1", "outsider", ("all", True, 1, 3, False), "promised", NONE, "the same faults: with clean elections writes stop until the only in-sync replica is back"),
-    writes("acks0", "truth", ("0", False, 1, 3, False), "allowed", FOUND, "nobody ever says that a record arrived"),
-    writes("all-min2-plain", "truth", ("all", False, 2, 3, False), "promised", NONE, "idempotence is about copies and order: without it a record may appear twice, not vanish"),
-    writes("all-one-copy", "truth", ("all", True, 1, 1, False), "promised", NONE, "only one replica has the record, and it can only stop: a killed process keeps its page cache"),
-    writes("unclean-acks1", "outsider", ("1", False, 1, 3, True), "allowed", FOUND, "both at once"),
-    writes("acks1-one-copy", "truth", ("1", False, 1, 1, False), "allowed", MAY, "the leader restarts, which acks=1 does not cover; yet nobody else could lead instead"),
-    pipeline("at-most-once", "commits, then processes", FOUND, NONE, "a worker that dies in between has committed what it did not process"),
-    pipeline("at-least-once", "processes, then commits", NONE, FOUND, "a worker that dies in between leaves its inputs to be processed again"),
-    pipeline("exactly-once", "outputs and offsets in one transaction", NONE, NONE, "both are there or neither is"),
-    pipeline("effectively-once", "processes, then commits; the sink knows repetitions", NONE, NONE, "the topic holds the same repetitions as with at-least-once, the sink keeps the first"),
+    writes("acks1", "truth", ("1", False, 1, 3, False), "allowed", FOUND, "an isolated leader keeps acknowledging until it learns of its successor"),
+    writes("all-min2", "truth", ("all", True, 2, 3, False), "promised", NONE, "every in-sync replica has each acknowledged record, and one of them becomes leader"),
+    writes("unclean", "outsider", ("all", True, 1, 3, True), "allowed", FOUND, "the new leader lacks what the only in-sync replica acknowledged"),
+    writes("all-min1", "outsider", ("all", True, 1, 3, False), "promised", NONE, "writes stop until the only in-sync replica returns"),
+    writes("acks0", "truth", ("0", False, 1, 3, False), "allowed", FOUND, "the broker never confirms that a record arrived"),
+    writes("all-min2-plain", "truth", ("all", False, 2, 3, False), "promised", NONE, "without idempotence, a record may be duplicated but not lost"),
+    writes("all-one-copy", "truth", ("all", True, 1, 1, False), "promised", NONE, "a killed process retains its page cache"),
+    writes("unclean-acks1", "outsider", ("1", False, 1, 3, True), "allowed", FOUND, "both acks=1 and the unclean election lose writes"),
+    writes("acks1-one-copy", "truth", ("1", False, 1, 1, False), "allowed", MAY, "acks=1 does not cover a leader restart, but no other replica can take over"),
+    pipeline("at-most-once", "commits, then processes", FOUND, NONE, "a worker can crash after committing inputs that it has not processed"),
+    pipeline("at-least-once", "processes, then commits", NONE, FOUND, "a worker can crash after processing inputs that it has not committed"),
+    pipeline("exactly-once", "outputs and offsets in one transaction", NONE, NONE, "outputs and offsets commit atomically"),
+    pipeline("effectively-once", "processes, then commits; the sink deduplicates", NONE, NONE, "the sink discards the duplicates"),
 )
 
 
@@ -169,13 +169,13 @@ def _compared(row: dict) -> tuple[str, str]:
     for ask in row["asks"]:
         found, words = row["found"][ask["property"]], WORDS[ask["property"]]
         if ask["promised"] == "promised" and found["promised"] != "promised":
-            return DIFFERS, f"that none is {words} was {found['promised']} ({found['because']}), and should be promised"
+            return DIFFERS, f"the configuration should guarantee that no record is {words}, but the checker reports '{found['promised']}' ({found['because']})"
         if ask["seen"] == NONE and found["count"]:
             return DIFFERS, f"{found['count']} are {words}"
         if ask["seen"] == FOUND and not found["count"]:
             return DIFFERS, f"none was found to be {words}, although there must be some"
         if found["count"] and not row["strictly"]["violated"][ask["property"]]:
-            return DIFFERS, f"the promise set {row['strict']} does not count what is {words} as violations"
+            return DIFFERS, f"the guarantee set {row['strict']} does not count {words} records as violations"
     return AGREES, ""
 
 
@@ -221,7 +221,7 @@ def outcome(rows: list[dict]) -> int:
 def found_words(row: dict) -> str:
     """The measured verdict in a few words."""
     if row["exit"] == HARNESS:
-        return "not held"
+        return "could not run"
     return f"{OUTCOME_WORDS[row['exit']]} · {row['counted']}"
 
 

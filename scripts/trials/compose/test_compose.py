@@ -54,7 +54,7 @@ def test_a_container_that_somebody_else_kills_is_a_crash(docker, tmp_path):
     subprocess.run(["docker", "kill", victim], check=True, capture_output=True, env={**os.environ, **docker}, timeout=60)
     said = child.communicate(timeout=300)[0]
     assert child.returncode not in (0, 64), said
-    assert "broker n2 ended by itself with code 137" in said and not processes_of(run)
+    assert "broker n2 exited unexpectedly with code 137" in said and not processes_of(run)
 
 
 def test_when_the_harness_is_killed_the_brokers_end_too_and_the_next_trial_sweeps_up(docker, tmp_path):

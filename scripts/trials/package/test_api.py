@@ -43,7 +43,7 @@ def test_a_trial_with_another_librdkafka_is_held_read_and_judged_again(tmp_path)
 
 @pytest.mark.parametrize(
     ("content", "says"),
-    [(None, "no such file"), ("text", "ELF|too short"), ("zlib", "undefined symbol: rd_kafka"), ("foreign", "another processor")],
+    [(None, "no such file"), ("text", "ELF|too short"), ("zlib", "undefined symbol: rd_kafka"), ("foreign", "another CPU architecture")],
 )
 def test_what_is_no_librdkafka_is_refused_before_anything_starts(tmp_path, content, says):
     zlib = next(Path("/usr/lib").glob("*-linux-gnu/libz.so.1")).read_bytes()

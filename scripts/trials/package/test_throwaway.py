@@ -76,7 +76,7 @@ def test_data_are_served_again_and_by_one_at_a_time(tmp_path, nodes):
                 assert consumer.get_watermark_offsets(TopicPartition("t", 0), 10) == (0, records)
             with pytest.raises(OrdealError, match="another broker uses"):
                 Broker(nodes, data=data).start()
-            with pytest.raises(OrdealError, match="is there with 1 partitions"):
+            with pytest.raises(OrdealError, match="already exists with 1 partitions"):
                 broker.create_topics({"t": 2})
     with pytest.raises(OrdealError, match=f"holds a cluster of {nodes}"):
         Broker(2, data=data).start()

@@ -76,7 +76,7 @@ def test_what_cannot_be_done_is_said_and_changes_nothing(grown, tmp_path):
         (("--topic", "tt"), 64, "there is no such topic; did you mean t?"),
         (("--throttle", "fast", "--execute"), 64, "--throttle fast: expected bytes per second"),
         (("--unregister",), 64, "--unregister needs --execute"),
-        (("--bootstrap", "127.0.0.1:1"), 3, "no broker answers on port 1"),
+        (("--bootstrap", "127.0.0.1:1"), 3, "no broker responds on port 1"),
     ):
         done = ordeal(tmp_path, "balance", "--bootstrap", grown.bootstrap, *words)
         assert done.returncode == code and said in done.stderr, told(done)

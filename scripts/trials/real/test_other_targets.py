@@ -40,7 +40,7 @@ def test_a_cluster_that_runs_already_is_tried_with_pauses_and_cuts_of_clients(ru
     trial = json.loads((tmp_path / "latest" / "trial.json").read_text())
     assert [n["id"] for n in trial["nodes"]] == [1, 2, 3], "one address is enough to know all of them"
     assert trial["effective"]["log.flush.interval.messages"] == "1", "what the cluster says it is set to, not what we would like"
-    assert any("not ours" in line for line in trial["not_covered"])
+    assert any("the cluster is external" in line for line in trial["not_covered"])
     assert all(running.alive(n) for n in (1, 2, 3))
 
 

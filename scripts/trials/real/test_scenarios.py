@@ -41,7 +41,7 @@ def test_a_known_bug_shows_by_its_script(tmp_path):
     ("step", "more", "why"),
     [
         ("{wait: down(n2), within: 300ms, say: n2 dies}", [], "mine.yaml:1:32: wait: timed out waiting for: n2 dies"),
-        pytest.param("{run: 1h}", ["--time", "2s"], "the script had not ended", marks=pytest.mark.long),
+        pytest.param("{run: 1h}", ["--time", "2s"], "the script had not finished", marks=pytest.mark.long),
     ],
 )
 def test_a_script_that_does_not_end_is_unknown_also_when_judged_or_played_again(tmp_path, step, more, why):
@@ -71,7 +71,7 @@ def test_a_script_that_does_not_end_is_unknown_also_when_judged_or_played_again(
         ),
         ("script: [kil: n1]", [], 64, "mine.yaml:1:10"),
         ("workload: {rat: 1}", [], 64, "rat"),
-        ("script: [run: 1s]", ["--nodes", "5"], 64, "--nodes: the scenario decides"),
+        ("script: [run: 1s]", ["--nodes", "5"], 64, "--nodes: this is set by the scenario"),
         ("script: [run: 1s]", ["--target", "compose"], 64, "--target compose"),
         ("script: [send: {topic: other}]", [], 3, "mine.yaml:1:10: send: other-0 is not a partition"),
     ],
@@ -85,7 +85,7 @@ def test_what_cannot_be_played_is_named_and_gets_no_verdict(tmp_path, text, more
 
 @pytest.mark.parametrize(
     ("target", "said"),
-    [("kafka", "step s1: elr(): only Ordeal's own broker reports this"), ("compose", "a condition needs brokers that the trial starts")],
+    [("kafka", "step s1: elr(): only Ordeal's own broker reports this"), ("compose", "conditions are not supported with --target compose")],
 )
 def test_a_plan_whose_condition_cannot_be_seen_is_refused(tmp_path, target, said):
     (tmp_path / "mine.yaml").write_text("steps: [{do: proc.kill, on: n1, until: {condition: size(elr(t/0)) > 0}}]")
@@ -97,4 +97,4 @@ def test_a_plan_whose_condition_cannot_be_seen_is_refused(tmp_path, target, said
 def test_a_scenario_with_a_plan_and_a_pipeline(tmp_path):
     text = "{time: 6s, workload: {eos: {}}, plan: {min_faults: 1, steps: [{when: 2s, do: proc.kill, on: 'followers(t/0)[0]', hold: 1s}]}}"
     done = ordeal(tmp_path, "run", *written(tmp_path, text))
-    assert done.returncode == 0 and "inputs have their output" in done.stdout, told(done)
+    assert done.returncode == 0 and "inputs have an output" in done.stdout, told(done)
