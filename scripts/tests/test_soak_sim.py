@@ -72,7 +72,7 @@ def test_a_branch_reached_once_is_reached():
 
 
 def test_a_sweep_with_holes_is_not_entered():
-    with pytest.raises(OrdealError, match="holes"):
+    with pytest.raises(OrdealError, match="skipped some seeds"):
         ledger.entry("abc", [], [{"seed": 1, "exit": 0}, {"seed": 3, "exit": 0}], {}, 1.0, "2026-03-02")
 
 

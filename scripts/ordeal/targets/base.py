@@ -137,7 +137,7 @@ class Target:
 
 def refused(what: str, code: int, said: str) -> OrdealError:
     """A program that only checks its input said no: that is bad usage, unless it could not even run."""
-    return OrdealError(f"{what} were rejected", "fix the error shown above", USAGE if code in (1, 2, 64) else HARNESS, said)
+    return OrdealError(f"{what} rejected", "fix the error shown above", USAGE if code in (1, 2, 64) else HARNESS, said)
 
 
 def no_mutations(spec: Spec, title: str) -> None:
