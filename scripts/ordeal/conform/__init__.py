@@ -1,1 +1,1 @@
-"""The same conversations with Apache Kafka and with another broker, and where their answers differ. docs/conform.md is about it."""
+"""Runs the same test cases against Apache Kafka and another broker, and compares the responses (docs/broker/differences.md)."""

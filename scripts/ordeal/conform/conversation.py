@@ -93,7 +93,7 @@ class Conversation:
 def to_step(row: Any, about: str, version: int, where: str) -> Step:
     """`version` is that of the API that the conversation is about; others speak their newest unless they say another."""
     if not isinstance(row, dict):
-        raise usage(f"{where}: '{row}' is no step", "docs/conform.md shows how they are written")
+        raise usage(f"{where}: '{row}' is no step", "docs/broker/differences.md shows how they are written")
     heads = [key for key in row if key in VERBS or key not in OPTIONS]
     if len(heads) != 1 or not isinstance(heads[0], str):
         raise usage(

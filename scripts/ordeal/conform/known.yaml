@@ -1,5 +1,5 @@
 # Differences that stay, by their reason. An entry excuses each of its places (step and field) in each of its conversations, and fails
-# once one of them is not needed. `./ordeal conform --document` writes the table of docs/conform.md from this file.
+# once one of them is not needed. `./ordeal conform --document` writes the table of docs/broker/differences.md from this file.
 
 "Not served: SASL, access control lists, SCRAM credentials, delegation tokens and client quotas":
   - in: &apis

@@ -224,7 +224,7 @@ class Broker:
     def _ended(self, node: int) -> OrdealError:
         code, said = self._children[node - 1].wait(), "\n".join(self._log(node))
         if code == USAGE:
-            return usage(said.removeprefix("ordeal-broker: "), "docs/settings.md says what a broker takes")
+            return usage(said.removeprefix("ordeal-broker: "), "docs/broker/settings.md says what a broker takes")
         return OrdealError(f"broker {node} ended with {f'signal {-code}' if code < 0 else f'code {code}'}", detail=said)
 
     def _end_nodes(self) -> None:
