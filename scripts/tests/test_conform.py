@@ -1,8 +1,8 @@
-"""`./ordeal conform` without a broker: descriptions, codec, batches, conversations, comparison and its excuses."""
+"""Tests the parts of `ordeal conform` that need no broker: schemas, codec, batches, test cases, comparison and known differences."""
 
 import pytest
 
-from ordeal.conform import compare, conversation, generated, known, roles
+from ordeal.conform import cases, compare, generated, known, roles
 from ordeal.errors import OrdealError
 from ordeal.kafka import batches, codec, schema
 from ordeal.kafka.primitives import Malformed
@@ -11,7 +11,7 @@ APIS = schema.apis()
 
 
 def filled(fields, version, deep=0):
-    """A value for every field."""
+    """Returns a value for every field."""
     plain = {"string": "text", "bytes": "data", "uuid": "AAAAAAAAAAAAAAAAAAAAZw", "bool": True, "float64": 2.5, "records": None, "int8": -7}
     found = {}
     for field in fields:
@@ -55,96 +55,98 @@ def test_batches_are_read_as_they_were_written():
     assert batches.read(batches.write({"Records": records, "Cut": 2})) == [{"Incomplete": True}]
 
 
-def test_conversations_have_names_of_their_own_and_are_the_same_each_time():
-    first, second = ([*conversation.written(), *generated.everything()] for _ in range(2))
+def test_cases_have_unique_names_and_are_deterministic():
+    first, second = ([*cases.written(), *generated.everything()] for _ in range(2))
     assert len({c.name for c in first}) == len({c.mark for c in first}) == len(first) > 2000
     assert [(c.name, c.digest) for c in first] == [(c.name, c.digest) for c in second]
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "message"),
     [
         ("a:\n  about: Fetsh\n  steps: []", "did you mean Fetch"),
-        ("a:\n  steps: []", "a conversation has about, steps"),
+        ("a:\n  steps: []", "a test case needs the keys about and steps"),
         ("a:\n  about: Fetch\n  steps: [{Fetch: {}, Produce: {}}]", "one request or one verb"),
-        ("- a", "conversations by their names"),
+        ("- a", "a mapping from names to test cases"),
         ("a: [", "while parsing"),
     ],
 )
-def test_a_bad_file_is_refused_by_name(tmp_path, text, said):
+def test_a_bad_file_is_refused_by_name(tmp_path, text, message):
     path = tmp_path / "mine.yaml"
     path.write_text(text)
-    with pytest.raises(OrdealError, match=said):
-        list(conversation.read(path))
+    with pytest.raises(OrdealError, match=message):
+        list(cases.read(path))
 
 
-# ---- what is the same
+# ---- Normalization
 
 
-def told(name, *answers, mark="cafe"):
-    api, played = APIS[name], roles.Roles({mark: "$me"}, {1: ("10.0.0.1", 9092)})
-    return [played.answer(api.response, answer) for answer in answers]
+def normalized(name, *responses, mark="cafe"):
+    api, normalizer = APIS[name], roles.Roles({mark: "$me"}, {1: ("10.0.0.1", 9092)})
+    return [normalizer.response(api.response, response) for response in responses]
 
 
 def test_an_id_is_the_same_id_wherever_it_comes_back():
     topics = [{"Name": "cafe-a", "TopicId": "B" * 21 + "A"}, {"Name": "cafe-b", "TopicId": "C" * 21 + "A"}]
-    one, two, other = told(
+    one, two, other = normalized(
         "DeleteTopics", {"Responses": topics}, {"Responses": topics[1:]}, {"Responses": [topics[1] | {"TopicId": "D" * 21 + "A"}]}
     )
     assert [t["TopicId"] for t in one["Responses"]] == ["id 1", "id 2"] and one["Responses"][0]["Name"] == "$me-a"
     assert two["Responses"][0]["TopicId"] == "id 2" and other["Responses"][0]["TopicId"] == "id 3"
 
 
-def test_lists_have_no_order_and_strangers_topics_do_not_count():
+def test_lists_have_no_order_and_unrelated_topics_are_ignored():
     rows = [{"Name": "cafe-b", "ErrorCode": 0}, {"Name": "somebody", "ErrorCode": 0}, {"Name": "cafe-a", "ErrorCode": 3}]
-    one, two = told("Metadata", {"Topics": rows}, {"Topics": rows[::-1]})
+    one, two = normalized("Metadata", {"Topics": rows}, {"Topics": rows[::-1]})
     assert one == two and sorted(t["Name"] for t in one["Topics"]) == ["$me-a", "$me-b"]
 
 
-def talk(name="talks/one@3"):
-    return conversation.Conversation(name, "Metadata", 3, [conversation.to_step({"Metadata": {}}, "Metadata", 3, "here")])
+def metadata_case(name="talks/one@3"):
+    return cases.Case(name, "Metadata", 3, [cases.to_step({"Metadata": {}}, "Metadata", 3, "here")])
 
 
 def test_each_field_that_differs_is_a_difference():
     kafka = {"answer": {"Topics": [{"Name": "a", "ErrorCode": 0}, {"Name": "b", "ErrorCode": 3}], "ControllerId": 1}}
     other = {"answer": {"Topics": [{"Name": "b", "ErrorCode": 0}], "ControllerId": True}}
-    found = compare.differences(talk(), [kafka], [other])
+    found = compare.differences(metadata_case(), [kafka], [other])
     assert [(d.place, d.kafka, d.other) for d in found] == [
         ("1.Topics[a]", {"Name": "a", "ErrorCode": 0}, compare.ABSENT),
         ("1.Topics[b].ErrorCode", 3, 0),
         ("1.ControllerId", 1, True),
     ]
-    assert compare.differences(talk(), [kafka], [{"ended": "connection closed"}])[0].field == "answer"
-    assert not compare.differences(talk(), [kafka], [kafka])
+    assert compare.differences(metadata_case(), [kafka], [{"ended": "connection closed"}])[0].field == "answer"
+    assert not compare.differences(metadata_case(), [kafka], [kafka])
 
 
-# ---- what is excused
+# ---- Known differences
 
 
-def test_an_excuse_counts_for_one_field_of_one_case_and_no_longer_than_needed(tmp_path):
-    wanted = tmp_path / "known.yaml"
-    wanted.write_text(
+def test_a_known_difference_covers_one_field_of_one_case_and_must_still_occur(tmp_path):
+    file = tmp_path / "known.yaml"
+    file.write_text(
         "a default that was released: [{in: talks/one@3, at: 1.ErrorCode}]\n"
         "not served: [{in: 'talks/two@3-5 talks/two@9', at: '2.Topics[id 1].X; 2.Y'}]\n"
     )
     needed = [compare.Difference("talks/one@3", 1, "ErrorCode", 0, 1)]
     more = [compare.Difference(f"talks/two@{v}", 2, place, 0, 1) for v in (3, 4, 5, 9) for place in ("Topics[id 1].X", "Y")]
-    excuses = known.Known(wanted)
-    assert excuses.reason(needed[0]) == "a default that was released" and {excuses.reason(d) for d in more} == {"not served"}
-    assert excuses.unneeded({"talks/two@3"}, more[1:]) == ["talks/two@3 2.Topics[id 1].X"]
-    assert not excuses.reason(compare.Difference("talks/one@4", 1, "ErrorCode", 0, 1))
-    assert not excuses.reason(compare.Difference("talks/one@3", 1, "Other", 0, 1))
-    held = {"talks/one@3", "talks/two@3"}
-    assert not excuses.unneeded(held, [*needed, *more])
-    assert excuses.unneeded(held, more) == ["talks/one@3 1.ErrorCode"]
+    known_differences = known.Known(file)
+    assert known_differences.reason(needed[0]) == "a default that was released" and {known_differences.reason(d) for d in more} == {
+        "not served"
+    }
+    assert known_differences.unneeded({"talks/two@3"}, more[1:]) == ["talks/two@3 2.Topics[id 1].X"]
+    assert not known_differences.reason(compare.Difference("talks/one@4", 1, "ErrorCode", 0, 1))
+    assert not known_differences.reason(compare.Difference("talks/one@3", 1, "Other", 0, 1))
+    compared = {"talks/one@3", "talks/two@3"}
+    assert not known_differences.unneeded(compared, [*needed, *more])
+    assert known_differences.unneeded(compared, more) == ["talks/one@3 1.ErrorCode"]
 
 
-def test_a_torn_list_of_excuses_is_no_list_of_none(tmp_path):
+def test_a_malformed_file_of_known_differences_is_rejected(tmp_path):
     (tmp_path / "known.yaml").write_text("reason: [nonsense]\n")
     with pytest.raises(OrdealError, match="cannot be read"):
         known.Known(tmp_path / "known.yaml")
 
 
-def test_the_page_has_the_table_of_wanted_differences():
+def test_the_page_has_the_table_of_known_differences():
     text = known.PAGE.read_text()
     assert known.page(text, known.Known().reasons) == text, "./ordeal conform --document writes it"

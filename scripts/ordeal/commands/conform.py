@@ -12,10 +12,10 @@ from pathlib import Path
 
 from ordeal import paths, targets
 from ordeal.cli import Parser
-from ordeal.conform import conversation, describe, generated, known, report, rounds, stage, stored
+from ordeal.conform import cases, describe, generated, known, report, rounds, stage, stored
+from ordeal.conform.cases import Case
 from ordeal.conform.cluster import Cluster, External, Started
 from ordeal.conform.compare import differences
-from ordeal.conform.conversation import Conversation
 from ordeal.errors import PASS, UNKNOWN, VIOLATION, usage
 from ordeal.kafka import schema
 from ordeal.targets import kafka_files
@@ -23,8 +23,8 @@ from ordeal.terminal import Terminal, count, seconds
 from ordeal.toolchain import build
 
 UNSUPPORTED_VERSION = 35
-SHOWN = 20  # differing conversations
-DOUBTFUL_MAX = 100  # that are held a second time
+SHOWN = 20  # the number of differing test cases to print
+RERUN_MAX = 100  # the most test cases that are run a second time
 
 
 def parser() -> Parser:
@@ -60,28 +60,28 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     if arguments.document:
         known.PAGE.write_text(known.page(known.PAGE.read_text(), known.Known().reasons))
         return PASS
-    everything = [*conversation.written(), *generated.everything()]
-    chosen = wanted(everything, arguments.what)
+    everything = [*cases.written(), *generated.everything()]
+    chosen = select(everything, arguments.what)
     if arguments.list:
         for one in chosen:
             terminal.lines([one.name, *("  " + line for line in one.text.splitlines())])
         return PASS
-    return compared(arguments, terminal, everything, chosen)
+    return compare_brokers(arguments, terminal, everything, chosen)
 
 
-def wanted(known_ones: list[Conversation], words: list[str]) -> list[Conversation]:
+def select(available: list[Case], patterns: list[str]) -> list[Case]:
     found = []
-    for word in words:
+    for pattern in patterns:
         here = [
             c
-            for c in known_ones
-            if word in (c.api, c.name) or fnmatch.fnmatchcase(c.name, word) or c.name.startswith((f"{word}@", f"{word}/"))
+            for c in available
+            if pattern in (c.api, c.name) or fnmatch.fnmatchcase(c.name, pattern) or c.name.startswith((f"{pattern}@", f"{pattern}/"))
         ]
         if not here:
-            schema.find(word)
-            raise usage(f"no conversation is about {word}", "./ordeal conform --list shows them all")
+            schema.find(pattern)
+            raise usage(f"no test case matches {pattern}", "./ordeal conform --list lists the test cases")
         found += here
-    return list({c.name: c for c in found}.values()) if words else known_ones
+    return list({c.name: c for c in found}.values()) if patterns else available
 
 
 def cluster(name: str, nodes: int, options: dict[str, str], terminal: Terminal) -> Cluster:
@@ -90,110 +90,120 @@ def cluster(name: str, nodes: int, options: dict[str, str], terminal: Terminal) 
     return Started(name, nodes, options, Path(tempfile.mkdtemp(prefix="ordeal-conform-")), terminal)
 
 
-def talked(
-    name: str, options: dict[str, str], chosen: list[Conversation], terminal: Terminal, abreast: int = rounds.ABREAST
+def run_on(
+    name: str, options: dict[str, str], chosen: list[Case], terminal: Terminal, concurrency: int = rounds.CONCURRENCY
 ) -> rounds.Round:
-    """All conversations, on a cluster of the size that each wants."""
-    whole = rounds.Round()
+    """Runs each test case on a cluster of the size that it needs."""
+    total = rounds.Round()
     for nodes in sorted({c.nodes for c in chosen}):
-        with cluster(name, nodes, options, terminal) as there:
-            one = rounds.held([c for c in chosen if c.nodes == nodes], there, terminal, abreast)
-        whole.title, whole.took_s = one.title, whole.took_s + one.took_s
-        for mine, more in ((whole.unfit, one.unfit), (whole.lacking, one.lacking)):
+        with cluster(name, nodes, options, terminal) as started:
+            one = rounds.run([c for c in chosen if c.nodes == nodes], started, terminal, concurrency)
+        total.title, total.took_s = one.title, total.took_s + one.took_s
+        for mine, more in ((total.setup_failures, one.setup_failures), (total.lacking, one.lacking)):
             mine.update(more)
-        whole.answers.update(one.answers)
-    terminal.phase("talk", f"{count(len(whole.answers), 'conversation')} with {whole.title} in {seconds(whole.took_s)}")
-    return whole
+        total.responses.update(one.responses)
+    terminal.phase("test", f"{count(len(total.responses), 'test case')} against {total.title} in {seconds(total.took_s)}")
+    return total
 
 
-def compared(arguments: argparse.Namespace, terminal: Terminal, everything: list[Conversation], chosen: list[Conversation]) -> int:
+def compare_brokers(arguments: argparse.Namespace, terminal: Terminal, everything: list[Case], chosen: list[Case]) -> int:
     name = arguments.target or targets.DEFAULT
     options = targets.options_of(name, arguments)
     fresh = arguments.fresh or arguments.record
     if name != "external" or fresh:
         build.ensure(terminal, ("ordeal-nemesis", *(["ordeal-broker"] if name == targets.DEFAULT else [])))
-    answers = stored.Stored()
+    responses = stored.Stored()
     if not fresh or (arguments.record and stored.FILE.is_file()):
-        answers.load()
-    excuses = known.Known() if name == targets.DEFAULT else None
+        responses.load()
+    known_differences = known.Known() if name == targets.DEFAULT else None
 
-    def one_round(some: list[Conversation], abreast: int) -> tuple[rounds.Round, dict[str, report.Case]]:
+    def one_round(some: list[Case], concurrency: int) -> tuple[rounds.Round, dict[str, report.Result]]:
         if fresh:
-            kafka = talked("kafka", {}, some, terminal, abreast).answers
-            answers.take(kafka_files.DEFAULT_VERSION, {c.name: (c.digest, kafka[c.name]) for c in some if c.name in kafka})
-        other = talked(name, options, some, terminal, abreast)
-        if some is chosen:  # a second look leaves out the versions that were served
-            other.lacking |= refused(some, answers, other)
-        return other, {c.name: judged(c, answers, other, excuses) for c in some}
+            kafka = run_on("kafka", {}, some, terminal, concurrency).responses
+            responses.take(kafka_files.DEFAULT_VERSION, {c.name: (c.digest, kafka[c.name]) for c in some if c.name in kafka})
+        other = run_on(name, options, some, terminal, concurrency)
+        if some is chosen:  # a second round lacks the versions that were served
+            other.lacking |= rejected_apis(some, responses, other)
+        return other, {c.name: classify(c, responses, other, known_differences) for c in some}
 
-    other, cases = one_round(chosen, rounds.ABREAST)
-    doubtful = [c.conversation for c in cases.values() if in_doubt(c, excuses)]
-    if 0 < len(doubtful) <= DOUBTFUL_MAX:
-        cases |= one_round(doubtful, 1)[1]
+    other, results = one_round(chosen, rounds.CONCURRENCY)
+    rerun = [c.case for c in results.values() if needs_rerun(c, known_differences)]
+    if 0 < len(rerun) <= RERUN_MAX:
+        results |= one_round(rerun, 1)[1]
     if arguments.record:
-        answers.keep({c.name for c in everything})
+        responses.keep({c.name for c in everything})
         terminal.phase("record", paths.shown(stored.FILE))
     given = {"target": arguments.target, **options}
-    words = tuple(word for key, value in given.items() if value for word in ("--" + key.replace("_", "-"), value))
-    return finished(arguments, terminal, [replace(c, options=words) for c in cases.values()], excuses, other, answers.version)
+    flags = tuple(flag for key, value in given.items() if value for flag in ("--" + key.replace("_", "-"), value))
+    return report_results(
+        arguments, terminal, [replace(c, options=flags) for c in results.values()], known_differences, other, responses.version
+    )
 
 
-def refused(chosen: list[Conversation], answers: stored.Stored, other: rounds.Round) -> dict[str, str]:
-    """Conversations about APIs that the broker lists, but of which it serves not even the plain request at any version."""
+def rejected_apis(chosen: list[Case], responses: stored.Stored, other: rounds.Round) -> dict[str, str]:
+    """Returns the test cases of APIs that the broker advertises, but whose plain request it rejects at every version."""
     served: dict[str, bool] = {}
     for one in chosen:
-        if "/plain@" in one.name and one.name in other.answers:
-            errors = stage.error_codes(other.answers[one.name]) - stage.error_codes(answers.find(one))
+        if "/plain@" in one.name and one.name in other.responses:
+            errors = stage.error_codes(other.responses[one.name]) - stage.error_codes(responses.find(one))
             served[one.api] = served.get(one.api, False) or UNSUPPORTED_VERSION not in errors
-    return {c.name: f"{c.api} (it is listed, and refused as unsupported)" for c in chosen if not served.get(c.api, True)}
+    return {c.name: f"{c.api} (advertised, but rejected as unsupported)" for c in chosen if not served.get(c.api, True)}
 
 
-def in_doubt(case: report.Case, excuses: known.Known | None) -> bool:
-    """Whether it is worth a second look, without others beside it: a busy machine can make answers late."""
-    if case.state in (report.DIFFERING, report.UNHELD):
+def needs_rerun(result: report.Result, known_differences: known.Known | None) -> bool:
+    """Returns whether to run the case again on its own, because a busy machine can delay responses."""
+    if result.state in (report.DIFFERING, report.NOT_RUN):
         return True
-    return bool(excuses and excuses.unneeded({case.conversation.name}, (d for d, _ in case.excused)))
+    return bool(known_differences and known_differences.unneeded({result.case.name}, (d for d, _ in result.expected)))
 
 
-def judged(one: Conversation, answers: stored.Stored, other: rounds.Round, excuses: known.Known | None) -> report.Case:
+def classify(one: Case, responses: stored.Stored, other: rounds.Round, known_differences: known.Known | None) -> report.Result:
     if one.name in other.lacking:
-        return report.Case(one, report.LACKING, other.lacking[one.name])
-    kafka = answers.find(one)
-    if one.name in other.unfit or kafka is None:
-        return report.Case(one, report.UNHELD, other.unfit.get(one.name) or "Kafka's answer is not recorded: ./ordeal conform --record")
-    mine = other.answers[one.name]
-    found = [(d, excuses.reason(d) if excuses else "") for d in differences(one, kafka, mine)]
-    bare, excused = [d for d, why in found if not why], [(d, why) for d, why in found if why]
-    state = report.DIFFERING if bare else report.EXCUSED if excused else report.EQUAL
-    return report.Case(one, state, "; ".join(dict.fromkeys(why for _, why in excused)), bare, excused, (kafka, mine))
+        return report.Result(one, report.LACKING, other.lacking[one.name])
+    kafka = responses.find(one)
+    if one.name in other.setup_failures or kafka is None:
+        return report.Result(
+            one, report.NOT_RUN, other.setup_failures.get(one.name) or "Kafka's response is not recorded: ./ordeal conform --record"
+        )
+    mine = other.responses[one.name]
+    found = [(d, known_differences.reason(d) if known_differences else "") for d in differences(one, kafka, mine)]
+    unexpected, expected = [d for d, why in found if not why], [(d, why) for d, why in found if why]
+    state = report.DIFFERING if unexpected else report.KNOWN if expected else report.EQUAL
+    return report.Result(one, state, "; ".join(dict.fromkeys(why for _, why in expected)), unexpected, expected, (kafka, mine))
 
 
-def finished(arguments: argparse.Namespace, terminal: Terminal, cases: list[report.Case], excuses: known.Known | None, other: rounds.Round,
-             version: str) -> int:  # fmt: skip
-    compared_ones = {c.conversation.name for c in cases if c.state in (report.EQUAL, report.DIFFERING, report.EXCUSED)}
-    unneeded = excuses.unneeded(compared_ones, (d for c in cases for d, _ in c.excused)) if excuses else []
-    differing = [c for c in cases if c.state == report.DIFFERING]
-    alike = report.alike(differing)
-    for case, versions in alike if arguments.all else alike[:SHOWN]:
-        terminal.lines(report.told(case, terminal, len(cases) < SHOWN, versions))
-    if len(alike) > SHOWN and not arguments.all:
-        terminal.line(f"... and {len(alike) - SHOWN} more: --all shows them")
-    for excuse in unneeded:
-        terminal.line(f"  nothing needs this excuse any more: {excuse}")
-    terminal.lines(report.table(cases))
-    unheld = [c for c in cases if c.state == report.UNHELD]
-    for why, times in Counter(c.why for c in unheld).most_common(SHOWN):
-        first = next(c.conversation.name for c in unheld if c.why == why)
-        terminal.line(f"  not held: {first}{f' and {times - 1} more' if times > 1 else ''}: {why}")
-    code = VIOLATION if differing or unneeded else UNKNOWN if unheld or not compared_ones else PASS
-    word = {VIOLATION: ("FAIL", "red"), UNKNOWN: ("UNKNOWN", "yellow"), PASS: ("PASS", "green")}[code]
+def report_results(
+    arguments: argparse.Namespace,
+    terminal: Terminal,
+    results: list[report.Result],
+    known_differences: known.Known | None,
+    other: rounds.Round,
+    version: str,
+) -> int:
+    compared_names = {c.case.name for c in results if c.state in (report.EQUAL, report.DIFFERING, report.KNOWN)}
+    unneeded = known_differences.unneeded(compared_names, (d for c in results for d, _ in c.expected)) if known_differences else []
+    differing = [c for c in results if c.state == report.DIFFERING]
+    grouped = report.grouped(differing)
+    for result, versions in grouped if arguments.all else grouped[:SHOWN]:
+        terminal.lines(report.describe(result, terminal, len(results) < SHOWN, versions))
+    if len(grouped) > SHOWN and not arguments.all:
+        terminal.line(f"... and {len(grouped) - SHOWN} more: --all shows them")
+    for entry in unneeded:
+        terminal.line(f"  this known difference no longer occurs: {entry}")
+    terminal.lines(report.table(results))
+    not_run = [c for c in results if c.state == report.NOT_RUN]
+    for why, times in Counter(c.why for c in not_run).most_common(SHOWN):
+        first = next(c.case.name for c in not_run if c.why == why)
+        terminal.line(f"  not run: {first}{f' and {times - 1} more' if times > 1 else ''}: {why}")
+    code = VIOLATION if differing or unneeded else UNKNOWN if not_run or not compared_names else PASS
+    style = {VIOLATION: ("FAIL", "red"), UNKNOWN: ("UNKNOWN", "yellow"), PASS: ("PASS", "green")}[code]
     fields = sum(len(c.differences) for c in differing)
-    terminal.line(f"{terminal.paint(word[0], word[1])}  {other.title} beside Apache Kafka {version}: {count(fields, 'field')} of "
-                  f"{count(len(differing), 'conversation')} differ, {len(compared_ones)} compared")  # fmt: skip
+    terminal.line(f"{terminal.paint(*style)}  {other.title} compared with Apache Kafka {version}: {count(fields, 'field')} in "
+                  f"{count(len(differing), 'test case')} differ, {len(compared_names)} compared")  # fmt: skip
     if arguments.junit:
-        report.write_junit(Path(arguments.junit), cases, unneeded, other.took_s)
-    document = report.as_json(cases, {"exit": code, "kafka": version, "other": other.title, "unneeded": unneeded})
+        report.write_junit(Path(arguments.junit), results, unneeded, other.took_s)
+    document = report.as_json(results, {"exit": code, "kafka": version, "other": other.title, "unneeded": unneeded})
     if arguments.json:
         print(json.dumps(document, ensure_ascii=False))
-    terminal.line(f"      report  {paths.shown(report.write_page(cases, document, shlex.join([paths.COMMAND, *sys.argv[1:]])))}")
+    terminal.line(f"      report  {paths.shown(report.write_page(results, document, shlex.join([paths.COMMAND, *sys.argv[1:]])))}")
     return code

@@ -1,4 +1,4 @@
-"""The brokers that are talked to: nodes of a target in their own network, or a cluster that runs already."""
+"""The cluster under test: either the nodes of a target, started in a private network, or a cluster that is already running."""
 
 import contextlib
 import shutil
@@ -17,7 +17,7 @@ from ordeal.terminal import Terminal
 from ordeal.testbed import dialer, dialer_process
 from ordeal.testbed.nemesis import Nemesis, Refused
 
-# The same for every broker that is started: small internal topics, so that all of them are there at once, and no long waits.
+# Every started broker gets these settings. Small internal topics load quickly, and short delays keep the test cases fast.
 SETTINGS = {
     "offsets.topic.num.partitions": "4",
     "transaction.state.log.num.partitions": "4",
@@ -29,12 +29,12 @@ SETTINGS = {
 
 
 def spec_of(target: str, nodes: int, options: dict[str, str]) -> Spec:
-    """Of the cluster alone: nothing is driven here."""
+    """Returns a spec that describes only the cluster, without a workload."""
     return replace(cluster_spec(target, nodes, "page-cache", SETTINGS, options), partitions=1)
 
 
 class Cluster:
-    """`with` it, its brokers are up; `brokers` has the address of each, by its id."""
+    """A context manager in which the brokers are running. `brokers` maps each broker id to its address."""
 
     title = ""
     ours = False
@@ -44,16 +44,16 @@ class Cluster:
         raise NotImplementedError
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
-        """What was started is stopped."""
+        """Stops whatever was started."""
 
     def connect(self, node: int) -> socket.socket:
         raise NotImplementedError
 
     def kill(self, node: int) -> None:
-        raise OrdealError("a cluster that is not ours cannot be broken")
+        raise OrdealError("the brokers of an external cluster cannot be killed")
 
     def start(self, node: int) -> None:
-        raise OrdealError("a cluster that is not ours cannot be started")
+        raise OrdealError("the brokers of an external cluster cannot be started")
 
 
 class External(Cluster):
@@ -118,6 +118,6 @@ class Started(Cluster):
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
         self._close()
-        if kind is None:  # otherwise its logs say why
+        if kind is None:  # after an error, the logs are needed
             with contextlib.suppress(OSError):
                 shutil.rmtree(self.folder)

@@ -1,14 +1,14 @@
-"""Where two brokers answered the same conversation differently: one difference a field."""
+"""Compares the responses of two brokers to the same test case, and yields one difference per field."""
 
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from ordeal.conform.conversation import Conversation
+from ordeal.conform.cases import Case
 
 ABSENT = "(absent)"
-# What elements of a list are called by, the first that they have.
+# A list element is labelled by the first of these fields that it has.
 LABELS = [
     "ApiKey",
     "Name",
@@ -36,8 +36,8 @@ LABELS = [
 
 @dataclass(frozen=True)
 class Difference:
-    case: str  # the conversation
-    step: int  # from 1
+    case: str  # the name of the test case
+    step: int  # counted from 1
     field: str  # Topics[$me].Partitions[0].ErrorCode
     kafka: Any
     other: Any
@@ -47,12 +47,12 @@ class Difference:
         return f"{self.step}.{self.field}"
 
 
-def differences(conversation: Conversation, kafka: list[dict[str, Any]], other: list[dict[str, Any]]) -> list[Difference]:
+def differences(case: Case, kafka: list[dict[str, Any]], other: list[dict[str, Any]]) -> list[Difference]:
     found = []
-    for place, step in enumerate(conversation.answered()):
+    for place, step in enumerate(case.steps_with_outcome()):
         theirs, ours = (outcomes[place] if place < len(outcomes) else {"ended": ABSENT} for outcomes in (kafka, other))
         for field, one, another in _compared("", _plain(theirs), _plain(ours)):
-            found.append(Difference(conversation.name, step, field or "answer", one, another))
+            found.append(Difference(case.name, step, field or "answer", one, another))
     return found
 
 

@@ -1,4 +1,4 @@
-"""Makes messages.txt of the descriptions in Kafka's client library: names, types, versions and defaults, none of its texts."""
+"""Generates messages.txt from the schemas in Kafka's client library. It copies names, types, versions and defaults, but no prose."""
 
 import json
 import re
@@ -9,7 +9,7 @@ from typing import Any
 from ordeal.errors import OrdealError
 from ordeal.kafka.schema import FILE, LAST, Range
 
-FOLDER = "common/message/"
+DIRECTORY = "common/message/"
 _COMMENT = re.compile(r"^\s*//.*$", re.MULTILINE)
 
 
@@ -25,35 +25,35 @@ def _lines(fields: list[dict[str, Any]], common: dict[str, list[dict[str, Any]]]
     for one in fields:
         array, element = one["type"].startswith("[]"), one["type"].removeprefix("[]")
         structure = element[0].isupper()
-        words = [one["name"], ("[]" if array else "") + ("struct" if structure else element), _range(one["versions"])]
+        parts = [one["name"], ("[]" if array else "") + ("struct" if structure else element), _range(one["versions"])]
         if "nullableVersions" in one:
-            words.append(f"nullable={_range(one['nullableVersions'])}")
+            parts.append(f"nullable={_range(one['nullableVersions'])}")
         if "tag" in one:
-            words += [f"tagged={_range(one['taggedVersions'])}", f"tag={one['tag']}"]
+            parts += [f"tagged={_range(one['taggedVersions'])}", f"tag={one['tag']}"]
         default = str(one.get("default", "")).strip().lower()
         if default not in ("", "0", "false"):
-            words.append(f"default={int(default, 0) if re.fullmatch(r'-?(0x)?[0-9a-f]+', default) else default}")
+            parts.append(f"default={int(default, 0) if re.fullmatch(r'-?(0x)?[0-9a-f]+', default) else default}")
         if "entityType" in one:
-            words.append(f"is={one['entityType']}")
+            parts.append(f"is={one['entityType']}")
         if one.get("mapKey"):
-            words.append("key")
-        lines.append(" " * depth + " ".join(words))
+            parts.append("key")
+        lines.append(" " * depth + " ".join(parts))
         if structure:
             lines += _lines(one.get("fields") or common[element], common, depth + 1)
     return lines
 
 
 def described(jar: Path) -> str:
-    """The text of messages.txt."""
+    """Returns the text of messages.txt."""
     found = []
     with zipfile.ZipFile(jar) as archive:
         for name in archive.namelist():
-            if name.startswith(FOLDER) and name.endswith(".json"):
+            if name.startswith(DIRECTORY) and name.endswith(".json"):
                 message = json.loads(_COMMENT.sub("", archive.read(name).decode()))
                 if message["type"] in ("request", "response") and message["validVersions"] != "none":
                     found.append(message)
     if not found:
-        raise OrdealError(f"{jar.name} has no descriptions of messages", "Kafka 4 has them in its client library")
+        raise OrdealError(f"{jar.name} contains no message schemas", "use the client library of Kafka 4")
     blocks = []
     for message in sorted(found, key=lambda m: (m["apiKey"], m["type"])):
         common = {struct["name"]: struct["fields"] for struct in message.get("commonStructs", [])}
@@ -64,7 +64,7 @@ def described(jar: Path) -> str:
 
 
 def write(jar: Path) -> int:
-    """Returns how many messages it has."""
+    """Writes messages.txt and returns the number of messages in it."""
     text = described(jar)
     FILE.write_text(text)
     return sum(not line.startswith(" ") for line in text.splitlines())

@@ -1,11 +1,11 @@
-"""Apache Kafka as `--target kafka` has it, but formatted so that its voters can be added and removed (KIP-853)."""
+"""Apache Kafka as started by `--target kafka`, but formatted so that voters can be added and removed (KIP-853)."""
 
 from pathlib import Path
 
 from ordeal.targets import kafka, kafka_files
 
 STATIC = "controller.quorum.voters"
-LATE_RETENTION = "log.initial.task.delay.ms=3600000\n"  # conversations write records that are older than the default retention
+LATE_RETENTION = "log.initial.task.delay.ms=3600000\n"  # test cases write records older than the default retention
 
 
 class DynamicQuorum(kafka.KafkaBroker):

@@ -1,7 +1,7 @@
-"""Conversations made of the descriptions of messages: every API at every version, and each of its fields at its edges.
+"""Generates test cases from the message schemas: every API at every version, and each field with its edge values.
 
-seeds.yaml has a valid request of each API. Each conversation changes one thing in it and is named after that:
-`generated/OffsetCommit/Topics.Partitions.PartitionIndex=-1@10`. Nothing is drawn: the same descriptions make the same conversations.
+seeds.yaml has one valid request per API. Each case changes one thing in that request and is named after the change, as in
+`generated/OffsetCommit/Topics.Partitions.PartitionIndex=-1@10`. Nothing is random, so the same schemas give the same cases.
 """
 
 import copy
@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from ordeal.conform.conversation import Conversation, newest, to_step
+from ordeal.conform.cases import Case, newest, to_step
 from ordeal.errors import usage
 from ordeal.kafka import schema
 from ordeal.kafka.schema import Field
@@ -20,13 +20,13 @@ PARTS = {"with", "before", "after", "values", "leave", "own"}
 UNKNOWN_ID = "AAAAAAAAAAAAAAAAAAAAZw"
 NUMBERS = {"int8": (-2, -1, 0, 1, 127), "int16": (-2, -1, 0, 1, 32767), "uint16": (0, 65535), "int32": (-2, -1, 0, 1, 2**31 - 1),
            "int64": (-2, -1, 0, 1, 2**63 - 1), "float64": (-1.0, 0.0)}  # fmt: skip
-LONG = 300  # letters, more than any name may have
+LONG = 300  # characters, more than any name may have
 
-Edge = tuple[str, Any]  # what it is called, the value
+Edge = tuple[str, Any]  # the label and the value
 
 
 def edges(field: Field, now: Any) -> Iterator[Edge]:
-    """Values that a field might be given by mistake."""
+    """Yields values that a faulty client might put into the field."""
     if field.type.startswith("[]"):
         yield "null", None
         yield "empty", []
@@ -51,7 +51,7 @@ def edges(field: Field, now: Any) -> Iterator[Edge]:
 def places(
     fields: list[Field], values: dict[str, Any], versions: list[int], path: tuple[str, ...] = ()
 ) -> Iterator[tuple[tuple[str, ...], Field, list[int]]]:
-    """Every field that the request can have, as far as its structures are there, and the versions that have it."""
+    """Yields the path of each field whose enclosing structures are present in `values`, with the versions that have the field."""
     for field in fields:
         there = [version for version in versions if version in field.versions]
         if not there:
@@ -70,7 +70,7 @@ def at(values: Any, path: tuple[str, ...]) -> Any:
 
 
 def changed(values: dict[str, Any], path: tuple[str, ...], value: Any) -> dict[str, Any]:
-    """A copy in which the field of the first element has another value."""
+    """Returns a copy with a new value at `path`. In a list, the path follows the first element."""
     fresh = copy.deepcopy(values)
     inner: Any = fresh
     for name in path[:-1]:
@@ -83,13 +83,13 @@ def _word(value: Any) -> str:
     return re.sub(r"[^\w.,;:*()$-]+", "_", str(value)).strip("_") or "empty"
 
 
-def of(api: schema.Api, seed: dict[str, Any]) -> Iterator[Conversation]:
+def of(api: schema.Api, seed: dict[str, Any]) -> Iterator[Case]:
     values, versions = seed.get("with") or {}, [v for v in api.versions if v <= newest(api)]
 
-    def one(name: str, version: int, request: dict[str, Any], **options: Any) -> Conversation:
+    def one(name: str, version: int, request: dict[str, Any], **options: Any) -> Case:
         rows = [*seed.get("before", []), {api.name: request, "version": version, **options}, *seed.get("after", [])]
         steps = [to_step(row, "", 0, f"{FILE.name}, {api.name}") for row in rows]
-        return Conversation(f"generated/{api.name}/{name}@{version}", api.name, version, steps, own=bool(seed.get("own")))
+        return Case(f"generated/{api.name}/{name}@{version}", api.name, version, steps, own=bool(seed.get("own")))
 
     for version in versions:
         yield one("plain", version, values)
@@ -110,13 +110,13 @@ def of(api: schema.Api, seed: dict[str, Any]) -> Iterator[Conversation]:
                 yield one(f"{word}={name}", version, changed(values, path, value))
 
 
-def everything() -> list[Conversation]:
+def everything() -> list[Case]:
     import yaml
 
     seeds = yaml.safe_load(FILE.read_text())
-    found: list[Conversation] = []
+    found: list[Case] = []
     for name, seed in seeds.items():
         if set(seed) - PARTS:
-            raise usage(f"{FILE.name}, {name}: {', '.join(set(seed) - PARTS)} is no part of a seed")
+            raise usage(f"{FILE.name}, {name}: unknown key {', '.join(set(seed) - PARTS)}")
         found += of(schema.find(name), seed)
     return found

@@ -1,6 +1,6 @@
-"""Reads the differences that are wanted, each with its reason (known.yaml), and writes their table into the docs.
+"""Reads the known differences and their reasons from known.yaml, and writes their table into the manual.
 
-An excuse is for one field of one conversation at one version, and one that nothing needs any more is a failure.
+A known difference covers one field of one test case at one version. One that no longer occurs fails the run.
 """
 
 import re
@@ -12,20 +12,20 @@ from ordeal import paths
 from ordeal.conform.compare import Difference
 from ordeal.errors import OrdealError
 
-WANTED = Path(__file__).with_name("known.yaml")
+FILE = Path(__file__).with_name("known.yaml")
 PAGE = paths.ROOT / "docs" / "broker" / "differences.md"
 BEGIN, END = "<!-- known -->\n", "<!-- /known -->"
 
-Excuse = tuple[str, str]  # the conversation's name, and the place in it
+Key = tuple[str, str]  # the name of the test case, and the step and field
 _VERSIONED = re.compile(r"(.*)@([\d,-]+)")
 
 
-def _expanded(entry: dict[str, str]) -> Iterable[Excuse]:
-    """`{in: groups/join@2-4,6 groups/sync@1, at: 1.ErrorCode; 2.Leader}`: one excuse a conversation, version and place."""
+def _expanded(entry: dict[str, str]) -> Iterable[Key]:
+    """Expands `{in: groups/join@2-4,6 groups/sync@1, at: 1.ErrorCode; 2.Leader}` into one key per test case, version and field."""
     for name in entry["in"].split():
         found = _VERSIONED.fullmatch(name)
         if not found:
-            raise ValueError(f"'{name}' names no conversation at a version")
+            raise ValueError(f"'{name}' is not of the form CASE@VERSIONS")
         for part in found[2].split(","):
             first, _, last = part.partition("-")
             for version in range(int(first), int(last or first) + 1):
@@ -33,24 +33,24 @@ def _expanded(entry: dict[str, str]) -> Iterable[Excuse]:
 
 
 class Known:
-    def __init__(self, wanted: Path = WANTED):
+    def __init__(self, file: Path = FILE):
         import yaml
 
-        self.reasons: dict[Excuse, str] = {}
+        self.reasons: dict[Key, str] = {}
         try:
-            for reason, entries in (yaml.safe_load(wanted.read_text()) or {}).items():
-                self.reasons.update((excuse, reason) for entry in entries for excuse in _expanded(entry))
+            for reason, entries in (yaml.safe_load(file.read_text()) or {}).items():
+                self.reasons.update((key, reason) for entry in entries for key in _expanded(entry))
         except (OSError, ValueError, AttributeError, TypeError, KeyError, yaml.YAMLError) as error:
-            raise OrdealError(f"the known differences cannot be read: {error}", f"each entry of {wanted.name} has `in` and `at`") from error
+            raise OrdealError(f"the known differences cannot be read: {error}", f"each entry of {file.name} needs `in` and `at`") from error
 
     def reason(self, difference: Difference) -> str:
-        """Empty for a difference that nobody knows."""
+        """Returns the reason for a known difference, or an empty string for any other."""
         return self.reasons.get((difference.case, difference.place), "")
 
-    def unneeded(self, held: set[str], needed: Iterable[Difference]) -> list[str]:
-        """Excuses of conversations that were held, and had no use for them."""
+    def unneeded(self, compared: set[str], needed: Iterable[Difference]) -> list[str]:
+        """Returns the known differences that did not occur in the test cases that were compared."""
         used = {(d.case, d.place) for d in needed}
-        return [f"{name} {place}" for name, place in sorted(self.reasons.keys() - used) if name in held]
+        return [f"{name} {place}" for name, place in sorted(self.reasons.keys() - used) if name in compared]
 
 
 def ranges(numbers: list[int]) -> str:
@@ -63,12 +63,12 @@ def ranges(numbers: list[int]) -> str:
     return ",".join(str(p[0]) if len(p) == 1 else f"{p[0]}-{p[-1]}" for p in parts)
 
 
-def page(text: str, reasons: dict[Excuse, str]) -> str:
-    """The text of the docs page with its table of wanted differences."""
-    rows: dict[str, set[Excuse]] = defaultdict(set)
-    for excuse, reason in reasons.items():
-        rows[reason].add(excuse)
-    table = ["| reason | fields | in conversations such as |", "|---|---|---|"]
+def page(text: str, reasons: dict[Key, str]) -> str:
+    """Returns the text of the manual page with an updated table of known differences."""
+    rows: dict[str, set[Key]] = defaultdict(set)
+    for key, reason in reasons.items():
+        rows[reason].add(key)
+    table = ["| Difference | Fields | Example test case |", "|---|---|---|"]
     table += [f"| {reason} | {len(places):,} | `{min((len(name), name) for name, _ in places)[1]}` |" for reason, places in rows.items()]
     begin, end = text.index(BEGIN) + len(BEGIN), text.index(END)
     return text[:begin] + ("\n".join(table) if rows else "None so far.") + "\n" + text[end:]

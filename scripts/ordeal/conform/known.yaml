@@ -1,7 +1,8 @@
-# Differences that stay, by their reason. An entry excuses each of its places (step and field) in each of its conversations, and fails
-# once one of them is not needed. `./ordeal conform --document` writes the table of docs/broker/differences.md from this file.
+# The known differences from Apache Kafka, by reason. An entry covers each of its fields (`at`) in each of its test cases (`in`),
+# and fails the run if one of them no longer differs.
+# `./ordeal conform --document` writes the table of docs/broker/differences.md from this file.
 
-"Not served: SASL, access control lists, SCRAM credentials, delegation tokens and client quotas":
+"Not supported: SASL, access control lists, SCRAM credentials, delegation tokens and client quotas":
   - in: &apis
       generated/ApiVersions/plain@0-4 generated/ApiVersions/more@0-4 generated/ApiVersions/cut@0-2
       generated/ApiVersions/tagged@3-4
@@ -12,7 +13,7 @@
     at: 1.ApiKeys[17]; 1.ApiKeys[29]; 1.ApiKeys[30]; 1.ApiKeys[31]; 1.ApiKeys[36]; 1.ApiKeys[38]; 1.ApiKeys[39];
       1.ApiKeys[40]; 1.ApiKeys[41]; 1.ApiKeys[48]; 1.ApiKeys[49]; 1.ApiKeys[50]; 1.ApiKeys[51]
 
-"Not served: streams groups (KIP-1071)":
+"Not supported: streams groups (KIP-1071)":
   - in: *apis
     at: 1.ApiKeys[88]; 1.ApiKeys[89]
   - in: &levels
@@ -34,50 +35,50 @@
       generated/ApiVersions/ClientSoftwareVersion=unknown@4
     at: 1.SupportedFeatures[streams.version]
 
-"Not served: the APIs of the share coordinator; a queue's state is kept by its group's coordinator":
+"Not supported: the share coordinator APIs; the group coordinator stores the state of a share group":
   - in: *apis
     at: 1.ApiKeys[83]; 1.ApiKeys[84]; 1.ApiKeys[85]; 1.ApiKeys[86]; 1.ApiKeys[87]
 
-"Released default: `log.flush.interval.messages` is 1":
+"The default of `log.flush.interval.messages` is 1":
   - in: settings/every-topic-key@1-4 generated/DescribeConfigs/Resources.ConfigurationKeys=empty@1,4
     at: "2.Results[$me].Configs[flush.messages].Synonyms[log.flush.interval.messages #2].Value"
 
-"Released default: `min.insync.replicas` is read from the file at every start; a new Kafka cluster copies it into its metadata once":
+"`min.insync.replicas` is read from the file at every start; a new Kafka cluster copies it into its metadata once":
   - in: cluster/minimum-of-a-new-cluster@4
     at: 1.Results[$stage].Configs[min.insync.replicas].ConfigSource
 
-"Released default: `segment.bytes` may be below 1 MiB":
+"`segment.bytes` may be below 1 MiB":
   - in: topics/small-segments@4
     at: 1.Topics[$me].ErrorCode; 1.Topics[$me].ErrorMessage
 
-"Released default: a producer that cannot have been forgotten has to begin with sequence 0; Kafka takes any, and may reorder (KAFKA-14359)":
+"A producer whose state cannot have expired must begin with sequence 0; Kafka accepts any sequence and may reorder records (KAFKA-14359)":
   - in: produce/unknown-producer-begins-late@3,9
     at: 2.Responses[$me].PartitionResponses[0].ErrorCode; 2.Responses[$me].PartitionResponses[0].BaseOffset
   - in: produce/unknown-producer-begins-late@13
     at: 2.Responses[id 1].PartitionResponses[0].ErrorCode; 2.Responses[id 1].PartitionResponses[0].BaseOffset
 
-"An empty group that changes its protocol counts its epochs on; Kafka begins anew, so that an old member's epoch may be valid again":
+"An empty group that changes its protocol continues its epochs; Kafka restarts them, so an old member's epoch can become valid again":
   - in: consumers/an-empty-group-changes-its-protocol@1
     at: 4.GenerationId
 
-"The start offset of a share group includes the last acknowledgement; Kafka tells the one before it":
+"The start offset of a share group includes the last acknowledgement; Kafka returns the offset from before it":
   - in: shares/accepted-released-and-rejected@1,2
     at: 9.Groups[$me].Topics[$stage].Partitions[0].StartOffset; 12.Groups[$me].Topics[$stage].Partitions[0].StartOffset
   - in: shares/to-the-delivery-limit@1,2
     at: 13.Groups[$me].Topics[$stage].Partitions[0].StartOffset
 
-"A share fetch with a negative `MaxBytes` is refused with a message":
+"A share fetch with a negative `MaxBytes` is rejected with an error message":
   - in: generated/ShareFetch/MaxBytes=-2@1,2
       generated/ShareFetch/MaxBytes=-1@1,2
     at: 3.Responses[id 1].Partitions[0].ErrorMessage
 
-"A `BatchSize` below 1 gets no empty range of acquired records":
+"A share fetch with a `BatchSize` below 1 does not return an empty range of acquired records":
   - in: generated/ShareFetch/BatchSize=-2@1,2
       generated/ShareFetch/BatchSize=-1@1,2
       generated/ShareFetch/BatchSize=0@1,2
     at: 3.Responses[id 1].Partitions[0].AcquiredRecords[0].LastOffset; 3.Responses[id 1].Partitions[0].AcquiredRecords[1]
 
-"A share group's request that names no group, no partition or an impossible one is answered; Kafka fails with UNKNOWN_SERVER_ERROR":
+"A share group request with no group, no partition or an invalid partition gets a regular response; Kafka fails with UNKNOWN_SERVER_ERROR":
   - in: generated/ShareFetch/Topics.TopicId=zero@1,2
     at: 3.ErrorCode; 3.AcquisitionLockTimeoutMs; 3.Responses[id 1]; 3.Responses[AAAAAAAAAAAAAAAAAAAAAA]
   - in: generated/ShareFetch/Topics.TopicId=unknown@1,2

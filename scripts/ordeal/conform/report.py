@@ -1,4 +1,4 @@
-"""What a comparison found: a table by API, each difference with the conversation and both answers, JSON, JUnit, a page."""
+"""Reports the results of a comparison as a table by API, as text for each difference, and as JSON, JUnit and HTML."""
 
 import json
 import shlex
@@ -12,82 +12,86 @@ from typing import Any
 from xml.etree import ElementTree
 
 from ordeal import facts, paths
+from ordeal.conform.cases import Case
 from ordeal.conform.compare import Difference
-from ordeal.conform.conversation import Conversation
 from ordeal.conform.known import ranges
 from ordeal.reports.junit import counted
 from ordeal.terminal import Terminal
 
-EQUAL, DIFFERING, EXCUSED, LACKING, UNHELD = "equal", "differing", "excused", "lacking", "not held"
-STATES = (EQUAL, DIFFERING, EXCUSED, LACKING, UNHELD)
+EQUAL, DIFFERING, KNOWN, LACKING, NOT_RUN = "equal", "differing", "excused", "lacking", "not held"
+STATES = (EQUAL, DIFFERING, KNOWN, LACKING, NOT_RUN)
+HEADINGS = ("equal", "different", "known diff.", "unsupported", "not run")
 
 
 @dataclass
-class Case:
-    conversation: Conversation
+class Result:
+    case: Case
     state: str
-    why: str = ""  # of what was not compared, or is excused
-    differences: list[Difference] = field(default_factory=list)  # those that nobody excuses
-    excused: list[tuple[Difference, str]] = field(default_factory=list)
-    answers: tuple[list[dict[str, Any]], list[dict[str, Any]]] = ([], [])  # Kafka's, the other's
-    options: tuple[str, ...] = ()  # of the command line, which say whose answers they are
+    why: str = ""  # why the case was not compared, or why it is known to differ
+    differences: list[Difference] = field(default_factory=list)  # without the known differences
+    expected: list[tuple[Difference, str]] = field(default_factory=list)
+    responses: tuple[list[dict[str, Any]], list[dict[str, Any]]] = ([], [])  # Kafka's, then the other broker's
+    options: tuple[str, ...] = ()  # the command-line options that select the broker
 
     @property
     def again(self) -> str:
-        return shlex.join([paths.COMMAND, "conform", *self.options, self.conversation.name])
+        return shlex.join([paths.COMMAND, "conform", *self.options, self.case.name])
 
 
-def by_api(cases: Iterable[Case]) -> dict[str, Counter[str]]:
+def by_api(results: Iterable[Result]) -> dict[str, Counter[str]]:
     rows: dict[str, Counter[str]] = {}
-    for case in sorted(cases, key=lambda c: c.conversation.api):
-        rows.setdefault(case.conversation.api, Counter())[case.state] += 1
+    for result in sorted(results, key=lambda c: c.case.api):
+        rows.setdefault(result.case.api, Counter())[result.state] += 1
     return rows
 
 
-def table(cases: list[Case]) -> list[str]:
-    rows = by_api(cases)
+def table(results: list[Result]) -> list[str]:
+    rows = by_api(results)
     total: Counter[str] = Counter()
     for row in rows.values():
         total.update(row)
-    head = f"  {'API':<30}{'held':>7}" + "".join(f"{state:>11}" for state in STATES)
+    head = f"  {'API':<30}{'compared':>8}" + "".join(f"{heading:>13}" for heading in HEADINGS)
     return [head, *(_row(name, row) for name, row in rows.items()), _row("all", total)]
 
 
 def _row(name: str, row: Counter[str]) -> str:
-    return f"  {name:<30}{sum(row[s] for s in STATES[:3]):>7}" + "".join(f"{row[state] or '·':>11}" for state in STATES)
+    return f"  {name:<30}{sum(row[s] for s in STATES[:3]):>8}" + "".join(f"{row[state] or '·':>13}" for state in STATES)
 
 
-def alike(cases: list[Case]) -> list[tuple[Case, str]]:
-    """One of all versions of a conversation that differ in the same way, and which others there are."""
-    groups: dict[tuple[str, str], list[Case]] = {}
-    for case in cases:
-        found = json.dumps([[d.place, d.kafka, d.other] for d in case.differences])
-        groups.setdefault((case.conversation.name.rpartition("@")[0], found), []).append(case)
-    return [(group[-1], ranges([c.conversation.version for c in group[:-1]])) for group in groups.values()]
+def grouped(results: list[Result]) -> list[tuple[Result, str]]:
+    """Groups the versions of a test case that differ in the same way. Returns one result per group, with the other versions."""
+    groups: dict[tuple[str, str], list[Result]] = {}
+    for result in results:
+        found = json.dumps([[d.place, d.kafka, d.other] for d in result.differences])
+        groups.setdefault((result.case.name.rpartition("@")[0], found), []).append(result)
+    return [(group[-1], ranges([c.case.version for c in group[:-1]])) for group in groups.values()]
 
 
-def told(case: Case, terminal: Terminal, both: bool, versions: str = "") -> list[str]:
-    """The conversation as text, where it differs, and what repeats it; `both`: also the whole answers. `versions`: that do the same."""
-    lines = [terminal.paint(case.conversation.name, "bold") + (f"  {case.conversation.why}" if case.conversation.why else "")]
-    places = dict(zip(case.conversation.answered(), range(len(case.conversation.steps))))
-    for number, step in enumerate(case.conversation.steps, 1):
-        lines.append(f"  {number}. {step.words()}")
-        here = [d for d in case.differences if d.step == number]
+def describe(result: Result, terminal: Terminal, both: bool, versions: str = "") -> list[str]:
+    """Returns lines with the steps of the test case, its differences, and the command that repeats it.
+
+    `both` adds the complete responses. `versions` lists the other versions that differ in the same way.
+    """
+    lines = [terminal.paint(result.case.name, "bold") + (f"  {result.case.why}" if result.case.why else "")]
+    places = dict(zip(result.case.steps_with_outcome(), range(len(result.case.steps))))
+    for number, step in enumerate(result.case.steps, 1):
+        lines.append(f"  {number}. {step.describe()}")
+        here = [d for d in result.differences if d.step == number]
         if both and here:
-            for name, answers in zip(("Kafka", "other"), case.answers):
-                outcome = answers[places[number]] if places[number] < len(answers) else {"ended": "nothing"}
+            for name, responses in zip(("Kafka", "other"), result.responses):
+                outcome = responses[places[number]] if places[number] < len(responses) else {"ended": "nothing"}
                 lines.append(f"       {name}  {_value(outcome.get('answer', outcome.get('ended')))}")
         lines += [f"     {terminal.paint('≠', 'red')} {d.field}: Kafka {_value(d.kafka)}, here {_value(d.other)}" for d in here]
-    return [*lines, f"     again  {case.again}" + (f"   (the same at version {versions})" if versions else "")]
+    return [*lines, f"     again  {result.again}" + (f"   (the same at version {versions})" if versions else "")]
 
 
 def _value(value: Any) -> str:
     return value if isinstance(value, str) and not value.startswith("$") else json.dumps(value, ensure_ascii=False)
 
 
-def as_json(cases: list[Case], about: dict[str, Any]) -> dict[str, Any]:
+def as_json(results: list[Result], about: dict[str, Any]) -> dict[str, Any]:
     return about | {
-        "apis": {name: {state: row[state] for state in STATES} for name, row in by_api(cases).items()},
+        "apis": {name: {state: row[state] for state in STATES} for name, row in by_api(results).items()},
         "differences": [
             {
                 "conversation": d.case,
@@ -96,48 +100,48 @@ def as_json(cases: list[Case], about: dict[str, Any]) -> dict[str, Any]:
                 "kafka": d.kafka,
                 "other": d.other,
                 "excused": why or None,
-                "again": case.again,
+                "again": result.again,
             }
-            for case in cases
-            for d, why in [*((d, "") for d in case.differences), *case.excused]
+            for result in results
+            for d, why in [*((d, "") for d in result.differences), *result.expected]
         ],
-        "not_compared": {case.conversation.name: case.why for case in cases if case.state in (LACKING, UNHELD)},
+        "not_compared": {result.case.name: result.why for result in results if result.state in (LACKING, NOT_RUN)},
     }
 
 
-def _plain_text(case: Case, versions: str = "") -> str:
+def _plain_text(result: Result, versions: str = "") -> str:
     plain = Terminal()
     plain.colour = False
-    return "\n".join(told(case, plain, True, versions))
+    return "\n".join(describe(result, plain, True, versions))
 
 
-def write_page(cases: list[Case], document: dict[str, Any], command: str) -> Path:
-    """Into a new folder among the runs."""
+def write_page(results: list[Result], document: dict[str, Any], command: str) -> Path:
+    """Writes the HTML report into a new directory under runs/."""
     from ordeal.reports.conform import render
 
     paths.runs_dir().mkdir(parents=True, exist_ok=True)
     folder = Path(tempfile.mkdtemp(prefix=f"conform-{time.strftime('%Y%m%dT%H%M%S')}-", dir=paths.runs_dir()))
     folder.chmod(0o755)
-    stories = [
-        {"api": c.conversation.api, "name": c.conversation.name, "fields": len(c.differences), "text": _plain_text(c, versions)}
-        for c, versions in alike([c for c in cases if c.state == DIFFERING])
+    explanations = [
+        {"api": c.case.api, "name": c.case.name, "fields": len(c.differences), "text": _plain_text(c, versions)}
+        for c, versions in grouped([c for c in results if c.state == DIFFERING])
     ]
-    return render(folder, document | {"command": command, "stories": stories, "versions": facts.versions()})
+    return render(folder, document | {"command": command, "stories": explanations, "versions": facts.versions()})
 
 
-def write_junit(path: Path, cases: list[Case], unneeded: list[str], took_s: float) -> None:
-    """One test case a conversation; what nobody excuses is a failure, what could not be held an error."""
+def write_junit(path: Path, results: list[Result], unneeded: list[str], took_s: float) -> None:
+    """Writes one JUnit case per test case. An unknown difference is a failure, and a case that could not run is an error."""
     suite = ElementTree.Element("testsuite", name="ordeal.conform", time=f"{took_s:.1f}")
 
     def add(api: str, name: str, tag: str, message: str, text: str = "") -> None:
-        case = ElementTree.SubElement(suite, "testcase", classname=f"ordeal.conform.{api}", name=name, time="0")
+        element = ElementTree.SubElement(suite, "testcase", classname=f"ordeal.conform.{api}", name=name, time="0")
         if tag:
-            ElementTree.SubElement(case, tag, message=message).text = text
+            ElementTree.SubElement(element, tag, message=message).text = text
 
-    tags = {DIFFERING: "failure", UNHELD: "error", LACKING: "skipped", EXCUSED: "skipped", EQUAL: ""}
-    for case in cases:
-        text = _plain_text(case) if case.differences else ""
-        add(case.conversation.api, case.conversation.name, tags[case.state], case.why or f"{len(case.differences)} fields differ", text)
-    for excuse in unneeded:
-        add("known", excuse, "failure", "nothing needs this excuse any more")
+    tags = {DIFFERING: "failure", NOT_RUN: "error", LACKING: "skipped", KNOWN: "skipped", EQUAL: ""}
+    for result in results:
+        text = _plain_text(result) if result.differences else ""
+        add(result.case.api, result.case.name, tags[result.state], result.why or f"{len(result.differences)} fields differ", text)
+    for entry in unneeded:
+        add("known", entry, "failure", "this known difference no longer occurs")
     path.write_text(counted(suite), encoding="utf-8")

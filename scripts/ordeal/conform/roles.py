@@ -1,7 +1,7 @@
-"""What of an answer has to be the same elsewhere: volatile values are replaced by the role that they play.
+"""Normalizes responses for comparison by replacing each value that varies between runs with its role.
 
-An id becomes `id 1`, and is `id 1` wherever it comes back in the conversation; a time of today becomes `now`; a broker's address
-becomes `a broker's host`. All else stays: error codes, epochs, offsets, sizes, and what was null.
+An id becomes `id 1` wherever it occurs in the test case, a current timestamp becomes `now`, and a broker's address becomes `a broker's
+host`. Everything else is unchanged, including error codes, epochs, offsets, sizes and nulls.
 """
 
 import json
@@ -12,28 +12,28 @@ from typing import Any
 from ordeal.kafka import primitives as raw
 from ordeal.kafka.schema import Field, Message
 
-# For people; only whether there is one counts.
+# These fields hold free text, so only their presence is compared.
 TEXTS = {"ErrorMessage", "AcknowledgeErrorMessage", "BatchIndexErrorMessage", "Documentation"}
 NUMBERED = {"ProducerId": "producer", "MemberId": "member", "SessionId": "session", "ClusterId": "cluster", "LogDir": "folder"}
 MEASURED = {"TotalBytes", "UsableBytes", "FinalizedFeaturesEpoch"}
-OF_QUORUM = {"HighWatermark", "LogEndOffset", "LeaderEpoch"}  # of a log that both write as they like
+OF_QUORUM = {"HighWatermark", "LogEndOffset", "LeaderEpoch"}  # the content of the metadata log differs between implementations
 TIMES = {"Timestamp", "LogAppendTimeMs", "BaseTimestamp", "MaxTimestamp", "LastTimestamp", "TransactionStartTimeMs", "LastFetchTimestamp",
          "LastCaughtUpTimestamp"}  # fmt: skip
-SETS = {"IsrNodes", "OfflineReplicas", "EligibleLeaderReplicas", "LastKnownElr"}  # lists of numbers without an order
-# Answers that tell of the whole cluster: only what this conversation has made, or named, counts.
+SETS = {"IsrNodes", "OfflineReplicas", "EligibleLeaderReplicas", "LastKnownElr"}  # unordered lists of broker ids
+# These responses cover the entire cluster. Only the entries that the test case created or named are compared.
 LISTINGS = {("Metadata", "Topics"): "Name", ("DescribeTopicPartitions", "Topics"): "Name", ("ListGroups", "Groups"): "GroupId",
             ("ListTransactions", "TransactionStates"): "TransactionalId", ("DescribeLogDirs", "Topics"): "Name",
             ("ListConfigResources", "ConfigResources"): "ResourceName",
             ("ElectLeaders", "ReplicaElectionResults"): "Topic"}  # fmt: skip
-EARLIER_MS = 5_000  # two clocks, or a broker that stamped a record before we looked
+EARLIER_MS = 5_000  # allows for clock skew, and for records stamped before the case began
 DAY_MS = 86_400_000
 
 
 class Roles:
-    """Of one conversation."""
+    """Holds the roles assigned during one test case."""
 
     def __init__(self, names: dict[str, str], brokers: dict[int, tuple[str, int]]):
-        """`names`: what is called otherwise in each run, and what it is here."""
+        """`names` maps each name that varies between runs to its placeholder."""
         self._names = names
         self._hosts = {str(host) for host, _ in brokers.values()}
         self._brokers = brokers
@@ -41,22 +41,22 @@ class Roles:
         self._known: dict[tuple[str, Any], str] = {}
         self._count: dict[str, int] = {}
         self._began = time.time() * 1000
-        self._said: set[Any] = set()
+        self._requested: set[Any] = set()
 
-    def said(self, values: Any) -> None:
-        """What the conversation itself made up: it has to come back as it was."""
+    def note_request(self, values: Any) -> None:
+        """Records the values in a request. A response must return these unchanged, so they get no role."""
         if isinstance(values, dict):
             for name, value in values.items():
-                self.said(value)
+                self.note_request(value)
                 if name in NUMBERED or name.endswith("Id"):
-                    self._said.add(value if isinstance(value, (str, int)) else None)
+                    self._requested.add(value if isinstance(value, (str, int)) else None)
         elif isinstance(values, list):
             for value in values:
-                self.said(value)
+                self.note_request(value)
         elif isinstance(values, str):
-            self._said.add(values)
+            self._requested.add(values)
 
-    def answer(self, message: Message, values: dict[str, Any]) -> dict[str, Any]:
+    def response(self, message: Message, values: dict[str, Any]) -> dict[str, Any]:
         return self._fields(message.fields, values, message.name, True)
 
     def _fields(self, fields: Iterable[Field], values: dict[str, Any], api: str, final: bool) -> dict[str, Any]:
@@ -65,21 +65,21 @@ class Roles:
 
     def _value(self, field: Field | None, name: str, value: Any, api: str, final: bool) -> Any:
         if field is not None and field.type == "records":
-            if value and len(value) > 1 and value[-1].get("Incomplete"):  # a limit may cut the last batch, and clients drop it
+            if value and len(value) > 1 and value[-1].get("Incomplete"):  # a size limit can truncate the last batch; clients drop it
                 value = value[:-1]
             return None if value is None else [self._batch(batch, api, final) for batch in value]
         if isinstance(value, list):
             if field is not None and field.element == "struct":
                 if whose := LISTINGS.get((api, name)):
                     value = [one for one in value if self._concerns_us(one[whose])]
-                # Ids are numbered as they are met, so the order has to be there before them.
+                # Ids are numbered in order of appearance, so the list must be sorted before they are assigned.
                 value = sorted(value, key=lambda one: json.dumps(self._fields(field.fields, one, api, False), sort_keys=True))
             found = [self._one(field, name, one, api, final) for one in value]
             return sorted(found) if name in SETS else found
         return self._one(field, name, value, api, final)
 
     def _concerns_us(self, name: Any) -> bool:
-        return name in self._said or self._renamed(name) in self._said or "$me" in str(self._renamed(name))
+        return name in self._requested or self._renamed(name) in self._requested or "$me" in str(self._renamed(name))
 
     def _one(self, field: Field | None, name: str, value: Any, api: str, final: bool) -> Any:
         if isinstance(value, dict):
@@ -99,7 +99,7 @@ class Roles:
         if field is not None and field.type.removeprefix("[]") == "uuid":
             kind = "" if value == raw.ZERO_ID else "id"
         elif len(self._brokers) > 1 and ((name == "NodeId" and api == "FindCoordinator") or name == "ControllerId"):
-            return "a broker" if value >= 0 else value  # internal topics lie, and controllers are elected, as it pleases each
+            return "a broker" if value >= 0 else value  # coordinator placement and controller elections vary
         elif name == "Leader" and api == "JoinGroup":
             kind = "member"
         elif name == "Host" and value in self._hosts:
@@ -117,8 +117,8 @@ class Roles:
         return value
 
     def _numbered(self, kind: str, value: Any, final: bool) -> Any:
-        """The same word for the same value."""
-        if value in self._said:
+        """Returns the same role for every occurrence of a value."""
+        if value in self._requested:
             return self._renamed(value)
         if (kind, value) not in self._known:
             if not final:

@@ -1,6 +1,8 @@
-# One valid request of each API, from which generated.py makes the conversations in which one field is wrong.
-# with: the request, with the fields of all its versions. before, after: steps around it. leave: fields, or single values of them, that are not tried:
-# most of them because Kafka gives no answer at all. own: as of a written conversation.
+# One valid request of each API, from which generated.py generates test cases that each have one invalid field.
+#   with: the request, with the fields of all its versions.
+#   before, after: steps that run before and after it.
+#   leave: fields or individual values to skip, mostly because Kafka does not respond to them.
+#   own: the same as in the test cases in talks/.
 
 Produce:
   before: [{topic: $me}]
@@ -46,7 +48,7 @@ OffsetFetch:
     GroupId: $me
     Topics: [{Name: $stage, PartitionIndexes: [0]}]
     Groups: [{GroupId: $me, Topics: [{Name: $stage, TopicId: $stage_id, PartitionIndexes: [0]}]}]
-  leave: [GroupId=empty, Groups.GroupId=empty]  # the group without a name is everybody's
+  leave: [GroupId=empty, Groups.GroupId=empty]  # all test cases would share the group with the empty name
 
 FindCoordinator:
   with: {Key: $me, KeyType: 0, CoordinatorKeys: [$me]}
@@ -276,7 +278,7 @@ IncrementalAlterConfigs:
   before: [{topic: $me, configs: {retention.bytes: 1000000}}]
   with: {Resources: [{ResourceType: 2, ResourceName: $me, Configs: [{Name: retention.ms, ConfigOperation: 0, Value: "1000"}]}]}
   values: {Resources.Configs.ConfigOperation: [1, 2, 3]}
-  leave:  # Kafka's controller resigns over them, and everybody waits for the next one
+  leave:  # These make Kafka's controller resign, which stalls all test cases until the next election.
     - Resources.Configs.ConfigOperation=-2
     - Resources.Configs.ConfigOperation=-1
     - Resources.Configs.ConfigOperation=127

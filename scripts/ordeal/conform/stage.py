@@ -1,4 +1,4 @@
-"""What conversations find in a cluster: internal topics that serve, and one topic with records that all of them may read."""
+"""Prepares a cluster for the test cases: it loads the internal topics and fills one topic that all cases may read."""
 
 import contextlib
 import re
@@ -15,9 +15,9 @@ from ordeal.kafka.primitives import Malformed
 
 TOPIC, PARTITIONS, RECORDS = "stage", 2, 10
 READY_S, PAUSE_S = 60.0, 0.02
-FINAL = {-1, 17, 29, 31, 35, 36, 40, 42, 44}  # errors that no waiting mends
-PROBES = 16  # names, so that each partition of an internal topic is asked through one of them
-STAMP = 1_700_000_000_000  # of the first record; the others follow by a second each
+NOT_RETRIABLE = {-1, 17, 29, 31, 35, 36, 40, 42, 44}  # errors that a retry cannot fix
+PROBES = 16  # enough names to reach every partition of an internal topic
+STAMP = 1_700_000_000_000  # the timestamp of the first record; later ones are a second apart
 
 
 def offered(cluster: Cluster) -> dict[int, schema.Range]:
@@ -25,42 +25,42 @@ def offered(cluster: Cluster) -> dict[int, schema.Range]:
 
 
 class NotReady(Exception):
-    """What conversations need could not be made."""
+    """The cluster could not be prepared."""
 
 
 class Stage:
     def __init__(self, cluster: Cluster, offered: dict[int, schema.Range]):
         self._cluster, self._offered = cluster, offered
-        self.run = "" if cluster.ours else secrets.token_hex(3)  # sets this run's names apart in a cluster that is not new
+        self.run = "" if cluster.ours else secrets.token_hex(3)  # makes this run's names unique in an existing cluster
         self.topic = TOPIC + self.run
-        self.topic_id = ""  # empty without the topic, and then
-        self.missing = ""  # says why
+        self.topic_id = ""  # empty if the topic could not be created
+        self.missing = ""  # why the topic could not be created
         self._link: Connection
 
-    def build(self) -> None:
-        """Internal topics are made by the first who asks, and each of their partitions has to be loaded."""
+    def _load_internal_topics(self) -> None:
+        """Triggers the creation of the internal topics, and waits until each of their partitions is loaded."""
         for number in range(PROBES):
             name = f"warm-{number}{self.run}"
-            self._ask("FindCoordinator", 3, {"Key": name, "KeyType": 0})
-            self._ask("FindCoordinator", 3, {"Key": name, "KeyType": 1})
+            self._request("FindCoordinator", 3, {"Key": name, "KeyType": 0})
+            self._request("FindCoordinator", 3, {"Key": name, "KeyType": 1})
             if len(self._cluster.brokers) == 1:
-                self._ask("OffsetFetch", 7, {"GroupId": name, "Topics": None})
-                self._ask("InitProducerId", 4, {"TransactionalId": name, "TransactionTimeoutMs": 60000})
+                self._request("OffsetFetch", 7, {"GroupId": name, "Topics": None})
+                self._request("InitProducerId", 4, {"TransactionalId": name, "TransactionTimeoutMs": 60000})
 
     def _set_minimum(self) -> None:
-        """A new Kafka cluster does this by itself, and every answer about a topic's settings would differ by that."""
+        """A new Kafka cluster sets this default itself. Without it, every response with topic settings would differ."""
         if self._cluster.ours and len(self._cluster.brokers) == 1:
             for_all = {"ResourceType": 4, "ResourceName": "", "Configs": [{"Name": "min.insync.replicas", "Value": "1"}]}
-            self._ask("IncrementalAlterConfigs", 1, {"Resources": [for_all]})
+            self._request("IncrementalAlterConfigs", 1, {"Resources": [for_all]})
 
-    def furnish(self) -> None:
-        """What cannot be made shows in the conversations that need it; the others are held all the same."""
-        self._tried(self.build)
-        self._tried(self._set_minimum)
-        self.missing = self._tried(self._furnish)
+    def prepare(self) -> None:
+        """Prepares the cluster. A failure affects only the test cases that need the missing part."""
+        self._attempt(self._load_internal_topics)
+        self._attempt(self._set_minimum)
+        self.missing = self._attempt(self._create_topic)
 
-    def _tried(self, work: Callable[[], None]) -> str:
-        """On a connection of its own; what went wrong, if anything."""
+    def _attempt(self, work: Callable[[], None]) -> str:
+        """Runs `work` on a new connection, and returns the error message or an empty string."""
         try:
             with contextlib.closing(Connection(self._cluster.connect(min(self._cluster.brokers)))) as self._link:
                 work()
@@ -68,46 +68,46 @@ class Stage:
             return str(error) or type(error).__name__
         return ""
 
-    def _furnish(self) -> None:
+    def _create_topic(self) -> None:
         described = {"Name": self.topic, "NumPartitions": PARTITIONS, "ReplicationFactor": len(self._cluster.brokers)}
         described["Configs"] = [{"Name": "retention.ms", "Value": "-1"}]  # its records are years old
-        made = self._ask("CreateTopics", 7, {"timeoutMs": 10000, "Topics": [described]})
-        if len(self._cluster.brokers) == 1:  # of several nobody knows here who leads it
+        made = self._request("CreateTopics", 7, {"timeoutMs": 10000, "Topics": [described]})
+        if len(self._cluster.brokers) == 1:  # with several brokers, the leader is not known here
             for partition in range(PARTITIONS):
                 records = [{"Key": f"k{n}", "Value": f"v{n}", "Timestamp": STAMP + 1000 * n} for n in range(RECORDS)]
                 for batch in ({"Records": records[: RECORDS // 2]}, {"Records": records[RECORDS // 2 :]}):
                     data = [{"Name": self.topic, "PartitionData": [{"Index": partition, "Records": batch}]}]
-                    self._ask("Produce", 9, {"Acks": -1, "TimeoutMs": 10000, "TopicData": data})
+                    self._request("Produce", 9, {"Acks": -1, "TimeoutMs": 10000, "TopicData": data})
         self.topic_id = made["Topics"][0].get("TopicId", raw.ZERO_ID)
         self.spread(self.topic)
 
     def spread(self, topic: str) -> None:
-        """Waits until every broker knows the topic, but for those that are down."""
+        """Waits until every running broker knows the topic."""
         for node in self._cluster.brokers if len(self._cluster.brokers) > 1 else ():
             try:
                 link = Connection(self._cluster.connect(node))
             except OSError:
                 continue
             try:
-                self.asked(link, "Metadata", 9, {"Topics": [{"Name": topic}], "AllowAutoTopicCreation": False})
+                self.request_until_success(link, "Metadata", 9, {"Topics": [{"Name": topic}], "AllowAutoTopicCreation": False})
             finally:
                 link.close()
 
     def close(self) -> str:
-        """Leaves no topic behind in a cluster that goes on; else says why."""
-        return self._tried(self._delete_topics) if self.run else ""
+        """Deletes this run's topics from an external cluster, and returns the error message or an empty string."""
+        return self._attempt(self._delete_topics) if self.run else ""
 
     def _delete_topics(self) -> None:
-        topics = self._ask("Metadata", 1, {"Topics": None})["Topics"]
+        topics = self._request("Metadata", 1, {"Topics": None})["Topics"]
         names = [row["Name"] for row in topics if row["Name"] == self.topic or re.search(rf"c[0-9a-f]{{11}}{self.run}", row["Name"])]
         if names:
-            self._ask("DeleteTopics", 4, {"TopicNames": names, "TimeoutMs": 60000})
+            self._request("DeleteTopics", 4, {"TopicNames": names, "TimeoutMs": 60000})
 
-    def _ask(self, name: str, version: int, values: codec.Values) -> codec.Values:
-        return self.asked(self._link, name, version, values)
+    def _request(self, name: str, version: int, values: codec.Values) -> codec.Values:
+        return self.request_until_success(self._link, name, version, values)
 
-    def asked(self, link: Connection, name: str, version: int, values: codec.Values) -> codec.Values:
-        """Asks until there is no error; at an older version than the wanted one, if the broker has no newer."""
+    def request_until_success(self, link: Connection, name: str, version: int, values: codec.Values) -> codec.Values:
+        """Retries the request until it succeeds. It uses an older version if the broker does not support the given one."""
         api, until = schema.find(name), time.monotonic() + READY_S
         there = self._offered.get(api.key, schema.NONE)
         version = min(version, there.last)
@@ -115,16 +115,16 @@ class Stage:
             raise NotReady(f"the broker does not serve {name}")
         while True:
             link.send(api, version, codec.encode(api.request, version, values))
-            answer = link.receive(READY_S)
-            if not (errors := error_codes(answer) - {0}):
-                return answer
-            if time.monotonic() > until or errors & FINAL:
-                raise NotReady(f"{name} is answered with error {min(errors)}")
+            response = link.receive(READY_S)
+            if not (errors := error_codes(response) - {0}):
+                return response
+            if time.monotonic() > until or errors & NOT_RETRIABLE:
+                raise NotReady(f"{name} failed with error {min(errors)}")
             time.sleep(PAUSE_S)
 
 
 def error_codes(values: Any) -> set[int]:
-    """Every error code in an answer."""
+    """Returns all error codes in a response."""
     if isinstance(values, dict):
         own = {values["ErrorCode"]} if "ErrorCode" in values else set()
         return own.union(*(error_codes(v) for v in values.values() if isinstance(v, (dict, list))))

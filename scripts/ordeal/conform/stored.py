@@ -1,18 +1,18 @@
-"""Apache Kafka's answers as they were recorded, so that a comparison needs no Java."""
+"""Stores Apache Kafka's recorded responses, so that a comparison does not need Java."""
 
 import json
 import lzma
 from pathlib import Path
 from typing import Any
 
-from ordeal.conform.conversation import Conversation
+from ordeal.conform.cases import Case
 from ordeal.errors import OrdealError
 
 FILE = Path(__file__).with_name("kafka.jsonl.xz")
 
 
 class Stored:
-    """The first line says which Kafka answered, each further one is a conversation: its name, its digest, and the outcomes."""
+    """The first line of the file has the Kafka version. Each later line has the name, digest and outcomes of one test case."""
 
     def __init__(self, path: Path = FILE):
         self._path = path
@@ -27,20 +27,22 @@ class Stored:
                     name, digest, outcomes = json.loads(line)
                     self._rows[name] = digest, outcomes
         except (OSError, lzma.LZMAError, ValueError, KeyError) as error:
-            raise OrdealError(f"Kafka's recorded answers cannot be read: {error}", "./ordeal conform --record asks Kafka anew") from error
+            raise OrdealError(
+                f"the recorded Kafka responses cannot be read: {error}", "./ordeal conform --record records them again"
+            ) from error
         return self
 
-    def find(self, conversation: Conversation) -> list[dict[str, Any]] | None:
-        """None if Kafka was never asked this."""
-        digest, outcomes = self._rows.get(conversation.name, ("", None))
-        return outcomes if digest == conversation.digest else None
+    def find(self, case: Case) -> list[dict[str, Any]] | None:
+        """Returns the recorded outcomes, or None if this exact test case was never recorded."""
+        digest, outcomes = self._rows.get(case.name, ("", None))
+        return outcomes if digest == case.digest else None
 
-    def take(self, version: str, answers: dict[str, tuple[str, list[dict[str, Any]]]]) -> None:
-        """In the place of what it has of these conversations."""
-        self.version, self._rows = version, self._rows | answers
+    def take(self, version: str, responses: dict[str, tuple[str, list[dict[str, Any]]]]) -> None:
+        """Replaces the outcomes of the given test cases."""
+        self.version, self._rows = version, self._rows | responses
 
     def keep(self, known: set[str]) -> None:
-        """Writes the file, without conversations that are not `known` any more."""
+        """Writes the file, omitting test cases that are no longer in `known`."""
         lines = [{"version": self.version}, *([name, *row] for name, row in sorted(self._rows.items()) if name in known)]
         fresh = self._path.with_suffix(".new")
         with lzma.open(fresh, "wt", preset=9) as file:

@@ -1,4 +1,4 @@
-"""Our broker's answers beside Apache Kafka's recorded ones, and whether the comparison sees a single changed field."""
+"""Compares our broker's responses with Apache Kafka's, and tests that the comparison detects a single changed field."""
 
 import contextlib
 import json
@@ -9,7 +9,7 @@ import pytest
 from harness import ordeal
 from proxy import Proxy
 
-from ordeal.conform import compare, conversation, generated, hold, roles, stage, stored
+from ordeal.conform import cases, compare, execution, generated, roles, stage, stored
 from ordeal.conform.cluster import Started
 from ordeal.kafka import codec, schema
 from ordeal.kafka.primitives import Malformed
@@ -18,27 +18,27 @@ from ordeal.terminal import Terminal
 SERVED = 55  # APIs
 
 
-def unexcused(told):
-    found = (d for d in told["differences"] if not d["excused"])
+def unexpected(result):
+    found = (d for d in result["differences"] if not d["excused"])
     return "\n".join(f"{d['conversation']} {d['step']}.{d['field']}: recorded {d['kafka']}, now {d['other']}" for d in found)[:8000]
 
 
-def test_answers_are_kafkas_but_for_what_is_known(tmp_path):
+def test_responses_match_kafkas_except_for_the_known_differences(tmp_path):
     done = ordeal(tmp_path, "conform", "--json", "--junit", str(tmp_path / "junit.xml"))
-    told = json.loads(done.stdout)
-    assert not unexcused(told)
-    assert not told["unneeded"], "take them out of known.yaml, then: ./ordeal conform --document"
+    result = json.loads(done.stdout)
+    assert not unexpected(result)
+    assert not result["unneeded"], "take them out of known.yaml, then: ./ordeal conform --document"
     assert done.returncode == 0, done.stderr[-3000:]
-    served = [row for row in told["apis"].values() if row["equal"]]
+    served = [row for row in result["apis"].values() if row["equal"]]
     assert len(served) == SERVED and not any(row["lacking"] for row in served)
     assert sum(row["equal"] for row in served) >= 2000
     assert (tmp_path / "junit.xml").read_text().count("<testcase") > 2000
 
 
 @pytest.mark.long
-def test_kafka_asked_afresh_answers_as_our_broker_does(tmp_path):
+def test_a_live_kafka_responds_as_our_broker_does(tmp_path):
     done = ordeal(tmp_path, "conform", "--fresh", "--json")
-    assert not unexcused(json.loads(done.stdout))
+    assert not unexpected(json.loads(done.stdout))
     assert done.returncode == 0, done.stderr[-3000:]
 
 
@@ -47,37 +47,37 @@ def place(tmp_path_factory):
     with Started("ordeal", 1, {}, tmp_path_factory.mktemp("conform") / "cluster", Terminal()) as cluster:
         offered = stage.offered(cluster)
         there = stage.Stage(cluster, offered)
-        there.furnish()
+        there.prepare()
         yield cluster, there, offered
 
 
 def leaves(values, path=()):
-    """Every plain value of a decoded answer, by its place."""
+    """Returns every scalar of a decoded response, by its path."""
     if not isinstance(values, (dict, list)):
         return {path: values}
     inner = values.items() if isinstance(values, dict) else enumerate(values)
     return {at: leaf for name, value in inner for at, leaf in leaves(value, (*path, name)).items()}
 
 
-def test_every_version_of_every_api_has_a_successful_answer_with_data(place):
+def test_every_version_of_every_api_has_a_successful_response_with_data(place):
     _, _, offered = place
     wanted = {(api.name, v) for api in schema.apis().values() for v in api.versions if v in offered.get(api.key, schema.NONE)}
     recorded = stored.Stored().load()
-    for one in [*conversation.written(), *generated.everything()]:
-        for number, outcome in zip(one.answered(), recorded.find(one) or ()):
-            step, answer = one.steps[number - 1], outcome.get("answer")
-            if step.api and answer and (step.api.name, step.version) in wanted:
-                lists = [value for value in answer.values() if isinstance(value, list)]
-                errors = [code for at, code in leaves(answer).items() if str(at[-1]).endswith("ErrorCode")]
+    for one in [*cases.written(), *generated.everything()]:
+        for number, outcome in zip(one.steps_with_outcome(), recorded.find(one) or ()):
+            step, response = one.steps[number - 1], outcome.get("answer")
+            if step.api and response and (step.api.name, step.version) in wanted:
+                lists = [value for value in response.values() if isinstance(value, list)]
+                errors = [code for at, code in leaves(response).items() if str(at[-1]).endswith("ErrorCode")]
                 if not any(errors) and (any(lists) or not lists):
                     wanted.remove((step.api.name, step.version))
     assert not wanted
 
 
 class OneField:
-    """Flips a bit in the first answer of an API: the first from `share` of its length on that changes exactly one field."""
+    """Flips one bit in the first response of an API: the first bit after `share` of its length that changes exactly one field."""
 
-    # Ids, texts and times may be any the first time that they are seen.
+    # Ids, texts and timestamps can have any value when they first occur.
     FREE = {*roles.TEXTS, *roles.NUMBERED, *roles.MEASURED, *roles.OF_QUORUM, *roles.TIMES, "TopicId", "ReplicaDirectoryId"}
 
     def __init__(self, api, share):
@@ -87,7 +87,7 @@ class OneField:
         if api.name != self.api or self.changed:
             return body
         before, start = leaves(codec.decode(api.response, version, body)), int(self.share * len(body))
-        of_all = api.name in ("ListGroups", "ListTransactions", "ListConfigResources")  # entries of other conversations do not count
+        of_all = api.name in ("ListGroups", "ListTransactions", "ListConfigResources")  # entries of other test cases are ignored
         for at in [*range(0 if of_all else start, len(body)), *range(start)]:
             other = body[:at] + bytes([body[at] ^ 1]) + body[at + 1 :]
             with contextlib.suppress(Malformed):
@@ -99,7 +99,7 @@ class OneField:
         return body
 
 
-def test_a_proxy_that_changes_one_field_is_found_out_each_time_in_every_api(place, monkeypatch):
+def test_a_proxy_that_changes_one_field_is_detected_in_every_api(place, monkeypatch):
     cluster, there, offered = place
     plain = {c.api: c for c in generated.everything() if "/plain@" in c.name and schema.find(c.api).key in offered}
     assert len(plain) == SERVED
@@ -109,12 +109,12 @@ def test_a_proxy_that_changes_one_field_is_found_out_each_time_in_every_api(plac
 
         def through(one, change, mark):
             proxy.change = change
-            return hold.held(replace(one, name=f"{one.name}#{mark}"), cluster, there)
+            return execution.run(replace(one, name=f"{one.name}#{mark}"), cluster, there)
 
-        for name, whole in plain.items():
-            last = next(n for n, step in enumerate(whole.steps) if step.api and step.api.name == name)
-            compared = replace(whole.steps[last], options=whole.steps[last].options | {"given": False})  # even if it only prepares
-            one = replace(whole, steps=[*whole.steps[:last], compared])
+        for name, complete in plain.items():
+            last = next(n for n, step in enumerate(complete.steps) if step.api and step.api.name == name)
+            compared = replace(complete.steps[last], options=complete.steps[last].options | {"given": False})  # even if it only prepares
+            one = replace(complete, steps=[*complete.steps[:last], compared])
             usual = through(one, OneField(None, 0), "usual")
             assert not compare.differences(one, usual, through(one, OneField(None, 0), "again")), name
             for share in (0, 0.3, 0.6, 0.9):

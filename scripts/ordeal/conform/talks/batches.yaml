@@ -1,9 +1,9 @@
-# Batches in which one thing is wrong: what a broken client or network sends. Kafka's clients repeat some codes for ever, so these matter.
+# Record batches with one defect each, as a faulty client or network sends them. The error codes matter because clients retry some forever.
 
 base-offset:
   about: Produce
   versions: 3,9,13
-  why: The base offset that a client sends is 0.
+  why: A client must send 0 as the base offset.
   steps:
     - topic: $me
     - Produce: {Acks: -1, TimeoutMs: 5000, TopicData: [{Name: $me, TopicId: $id, PartitionData: [{Index: 0, Records: {BaseOffset: 3, Records: [{Key: a, Value: a, Timestamp: 1700000000000}, {Key: b, Value: b, Timestamp: 1700000000000}]}}]}]}

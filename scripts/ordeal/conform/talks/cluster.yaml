@@ -1,10 +1,10 @@
-# Three brokers: who answers for whom, and what a failover changes. Replicas are placed by hand, so that the first one leads.
+# Three brokers: which broker handles a request, and what a failover changes. Replicas are assigned explicitly, so the first one leads.
 
 asked-of-a-follower:
   about: Produce
   versions: 3,9,13
   nodes: 3
-  why: It says who leads, where the answer has room for that.
+  why: The response names the leader in the versions that have a field for it.
   steps:
     - &make
       CreateTopics: {timeoutMs: 5000, Topics: [{Name: $me, NumPartitions: -1, ReplicationFactor: -1, Assignments: [{PartitionIndex: 0, BrokerIds: [$n1, $n2, $n3]}]}]}
@@ -43,7 +43,7 @@ read-from-a-follower:
 producers-known-to-a-follower:
   about: DescribeProducers
   nodes: 3
-  why: The tool that looks for hanging transactions asks each broker for what it has.
+  why: The tool that finds hanging transactions queries every broker.
   steps:
     - *make
     - *everywhere
@@ -133,7 +133,7 @@ leader-killed:
   about: Metadata
   versions: 9
   nodes: 3
-  why: The next replica leads, one epoch later, and the records are there.
+  why: The next replica becomes leader with the next epoch, and it has the records.
   steps:
     - *make
     - *everywhere
@@ -179,7 +179,7 @@ too-few-in-sync:
       version: 9
       until: {Topics.0.Partitions.0.IsrNodes: [$n1, $n2]}
       patience: 40
-    - wait: 1  # Kafka tells clients of a change before its partitions know
+    - wait: 1  # Kafka reports a change to clients before its partitions have applied it.
     - Produce: &one {Acks: -1, TimeoutMs: 5000, TopicData: [{Name: $me, PartitionData: [{Index: 0, Records: {Records: [{Value: a}]}}]}]}
     - Produce: {Acks: 1, TimeoutMs: 5000, TopicData: [{Name: $me, PartitionData: [{Index: 0, Records: {Records: [{Value: a}]}}]}]}
     - start: $n3
@@ -191,7 +191,7 @@ elections:
   about: ElectLeaders
   versions: 2
   nodes: 3
-  why: Three partitions prefer a broker that is lost, and a fourth has no other.
+  why: The failed broker is the preferred leader of three partitions and the only replica of a fourth.
   steps:
     - CreateTopics:
         timeoutMs: 5000

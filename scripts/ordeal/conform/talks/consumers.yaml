@@ -1,8 +1,8 @@
-# Groups by the consumer protocol (KIP-848). The assignor is `range`, by which both brokers have to deal alike.
+# Groups that use the consumer protocol (KIP-848). They use the `range` assignor, so both brokers must compute the same assignment.
 
 a-member-joins-and-leaves:
   about: ConsumerGroupHeartbeat
-  why: An assignment comes with the first answer, and again only to who says everything.
+  why: The first response has the assignment, which is sent again only in response to a full request.
   steps:
     - &eager
       IncrementalAlterConfigs: {Resources: [{ResourceType: 32, ResourceName: $me, Configs: [{Name: consumer.assignment.interval.ms, ConfigOperation: 0, Value: "0"}]}]}
@@ -24,7 +24,7 @@ a-member-joins-and-leaves:
 
 a-partition-changes-hands:
   about: ConsumerGroupHeartbeat
-  why: It is given to the second member only once the first has said that it has let go.
+  why: A partition is assigned to the second member only after the first has reported that it revoked it.
   steps:
     - *eager
     - settle: true
@@ -44,7 +44,7 @@ a-partition-changes-hands:
 
 epochs-that-are-not-its-own:
   about: ConsumerGroupHeartbeat
-  why: The epoch before is taken from a member that has nothing more than it may have; 0 always is.
+  why: The previous epoch is accepted from a member that owns only partitions assigned to it. Epoch 0 is always accepted.
   steps:
     - *eager
     - settle: true
@@ -63,7 +63,7 @@ epochs-that-are-not-its-own:
 too-slow-to-let-go:
   about: ConsumerGroupHeartbeat
   versions: 1
-  why: Heartbeats do not keep a member whose rebalance timeout is over.
+  why: Heartbeats do not keep a member in the group after its rebalance timeout has expired.
   steps:
     - *eager
     - settle: true
@@ -77,7 +77,7 @@ too-slow-to-let-go:
 assignments-are-put-off:
   about: ConsumerGroupHeartbeat
   versions: 1
-  why: Within the group's assignment interval a newcomer gets nothing, but who unsubscribes loses what it had.
+  why: Within the group's assignment interval a new member gets no partitions, but a member that unsubscribes loses its partitions.
   steps:
     - IncrementalAlterConfigs: {Resources: [{ResourceType: 32, ResourceName: $me, Configs: [{Name: consumer.assignment.interval.ms, ConfigOperation: 0, Value: "15000"},
                                                                                           {Name: consumer.heartbeat.interval.ms, ConfigOperation: 0, Value: "7000"}]}]}
@@ -109,7 +109,7 @@ a-topic-comes-and-grows:
 by-a-pattern:
   about: ConsumerGroupHeartbeat
   versions: 1
-  why: It has to match the whole name.
+  why: The pattern must match the entire topic name.
   steps:
     - *eager
     - topic: $me
@@ -125,7 +125,7 @@ by-a-pattern:
 
 a-static-member-is-succeeded:
   about: ConsumerGroupHeartbeat
-  why: Only once it has left, and then without a new epoch.
+  why: A static member can be replaced only after it has left, and the epoch does not change.
   steps:
     - *eager
     - settle: true
@@ -144,7 +144,7 @@ a-static-member-is-succeeded:
 commits-by-epoch:
   about: OffsetCommit
   versions: 8-
-  why: An epoch that is over counts for what the member has had ever since (KIP-1251).
+  why: An old epoch is valid for the partitions that the member has owned since that epoch (KIP-1251).
   steps:
     - *eager
     - settle: true
@@ -174,7 +174,7 @@ offsets-are-asked-by-epoch:
 tools-of-classic-groups:
   about: DescribeGroups
   versions: 5-
-  why: They do not describe a consumer group, and delete it only when it is empty.
+  why: The classic APIs do not describe a consumer group, and delete it only when it is empty.
   steps:
     - *a-joins
     - DescribeGroups: {Groups: [$me]}
@@ -188,7 +188,7 @@ tools-of-classic-groups:
 
 upgrade-and-downgrade:
   about: ConsumerGroupDescribe
-  why: A classic member stays while one of the consumer protocol comes and goes.
+  why: A classic member stays in the group while a member that uses the consumer protocol joins and leaves.
   steps:
     - *eager
     - settle: true
@@ -226,7 +226,7 @@ no-upgrade-of-other-protocols:
 an-empty-group-changes-its-protocol:
   about: ConsumerGroupHeartbeat
   versions: 1
-  why: Its offsets stay.
+  why: The group's committed offsets are preserved.
   steps:
     - OffsetCommit: {GroupId: $me, GenerationIdOrMemberEpoch: -1, Topics: *of-0}
     - *a-joins

@@ -1,4 +1,4 @@
-# Reading: sessions, limits, waits, epochs.
+# Fetching: sessions, limits, waits and epochs.
 
 from-the-middle-of-a-batch:
   about: Fetch
@@ -15,7 +15,7 @@ at-the-end:
 small-limits:
   about: Fetch
   versions: 4,11,12,18
-  why: The first batch always comes whole, so that a consumer gets on.
+  why: The first batch is always returned in full, so that a consumer can make progress.
   steps:
     - Fetch: {MaxWaitMs: 500, MinBytes: 1, MaxBytes: 10, Topics: &both [{Topic: $stage, TopicId: $stage_id, Partitions: [{Partition: 0, FetchOffset: 0, PartitionMaxBytes: 10}, {Partition: 1, FetchOffset: 0, PartitionMaxBytes: 10}]}]}
     - Fetch: {MaxWaitMs: 500, MinBytes: 1, MaxBytes: 100000, Topics: *both}
@@ -23,7 +23,7 @@ small-limits:
 data-enough-does-not-wait:
   about: Fetch
   versions: 4,12,18
-  why: What is there is more than the request may carry, so nothing is left to wait for.
+  why: More data is available than the response may carry, so the broker does not wait.
   steps:
     - Fetch: {MaxWaitMs: 8000, MinBytes: 1000, MaxBytes: 200, Topics: [{Topic: $stage, TopicId: $stage_id, Partitions: [{Partition: 0, FetchOffset: 0, PartitionMaxBytes: 100000}]}]}
       within: 2
@@ -31,7 +31,7 @@ data-enough-does-not-wait:
 session:
   about: Fetch
   versions: 7-
-  why: An incremental fetch names only what has changed, and answers only that.
+  why: An incremental fetch and its response include only the partitions that have changed.
   steps:
     - Fetch: {MaxWaitMs: 50, MinBytes: 0, MaxBytes: 100000, SessionId: 0, SessionEpoch: 0, Topics: &end [{Topic: $stage, TopicId: $stage_id, Partitions: [{Partition: 0, FetchOffset: 10, PartitionMaxBytes: 100000}]}]}
       keep: {session: SessionId}
@@ -68,7 +68,7 @@ deleted-topic:
 session-changes-to-ids:
   about: Fetch
   versions: 13-
-  why: A session names its topics in one way.
+  why: A session identifies its topics either by name or by id.
   steps:
     - Fetch: {MinBytes: 0, MaxBytes: 100000, SessionId: 0, SessionEpoch: 0, Topics: *end}
       version: 12
@@ -110,6 +110,6 @@ zstd-for-an-old-client:
 past-the-end-of-its-epoch:
   about: Fetch
   versions: 12-
-  why: A consumer that has read what the log does not have is told where the two part.
+  why: A consumer that has read records that the log does not have gets the point of divergence.
   steps:
     - Fetch: {MinBytes: 0, MaxBytes: 100000, Topics: [{Topic: $stage, TopicId: $stage_id, Partitions: [{Partition: 0, LastFetchedEpoch: 0, FetchOffset: 15, PartitionMaxBytes: 100000}]}]}

@@ -1,8 +1,8 @@
-# Consumer groups by the classic protocol.
+# Consumer groups that use the classic protocol.
 
 first-join-is-told-its-id:
   about: JoinGroup
-  why: Since version 4 a member has to know its id before it counts.
+  why: Since version 4, a member must obtain its id before it can join.
   steps:
     - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 9000, ProtocolType: consumer, Protocols: &range [{Name: range, Metadata: meta}]}
       keep: {member: MemberId}
@@ -11,7 +11,7 @@ first-join-is-told-its-id:
 two-members:
   about: JoinGroup
   versions: 3,5,9
-  why: The second one starts a new generation, and the leader hears of both.
+  why: The second member starts a new generation, and the leader receives both members.
   steps:
     - &joins
       JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 5000, ProtocolType: consumer, Protocols: *range}
@@ -34,7 +34,7 @@ two-members:
 static-member-returns:
   about: JoinGroup
   versions: 5-
-  why: A static member that comes back in time changes nothing, whatever it subscribes to now.
+  why: A static member that rejoins in time causes no rebalance, even with a different subscription.
   steps:
     - &static
       JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 9000, GroupInstanceId: one, ProtocolType: consumer, Protocols: [{Name: range, Metadata: "hex:000000000001000161ffffffff"}]}
@@ -73,7 +73,7 @@ heartbeat-before-the-assignment:
 
 sync-again:
   about: SyncGroup
-  why: A member that asks again gets its assignment again.
+  why: A member that repeats the request gets the same assignment.
   steps:
     - *joins
     - SyncGroup: {GroupId: $me, GenerationId: 1, MemberId: $first, ProtocolType: consumer, ProtocolName: range, Assignments: [{MemberId: $first, Assignment: all}]}
@@ -93,7 +93,7 @@ described-and-listed:
 replaced-instance:
   about: SyncGroup
   versions: 3-
-  why: Whatever a static member says under the id that it had before is fenced.
+  why: Every request from a static member with its previous member id is fenced.
   steps:
     - *static
     - SyncGroup: {GroupId: $me, GenerationId: 1, MemberId: $first, GroupInstanceId: one, ProtocolType: consumer, ProtocolName: range}
@@ -120,7 +120,7 @@ sync-during-a-rebalance:
 
 offsets-of-another-protocol:
   about: OffsetDelete
-  why: Nobody knows what its members read.
+  why: The coordinator cannot know which topics the group's members consume.
   steps:
     - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 5000, ProtocolType: connect, Protocols: *range}
       version: 3

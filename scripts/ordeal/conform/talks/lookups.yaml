@@ -1,4 +1,4 @@
-# Offsets by time, of logs with transactions in them.
+# Offset lookups by timestamp, in logs that contain transactions.
 
 by-time:
   about: ListOffsets
@@ -8,7 +8,7 @@ by-time:
 markers-have-no-time:
   about: ListOffsets
   versions: 1-
-  why: The end of a transaction is no record, so nobody finds it by its time.
+  why: A transaction marker is not a record, so a lookup by timestamp does not find it.
   steps:
     - topic: $me
     - InitProducerId: {TransactionalId: $me, TransactionTimeoutMs: 60000}

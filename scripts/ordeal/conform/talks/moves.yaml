@@ -1,9 +1,9 @@
-# Replicas that move, and readers nearby.
+# Partition reassignment and follower fetching.
 
 replace-the-leader:
   about: AlterPartitionReassignments
   nodes: 3
-  why: The records go with the partition, and the leader epoch grows once.
+  why: The records move with the partition, and the leader epoch increases once.
   steps:
     - &make
       CreateTopics: {timeoutMs: 5000, Topics: [{Name: $me, NumPartitions: -1, ReplicationFactor: -1, Assignments: [{PartitionIndex: 0, BrokerIds: [$n1, $n2]}]}]}
@@ -35,7 +35,7 @@ reorder-shrink-and-grow:
   about: AlterPartitionReassignments
   versions: 1
   nodes: 3
-  why: Another order elects nobody, only a replica that leaves costs an epoch, and the number of replicas can be held.
+  why: Reordering replicas causes no election, only removing a replica increases the epoch, and a request can forbid a change of the replication factor.
   steps:
     - *make
     - *served
@@ -55,7 +55,7 @@ reorder-shrink-and-grow:
 list-and-cancel:
   about: ListPartitionReassignments
   nodes: 3
-  why: A move to a broker that is down stays open until it is cancelled.
+  why: A reassignment to a broker that is down stays in progress until it is cancelled.
   steps:
     - *make
     - *served
@@ -74,7 +74,7 @@ list-and-cancel:
 
 to-the-one-directory:
   about: AlterReplicaLogDirs
-  why: A replica is where it is asked to be already; a partition that is nowhere is unknown.
+  why: Moving a replica to its current directory succeeds, and a partition that does not exist is reported as unknown.
   steps:
     - topic: $me
     - DescribeLogDirs: {Topics: [{Topic: $me, Partitions: [0]}]}
@@ -88,7 +88,7 @@ sent-to-the-rack:
   versions: 11-
   nodes: 3
   own: true
-  why: The leader names the follower in the consumer's rack, and no records; it serves its own rack, one without a replica, and what no follower has.
+  why: The leader returns the follower in the consumer's rack, without records. It serves the fetch itself for its own rack, for a rack without a replica, and for offsets that no follower has.
   steps:
     - CreateTopics: {timeoutMs: 5000, Topics: [{Name: $me, NumPartitions: -1, ReplicationFactor: -1, Assignments: [{PartitionIndex: 0, BrokerIds: [$n1, $n2]}]}]}
       version: 7

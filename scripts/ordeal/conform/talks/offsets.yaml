@@ -1,4 +1,4 @@
-# What groups commit, what becomes of it, and who may.
+# Offset commits: who may commit, and what happens to committed offsets.
 
 commit-and-fetch:
   about: OffsetCommit
@@ -10,7 +10,7 @@ commit-and-fetch:
 
 commit-for-an-unknown-partition:
   about: OffsetCommit
-  why: Nothing can be read there, so a client that commits it has a mistake that it should hear of.
+  why: Nothing can be read there, so the commit is a client bug and must be reported.
   steps:
     - OffsetCommit: {GroupId: $me, Topics: [{Name: $stage, TopicId: $stage_id, Partitions: [{PartitionIndex: 7, CommittedOffset: 5}, {PartitionIndex: 0, CommittedOffset: 6}]}]}
     - OffsetFetch: {GroupId: $me, Topics: null}
@@ -23,7 +23,7 @@ commit-with-a-generation-of-no-group:
 
 commit-as-a-member:
   about: OffsetCommit
-  why: The right generation commits; an old one, a future one and a stranger do not.
+  why: The current generation can commit. An older generation, a future one and an unknown member cannot.
   steps:
     - &join
       JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 9000, ProtocolType: consumer, Protocols: [{Name: range, Metadata: meta}]}
@@ -68,7 +68,7 @@ delete-for-an-unknown-partition:
 
 delete-while-subscribed:
   about: OffsetDelete
-  why: A consumer's own protocol says which topics it reads; their offsets stay.
+  why: A consumer's subscription names the topics that it reads, and their offsets cannot be deleted.
   steps:
     - JoinGroup: {GroupId: $me, SessionTimeoutMs: 10000, RebalanceTimeoutMs: 9000, ProtocolType: consumer, Protocols: [{Name: range, Metadata: "hex:0000000000010005737461676500000000"}]}
       version: 3

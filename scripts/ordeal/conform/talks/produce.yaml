@@ -1,9 +1,9 @@
-# Record batches, sound and damaged.
+# Valid and corrupt record batches.
 
 repeated-and-skipped-sequences:
   about: Produce
   versions: 3,9,13
-  why: A repeated batch gets the answer of its first copy; a gap is refused.
+  why: A duplicate batch gets the same response as the original, and a sequence gap is rejected.
   steps:
     - topic: $me
     - &first
@@ -26,7 +26,7 @@ unknown-producer-begins-late:
 
 transactional-without-an-id:
   about: Produce
-  why: A batch of a transaction that names none can never be committed.
+  why: A transactional batch without a transactional id can never be committed.
   steps:
     - topic: $me
     - Produce: {Acks: -1, TimeoutMs: 5000, TopicData: [{Name: $me, TopicId: $id, PartitionData: [{Index: 0, Records: {Transactional: true, ProducerId: 790002, ProducerEpoch: 0, BaseSequence: 0, Records: [{Value: a}]}}]}]}
@@ -47,7 +47,7 @@ two-partitions-one-unknown:
 no-acknowledgement:
   about: Produce
   versions: 3,9,13
-  why: With acks=0 the next answer on the connection is that to the next request.
+  why: With acks=0 there is no response, so the next response on the connection belongs to the next request.
   steps:
     - topic: $me
     - Produce: {Acks: 0, TimeoutMs: 5000, TopicData: [{Name: $me, TopicId: $id, PartitionData: [{Index: 0, Records: {Records: [{Value: a}]}}]}]}
@@ -98,6 +98,6 @@ to-an-internal-topic:
 refused-without-an-acknowledgement:
   about: Produce
   versions: 3,9,13
-  why: Only a closed connection can tell the client.
+  why: The broker can report the error only by closing the connection.
   steps:
     - Produce: {Acks: 0, TimeoutMs: 5000, TopicData: [{Name: $stage, TopicId: $stage_id, PartitionData: [{Index: 7, Records: {Records: [{Value: a}]}}]}]}

@@ -1,9 +1,9 @@
-# What lies below the APIs: versions and keys that nobody knows, several requests at once.
+# The layer below the APIs: unknown versions, unknown API keys and pipelined requests.
 
 versions-of-the-future:
   about: ApiVersions
   versions: 4
-  why: A client from tomorrow is told what is spoken today, in the oldest form.
+  why: A client with a newer version gets the supported versions, in the oldest response format.
   steps:
     - ApiVersions: {ClientSoftwareName: ordeal, ClientSoftwareVersion: "1"}
       claims: 99
@@ -34,7 +34,7 @@ version-that-went:
 several-at-once:
   about: ListOffsets
   versions: 7
-  why: Answers come in the order of the requests.
+  why: Responses arrive in the order of the requests.
   steps:
     - ListOffsets: &end {ReplicaId: -1, Topics: [{Name: $stage, Partitions: [{PartitionIndex: 0, Timestamp: -1}]}]}
       via: a

@@ -1,4 +1,4 @@
-# Voters of the metadata quorum are added and removed (KIP-853).
+# Adding and removing voters of the metadata quorum (KIP-853).
 
 requests-that-make-no-sense:
   about: AddRaftVoter
@@ -13,7 +13,7 @@ requests-that-make-no-sense:
 voter-and-stranger:
   about: AddRaftVoter
   own: true
-  why: A voter is not added twice, and neither a stranger nor the last voter is removed.
+  why: A voter cannot be added twice, and neither an unknown node nor the last voter can be removed.
   steps:
     - DescribeQuorum: &quorum {Topics: [{TopicName: __cluster_metadata, Partitions: [{PartitionIndex: 0}]}]}
       keep: {directory: Topics.0.Partitions.0.CurrentVoters.0.ReplicaDirectoryId}

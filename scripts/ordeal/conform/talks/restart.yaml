@@ -1,9 +1,9 @@
-# What a broker still knows after it was killed and started again.
+# The state that a broker recovers after it is killed and restarted.
 
 remembers:
   about: Produce
   versions: 13
-  why: Records, the sequences of producers, committed offsets, settings and open transactions are all there.
+  why: Records, producer sequence numbers, committed offsets, settings and open transactions all survive.
   steps:
     - topic: $me
       configs: {retention.ms: -1}

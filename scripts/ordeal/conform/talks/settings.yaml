@@ -1,8 +1,8 @@
-# Settings of topics and brokers.
+# Topic and broker settings.
 
 every-topic-key:
   about: DescribeConfigs
-  why: Every key with its value, where it comes from, and what else would set it.
+  why: Every key is returned with its value, its source and its synonyms.
   steps:
     - topic: $me
     - DescribeConfigs: {Resources: [{ResourceType: 2, ResourceName: $me, ConfigurationKeys: null}], IncludeSynonyms: true}
@@ -51,7 +51,7 @@ of-client-metrics:
 
 of-brokers:
   about: IncrementalAlterConfigs
-  why: Some change at run time, others do not.
+  why: Some settings can be changed at run time, and others cannot.
   own: true
   steps:
     - IncrementalAlterConfigs: {ValidateOnly: true, Resources: [{ResourceType: 4, ResourceName: "", Configs: [{Name: log.retention.ms, Value: "50000"}]}]}

@@ -1,8 +1,8 @@
-# Share groups (KIP-932). A group's settings are made first: from the start of the log, and assignments at once.
+# Share groups (KIP-932). Each case first configures its group to start at the beginning of the log and to assign without delay.
 
 a-member-joins-and-leaves:
   about: ShareGroupHeartbeat
-  why: Partitions come with the heartbeat after the first, once they have a state.
+  why: Partitions are assigned in the second heartbeat response, once their state is initialized.
   steps:
     - &eager
       IncrementalAlterConfigs: {Resources: [{ResourceType: 32, ResourceName: $me, Configs: [
@@ -67,7 +67,7 @@ a-group-with-offsets-is-no-share-group:
 
 accepted-released-and-rejected:
   about: ShareFetch
-  why: Only what was released comes again, with a higher count; nobody else gets what is locked.
+  why: Only released records are redelivered, with a higher delivery count. No other member gets a locked record.
   steps:
     - *eager
     - settle: true
@@ -126,7 +126,7 @@ a-closed-connection-gives-back:
 a-limit-of-records:
   about: ShareFetch
   versions: 2
-  why: It cuts a batch only in the mode record_limit.
+  why: The record limit splits a batch only in the record_limit mode.
   steps:
     - *eager
     - settle: true
@@ -137,7 +137,7 @@ a-limit-of-records:
 
 to-the-delivery-limit:
   about: ShareAcknowledge
-  why: With a limit of 2, what is released twice is archived.
+  why: With a delivery limit of 2, a record that is released twice is archived.
   steps:
     - *eager
     - IncrementalAlterConfigs: {Resources: [{ResourceType: 32, ResourceName: $me, Configs: [{Name: share.delivery.count.limit, ConfigOperation: 0, Value: "2"}]}]}
@@ -173,7 +173,7 @@ a-lock-is-renewed:
 
 offsets-are-set-and-deleted:
   about: AlterShareGroupOffsets
-  why: Only while the group has no members. Delivery begins in the middle of a batch then.
+  why: Offsets can be altered only while the group has no members. Delivery then begins in the middle of a batch.
   steps:
     - *eager
     - settle: true

@@ -1,4 +1,4 @@
-# Topics: made, described, changed, deleted.
+# Creating, describing, altering and deleting topics.
 
 create-twice:
   about: CreateTopics
@@ -28,7 +28,7 @@ create-with-bad-settings:
 create-with-loose-settings:
   about: CreateTopics
   versions: 7
-  why: Values with spaces, capitals and left-out digits are taken as the type reads them.
+  why: Values with spaces, capital letters or omitted digits are parsed according to their type.
   steps:
     - CreateTopics: {timeoutMs: 5000, Topics: [{Name: $me-a, NumPartitions: 1, ReplicationFactor: 1, Configs: [{Name: cleanup.policy, Value: ""}]}, {Name: $me-b, NumPartitions: 1, ReplicationFactor: 1, Configs: [{Name: cleanup.policy, Value: "compact, delete"}]}, {Name: $me-c, NumPartitions: 1, ReplicationFactor: 1, Configs: [{Name: preallocate, Value: "TRUE"}]}, {Name: $me-d, NumPartitions: 1, ReplicationFactor: 1, Configs: [{Name: min.cleanable.dirty.ratio, Value: ".5"}]}, {Name: $me-e, NumPartitions: 1, ReplicationFactor: 1, Configs: [{Name: retention.ms, Value: " 1000 "}]}]}
 
@@ -47,7 +47,7 @@ names:
 names-that-collide:
   about: CreateTopics
   versions: 7
-  why: A dot and an underscore are the same in the names of metrics.
+  why: Dots and underscores collide in metric names.
   steps:
     - topic: $me-x.a
     - CreateTopics: {timeoutMs: 5000, Topics: [{Name: $me-x_a, NumPartitions: 1, ReplicationFactor: 1}]}

@@ -1,4 +1,4 @@
-# Transactions: their ends, their epochs, and who is fenced.
+# Transactions: commit and abort, producer epochs, and fencing.
 
 commit:
   about: EndTxn
@@ -35,7 +35,7 @@ abort:
 
 end-twice:
   about: EndTxn
-  why: A client that did not hear the first answer asks again.
+  why: A client that did not receive the first response retries.
   steps:
     - topic: $me
     - *init
@@ -56,7 +56,7 @@ end-of-nothing:
 produce-without-adding:
   about: Produce
   versions: 9,11,12,13
-  why: Since version 12 a batch adds its partition to the transaction by itself.
+  why: Since version 12, a Produce request implicitly adds its partition to the transaction.
   steps:
     - topic: $me
     - *init
@@ -65,7 +65,7 @@ produce-without-adding:
 
 init-again:
   about: InitProducerId
-  why: Whoever asks with the id takes the place of who had it.
+  why: A producer that initializes with the same transactional id fences the previous one.
   steps:
     - topic: $me
     - InitProducerId: {TransactionalId: $me, TransactionTimeoutMs: 60000}
@@ -92,7 +92,7 @@ init-with-the-last-epoch:
 init-with-an-older-epoch:
   about: InitProducerId
   versions: 3-
-  why: A producer that was replaced is refused, but not before it has aborted the open transaction of its successor.
+  why: A fenced producer is rejected, but only after its request has aborted its successor's open transaction.
   steps:
     - topic: $me
     - *init
@@ -121,7 +121,7 @@ idempotent-only:
 
 offsets-in-a-transaction:
   about: TxnOffsetCommit
-  why: They count from the end of the transaction on; who insists on stable ones waits for it.
+  why: The offsets take effect when the transaction commits. A client that requires stable offsets must wait until then.
   steps:
     - *init
     - AddOffsetsToTxn: {TransactionalId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GroupId: $me}
@@ -149,7 +149,7 @@ offsets-of-a-stranger:
 init-while-its-own-is-open:
   about: InitProducerId
   versions: 3-
-  why: So a producer recovers from a gap in its sequences (KIP-360).
+  why: This is how a producer recovers from a sequence gap (KIP-360).
   steps:
     - topic: $me
     - *init
@@ -161,7 +161,7 @@ init-while-its-own-is-open:
 init-repeated:
   about: InitProducerId
   versions: 3-
-  why: The answer was lost; later a copy of the request arrives in the middle of the next transaction.
+  why: The response was lost, and a duplicate of the request arrives during the next transaction.
   steps:
     - topic: $me
     - *init
@@ -191,7 +191,7 @@ end-after-the-time-limit:
 init-after-the-time-limit:
   about: InitProducerId
   versions: 3-
-  why: Nobody else has the id, so its producer may go on (KIP-588).
+  why: No other producer has the transactional id, so this one may continue (KIP-588).
   steps:
     - topic: $me
     - *brief
@@ -215,7 +215,7 @@ fenced-adds-partitions:
 
 one-of-two-partitions-unknown:
   about: AddPartitionsToTxn
-  why: Neither is added.
+  why: Neither partition is added.
   steps:
     - topic: $me
     - *init
@@ -279,7 +279,7 @@ plain-batch-inside-a-transaction:
 
 offsets-without-adding:
   about: TxnOffsetCommit
-  why: Since version 5 the request adds the group to the transaction by itself.
+  why: Since version 5, the request implicitly adds the group to the transaction.
   steps:
     - *init
     - &stage-offsets
@@ -290,7 +290,7 @@ offsets-without-adding:
 offsets-of-a-member:
   about: TxnOffsetCommit
   versions: 3-
-  why: The right generation commits; an old one, a stranger and a static member that was replaced do not (KIP-447).
+  why: The current generation can commit. An older generation, an unknown member and a replaced static member cannot (KIP-447).
   steps:
     - *init
     - &add-offsets
@@ -330,7 +330,7 @@ open-one-holds-readers-back:
 
 stale-markers:
   about: WriteTxnMarkers
-  why: Neither an older epoch of the producer nor a deposed coordinator ends anything.
+  why: Neither an older producer epoch nor a deposed coordinator can end a transaction.
   steps:
     - topic: $me
     - WriteTxnMarkers: {Markers: [{ProducerId: 795000, ProducerEpoch: 5, CoordinatorEpoch: 5, Topics: &here [{Name: $me, PartitionIndexes: [0]}]}]}

@@ -1,4 +1,4 @@
-"""Conversations as data: reads the files of talks/, and repeats each for the versions that it is about."""
+"""Reads the test cases in talks/, and expands each into one case per API version."""
 
 import hashlib
 import json
@@ -10,18 +10,18 @@ from typing import Any
 from ordeal.errors import usage
 from ordeal.kafka import schema
 
-FOLDER = Path(__file__).with_name("talks")
+DIRECTORY = Path(__file__).with_name("talks")
 VERBS = ("topic", "settle", "wait", "answer", "close", "kill", "start")
-OF_REQUESTS = "version via to keep until patience once given later unanswered within tags more cut key claims"
-OF_TOPICS = "partitions replicas configs as"
-OPTIONS = {*OF_REQUESTS.split(), *OF_TOPICS.split()}
+REQUEST_OPTIONS = "version via to keep until patience once given later unanswered within tags more cut key claims"
+TOPIC_OPTIONS = "partitions replicas configs as"
+OPTIONS = {*REQUEST_OPTIONS.split(), *TOPIC_OPTIONS.split()}
 KEYS = {"about", "steps", "why", "versions", "nodes", "anyway", "own"}
-STEP_S = 10.0  # how long an answer is waited for
+STEP_S = 10.0  # the default response timeout
 
 
 @dataclass
 class Step:
-    """A request, if `api` is set; a verb otherwise."""
+    """A step is a request if `api` is set, and otherwise one of the VERBS."""
 
     verb: str
     with_: Any
@@ -37,7 +37,7 @@ class Step:
     def has_outcome(self) -> bool:
         return self.verb == "answer" or (self.api is not None and not any(self.options.get(o) for o in ("later", "unanswered", "given")))
 
-    def words(self) -> str:
+    def describe(self) -> str:
         more = "".join(f" {name}={json.dumps(value)}" for name, value in self.options.items() if name != "version")
         if self.api:
             return f"{self.api.name} v{self.version} {short(self.with_)}{more}"
@@ -45,45 +45,45 @@ class Step:
 
 
 def short(value: Any) -> str:
-    """YAML on one line."""
+    """Returns the value as YAML on one line."""
     import yaml
 
     return yaml.safe_dump(value, default_flow_style=True, sort_keys=False, width=100000, allow_unicode=True).removesuffix("\n...\n").strip()
 
 
 @dataclass
-class Conversation:
-    name: str  # unique; what repeats it
-    api: str  # the one that it is about, under which it is counted
+class Case:
+    name: str  # unique, and accepted by the command line
+    api: str  # the API under test, under which the case is counted
     version: int
     steps: list[Step]
     why: str = ""
     nodes: int = 1
-    anyway: bool = False  # also with a broker that says it does not serve this
-    own: bool = False  # only with a cluster that was started for it: it could change what is not the conversation's
+    anyway: bool = False  # run it even if the broker does not advertise the API version
+    own: bool = False  # run it only on a cluster that Ordeal started, because it can change shared state
 
     @property
     def mark(self) -> str:
-        """What its topics, groups and transactional ids begin with."""
+        """Returns the prefix of the case's topics, groups and transactional ids."""
         return "c" + hashlib.sha256(self.name.encode()).hexdigest()[:11]
 
     @property
     def text(self) -> str:
-        return "\n".join(f"{number}. {step.words()}" for number, step in enumerate(self.steps, 1))
+        return "\n".join(f"{number}. {step.describe()}" for number, step in enumerate(self.steps, 1))
 
     @property
     def digest(self) -> str:
-        """Changes with everything that is said."""
-        said = [(step.verb, step.api and step.api.name, step.version, step.with_, step.options) for step in self.steps]
-        return hashlib.sha256(json.dumps(said).encode()).hexdigest()[:8]
+        """Returns a hash of all steps. A recorded response is valid only for the same digest."""
+        steps = [(step.verb, step.api and step.api.name, step.version, step.with_, step.options) for step in self.steps]
+        return hashlib.sha256(json.dumps(steps).encode()).hexdigest()[:8]
 
-    def answered(self) -> list[int]:
-        """The steps, from 1, that have an outcome."""
+    def steps_with_outcome(self) -> list[int]:
+        """Returns the numbers, counted from 1, of the steps that have an outcome."""
         return [number for number, step in enumerate(self.steps, 1) if step.has_outcome]
 
     @property
     def alone(self) -> bool:
-        """Whether others would notice."""
+        """Returns whether the case would disturb cases that run at the same time."""
         return (self.own and self.nodes > 1) or any(step.verb in ("kill", "start") for step in self.steps)
 
     def apis(self) -> Iterator[tuple[schema.Api, int]]:
@@ -91,31 +91,32 @@ class Conversation:
 
 
 def to_step(row: Any, about: str, version: int, where: str) -> Step:
-    """`version` is that of the API that the conversation is about; others speak their newest unless they say another."""
+    """`version` applies to the API under test. Other APIs use their newest version unless the step names one."""
     if not isinstance(row, dict):
-        raise usage(f"{where}: '{row}' is no step", "docs/broker/differences.md shows how they are written")
+        raise usage(f"{where}: '{row}' is not a step", "docs/broker/differences.md describes the format")
     heads = [key for key in row if key in VERBS or key not in OPTIONS]
     if len(heads) != 1 or not isinstance(heads[0], str):
         raise usage(
-            f"{where}: a step has one request or one verb, not {', '.join(map(str, heads)) or 'none'}", f"verbs: {', '.join(VERBS)}"
+            f"{where}: a step must have exactly one request or one verb, but has {', '.join(map(str, heads)) or 'none'}",
+            f"verbs: {', '.join(VERBS)}",
         )
     options = {key: value for key, value in row.items() if key != heads[0]}
     if heads[0] in VERBS:
         return Step(heads[0], row[heads[0]], options=options)
     api = schema.find(heads[0])
-    spoken = int(options.get("version", version if api.name == about else newest(api)))
-    return Step("ask", row[heads[0]] or {}, api, spoken, options)
+    step_version = int(options.get("version", version if api.name == about else newest(api)))
+    return Step("ask", row[heads[0]] or {}, api, step_version, options)
 
 
 def newest(api: schema.Api) -> int:
-    """That brokers serve: the last version of some APIs is still being made."""
+    """Returns the newest version that brokers serve. The last version of some APIs is still unstable."""
     return api.versions[-1] - (api.name in UNSTABLE)
 
 
 UNSTABLE = {"InitProducerId"}
 
 
-def read(path: Path) -> Iterator[Conversation]:
+def read(path: Path) -> Iterator[Case]:
     import yaml
 
     try:
@@ -123,18 +124,18 @@ def read(path: Path) -> Iterator[Conversation]:
     except (OSError, yaml.YAMLError) as error:
         raise usage(f"{path}: {error}") from error
     if not isinstance(rows, dict):
-        raise usage(f"{path}: a file has conversations by their names")
+        raise usage(f"{path}: expected a mapping from names to test cases")
     for name, row in rows.items():
         where = f"{path.name}, {name}"
         if not isinstance(row, dict) or not {"about", "steps"} <= set(row) <= KEYS:
-            raise usage(f"{where}: a conversation has about, steps, and if it likes why, versions, nodes, anyway and own")
+            raise usage(f"{where}: a test case needs the keys about and steps, and may have why, versions, nodes, anyway and own")
         api = schema.find(row["about"])
         ranges = [schema.Range.parse(part.strip()) for part in str(row.get("versions", "0-")).split(",")]
         for version in (v for v in api.versions if any(v in part for part in ranges) and v <= newest(api)):
             steps = [to_step(step, api.name, version, f"{where}, step {n}") for n, step in enumerate(row["steps"], 1)]
-            yield Conversation(f"{path.stem}/{name}@{version}", api.name, version, steps, row.get("why", ""), int(row.get("nodes", 1)),
+            yield Case(f"{path.stem}/{name}@{version}", api.name, version, steps, row.get("why", ""), int(row.get("nodes", 1)),
                                bool(row.get("anyway")), bool(row.get("own")))  # fmt: skip
 
 
-def written() -> list[Conversation]:
-    return [one for path in sorted(FOLDER.glob("*.yaml")) for one in read(path)]
+def written() -> list[Case]:
+    return [one for path in sorted(DIRECTORY.glob("*.yaml")) for one in read(path)]

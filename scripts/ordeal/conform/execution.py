@@ -1,11 +1,11 @@
-"""Holds one conversation with a cluster and writes down what was answered, in the form in which answers are compared."""
+"""Runs one test case against a cluster and records the responses, normalized for comparison."""
 
 import re
 import time
 from typing import Any
 
+from ordeal.conform.cases import Case, Step
 from ordeal.conform.cluster import Cluster
-from ordeal.conform.conversation import Conversation, Step
 from ordeal.conform.roles import Roles
 from ordeal.conform.stage import NotReady, Stage, error_codes
 from ordeal.errors import usage
@@ -13,39 +13,39 @@ from ordeal.kafka import codec, schema
 from ordeal.kafka.connection import Connection, Disconnected, NoResponse
 from ordeal.kafka.primitives import ZERO_ID, Malformed, to_bytes
 
-# What every client asks again for: the coordinator is on its way, or still busy with what the same producer did before.
+# Clients retry these errors: the coordinator is still loading, or is still completing the producer's previous transaction.
 COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, CONCURRENT_TRANSACTIONS, UNSTABLE_OFFSET_COMMIT = 14, 15, 51, 88
-AGAIN = {COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, CONCURRENT_TRANSACTIONS, UNSTABLE_OFFSET_COMMIT}
-PASSING = {"PrepareCommit", "PrepareAbort"}  # states that a transaction is on its way through
-AGAIN_S, PAUSE_S = 10.0, 0.01
+RETRIABLE = {COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, CONCURRENT_TRANSACTIONS, UNSTABLE_OFFSET_COMMIT}
+TRANSIENT_STATES = {"PrepareCommit", "PrepareAbort"}  # transient states of a transaction
+RETRY_S, PAUSE_S = 10.0, 0.01
 _VARIABLE = re.compile(r"\$(\w+)([+-]\d+)?")
 
-Outcome = dict[str, Any]  # one step's: the answer, or `ended` with how else it ended
+Outcome = dict[str, Any]  # the response under `answer`, or under `ended` the reason why there is none
 
 
-class Unfit(Exception):
-    """What the conversation is built on could not be made there."""
+class SetupFailed(Exception):
+    """A precondition of the test case could not be set up in the cluster."""
 
 
-def held(conversation: Conversation, cluster: Cluster, stage: Stage) -> list[Outcome]:
-    talk = _Talk(conversation, cluster, stage)
+def run(case: Case, cluster: Cluster, stage: Stage) -> list[Outcome]:
+    runner = _CaseRunner(case, cluster, stage)
     try:
-        return [outcome for step in conversation.steps if (outcome := talk.step(step)) is not None]
+        return [outcome for step in case.steps if (outcome := runner.step(step)) is not None]
     finally:
-        talk.close()
+        runner.close()
 
 
-def must_hold(step: Step, outcome: Outcome) -> None:
-    """What only has to be there, for what follows."""
+def require_success(step: Step, outcome: Outcome) -> None:
+    """Raises if a step that only prepares later steps has failed."""
     wrong = outcome.get("ended") or ", ".join(f"error {code}" for code in sorted(error_codes(outcome["answer"]) - {0}))
     if wrong:
-        raise Unfit(f"{step.words()}: {wrong}")
+        raise SetupFailed(f"{step.describe()}: {wrong}")
 
 
-class _Talk:
-    def __init__(self, conversation: Conversation, cluster: Cluster, stage: Stage):
-        self._cluster, self._stage, self._name = cluster, stage, conversation.name
-        mine = conversation.mark + stage.run
+class _CaseRunner:
+    def __init__(self, case: Case, cluster: Cluster, stage: Stage):
+        self._cluster, self._stage, self._name = cluster, stage, case.name
+        mine = case.mark + stage.run
         self._roles = Roles({mine: "$me", stage.topic: "$stage"}, cluster.brokers)
         self._known: dict[str, Any] = {"me": mine} | {f"n{place}": node for place, node in enumerate(sorted(cluster.brokers), 1)}
         if stage.topic_id:
@@ -61,7 +61,7 @@ class _Talk:
 
     def step(self, step: Step) -> Outcome | None:
         if step.api:
-            return self._ask(step, step.api)
+            return self._request(step, step.api)
         if step.verb == "topic":
             self._topic(str(self.filled(step.with_)), step.options)
         elif step.verb == "settle":
@@ -79,7 +79,7 @@ class _Talk:
         return None
 
     def filled(self, value: Any, only_me: bool = False) -> Any:
-        """The value with what is known in the place of `$names`."""
+        """Returns the value with each `$name` replaced by that variable."""
         if isinstance(value, dict):
             return {self.filled(k, only_me): self.filled(v, only_me) for k, v in value.items()}
         if isinstance(value, list):
@@ -88,19 +88,19 @@ class _Talk:
             return value
         if only_me:
             return value.replace("$me", self._known["me"])
-        if (whole := _VARIABLE.fullmatch(value)) and (found := self._variable(whole[1])) is not None:
-            return int(found) + int(whole[2]) if whole[2] else found
+        if (match := _VARIABLE.fullmatch(value)) and (found := self._variable(match[1])) is not None:
+            return int(found) + int(match[2]) if match[2] else found
         return re.sub(r"\$(\w+)", lambda m: str(self._variable(m[1])), value)
 
     def _variable(self, name: str) -> Any:
         if name in ("stage", "stage_id") and name not in self._known:
-            raise Unfit(f"there is no topic to read from: {self._stage.missing}")
+            raise SetupFailed(f"there is no topic to read from: {self._stage.missing}")
         if name not in self._known:
-            raise Unfit(f"${name} is not known: the answer that it was to be taken from did not have it")
+            raise SetupFailed(f"${name} is not set: the response that should have provided it lacks the field")
         return self._known[name]
 
     def _link(self, step: Step, name: str) -> Connection:
-        """A connection stays with its broker until a step names another."""
+        """Returns the named connection. It stays with the same broker until a step selects another."""
         before = self._nodes.get(name, self._known["n1"])
         self._nodes[name] = self._node(str(self.filled(step.options.get("to", before))))
         if name in self._links and self._nodes[name] != before:
@@ -109,20 +109,20 @@ class _Talk:
             self._links[name] = self._dial(self._nodes[name])
         return self._links[name]
 
-    def _node(self, words: str) -> int:
-        """`2`, or `not 2`: the first other one."""
-        other = words.removeprefix("not ")
-        return int(other) if other == words else next(node for node in sorted(self._cluster.brokers) if str(node) != other)
+    def _node(self, selector: str) -> int:
+        """Resolves `2` to that broker, and `not 2` to the first other broker."""
+        other = selector.removeprefix("not ")
+        return int(other) if other == selector else next(node for node in sorted(self._cluster.brokers) if str(node) != other)
 
     def _dial(self, node: int) -> Connection:
         try:
             return Connection(self._cluster.connect(node))
         except OSError as error:
-            raise Unfit(f"broker {node} takes no connection: {error}") from error
+            raise SetupFailed(f"cannot connect to broker {node}: {error}") from error
 
-    def _ask(self, step: Step, api: schema.Api) -> Outcome | None:
+    def _request(self, step: Step, api: schema.Api) -> Outcome | None:
         name, options = str(step.options.get("via", "main")), step.options
-        self._roles.said(self.filled(step.with_, only_me=True))
+        self._roles.note_request(self.filled(step.with_, only_me=True))
         body = self._body(step, api)
         began = time.monotonic()
         while True:
@@ -137,12 +137,12 @@ class _Talk:
             if options.get("later"):
                 self._pending[name] = step
                 return None
-            answer = self._answer(name, step.within)
-            if "ended" in answer or not self._ask_again(options, answer["answer"], time.monotonic() - began):
-                told = self._told(step, answer)
+            response = self._receive(name, step.within)
+            if "ended" in response or not self._should_retry(options, response["answer"], time.monotonic() - began):
+                normalized = self._normalized(step, response)
                 if not options.get("given"):
-                    return told
-                must_hold(step, answer)
+                    return normalized
+                require_success(step, response)
                 return None
             time.sleep(PAUSE_S)
 
@@ -151,21 +151,23 @@ class _Talk:
         try:
             body = codec.encode(api.request, step.version, self.filled(step.with_), tags)
         except ValueError as error:
-            raise usage(f"{self._name}: {error}", "./ordeal conform --fields API shows what it has") from error
+            raise usage(f"{self._name}: {error}", "./ordeal conform --fields API lists the fields") from error
         body += to_bytes(step.options.get("more", ""))
         return body[: len(body) - int(step.options.get("cut", 0))]
 
-    def _ask_again(self, options: dict[str, Any], answer: codec.Values, waited_s: float) -> bool:
-        if waited_s > max(AGAIN_S, options.get("patience", 0)) or options.get("once"):
+    def _should_retry(self, options: dict[str, Any], response: codec.Values, waited_s: float) -> bool:
+        if waited_s > max(RETRY_S, options.get("patience", 0)) or options.get("once"):
             return False
         if "until" in options:
-            return any(not _same(_at(answer, path), self.filled(wanted)) for path, wanted in options["until"].items())
-        errors = error_codes(answer) - {0}
+            return any(not _same(_at(response, path), self.filled(wanted)) for path, wanted in options["until"].items())
+        errors = error_codes(response) - {0}
         if errors and waited_s < float(options.get("patience", 0)):
             return True
-        return not AGAIN.isdisjoint(errors) or any(row.get("TransactionState") in PASSING for row in answer.get("TransactionStates", ()))
+        return not RETRIABLE.isdisjoint(errors) or any(
+            row.get("TransactionState") in TRANSIENT_STATES for row in response.get("TransactionStates", ())
+        )
 
-    def _answer(self, name: str, within: float) -> Outcome:
+    def _receive(self, name: str, within: float) -> Outcome:
         try:
             return {"answer": self._links[name].receive(within)}
         except Disconnected:
@@ -173,37 +175,37 @@ class _Talk:
         except NoResponse:
             return self._ended(name, "no answer in time")
         except Malformed as error:
-            return self._ended(name, f"not what Kafka's description promises: {error}")
+            return self._ended(name, f"the response does not match Kafka's schema: {error}")
 
     def _ended(self, name: str, how: str) -> Outcome:
-        """The next request on that connection dials anew."""
+        """Closes the connection, so that the next request opens a new one."""
         self._links.pop(name).close()
         return {"ended": how}
 
     def _outcome(self, step: Step, name: str) -> Outcome:
-        return self._told(step, self._answer(name, step.within) if name in self._links else {"ended": "connection closed"})
+        return self._normalized(step, self._receive(name, step.within) if name in self._links else {"ended": "connection closed"})
 
-    def _told(self, step: Step, outcome: Outcome) -> Outcome:
+    def _normalized(self, step: Step, outcome: Outcome) -> Outcome:
         if "ended" in outcome or step.api is None:
             return outcome
         for name, path in step.options.get("keep", {}).items():
             found = _at(outcome["answer"], self.filled(path))
             if found is not None:
                 self._known[name] = found
-        return {"answer": self._roles.answer(step.api.response, outcome["answer"])}
+        return {"answer": self._roles.response(step.api.response, outcome["answer"])}
 
-    # ---- what conversations stand on; it is not compared
+    # The remaining methods set up preconditions. Their responses are not compared.
 
     def _must(self, api: str, version: int, values: codec.Values) -> codec.Values:
-        """Asks until there is no error."""
+        """Retries the request until it succeeds."""
         try:
-            return self._stage.asked(self._link(Step("ask", {}), "main"), api, version, values)
+            return self._stage.request_until_success(self._link(Step("ask", {}), "main"), api, version, values)
         except (Disconnected, NoResponse, Malformed, NotReady) as error:
             self._links.pop("main").close()
-            raise Unfit(f"{api}: {str(error) or type(error).__name__}") from error
+            raise SetupFailed(f"{api}: {str(error) or type(error).__name__}") from error
 
     def _settle(self) -> None:
-        """Brokers apply what was decided in its order: once a new topic is there, so is everything before it."""
+        """Brokers apply metadata changes in order, so once a new topic is visible, all earlier changes are too."""
         self._barriers += 1
         known = dict(self._known)
         self._topic(f"{self._known['me']}-settled-{self._barriers}", {})
@@ -223,7 +225,7 @@ class _Talk:
 
 
 def _at(values: Any, path: str) -> Any:
-    """`Topics.0.TopicId`, `Nodes.NodeId=3.Listeners`; None where there is nothing."""
+    """Returns the value at a path such as `Topics.0.TopicId` or `Nodes.NodeId=3.Listeners`, or None if there is none."""
     for word in str(path).split("."):
         name, chosen, wanted = word.partition("=")
         try:
@@ -237,5 +239,5 @@ def _at(values: Any, path: str) -> Any:
 
 
 def _same(found: Any, wanted: Any) -> bool:
-    """Lists of brokers have no order here."""
+    """Compares two values, ignoring the order of lists."""
     return bool(sorted(found) == sorted(wanted) if isinstance(found, list) and isinstance(wanted, list) else found == wanted)
