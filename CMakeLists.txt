@@ -1,7 +1,13 @@
 # One library target per directory. The dependencies between them (docs/internals/architecture.md) are
 # enforced twice: by the link lines here and by scripts/tests over the include graph.
 cmake_minimum_required(VERSION 3.25)
-project(ordeal VERSION 0.1.0 LANGUAGES C CXX)
+
+# The Python package declares the version.
+set(ORDEAL_VERSION_FILE "${CMAKE_CURRENT_SOURCE_DIR}/scripts/ordeal/__init__.py")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${ORDEAL_VERSION_FILE}")
+file(STRINGS "${ORDEAL_VERSION_FILE}" ORDEAL_VERSION_LINE REGEX "^__version__ = ")
+string(REGEX MATCH "[0-9]+\\.[0-9]+\\.[0-9]+" ORDEAL_RELEASE "${ORDEAL_VERSION_LINE}")
+project(ordeal VERSION ${ORDEAL_RELEASE} LANGUAGES C CXX)
 
 include(cmake/Compiler.cmake)
 

@@ -14,11 +14,13 @@ from ordeal import paths
 from ordeal.toolchain import edited_files
 
 SOURCES = ("CMakeLists.txt", "CMakePresets.json", "cmake", "broker", "checker", "faults", "simulator", "workloads")
+VERSION_FILE = "scripts/ordeal/__init__.py"
 ALWAYS_APART = "command_line.cpp"
 
 
 def copied(folder):
-    for name in SOURCES:
+    (folder / VERSION_FILE).parent.mkdir(parents=True)
+    for name in (*SOURCES, VERSION_FILE):
         (shutil.copytree if (ROOT / name).is_dir() else shutil.copy2)(ROOT / name, folder / name)
     return folder
 
