@@ -141,7 +141,7 @@ PROPERTIES = [
     ("lost-write", "No acknowledged write is lost"),
     ("duplicate", "No write appears twice"),
     ("inconsistent-offsets", "One value for one offset, for ever"),
-    ("phantom-value", "No value that nobody sent"),
+    ("phantom-value", "No value that no client sent"),
     ("nonmonotonic-send", "One producer's order is kept"),
     ("realtime-order", "Acknowledged earlier means lower offset"),
     ("nonmonotonic-poll", "A reader never goes back"),
