@@ -48,7 +48,7 @@ def test_only_what_happened_under_load_counts_and_a_new_controller_repeats_what_
         "load-all/0: n1 to n3",
         "n1 resigns as the controller",
         "n2 is the active controller",
-        "load-all/1: n2 to nobody",
+        "load-all/1: n2 to no leader",
     ]
     assert [change["at_ms"] for change in told["changes"]] == [300, 700, 800, 900]
 
@@ -104,8 +104,8 @@ def test_a_load_during_which_the_machine_stood_still_is_shown_and_does_not_count
     runs = [run(), run(acks="1", counts=False, machine_stood_still_ms=400.0, **changed), run(acks="1", **changed)]
     full_load.show(Terminal(out), {"runs": runs, "limits": {"receive": limit, "send": limit}})
     said = out.getvalue()
-    assert "kept: 1 of 2 loads that count" in said
-    assert "does not count: the machine itself stood still for 400 ms" in said
+    assert "no leader or controller change: 1 of 2 valid loads" in said
+    assert "discarded: the machine itself paused for 400 ms" in said
     assert "after 1.5 s n1 resigns as the controller" in said
 
 

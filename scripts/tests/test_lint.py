@@ -194,7 +194,7 @@ def test_a_path_that_is_not_there_is_bad_usage(tree):
 def test_a_moved_old_file_needs_its_line(tree):
     tree.git("mv", "broker/old.h", "old.h")
     code, said = tree.lint()
-    assert code == 1 and f"{files.OLD_FILES}:1: 'broker/old.h' does not exist; if it is old.h now" in said
+    assert code == 1 and f"{files.OLD_FILES}:1: 'broker/old.h' does not exist; if it moved to old.h" in said
     tree.write(files.OLD_FILES, "old.h\nscripts/old.py\n")
     assert tree.lint()[0] == 0
 
@@ -205,7 +205,7 @@ def test_the_list_cannot_grow(tree, line, monkeypatch):
     tree.write(files.OLD_FILES, f"broker/old.h\nscripts/old.py\n{line}\n")
     for _ in ("as edited", "as committed"):
         code, said = tree.lint()
-        assert code == 1 and f"{files.OLD_FILES}:3: '{line}' came in" in said
+        assert code == 1 and f"{files.OLD_FILES}:3: '{line}' was added" in said
         tree.commit()
         monkeypatch.setattr(files, "CEILING", 3)  # raising it is no way out
 
@@ -218,7 +218,7 @@ def test_a_line_that_went_cannot_be_used_again(tree):
     tree.write("broker/new.h", UGLY_CPP)
     tree.write(files.OLD_FILES, "broker/new.h\nscripts/old.py\n")
     code, said = tree.lint()
-    assert code == 1 and f"{files.OLD_FILES}:1: 'broker/new.h' came in" in said
+    assert code == 1 and f"{files.OLD_FILES}:1: 'broker/new.h' was added" in said
 
 
 @pytest.mark.parametrize(

@@ -211,17 +211,17 @@ def test_of_no_records_there_is_no_latency(pretended, tmp_path):
     rows = {row["key"]: row for row in document["figures"]["rows"]}
     row = rows["p99.page-cache.ack"]
     assert row["theirs"] is None and row["times"] is None and row["ours"]["median"] > 0
-    assert "kafka: no record that was due in the window got through" in row["remarks"]
+    assert "kafka: no record that was due in the window was delivered" in row["remarks"]
 
 
 def test_a_fault_that_is_not_proven_is_no_measurement(pretended, tmp_path):
     done = ordeal(pretended, tmp_path, "bench", "versus", "--target", "kafka", "--quick", ORDEAL_FAKE="no-fault")
-    assert done.returncode == 3 and "the fault did not take hold: it lives" in done.stderr and "Traceback" not in done.stderr
+    assert done.returncode == 3 and "the fault did not take effect: it lives" in done.stderr and "Traceback" not in done.stderr
 
 
 def test_of_several_turns_one_may_fail_and_is_named(pretended, tmp_path):
     document, said = compare(pretended, tmp_path, "--rounds", "2", ORDEAL_FAKE="no-fault-once", ORDEAL_ONCE=str(tmp_path / "once"))
-    assert document["figures"]["failures"] == ["turn 1, kafka, page cache: the fault did not take hold: it lives"]
+    assert document["figures"]["failures"] == ["turn 1, kafka, page cache: the fault did not take effect: it lives"]
     kill = next(r for r in document["figures"]["rows"] if r["key"] == "failover.page-cache.kill")
     assert len(kill["ours"]["samples"]) == 2 and len(kill["theirs"]["samples"]) == 1
     assert "failed: turn 1, kafka" in said

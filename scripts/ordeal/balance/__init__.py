@@ -1,1 +1,1 @@
-"""Plans and makes the moves of `ordeal balance`, through Kafka's protocol alone."""
+"""Plans and executes the reassignments of `ordeal balance`, using only the Kafka protocol."""

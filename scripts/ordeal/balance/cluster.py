@@ -1,4 +1,4 @@
-"""Asks a running cluster where its replicas are, and orders moves, throttles and elections."""
+"""Reads the replica placement of a running cluster, and requests reassignments, throttles and elections."""
 
 import socket
 import time
@@ -13,16 +13,16 @@ from ordeal.kafka.admin import Dial, Endpoint, call
 Partition = tuple[str, int]
 Replicas = dict[Partition, list[int]]
 
-TOPIC, BROKER = 2, 4  # kinds of things that have settings
+TOPIC, BROKER = 2, 4  # config resource types
 SET, DELETE = 0, 1
-PASSING = (7, 41)  # REQUEST_TIMED_OUT, NOT_CONTROLLER
+RETRIABLE = (7, 41)  # REQUEST_TIMED_OUT, NOT_CONTROLLER
 UNKNOWN_TOPIC, ELECTION_NOT_NEEDED = 3, 84
-CONTROLLER_MS, PATIENCE_S = 10_000, 60
+CONTROLLER_MS, TIMEOUT_S = 10_000, 60
 
 
 @dataclass(frozen=True)
 class Layout:
-    racks: dict[int, str]  # of the brokers that serve
+    racks: dict[int, str]  # the rack of each live broker
     replicas: Replicas
     leaders: dict[Partition, int]
 
@@ -38,8 +38,8 @@ def by_topic(partitions: Iterable[Partition]) -> dict[str, list[int]]:
     return topics
 
 
-def refusal(answer: codec.Values) -> str:
-    return str(answer.get("ErrorMessage") or f"error {answer['ErrorCode']}")
+def error_message(response: codec.Values) -> str:
+    return str(response.get("ErrorMessage") or f"error {response['ErrorCode']}")
 
 
 class Cluster:
@@ -47,27 +47,30 @@ class Cluster:
         self._bootstrap, self._dial = bootstrap, dial
         self._brokers: dict[int, Endpoint] = {}
 
-    def _ask(self, name: str, version: int, request: codec.Values, broker: int | None = None) -> codec.Values:
-        """Of any broker that answers, or of that one. Once the cluster has answered, it is given time to lose a broker."""
-        until = time.monotonic() + (PATIENCE_S if self._brokers else 0)
+    def _request(self, name: str, version: int, request: codec.Values, broker: int | None = None) -> codec.Values:
+        """Sends a request to the given broker, or to any broker that responds.
+
+        Once the cluster has responded, failures are retried for TIMEOUT_S, so that the loss of a broker is tolerated.
+        """
+        until = time.monotonic() + (TIMEOUT_S if self._brokers else 0)
         while True:
             for at in [*self._brokers.values(), *self._bootstrap] if broker is None else [self._brokers[broker]]:
                 try:
-                    answer = call(at, name, version, request, 1.5 * CONTROLLER_MS / 1000, self._dial)
+                    response = call(at, name, version, request, 1.5 * CONTROLLER_MS / 1000, self._dial)
                 except OrdealError as error:
                     trouble = error.message
                     continue
-                if not answer.get("ErrorCode"):
-                    return answer
-                trouble = refusal(answer)
-                if answer["ErrorCode"] not in PASSING:
-                    raise OrdealError(f"{name} was refused: {trouble}")
+                if not response.get("ErrorCode"):
+                    return response
+                trouble = error_message(response)
+                if response["ErrorCode"] not in RETRIABLE:
+                    raise OrdealError(f"{name} was rejected: {trouble}")
             if time.monotonic() > until:
                 raise OrdealError(f"{name}: {trouble}")
             time.sleep(0.5)
 
     def layout(self) -> Layout:
-        seen = self._ask("Metadata", 7, {"Topics": None})
+        seen = self._request("Metadata", 7, {"Topics": None})
         self._brokers |= {broker["NodeId"]: (broker["Host"], broker["Port"]) for broker in seen["Brokers"]}
         rows = {(topic["Name"], row["PartitionIndex"]): row for topic in seen["Topics"] for row in topic["Partitions"]}
         return Layout(
@@ -77,8 +80,8 @@ class Cluster:
         )
 
     def moving(self) -> Replicas:
-        """Where to."""
-        topics = self._ask("ListPartitionReassignments", 0, {"TimeoutMs": CONTROLLER_MS, "Topics": None})["Topics"]
+        """Returns the target replicas of each reassignment in progress."""
+        topics = self._request("ListPartitionReassignments", 0, {"TimeoutMs": CONTROLLER_MS, "Topics": None})["Topics"]
         return {
             (topic["Name"], row["PartitionIndex"]): [broker for broker in row["Replicas"] if broker not in row["RemovingReplicas"]]
             for topic in topics
@@ -86,56 +89,58 @@ class Cluster:
         }
 
     def sizes(self, topic: str) -> dict[tuple[int, int], int]:
-        """Bytes of its replicas, by partition and broker."""
+        """Returns the size in bytes of each replica of the topic, by partition and broker."""
         return {
             (row["PartitionIndex"], broker): row["PartitionSize"]
             for broker in self.layout().racks
-            for folder in self._ask("DescribeLogDirs", 1, {"Topics": None}, broker)["Results"]
-            for held in folder["Topics"]
-            if held["Name"] == topic
-            for row in held["Partitions"]
+            for folder in self._request("DescribeLogDirs", 1, {"Topics": None}, broker)["Results"]
+            for hosted in folder["Topics"]
+            if hosted["Name"] == topic
+            for row in hosted["Partitions"]
         }
 
     def topics_with(self, keys: Collection[str]) -> set[str]:
-        """Those in which one of these settings is not empty."""
+        """Returns the topics in which at least one of these settings is not empty."""
         topics = by_topic(self.layout().replicas)
-        asked = [{"ResourceType": TOPIC, "ResourceName": topic, "ConfigurationKeys": list(keys)} for topic in topics]
-        results = self._ask("DescribeConfigs", 1, {"Resources": asked})["Results"]
+        resources = [{"ResourceType": TOPIC, "ResourceName": topic, "ConfigurationKeys": list(keys)} for topic in topics]
+        results = self._request("DescribeConfigs", 1, {"Resources": resources})["Results"]
         if refused := [result for result in results if result["ErrorCode"] not in (0, UNKNOWN_TOPIC)]:
-            raise OrdealError(f"the settings of topic {refused[0]['ResourceName']} are not told: {refusal(refused[0])}")
+            raise OrdealError(f"cannot read the settings of topic {refused[0]['ResourceName']}: {error_message(refused[0])}")
         return {result["ResourceName"] for result in results if any(config["Value"] for config in result["Configs"])}
 
     def move(self, moves: Mapping[Partition, list[int] | None]) -> None:
-        """None cancels."""
+        """Starts reassignments. A value of None cancels the partition's reassignment."""
         topics = [
             {"Name": topic, "Partitions": [{"PartitionIndex": number, "Replicas": moves[topic, number]} for number in numbers]}
             for topic, numbers in by_topic(moves).items()
         ]
-        for topic in self._ask("AlterPartitionReassignments", 0, {"TimeoutMs": CONTROLLER_MS, "Topics": topics})["Responses"]:
+        for topic in self._request("AlterPartitionReassignments", 0, {"TimeoutMs": CONTROLLER_MS, "Topics": topics})["Responses"]:
             for row in topic["Partitions"]:
                 if row["ErrorCode"]:
-                    raise OrdealError(f"{topic['Name']}/{row['PartitionIndex']} is not moved: {refusal(row)}")
+                    raise OrdealError(f"{topic['Name']}/{row['PartitionIndex']} cannot be reassigned: {error_message(row)}")
 
     def elect(self, partitions: Collection[Partition]) -> list[str]:
-        """Their preferred leaders. Returns why some were not."""
+        """Elects the preferred leaders, and returns a message for each election that failed."""
         topics = [{"Topic": topic, "Partitions": numbers} for topic, numbers in by_topic(partitions).items()]
-        answer = self._ask("ElectLeaders", 1, {"TimeoutMs": CONTROLLER_MS, "TopicPartitions": topics})
+        response = self._request("ElectLeaders", 1, {"TimeoutMs": CONTROLLER_MS, "TopicPartitions": topics})
         return [
-            f"{topic['Topic']}/{row['PartitionId']}: {refusal(row)}"
-            for topic in answer["ReplicaElectionResults"]
+            f"{topic['Topic']}/{row['PartitionId']}: {error_message(row)}"
+            for topic in response["ReplicaElectionResults"]
             for row in topic["PartitionResult"]
             if row["ErrorCode"] not in (0, ELECTION_NOT_NEEDED)
         ]
 
     def change(self, kind: int, name: str, settings: Mapping[str, str | None]) -> None:
-        """None takes a setting back."""
+        """Alters settings. A value of None deletes the setting."""
         configs: list[dict[str, Any]] = [
             {"Name": key, "ConfigOperation": DELETE if value is None else SET, "Value": value} for key, value in settings.items()
         ]
         request = {"Resources": [{"ResourceType": kind, "ResourceName": name, "Configs": configs}]}
-        (answer,) = self._ask("IncrementalAlterConfigs", 0, request, int(name) if kind == BROKER else None)["Responses"]
-        if answer["ErrorCode"]:
-            raise OrdealError(f"the throttle of {'broker' if kind == BROKER else 'topic'} {name} was not changed: {refusal(answer)}")
+        (response,) = self._request("IncrementalAlterConfigs", 0, request, int(name) if kind == BROKER else None)["Responses"]
+        if response["ErrorCode"]:
+            raise OrdealError(
+                f"the throttle of {'broker' if kind == BROKER else 'topic'} {name} could not be changed: {error_message(response)}"
+            )
 
     def unregister(self, broker: int) -> None:
-        self._ask("UnregisterBroker", 0, {"BrokerId": broker})
+        self._request("UnregisterBroker", 0, {"BrokerId": broker})

@@ -1,4 +1,4 @@
-"""Carries a plan out: throttles, moves, waits, elects."""
+"""Executes a plan: sets throttles, waits for the reassignments and elects the preferred leaders."""
 
 import time
 from collections.abc import Collection
@@ -7,7 +7,7 @@ from ordeal.balance.cluster import BROKER, TOPIC, Cluster, Layout, Partition, Re
 from ordeal.errors import OrdealError
 from ordeal.terminal import Terminal, count, seconds
 
-LOOK_S, SETTLE_S = 0.2, 30
+POLL_S, SETTLE_S = 0.2, 30
 RATES = ("leader.replication.throttled.rate", "follower.replication.throttled.rate")
 SOURCES, NEWCOMERS = "leader.replication.throttled.replicas", "follower.replication.throttled.replicas"
 
@@ -25,7 +25,7 @@ def name_throttled(cluster: Cluster, layout: Layout, moves: Replicas) -> None:
 
 
 def lift_throttle(cluster: Cluster, partitions: Collection[Partition]) -> None:
-    """Also of topics whose moves ended after an earlier command was interrupted."""
+    """Removes the throttles, including those that an interrupted earlier command left behind."""
     limit_rates(cluster, None)
     moved = by_topic(set(partitions) & set(cluster.layout().replicas))
     for topic in sorted({*moved, *cluster.topics_with((SOURCES, NEWCOMERS))}):
@@ -36,12 +36,12 @@ def await_moves(cluster: Cluster, terminal: Terminal) -> None:
     began = time.monotonic()
     while moving := cluster.moving():
         first = name_of(min(moving))
-        terminal.live("move", f"{count(len(moving), 'partition')} on the way, such as {first} · {seconds(time.monotonic() - began)}")
-        time.sleep(LOOK_S)
+        terminal.live("reassign", f"{count(len(moving), 'partition')} in progress, including {first} · {seconds(time.monotonic() - began)}")
+        time.sleep(POLL_S)
 
 
 def settled(cluster: Cluster, moves: Replicas) -> Layout:
-    """A broker learns a moment later than the controller that a move is over."""
+    """Returns the layout once it reflects the reassignments. Brokers learn of their completion after the controller does."""
     until = time.monotonic() + SETTLE_S
     while True:
         layout = cluster.layout()
@@ -50,10 +50,11 @@ def settled(cluster: Cluster, moves: Replicas) -> Layout:
             return layout
         if time.monotonic() > until:
             raise OrdealError(
-                f"{name_of(other[0])} is on {layout.replicas[other[0]]}, not on {moves[other[0]]}: its move was cancelled or replaced",
-                "the same command plans anew",
+                f"{name_of(other[0])} is on {layout.replicas[other[0]]}, not on {moves[other[0]]}: "
+                "its reassignment was cancelled or replaced",
+                "run the same command again to compute a new plan",
             )
-        time.sleep(LOOK_S)
+        time.sleep(POLL_S)
 
 
 def elect_preferred(cluster: Cluster, layout: Layout, terminal: Terminal) -> None:
@@ -61,16 +62,19 @@ def elect_preferred(cluster: Cluster, layout: Layout, terminal: Terminal) -> Non
     if not others:
         return
     refused = cluster.elect(others)
-    but = f"; not {len(refused)}, such as {refused[0]}" if refused else ""
-    terminal.phase("elect", f"{count(len(others) - len(refused), 'preferred leader')}{but}")
+    failures = f"; {len(refused)} failed, including {refused[0]}" if refused else ""
+    terminal.phase("elect", f"{count(len(others) - len(refused), 'preferred leader')}{failures}")
 
 
 def unregister(cluster: Cluster, broker: int, terminal: Terminal) -> None:
-    """One that still runs would register again at once."""
+    """Waits until the broker has stopped, because a running broker would register again immediately."""
     while broker in (layout := cluster.layout()).racks:
-        terminal.live("leave", f"broker {broker} is empty: stop it now")
-        time.sleep(LOOK_S)
-    if kept := [partition for partition, brokers in layout.replicas.items() if broker in brokers]:
-        raise OrdealError(f"broker {broker} stays registered: it has a replica of {name_of(kept[0])}", "the same command plans anew")
+        terminal.live("drain", f"broker {broker} is empty: stop it now")
+        time.sleep(POLL_S)
+    if remaining := [partition for partition, brokers in layout.replicas.items() if broker in brokers]:
+        raise OrdealError(
+            f"broker {broker} was not unregistered: it still has a replica of {name_of(remaining[0])}",
+            "run the same command again to compute a new plan",
+        )
     cluster.unregister(broker)
-    terminal.phase("leave", f"broker {broker} is unregistered")
+    terminal.phase("drain", f"broker {broker} is unregistered")

@@ -1,4 +1,4 @@
-"""Has the moves planned (broker/balance/balance.h), and shows them."""
+"""Computes the reassignments with the planner in broker/balance/balance.h, and formats them."""
 
 import json
 import subprocess
@@ -11,7 +11,7 @@ from ordeal.balance.cluster import Layout, Replicas, name_of
 from ordeal.errors import USAGE, OrdealError, usage
 from ordeal.terminal import count
 
-SHOWN = 40  # moves
+SHOWN = 40  # the number of reassignments to print
 
 
 def as_rows(replicas: Replicas) -> list[dict[str, Any]]:
@@ -19,16 +19,18 @@ def as_rows(replicas: Replicas) -> list[dict[str, Any]]:
 
 
 def moves_for(layout: Layout, drained: Collection[int]) -> Replicas:
-    held = {broker for brokers in layout.replicas.values() for broker in brokers}
-    if silent := sorted(held - set(layout.racks) - set(drained)):
-        raise OrdealError(f"broker {silent[0]} has replicas and does not serve", f"start it, or give it up: --drain {silent[0]}")
+    hosting = {broker for brokers in layout.replicas.values() for broker in brokers}
+    if down := sorted(hosting - set(layout.racks) - set(drained)):
+        raise OrdealError(
+            f"broker {down[0]} has replicas but is not running", f"start it, or move its replicas away with --drain {down[0]}"
+        )
     brokers = [{"id": broker, "rack": rack} for broker, rack in layout.racks.items() if broker not in drained]
     given = json.dumps({"brokers": brokers, "partitions": as_rows(layout.replicas)})
     done = subprocess.run([str(paths.binary("ordeal-workload")), "balance"], input=given, capture_output=True, text=True)
     if done.returncode == USAGE:
-        raise usage(done.stderr.strip(), "add a broker first, or drain fewer")
+        raise usage(done.stderr.strip(), "add a broker first, or drain fewer brokers")
     if done.returncode:
-        raise OrdealError(f"ordeal-workload balance ended with {done.returncode}", "./ordeal doctor", detail=done.stderr)
+        raise OrdealError(f"ordeal-workload balance exited with code {done.returncode}", "./ordeal doctor", detail=done.stderr)
     return {(row["topic"], row["partition"]): row["replicas"] for row in json.loads(done.stdout)["partitions"]}
 
 
@@ -47,5 +49,5 @@ def shown(layout: Layout, moves: Replicas) -> list[str]:
     width = max((len(name_of(partition)) for partition in moves), default=0)
     lines += [f"  {name_of(partition):<{width}}  {layout.replicas[partition]} → {moves[partition]}" for partition in list(moves)[:SHOWN]]
     if len(moves) > SHOWN:
-        lines.append(f"  ... and {len(moves) - SHOWN:,} more: --json has all")
+        lines.append(f"  ... and {len(moves) - SHOWN:,} more: --json prints them all")
     return [*lines, f"{count(copies(layout, moves), 'replica')} to copy, {count(len(moves), 'partition')} to change"]

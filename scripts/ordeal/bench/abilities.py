@@ -1,6 +1,6 @@
-"""Tries one thing that applications do against a broker: `python abilities.py NAME BOOTSTRAP` exits 0 if it went as with Kafka.
+"""Tests one client feature against a broker: `python abilities.py NAME BOOTSTRAP` exits 0 if it works as with Kafka.
 
-A process each, since a client may hang or crash on what a broker lacks.
+Each test runs in a separate process, because a client may hang or crash on a feature that the broker lacks.
 """
 
 import os
@@ -26,7 +26,7 @@ def _first(at: Settings, topic: str) -> tuple[Consumer, bytes | None]:
     consumer = Consumer(at | {"group.id": topic, "auto.offset.reset": "earliest", "isolation.level": "read_committed"})
     consumer.subscribe([topic])
     record = consumer.poll(WAIT_S)
-    assert record is not None and not record.error(), "no record came"
+    assert record is not None and not record.error(), "no record was received"
     return consumer, record.value()
 
 

@@ -141,7 +141,7 @@ def _show_sections(terminal: Terminal, figures: dict) -> None:
         terminal.line(f"{name:<26}{row['acks']:>5}{q['p50'] / 1e3:>12.2f}{q['p99'] / 1e3:>8.2f}{q['p999'] / 1e3:>9.2f}")
     small = figures["small"]
     terminal.line(f"\n100-byte records into one leader, RF 3, acks=all, fsync   {small['records_per_s']:,.0f}/s (aim: at least 100,000)")
-    for name, words in (("sigkill", "SIGKILL of the leader"), ("cut_off", "leader cut off")):
+    for name, words in (("sigkill", "SIGKILL of the leader"), ("cut_off", "leader isolated")):
         row = figures["failover"][name]
         terminal.line(f"{words:<22} to the next acknowledged write: median {row['median_ms']:.0f} ms, {row['min_ms']:.0f} to {row['max_ms']:.0f} ms"
                       f"{' (aim: under 1000)' if name == 'sigkill' else ''}")
@@ -154,4 +154,4 @@ def _ratios(figures: dict) -> list[str]:
              ((3, "fsync", "1"), (3, "fsync", "all"), "acks=1 to acks=all, 3 brokers, fsync"),
              ((1, "fsync", "all"), (3, "fsync", "all"), "1 to 3 brokers, acks=all, fsync"))
     words = [f"{text} {rows[a] / rows[b]:.2f}" for a, b, text in pairs if rows.get(b)]
-    return [*words, f"cut off to SIGKILL {figures['failover']['cut_to_kill_ratio']:.2f}"]
+    return [*words, f"isolation to SIGKILL {figures['failover']['cut_to_kill_ratio']:.2f}"]

@@ -77,7 +77,7 @@ def failover(cluster: Cluster, topic: str, step: dict, settle_s: float, hold_s: 
     time.sleep(settle_s)
     begun = cluster.nemesis.call("fault.begin", 30, **step)
     if not begun.get("verified"):
-        raise OrdealError(f"the fault did not take hold: {begun.get('evidence') or begun}")
+        raise OrdealError(f"the fault did not take effect: {begun.get('evidence') or begun}")
     invoked, proven = cluster.fault_times(begun["id"])
     figures = cluster.wait_load(name, out, settle_s + hold_s + 60)
     cluster.nemesis.call("fault.heal", 60, id=begun["id"])

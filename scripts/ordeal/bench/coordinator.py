@@ -39,7 +39,7 @@ def measure(folder: Path, preset: str, quick: bool, terminal: Terminal) -> dict:
         for i in range(takeovers):
             terminal.live("coordinator", f"takeover {i + 1}/{takeovers}")
             figures["takeovers"].append(_takeover(cluster))
-    terminal.live("coordinator", "the whole cluster starts on its disks")
+    terminal.live("coordinator", "restarting the cluster from its disks")
     for path in (folder / "cluster").glob("load-*"):  # processes append to them
         path.unlink()
     began = time.monotonic_ns()
@@ -76,13 +76,13 @@ def _takeover(cluster: Cluster) -> dict:
     killed = time.monotonic_ns()
     begun = cluster.nemesis.call("fault.begin", 30, on=f"n{victim}", **KILL)
     if not begun.get("verified"):
-        raise OrdealError(f"the fault did not take hold: {begun.get('evidence') or begun}")
+        raise OrdealError(f"the fault did not take effect: {begun.get('evidence') or begun}")
     cluster.nemesis.call("signal", id=waiting[0], signal="USR1")
     seen = cluster.wait_load(*waiting, SERVED_S + 30)
     _all_right(cluster, seen)
     after = [(since, broker + 1) for broker, since in seen["served"] if since > killed and broker + 1 != victim]
     if not after:
-        raise OrdealError(f"nobody served the offsets within {SERVED_S} s of the kill", f"logs: {paths.shown(cluster.folder)}")
+        raise OrdealError(f"no broker served the offsets within {SERVED_S} s of the kill", f"logs: {paths.shown(cluster.folder)}")
     served, successor = min(after)
     elected = min(e["t"] for e in _events(cluster, "controller.partition") if e["t"] > killed and e["leader"] == successor)
     loaded = next(e for e in _events(cluster, "coord.loaded", successor) if e["t"] > killed)
@@ -97,7 +97,7 @@ def _cold(cluster: Cluster, began: int) -> dict:
     until = time.monotonic() + SERVED_S
     while not (loaded := [e for e in _events(cluster, "coord.loaded") if e["t"] > began]):
         if time.monotonic() > until:
-            raise OrdealError(f"nobody had loaded the offsets {SERVED_S} s after the restart", f"logs: {paths.shown(cluster.folder)}")
+            raise OrdealError(f"no broker had loaded the offsets {SERVED_S} s after the restart", f"logs: {paths.shown(cluster.folder)}")
         time.sleep(0.1)
     _all_right(cluster, cluster.load("coordinator", *_about(), "--seconds", SETTLE_S))
     return {"replayed": loaded[0]["records"], "load_ms": loaded[0]["ms"], "from_start_ms": (loaded[0]["t"] - began) / 1e6}
@@ -105,7 +105,7 @@ def _cold(cluster: Cluster, began: int) -> dict:
 
 def _all_right(cluster: Cluster, seen: dict) -> None:
     if seen["wrong"] or not seen["served"]:
-        raise OrdealError(f"{seen['wrong']} answers had another offset than was committed" if seen["wrong"] else "nobody serves the offsets",
+        raise OrdealError(f"{seen['wrong']} responses had an offset other than the committed one" if seen["wrong"] else "no broker serves the offsets",
                           f"logs: {paths.shown(cluster.folder)}")
 
 
@@ -125,10 +125,10 @@ def show(terminal: Terminal, figures: dict) -> None:
     taken, memory, cold = figures["takeovers"], figures["memory_mb"], figures["cold"]
     elected = [t["from_election_ms"] for t in taken]
     terminal.line(f"\n{figures['offsets']:,} offsets of {figures['groups']:,} groups, one coordinator; committed at {figures['committed_per_s']:,.0f}/s")
-    terminal.line(f"successor elected, to its first right OffsetFetch   median {median(elected):.0f} ms, {min(elected):.0f} to {max(elected):.0f} ms (aim: within {AIM_MS})")
-    terminal.line(f"coordinator killed, to that answer                  median {median([t['from_kill_ms'] for t in taken]):.0f} ms")
+    terminal.line(f"from election to the first correct OffsetFetch      median {median(elected):.0f} ms, {min(elected):.0f} to {max(elected):.0f} ms (aim: within {AIM_MS})")
+    terminal.line(f"from the coordinator's kill to that response        median {median([t['from_kill_ms'] for t in taken]):.0f} ms")
     terminal.line(f"records that the successor still had to replay      at most {max(t['replayed'] for t in taken):,}")
     terminal.line(f"all brokers killed and started on their disks       served {cold['from_start_ms']:,.0f} ms after the start; "
                   f"{cold['replayed']:,} records of the log were left to replay at the election: {cold['load_ms']:,} ms")
     each = (memory["after"] - memory["before"]) * 1e6 / figures["offsets"]
-    terminal.line(f"memory of a broker                                  {memory['before']:.0f} MB before, {memory['after']:.0f} MB after: {each:.0f} bytes an offset; their log has {memory['log']:.0f} MB")
+    terminal.line(f"memory of a broker                                  {memory['before']:.0f} MB before, {memory['after']:.0f} MB after: {each:.0f} bytes per offset; their log has {memory['log']:.0f} MB")

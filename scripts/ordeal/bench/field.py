@@ -100,7 +100,7 @@ class Field(Loads):
         try:
             self.nemesis.call("converge", timeout_s + 10, timeout_ms=int(timeout_s * 1000))
         except Refused as refused:
-            raise OrdealError(f"{self.target.title} did not become whole: {refused}", f"logs: {paths.shown(self.folder)}") from refused
+            raise OrdealError(f"{self.target.title} did not become fully replicated: {refused}", f"logs: {paths.shown(self.folder)}") from refused
 
     def plain_leader(self) -> tuple[int, str, bool]:
         """(partition of the topic of the faults, its leader, whether that is the active controller too): one that is not, if there is one, so
@@ -115,7 +115,7 @@ class Field(Loads):
             time.sleep(0.05)
         known = [(leader == _host(roles["controller"]), partition, leader) for partition, leader in leaders.items() if leader]
         if not known:
-            raise OrdealError(f"nobody is known to lead {TOPIC}", f"logs: {paths.shown(self.folder)}")
+            raise OrdealError(f"{TOPIC} has no known leader", f"logs: {paths.shown(self.folder)}")
         controller, partition, leader = min(known)
         return partition, leader, controller
 
@@ -128,7 +128,7 @@ class Field(Loads):
         time.sleep(settle_s)
         begun = self.nemesis.call("fault.begin", 30, on=node, **fault)
         if not begun.get("verified"):
-            raise OrdealError(f"the fault did not take hold: {begun.get('evidence') or begun}")
+            raise OrdealError(f"the fault did not take effect: {begun.get('evidence') or begun}")
         self.nemesis.call("signal", id=name, signal="USR1")
         figures = self.wait_load(name, out, FAULT_S + settle_s + 60)
         invoked, proven = self.fault_times(begun["id"])

@@ -1,8 +1,8 @@
-"""The section "full load" of `ordeal bench broker`: does a healthy cluster keep its leaders while a client goes as fast as it can?
+"""The "full load" section of `ordeal bench broker`: tests whether leadership is stable while a client writes as fast as it can.
 
-No fault is injected, so whoever gives up a lead does so by mistake. The brokers' traces tell of every such change, and of each
-step that kept a broker's run queue busy for long. Two more programs run beside them: one that notices when the machine itself
-stands still, for which no broker is to blame, and one that shows how fast bytes get from a socket to the page cache and back here.
+No fault is injected, so every leader change is spurious. The brokers' traces record each change, and each step that blocked a broker's
+run queue for long. Two other programs provide a baseline. One detects pauses of the machine itself, and the other measures the
+throughput between a socket and the page cache.
 """
 
 import json
@@ -22,11 +22,11 @@ from ordeal.terminal import Terminal
 
 TOPIC, NODES, PARTITIONS, SIZE = "load", 3, 12, 1024
 MB_MAX, MB_MAX_QUICK = 1000, 250
-WINDOW_S = 8  # of one load at most, after its warm-up
-TOGETHER_NS = 100_000_000  # changes within the same tenth of a second are one
-QUIET_S = 60  # the longest that followers may need for what acks=1 did not wait for
-MACHINE_STOOD_STILL_MS = 100  # a load during which nobody ran for that long says nothing about brokers
-STEP_NAMED_MS, STEP_TOO_LONG_MS = 20, 100  # what a broker's trace names at all, and what has a line below the table
+WINDOW_S = 8  # the maximum duration of one load, after its warm-up
+TOGETHER_NS = 100_000_000  # changes within the same 100 ms count as one
+QUIET_S = 60  # how long followers may take to copy what acks=1 did not wait for
+MACHINE_PAUSED_MS = 100  # a load during which the machine paused this long is discarded
+STEP_NAMED_MS, STEP_TOO_LONG_MS = 20, 100  # the minimum step durations that are traced, and that are reported
 KINDS = (
     "controller.active",
     "controller.resigned",
@@ -40,17 +40,17 @@ KINDS = (
 
 def measure(folder: Path, preset: str, quick: bool, rounds: int, terminal: Terminal) -> dict[str, Any]:
     megabytes = MB_MAX_QUICK if quick else MB_MAX
-    terminal.live("full load", "the shortest possible program")
+    terminal.live("full load", "measuring the baseline")
     folder.mkdir(parents=True)
     prepare_machine(2 * megabytes)
-    limits = _ask_machine(preset, "limits", "--path", folder / "limits", "--mb-max", megabytes)
+    limits = _run_load_program(preset, "limits", "--path", folder / "limits", "--mb-max", megabytes)
     runs = []
     for i in range(rounds):
         with Cluster(folder / str(i), NODES, False, preset) as cluster:
             for acks in ("all", "1"):
                 terminal.live("full load", f"{f'{i + 1}/{rounds}, ' if rounds > 1 else ''}acks={acks}")
                 runs.append({"round": i + 1} | _load(cluster, acks, megabytes))
-        if not any(run["changes"] for run in runs if run["round"] == i + 1):  # else its traces are worth a look
+        if not any(run["changes"] for run in runs if run["round"] == i + 1):  # otherwise the traces are useful for debugging
             shutil.rmtree(cluster.folder, ignore_errors=True)
     return {"limits": limits, "runs": runs}
 
@@ -91,13 +91,13 @@ def _load(cluster: Cluster, acks: str, megabytes: int) -> dict[str, Any]:
         "broker_cpu_s_per_gb": cpu / gigabytes if gigabytes else None,
         "followers_done": quiet,
         "machine_stood_still_ms": machine_ms,
-        "counts": machine_ms < MACHINE_STOOD_STILL_MS,
+        "counts": machine_ms < MACHINE_PAUSED_MS,
         **seen({n: _events(cluster, n) for n in cluster.pids}, begun),
     }
 
 
 def _quiet(cluster: Cluster) -> bool:
-    """Waits until the followers have copied everything: their work belongs to the load, and so do their mistakes."""
+    """Waits until the followers have caught up, because their CPU time and their failures count towards the load."""
     until = time.monotonic() + QUIET_S
     while time.monotonic() < until:
         before = cluster.cpu_seconds()
@@ -107,7 +107,7 @@ def _quiet(cluster: Cluster) -> bool:
     return False
 
 
-def _ask_machine(preset: str, *words: Any) -> dict[str, Any]:
+def _run_load_program(preset: str, *words: Any) -> dict[str, Any]:
     done = subprocess.run([str(paths.binary("ordeal-load", preset)), *map(str, words)], capture_output=True, text=True)
     if done.returncode != 0:
         raise OrdealError(f"ordeal-load {words[0]} ended with {done.returncode}", detail=done.stderr)
@@ -124,7 +124,7 @@ def _events(cluster: Cluster, node: int) -> list[dict[str, Any]]:
 
 
 def seen(traces: dict[int, list[dict[str, Any]]], begun: int) -> dict[str, Any]:
-    """What the brokers' traces tell of the time from `begun` on (CLOCK_MONOTONIC, in nanoseconds)."""
+    """Summarizes the brokers' traces from `begun` on (CLOCK_MONOTONIC, in nanoseconds)."""
     every = sorted((e for events in traces.values() for e in events), key=lambda e: e["t"])
     late = [e for e in every if e["t"] >= begun]
     changes = [*_leader_changes(every, begun), *_controller_changes(late)]
@@ -143,8 +143,10 @@ def seen(traces: dict[int, list[dict[str, Any]]], begun: int) -> dict[str, Any]:
 
 
 def _leader_changes(events: Iterable[dict[str, Any]], begun: int) -> list[dict[str, Any]]:
-    """A new controller tells all partitions again, so only a leader epoch that was not seen before is a change. What one broker hands
-    to another at a time is one change of so many partitions."""
+    """Returns the leader changes. A new controller traces all partitions again, so only a new leader epoch counts as a change.
+
+    Partitions that move between the same two brokers at the same time are grouped into one change.
+    """
     leaders: dict[tuple[str, int], tuple[int, int]] = {}
     found: dict[tuple[int, int, int], dict[str, Any]] = {}
     for event in events:
@@ -165,7 +167,7 @@ def _leader_changes(events: Iterable[dict[str, Any]], begun: int) -> list[dict[s
 
 
 def _node(number: int) -> str:
-    return f"n{number}" if number >= 0 else "nobody"
+    return f"n{number}" if number >= 0 else "no leader"
 
 
 def _controller_changes(late: Iterable[dict[str, Any]]) -> list[dict[str, Any]]:
@@ -179,7 +181,7 @@ def _controller_changes(late: Iterable[dict[str, Any]]) -> list[dict[str, Any]]:
 
 
 def show(terminal: Terminal, figures: dict[str, Any]) -> None:
-    titles = ("MB/s", "CPU s/GB", "leaders", "controllers", "loop stood still, ms", "machine, ms")
+    titles = ("MB/s", "CPU s/GB", "leaders", "controllers", "loop stalled, ms", "machine, ms")
     terminal.line("\n" + _row("full load: 3 brokers, page cache", *titles))
     for run in figures["runs"]:
         name = f"{run['round']}: " * (figures["runs"][-1]["round"] > 1) + f"{PARTITIONS} partitions, acks={run['acks']}"
@@ -192,10 +194,10 @@ def show(terminal: Terminal, figures: dict[str, Any]) -> None:
             terminal.line(f"    {remark}")
     for key, words in (("receive", "socket to page cache"), ("send", "page cache to socket")):
         limit = figures["limits"][key]
-        terminal.line(f"{'the shortest program, ' + words:<44}{limit['mb_per_s']:,.0f} MB/s, {limit['cpu_s_per_gb']:.2f} CPU s/GB")
+        terminal.line(f"{'baseline, ' + words:<44}{limit['mb_per_s']:,.0f} MB/s, {limit['cpu_s_per_gb']:.2f} CPU s/GB")
     counted = [run for run in figures["runs"] if run["counts"]]
-    kept = sum(not run["leaders_changed"] and not run["controllers_changed"] for run in counted)
-    terminal.line(f"every leader and the controller kept: {kept} of {len(counted)} loads that count (aim: all)")
+    stable = sum(not run["leaders_changed"] and not run["controllers_changed"] for run in counted)
+    terminal.line(f"no leader or controller change: {stable} of {len(counted)} valid loads (aim: all)")
 
 
 def _row(name: str, speed: str, cost: str, leaders: Any, controllers: Any, still: str, machine: str) -> str:
@@ -207,7 +209,7 @@ def _still(longest: dict[str, Any]) -> str:
 
 
 def _remarks(run: dict[str, Any]) -> list[str]:
-    said = [] if run["counts"] else [f"does not count: the machine itself stood still for {run['machine_stood_still_ms']:.0f} ms"]
+    said = [] if run["counts"] else [f"discarded: the machine itself paused for {run['machine_stood_still_ms']:.0f} ms"]
     for node, one in run["loop_stood_still"].items():
         if one["ms"] >= STEP_TOO_LONG_MS:
             said.append(f"n{node} was busy for {one['ms']:,} ms with {one['step']}: {one['processor_ms']:,} ms of work, the rest waiting")

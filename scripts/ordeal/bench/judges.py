@@ -22,7 +22,7 @@ SOURCE = paths.ROOT / "checker" / "porcupine"
 def go() -> str:
     found = shutil.which("go") or "/usr/local/go/bin/go"
     if not Path(found).is_file():
-        raise OrdealError("Porcupine needs Go, and there is none here", "apt-get install golang-go")
+        raise OrdealError("Porcupine needs Go, which is not installed", "apt-get install golang-go")
     return found
 
 
@@ -34,7 +34,7 @@ def build_porcupine(terminal: Terminal) -> Path:
     done = subprocess.run([go(), "build", "-o", str(program), "."], cwd=SOURCE, capture_output=True, text=True)
     terminal.clear()
     if done.returncode != 0:
-        raise OrdealError("Porcupine could not be built", "its module comes through the Go client: check the network", detail=done.stdout + done.stderr)
+        raise OrdealError("Porcupine could not be built", "Go downloads its module: check the network", detail=done.stdout + done.stderr)
     return program
 
 
@@ -43,7 +43,7 @@ def recorded() -> Path:
     found = subprocess.run([go(), "list", "-m", "-f", "{{.Dir}}", "github.com/anishathalye/porcupine"], cwd=SOURCE, capture_output=True, text=True)
     folder = Path(found.stdout.strip()) / "test_data" / "jepsen"
     if found.returncode != 0 or not found.stdout.strip() or not folder.is_dir():
-        raise OrdealError("the logs that Porcupine brings are not there", f"cd {paths.shown(SOURCE)} && go mod download", detail=found.stderr)
+        raise OrdealError("Porcupine's test logs are missing", f"cd {paths.shown(SOURCE)} && go mod download", detail=found.stderr)
     return folder
 
 
@@ -78,7 +78,7 @@ def beside(program: Path, rows: list[dict], limit_s: int, terminal: Terminal, tu
 
 def show(terminal: Terminal, rows: list[dict]) -> None:
     versus = any("theirs" in row for row in rows)
-    terminal.line(f"\n{'histories of operations, processor time':<72}{'ops':>12}{'clients':>9}{'ours ms':>11}" + (f"{'Porcupine ms':>14}{'factor':>10}" if versus else ""))
+    terminal.line(f"\n{'histories of operations, CPU time':<72}{'ops':>12}{'clients':>9}{'ours ms':>11}" + (f"{'Porcupine ms':>14}{'factor':>10}" if versus else ""))
     for row in rows:
         title = f"{row['histories']} x {row['title']}" if row["histories"] > 1 else row["title"]
         line = f"{title:<72}{row['operations']:>12,}{row['clients']:>9}{row['seconds'] * 1000:>11,.2f}"

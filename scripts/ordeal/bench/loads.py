@@ -56,7 +56,7 @@ class Loads:
             seen |= {row["event"]: row["t"] for row in self.nemesis.events() if row.get("id") == fault and "t" in row}
             time.sleep(0.02)
         if not {"fault.invoke", "fault.begin"} <= seen.keys():
-            raise OrdealError("the fault injector did not say when the fault began")
+            raise OrdealError("the fault injector did not report when the fault began")
         return seen["fault.invoke"], seen["fault.begin"]
 
 

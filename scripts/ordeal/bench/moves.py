@@ -1,6 +1,6 @@
-"""`ordeal bench moves`: how long our broker and another take to move replicas, and what a throttled move costs producers.
+"""`ordeal bench moves`: measures how long reassignment takes, and how a throttled reassignment affects producers.
 
-Three nodes hold a topic with two replicas. Each partition gives one of them, half of the time its leader, to the node that has none.
+Three nodes host a topic with two replicas. Each partition moves one replica, in half of the cases its leader, to the third node.
 """
 
 import argparse
@@ -25,8 +25,8 @@ from ordeal.testbed import dialer_process
 
 TOPIC, PARTITIONS, REPLICAS = "moved", 12, 2
 FILL_SIZE = 16 * SIZE
-LOOK_S, PATIENCE_S = 0.25, 1800
-PROBE_RATE, LOAD_RATE, LOAD_LINGER_MS = 100, 5000, 50  # records a second
+POLL_S, TIMEOUT_S = 0.25, 1800
+PROBE_RATE, LOAD_RATE, LOAD_LINGER_MS = 100, 5000, 50  # records per second
 WARM_S = 2  # a load generator has connected by then
 
 
@@ -34,7 +34,7 @@ WARM_S = 2  # a load generator has connected by then
 class Plan:
     rounds: int = 3
     megabytes: int = 10_000
-    throttle: int = 20_000_000  # bytes a second, to and from each broker
+    throttle: int = 20_000_000  # bytes per second, to and from each broker
     window_s: float = 20
 
 
@@ -45,20 +45,20 @@ def one_replica_each(layout: Layout) -> Replicas:
     moves = {}
     for (topic, number), brokers in layout.replicas.items():
         if topic == TOPIC:
-            (stranger,) = set(layout.racks) - set(brokers)
-            moves[topic, number] = [stranger if place == number % REPLICAS else broker for place, broker in enumerate(brokers)]
+            (newcomer,) = set(layout.racks) - set(brokers)
+            moves[topic, number] = [newcomer if place == number % REPLICAS else broker for place, broker in enumerate(brokers)]
     return moves
 
 
 class Turn:
-    """One side, on a fresh cluster."""
+    """One round of measurements of one broker, on a new cluster."""
 
-    def __init__(self, field: Field, asked: Cluster, side: str, plan: Plan, samples: Samples):
-        self.field, self.asked, self.side, self.plan, self.samples = field, asked, side, plan, samples
+    def __init__(self, field: Field, admin: Cluster, side: str, plan: Plan, samples: Samples):
+        self.field, self.admin, self.side, self.plan, self.samples = field, admin, side, plan, samples
 
     def fill(self) -> None:
         self.field.load("topic", "--topic", TOPIC, "--partitions", PARTITIONS, "--replication", REPLICAS)
-        self._writing(lambda: self._until(lambda: self._held_mb() >= self.plan.megabytes, "the topic is full"), "--size", FILL_SIZE)
+        self._writing(lambda: self._until(lambda: self._stored_mb() >= self.plan.megabytes, "the topic is full"), "--size", FILL_SIZE)
         self.field.settle()
 
     def at_rest(self) -> None:
@@ -68,52 +68,54 @@ class Turn:
         self._latency("rest")
 
     def throttled(self) -> None:
-        layout = self.asked.layout()
+        layout = self.admin.layout()
         moves = one_replica_each(layout)
-        execution.name_throttled(self.asked, layout, moves)
-        execution.limit_rates(self.asked, self.plan.throttle)
+        execution.name_throttled(self.admin, layout, moves)
+        execution.limit_rates(self.admin, self.plan.throttle)
         prepare_machine(round(self.plan.throttle * len(layout.racks) * 2 * self.plan.window_s / 1e6))
-        self.asked.move(moves)
-        began, before = time.monotonic(), self._held_mb()
+        self.admin.move(moves)
+        began, before = time.monotonic(), self._stored_mb()
         self._latency("throttled")
-        self.samples.add("throttled.rate", self.side, (self._held_mb() - before) * REPLICAS / (time.monotonic() - began))
-        if self.asked.moving().keys() != moves.keys():
-            raise OrdealError(f"{self.field.target.title} ended a throttled move before its latencies were taken")
-        self.asked.move(dict.fromkeys(moves))
-        execution.lift_throttle(self.asked, moves)
-        self._until(lambda: all(len(self.asked.layout().replicas[partition]) == REPLICAS for partition in moves), "they are cancelled")
+        self.samples.add("throttled.rate", self.side, (self._stored_mb() - before) * REPLICAS / (time.monotonic() - began))
+        if self.admin.moving().keys() != moves.keys():
+            raise OrdealError(f"{self.field.target.title} completed a throttled reassignment before its latencies were measured")
+        self.admin.move(dict.fromkeys(moves))
+        execution.lift_throttle(self.admin, moves)
+        self._until(
+            lambda: all(len(self.admin.layout().replicas[partition]) == REPLICAS for partition in moves), "the reassignments are cancelled"
+        )
         self.field.settle()
 
     def unthrottled(self) -> None:
-        layout = self.asked.layout()
-        moves, sizes = one_replica_each(layout), self.asked.sizes(TOPIC)
+        layout = self.admin.layout()
+        moves, sizes = one_replica_each(layout), self.admin.sizes(TOPIC)
         megabytes = sum(sizes[partition[1], layout.leaders[partition]] for partition in moves) / 1e6
 
         def move() -> None:
             time.sleep(WARM_S)
             began, used = time.monotonic(), self.field.cpu_seconds()
-            self.asked.move(moves)
-            self._until(lambda: not self.asked.moving(), "the moves are over")
+            self.admin.move(moves)
+            self._until(lambda: not self.admin.moving(), "the reassignments are complete")
             self.samples.add("move", self.side, (time.monotonic() - began) * self.plan.megabytes / megabytes)
             self.samples.add("cpu", self.side, (self.field.cpu_seconds() - used) * 1000 / megabytes)
 
         prepare_machine(self.plan.megabytes)
         self._writing(move, "--size", SIZE, "--rate", LOAD_RATE, "--linger-ms", LOAD_LINGER_MS)
-        execution.settled(self.asked, moves)
+        execution.settled(self.admin, moves)
 
-    def _held_mb(self) -> float:
-        """Of one replica of each partition, as their mean."""
-        return sum(self.asked.sizes(TOPIC).values()) / REPLICAS / 1e6
+    def _stored_mb(self) -> float:
+        """Returns the size of the topic in MB, divided by its replication factor."""
+        return sum(self.admin.sizes(TOPIC).values()) / REPLICAS / 1e6
 
     def _until(self, holds: Callable[[], bool], what: str) -> None:
-        until = time.monotonic() + PATIENCE_S
+        until = time.monotonic() + TIMEOUT_S
         while not holds():
             if time.monotonic() > until:
-                raise OrdealError(f"{self.field.target.title}: waited {PATIENCE_S} s in vain until {what}")
-            time.sleep(LOOK_S)
+                raise OrdealError(f"{self.field.target.title}: timed out after {TIMEOUT_S} s waiting until {what}")
+            time.sleep(POLL_S)
 
-    def _writing(self, meanwhile: Callable[[], None], *words: str | int) -> None:
-        name, out = self.field.start_load("produce", "--topic", TOPIC, "--partitions", PARTITIONS, "--seconds", 2 * PATIENCE_S, *words)
+    def _writing(self, meanwhile: Callable[[], None], *arguments: str | int) -> None:
+        name, out = self.field.start_load("produce", "--topic", TOPIC, "--partitions", PARTITIONS, "--seconds", 2 * TIMEOUT_S, *arguments)
         meanwhile()
         self.field.nemesis.call("signal", id=name, signal="TERM")
         self.samples.check_acks("move", self.side, self.field.wait_load(name, out, self.field.load_s))
@@ -132,7 +134,9 @@ def measure(folder: Path, arguments: argparse.Namespace, terminal: Terminal) -> 
     plan = replace(plan, rounds=arguments.rounds or plan.rounds)
     needed, free = (REPLICAS + 2) * plan.megabytes * 10**6, shutil.disk_usage(folder).free
     if free < needed:
-        raise OrdealError(f"{folder.parent} has {free / 1e9:.0f} GB free, and {needed / 1e9:.0f} are needed", "make room, or --quick")
+        raise OrdealError(
+            f"{folder.parent} has {free / 1e9:.0f} GB free, and {needed / 1e9:.0f} are needed", "free some disk space, or use --quick"
+        )
     samples, titles = Samples(), {}
     versions: dict[str, str] = {}
     for number in range(plan.rounds):
@@ -145,22 +149,22 @@ def measure(folder: Path, arguments: argparse.Namespace, terminal: Terminal) -> 
                 versions |= field.target.versions()
                 turn = Turn(field, Cluster(endpoints(field.bootstrap()), dialer.dial), side, plan, samples)
                 for step in (turn.fill, turn.at_rest, turn.throttled, turn.unthrottled):
-                    terminal.live("moves", f"turn {number + 1}/{plan.rounds} · {side} · {step.__name__.replace('_', ' ')}")
+                    terminal.live("moves", f"round {number + 1}/{plan.rounds} · {side} · {step.__name__.replace('_', ' ')}")
                     step()
     rows = _rows(samples, plan, arguments.target)
     return {"ours": OURS, "theirs": arguments.target, "titles": titles, **asdict(plan), "rows": rows, "versions": versions}
 
 
 def _rows(samples: Samples, plan: Plan, theirs: str) -> list[dict[str, Any]]:
-    throttle = f"a throttle of {plan.throttle / 1e6:g} MB/s a broker"
+    throttle = f"a throttle of {plan.throttle / 1e6:g} MB/s per broker"
     described = (
-        ("move", f"moving {plan.megabytes / 1000:g} GB while {LOAD_RATE:,} records a second are written", "s", ratios.LESS),
-        ("cpu", "processor time of the brokers for that", "s/GB", ratios.LESS),
+        ("move", f"moving {plan.megabytes / 1000:g} GB while {LOAD_RATE:,} records per second are written", "s", ratios.LESS),
+        ("cpu", "broker CPU time for that reassignment", "s/GB", ratios.LESS),
         ("throttled.rate", f"copied by all brokers under {throttle}", "MB/s", ratios.MORE),
-        ("throttled.p50", "p50 of producers meanwhile", "ms", ratios.LESS),
-        ("throttled.p99", "p99 of producers meanwhile", "ms", ratios.LESS),
-        ("rest.p50", "p50 of producers while nothing moves", "ms", ratios.LESS),
-        ("rest.p99", "p99 of producers while nothing moves", "ms", ratios.LESS),
+        ("throttled.p50", "p50 produce latency during it", "ms", ratios.LESS),
+        ("throttled.p99", "p99 produce latency during it", "ms", ratios.LESS),
+        ("rest.p50", "p50 produce latency without a reassignment", "ms", ratios.LESS),
+        ("rest.p99", "p99 produce latency without a reassignment", "ms", ratios.LESS),
     )
     rows = [
         ratios.row(key, "moves", title, unit, better, samples.of(key, OURS), samples.of(key, theirs), samples.remarks.get(key, ()))
@@ -170,10 +174,10 @@ def _rows(samples: Samples, plan: Plan, theirs: str) -> list[dict[str, Any]]:
 
 
 def show(terminal: Terminal, figures: dict[str, Any]) -> None:
-    heading = f"median of {figures['rounds']} alternating turns"
+    heading = f"median of {figures['rounds']} alternating rounds"
     terminal.line(f"\n{heading:<70}{'ours':>9}{figures['titles'][figures['theirs']]:>21}{'factor':>9}")
     for row in figures["rows"]:
-        said = row["shown"]
-        terminal.line(f"  {row['title'] + ', ' + row['unit']:<68}{said['ours']:>9}{said['theirs']:>21}{said['times']:>9}")
+        shown = row["shown"]
+        terminal.line(f"  {row['title'] + ', ' + row['unit']:<68}{shown['ours']:>9}{shown['theirs']:>21}{shown['times']:>9}")
         for remark in row["remarks"]:
             terminal.line(f"      {remark}")

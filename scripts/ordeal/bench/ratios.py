@@ -11,10 +11,10 @@ from decimal import ROUND_DOWN, Decimal
 MORE, LESS = "more", "less"
 # What we want to be better by. `p99` is of latencies; every row of these kinds is held against its aim.
 AIMS = {"produce": 5.0, "fetch": 8.0, "p99": 10.0, "failover": 5.0, "start": 20.0, "memory": 10.0, "rebalance": 1.0, "queue": 5.0}
-KINDS = (("start", "Start-up"), ("memory", "Memory"), ("produce", "Produce throughput"), ("fetch", "Fetch throughput"), ("cpu", "Processor time of the brokers"),
-         ("single", "One record under way in each partition, no linger"),
+KINDS = (("start", "Start-up"), ("memory", "Memory"), ("produce", "Produce throughput"), ("fetch", "Fetch throughput"), ("cpu", "Broker CPU time"),
+         ("single", "One record in flight per partition, no linger"),
          ("p50", "Latency at a fixed rate, p50"), ("p99", "Latency at a fixed rate, p99"), ("p999", "Latency at a fixed rate, p99.9"),
-         ("failover", "Failover"), ("catchup", "Return of a replica"), ("rebalance", "Rebalance of a consumer group"),
+         ("failover", "Failover"), ("catchup", "Replica catch-up"), ("rebalance", "Rebalance of a consumer group"),
          ("queue", "Throughput of a share group"))
 
 

@@ -1,7 +1,7 @@
-"""Puts the machine into the same state before each load, so that it is the brokers that are measured.
+"""Puts the machine into the same state before each load, so that only the brokers are measured.
 
-What an earlier load wrote would compete for the disk, and the first touch of memory that a virtual machine's host has not
-backed yet takes longer than all that a broker does with a byte.
+Dirty pages from an earlier load would compete for the disk. In a virtual machine, the first access to memory that the host has not yet
+backed costs more than all the work that a broker does on the same bytes.
 """
 
 import mmap
@@ -12,14 +12,14 @@ from pathlib import Path
 
 from ordeal import capacity
 
-REPORTED = 2 << 20  # a guest hands free memory back to its host in whole blocks of this size, seconds after they fell free
-CALM_S, STALL_S = 2.5, 0.02  # it does so every two seconds
+REPORTED = 2 << 20  # a guest returns free memory to its host in blocks of this size, seconds after they are freed
+CALM_S, STALL_S = 2.5, 0.02  # the guest returns memory every two seconds
 HUGE_PAGES = Path("/sys/kernel/mm/transparent_hugepage")
 _held: list[mmap.mmap] = []
 
 
 def prepare_machine(megabytes: int) -> None:
-    """Writes out what is dirty, and touches as much memory as the load will fill. One page of each block is held until the next call."""
+    """Flushes dirty pages, and touches as much memory as the load will fill. One page per block stays mapped until the next call."""
     os.sync()
     while _held:
         _held.pop().close()
@@ -28,24 +28,24 @@ def prepare_machine(megabytes: int) -> None:
 
 
 def _touch(size: int, huge: bool) -> mmap.mmap:
-    """Small pages come from the scraps of free memory, huge ones from the whole blocks that the page cache cuts its large folios from."""
+    """Small pages come from fragmented free memory. Huge pages come from the blocks that the page cache uses for large folios."""
     memory = mmap.mmap(-1, size, flags=mmap.MAP_PRIVATE)
     if huge and HUGE_PAGES.is_dir():
         memory.madvise(mmap.MADV_HUGEPAGE)
     memory[:: mmap.PAGESIZE] = bytes(size // mmap.PAGESIZE)
     if huge and HUGE_PAGES.is_dir():
-        memory.madvise(mmap.MADV_NOHUGEPAGE)  # or the kernel makes them whole again
+        memory.madvise(mmap.MADV_NOHUGEPAGE)  # otherwise the kernel merges them again
     for at in range(0, size, REPORTED):
-        memory.madvise(mmap.MADV_FREE, at + mmap.PAGESIZE, mmap.PAGESIZE)  # splits a huge page, which would be freed only as a whole
+        memory.madvise(mmap.MADV_FREE, at + mmap.PAGESIZE, mmap.PAGESIZE)  # splits the huge page so that parts of it can be freed
         memory.madvise(mmap.MADV_DONTNEED, at + mmap.PAGESIZE, REPORTED - mmap.PAGESIZE)
     return memory
 
 
-def await_calm(folder: Path, patience_s: float = 20) -> None:
-    """Before latencies are taken: while the host takes memory back, every fsync of the machine waits for it, up to 0.2 s."""
+def await_calm(folder: Path, timeout_s: float = 20) -> None:
+    """Waits until fsync latency is stable. While the host reclaims memory, every fsync can stall for up to 0.2 s."""
     began = calm_since = time.monotonic()
     with tempfile.TemporaryFile(dir=folder, buffering=0) as file:
-        while (now := time.monotonic()) < min(calm_since + CALM_S, began + patience_s):
+        while (now := time.monotonic()) < min(calm_since + CALM_S, began + timeout_s):
             file.write(b"?")
             os.fdatasync(file.fileno())
             time.sleep(STALL_S / 4)

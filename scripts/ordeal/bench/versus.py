@@ -22,7 +22,7 @@ SIZE = 1024
 MEMBERS = 100  # of a consumer group, with two partitions each
 SHARERS = (1, 10, 100)  # consumers of a share group
 MB_MAX = 1000  # of one throughput measurement: three replicas of it are still fewer bytes than may be dirty at once
-NOTHING = "no record that was due in the window got through"
+NOTHING = "no record that was due in the window was delivered"
 RATE_SHARE_MAX = 0.3  # of their own maximum without linger: the latency of a side that is driven to its limit says nothing
 EQUAL = {"broker.session.timeout.ms": 3000, "broker.heartbeat.interval.ms": 500, "controller.quorum.election.timeout.ms": 1000,
          "controller.quorum.fetch.timeout.ms": 2000}
@@ -100,7 +100,7 @@ class Samples:
         if done["stored"] < done["acked"]:
             self.remark(key, f"{side}: {done['acked'] - done['stored']:,} acknowledged records are not in the log half a minute later")
         elif done["stored"] > done["acked"] + done["errors"]:
-            self.remark(key, f"{side}: {done['stored'] - done['acked']:,} records more than were acknowledged (sent again by the client)")
+            self.remark(key, f"{side}: {done['stored'] - done['acked']:,} more records were stored than acknowledged (client retries)")
 
 
 class Versus:
@@ -228,7 +228,7 @@ class Versus:
         cluster.watch()
         for kind in kinds:
             for _ in range(self.plan.repeats):
-                live({"kill": "SIGKILL of a leader", "cut": "a leader cut off"}[kind])
+                live({"kill": "SIGKILL of a leader", "cut": "a leader isolated"}[kind])
                 behind = (lambda: self._load_meanwhile(cluster, durability)) if kind == "kill" and durability == PAGE else None
                 done = cluster.failover(KILL if kind == "kill" else CUT, self.plan.settle_s, behind)
                 self.samples.add(f"failover.{durability}.{kind}", side, done["failover_ms"])
@@ -283,8 +283,8 @@ class Versus:
         def row(key: str, kind: str, title: str, unit: str, better: str, *remarks: str) -> dict:
             return ratios.row(key, kind, title, unit, better, s.of(key, OURS), s.of(key, self.theirs), [*s.remarks.get(key, []), *remarks])
 
-        made = [row("start.first-write", "start", "three nodes ordered to start, to the first acknowledged write (3 replicas)", "ms", ratios.LESS),
-                row("memory.idle", "memory", "resident, a node, idle", "MB", ratios.LESS), row("memory.loaded", "memory", "resident, a node, after the load", "MB", ratios.LESS)]
+        made = [row("start.first-write", "start", "from starting three nodes to the first acknowledged write (3 replicas)", "ms", ratios.LESS),
+                row("memory.idle", "memory", "resident memory per node, idle", "MB", ratios.LESS), row("memory.loaded", "memory", "resident memory per node, after the load", "MB", ratios.LESS)]
         for durability, rows in self.plan.rows.items():
             made += [row(f"produce.{r.key(durability)}", "produce", r.title(durability), "MB/s", ratios.MORE, *self._client_words(r.key(durability))) for r in rows]
         for durability in self.plan.rows:
@@ -297,18 +297,18 @@ class Versus:
         for durability in self.plan.rows:
             share = self._share(durability)
             over = share is not None and share > RATE_SHARE_MAX
-            remark = [f"the rate is {share:.0%} of their least maximum without linger: too much to compare"] if over else []
+            remark = [f"the rate is {share:.0%} of their lowest maximum without linger, which is too high for a comparison"] if over else []
             for quantile in ("p50", "p99", "p999"):
                 made += [row(f"{quantile}.{durability}.{kind}", quantile, f"{WORDS[durability]}, {self.rates.get(durability, 0):,}/s, {words}", "ms", ratios.LESS, *remark)
                          for kind, words in (("ack", "to the acknowledgement"), ("end-to-end", "to the consumer"))]
         timeouts = {PAGE: "equal timeouts", FSYNC: "default timeouts"}
         for durability, kinds in self.plan.faults.items():
             made += [row(f"failover.{durability}.{kind}", "failover", f"{words}, {timeouts[durability]}, {WORDS[durability]}", "ms", ratios.LESS)
-                     for kind, words in (("kill", "SIGKILL of a leader"), ("cut", "a leader cut off")) if kind in kinds]
-        made.append(row("catchup.kill", "catchup", "killed node started again, to all in sync", "ms", ratios.LESS, *self._held()))
-        made += [row(f"catchup.cut.{d}", "catchup", f"cut healed, to all in sync, {timeouts[d]}", "ms", ratios.LESS) for d, kinds in self.plan.faults.items() if "cut" in kinds]
-        made.append(row("rebalance", "rebalance", f"{MEMBERS} members join at once, to each with its share", "ms", ratios.LESS))
-        made += [row(f"queue.{n}", "queue", f"{n} consumer{'s' * (n > 1)}, {MAIN.partitions} partitions, taken and acknowledged", "records/s", ratios.MORE,
+                     for kind, words in (("kill", "SIGKILL of a leader"), ("cut", "a leader isolated")) if kind in kinds]
+        made.append(row("catchup.kill", "catchup", "from restarting a killed node to a full ISR", "ms", ratios.LESS, *self._held()))
+        made += [row(f"catchup.cut.{d}", "catchup", f"from healing a network partition to a full ISR, {timeouts[d]}", "ms", ratios.LESS) for d, kinds in self.plan.faults.items() if "cut" in kinds]
+        made.append(row("rebalance", "rebalance", f"{MEMBERS} members join together, until each has its assignment", "ms", ratios.LESS))
+        made += [row(f"queue.{n}", "queue", f"{n} consumer{'s' * (n > 1)}, {MAIN.partitions} partitions, acquired and acknowledged", "records/s", ratios.MORE,
                      *self._client_words(f"queue.{n}")) for n in SHARERS]
         return [r | {"shown": ratios.shown(r)} for r in made if r["ours"] or r["theirs"]]
 
@@ -319,7 +319,7 @@ class Versus:
         for side in (self.theirs, OURS):
             used = self.samples.of(f"client.{key}", side)
             if used and max(used) > 0.5 * cores:
-                out.append(f"{side}: the load generator took {max(used):.1f} of {cores} processors")
+                out.append(f"{side}: the load generator took {max(used):.1f} of {cores} CPUs")
         return out
 
     def _held(self) -> list[str]:
@@ -351,7 +351,7 @@ def show(terminal: Terminal, figures: dict) -> None:
     kinds = dict(ratios.KINDS)
     shown = None
     theirs = figures["titles"].get(figures["theirs"], figures["theirs"])
-    terminal.line(f"\n{'median of ' + str(figures['rounds']) + ' alternating turns':<82}{'ours':>9}{theirs:>21}{'better by':>12}{'aim':>6}")
+    terminal.line(f"\n{'median of ' + str(figures['rounds']) + ' alternating rounds':<82}{'ours':>9}{theirs:>21}{'better by':>12}{'aim':>6}")
     for row in figures["rows"]:
         if row["kind"] != shown:
             shown = row["kind"]

@@ -1,1 +1,1 @@
-"""Selects and runs the project's own test suites."""
+"""Developer tooling: selects and runs the test suites, and generates the reference pages."""

@@ -1,7 +1,7 @@
-"""Which tests stand beside a file, or above it where none are beside it.
+"""Selects the tests for a file: those in its directory, or else those in the nearest parent directory that has any.
 
-C++ cases are found by the table that CMake writes (tests.txt: a program and the file whose cases it has), Python tests by
-their names. What is written in Python is tested in a folder of its own, as are data that only Python reads.
+C++ tests are found through tests.txt, in which CMake maps each test program to its source files. Python tests are found by name. Python
+code, and data that only Python reads, is tested in a separate directory.
 """
 
 import re
@@ -15,8 +15,8 @@ from ordeal.dev import suites
 from ordeal.errors import OrdealError, usage
 from ordeal.toolchain import build
 
-NEMESIS = "faults/real/nemesis_test.py"  # a program of its own: it needs no pytest
-# Folders whose tests stand elsewhere.
+NEMESIS = "faults/real/nemesis_test.py"  # a standalone program that does not use pytest
+# The tests of these directories are located elsewhere.
 ELSEWHERE = {
     "scripts/ordeal": ("scripts/tests",),
     "scripts/ordeal/throwaway": ("scripts/trials/package/test_throwaway.py",),
@@ -42,12 +42,12 @@ PAGES = "scripts/tests/test_documents.py"
 
 @dataclass
 class Chosen:
-    cases: dict[str, set[str]] = field(default_factory=lambda: defaultdict(set))  # by doctest program, the files whose cases are meant
+    cases: dict[str, set[str]] = field(default_factory=lambda: defaultdict(set))  # the selected source files of each doctest program
     files: set[str] = field(default_factory=set)  # for pytest
-    alone: list[str] = field(default_factory=list)  # what no test stands beside or above
+    alone: list[str] = field(default_factory=list)  # the paths that have no tests
 
     def targets(self) -> tuple[str, ...]:
-        """What has to be built; trials run the real programs."""
+        """Returns the targets to build. Trials run the real programs."""
         real = any(map(_runs_programs, self.files))
         injector = ("ordeal-nemesis",) if NEMESIS in self.files or (not real and any(map(_reads_plans, self.files))) else ()
         return (*sorted(self.cases), *injector, *((*build.TRIAL_TARGETS, *build.OTHER_PROGRAMS, "ordeal-check-audit") if real else ()))
@@ -55,17 +55,17 @@ class Chosen:
     def suites(self) -> list[suites.Suite]:
         found, python = [], sorted(self.files - {NEMESIS})
         if self.cases:
-            found.append(suites.Suite("unit", "C++ cases beside these files", True, suites.unit_of(self.cases)))
+            found.append(suites.Suite("unit", "C++ tests of these files", True, suites.unit_of(self.cases)))
         if python:
             abreast = len(python) > 1 and all(file.startswith("scripts/tests/test_") for file in python)
-            found.append(suites.Suite("python", "Python tests beside these files", True, suites.pytest_of(python, "python", abreast)))
+            found.append(suites.Suite("python", "Python tests of these files", True, suites.pytest_of(python, "python", abreast)))
         if NEMESIS in self.files:
             found.append(next(s for s in suites.SUITES if s.name == "nemesis"))
         return found
 
 
 def choose(names: Iterable[str], table: str) -> Chosen:
-    """Of `names`, files and folders relative to the root; `table` is the text of tests.txt."""
+    """Selects the tests for `names`, which are files and directories relative to the root. `table` is the text of tests.txt."""
     programs = {source: program for program, _, source in (line.partition(" ") for line in table.splitlines())}
     tests = sorted({*programs, *_python_tests()})
     chosen = Chosen()
@@ -82,12 +82,12 @@ def choose(names: Iterable[str], table: str) -> Chosen:
 
 
 def named(words: Iterable[str]) -> list[str]:
-    """Paths as somebody typed them, relative to the root."""
+    """Converts paths from the command line to paths relative to the root."""
     out = []
     for word in words:
         path = Path(word).resolve()
         if not path.exists():
-            raise usage(f"there is no suite and no file '{word}'", "./ordeal test --help names the suites")
+            raise usage(f"there is no suite or file '{word}'", "./ordeal test --help lists the suites")
         if not path.is_relative_to(paths.ROOT):
             raise usage(f"{word} is not in this checkout")
         out.append(str(path.relative_to(paths.ROOT)))
@@ -101,8 +101,11 @@ def _python_tests() -> list[str]:
 
 
 def _runs_programs(file: str) -> bool:
-    """Whether a Python test needs what is built; most of those in scripts/tests pretend."""
-    return file.startswith("scripts/trials") or re.search(r"paths\.binary\(|judges\.figures\(", (paths.ROOT / file).read_text()) is not None
+    """Returns whether a Python test needs the built programs. Most tests in scripts/tests use fakes."""
+    return (
+        file.startswith("scripts/trials")
+        or re.search(r"paths\.binary\(|judges\.figures\(|catalog\.", (paths.ROOT / file).read_text()) is not None
+    )
 
 
 def _reads_plans(file: str) -> bool:

@@ -1,6 +1,6 @@
-"""The course of a test run: suites one after another, the first of them while C++ still compiles, and what they took.
+"""Runs the test suites in sequence and records their durations. The first suites start while C++ is still compiling.
 
-How long each suite took last time on this machine says how long is left; before there is such a time, a typical one does.
+The remaining time is estimated from each suite's last duration on this machine, or from a typical one.
 """
 
 import contextlib
@@ -50,7 +50,7 @@ class Outcome:
 
 
 class Silent(Terminal):
-    """For a suite in the background: the build has the live line."""
+    """A terminal for a suite that runs in the background, while the build owns the live line."""
 
     def live(self, label: str, text: str, below: str = "") -> None:
         pass
@@ -66,17 +66,17 @@ class Course:
         self.outcomes: list[Outcome] = []
 
     def run(self) -> list[Outcome]:
-        """Everything that the suites need is built on the way."""
+        """Builds what the suites need, and runs them."""
         build.ensure(self.terminal, (*build.TRIAL_TARGETS, "ordeal-judge"), whole=True)
         early = [s for s in self.chosen if s.while_building]
-        beside = threading.Thread(target=lambda: [self._hold(s, Silent(self.terminal.stream)) for s in early], daemon=True)
-        beside.start()
+        background = threading.Thread(target=lambda: [self._run_suite(s, Silent(self.terminal.stream)) for s in early], daemon=True)
+        background.start()
         try:
             build.ensure(self.terminal, ())
             for suite in self.chosen:
-                with contextlib.suppress(OrdealError):  # the suite meets it again, and says so
+                with contextlib.suppress(OrdealError):  # the suite hits the same error and reports it
                     suite.prepare(self.terminal)
-            beside.join()
+            background.join()
         except BaseException:
             suites.stop()
             raise
@@ -84,11 +84,11 @@ class Course:
             self._show(outcome)
         for suite in self.chosen:
             if suite not in early:
-                self._show(self._hold(suite, self.terminal))
+                self._show(self._run_suite(suite, self.terminal))
         _remember(self.level, self.outcomes)
         return self.outcomes
 
-    def _hold(self, suite: Suite, terminal: Terminal) -> Outcome:
+    def _run_suite(self, suite: Suite, terminal: Terminal) -> Outcome:
         began = time.monotonic()
         try:
             results = suite.run(terminal, self.level)
@@ -100,8 +100,8 @@ class Course:
 
     def _show(self, outcome: Outcome) -> None:
         show(self.terminal, outcome)
-        held = {o.suite.name for o in self.outcomes}
-        left = sum(self.known.get(s.name, TYPICAL_S.get(s.name, 0)) for s in self.chosen if s.name not in held)
+        finished = {o.suite.name for o in self.outcomes}
+        left = sum(self.known.get(s.name, TYPICAL_S.get(s.name, 0)) for s in self.chosen if s.name not in finished)
         if left:
             self.terminal.line(f"            about {seconds(max(60, left))} left")
 
@@ -119,7 +119,7 @@ def show(terminal: Terminal, outcome: Outcome) -> None:
 
 
 def slowest(outcomes: Iterable[Outcome]) -> list[tuple[float, str]]:
-    """Seconds and names; none of less than a second."""
+    """Returns the duration and name of the slowest tests that took at least a second."""
     return sorted((case for o in outcomes for r in o.results for case in r.cases if case[0] >= 1), reverse=True)[:SLOWEST]
 
 
@@ -146,7 +146,7 @@ def write_junit(path: str, outcomes: list[Outcome]) -> None:
 def _known_times() -> dict[str, dict[str, float]]:
     try:
         return json.loads(TIMES.read_text())
-    except (OSError, ValueError):  # none yet, or cut short: typical times do
+    except (OSError, ValueError):  # the file is missing or truncated, so typical durations are used
         return {}
 
 

@@ -203,7 +203,7 @@ def fuzz(terminal: Terminal, level: str) -> list[Result]:
     """A short run of every libFuzzer target, from its corpus if it has one."""
     names = build_fuzzers(terminal)
     if not names:
-        return [Result("fuzz", failed=1, output="no CMakeLists.txt names a fuzzer", failures=["no fuzz target"])]
+        return [Result("fuzz", failed=1, output="no CMakeLists.txt declares a fuzzer", failures=["no fuzz target"])]
     return _side_by_side(lambda name: _fuzz(terminal, paths.build_dir("fuzz") / "fuzz" / name, FUZZ_SECONDS[level]), names)
 
 
@@ -240,19 +240,19 @@ def nemesis(terminal: Terminal, level: str) -> list[Result]:
 
 
 SUITES = (
-    Suite("unit", "C++ test programs, beside the code", True, unit),
+    Suite("unit", "C++ unit tests", True, unit),
     Suite("harness", "Python: include graph, command line, reports, documents", True,
           pytest_suite("scripts/tests", ignore=("scripts/tests/browser",), abreast=True), while_building=True),
-    Suite("browser", "the report in headless Chromium, phone and wide", True, pytest_suite("scripts/tests/browser")),
+    Suite("browser", "the report in headless Chromium, on narrow and wide screens", True, pytest_suite("scripts/tests/browser")),
     Suite("fuzz", "short runs of the libFuzzer targets", True, fuzz, prepare=build_fuzzers),
     Suite("nemesis", "the fault injector on real namespaces", True, nemesis),
-    Suite("sim", "simulated worlds: a fixed set of seeds, digests, replay, shrinking, known bugs", True, pytest_suite("scripts/trials/sim")),
-    Suite("conform", "our broker's answers beside Apache Kafka's", True, pytest_suite("scripts/trials/conform")),
-    Suite("clients", "foreign clients against a real cluster", True, pytest_suite("scripts/trials/clients", abreast=True)),
-    Suite("tools", "Apache Kafka's command line tools against a real cluster and on its files, where Java and Kafka can be had", True,
+    Suite("sim", "simulation: fixed seeds, digests, replay, shrinking, known bugs", True, pytest_suite("scripts/trials/sim")),
+    Suite("conform", "the broker's responses compared with Apache Kafka's", True, pytest_suite("scripts/trials/conform")),
+    Suite("clients", "third-party clients against a real cluster", True, pytest_suite("scripts/trials/clients", abreast=True)),
+    Suite("tools", "Apache Kafka's command-line tools against a real cluster and its files (needs Java and Kafka)", True,
           pytest_suite("scripts/trials/tools", abreast=True)),
-    Suite("trials", "whole trials on real processes, and what must make them fail", True, pytest_suite("scripts/trials/real", abreast=True)),
-    Suite("kafka", "trials of a real Apache Kafka cluster, where Java and Kafka can be had", True, pytest_suite("scripts/trials/kafka")),
+    Suite("trials", "complete trials on real processes, including those that must fail", True, pytest_suite("scripts/trials/real", abreast=True)),
+    Suite("kafka", "trials of an Apache Kafka cluster (needs Java and Kafka)", True, pytest_suite("scripts/trials/kafka")),
     Suite("package", "the throwaway broker, `import ordeal`, and the wheel on minimal systems", True, pytest_suite("scripts/trials/package", abreast=True)),
-    Suite("compose", "the container files, where a Docker engine answers", True, pytest_suite("scripts/trials/compose")),
+    Suite("compose", "the container files (needs a Docker engine)", True, pytest_suite("scripts/trials/compose")),
 )

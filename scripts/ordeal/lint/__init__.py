@@ -1,1 +1,1 @@
-"""What `./ordeal lint` does: which files it looks at (files), and the tools that look (tools, tidy)."""
+"""Implements `./ordeal lint`: the selection of files (files) and the tools that check them (tools, tidy)."""

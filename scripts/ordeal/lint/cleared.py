@@ -1,7 +1,6 @@
-"""What clang-tidy found nothing in, so that nobody waits for it again: a file counts by its own text, that of everything of ours that it
-includes, and the settings.
+"""Caches the files that passed clang-tidy. The key covers the file, every project header that it includes, and the settings.
 
-Only names of empty files are kept, under the user's cache folder, for all clones. Findings are never kept: they are shown anew each time.
+Each entry is an empty file in the user's cache directory, shared by all clones. Findings are never cached.
 """
 
 import hashlib
@@ -11,14 +10,14 @@ from pathlib import Path
 
 from ordeal import paths
 
-KEPT_MAX = 2000  # the oldest go
+ENTRIES_MAX = 2000  # the oldest entries beyond this are deleted
 
 _INCLUDE = re.compile(rb'^\s*#\s*include\s*"([^"]+)"', re.MULTILINE)
 
 
 class Cleared:
     def __init__(self, build: Path, settings: bytes):
-        """`build` has the generated headers; `settings`: whatever else an outcome depends on."""
+        """`build` contains the generated headers. `settings` covers everything else that the result depends on."""
         self._roots = (paths.ROOT, build / "generated")
         self._settings = settings
         self._folder = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "ordeal" / "lint"
@@ -32,10 +31,10 @@ class Cleared:
             if at not in seen:
                 seen.add(at)
                 waiting += [found.decode(errors="replace") for found in _INCLUDE.findall(self._text(at))]
-        whole = hashlib.sha256(self._settings)
+        total = hashlib.sha256(self._settings)
         for each in (name, *sorted(seen)):
-            whole.update(each.encode() + b"\0" + hashlib.sha256(self._text(each)).digest())
-        return whole.hexdigest()
+            total.update(each.encode() + b"\0" + hashlib.sha256(self._text(each)).digest())
+        return total.hexdigest()
 
     def knows(self, key: str) -> bool:
         return (self._folder / key).exists()
@@ -47,8 +46,8 @@ class Cleared:
     def forget_old(self) -> None:
         if not self._folder.is_dir():
             return
-        kept = sorted(self._folder.iterdir(), key=lambda file: file.stat().st_mtime, reverse=True)
-        for file in kept[KEPT_MAX:]:
+        entries = sorted(self._folder.iterdir(), key=lambda file: file.stat().st_mtime, reverse=True)
+        for file in entries[ENTRIES_MAX:]:
             file.unlink(missing_ok=True)
 
     def _text(self, name: str) -> bytes:

@@ -1,6 +1,6 @@
-"""Which files are linted: the C++ and Python files that git has or would take, except the old ones in old_files.txt.
+"""Selects the files to lint: all C++ and Python files that git does not ignore, except those listed in old_files.txt.
 
-That list can only shrink: a file that moves changes its line, one that goes takes its line along, and no line comes in.
+That list can only shrink. A moved file's line is updated, a deleted file's line is removed, and no line is added.
 """
 
 import subprocess
@@ -12,7 +12,7 @@ from ordeal import paths
 from ordeal.errors import OrdealError, usage
 
 OLD_FILES = "scripts/ordeal/lint/old_files.txt"
-CEILING = 1165  # lines of OLD_FILES. It never goes up: a new file is mended, not listed
+CEILING = 1165  # the maximum length of OLD_FILES, which never increases: fix a new file instead of listing it
 
 CPP = (".h", ".hpp", ".cpp", ".cc")
 TEST_FOLDERS = ("scripts/tests/", "scripts/trials/")
@@ -33,7 +33,7 @@ def is_cpp(name: str) -> bool:
 
 
 def is_python(name: str) -> bool:
-    """A .py file, or a program without a suffix that says it is Python."""
+    """Returns whether this is a .py file, or a script without a suffix that has a Python shebang."""
     if PurePath(name).suffix:
         return name.endswith(".py")
     with open(paths.ROOT / name, "rb") as file:
@@ -55,14 +55,14 @@ def old_files() -> list[str]:
 
 
 def new_files() -> list[str]:
-    """Paths from the root."""
+    """Returns the files to lint, relative to the root."""
     old = set(old_files())
     known = set(_git("ls-files", "-z", "--cached", "--others", "--exclude-standard").split("\0")) - old
     return sorted(name for name in known if (paths.ROOT / name).is_file() and (is_cpp(name) or is_python(name)))
 
 
 def within(names: list[str], wanted: list[str]) -> list[str]:
-    """Those of the names that are, or lie in, one of the wanted paths, which are relative to where the user stands."""
+    """Returns the names that are at or below one of the wanted paths, which are relative to the working directory."""
     places = [Path(word).resolve() for word in wanted]
     for word, place in zip(wanted, places):
         if not place.exists():
@@ -73,14 +73,14 @@ def within(names: list[str], wanted: list[str]) -> list[str]:
 
 
 def wrong_lines(new: list[str]) -> list[Finding]:
-    """What is wrong with the list of old files."""
+    """Returns the errors in the list of old files."""
     lines, found = old_files(), []
     same_name = {PurePath(name).name: name for name in new}
     for number, name in enumerate(lines, 1):
         if not (paths.ROOT / name).is_file():
             moved = same_name.get(PurePath(name).name)
-            advice = f"if it is {moved} now, write that here" if moved else "write here where it went"
-            found.append(Finding(OLD_FILES, number, f"'{name}' does not exist; {advice}, or take the line out"))
+            advice = f"if it moved to {moved}, update the line" if moved else "update the line if the file moved"
+            found.append(Finding(OLD_FILES, number, f"'{name}' does not exist; {advice}, or remove the line"))
     return found + _grown(lines)
 
 
@@ -95,21 +95,21 @@ def _grown(lines: list[str]) -> list[Finding]:
             limit, before = fewest, _git("show", f"{commit}:{OLD_FILES}").splitlines()
     if len(lines) <= limit:
         return []
-    why = f"the list never grows, and has {len(lines)} lines where it had {limit}: take this one out and mend the file"
+    why = f"the list must not grow, but has {len(lines)} lines instead of {limit}: remove this line and fix the file"
     known, found = Counter(before), []
     for number, name in enumerate(lines, 1):
         if not known[name]:
-            found.append(Finding(OLD_FILES, number, f"'{name}' came in; {why}"))
+            found.append(Finding(OLD_FILES, number, f"'{name}' was added; {why}"))
         known[name] -= 1
     return found
 
 
-def _git(*words: str) -> str:
+def _git(*arguments: str) -> str:
     try:
-        return subprocess.run(["git", *words], cwd=paths.ROOT, capture_output=True, text=True, check=True).stdout
+        return subprocess.run(["git", *arguments], cwd=paths.ROOT, capture_output=True, text=True, check=True).stdout
     except (OSError, subprocess.CalledProcessError) as error:
         raise OrdealError(
-            f"git {words[0]} failed, and without it nobody knows which files are new",
+            f"git {arguments[0]} failed, so the new files cannot be determined",
             "lint needs git and a work tree",
             detail=getattr(error, "stderr", "") or str(error),
         ) from error

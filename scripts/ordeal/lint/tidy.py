@@ -1,6 +1,6 @@
-"""clang-tidy, with a build folder of its own: it needs the flags of each single file and the generated headers.
+"""Runs clang-tidy in a separate build directory, because it needs per-file compiler flags and the generated headers.
 
-A header is looked at by itself, with the flags of the source file whose name is most like its own; clang-tidy picks it.
+A header is checked on its own. clang-tidy takes its flags from the source file with the most similar name.
 """
 
 import re
@@ -16,38 +16,38 @@ from ordeal.lint.cleared import Cleared
 from ordeal.locks import locked
 from ordeal.terminal import Terminal
 
-CLANG_TIDY = ("clang-tidy-19", "--quiet", "--header-filter=^$")  # what a file includes is not blamed on it
-CONFIGURE = ("cmake", "--preset", "lint")  # which compiles each file alone
-ABREAST = 2  # each takes up to a gigabyte
+CLANG_TIDY = ("clang-tidy-19", "--quiet", "--header-filter=^$")  # ignore findings in included files
+CONFIGURE = ("cmake", "--preset", "lint")  # this preset compiles each file separately
+CONCURRENCY = 2  # each process needs up to a gigabyte
 
 
 def check(terminal: Terminal, names: list[str]) -> tools.Outcome:
     began, folder = time.monotonic(), paths.ROOT / "build" / "lint"
-    whole = tools.Outcome("clang-tidy", len(names))
-    terminal.live("lint", "clang-tidy: flags and generated headers")
+    total = tools.Outcome("clang-tidy", len(names))
+    terminal.live("lint", "clang-tidy: preparing flags and generated headers")
     try:
         _prepare(folder)
         cleared = Cleared(folder, _settings(folder))
     except OrdealError as error:
-        whole.broken, whole.output = error.message, error.detail
-        return whole
+        total.broken, total.output = error.message, error.detail
+        return total
     command = (*CLANG_TIDY, "-p", str(folder))
     keys = {name: cleared.key(name) for name in names}
     names = [name for name in names if not cleared.knows(keys[name])]
-    with ThreadPoolExecutor(min(ABREAST, capacity.cpus())) as pool:
+    with ThreadPoolExecutor(min(CONCURRENCY, capacity.cpus())) as pool:
         outcomes = pool.map(lambda name: tools.run("clang-tidy", command, [name]), names)
         for number, name in enumerate(names, 1):
             terminal.live("lint", f"clang-tidy {number}/{len(names)}", name)
             one = next(outcomes)
             if one.ok:
                 cleared.add(keys[name])
-            whole.findings += one.findings
-            whole.output += one.output
-            whole.broken = whole.broken or one.broken
+            total.findings += one.findings
+            total.output += one.output
+            total.broken = total.broken or one.broken
     cleared.forget_old()
     terminal.clear()
-    whole.took_s = time.monotonic() - began
-    return whole
+    total.took_s = time.monotonic() - began
+    return total
 
 
 def _prepare(folder: Path) -> None:
@@ -57,16 +57,16 @@ def _prepare(folder: Path) -> None:
         if not made.exists() or made.stat().st_mtime < presets.stat().st_mtime:
             _run(*CONFIGURE, "-B", str(folder))
         ninja = ("ninja", "-C", str(folder))
-        _run(*ninja, "build.ninja")  # which configures again when a file came or went
+        _run(*ninja, "build.ninja")  # reconfigures if a file was added or removed
         headers = re.findall(r"^(generated/.+\.h): CUSTOM_COMMAND$", _run(*ninja, "-t", "targets", "all"), re.MULTILINE)
         _run(*ninja, "build.ninja", *headers)
 
 
 def _settings(folder: Path) -> bytes:
-    """The tool, its settings, and the flags that files are compiled with, whatever folder they stand in."""
+    """Returns the tool's version, its configuration and the compiler flags, independent of the clone's location."""
     commands = folder / "compile_commands.json"
-    words = commands.read_text().replace(str(paths.ROOT), "").split() if commands.exists() else []
-    flags = sorted({word for word in words if word.startswith("-")})
+    arguments = commands.read_text().replace(str(paths.ROOT), "").split() if commands.exists() else []
+    flags = sorted({word for word in arguments if word.startswith("-")})
     return "\0".join((_run(CLANG_TIDY[0], "--version"), (paths.ROOT / ".clang-tidy").read_text(), *flags)).encode()
 
 

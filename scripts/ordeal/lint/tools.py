@@ -1,6 +1,6 @@
-"""The linters: how each is called, and what its output means.
+"""Runs the linters and parses their output.
 
-A tool that ended badly without naming a place in a file could not do its work. That is never taken for "clean".
+A tool that fails without reporting a position in a file could not do its work. That never counts as a clean result.
 """
 
 import re
@@ -16,7 +16,7 @@ from ordeal.lint.files import Finding, is_cpp, is_python_test
 CLANG_FORMAT = ("clang-format-19",)
 RUFF = (sys.executable, "-P", "-m", "ruff")  # -P: nothing in the tree can pass for the module
 MYPY = (sys.executable, "-P", "-m", "mypy")
-WRITERS = ("clang-format", "ruff check", "ruff format")  # can mend what they find
+WRITERS = ("clang-format", "ruff check", "ruff format")  # these can fix their findings
 
 _PLACE = re.compile(r"^([^\s:][^:\n]*):(\d+):(?:\d+:)? (?!note: )(.+)$", re.MULTILINE)
 _SUMS = re.compile(r"^(\d+ (warnings?|errors?|files?) .*|Found \d+ .*|\[\*\] .*|Success: .*|All checks passed!)\n", re.MULTILINE)
@@ -28,7 +28,7 @@ class Outcome:
     files: int
     took_s: float = 0.0
     findings: list[Finding] = field(default_factory=list)
-    output: str = ""  # what the tool said, less its sums
+    output: str = ""  # the tool's output, without its summary lines
     broken: str = ""  # why it could not do its work
 
     @property
@@ -49,7 +49,7 @@ def run(tool: str, command: tuple[str, ...], names: list[str]) -> Outcome:
 
 
 def quick(names: list[str]) -> Iterator[Outcome]:
-    """All but clang-tidy."""
+    """Runs every tool except clang-tidy."""
     cpp = [name for name in names if is_cpp(name)]
     python = [name for name in names if not is_cpp(name)]
     typed = [name for name in python if not is_python_test(name)]
@@ -63,7 +63,7 @@ def quick(names: list[str]) -> Iterator[Outcome]:
 
 
 def rewrite(names: list[str]) -> list[str]:
-    """Lets the formatters, and ruff's safe repairs, write. Returns the files that changed; what is left is for the checks to say."""
+    """Applies the formatters and ruff's safe fixes, and returns the files that changed."""
     before = {name: (paths.ROOT / name).read_bytes() for name in names}
     cpp = [name for name in names if is_cpp(name)]
     python = [name for name in names if not is_cpp(name)]

@@ -1,1 +1,1 @@
-"""Makes the wheel: what goes into it (home), its licence texts (notices), and how the build backend is told (hook)."""
+"""Builds the wheel: its contents (home), its licence texts (notices) and the build backend's hook (hook)."""

@@ -16,7 +16,7 @@ from ordeal.package.notices import SHARE, Notices
 from ordeal.toolchain import build
 
 PROGRAMS = (*build.TRIAL_TARGETS, *build.OTHER_PROGRAMS)
-# What that version of librdkafka vendors or links statically: Debian's source package of each project, and its own source.
+# The projects that this librdkafka vendors or links statically, each with its Debian source package and its upstream source.
 LIBRDKAFKA_VERSION = "2.16.0"
 IN_LIBRDKAFKA = {
     "librdkafka": ("librdkafka", f"https://github.com/confluentinc/librdkafka, tag v{LIBRDKAFKA_VERSION}"),
@@ -31,14 +31,14 @@ DATA = (
     "workloads/adapter/java/pom.xml", "workloads/adapter/java/src/**/*", "checker/properties/promises.json", "checker/porcupine/*",
     "reports/*", "reports/assets/*", "scripts/kafka/*", "compose/*", "docs/**/*.md", "docs/examples/**/*",
 )  # fmt: skip
-GLIBC = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|resolv))\.so")  # all that is asked of the machine
+GLIBC = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|resolv))\.so")  # the only libraries that the wheel needs from the system
 
 
 def fill(home: Path) -> None:
     for pattern in DATA:
         files = [file for file in paths.ROOT.glob(pattern) if file.is_file()]
         if not files:
-            raise OrdealError(f"nothing of {pattern} is there for the package", "is the checkout whole?")
+            raise OrdealError(f"no file matches {pattern}, which the package needs", "check that the checkout is complete")
         for file in files:
             _copy(file, home / file.relative_to(paths.ROOT))
     (home / "commit").write_text(facts.versions().get("commit", "") + "\n")
@@ -60,11 +60,11 @@ def fill(home: Path) -> None:
 
 
 def libraries(program: Path) -> dict[str, Path]:
-    """What it loads, but for the C library."""
-    said = _run("ldd", program)
-    if missing := re.findall(r"(\S+) => not found", said):
+    """Returns the shared libraries that the program loads, except the C library."""
+    output = _run("ldd", program)
+    if missing := re.findall(r"(\S+) => not found", output):
         raise OrdealError(f"{program.name} needs {', '.join(missing)}, which this machine lacks", "./ordeal build")
-    return {name: Path(file) for name, file in re.findall(r"(\S+) => (.+) \(0x", said) if not GLIBC.match(name)}
+    return {name: Path(file) for name, file in re.findall(r"(\S+) => (.+) \(0x", output) if not GLIBC.match(name)}
 
 
 def add_librdkafka_notices(library: Path, notices: Notices) -> None:
@@ -91,8 +91,8 @@ def _copy(source: Path, target: Path) -> Path:
 
 
 def _run(*command: str | Path) -> str:
-    path = f"{os.environ['PATH']}:{Path(sys.executable).parent}"  # patchelf is a Python package's
+    path = f"{os.environ['PATH']}:{Path(sys.executable).parent}"  # patchelf comes from a Python package
     done = subprocess.run(command, capture_output=True, text=True, env=os.environ | {"PATH": path})
     if done.returncode != 0:
-        raise OrdealError(f"{command[0]} failed on {command[-1]}", "mend what it says above", detail=done.stderr)
+        raise OrdealError(f"{command[0]} failed on {command[-1]}", "fix the error above", detail=done.stderr)
     return done.stdout

@@ -1,4 +1,4 @@
-"""Has Hatchling build the programs and put them into the wheel."""
+"""The Hatchling hook that builds the programs and adds them to the wheel."""
 
 import platform
 import subprocess
@@ -13,8 +13,8 @@ from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 class Programs(BuildHookInterface):
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
         if subprocess.run([Path(self.root) / "ordeal", "--check-packages"]).returncode != 0:
-            sys.exit(1)  # it has said what is missing
-        if version == "editable":  # stays a checkout, which builds when it runs
+            sys.exit(1)  # the launcher has reported the missing packages
+        if version == "editable":  # an editable install is a checkout, which builds on first use
             return
         sys.path.insert(0, str(Path(self.root) / "scripts"))
         from ordeal.errors import OrdealError

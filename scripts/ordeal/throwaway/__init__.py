@@ -1,1 +1,1 @@
-"""Throwaway brokers for users' own tests: their processes, and the entry point that stands in for Apache Kafka's image."""
+"""Disposable brokers for users' tests: their processes, and an entry point compatible with Apache Kafka's image."""

@@ -1,4 +1,4 @@
-"""Starts and stops throwaway brokers. Imports little: it stands between a user and the broker's start."""
+"""Starts and stops disposable brokers. It imports few modules, because import time delays the broker's start."""
 
 import contextlib
 import errno
@@ -20,11 +20,11 @@ from ordeal.errors import USAGE, OrdealError, usage
 NODES_MAX, VOTERS_MAX = 7, 5
 START_S = STOP_S = 60
 CLUSTER_ID = "ordeal-throwaway"
-# Settings that an option decides.
+# These settings are controlled by an option and cannot be given with --set.
 DECIDED = {"node.id": "--nodes", "broker.id": "--nodes", "controller.quorum.voters": "--nodes", "listeners": "--host and --port",
            "advertised.listeners": "--advertise", "log.dirs": "--data", "log.dir": "--data"}  # fmt: skip
-# Reads the brokers' process ids until we are gone, however we went, and then clears up in our place.
-KEEPER = 'while read -r pid; do set -- "$@" "$pid"; done; kill -KILL "$@"; [ -z "$0" ] || { sleep 1; rm -rf -- "$0"; }'
+# This watchdog reads the brokers' process ids until its input closes. If this process dies, it kills the brokers and deletes their data.
+WATCHDOG = 'while read -r pid; do set -- "$@" "$pid"; done; kill -KILL "$@"; [ -z "$0" ] || { sleep 1; rm -rf -- "$0"; }'
 
 
 def address(host: str, port: int) -> str:
@@ -32,10 +32,10 @@ def address(host: str, port: int) -> str:
 
 
 def _advertised(text: str) -> tuple[str, int]:
-    """NAME, NAME:PORT, an IPv6 address, or one in brackets with a port; port 0 where none is given."""
+    """Parses NAME, NAME:PORT, an IPv6 address or [IPv6]:PORT. The port is 0 if none is given."""
     found = re.fullmatch(r"([\w.-]+|\[[\da-fA-F:.]+\])(?::(\d+))?", f"[{text}]" if text.count(":") > 1 and "[" not in text else text)
     if not found or not 0 < int(found[2] or 1) < 65536:
-        raise usage(f"--advertise {text}: write NAME, NAME:PORT or [IPv6]:PORT")
+        raise usage(f"--advertise {text}: expected NAME, NAME:PORT or [IPv6]:PORT")
     return found[1].strip("[]"), int(found[2] or 0)
 
 
@@ -44,9 +44,10 @@ def _escaped(text: str) -> str:
 
 
 class Broker:
-    """`with Broker(topics={"orders": 3}) as broker: ... broker.bootstrap ...`
+    """A disposable cluster: `with Broker(topics={"orders": 3}) as broker: ... broker.bootstrap ...`
 
-    `port`: of the first node, the others follow; 0 takes free ones. `data`: a folder that is kept, and served again the next time.
+    `port` is the first node's port, and the others use the following ports; 0 picks free ports. `data` is a directory that persists,
+    and whose data is served again on the next start.
     """
 
     def __init__(
@@ -71,8 +72,8 @@ class Broker:
         self._host = host.strip("[]") or ("::1" if self._name == "::1" else "127.0.0.1")
         self._port, self._data = port, None if data is None else Path(data).resolve()
         self._children: list[subprocess.Popen[bytes]] = []
-        self._local: list[tuple[str, int]] = []  # where we reach them, whatever clients are told
-        self._held = contextlib.ExitStack()
+        self._local: list[tuple[str, int]] = []  # the local addresses, which can differ from the advertised ones
+        self._cleanup = contextlib.ExitStack()
         self.nodes = nodes
         self.bootstrap = ""
         self.folder = Path()
@@ -90,7 +91,7 @@ class Broker:
     def start(self) -> "Broker":
         """Returns when every node serves and every topic has its leaders."""
         if self._children:
-            raise usage("this broker runs already", "stop() it first")
+            raise usage("this broker is already running", "stop() it first")
         if not paths.prebuilt():
             from ordeal.terminal import Terminal
             from ordeal.toolchain import build
@@ -110,20 +111,23 @@ class Broker:
         return self
 
     def stop(self) -> None:
-        self._held.close()
+        self._cleanup.close()
 
     def create_topics(self, topics: Mapping[str, int]) -> None:
-        """By name the number of partitions; -1 for the broker's default. One that is there with as many is left as it is."""
+        """Creates topics, given as partition counts by name; -1 selects the broker's default.
+
+        An existing topic with the same number of partitions is left unchanged.
+        """
         from ordeal.kafka import admin
 
         if not self._children:
-            raise usage("this broker does not run", "start() it first")
+            raise usage("this broker is not running", "start() it first")
         admin.await_served(self._local, ())
         admin.create_topics(self._local[0], topics)
         admin.await_served(self._local, topics)
 
     def wait(self) -> None:
-        """Until an interrupt; raises when a node ends."""
+        """Blocks until interrupted. Raises if a node exits."""
         outputs = {child.stdout.fileno(): node for node, child in enumerate(self._children, 1) if child.stdout}
         while True:
             for output in select.select(list(outputs), [], [])[0]:
@@ -131,20 +135,20 @@ class Broker:
                     raise self._ended(outputs[output])
 
     def _places(self, ports: contextlib.ExitStack) -> list[dict[str, object]]:
-        """The settings that say who and where each node is."""
+        """Returns the settings that give each node its id and addresses."""
         clients = [_reserve(ports, self._host, self._port and self._port + n) for n in range(self.nodes)]
         inner = [[address(*_reserve(ports, "127.0.0.1", 0)) for _ in range(2)] for _ in clients]
         everywhere = ipaddress.ip_address(clients[0][0]).is_unspecified
         self._local = [(("::1" if ":" in host else "127.0.0.1") if everywhere else host, port) for host, port in clients]
         name = self._name or ("localhost" if everywhere else self._host)
-        told = [address(name, self._named_port + n if self._named_port else port) for n, (_, port) in enumerate(clients)]
-        self.bootstrap = ",".join(told)
+        advertised = [address(name, self._named_port + n if self._named_port else port) for n, (_, port) in enumerate(clients)]
+        self.bootstrap = ",".join(advertised)
         voters = ",".join(f"{n}@{controller}" for n, (_, controller) in enumerate(inner[:VOTERS_MAX], 1))
         return [
             {
                 "node.id": n + 1,
                 "listeners": f"CLIENT://{address(*clients[n])},REPLICATION://{inner[n][0]},CONTROLLER://{inner[n][1]}",
-                "advertised.listeners": f"CLIENT://{told[n]}",
+                "advertised.listeners": f"CLIENT://{advertised[n]}",
                 "controller.quorum.voters": voters,
             }
             for n in range(self.nodes)
@@ -159,7 +163,7 @@ class Broker:
             "transaction.state.log.num.partitions": self.nodes,
             "group.initial.rebalance.delay.ms": 0,
             "group.min.session.timeout.ms": 100,
-            "controlled.shutdown.enable": "false",  # all nodes leave at once
+            "controlled.shutdown.enable": "false",  # all nodes stop together
             "log.flush.interval.messages": 1 if self._data else 2**63 - 1,
         }
 
@@ -168,29 +172,30 @@ class Broker:
         try:
             if not self._data:
                 self.folder.mkdir(mode=0o700)
-                self._held.callback(shutil.rmtree, self.folder)
+                self._cleanup.callback(shutil.rmtree, self.folder)
                 return
             self.folder.mkdir(parents=True, exist_ok=True)
-            fcntl.flock(self._held.enter_context((self.folder / "lock").open("a")), fcntl.LOCK_EX | fcntl.LOCK_NB)
+            fcntl.flock(self._cleanup.enter_context((self.folder / "lock").open("a")), fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError as error:
-            raise OrdealError(f"another broker uses {self.folder}", "stop it, or name another folder with --data") from error
+            raise OrdealError(f"another broker uses {self.folder}", "stop it, or give another directory with --data") from error
         except OSError as error:
-            raise OrdealError(
-                f"no data can be kept in {self.folder}: {error.strerror}", "name a folder that you may write to with --data"
-            ) from error
+            raise OrdealError(f"cannot store data in {self.folder}: {error.strerror}", "give a writable directory with --data") from error
         if (before := len(list(self.folder.glob("node-[1-9]")))) not in (0, self.nodes):
-            raise usage(f"{self.folder} holds a cluster of {before}, not of {self.nodes}", f"--nodes {before}, or another folder")
+            raise usage(
+                f"{self.folder} has the data of a {before}-node cluster, but --nodes is {self.nodes}",
+                f"use --nodes {before}, or another directory",
+            )
         for node in range(1, self.nodes + 1):
             _refuse_foreign_files(self.folder / f"node-{node}")
 
     def _spawn(self, places: list[dict[str, object]]) -> None:
-        command = ["/bin/sh", "-c", KEEPER, "" if self._data else str(self.folder)]
+        command = ["/bin/sh", "-c", WATCHDOG, "" if self._data else str(self.folder)]
         quiet = subprocess.DEVNULL
-        keeper = subprocess.Popen(command, bufsize=0, stdin=subprocess.PIPE, stdout=quiet, stderr=quiet, start_new_session=True)
-        self._held.enter_context(keeper)
-        self._held.callback(keeper.kill)
-        self._held.callback(self._end_nodes)
-        assert keeper.stdin
+        watchdog = subprocess.Popen(command, bufsize=0, stdin=subprocess.PIPE, stdout=quiet, stderr=quiet, start_new_session=True)
+        self._cleanup.enter_context(watchdog)
+        self._cleanup.callback(watchdog.kill)
+        self._cleanup.callback(self._end_nodes)
+        assert watchdog.stdin
         sets = [f"--set={key}={value}" for key, value in self._settings.items()]
         for node, place in enumerate(places, 1):
             data = self.folder / f"node-{node}"
@@ -200,10 +205,10 @@ class Broker:
             with open(data.with_suffix(".log"), "wb") as log:
                 command = [str(paths.binary("ordeal-broker")), "--config", str(file), *sets]
                 self._children.append(subprocess.Popen(command, stdin=quiet, stdout=subprocess.PIPE, stderr=log, start_new_session=True))
-            keeper.stdin.write(b"%d\n" % self._children[-1].pid)
+            watchdog.stdin.write(b"%d\n" % self._children[-1].pid)
 
     def _await_ready(self) -> None:
-        """A broker's only line on standard output says that it serves."""
+        """Waits for each broker's only line on standard output, which reports that it is ready."""
         waiting = {child.stdout.fileno(): node for node, child in enumerate(self._children, 1) if child.stdout}
         poll, until = select.poll(), time.monotonic() + START_S
         for output in waiting:
@@ -211,7 +216,7 @@ class Broker:
         while waiting:
             if not (events := poll.poll(max(0, until - time.monotonic()) * 1000)):
                 late = min(waiting.values())
-                raise OrdealError(f"broker {late} did not serve within {START_S} s", detail="\n".join(self._log(late)))
+                raise OrdealError(f"broker {late} was not ready within {START_S} s", detail="\n".join(self._log(late)))
             for output, _ in events:
                 node = waiting.pop(output)
                 poll.unregister(output)
@@ -222,18 +227,18 @@ class Broker:
         return (self.folder / f"node-{node}.log").read_text(errors="replace").splitlines()[-20:]
 
     def _ended(self, node: int) -> OrdealError:
-        code, said = self._children[node - 1].wait(), "\n".join(self._log(node))
+        code, log = self._children[node - 1].wait(), "\n".join(self._log(node))
         if code == USAGE:
-            return usage(said.removeprefix("ordeal-broker: "), "docs/broker/settings.md says what a broker takes")
-        return OrdealError(f"broker {node} ended with {f'signal {-code}' if code < 0 else f'code {code}'}", detail=said)
+            return usage(log.removeprefix("ordeal-broker: "), "docs/broker/settings.md lists the supported settings")
+        return OrdealError(f"broker {node} exited with {f'signal {-code}' if code < 0 else f'code {code}'}", detail=log)
 
     def _end_nodes(self) -> None:
         children, self._children = self._children, []
         try:
-            if self._data:  # else nobody will read what they would write down
+            if self._data:  # temporary data needs no clean shutdown
                 for child in children:
                     child.terminate()
-                with contextlib.suppress(subprocess.TimeoutExpired):  # what was acknowledged is on disk
+                with contextlib.suppress(subprocess.TimeoutExpired):  # acknowledged writes are already on disk
                     for child in children:
                         child.wait(STOP_S)
         finally:
@@ -254,17 +259,19 @@ def _refuse_foreign_files(data: Path) -> None:
             )
 
 
-def _reserve(held: contextlib.ExitStack, host: str, port: int) -> tuple[str, int]:
-    """Bound without listening: the broker can take the port, and the kernel gives it to nobody else meanwhile."""
+def _reserve(cleanup: contextlib.ExitStack, host: str, port: int) -> tuple[str, int]:
+    """Binds the port without listening. The broker can still bind it, and the kernel does not assign it to another socket."""
     try:
         family, _, _, _, where = min(socket.getaddrinfo(host.encode(), port, type=socket.SOCK_STREAM))  # IPv4 first
-        sock = held.enter_context(socket.socket(family))
+        sock = cleanup.enter_context(socket.socket(family))
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         sock.bind(where)
     except OSError as error:
         if error.errno in (errno.EADDRINUSE, errno.EACCES):
-            why = "is in use" if error.errno == errno.EADDRINUSE else "is for root only"
-            raise OrdealError(f"port {port} of {host} {why}", "name another with --port, or --port 0 for a free one") from error
-        raise usage(f"--host {host}: {error.strerror}", "an address of this machine; --advertise is what clients are told") from error
+            why = "is in use" if error.errno == errno.EADDRINUSE else "requires root"
+            raise OrdealError(f"port {port} of {host} {why}", "choose another port with --port, or use --port 0 for a free one") from error
+        raise usage(
+            f"--host {host}: {error.strerror}", "use an address of this machine; --advertise sets the address that clients connect to"
+        ) from error
     bound, port = sock.getsockname()[:2]
     return bound, port

@@ -6,11 +6,11 @@ import signal
 
 from ordeal.throwaway.cluster import Broker
 
-ENDING = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 def serve(broker: Broker, as_json: bool = False, more: str = "") -> None:
-    for number in ENDING:
+    for number in STOP_SIGNALS:
         if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:  # as under nohup
             signal.signal(number, _interrupt)
     with broker, contextlib.suppress(KeyboardInterrupt):
@@ -20,7 +20,7 @@ def serve(broker: Broker, as_json: bool = False, more: str = "") -> None:
 
 
 def _interrupt(*_: object) -> None:
-    """Once: a second Ctrl-C would interrupt the clearing up."""
-    for number in ENDING:
+    """Raises only once, so that a second Ctrl-C cannot interrupt the cleanup."""
+    for number in STOP_SIGNALS:
         signal.signal(number, signal.SIG_IGN)
     raise KeyboardInterrupt

@@ -49,7 +49,7 @@ def test_a_broker_that_dies_is_a_failure_and_not_healthy(tmp_path):
         health = ("broker", "--health", "--port", ready["bootstrap"].rpartition(":")[2])
         assert [ordeal(tmp_path, *health, *more).returncode for more in ([], ["--nodes=2"], ["--topic=none"])] == [0, 3, 3]
         os.kill(ready["pids"][0], signal.SIGKILL)
-        assert child.wait(30) == 3 and "broker 1 ended with signal 9" in child.stderr.read()
+        assert child.wait(30) == 3 and "broker 1 exited with signal 9" in child.stderr.read()
     assert ordeal(tmp_path, *health).returncode == 3 and not list(tmp_path.iterdir())
 
 
@@ -78,7 +78,7 @@ def test_data_are_served_again_and_by_one_at_a_time(tmp_path, nodes):
                 Broker(nodes, data=data).start()
             with pytest.raises(OrdealError, match="already exists with 1 partitions"):
                 broker.create_topics({"t": 2})
-    with pytest.raises(OrdealError, match=f"holds a cluster of {nodes}"):
+    with pytest.raises(OrdealError, match=f"has the data of a {nodes}-node cluster"):
         Broker(2, data=data).start()
 
 
@@ -108,7 +108,9 @@ def test_bad_usage_leaves_nothing(tmp_path, word, says):
     assert not processes_of(tmp_path) and not list(tmp_path.iterdir())
 
 
-@pytest.mark.parametrize(("listeners", "says"), [("SSL://:9092", "no TLS"), ("PLAINTEXT://:9092,TC-0://kafka:19092", "2 listeners")])
+@pytest.mark.parametrize(
+    ("listeners", "says"), [("SSL://:9092", "does not support TLS"), ("PLAINTEXT://:9092,TC-0://kafka:19092", "2 client listeners")]
+)
 def test_the_image_refuses_listeners_that_it_cannot_have(listeners, says):
     with pytest.raises(OrdealError, match=says):
         broker_of({"KAFKA_LISTENERS": listeners})

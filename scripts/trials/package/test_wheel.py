@@ -73,8 +73,8 @@ def test_the_broker_serves(system):
     ("script", "code", "says"),
     [
         ("cd /usr; ordeal run", 3, "ORDEAL_RUNS"),
-        ("ordeal broker --data /usr/data", 3, "a folder that you may write to"),
-        ("ordeal broker --port 80", 3, "for root only"),
+        ("ordeal broker --data /usr/data", 3, "give a writable directory"),
+        ("ordeal broker --port 80", 3, "requires root"),
         ("ordeal test", 64, "in a clone"),
         ("ordeal corpus --record", 64, "in a clone"),
         ("ordeal run --client python", 3, "pipx inject"),

@@ -71,7 +71,7 @@ def test_a_throttle_is_lifted_although_its_moves_ended_after_an_interrupt(grown,
 
 def test_what_cannot_be_done_is_said_and_changes_nothing(grown, tmp_path):
     for words, code, said in (
-        (("--drain", "9"), 64, "--drain 9: the brokers are 1, 2, 3, 4"),
+        (("--drain", "9"), 64, "--drain 9: there is no such broker; the brokers are 1, 2, 3, 4"),
         (("--drain", "3", "--drain", "4", "--execute"), 64, "t-0 has 3 replicas, and 2 brokers would be left"),
         (("--topic", "tt"), 64, "there is no such topic; did you mean t?"),
         (("--throttle", "fast", "--execute"), 64, "--throttle fast: expected bytes per second"),
@@ -88,7 +88,7 @@ def test_a_dead_broker_is_given_up_only_by_name(grown, tmp_path):
     grown.kill_node(3)
     until(lambda: 3 not in placed.asked(grown).layout().racks, 30, "broker 3 is fenced")
     balance = ("balance", "--bootstrap", grown.bootstrap, "--execute")
-    assert "broker 3 has replicas and does not serve" in ordeal(tmp_path, *balance).stderr
+    assert "broker 3 has replicas but is not running" in ordeal(tmp_path, *balance).stderr
     done = ordeal(tmp_path, *balance, "--drain", "3", "--unregister")
     assert done.returncode == 0, told(done)
     assert sorted(placed.read(grown, "t", 4)) == VALUES
