@@ -168,10 +168,10 @@ def test_what_was_clean_is_looked_at_again_only_when_it_or_what_it_includes_chan
 
 
 @needs_python_tools
-def test_fix_writes_what_the_tools_can_mend(tree):
+def test_fix_writes_what_the_tools_can_fix(tree):
     tree.write("scripts/new.py", "import os\nx  = 1\n")
     code, said = tree.lint("--fix")
-    assert code == 0 and "written" in said
+    assert code == 0 and "fixed" in said
     assert (tree.root / "scripts/new.py").read_text() == "x = 1\n"
 
 
