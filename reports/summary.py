@@ -9,7 +9,7 @@ from .violations import explanation
 MARKS = {"held": "✅", "violated": "❌", "allowed": "➖", NOT_CHECKED: "➖", "unknown": "❔"}
 VERDICT_MARKS = {"pass": "✅", "fail": "❌", "unknown": "❔"}
 STORIES = 5
-STORY_LINES = 3
+STORY_LINES = 6
 
 
 def summary(run: Run) -> str:

@@ -71,7 +71,14 @@ def test_build_jobs_fit_into_the_memory_limit(monkeypatch):
 
 
 def test_a_process_pinned_to_one_cpu_runs_one_job():
-    command = ["taskset", "-c", str(min(os.sched_getaffinity(0))), sys.executable, "-c", "from ordeal.toolchain import build; print(build.jobs())"]
+    command = [
+        "taskset",
+        "-c",
+        str(min(os.sched_getaffinity(0))),
+        sys.executable,
+        "-c",
+        "from ordeal.toolchain import build; print(build.jobs())",
+    ]
     assert subprocess.check_output(command, cwd=ROOT / "scripts", text=True) == "1\n"
 
 

@@ -268,7 +268,7 @@ TEST_CASE("damaged bytes are called so, or told wrongly, but never more") {
       CHECK(std::ranges::all_of(text, [](char c) { return c >= 0x20 && c < 0x7f; }));
     }
   }
-  CHECK(corrupt > 1000);
+  CHECK(damaged > 1000);
 }
 
 }  // namespace ordeal::sim

@@ -135,7 +135,7 @@ def _details(kind: str, verdict: dict) -> list[str]:
     broken = [v for v in verdict.get("violations", []) if v.get("status") == "violated"]
     for violation in broken[:1]:
         lines += [f"first: {violation['story'][0]}"] if violation.get("story") else []
-        lines += violation.get("story", [])[1:None if "inputs" in violation else 3]
+        lines += violation.get("story", [])[1:None if "inputs" in violation else 6]
         if violation.get("faults") and "inputs" not in violation:  # the story of a program's has them
             lines.append(f"active faults: {', '.join(violation['faults'])}")
     if len(broken) > 1:

@@ -16,7 +16,10 @@ def test_planted_violations_fail_a_stored_trial_with_librdkafka(tmp_path):
 @pytest.mark.parametrize(
     ("options", "expected"),
     [
-        (("--workload", "txn", "--plain", "--time", "8s"), planted.CHECKED["txn"] | {"zombie-write", "aborted-read", "aborted-transaction-read"}),
+        (
+            ("--workload", "txn", "--plain", "--time", "8s"),
+            planted.CHECKED["txn"] | {"zombie-write", "aborted-read", "aborted-transaction-read"},
+        ),
         (("--workload", "share", "--plain", "--time", "12s"), planted.CHECKED["share"] | {"delivery-limit", "lock-not-returned"}),
         (("--scenario", "grp.accept_old_generation_commit"), {"double-ownership", "fenced-commit"}),
         (("--workload", "log", "--plain", "--time", "8s", "--plan", "moves"), {"unsafe-move"}),
