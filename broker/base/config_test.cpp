@@ -144,7 +144,7 @@ TEST_CASE("coordinators have Kafka's defaults, and sessions that no member could
   CHECK_FALSE(own.transactions.verify_partitions);
 
   CHECK(error_of("group.consumer.session.timeout.ms", "6000").contains("below group.consumer.min.session.timeout.ms=45000"));
-  CHECK(error_of("group.consumer.assignors", "uniform,com.example.Own").contains("no com.example.Own here"));
+  CHECK(error_of("group.consumer.assignors", "uniform,com.example.Own").contains("com.example.Own is not supported"));
   CHECK(error_of("group.min.session.timeout.ms", "1800001").find("must not exceed") != std::string::npos);
   CHECK(error_of("offsets.topic.num.partitions", "0").find("must be between 1 and 10000") != std::string::npos);
   CHECK(error_of("transaction.state.log.min.isr", "0").find("must be between") != std::string::npos);

@@ -231,7 +231,7 @@ constexpr PropertyKind kLockNotReturned = queues::share_group_property(
 constexpr PropertyKind kRedelivery = queues::share_group_property(
     {.name = "redelivery",
      .title = "a record is delivered again only if it was released",
-     .says = "A record is delivered again only after a release. Share groups do not guarantee this: they also "
+     .says = "A record is delivered again only after a release, which share groups do not guarantee: they also "
              "redeliver when a lock expires, the leader changes or an acknowledgement is lost.",
      .broken = "a record was delivered again",
      .rules = "at-least-once-unordered",
@@ -240,8 +240,8 @@ constexpr PropertyKind kRedelivery = queues::share_group_property(
 constexpr PropertyKind kDeliveryOrder = queues::share_group_property(
     {.name = "delivery-order",
      .title = "a share consumer receives records in offset order",
-     .says = "A share consumer receives the records of a partition in offset order. Share groups do "
-             "not guarantee this: redelivered records arrive among later ones.",
+     .says = "A share consumer receives the records of a partition in offset order, which share groups do "
+             "not guarantee: redelivered records arrive among later ones.",
      .broken = "an earlier record was delivered after this one",
      .rules = "at-least-once-unordered"});
 

@@ -396,7 +396,7 @@ TEST_CASE("only what has no partition may be recorded without one") {
     CHECK(codec::record_problem(record, 2) == nullptr);
   }
   record.function = static_cast<Function>(static_cast<std::uint8_t>(kLastFunction) + 1);
-  CHECK(std::string(codec::record_problem(record, 2)) == "unknown function");
+  CHECK(std::string(codec::record_problem(record, 2)) == "an unknown function");
 }
 
 TEST_CASE("an import of strangers' values numbers them, and errors name the line") {

@@ -92,15 +92,17 @@ TEST_CASE("a failover may roll back a generation only if no member had received 
   const auto found = [](const history::Membership& first, const history::Membership& second, bool assigned, const Context& context) {
     TxnScript s = filled();
     s.commit(2, member("a", 1, first.instance), 1);
-    if (assigned) s.gain(first, 3);
-    s.commit(3, first, 3).gain(second, 2).commit(5, second, 2).committed_in_the_end(5);
-    return violated(judged(s, context));
+    const auto process = [](const history::Membership& who) -> std::uint16_t { return who.member == "a" ? 1 : 2; };
+    if (assigned) s.gain(first, process(first));
+    s.commit(3, first, process(first)).gain(second, process(second)).commit(5, second, process(second)).committed_in_the_end(5);
+    return judged(s, context);
   };
-  const auto expect = [&](const history::Membership& first, const history::Membership& second, const char* property) {
+  const auto expect = [&](const history::Membership& first, const history::Membership& second, const std::string& property) {
     CAPTURE(property);
-    CHECK(found(first, second, false, coordinator_moved()) == Names{});
-    CHECK(found(first, second, true, coordinator_moved()) == Names{property});
-    CHECK(found(first, second, false, eos()) == Names{property});
+    CAPTURE(second.instance);
+    expect_only(found(first, second, false, coordinator_moved()), {});
+    expect_only(found(first, second, true, coordinator_moved()), {property});
+    expect_only(found(first, second, false, eos()), {property});
   };
   expect(member("a", 2), member("b", 2), "double-ownership");
   expect(member("a", 2), member("a", 1), "fenced-commit");
