@@ -238,7 +238,7 @@ def test_json_is_valid_for_any_value(check, value):
 @pytest.mark.parametrize(
     "index, change, message",
     [
-        (1, {"offset": 2**63 - 1}, '"offset" is above the limit'),
+        (1, {"offset": 2**63 - 1}, 'an "offset" above the limit'),
         (1, {"offset": 0.5}, '"offset" must be an integer'),
         (1, {"p": 65537}, '"p" must be an integer from 0 to 65535'),
         (1, {"t": -1}, '"t" must be an integer'),

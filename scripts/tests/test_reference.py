@@ -55,7 +55,8 @@ def test_exactly_the_faults_and_parameters_of_the_nemesis_are_described():
 @pytest.mark.parametrize(("command", "real", "simulated"), [("plans", "mixed", "disks"), ("faults", "proc.kill", "disk.eio")])
 def test_a_list_shows_what_real_processes_support(ordeal, command, real, simulated):
     code, output = ordeal(command)
-    first, second = (re.findall(r"^  (\S+)  *\w", part, re.MULTILINE) for part in output.split("Only in simulation"))
+    listing = output.partition("Supported on real processes")[2]  # a build may report its progress first
+    first, second = (re.findall(r"^  (\S+)  *\w", part, re.MULTILINE) for part in listing.split("Only in simulation"))
     assert code == 0 and real in first and simulated in second
     assert sorted(first + second) == sorted(plans.names() if command == "plans" else catalog.DESCRIPTIONS)
     rows = json.loads(ordeal(command, "--json")[1])[command]

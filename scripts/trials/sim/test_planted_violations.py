@@ -17,16 +17,16 @@ def test_planted_violations_fail_a_stored_trial_with_librdkafka(tmp_path):
     ("options", "expected"),
     [
         (
-            ("--workload", "txn", "--plain", "--time", "8s"),
+            ("1", "--workload", "txn", "--plain", "--time", "8s"),
             planted.CHECKED["txn"] | {"zombie-write", "aborted-read", "aborted-transaction-read"},
         ),
-        (("--workload", "share", "--plain", "--time", "12s"), planted.CHECKED["share"] | {"delivery-limit", "lock-not-returned"}),
-        (("--scenario", "grp.accept_old_generation_commit"), {"double-ownership", "fenced-commit"}),
-        (("--workload", "log", "--plain", "--time", "8s", "--plan", "moves"), {"unsafe-move"}),
+        (("2", "--workload", "share", "--plain", "--time", "12s"), planted.CHECKED["share"] | {"delivery-limit", "lock-not-returned"}),
+        (("1", "--scenario", "grp.accept_old_generation_commit"), {"double-ownership", "fenced-commit"}),
+        (("1", "--workload", "log", "--plain", "--time", "8s", "--plan", "moves"), {"unsafe-move"}),
     ],
 )
 def test_planted_violations_fail_a_simulated_run(tmp_path, options, expected):
-    done = ordeal(tmp_path, "sim", "1", *options, "--keep", "--out", str(tmp_path / "kept"))
+    done = ordeal(tmp_path, "sim", *options, "--keep", "--out", str(tmp_path / "kept"))
     assert done.returncode == 0, told(done)
     [history] = (tmp_path / "kept").glob("*/history")
     assert expected <= planted.detected_in(history.parent, "--plants", "1")
