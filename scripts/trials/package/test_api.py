@@ -73,7 +73,7 @@ def test_what_is_no_verdict_is_raised(tmp_path):
     with pytest.raises(ordeal.OrdealError, match=r"cut\.edn:1") as failed:
         ordeal.check("cut.edn", model="register")
     assert failed.value.code == 3
-    with pytest.raises(ordeal.OrdealError, match="no verdict"):
+    with pytest.raises(ordeal.OrdealError, match="no readable verdict"):
         ordeal.read(tmp_path)
 
 
