@@ -21,7 +21,7 @@ def test_a_late_end_meets_the_next_transaction_of_version_1(tmp_path):
     found = verdict(tmp_path)
     assert [p for p in found["properties"] if p["status"] == "allowed"], told(done)
     lines = [line for v in found["violations"] for line in v["story"]]
-    assert any("a late EndTxn of c" in line for line in lines) and any("KAFKA-17754" in line for line in lines), lines
+    assert any("a late EndTxn from c" in line for line in lines) and any("KAFKA-17754" in line for line in lines), lines
 
 
 def test_a_late_end_changes_nothing_with_version_2(tmp_path):
