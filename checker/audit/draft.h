@@ -24,6 +24,7 @@ class Draft {
   history::Record& at(const RecordRef& ref) { return files_.at(ref.file).records.at(ref.index); }
   void edit(const std::function<void(history::Record&)>& change);
   void erase(const std::function<bool(const history::Record&)>& unwanted);
+  void add_last(std::size_t file, const history::Record& record) { files_.at(file).records.push_back(record); }
   void edit_batch(const history::AuditBatch& batch, const std::function<void(history::AuditBatch&)>& change);
   void erase_batch(const history::AuditBatch& batch);
 

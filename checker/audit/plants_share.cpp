@@ -3,6 +3,7 @@
 
 #include "broker/base/check.h"
 #include "checker/audit/plants.h"
+#include "workloads/history/shares.h"
 
 namespace ordeal::checker::audit {
 
@@ -125,14 +126,25 @@ Plants skip_record(const Recorded& run) {
   return at_sites(fresh, [](Draft& draft, const Deliveries& site) { withhold(draft, site, 0); });
 }
 
+// The drain waits for a record that is never delivered. A client that reports empty fetches records that wait.
+void wait_in_drain(const Recorded& run, Draft& draft, const Deliveries& site) {
+  if (!site.queue->losses_reported) return;
+  const RecordRef& member = site.queue->acquisitions.back().acquired;
+  const std::uint16_t process = draft.at(member).process;
+  const Instant end = Instant(Duration(run.index.t1_ns + site.queue->lock_ns)) + history::kShareDrainWait;
+  draft.add_last(member.file, history::acquire_begins(end, process, {}));
+  draft.add_last(member.file, history::acquired(end, process, site.object, kNoOffset, -1, site.first->node));
+}
+
 // The lock of a member that did not acknowledge never expires, so the group's start offset stays at its record.
 Plants keep_lock(const Recorded& run) {
   const auto abandoned = deliveries(run, [](const Acquisition& one, const ShareHistory& queue) {
     return (!one.outcome || (!confirmed(one) && one.session_open) || one.ack_state == Sent::fail) &&
            queue.audited.valid();
   });
-  return at_sites(abandoned, [](Draft& draft, const Deliveries& site) {
+  return at_sites(abandoned, [&run](Draft& draft, const Deliveries& site) {
     draft.at(site.queue->audited).offset = site.first->offset;
+    wait_in_drain(run, draft, site);
     withhold(draft, site, site.first->received_ns);
   });
 }

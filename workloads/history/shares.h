@@ -24,6 +24,9 @@ inline constexpr const char* kShareLimit = "share.delivery.count.limit";
 inline constexpr const char* kShareSession = "share.session.timeout.ms";         // optional
 inline constexpr const char* kShareReportsLosses = "share.client.tells.losses";  // lost responses are `acquire` info
 
+// While the group's lag does not fall, the drain keeps polling this long after all sessions and locks have expired.
+inline constexpr Duration kShareDrainWait = std::chrono::seconds(25);
+
 inline std::int32_t deliveries_of(const Record& acquire) { return acquire.leader_epoch(); }
 inline NodeId node_of(const Record& acquire) {
   return acquire.value() == kNoValue ? kNoNode : static_cast<NodeId>(acquire.value());

@@ -165,7 +165,6 @@ Status SharerLoop::round(bool draining) {
 bool SharerLoop::drained() {
   constexpr Duration kLookEvery = 500ms;
   constexpr Duration kSlack = 4s;
-  constexpr Duration kStuck = 25s;
   const Instant now = context_.now();
   if (client_ == nullptr) quiet_since_ = now;
   if (now < std::max(look_at_, quiet_since_ + kLookEvery)) return false;
@@ -173,8 +172,8 @@ bool SharerLoop::drained() {
   look_at_ = context_.now() + kLookEvery;
   if (lag && lag != std::exchange(lag_, lag)) quiet_since_ = now;  // other members are making progress
   if (lag_ == 0) return true;
-  if (now - quiet_since_ < 1ms * (share_->session_timeout_ms + share_->lock_ms) + (lag_ ? kStuck : kSlack))
-    return false;
+  const Duration wait = lag_ ? history::kShareDrainWait : kSlack;
+  if (now - quiet_since_ < 1ms * (share_->session_timeout_ms + share_->lock_ms) + wait) return false;
   if (lag_)
     context_.progress.was_not_served(
         fmt::format("{} records of {} remain unacknowledged, but none is being delivered", *lag_, share_->group));

@@ -8,12 +8,15 @@
 
 #include "checker/properties/checks/checks_groups.h"
 #include "checker/properties/checks/unseen_deliveries.h"
+#include "workloads/history/shares.h"
 
 namespace ordeal::checker {
 namespace {
 
 constexpr std::uint64_t kSettingLate = 3'000'000'000;  // a setting reaches every healthy broker within this time
 constexpr std::uint64_t kIdleFor = 15'000'000'000;     // a healed cluster delivers all it will within this time
+static_assert(Duration(kIdleFor) < history::kShareDrainWait,
+              "the drain must outlast the wait that proves a stuck lock");
 
 std::vector<const Acquisition*> by_time(const ShareHistory& queue) {
   std::vector<const Acquisition*> all;
