@@ -23,7 +23,7 @@ STATES = {  # by their keys in the JSON result
 }
 
 
-def render(folder: Path, document: dict[str, Any]) -> Path:
+def render(directory: Path, document: dict[str, Any]) -> Path:
     totals = {state: sum(row[state] for row in document["apis"].values()) for state in STATES}
     compared = totals["equal"] + totals["differing"] + totals["excused"]
     kind = KINDS.get(document["exit"], "unknown")
@@ -36,9 +36,9 @@ def render(folder: Path, document: dict[str, Any]) -> Path:
         ("left-out", "Not compared", left_out),
     ]
     page: Path = write(
-        folder / "report.html",
+        directory / "report.html",
         "conform.html.j2",
-        name=folder.name,
+        name=directory.name,
         kind=kind,
         word=kind.upper(),
         sentence=sentence,

@@ -1,15 +1,15 @@
-"""Makes foreign text (names of topics, errors of brokers) harmless in XML and in Markdown."""
+"""Escapes untrusted text, such as topic names and broker errors, for XML and Markdown."""
 
 import re
 from xml.etree import ElementTree
 
 _NOT_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
-# Behind @ and # a joiner without width: as entities they would still mention people and link to tickets.
+# A zero-width joiner follows @ and #, because as entities they would still mention users and link to tickets.
 _MARKDOWN = str.maketrans({"&": "&amp;", "<": "&lt;", "@": "@&#8288;", "#": "#&#8288;"} | {c: "\\" + c for c in "\\|`*[~$"})
 
 
 def printable(text: str) -> str:
-    """With U+FFFD for each character that XML 1.0 forbids."""
+    """Replaces each character that XML 1.0 forbids with U+FFFD."""
     return _NOT_XML.sub("\ufffd", text)
 
 
@@ -19,7 +19,7 @@ def xml_document(root: ElementTree.Element) -> str:
 
 
 def markdown(text: object) -> str:
-    """One line that shows as it is written."""
+    """Returns the text as one line that Markdown renders literally."""
     return " ".join(printable(str(text)).splitlines()).translate(_MARKDOWN)
 
 

@@ -33,7 +33,7 @@ class Property:
 
 @dataclass(frozen=True)
 class Verdict:
-    """True only for a pass, so that `assert ordeal.run()` means what it says."""
+    """The result of a check. It is true only for a pass, so that `assert ordeal.run()` fails on any other verdict."""
 
     outcome: Outcome
     sentence: str
@@ -62,7 +62,7 @@ class World:
 
     seed: int
     outcome: Outcome
-    folder: Path | None  # where it is stored, if it is
+    folder: Path | None  # the run directory; None if the simulation was not stored
     document: dict[str, Any] = field(repr=False)
 
     def __bool__(self) -> bool:
@@ -76,11 +76,11 @@ def run(**options: Option) -> Verdict:
 
 def read(run: Place = "latest") -> Verdict:
     """Reads the verdict of a run, given its directory or name."""
-    folder = runs.find(os.fspath(run))
+    directory = runs.find(os.fspath(run))
     try:
-        return _verdict(json.loads((folder / "verdict.json").read_bytes()), folder)
+        return _verdict(json.loads((directory / "verdict.json").read_bytes()), directory)
     except (OSError, ValueError, KeyError, TypeError) as error:
-        raise OrdealError(f"{folder} has no readable verdict: {error!r}", "call ordeal.check() to check it") from error
+        raise OrdealError(f"{directory} has no readable verdict: {error!r}", "call ordeal.check() to check it") from error
 
 
 def check(history: Place, **options: Option) -> Verdict:
@@ -93,14 +93,23 @@ def sim(*given: int, **options: Option) -> list[World]:
     """Runs one simulation per seed: `assert all(sim(seeds=20))`."""
     rows = sorted(command("sim", *map(str, given), **options), key=lambda row: row["seed"])
     for row in rows:
-        if row["exit"] == HARNESS:  # beside a violation, which decided the exit code
+        if row["exit"] == HARNESS:  # another seed found a violation, which decided the exit code
             raise OrdealError(f"the harness failed in the simulation of seed {row['seed']}", detail=json.dumps(rows))
     return [World(row["seed"], _OUTCOMES[row["exit"]], Path(row["folder"]) if row.get("folder") else None, row) for row in rows]
 
 
-def command(name: str, /, *words: Place, **options: Option) -> list[dict[str, Any]]:
+def command(name: str, /, *arguments: Place, **options: Option) -> list[dict[str, Any]]:
     """Runs any command and returns the JSON documents that it prints. Raises OrdealError if it ends without a verdict."""
-    argv = [sys.executable, "-P", "-m", "ordeal", name, *words, *(word for pair in options.items() for word in _words(*pair)), "--json"]
+    argv = [
+        sys.executable,
+        "-P",
+        "-m",
+        "ordeal",
+        name,
+        *arguments,
+        *(argument for pair in options.items() for argument in _option_arguments(*pair)),
+        "--json",
+    ]
     path = os.pathsep.join(filter(None, [os.environ.get("PYTHONPATH"), str(paths.PACKAGE.parent)]))
     pipe = subprocess.PIPE
     with subprocess.Popen(
@@ -109,7 +118,7 @@ def command(name: str, /, *words: Place, **options: Option) -> list[dict[str, An
         try:
             out, progress = child.communicate()
         except BaseException:
-            child.terminate()  # it stops what it started
+            child.terminate()  # the command then stops the processes that it started
             child.communicate()
             raise
     documents = _documents(out)
@@ -120,7 +129,7 @@ def command(name: str, /, *words: Place, **options: Option) -> list[dict[str, An
     raise OrdealError(message, result.get("next", ""), USAGE if child.returncode == USAGE else HARNESS, progress)
 
 
-def _words(name: str, value: Option) -> list[str]:
+def _option_arguments(name: str, value: Option) -> list[str]:
     option = "--" + name.replace("_", "-")
     if value is None or value is False:
         return ["--no-idempotence"] if (name, value) == ("idempotence", False) else []
@@ -145,5 +154,5 @@ def _documents(text: str) -> list[dict[str, Any]]:
     return found
 
 
-def _verdict(document: dict[str, Any], folder: Path | None) -> Verdict:
-    return Verdict(_OUTCOMES[VERDICT_CODES[document["verdict"]]], document["sentence"], folder, document)
+def _verdict(document: dict[str, Any], directory: Path | None) -> Verdict:
+    return Verdict(_OUTCOMES[VERDICT_CODES[document["verdict"]]], document["sentence"], directory, document)

@@ -1,4 +1,4 @@
-"""Makes the folder reports/ the package `ordeal.reports`: installed, a package called `reports` would meet a user's own."""
+"""Exposes the directory reports/ as `ordeal.reports`, because an installed package named `reports` could clash with a user's."""
 
 from ordeal import paths
 

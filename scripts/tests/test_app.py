@@ -38,8 +38,8 @@ def test_a_loss_is_reported_with_its_time_its_fault_and_its_cause():
     kill = {"id": "r1", "kind": "proc.kill", "targets": "c102", "verified": True, "begin_ns": moment + 10**7, "heal_ns": moment + 10**9}
     found = recording.assess("at-least-once", [kill])
     assert violated(found) == {"app-lost-input": 2}
-    for words in ("the group committed offset 2 at 00:01.500", "instance 2 killed at 00:01.510", "offsets are committed before the output"):
-        assert words in explanation(found)
+    for text in ("the group committed offset 2 at 00:01.500", "instance 2 killed at 00:01.510", "offsets are committed before the output"):
+        assert text in explanation(found)
     assert recording.assess("at-most-once").verdict == "pass"
 
 
@@ -134,7 +134,7 @@ def test_a_join_needs_an_output_only_when_all_its_parts_were_written():
 
 
 @pytest.mark.parametrize("why", ["open", "unmatched", "held back", "filter", "cluster"])
-def test_what_cannot_be_decided_is_unknown(why):
+def test_undecidable_evidence_is_unknown(why):
     recording = Recording(2, outputs=[replace(DECLARED, expect="(0, 1)" if why == "filter" else "1")])
     recording.output(0 if why == "held back" else 1)
     if why == "open":
@@ -249,9 +249,9 @@ def test_the_feed_has_every_amount_and_some_aborted_inputs(tmp_path):
     assert sum(row["aborted"] for row in rows) == 9
 
 
-def spec_of(tmp_path, section, *words):
+def spec_of(tmp_path, section, *arguments):
     (tmp_path / "plan.yaml").write_text(f"app: {section}")
-    return options.resolve(run.parser().parse_args(["--plan", str(tmp_path / "plan.yaml"), *words]))
+    return options.resolve(run.parser().parse_args(["--plan", str(tmp_path / "plan.yaml"), *arguments]))
 
 
 def test_an_alias_means_the_same_as_the_released_key(tmp_path):
@@ -306,7 +306,7 @@ def test_a_wrong_declaration_is_rejected_with_its_key(tmp_path, section, message
     assert refused.value.code == USAGE
 
 
-@pytest.mark.parametrize("words", [("--promise", "at-least-once"), ("--app-match", "key")])
-def test_application_options_require_an_application(words):
+@pytest.mark.parametrize("arguments", [("--promise", "at-least-once"), ("--app-match", "key")])
+def test_application_options_require_an_application(arguments):
     with pytest.raises(OrdealError, match="requires an application"):
-        options.resolve(run.parser().parse_args(words))
+        options.resolve(run.parser().parse_args(arguments))

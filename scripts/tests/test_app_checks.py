@@ -462,7 +462,7 @@ def test_at_most_once_checks_the_order_of_a_producer_that_is_not_idempotent():
     assert "enable.idempotence" in unchecked(recording.assess("at-most-once"), "app-key-order")
 
 
-def test_what_needs_a_fault_is_not_checked_without_one():
+def test_fault_dependent_properties_are_not_checked_without_a_fault():
     found = correct().assess("exactly-once", wants_faults=True)
     assert found.verdict == "unknown" and found.counts()["kept"] == []
     for name in ("app-lost-input", "app-doubled-output", "app-key-order", "app-recovery"):
@@ -470,11 +470,11 @@ def test_what_needs_a_fault_is_not_checked_without_one():
     assert rows(found)[WITHOUT_COMMIT]["status"] == "held"
 
 
-def run_directory(folder, recording, **more):
-    (folder / "app").mkdir()
-    replace(recording.evidence(), **more).write(folder)
-    (folder / "app" / "transcript.jsonl").write_text("".join(json.dumps(line) + "\n" for line in recording.lines))
-    (folder / "trial.json").write_text(json.dumps({"min_faults": 0, "spec": {"app": {"aborted": False}}}))
+def run_directory(directory, recording, **more):
+    (directory / "app").mkdir()
+    replace(recording.evidence(), **more).write(directory)
+    (directory / "app" / "transcript.jsonl").write_text("".join(json.dumps(line) + "\n" for line in recording.lines))
+    (directory / "trial.json").write_text(json.dumps({"min_faults": 0, "spec": {"app": {"aborted": False}}}))
 
 
 def cluster_results(verdict="pass", faults=(), properties=()):
@@ -484,8 +484,8 @@ def cluster_results(verdict="pass", faults=(), properties=()):
     return document, aggregates
 
 
-def combined(folder, cluster="pass", **more):
-    return combine(folder, Evidence.read(folder), "exactly-once", *cluster_results(cluster, **more))[0]
+def combined(directory, cluster="pass", **more):
+    return combine(directory, Evidence.read(directory), "exactly-once", *cluster_results(cluster, **more))[0]
 
 
 @pytest.mark.parametrize(
@@ -518,9 +518,9 @@ def test_the_headline_includes_the_anomalies_of_the_client_library(tmp_path):
 
 
 def test_aggregates_are_replaced_only_by_a_complete_document(tmp_path, monkeypatch):
-    def checker(folder, _promise, *options):
+    def checker(directory, _promise, *options):
         document, aggregates = cluster_results()
-        Path(options[-1] if options else folder, "aggregates.json").write_text(json.dumps(aggregates))
+        Path(options[-1] if options else directory, "aggregates.json").write_text(json.dumps(aggregates))
         return document
 
     monkeypatch.setattr(trial_verdict, "_of_cluster", checker)
@@ -541,8 +541,8 @@ def test_planned_faults_that_all_missed_the_application_give_no_pass(tmp_path):
     assert combined(tmp_path, faults=[kill])["verdict"] == "unknown"
 
 
-def as_schema_1(folder):
-    file = folder / "app" / "evidence.json"
+def as_schema_1(directory):
+    file = directory / "app" / "evidence.json"
     new = json.loads(file.read_text())
     old = {
         name: value

@@ -1,4 +1,4 @@
-"""The build: a second folder is served from the compiler cache, and an edited file is compiled without its neighbours."""
+"""Tests the build: a second checkout is served from the compiler cache, and an edited file is compiled separately."""
 
 import json
 import os
@@ -18,25 +18,25 @@ VERSION_FILE = "scripts/ordeal/__init__.py"
 ALWAYS_APART = "command_line.cpp"
 
 
-def copied(folder):
-    (folder / VERSION_FILE).parent.mkdir(parents=True)
+def copied(directory):
+    (directory / VERSION_FILE).parent.mkdir(parents=True)
     for name in (*SOURCES, VERSION_FILE):
-        (shutil.copytree if (ROOT / name).is_dir() else shutil.copy2)(ROOT / name, folder / name)
-    return folder
+        (shutil.copytree if (ROOT / name).is_dir() else shutil.copy2)(ROOT / name, directory / name)
+    return directory
 
 
-def built(folder, target, cache, **environment):
+def built(directory, target, cache, **environment):
     """Builds a target of the dev preset; returns what the compiler cache counted."""
     env = {**os.environ, "CCACHE_DIR": str(cache), **environment}
     env.pop("CCACHE_DISABLE", None)
     for command in (["ccache", "--zero-stats"], ["cmake", "--preset", "dev"], ["ninja", "-C", "build/dev", target]):
-        done = subprocess.run(command, cwd=folder, env=env, capture_output=True, text=True)
+        done = subprocess.run(command, cwd=directory, env=env, capture_output=True, text=True)
         assert done.returncode == 0, done.stdout + done.stderr
     stats = subprocess.run(["ccache", "--print-stats"], env=env, capture_output=True, text=True, check=True).stdout
     return dict(line.split("\t") for line in stats.splitlines())
 
 
-def test_a_second_folder_is_built_from_the_cache(tmp_path):
+def test_a_second_checkout_is_built_from_the_cache(tmp_path):
     for name in ("first", "second"):
         (tmp_path / name).mkdir()
     first = built(copied(tmp_path / "first"), "ordeal_base", tmp_path / "cache")
@@ -45,7 +45,7 @@ def test_a_second_folder_is_built_from_the_cache(tmp_path):
         subprocess.run(command, cwd=other, capture_output=True, check=True)
     precompiled = other / "build/dev/precompiled/plain.pch"
     made = precompiled.stat()
-    precompiled.write_bytes(precompiled.read_bytes() + bytes(4))  # as clang now and then makes it otherwise
+    precompiled.write_bytes(precompiled.read_bytes() + bytes(4))  # clang's output is not always reproducible
     os.utime(precompiled, ns=(made.st_atime_ns, made.st_mtime_ns))
     second = built(other, "ordeal_base", tmp_path / "cache")
     assert int(first["cache_miss"]) > 0
@@ -53,30 +53,30 @@ def test_a_second_folder_is_built_from_the_cache(tmp_path):
     assert int(second["direct_cache_hit"]) == int(first["cache_miss"])
 
 
-def compiled(folder):
-    """The files that the build compiles for ordeal_base, and what each batch includes."""
-    done = subprocess.run(["ninja", "-C", "build/dev", "-t", "compdb"], cwd=folder, capture_output=True, text=True, check=True)
+def compiled(directory):
+    """Returns the files that the build compiles for ordeal_base, with their contents."""
+    done = subprocess.run(["ninja", "-C", "build/dev", "-t", "compdb"], cwd=directory, capture_output=True, text=True, check=True)
     files = {command["file"] for command in json.loads(done.stdout) if "/ordeal_base.dir/" in command["output"]}
     return {
-        file.removeprefix(f"{folder}/"): open(file).read() for file in files if file.endswith(".cpp") and not file.endswith(ALWAYS_APART)
+        file.removeprefix(f"{directory}/"): open(file).read() for file in files if file.endswith(".cpp") and not file.endswith(ALWAYS_APART)
     }
 
 
-def test_an_edited_file_leaves_its_batch_and_nobody_else_moves(tmp_path, monkeypatch):
+def test_an_edited_file_leaves_its_batch_and_other_files_stay(tmp_path, monkeypatch):
     monkeypatch.setattr(paths, "ROOT", copied(tmp_path))
     git = ["git", "-c", "user.name=test", "-c", "user.email=test@localhost"]
-    for words in (["init", "-q"], ["add", "."], ["commit", "-q", "-m", "all"]):
-        subprocess.run([*git, *words], cwd=tmp_path, check=True)
-    folder = tmp_path / "build" / "dev"
-    folder.mkdir(parents=True)
+    for arguments in (["init", "-q"], ["add", "."], ["commit", "-q", "-m", "all"]):
+        subprocess.run([*git, *arguments], cwd=tmp_path, check=True)
+    directory = tmp_path / "build" / "dev"
+    directory.mkdir(parents=True)
 
-    def configured(whole=False, draft=False):
-        edited_files.update(folder, whole, draft)
+    def configured(all_targets=False, draft=False):
+        edited_files.update(directory, all_targets, draft)
         subprocess.run(["cmake", "--preset", "dev"], cwd=tmp_path, capture_output=True, check=True)
         return compiled(tmp_path)
 
     def drafts():
-        commands = json.loads((folder / "compile_commands.json").read_text())
+        commands = json.loads((directory / "compile_commands.json").read_text())
         return {one["file"].removeprefix(f"{tmp_path}/") for one in commands if "-O0 -include-pch" in one["command"]}
 
     before = configured()
@@ -91,17 +91,17 @@ def test_an_edited_file_leaves_its_batch_and_nobody_else_moves(tmp_path, monkeyp
     assert sorted((shared + '#include "broker/base/random.cpp"\n').splitlines()) == sorted("".join(before.values()).splitlines())
     subprocess.run([*git, "commit", "-qam", "edited"], cwd=tmp_path, check=True)
     assert "broker/base/random.cpp" in configured(), "a commit alone moves nothing"
-    assert not drafts(), "what runs a trial or a benchmark is optimised"
-    everything = configured(whole=True)
+    assert not drafts(), "programs for trials and benchmarks are optimised"
+    everything = configured(all_targets=True)
     assert all(file.startswith("build/dev/batches/") for file in everything)
     assert "a_new_file.cpp" in "".join(everything.values())
 
 
 @pytest.mark.parametrize("known", ["", "set(ORDEAL_EDITED\n  broker/base/gone.cpp)\nset(ORDEAL_ADDED)\n"])
-def test_without_git_or_with_files_that_went_nothing_stands_apart(tmp_path, monkeypatch, known):
+def test_no_file_is_compiled_separately_without_git_or_after_its_deletion(tmp_path, monkeypatch, known):
     monkeypatch.setattr(paths, "ROOT", tmp_path)
     (tmp_path / "apart.cmake").write_text(known)
-    edited_files.update(tmp_path, whole=False)
+    edited_files.update(tmp_path, all_targets=False)
     assert (tmp_path / "apart.cmake").read_text() == "set(ORDEAL_EDITED)\nset(ORDEAL_ADDED)\n"
 
 

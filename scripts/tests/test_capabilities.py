@@ -1,4 +1,4 @@
-"""What a trial leaves out for a broker that lacks APIs, and what it refuses to leave out."""
+"""Tests which features a trial omits for a broker that lacks APIs, and which it refuses to omit."""
 
 from pathlib import Path
 
@@ -12,12 +12,12 @@ EVERYTHING = {*capabilities.RECORDS, *capabilities.TRANSACTIONS}
 TROUBLE = "librdkafka 2.0.2 cannot talk to this cluster: ApiVersionRequest failed"
 
 
-def spec_of(words=""):
-    return options.of_command(f"./ordeal run --target external --bootstrap 127.0.0.1:9 {words}", Path("out"))
+def spec_of(arguments=""):
+    return options.of_command(f"./ordeal run --target external --bootstrap 127.0.0.1:9 {arguments}", Path("out"))
 
 
 @pytest.mark.parametrize(
-    ("words", "missing", "trouble", "becomes", "named"),
+    ("arguments", "missing", "trouble", "becomes", "named"),
     [
         ("", "", "", ("full", "librdkafka", True), []),
         ("", "EndTxn", "", ("log", "librdkafka", True), ["EndTxn"]),
@@ -27,15 +27,15 @@ def spec_of(words=""):
         ("--workload group", "EndTxn", "", ("group", "librdkafka", True), []),
     ],
 )
-def test_defaults_give_way_and_are_named(words, missing, trouble, becomes, named):
-    spec = spec_of(words)
+def test_unsupported_defaults_are_replaced_and_reported(arguments, missing, trouble, becomes, named):
+    spec = spec_of(arguments)
     left_out = capabilities.fit(spec, EVERYTHING - {missing}, trouble)
     assert (spec.workload, spec.client, spec.idempotence) == becomes
     assert all(word in line for word, line in zip(named, left_out, strict=True))
 
 
 @pytest.mark.parametrize(
-    ("words", "missing", "trouble"),
+    ("arguments", "missing", "trouble"),
     [
         ("", "Fetch", ""),
         ("--workload eos", "EndTxn", ""),
@@ -47,13 +47,13 @@ def test_defaults_give_way_and_are_named(words, missing, trouble, becomes, named
         ("--workload txn", "", TROUBLE),
     ],
 )
-def test_what_was_asked_for_is_never_left_out(words, missing, trouble):
+def test_a_requested_feature_is_never_omitted(arguments, missing, trouble):
     with pytest.raises(OrdealError, match=missing or "librdkafka 2.0.2") as caught:
-        capabilities.fit(spec_of(words), EVERYTHING - {missing}, trouble)
+        capabilities.fit(spec_of(arguments), EVERYTHING - {missing}, trouble)
     assert caught.value.code == HARNESS
 
 
-def test_settings_that_are_not_told_promise_no_flush():
-    spec, told = spec_of(), {"brokers": {"1": {}}, "topics": {}, "replication": {}}
-    assert effective.settings(spec, told)["log.flush.interval.messages"] == options.PAGE_CACHE
-    assert "DescribeConfigs" in effective.untold(spec, told)[0]
+def test_unreported_settings_guarantee_no_flush():
+    spec, reported = spec_of(), {"brokers": {"1": {}}, "topics": {}, "replication": {}}
+    assert effective.settings(spec, reported)["log.flush.interval.messages"] == options.PAGE_CACHE
+    assert "DescribeConfigs" in effective.untold(spec, reported)[0]

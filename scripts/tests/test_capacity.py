@@ -14,7 +14,7 @@ GIB = 2**30
 
 
 def process_in(tmp_path, membership, mount, files):
-    """Lays out /proc/self and a cgroup file system as the kernel shows them, and returns the former."""
+    """Creates a fake /proc/self and cgroup file system, and returns the path of the former."""
     for name, text in files.items():
         file = tmp_path / "control groups" / name
         file.parent.mkdir(parents=True, exist_ok=True)
@@ -82,10 +82,10 @@ def test_a_process_pinned_to_one_cpu_runs_one_job():
     assert subprocess.check_output(command, cwd=ROOT / "scripts", text=True) == "1\n"
 
 
-def test_no_other_module_asks_for_the_size_of_the_machine():
-    asking = [
+def test_no_other_module_queries_the_size_of_the_machine():
+    modules = [
         file.name
         for file in (ROOT / "scripts" / "ordeal").rglob("*.py")
         if any(word in file.read_text() for word in ("cpu_count", "SC_PHYS"))
     ]
-    assert asking == ["capacity.py"]
+    assert modules == ["capacity.py"]

@@ -1,4 +1,4 @@
-"""Brokers are asked to tell their state only for plans that wait for conditions."""
+"""Brokers must report their state only for plans that wait for conditions."""
 
 import pytest
 
@@ -14,5 +14,5 @@ from ordeal.config.scenarios import has_conditions
         ("{steps: [{when: {event: condition}, do: clients.pause}], workload: {when: {condition: 1}}}", False),
     ],
 )
-def test_conditions_are_found_where_they_can_stand(text, has):
+def test_conditions_are_found_wherever_they_are_allowed(text, has):
     assert has_conditions(plans.parse(text.encode(), "plan.yaml").fields) == has

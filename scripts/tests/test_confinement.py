@@ -18,7 +18,7 @@ from ordeal.terminal import Terminal
 
 @pytest.fixture(autouse=True)
 def runs_dir(tmp_path, monkeypatch):
-    """Lies deep in the test's directory, so that a path that escapes still stays in there."""
+    """The directory is nested deeply, so that a path that escapes from it stays within the test's directory."""
     monkeypatch.setenv("ORDEAL_RUNS", str(tmp_path / "a" / "b" / "runs"))
     monkeypatch.setenv("ORDEAL_CACHE", str(tmp_path / "a" / "b" / "cache"))
     return tmp_path / "a" / "b" / "runs"
@@ -31,11 +31,11 @@ def plant(file, text="mine"):
 
 
 @pytest.mark.parametrize("name", ["log-7", "night run", "Läufe", "v1..2", ".hidden"])
-def test_an_ordinary_name_stays(name):
+def test_an_ordinary_name_is_unchanged(name):
     assert confinement.directory_name(name) == name
 
 
-def test_any_other_name_becomes_a_directory_of_its_own(runs_dir):
+def test_any_other_name_becomes_a_distinct_directory(runs_dir):
     names = ["x/../../../notes", "a/b", "a_b", "..", ".", "/", "a\0b", "a\nb", "\udcff", "ä" * 300, "ä" * 301]
     made = [make(name) for name in names for make in (runs.of_soak, lambda name: runs.create(name, None))]
     assert sorted(made) == sorted(runs_dir.iterdir())
@@ -43,7 +43,7 @@ def test_any_other_name_becomes_a_directory_of_its_own(runs_dir):
 
 def test_a_soak_keeps_a_directory_of_the_user(runs_dir):
     mine = plant(runs_dir / "soak-default" / "seed-1" / "history" / "notes.txt")
-    done = ordeal("soak", "--trials", "1", runs=runs_dir, ORDEAL_FAKE="broker-never-starts")  # The trial ends at once.
+    done = ordeal("soak", "--trials", "1", runs=runs_dir, ORDEAL_FAKE="broker-never-starts")  # The trial ends immediately.
     assert (runs_dir / "soak-default" / "seed-1.2" / "plan.yaml").is_file(), done.stderr
     assert mine.read_text() == "mine"
 
@@ -65,7 +65,7 @@ def test_a_soak_deletes_only_its_own_trials(runs_dir):
 
 
 def test_links_are_not_followed_when_a_run_is_deleted(tmp_path):
-    kept = plant(tmp_path / "elsewhere" / "data" / "notes.txt")
+    outside = plant(tmp_path / "elsewhere" / "data" / "notes.txt")
     trial = plant(tmp_path / "run" / "trial.json", json.dumps({"spec": {}}))
     (trial.parent / "nodes").mkdir()
     for link in ("nodes/1", "history"):
@@ -74,7 +74,7 @@ def test_links_are_not_followed_when_a_run_is_deleted(tmp_path):
     runs.drop_node_data(trial.parent)
     assert runs.vacate(tmp_path / "linked").name == "linked.2" and trial.exists()
     assert runs.vacate(trial.parent) == trial.parent
-    assert kept.read_text() == "mine"
+    assert outside.read_text() == "mine"
 
 
 def test_latest_is_replaced_only_if_it_is_a_link(runs_dir, capsys):

@@ -86,7 +86,7 @@ def normalized(name, *responses, mark="cafe"):
     return [normalizer.response(api.response, response) for response in responses]
 
 
-def test_an_id_is_the_same_id_wherever_it_comes_back():
+def test_an_id_has_the_same_role_at_every_occurrence():
     topics = [{"Name": "cafe-a", "TopicId": "B" * 21 + "A"}, {"Name": "cafe-b", "TopicId": "C" * 21 + "A"}]
     one, two, other = normalized(
         "DeleteTopics", {"Responses": topics}, {"Responses": topics[1:]}, {"Responses": [topics[1] | {"TopicId": "D" * 21 + "A"}]}

@@ -1,4 +1,4 @@
-"""Histories as other tools write them (scripts/tests/histories), each with the verdict that it must get from `ordeal-check --model`."""
+"""Checks histories in other tools' formats (scripts/tests/histories) with `ordeal-check --model`, against their known verdicts."""
 
 import json
 import subprocess
@@ -12,8 +12,8 @@ HISTORIES = Path(__file__).parent / "histories"
 PASS, FAIL = 0, 1
 
 
-def judged(name: str, *words: str) -> tuple[int, dict]:
-    command = [str(paths.binary("ordeal-check")), str(HISTORIES / name), *words, "--json"]
+def check_history(name: str, *arguments: str) -> tuple[int, dict]:
+    command = [str(paths.binary("ordeal-check")), str(HISTORIES / name), *arguments, "--json"]
     done = subprocess.run(command, capture_output=True, text=True, timeout=60)
     assert done.returncode in (0, 1, 2), done.stderr
     return done.returncode, json.loads(done.stdout)
@@ -24,7 +24,7 @@ def violated(found: dict) -> list[str]:
 
 
 @pytest.mark.parametrize(
-    "name, words, broken",
+    "name, arguments, broken",
     [
         ("kafka-lost.edn", "--model kafka", ["lost-write", "int-poll-skip"]),
         ("kafka-skipped.edn", "--model kafka", ["lost-write", "poll-skip"]),
@@ -33,14 +33,14 @@ def violated(found: dict) -> list[str]:
         ("transactions-without-f.edn", "--model list-append --profile serializable", ["G1c"]),
     ],
 )
-def test_transactions_of_others(name, words, broken):
-    code, found = judged(name, *words.split())
+def test_transactional_histories_of_other_tools(name, arguments, broken):
+    code, found = check_history(name, *arguments.split())
     assert violated(found) == broken
     assert code == (FAIL if broken else PASS), found["sentence"]
 
 
 @pytest.mark.parametrize(
-    "name, words, expected",
+    "name, arguments, expected",
     [
         ("log-key-as-text.jsonl", "--model log", PASS),
         ("log-gap.jsonl", "--model log", FAIL),
@@ -53,12 +53,12 @@ def test_transactions_of_others(name, words, broken):
         ("cas-many-unanswered.edn", "--model cas-register", FAIL),
     ],
 )
-def test_single_objects_of_others(name, words, expected):
-    code, found = judged(name, *words.split())
+def test_single_object_histories_of_other_tools(name, arguments, expected):
+    code, found = check_history(name, *arguments.split())
     assert code == expected, found["sentence"]
 
 
 def test_the_verdict_names_the_convention_without_which_it_would_be_the_opposite():
     for rule in ("nil-reads=anything", "nil-reads=nil"):
-        assert judged("register-nil-read.edn", "--model", "register", "--semantics", rule)[1]["decided_by"] == rule
-    assert "decided_by" not in judged("register-java-object.edn", "--model", "register")[1]
+        assert check_history("register-nil-read.edn", "--model", "register", "--semantics", rule)[1]["decided_by"] == rule
+    assert "decided_by" not in check_history("register-java-object.edn", "--model", "register")[1]

@@ -1,4 +1,4 @@
-"""`bench broker`, section full load: what it reads out of the brokers' traces, what it says, and its options."""
+"""Tests the full-load section of `bench broker`: its analysis of the brokers' traces, its output and its options."""
 
 import io
 
@@ -28,8 +28,8 @@ def event(at_ms, node, kind, **fields):
     return {"t": BEGUN + at_ms * 1_000_000, "n": node, "k": kind, **fields}
 
 
-def test_only_what_happened_under_load_counts_and_a_new_controller_repeats_what_is_known():
-    told = full_load.seen(
+def test_only_changes_under_load_count_and_those_repeated_by_a_new_controller_do_not():
+    summary = full_load.seen(
         {
             1: [
                 partition(-500, 1, 0),
@@ -43,26 +43,26 @@ def test_only_what_happened_under_load_counts_and_a_new_controller_repeats_what_
         },
         BEGUN,
     )
-    assert told["leaders_changed"] == 2 and told["controllers_changed"] == 1
-    assert [change["what"] for change in told["changes"]] == [
+    assert summary["leaders_changed"] == 2 and summary["controllers_changed"] == 1
+    assert [change["what"] for change in summary["changes"]] == [
         "load-all/0: n1 to n3",
         "n1 resigns as the controller",
         "n2 is the active controller",
         "load-all/1: n2 to no leader",
     ]
-    assert [change["at_ms"] for change in told["changes"]] == [300, 700, 800, 900]
+    assert [change["at_ms"] for change in summary["changes"]] == [300, 700, 800, 900]
 
 
-def test_what_one_broker_hands_over_at_a_time_is_one_line():
+def test_simultaneous_leader_changes_between_two_brokers_are_one_line():
     events = [partition(-1, 1, 0, n) for n in range(5)] + [
         partition(301, 2, 1, 0),
         partition(302, 2, 1, 1),
         partition(303, 3, 1, 2),
         partition(650, 2, 1, 3),
     ]
-    told = full_load.seen({1: events}, BEGUN)
-    assert told["leaders_changed"] == 4
-    assert [change["what"] for change in told["changes"]] == ["2 partitions: n1 to n2", "load-all/2: n1 to n3", "load-all/3: n1 to n2"]
+    summary = full_load.seen({1: events}, BEGUN)
+    assert summary["leaders_changed"] == 4
+    assert [change["what"] for change in summary["changes"]] == ["2 partitions: n1 to n2", "load-all/2: n1 to n3", "load-all/3: n1 to n2"]
 
 
 def test_the_longest_step_of_each_broker_is_named():
@@ -71,8 +71,8 @@ def test_the_longest_step_of_each_broker_is_named():
         event(10, 1, "loop.busy", ms=120, step="Produce", processor_ms=30),
         event(20, 1, "loop.busy", ms=40, step="Fetch", processor_ms=40),
     ]
-    told = full_load.seen({1: steps, 2: []}, BEGUN)
-    assert told["loop_stood_still"] == {
+    summary = full_load.seen({1: steps, 2: []}, BEGUN)
+    assert summary["loop_stood_still"] == {
         "1": {"ms": 120, "step": "Produce", "processor_ms": 30},
         "2": {"ms": 0, "step": "", "processor_ms": 0},
     }
@@ -97,31 +97,31 @@ def run(**fields):
     } | fields
 
 
-def test_a_load_during_which_the_machine_stood_still_is_shown_and_does_not_count():
+def test_a_load_during_which_the_machine_paused_is_shown_and_discarded():
     out = io.StringIO()
     limit = {"mb_per_s": 2000.0, "cpu_s_per_gb": 0.5}
     changed = {"changes": [{"at_ms": 1500, "what": "n1 resigns as the controller"}], "controllers_changed": 1}
     runs = [run(), run(acks="1", counts=False, machine_stood_still_ms=400.0, **changed), run(acks="1", **changed)]
     full_load.show(Terminal(out), {"runs": runs, "limits": {"receive": limit, "send": limit}})
-    said = out.getvalue()
-    assert "no leader or controller change: 1 of 2 valid loads" in said
-    assert "discarded: the machine itself paused for 400 ms" in said
-    assert "after 1.5 s n1 resigns as the controller" in said
+    message = out.getvalue()
+    assert "no leader or controller change: 1 of 2 valid loads" in message
+    assert "discarded: the machine itself paused for 400 ms" in message
+    assert "after 1.5 s n1 resigns as the controller" in message
 
 
 @pytest.mark.parametrize(
-    "words, said",
+    "arguments, message",
     [
         (["sim", "--only", "full-load"], "--only is an option of `bench broker`"),
         (["check", "--rounds", "3"], "--rounds is an option of `bench versus`, `bench moves` and `bench broker`"),
         (["broker", "--rounds", "0"], "--rounds must be at least 1"),
     ],
 )
-def test_bad_usage_is_refused(words, said):
+def test_bad_usage_is_refused(arguments, message):
     with pytest.raises(OrdealError) as refused:
-        bench._refuse(bench.parser().parse_args(words))
-    assert said in str(refused.value)
+        bench._refuse(bench.parser().parse_args(arguments))
+    assert message in str(refused.value)
 
 
-def test_the_section_can_be_had_alone():
+def test_the_section_can_run_alone():
     bench._refuse(bench.parser().parse_args(["broker", "--only", "full-load", "--rounds", "20"]))

@@ -1,4 +1,4 @@
-"""`ordeal check FILE` reads what people save, rejects the rest by line, and passes only what it could have failed."""
+"""`ordeal check FILE` reads common file formats, rejects others with a line number, and passes only histories that could fail."""
 
 import gzip
 import json
@@ -122,7 +122,7 @@ def test_a_key_written_as_a_float_is_the_same_key(check):
     ],
     ids=lambda value: value[:40] if isinstance(value, str) else "events",
 )
-def test_what_cannot_be_read_is_rejected_with_its_line(check, content, options, message):
+def test_unreadable_input_is_rejected_with_its_line(check, content, options, message):
     code, output = check(content, "--model " + options)
     assert code == REJECTED and message in output, output
 
@@ -248,7 +248,7 @@ def test_json_is_valid_for_any_value(check, value):
         (3, {"value": json.loads("[" * 200 + "]" * 200)}, "nested too deeply"),
     ],
 )
-def test_an_import_rejects_what_it_would_misread(check, index, change, message):
+def test_an_import_rejects_input_that_it_would_misread(check, index, change, message):
     events = list(TRIAL)
     events[index] = {name: value for name, value in (events[index] | change).items() if value is not None}
     code, output = check(events, "")

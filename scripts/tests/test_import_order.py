@@ -27,7 +27,7 @@ LAYERS = (
     "commands __init__",
 )
 LAYER = {part: number for number, parts in enumerate(LAYERS) for part in parts.split()}
-# What the documentation shows, and what the targets of version 0.1 imported: users start their own by copying one of those.
+# The documented imports, and those of the targets of version 0.1, which users copy to write their own.
 RELEASED_IMPORTS = """
 from ordeal import Broker, OrdealError, Property, Verdict, World, check, command, read, run, sim
 from ordeal import layout, paths, reach, runs, workloads

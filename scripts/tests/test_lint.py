@@ -1,4 +1,4 @@
-"""`./ordeal lint` on small trees: a fault of each kind is named with its line, old files are left alone, their list only shrinks."""
+"""Tests `./ordeal lint` on small trees: findings have their line, old files are skipped, and the list of old files only shrinks."""
 
 import importlib.util
 import json
@@ -40,7 +40,7 @@ PRESETS = {
 
 
 class Tree:
-    """A git work tree with the project's settings and two old files, both ugly."""
+    """A git work tree with the project's settings and two old files that would fail the linters."""
 
     def __init__(self, root, capsys):
         self.root, self.capsys = root, capsys
@@ -57,21 +57,21 @@ class Tree:
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text)
 
-    def git(self, *words: str) -> None:
-        subprocess.run(["git", "-c", "user.name=t", "-c", "user.email=t@localhost", *words], cwd=self.root, check=True)
+    def git(self, *arguments: str) -> None:
+        subprocess.run(["git", "-c", "user.name=t", "-c", "user.email=t@localhost", *arguments], cwd=self.root, check=True)
 
     def commit(self) -> None:
         self.git("add", "-A")
         self.git("commit", "-q", "--allow-empty", "-m", "t")
 
-    def lint(self, *words: str) -> tuple[int, str]:
-        """The exit code, and all that was said."""
+    def lint(self, *arguments: str) -> tuple[int, str]:
+        """Returns the exit code and all output."""
         try:
-            code = cli.main(["lint", *words])
+            code = cli.main(["lint", *arguments])
         except SystemExit as end:
             code = end.code
-        said = self.capsys.readouterr()
-        return code, said.out + said.err
+        output = self.capsys.readouterr()
+        return code, output.out + output.err
 
 
 @pytest.fixture
@@ -83,7 +83,7 @@ def tree(tmp_path, monkeypatch, capsys):
     return Tree(tmp_path, capsys)
 
 
-def test_old_files_are_not_looked_at(tree):
+def test_old_files_are_not_checked(tree):
     assert tree.lint() == (0, "nothing to lint: the selection has no new C++ or Python file\n")
     assert tree.lint("scripts/old.py")[0] == 0
     tree.lint("--fix")
@@ -102,53 +102,53 @@ def test_old_files_are_not_looked_at(tree):
         ("scripts/tests/test_new.py", "import os\n", "ruff check", "scripts/tests/test_new.py:1:8: F401"),
     ],
 )
-def test_a_fault_in_python_is_named_with_its_line(tree, name, text, tool, place):
+def test_a_python_finding_is_reported_with_its_line(tree, name, text, tool, place):
     tree.write(name, text)
-    code, said = tree.lint()
-    assert code == 1 and place in said
-    assert any(tool in line and "FAIL" in line for line in said.splitlines())
+    code, output = tree.lint()
+    assert code == 1 and place in output
+    assert any(tool in line and "FAIL" in line for line in output.splitlines())
 
 
 @needs_python_tools
 def test_a_new_file_is_not_blamed_for_an_old_one_and_a_test_needs_no_types(tree):
     tree.write("scripts/new.py", "import old\n\n\ndef g() -> int:\n    return old.f(1)\n")
     tree.write("scripts/tests/test_new.py", "def test_it(tree):\n    assert tree\n")
-    code, said = tree.lint()
-    assert code == 0 and "clean: 2 new files" in said, said
+    code, output = tree.lint()
+    assert code == 0 and "clean: 2 new files" in output, output
 
 
 @needs_clang_tools
-def test_cpp_is_checked_with_the_flags_of_its_own_build_folder(tree):
+def test_cpp_is_checked_with_the_flags_of_its_own_build_directory(tree):
     tree.write("CMakeLists.txt", CMAKE)
     tree.write("CMakePresets.json", json.dumps(PRESETS))
     tree.write("broker/new.cpp", '#include "broker/new.h"\n\n#include "broker/old.h"\n#include "made.h"\n\nstatic_assert(SMALL);\n')
     tree.write("broker/new.h", "#pragma once\n\nint good(int a);\n")
-    code, said = tree.lint()
-    assert code == 0 and "clean: 2 new files" in said, said
+    code, output = tree.lint()
+    assert code == 0 and "clean: 2 new files" in output, output
 
     tree.write("broker/new.h", "#pragma once\n\nint Bad(int a);\nint  f( );\n")
     tree.write(
         "broker/new.cpp",
         '#include "broker/new.h"\n\nnamespace {\nstruct Node {\n  int x;\n};\n}  // namespace\n\nint f() {\n  Node n;\n  return n.x;\n}\n',
     )
-    code, said = tree.lint("--json")
-    tools_said = {t["tool"]: [(f["file"], f["line"]) for f in t["findings"]] for t in json.loads(said.splitlines()[0])["tools"]}
+    code, output = tree.lint("--json")
+    findings = {t["tool"]: [(f["file"], f["line"]) for f in t["findings"]] for t in json.loads(output.splitlines()[0])["tools"]}
     assert code == 1
-    assert tools_said["clang-format"] == [("broker/new.h", 4)] * 2
-    assert ("broker/new.h", 3) in tools_said["clang-tidy"] and ("broker/new.cpp", 10) in tools_said["clang-tidy"]
+    assert findings["clang-format"] == [("broker/new.h", 4)] * 2
+    assert ("broker/new.h", 3) in findings["clang-tidy"] and ("broker/new.cpp", 10) in findings["clang-tidy"]
 
 
 @needs_clang_tools
-def test_what_was_clean_is_looked_at_again_only_when_it_or_what_it_includes_changed(tree, monkeypatch):
+def test_a_clean_file_is_checked_again_only_if_it_or_its_includes_changed(tree, monkeypatch):
     tree.write("CMakeLists.txt", CMAKE)
     tree.write("CMakePresets.json", json.dumps(PRESETS))
     tree.write("broker/new.cpp", '#include "broker/new.h"\n\n#include "made.h"\n')
     tree.write("broker/new.h", "#pragma once\n\nint good(int a);\n")
-    looked_at = []
+    checked = []
     really = tools.run
 
     def run(tool, command, names):
-        looked_at.extend(names if tool == "clang-tidy" else [])
+        checked.extend(names if tool == "clang-tidy" else [])
         return really(tool, command, names)
 
     monkeypatch.setattr(tools, "run", run)
@@ -157,21 +157,21 @@ def test_what_was_clean_is_looked_at_again_only_when_it_or_what_it_includes_chan
         (None, []),
         ("int other(int a);", ["broker/new.cpp", "broker/new.h"]),
         ("int Bad(int a);", ["broker/new.cpp", "broker/new.h"]),
-        (None, ["broker/new.h"]),  # which has a finding: that is shown each time
+        (None, ["broker/new.h"]),  # it has a finding, and findings are never cached
     ):
         if change:
             tree.write("broker/new.h", f"#pragma once\n\n{change}\n")
-        code, said = tree.lint()
-        assert sorted(looked_at) == expected, said
+        code, output = tree.lint()
+        assert sorted(checked) == expected, output
         assert code == (1 if "Bad" in (tree.root / "broker/new.h").read_text() else 0)
-        looked_at.clear()
+        checked.clear()
 
 
 @needs_python_tools
 def test_fix_writes_what_the_tools_can_fix(tree):
     tree.write("scripts/new.py", "import os\nx  = 1\n")
-    code, said = tree.lint("--fix")
-    assert code == 0 and "fixed" in said
+    code, output = tree.lint("--fix")
+    assert code == 0 and "fixed" in output
     assert (tree.root / "scripts/new.py").read_text() == "x = 1\n"
 
 
@@ -185,16 +185,16 @@ def test_only_the_named_paths_are_checked(tree, monkeypatch):
     assert tree.lint("b")[0] == 1
 
 
-def test_a_path_that_is_not_there_is_bad_usage(tree):
-    for word in ("scripts/nowhere.py", "/"):
-        code, said = tree.lint(word)
-        assert code == 64 and f"{word} " in said
+def test_a_missing_path_is_bad_usage(tree):
+    for argument in ("scripts/nowhere.py", "/"):
+        code, output = tree.lint(argument)
+        assert code == 64 and f"{argument} " in output
 
 
 def test_a_moved_old_file_needs_its_line(tree):
     tree.git("mv", "broker/old.h", "old.h")
-    code, said = tree.lint()
-    assert code == 1 and f"{files.OLD_FILES}:1: 'broker/old.h' does not exist; if it moved to old.h" in said
+    code, output = tree.lint()
+    assert code == 1 and f"{files.OLD_FILES}:1: 'broker/old.h' does not exist; if it moved to old.h" in output
     tree.write(files.OLD_FILES, "old.h\nscripts/old.py\n")
     assert tree.lint()[0] == 0
 
@@ -204,21 +204,21 @@ def test_the_list_cannot_grow(tree, line, monkeypatch):
     tree.write("broker/new.h", UGLY_CPP)
     tree.write(files.OLD_FILES, f"broker/old.h\nscripts/old.py\n{line}\n")
     for _ in ("as edited", "as committed"):
-        code, said = tree.lint()
-        assert code == 1 and f"{files.OLD_FILES}:3: '{line}' was added" in said
+        code, output = tree.lint()
+        assert code == 1 and f"{files.OLD_FILES}:3: '{line}' was added" in output
         tree.commit()
-        monkeypatch.setattr(files, "CEILING", 3)  # raising it is no way out
+        monkeypatch.setattr(files, "CEILING", 3)  # raising the ceiling does not help
 
 
-def test_a_line_that_went_cannot_be_used_again(tree):
+def test_a_removed_line_cannot_be_reused(tree):
     tree.git("rm", "-q", "broker/old.h")
     tree.write(files.OLD_FILES, "scripts/old.py\n")
     tree.commit()
     assert tree.lint()[0] == 0
     tree.write("broker/new.h", UGLY_CPP)
     tree.write(files.OLD_FILES, "broker/new.h\nscripts/old.py\n")
-    code, said = tree.lint()
-    assert code == 1 and f"{files.OLD_FILES}:1: 'broker/new.h' was added" in said
+    code, output = tree.lint()
+    assert code == 1 and f"{files.OLD_FILES}:1: 'broker/new.h' was added" in output
 
 
 @pytest.mark.parametrize(
@@ -235,28 +235,28 @@ def test_a_missing_tool_is_never_clean(tree, monkeypatch, name, module, command)
         for constant in ("RUFF", "MYPY", "CLANG_FORMAT", "CLANG_TIDY"):
             if hasattr(holder, constant):
                 monkeypatch.setattr(holder, constant, command if constant == module else ("true",))
-    monkeypatch.setattr(tidy, "_prepare", lambda folder: None)
+    monkeypatch.setattr(tidy, "_prepare", lambda directory: None)
     tree.write(name, "")
-    code, said = tree.lint()
-    assert code == 3 and command[-1] in said and "clean:" not in said
+    code, output = tree.lint()
+    assert code == 3 and command[-1] in output and "clean:" not in output
 
 
 @needs_clang_tools
 def test_a_tree_that_cannot_be_configured_is_never_clean(tree):
     tree.write("CMakePresets.json", "{")
     tree.write("broker/new.h", "#pragma once\n")
-    code, said = tree.lint()
-    assert code == 3 and "could not run: cmake ended with code 1" in said and "clean:" not in said
+    code, output = tree.lint()
+    assert code == 3 and "could not run: cmake ended with code 1" in output and "clean:" not in output
 
 
 def test_without_git_nothing_is_clean(tree):
     shutil.rmtree(tree.root / ".git")
-    code, said = tree.lint()
-    assert code == 3 and "not a git repository" in said
+    code, output = tree.lint()
+    assert code == 3 and "not a git repository" in output
 
 
 @pytest.mark.parametrize(("lint", "tests", "code"), [(0, 0, 0), (1, 0, 1), (0, 1, 1), (3, 1, 1)])
-def test_ci_runs_the_tests_whatever_lint_says_and_fails_with_either(tmp_path, lint, tests, code):
+def test_ci_runs_the_tests_regardless_of_lint_and_fails_if_either_fails(tmp_path, lint, tests, code):
     (tmp_path / ".ci").mkdir()
     shutil.copy(ROOT / ".ci" / "run", tmp_path / ".ci")
     (tmp_path / "ordeal").write_text(f'#!/bin/sh\necho "$@"\ncase $1 in lint) exit {lint} ;; test) exit {tests} ;; esac\n')

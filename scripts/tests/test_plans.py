@@ -67,7 +67,7 @@ def test_a_program_gets_its_texts_as_written_also_from_the_stored_plan(resolve):
         ("steps: []", (), "none", 0),
     ],
 )
-def test_a_plan_without_faults_gets_the_default_ones_unless_it_asks_for_none(resolve, text, arguments, default, min_faults):
+def test_a_plan_without_faults_gets_the_default_ones_unless_it_requests_none(resolve, text, arguments, default, min_faults):
     spec = resolve(text, *arguments)
     assert faults_of(spec.plan_text) == faults_of(plans.read(default).text) and spec.min_faults == min_faults
 
@@ -136,6 +136,6 @@ def test_a_rejected_broker_setting_has_its_position(resolve, tmp_path):
 
 
 @pytest.mark.parametrize(("path", "message"), [("/dev/zero", "larger than the limit of 1 MiB"), ("/", "cannot be read: Is a directory")])
-def test_what_is_no_plan_file_is_rejected(path, message):
+def test_a_file_that_is_not_a_plan_is_rejected(path, message):
     with pytest.raises(OrdealError, match=message):
         plans.read(path)

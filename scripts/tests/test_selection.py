@@ -1,4 +1,4 @@
-"""Which tests `./ordeal test PATH` picks."""
+"""Tests which tests `./ordeal test PATH` selects."""
 
 import subprocess
 import sys
@@ -20,15 +20,15 @@ LOG = {"broker/log/append_test.cpp", "broker/log/recovery_test.cpp"}
 @pytest.mark.parametrize(
     ("name", "cases"),
     [
-        ("broker/log/segment.cpp", LOG),  # beside it
+        ("broker/log/segment.cpp", LOG),  # the tests in the same directory
         ("broker/log", LOG),
-        ("broker/log/recovery_test.cpp", {"broker/log/recovery_test.cpp"}),  # itself
+        ("broker/log/recovery_test.cpp", {"broker/log/recovery_test.cpp"}),  # a test selects itself
         ("checker/properties/checks/check_polls.cpp", {"checker/properties/checks/check_polls_test.cpp"}),
-        ("checker/deeper/trial.cpp", {"checker/check_test.cpp"}),  # above it
-        ("faults/plan/plans/mixed.yaml", {"faults/plan/parse_test.cpp"}),  # data too
+        ("checker/deeper/trial.cpp", {"checker/check_test.cpp"}),  # the tests in a parent directory
+        ("faults/plan/plans/mixed.yaml", {"faults/plan/parse_test.cpp"}),  # data files select tests too
     ],
 )
-def test_cases_stand_beside_or_above(name, cases):
+def test_cases_come_from_the_same_or_a_parent_directory(name, cases):
     chosen = selection.choose([name], TABLE)
     assert set().union(*chosen.cases.values()) == cases
     assert not chosen.files and not chosen.alone
@@ -62,18 +62,18 @@ def test_every_cpp_file_has_tests():
     assert not selection.choose(files, "".join(f"program {name}\n" for name in files if name.endswith("_test.cpp"))).alone
 
 
-def test_what_no_test_stands_beside_is_named():
+def test_a_path_without_tests_is_reported():
     assert selection.choose(["LICENSE", "README.md"], TABLE).alone == ["LICENSE"]
 
 
-@pytest.mark.parametrize("word", ["no-such-suite", "no/such/file.cpp", "/"])
-def test_a_path_that_is_none_of_ours_is_bad_usage(word):
+@pytest.mark.parametrize("argument", ["no-such-suite", "no/such/file.cpp", "/"])
+def test_a_path_outside_the_project_is_bad_usage(argument):
     done = subprocess.run(
-        [sys.executable, "-m", "ordeal", "test", word],
+        [sys.executable, "-m", "ordeal", "test", argument],
         capture_output=True,
         text=True,
         cwd=ROOT,
         env={"PYTHONPATH": f"{ROOT / 'scripts'}:{ROOT}", "PATH": "/usr/bin:/bin"},
     )
     assert done.returncode == 64
-    assert word in done.stderr
+    assert argument in done.stderr

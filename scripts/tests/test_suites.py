@@ -1,4 +1,4 @@
-"""What a suite makes of the output of its programs."""
+"""Tests how a suite parses the output of its programs."""
 
 from ordeal.dev import suites
 from ordeal.terminal import Terminal
@@ -23,7 +23,7 @@ TEST CASE:  one that fails
 """
 
 
-def test_of_a_program_that_failed_only_what_failed_is_shown(tmp_path, capsys):
+def test_only_the_failures_of_a_failed_program_are_shown(tmp_path, capsys):
     program = tmp_path / "ordeal_log_test"
     program.write_text(f"#!/bin/sh\ncat <<'END'\n{OUTPUT}END\nexit 1\n")
     program.chmod(0o755)
@@ -34,7 +34,7 @@ def test_of_a_program_that_failed_only_what_failed_is_shown(tmp_path, capsys):
     assert result.cases == [(0.000021, "ordeal_log: one that holds"), (0.25, "ordeal_log: one that fails")]
 
 
-def test_of_a_part_only_the_cases_that_ran_are_counted(tmp_path):
+def test_a_partial_run_counts_only_the_cases_that_ran(tmp_path):
     program = tmp_path / "ordeal_log_test"
     program.write_text(f"#!/bin/sh\ncat <<'END'\n{OUTPUT.replace('2 | 1 passed', '40 | 39 passed')}END\nexit 1\n")
     program.chmod(0o755)

@@ -1,7 +1,7 @@
-"""Tries right and wrong programs for every promise in default trials, and prints the table that docs/guides/application.md summarises.
+"""Runs default trials of correct and faulty programs for every guarantee, and prints the table behind docs/guides/application.md.
 
-.venv/bin/python scripts/trials/app_matrix.py FOLDER [--target kafka] [--seeds 20] [--jobs 3] [more options of ordeal run]
-Each trial is noted in FOLDER/ledger.jsonl, so a second start goes on where the first one ended.
+.venv/bin/python scripts/trials/app_matrix.py DIRECTORY [--target kafka] [--seeds 20] [--jobs 3] [more options of ordeal run]
+Each trial is recorded in DIRECTORY/ledger.jsonl, so a second start resumes where the first one ended.
 """
 
 import argparse
@@ -41,10 +41,10 @@ NO_KEY = (" primary key", "")
 @dataclass(frozen=True)
 class Program:
     promise: str
-    wrong: str  # the count of the verdict that is to show it; empty for a right one
-    file: str  # empty: the trials of the right effectively-once program are judged again
+    wrong: str  # the anomaly that the verdict must show (a key of SHOWN_BY); empty for a correct program
+    file: str  # if empty, the trials of the correct effectively-once program are checked again
     changes: tuple = ()
-    words: str = ""
+    arguments: str = ""
 
     @property
     def name(self):
@@ -72,11 +72,11 @@ SHOWN_BY = {"lost": ("app-lost-input",), "doubled": ("app-doubled-output", "app-
 
 
 class Matrix:
-    def __init__(self, folder, target, options):
+    def __init__(self, directory, target, options):
         self.options = ["--target", target, *options]
-        self.folder, self.target, self.ledger = folder, target, folder / "ledger.jsonl"
+        self.directory, self.target, self.ledger = directory, target, directory / "ledger.jsonl"
         self.seeds = iter(range(int(time.time()) * 1000, sys.maxsize))
-        folder.mkdir(parents=True, exist_ok=True)
+        directory.mkdir(parents=True, exist_ok=True)
         self.ledger.touch()
 
     def rows(self, program):
@@ -85,21 +85,23 @@ class Matrix:
 
     def trial(self, program):
         seed = next(self.seeds)
-        folder = self.folder / f"{self.target}-{program.name}-{seed}"
-        folder.mkdir()
-        app = {"command": f"exec {apps.changed(folder, program.file, *program.changes)} {program.words}", "promise": program.promise}
+        directory = self.directory / f"{self.target}-{program.name}-{seed}"
+        directory.mkdir()
+        app = {"command": f"exec {apps.changed(directory, program.file, *program.changes)} {program.arguments}", "promise": program.promise}
         if program.promise == "effectively-once":
             app["sink"] = {"command": apps.python("to_table.py", "--rows", *["--no-key"] * (NO_KEY in program.changes))}
         plan = (ROOT / "faults" / "plan" / "plans" / "app.yaml").read_text().replace("app: {}", f"app: {json.dumps(app)}")
-        (folder / "plan.yaml").write_text(plan)
-        done = ordeal(folder, "run", "--plan", str(folder / "plan.yaml"), *self.options, "--seed", str(seed), timeout_s=1200)
-        self._note(program, seed, folder, done)
+        (directory / "plan.yaml").write_text(plan)
+        done = ordeal(directory, "run", "--plan", str(directory / "plan.yaml"), *self.options, "--seed", str(seed), timeout_s=1200)
+        self._note(program, seed, directory, done)
         if program.name == "effectively-once-right":
-            self._note(Program("at-least-once", "", ""), seed, folder, ordeal(folder, "check", "latest", "--promise", "at-least-once"))
+            self._note(
+                Program("at-least-once", "", ""), seed, directory, ordeal(directory, "check", "latest", "--promise", "at-least-once")
+            )
 
-    def _note(self, program, seed, folder, done):
-        (folder / f"{program.promise}.log").write_text(told(done))
-        file = folder / "latest" / "verdict.json"
+    def _note(self, program, seed, directory, done):
+        (directory / f"{program.promise}.log").write_text(told(done))
+        file = directory / "latest" / "verdict.json"
         found = json.loads(file.read_text()) if file.exists() else {"properties": [], "sentence": done.stderr.strip()}
         broken = [one["name"] for one in found["properties"] if one["status"] == "violated"]
         row = {"program": program.name, "target": self.target, "seed": seed, "exit": done.returncode, "broken": broken}
@@ -108,7 +110,7 @@ class Matrix:
         print(program.name, seed, found["sentence"], file=sys.stderr, flush=True)
 
     def caught_in(self, program):
-        """The number of the first trial that showed what is wrong with it; 0: none."""
+        """Returns the number of the first trial that detected the program's anomaly, or 0 if none did."""
         return next((n for n, row in enumerate(self.rows(program), 1) if set(row["broken"]) & set(SHOWN_BY[program.wrong])), 0)
 
     def hunt(self, program):
@@ -121,7 +123,7 @@ class Matrix:
     def holds(self, program):
         return bool(self.caught_in(program)) if program.wrong else not self.accused(program)
 
-    def words(self, program):
+    def summary(self, program):
         rows = self.rows(program)
         if program.wrong:
             return f"caught in trial {self.caught_in(program)}" if self.holds(program) else f"NOT CAUGHT in {len(rows)}"
@@ -130,18 +132,18 @@ class Matrix:
 
 def main():
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter, allow_abbrev=False)
-    p.add_argument("folder", type=Path)
+    p.add_argument("directory", type=Path)
     p.add_argument("--target", default="ordeal")
-    p.add_argument("--seeds", type=int, default=20, help="trials of each right program")
-    p.add_argument("--jobs", type=int, default=3, help="trials at once")
+    p.add_argument("--seeds", type=int, default=20, help="trials of each correct program")
+    p.add_argument("--jobs", type=int, default=3, help="concurrent trials")
     arguments, options = p.parse_known_args()
-    matrix = Matrix(arguments.folder.resolve(), arguments.target, options)
+    matrix = Matrix(arguments.directory.resolve(), arguments.target, options)
     right = [one for n in range(arguments.seeds) for one in PROGRAMS if one.file and not one.wrong and n >= len(matrix.rows(one))]
     with ThreadPoolExecutor(arguments.jobs) as pool:
         for job in [pool.submit(matrix.hunt, one) for one in PROGRAMS if one.wrong] + [pool.submit(matrix.trial, one) for one in right]:
             job.result()
     for program in PROGRAMS:
-        print(f"| {program.promise} | {program.wrong or 'right'} | {matrix.words(program)} |")
+        print(f"| {program.promise} | {program.wrong or 'right'} | {matrix.summary(program)} |")
     return 0 if all(map(matrix.holds, PROGRAMS)) else 1
 
 

@@ -41,56 +41,60 @@ EVERY_FAULT = [
 ]
 
 
-def python(name, *words):
-    return shlex.join([sys.executable, str(EXAMPLES / "python" / name), *words])
+def python(name, *arguments):
+    return shlex.join([sys.executable, str(EXAMPLES / "python" / name), *arguments])
 
 
-def changed(folder, name, *pairs):
+def changed(directory, name, *pairs):
     """Returns the command that runs a copy of an example with each (old, new) replacement applied."""
     source = (EXAMPLES / "python" / name).read_text()
     for old, new in pairs:
         assert old in source
         source = source.replace(old, new)
-    (folder / name).write_text(source)
-    return shlex.join([sys.executable, str(folder / name)])
+    (directory / name).write_text(source)
+    return shlex.join([sys.executable, str(directory / name)])
 
 
 @functools.cache
-def _build(language, tool, *words):
+def _build(language, tool, *arguments):
     if not shutil.which(tool):
         (pytest.fail if os.environ.get("CI") else pytest.skip)(f"no {tool} here")
-    done = subprocess.run([tool, *words], cwd=EXAMPLES / language, capture_output=True, text=True, env=os.environ | {"CGO_ENABLED": "0"})
+    done = subprocess.run(
+        [tool, *arguments], cwd=EXAMPLES / language, capture_output=True, text=True, env=os.environ | {"CGO_ENABLED": "0"}
+    )
     assert done.returncode == 0, told(done)
 
 
-def java(*words):
+def java(*arguments):
     _build("java", "mvn", "-q", "-B", f"-DbuildDirectory={BUILT}/java", "process-classes")
-    return shlex.join(["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{BUILT}/java/classes:{BUILT}/java/lib/*", *words])
+    return shlex.join(
+        ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{BUILT}/java/classes:{BUILT}/java/lib/*", *arguments]
+    )
 
 
-def go(*words):
+def go(*arguments):
     _build("go", "go", "build", "-buildvcs=false", "-o", f"{BUILT}/service", ".")
-    return shlex.join([f"{BUILT}/service", *words])
+    return shlex.join([f"{BUILT}/service", *arguments])
 
 
-def trial(folder, command, *words, steps=HALFWAY, time="24s", **declared):
-    (folder / "plan.yaml").write_text(json.dumps({"app": {"command": command} | declared, "steps": steps}))
-    return ordeal(folder, "run", "--plan", str(folder / "plan.yaml"), "--time", time, *words)
+def trial(directory, command, *arguments, steps=HALFWAY, time="24s", **declared):
+    (directory / "plan.yaml").write_text(json.dumps({"app": {"command": command} | declared, "steps": steps}))
+    return ordeal(directory, "run", "--plan", str(directory / "plan.yaml"), "--time", time, *arguments)
 
 
-def passes(folder, command, promise, *words, **more):
-    done = trial(folder, command, "--promise", promise, *words, **more)
+def passes(directory, command, promise, *arguments, **more):
+    done = trial(directory, command, "--promise", promise, *arguments, **more)
     assert done.returncode == 0, told(done)
-    found = verdict(folder)["counts"]["app"]
+    found = verdict(directory)["counts"]["app"]
     assert found["inputs"] > 1000 and promise in found["kept"]
     return found
 
 
-def fails(folder, command, promise, violated, why, *words, **more):
-    done = trial(folder, command, "--promise", promise, *words, **more)
+def fails(directory, command, promise, violated, why, *arguments, **more):
+    done = trial(directory, command, "--promise", promise, *arguments, **more)
     assert done.returncode == 1, told(done)
     explanations = [
-        " ".join(one["story"]) for one in verdict(folder)["violations"] if one["property"] == violated and one["status"] == "violated"
+        " ".join(one["story"]) for one in verdict(directory)["violations"] if one["property"] == violated and one["status"] == "violated"
     ]
     assert explanations and why in explanations[0], told(done)
     return explanations[0]

@@ -1,4 +1,4 @@
-"""Topics with their replicas placed by hand, records in them, and where both are now."""
+"""Creates topics with an explicit replica placement, writes and reads their records, and reports where the replicas are."""
 
 from collections import Counter
 
@@ -6,16 +6,16 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 from harness import events, row, until, verdict
 
-from ordeal.balance.cluster import Cluster as Asked
+from ordeal.balance.cluster import Cluster as AdminCluster
 from ordeal.kafka.admin import endpoints
 
 
-def asked(cluster):
-    return Asked(endpoints(cluster.bootstrap))
+def admin_client(cluster):
+    return AdminCluster(endpoints(cluster.bootstrap))
 
 
 def replicas(cluster, topic):
-    return [brokers for (name, _), brokers in asked(cluster).layout().replicas.items() if name == topic]
+    return [brokers for (name, _), brokers in admin_client(cluster).layout().replicas.items() if name == topic]
 
 
 def create(cluster, topic, layout):
@@ -50,12 +50,12 @@ def read(cluster, topic, partitions=1):
 
 
 def moved(runs):
-    """Whether the latest trial moved replicas and back."""
+    """Returns whether the latest trial reassigned replicas and moved them back."""
     return any(e.get("kind") == "partition.move" and e["event"] == "fault.heal" and e["verified"] for e in events(runs))
 
 
 def moved_safely(runs):
-    """And its checker saw them leave. Only without internal topics, which may draw every move and are not judged."""
+    """Also requires that the checker saw it. Use it only without internal topics, which may get every reassignment and are unchecked."""
     return moved(runs) and row(verdict(runs), "unsafe-move")["status"] == "held"
 
 
@@ -64,5 +64,5 @@ def holders(cluster, partition):
 
 
 def spread(layout):
-    """Replicas and leaders, each counted by broker."""
+    """Returns the number of replicas and of leaders per broker."""
     return Counter(broker for brokers in layout.replicas.values() for broker in brokers), Counter(layout.leaders.values())

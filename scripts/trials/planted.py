@@ -9,7 +9,7 @@ from harness import ordeal, told
 from ordeal import paths
 
 CLIENTS = ("librdkafka", "native", "java", "python")
-# What a short trial of each workload always has the evidence for, with every client and target.
+# The properties for which a short trial of each workload always has evidence, with every client and target.
 PLAIN = {"lost-write", "inconsistent-offsets", "duplicate", "phantom-value", "corrupt-value", "log-epoch-order", "end-offset-regression"}
 TRANSACTIONS = {"intermediate-read", "lost-commit", "hanging-transaction"}
 PIPELINE = {"input-skipped", "input-processed-twice", "output-without-commit", "commit-without-output"}
@@ -24,7 +24,7 @@ MATRIX = [(workload, client) for workload in CHECKED for client in CLIENTS if (w
 
 
 def detected_in(run: Path, *options: str) -> set[str]:
-    """Asserts that each guarantee that the run reports as held fails with a planted violation; returns their names."""
+    """Asserts that each guarantee that the run reports as upheld fails with a planted violation, and returns their names."""
     done = subprocess.run([paths.binary("ordeal-check-audit"), "--json", *options, run], capture_output=True, text=True, check=False)
     assert done.returncode == 0, told(done)
     return {name for name, row in json.loads(done.stdout).items() if row["result"] == "detected"}

@@ -1,4 +1,4 @@
-"""TCP proxies on the loopback: one changes a broker's answers on their way, one can be cut."""
+"""TCP proxies on loopback: one modifies a broker's responses, and the other simulates a network partition."""
 
 import contextlib
 import socket
@@ -17,7 +17,7 @@ def frames(sock):
 
 
 class Proxy:
-    """`change(api, version, body)` returns the body of the answer that the client gets, or None to close the connection."""
+    """`change(api, version, body)` returns the response body that the client receives, or None to close the connection."""
 
     def __init__(self, connect, change):
         self._connect, self.change = connect, change
@@ -30,19 +30,19 @@ class Proxy:
         self._server.close()
 
     def _accept(self):
-        with contextlib.suppress(OSError):  # closed
+        with contextlib.suppress(OSError):  # the proxy was closed
             while True:
                 threading.Thread(target=self._serve, args=(self._server.accept()[0],), daemon=True).start()
 
     def _serve(self, client):
-        asked = {}
+        pending = {}
 
         def request(frame):
-            asked[frame[4:8]] = struct.unpack_from(">hh", frame)
+            pending[frame[4:8]] = struct.unpack_from(">hh", frame)
             return frame
 
-        def answer(frame):
-            key, version = asked.pop(frame[:4])
+        def response(frame):
+            key, version = pending.pop(frame[:4])
             api = APIS[key]
             head = 5 if version in api.response.flexible and api.name != "ApiVersions" else 4
             body = self.change(api, version, frame[head:])
@@ -51,39 +51,39 @@ class Proxy:
         with client, self._connect() as broker:
             broker.settimeout(None)
             threading.Thread(target=carry, args=(client, broker, request), daemon=True).start()
-            carry(broker, client, answer)
+            carry(broker, client, response)
 
 
 class Link(Proxy):
-    """To a port. While it is cut, nothing passes; what was on its way then is lost with its connection."""
+    """A link to a port. While it is cut, nothing passes, and a frame in flight is lost together with its connection."""
 
     def __init__(self, port):
-        self._whole = threading.Event()
-        self._whole.set()
+        self._connected = threading.Event()
+        self._connected.set()
         super().__init__(lambda: socket.create_connection(("127.0.0.1", port)), None)
 
     @contextlib.contextmanager
     def cut(self):
-        self._whole.clear()
+        self._connected.clear()
         try:
             yield
         finally:
-            self._whole.set()
+            self._connected.set()
 
     def _passed(self, frame):
-        if self._whole.is_set():
+        if self._connected.is_set():
             return frame
-        self._whole.wait()
+        self._connected.wait()
         return None
 
     def _serve(self, client):
-        with contextlib.suppress(ConnectionRefusedError), client, self._connect() as broker:  # refused: it is not up
+        with contextlib.suppress(ConnectionRefusedError), client, self._connect() as broker:  # the broker may not be running
             threading.Thread(target=carry, args=(client, broker, self._passed), daemon=True).start()
             carry(broker, client, self._passed)
 
 
 def carry(source, sink, change):
-    with contextlib.suppress(OSError):  # one side has gone
+    with contextlib.suppress(OSError):  # one peer has disconnected
         sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         for frame in map(change, frames(source)):
             if frame is None:

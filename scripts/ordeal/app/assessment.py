@@ -230,11 +230,11 @@ class Assessment:
         }
 
 
-def combine(folder: Path, evidence: Evidence, promise: str | None, cluster: Row, aggregates: Row) -> tuple[Row, Row]:
+def combine(directory: Path, evidence: Evidence, promise: str | None, cluster: Row, aggregates: Row) -> tuple[Row, Row]:
     """Returns the checker's verdict and aggregates with the application's results added. It writes no file."""
     verdict, evidence = copy.deepcopy(cluster), replace(evidence, promise=promise or evidence.promise)
     evidence.doubts, evidence.cluster_doubts = list(evidence.doubts), list(evidence.cluster_doubts)
-    aggregates, trial = copy.deepcopy(aggregates), json.loads((folder / "trial.json").read_bytes())
+    aggregates, trial = copy.deepcopy(aggregates), json.loads((directory / "trial.json").read_bytes())
     if promise == "effectively-once" and SINK not in evidence.destinations:
         evidence.doubts.append("effectively-once applies to a sink, and this trial had no sink")
     if verdict["verdict"] == "fail":
@@ -242,7 +242,7 @@ def combine(folder: Path, evidence: Evidence, promise: str | None, cluster: Row,
     elif seen := [row["name"] for row in verdict["properties"] if row["name"] in CLUSTER_LOSSES and row["count"]]:
         evidence.cluster_doubts.append(f"the cluster lost records, which its settings allow ({', '.join(seen)})")
     wants_faults = bool(trial.get("min_faults") or aggregates.get("faults"))
-    assessment = Assessment(evidence, Disruptions(aggregates, Tail(folder / "faults.jsonl").read()), wants_faults, cluster["verdict"])
+    assessment = Assessment(evidence, Disruptions(aggregates, Tail(directory / "faults.jsonl").read()), wants_faults, cluster["verdict"])
     _merge(verdict, assessment)
     _add_series(aggregates, assessment)
     return verdict, aggregates

@@ -97,8 +97,8 @@ def ahead(evidence: Evidence) -> Iterator[Finding]:
 def aborted_and_passed(evidence: Evidence) -> list[Input]:
     """Returns the aborted inputs that would have an output if the application read uncommitted records."""
     parts = max((len(one.places) for one in evidence.visible_inputs), default=1)
-    whole = [one for one in evidence.inputs if one.state == "aborted" and len(one.places) == parts]
-    passed = [one for one in whole if evidence.passed(one) and not evidence.before_first_commit(one)]
+    complete = [one for one in evidence.inputs if one.state == "aborted" and len(one.places) == parts]
+    passed = [one for one in complete if evidence.passed(one) and not evidence.before_first_commit(one)]
     return [one for one in passed if any(most != 0 for _, most in one.expected)]
 
 

@@ -64,8 +64,8 @@ class Collector:
 
     def _input(self, number: int, records: list[Record]) -> Input:
         outcomes, first = {record.batch.outcome for record in records}, records[0]
-        whole = len(records) == len({record.topic for record in records}) == (len(self.app.inputs) if self.app.joined else 1)
-        state = "aborted" if outcomes == {"aborted"} else "there" if whole and outcomes == {"plain"} else "unclear"
+        complete = len(records) == len({record.topic for record in records}) == (len(self.app.inputs) if self.app.joined else 1)
+        state = "aborted" if outcomes == {"aborted"} else "there" if complete and outcomes == {"plain"} else "unclear"
         key = None if first.key is None else first.key.decode(errors="backslashreplace")
         expected = [self._expect(to.expect, number, first.topic) for to in self.app.outputs]
         return Input(number, key, first.batch.time_ms, state, [_place(record) for record in records], expected)

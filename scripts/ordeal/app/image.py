@@ -14,8 +14,8 @@ OPTION = "--app-image"
 
 
 class ContainerInstances(Instances):
-    def __init__(self, app: App, folder: Path, bootstrap: str, terminal: Terminal):
-        super().__init__(app, folder, bootstrap)
+    def __init__(self, app: App, directory: Path, bootstrap: str, terminal: Terminal):
+        super().__init__(app, directory, bootstrap)
         self.containers = Containers()
         self.containers.docker.engine(OPTION)
         found = self.containers.docker.run("image", "inspect", "--format", "{{.Id}}", "--", app.image, check=False)
@@ -28,7 +28,7 @@ class ContainerInstances(Instances):
 
     def prepare(self) -> None:
         super().prepare()
-        with self.containers.making(self.folder.parent):
+        with self.containers.making(self.directory.parent):
             for address, instance in self.by_address.items():
                 name = f"instance-{instance}"  # a JVM resolves its host name
                 log = self.log(instance).with_name("holder.log")
@@ -47,7 +47,7 @@ class ContainerInstances(Instances):
                 options += ["--mount", f'type=bind,"source={quoted}","target={quoted}"']
         variables = [f"{name}={value}" for name, value in self.environment(instance).items()]
         variables += [name for name, value in self.app.env.items() if value is None]
-        return options + [word for variable in variables for word in ("--env", variable)]
+        return options + [argument for variable in variables for argument in ("--env", variable)]
 
     def hosts(self) -> list[dict[str, str]]:
         own = set(map(host_of, self.numbers))

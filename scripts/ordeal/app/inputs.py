@@ -66,14 +66,14 @@ def fill(template: str, values: dict[str, str]) -> str:
     return re.sub(r"(?<!\$)\{(\w+)\}", lambda found: values.get(found[1], found[0]), template)
 
 
-def maker(source: "Source", folder: Path) -> Callable[[Fields], InputRecord]:
+def maker(source: "Source", directory: Path) -> Callable[[Fields], InputRecord]:
     def from_templates(fields: Fields) -> InputRecord:
         values = {name: str(value) for name, value in vars(fields).items()}
         return None if source.key is None else fill(source.key, values).encode(), fill(source.value, values).encode(), {}
 
     if not source.python:
         return from_templates
-    make = user_code.function(folder / source.python, "make")
+    make = user_code.function(directory / source.python, "make")
 
     def as_bytes(value: object) -> bytes:
         if not isinstance(value, str | bytes):
@@ -131,10 +131,10 @@ class Feed:
     def keep_ahead(self, taken: int, seconds: int = 10) -> None:
         rows: list[str] = []
         while self.lines + len(rows) < taken + seconds * self.lines_per_second:
-            turn = self.makers if self.app.joined else [self.makers[self.serial % len(self.makers)]]
-            rows += [self._line(topic, make, False) for topic, make in turn]
+            makers = self.makers if self.app.joined else [self.makers[self.serial % len(self.makers)]]
+            rows += [self._line(topic, make, False) for topic, make in makers]
             if self.app.aborted and self.serial % (ABORTED_EVERY + 1) == ABORTED_EVERY:
-                rows += [self._line(topic, make, True) for topic, make in turn]
+                rows += [self._line(topic, make, True) for topic, make in makers]
             self.serial += 1
         with self.file.open("a") as file:
             file.writelines(rows)

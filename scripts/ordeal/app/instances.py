@@ -27,8 +27,8 @@ def instance_on(host: str) -> int:
 
 
 class Instances:
-    def __init__(self, app: App, folder: Path, bootstrap: str):
-        self.app, self.folder, self.bootstrap = app, folder.resolve(), bootstrap
+    def __init__(self, app: App, directory: Path, bootstrap: str):
+        self.app, self.directory, self.bootstrap = app, directory.resolve(), bootstrap
         self.group = app.group or GROUP
         self.numbers = range(1, app.instances + app.spare + 1)
         self.by_address = {layout.client_address(30 + n): n for n in self.numbers}
@@ -41,7 +41,7 @@ class Instances:
         ]
 
     def log(self, instance: int) -> Path:
-        return self.folder / f"instance-{instance}" / "output.log"
+        return self.directory / f"instance-{instance}" / "output.log"
 
     def values(self, instance: int) -> dict[str, str]:
         own = self.log(instance).parent
@@ -56,7 +56,7 @@ class Instances:
             "transactional_id": f"{self.group}-{instance}",
             "instance": str(instance),
             "state_dir": str(own / "state"),
-            "shared_dir": str(self.folder / "shared"),
+            "shared_dir": str(self.directory / "shared"),
             **({"config": str(own / Path(self.app.config).name)} if self.app.config else {}),
             **{f"service_{name}": address for name, address in self.app.services.items()},
         }

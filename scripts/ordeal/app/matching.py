@@ -14,7 +14,7 @@ FORMS = "key, value, header:NAME, json:FIELD, regex:PATTERN or python:FILE"
 Matcher = Callable[[Record], list[int] | None]  # None if the ids cannot be found; an empty list if the output has no input by design
 
 
-def matcher(how: str, folder: Path) -> Matcher:
+def matcher(how: str, directory: Path) -> Matcher:
     kind, _, argument = how.partition(":")
     if how in ("key", "value"):
         return lambda record: ids_in(getattr(record, how)) or None
@@ -25,7 +25,7 @@ def matcher(how: str, folder: Path) -> Matcher:
     if kind == "regex" and argument:
         return _by_pattern(argument)
     if kind == "python" and argument:
-        return _by_function(folder / argument)
+        return _by_function(directory / argument)
     raise usage(f"match '{how}' is not valid; use {FORMS}", "see docs/reference/application.md")
 
 

@@ -93,8 +93,8 @@ class Cluster:
         return {
             (row["PartitionIndex"], broker): row["PartitionSize"]
             for broker in self.layout().racks
-            for folder in self._request("DescribeLogDirs", 1, {"Topics": None}, broker)["Results"]
-            for hosted in folder["Topics"]
+            for directory in self._request("DescribeLogDirs", 1, {"Topics": None}, broker)["Results"]
+            for hosted in directory["Topics"]
             if hosted["Name"] == topic
             for row in hosted["Partitions"]
         }

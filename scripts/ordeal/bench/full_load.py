@@ -38,15 +38,15 @@ KINDS = (
 )
 
 
-def measure(folder: Path, preset: str, quick: bool, rounds: int, terminal: Terminal) -> dict[str, Any]:
+def measure(directory: Path, preset: str, quick: bool, rounds: int, terminal: Terminal) -> dict[str, Any]:
     megabytes = MB_MAX_QUICK if quick else MB_MAX
     terminal.live("full load", "measuring the baseline")
-    folder.mkdir(parents=True)
+    directory.mkdir(parents=True)
     prepare_machine(2 * megabytes)
-    limits = _run_load_program(preset, "limits", "--path", folder / "limits", "--mb-max", megabytes)
+    limits = _run_load_program(preset, "limits", "--path", directory / "limits", "--mb-max", megabytes)
     runs = []
     for i in range(rounds):
-        with Cluster(folder / str(i), NODES, False, preset) as cluster:
+        with Cluster(directory / str(i), NODES, False, preset) as cluster:
             for acks in ("all", "1"):
                 terminal.live("full load", f"{f'{i + 1}/{rounds}, ' if rounds > 1 else ''}acks={acks}")
                 runs.append({"round": i + 1} | _load(cluster, acks, megabytes))
@@ -81,8 +81,8 @@ def _load(cluster: Cluster, acks: str, megabytes: int) -> dict[str, Any]:
         cpu = cluster.cpu_seconds() - cpu
     finally:
         watcher.send_signal(signal.SIGTERM)
-        said, _ = watcher.communicate(timeout=10)
-    machine_ms = json.loads(said)["longest_ns"] / 1e6
+        output, _ = watcher.communicate(timeout=10)
+    machine_ms = json.loads(output)["longest_ns"] / 1e6
     gigabytes = done["acked"] * SIZE / 1e9
     return {
         "acks": acks,
@@ -107,10 +107,10 @@ def _quiet(cluster: Cluster) -> bool:
     return False
 
 
-def _run_load_program(preset: str, *words: Any) -> dict[str, Any]:
-    done = subprocess.run([str(paths.binary("ordeal-load", preset)), *map(str, words)], capture_output=True, text=True)
+def _run_load_program(preset: str, *arguments: Any) -> dict[str, Any]:
+    done = subprocess.run([str(paths.binary("ordeal-load", preset)), *map(str, arguments)], capture_output=True, text=True)
     if done.returncode != 0:
-        raise OrdealError(f"ordeal-load {words[0]} ended with {done.returncode}", detail=done.stderr)
+        raise OrdealError(f"ordeal-load {arguments[0]} ended with {done.returncode}", detail=done.stderr)
     return json.loads(done.stdout)
 
 
@@ -171,20 +171,20 @@ def _node(number: int) -> str:
 
 
 def _controller_changes(late: Iterable[dict[str, Any]]) -> list[dict[str, Any]]:
-    words = {
+    templates = {
         "controller.active": ("controller", "n{n} is the active controller"),
         "controller.resigned": ("resigned", "n{n} resigns as the controller"),
         "controller.suspects": ("suspected", "n{n} suspects n{broker}"),
         "broker.fenced": ("fenced", "n{n} is fenced"),
     }
-    return [{"t": e["t"], "kind": words[e["k"]][0], "what": words[e["k"]][1].format(**e)} for e in late if e["k"] in words]
+    return [{"t": e["t"], "kind": templates[e["k"]][0], "what": templates[e["k"]][1].format(**e)} for e in late if e["k"] in templates]
 
 
-def show(terminal: Terminal, figures: dict[str, Any]) -> None:
+def show(terminal: Terminal, measurements: dict[str, Any]) -> None:
     titles = ("MB/s", "CPU s/GB", "leaders", "controllers", "loop stalled, ms", "machine, ms")
     terminal.line("\n" + _row("full load: 3 brokers, page cache", *titles))
-    for run in figures["runs"]:
-        name = f"{run['round']}: " * (figures["runs"][-1]["round"] > 1) + f"{PARTITIONS} partitions, acks={run['acks']}"
+    for run in measurements["runs"]:
+        name = f"{run['round']}: " * (measurements["runs"][-1]["round"] > 1) + f"{PARTITIONS} partitions, acks={run['acks']}"
         still = "/".join(_still(one) for one in run["loop_stood_still"].values())
         speed, cost = f"{run['produce_mb_per_s']:.1f}", f"{run['broker_cpu_s_per_gb'] or 0:.2f}"
         terminal.line(
@@ -192,10 +192,10 @@ def show(terminal: Terminal, figures: dict[str, Any]) -> None:
         )
         for remark in _remarks(run):
             terminal.line(f"    {remark}")
-    for key, words in (("receive", "socket to page cache"), ("send", "page cache to socket")):
-        limit = figures["limits"][key]
-        terminal.line(f"{'baseline, ' + words:<44}{limit['mb_per_s']:,.0f} MB/s, {limit['cpu_s_per_gb']:.2f} CPU s/GB")
-    counted = [run for run in figures["runs"] if run["counts"]]
+    for key, description in (("receive", "socket to page cache"), ("send", "page cache to socket")):
+        limit = measurements["limits"][key]
+        terminal.line(f"{'baseline, ' + description:<44}{limit['mb_per_s']:,.0f} MB/s, {limit['cpu_s_per_gb']:.2f} CPU s/GB")
+    counted = [run for run in measurements["runs"] if run["counts"]]
     stable = sum(not run["leaders_changed"] and not run["controllers_changed"] for run in counted)
     terminal.line(f"no leader or controller change: {stable} of {len(counted)} valid loads (aim: all)")
 
@@ -209,13 +209,15 @@ def _still(longest: dict[str, Any]) -> str:
 
 
 def _remarks(run: dict[str, Any]) -> list[str]:
-    said = [] if run["counts"] else [f"discarded: the machine itself paused for {run['machine_stood_still_ms']:.0f} ms"]
+    remarks = [] if run["counts"] else [f"discarded: the machine itself paused for {run['machine_stood_still_ms']:.0f} ms"]
     for node, one in run["loop_stood_still"].items():
         if one["ms"] >= STEP_TOO_LONG_MS:
-            said.append(f"n{node} was busy for {one['ms']:,} ms with {one['step']}: {one['processor_ms']:,} ms of work, the rest waiting")
-    said += [f"after {change['at_ms'] / 1000:.1f} s {change['what']}" for change in run["changes"]]
+            remarks.append(
+                f"n{node} was busy for {one['ms']:,} ms with {one['step']}: {one['processor_ms']:,} ms of work, the rest waiting"
+            )
+    remarks += [f"after {change['at_ms'] / 1000:.1f} s {change['what']}" for change in run["changes"]]
     if run["errors"]:
-        said.append(f"{run['errors']:,} writes failed")
+        remarks.append(f"{run['errors']:,} writes failed")
     if run["trace_dropped"]:
-        said.append(f"the traces lack {run['trace_dropped']:,} events: there may have been more changes")
-    return said
+        remarks.append(f"the traces lack {run['trace_dropped']:,} events: there may have been more changes")
+    return remarks

@@ -50,11 +50,11 @@ def one_replica_each(layout: Layout) -> Replicas:
     return moves
 
 
-class Turn:
+class Round:
     """One round of measurements of one broker, on a new cluster."""
 
-    def __init__(self, field: Field, admin: Cluster, side: str, plan: Plan, samples: Samples):
-        self.field, self.admin, self.side, self.plan, self.samples = field, admin, side, plan, samples
+    def __init__(self, field: Field, admin: Cluster, target: str, plan: Plan, samples: Samples):
+        self.field, self.admin, self.target, self.plan, self.samples = field, admin, target, plan, samples
 
     def fill(self) -> None:
         self.field.load("topic", "--topic", TOPIC, "--partitions", PARTITIONS, "--replication", REPLICAS)
@@ -76,7 +76,7 @@ class Turn:
         self.admin.move(moves)
         began, before = time.monotonic(), self._stored_mb()
         self._latency("throttled")
-        self.samples.add("throttled.rate", self.side, (self._stored_mb() - before) * REPLICAS / (time.monotonic() - began))
+        self.samples.add("throttled.rate", self.target, (self._stored_mb() - before) * REPLICAS / (time.monotonic() - began))
         if self.admin.moving().keys() != moves.keys():
             raise OrdealError(f"{self.field.target.title} completed a throttled reassignment before its latencies were measured")
         self.admin.move(dict.fromkeys(moves))
@@ -96,8 +96,8 @@ class Turn:
             began, used = time.monotonic(), self.field.cpu_seconds()
             self.admin.move(moves)
             self._until(lambda: not self.admin.moving(), "the reassignments are complete")
-            self.samples.add("move", self.side, (time.monotonic() - began) * self.plan.megabytes / megabytes)
-            self.samples.add("cpu", self.side, (self.field.cpu_seconds() - used) * 1000 / megabytes)
+            self.samples.add("move", self.target, (time.monotonic() - began) * self.plan.megabytes / megabytes)
+            self.samples.add("cpu", self.target, (self.field.cpu_seconds() - used) * 1000 / megabytes)
 
         prepare_machine(self.plan.megabytes)
         self._writing(move, "--size", SIZE, "--rate", LOAD_RATE, "--linger-ms", LOAD_LINGER_MS)
@@ -118,38 +118,38 @@ class Turn:
         name, out = self.field.start_load("produce", "--topic", TOPIC, "--partitions", PARTITIONS, "--seconds", 2 * TIMEOUT_S, *arguments)
         meanwhile()
         self.field.nemesis.call("signal", id=name, signal="TERM")
-        self.samples.check_acks("move", self.side, self.field.wait_load(name, out, self.field.load_s))
+        self.samples.check_acks("move", self.target, self.field.wait_load(name, out, self.field.load_s))
 
     def _latency(self, when: str) -> None:
         load = ("--size", SIZE, "--rate", PROBE_RATE, "--linger-ms", 0, "--seconds", self.plan.window_s)
         done = self.field.load("latency", "--topic", TOPIC, "--partitions", PARTITIONS, *load)
         if done["errors"] or not done["acked"]:
-            self.samples.remark(f"{when}.p99", f"{self.side}: {done['errors']:,} errors, {done['acked']:,} records acknowledged")
+            self.samples.remark(f"{when}.p99", f"{self.target}: {done['errors']:,} errors, {done['acked']:,} records acknowledged")
         for quantile in ("p50", "p99") if done["acked"] else ():
-            self.samples.add(f"{when}.{quantile}", self.side, done["ack_us"][quantile] / 1e3)
+            self.samples.add(f"{when}.{quantile}", self.target, done["ack_us"][quantile] / 1e3)
 
 
-def measure(folder: Path, arguments: argparse.Namespace, terminal: Terminal) -> dict[str, Any]:
+def measure(directory: Path, arguments: argparse.Namespace, terminal: Terminal) -> dict[str, Any]:
     plan = QUICK if arguments.quick else Plan()
     plan = replace(plan, rounds=arguments.rounds or plan.rounds)
-    needed, free = (REPLICAS + 2) * plan.megabytes * 10**6, shutil.disk_usage(folder).free
+    needed, free = (REPLICAS + 2) * plan.megabytes * 10**6, shutil.disk_usage(directory).free
     if free < needed:
         raise OrdealError(
-            f"{folder.parent} has {free / 1e9:.0f} GB free, and {needed / 1e9:.0f} are needed", "free some disk space, or use --quick"
+            f"{directory.parent} has {free / 1e9:.0f} GB free, and {needed / 1e9:.0f} are needed", "free some disk space, or use --quick"
         )
     samples, titles = Samples(), {}
     versions: dict[str, str] = {}
     for number in range(plan.rounds):
-        for side, options in ((arguments.target, targets.options_of(arguments.target, arguments)), (OURS, {})):
+        for target, options in ((arguments.target, targets.options_of(arguments.target, arguments)), (OURS, {})):
             with (
-                Field(folder / f"{number}-{side}", side, PAGE, {}, options, terminal) as field,
+                Field(directory / f"{number}-{target}", target, PAGE, {}, options, terminal) as field,
                 dialer_process.opened(field.nemesis, field.folder) as dialer,
             ):
-                titles[side] = field.target.title
+                titles[target] = field.target.title
                 versions |= field.target.versions()
-                turn = Turn(field, Cluster(endpoints(field.bootstrap()), dialer.dial), side, plan, samples)
-                for step in (turn.fill, turn.at_rest, turn.throttled, turn.unthrottled):
-                    terminal.live("moves", f"round {number + 1}/{plan.rounds} · {side} · {step.__name__.replace('_', ' ')}")
+                current = Round(field, Cluster(endpoints(field.bootstrap()), dialer.dial), target, plan, samples)
+                for step in (current.fill, current.at_rest, current.throttled, current.unthrottled):
+                    terminal.live("moves", f"round {number + 1}/{plan.rounds} · {target} · {step.__name__.replace('_', ' ')}")
                     step()
     rows = _rows(samples, plan, arguments.target)
     return {"ours": OURS, "theirs": arguments.target, "titles": titles, **asdict(plan), "rows": rows, "versions": versions}
@@ -173,10 +173,10 @@ def _rows(samples: Samples, plan: Plan, theirs: str) -> list[dict[str, Any]]:
     return [row | {"shown": ratios.shown(row)} for row in rows]
 
 
-def show(terminal: Terminal, figures: dict[str, Any]) -> None:
-    heading = f"median of {figures['rounds']} alternating rounds"
-    terminal.line(f"\n{heading:<70}{'ours':>9}{figures['titles'][figures['theirs']]:>21}{'factor':>9}")
-    for row in figures["rows"]:
+def show(terminal: Terminal, measurements: dict[str, Any]) -> None:
+    heading = f"median of {measurements['rounds']} alternating rounds"
+    terminal.line(f"\n{heading:<70}{'ours':>9}{measurements['titles'][measurements['theirs']]:>21}{'factor':>9}")
+    for row in measurements["rows"]:
         shown = row["shown"]
         terminal.line(f"  {row['title'] + ', ' + row['unit']:<68}{shown['ours']:>9}{shown['theirs']:>21}{shown['times']:>9}")
         for remark in row["remarks"]:

@@ -15,16 +15,16 @@ from ordeal import capacity
 REPORTED = 2 << 20  # a guest returns free memory to its host in blocks of this size, seconds after they are freed
 CALM_S, STALL_S = 2.5, 0.02  # the guest returns memory every two seconds
 HUGE_PAGES = Path("/sys/kernel/mm/transparent_hugepage")
-_held: list[mmap.mmap] = []
+_mappings: list[mmap.mmap] = []
 
 
 def prepare_machine(megabytes: int) -> None:
     """Flushes dirty pages, and touches as much memory as the load will fill. One page per block stays mapped until the next call."""
     os.sync()
-    while _held:
-        _held.pop().close()
+    while _mappings:
+        _mappings.pop().close()
     size = min(megabytes << 20, capacity.memory() // 3)
-    _held.extend(_touch(size // REPORTED * REPORTED, huge) for huge in (False, True))
+    _mappings.extend(_touch(size // REPORTED * REPORTED, huge) for huge in (False, True))
 
 
 def _touch(size: int, huge: bool) -> mmap.mmap:
@@ -41,10 +41,10 @@ def _touch(size: int, huge: bool) -> mmap.mmap:
     return memory
 
 
-def await_calm(folder: Path, timeout_s: float = 20) -> None:
+def await_calm(directory: Path, timeout_s: float = 20) -> None:
     """Waits until fsync latency is stable. While the host reclaims memory, every fsync can stall for up to 0.2 s."""
     began = calm_since = time.monotonic()
-    with tempfile.TemporaryFile(dir=folder, buffering=0) as file:
+    with tempfile.TemporaryFile(dir=directory, buffering=0) as file:
         while (now := time.monotonic()) < min(calm_since + CALM_S, began + timeout_s):
             file.write(b"?")
             os.fdatasync(file.fileno())

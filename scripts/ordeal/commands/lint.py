@@ -53,8 +53,8 @@ def _outcomes(terminal: Terminal, names: list[str], list_errors: list[files.Find
 
 
 def _show(terminal: Terminal, outcome: tools.Outcome) -> None:
-    word = terminal.paint("ok  ", "green") if outcome.ok else terminal.paint("FAIL", "red", "bold")
-    text = f"  {outcome.tool:<13} {word} {count(outcome.files, 'file'):>10}  {seconds(outcome.took_s):>9}"
+    status = terminal.paint("ok  ", "green") if outcome.ok else terminal.paint("FAIL", "red", "bold")
+    text = f"  {outcome.tool:<13} {status} {count(outcome.files, 'file'):>10}  {seconds(outcome.took_s):>9}"
     if outcome.findings:
         text += f"  {len(outcome.findings)} to fix"
     if outcome.broken:

@@ -38,7 +38,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     began, outcomes = time.monotonic(), []
     if names or not (files or arguments.changed):
         chosen = [known[name] for name in names] if names else [s for s in suites.SUITES if s.quick or not arguments.quick]
-        outcomes += suite_runner.Course(terminal, level, chosen).run()
+        outcomes += suite_runner.SuiteRunner(terminal, level, chosen).run()
     if files or arguments.changed:
         outcomes += _beside(terminal, level, files, _changed() if arguments.changed else [])
     return _sum(arguments, terminal, outcomes, time.monotonic() - began)

@@ -1,1 +1,1 @@
-"""What a trial is configured with: its specification, plan or scenario, workload and client."""
+"""The configuration of a trial: its specification, plan or scenario, workload and client."""

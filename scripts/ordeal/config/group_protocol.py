@@ -9,7 +9,7 @@ from ordeal.errors import usage
 from ordeal.terminal import Terminal
 
 CHOICES = ("classic", "consumer", "mixed")
-FIELD = "protocol"  # of a workload's section
+FIELD = "protocol"  # the key in a workload's section
 SESSION_MS = 6000  # the workloads' default
 WORKLOADS = ("full", *(name for name, work in workloads.SINGLE.items() if FIELD in work.fields))
 

@@ -35,11 +35,11 @@ def environment(file: str) -> dict[str, str]:
         return {}
     if not Path(file).is_file():
         raise usage(f"--librdkafka {file}: there is no such file", ADVICE)
-    folder = Path(tempfile.mkdtemp(prefix="ordeal-librdkafka-"))
-    atexit.register(shutil.rmtree, folder)
-    (folder / SONAME).symlink_to(file)
+    directory = Path(tempfile.mkdtemp(prefix="ordeal-librdkafka-"))
+    atexit.register(shutil.rmtree, directory)
+    (directory / SONAME).symlink_to(file)
     # The library's own dependencies are expected in its directory.
-    found = {"LD_LIBRARY_PATH": ":".join(filter(None, [str(folder), str(Path(file).parent), os.environ.get("LD_LIBRARY_PATH")]))}
+    found = {"LD_LIBRARY_PATH": ":".join(filter(None, [str(directory), str(Path(file).parent), os.environ.get("LD_LIBRARY_PATH")]))}
 
     def load(**how: str) -> subprocess.CompletedProcess[str]:
         command = [str(paths.binary("ordeal-workload")), "--help"]
@@ -48,6 +48,6 @@ def environment(file: str) -> dict[str, str]:
     if (done := load(LD_BIND_NOW="1")).returncode != 0:
         why = done.stderr.strip().rpartition(f"{SONAME}: ")[2].rpartition("ordeal-workload: ")[2]
         raise usage(f"--librdkafka {file}: {why or f'loading it fails with exit code {done.returncode}'}", ADVICE)
-    if str(folder) not in load(LD_TRACE_LOADED_OBJECTS="1").stdout:  # the loader silently skips such a file
+    if str(directory) not in load(LD_TRACE_LOADED_OBJECTS="1").stdout:  # the loader silently skips such a file
         raise usage(f"--librdkafka {file}: it cannot be read, or is built for another CPU architecture", ADVICE)
     return found

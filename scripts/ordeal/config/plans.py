@@ -52,7 +52,7 @@ def read(name: str) -> Plan:
 
 
 def parse(content: bytes, origin: str) -> Plan:
-    found = ask_parser("--read-plan", content, origin, HELP)
+    found = run_parser("--read-plan", content, origin, HELP)
     fields = found["plan"] | ({} if found["app"] is None else {"app": _scalars(found["app"], found["app_values"])})
     name = fields["name"] or Path(origin).stem
     return Plan(name, found["text"], fields, found["places"], found.get("time_s"), found["needs_default_faults"])
@@ -71,7 +71,7 @@ def read_bounded(path: Path) -> bytes:
         raise usage(f"{path}: cannot be read: {error.strerror}") from error
 
 
-def ask_parser(command: str, content: bytes, origin: str, hint: str) -> dict[str, Any]:
+def run_parser(command: str, content: bytes, origin: str, hint: str) -> dict[str, Any]:
     origin = f"./{origin}" if origin.startswith("-") else origin
     done = subprocess.run([paths.binary("ordeal-nemesis"), command, "-", "--origin", origin], input=content, capture_output=True)
     message = done.stderr.decode(errors="replace").strip()

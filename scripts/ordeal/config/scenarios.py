@@ -12,7 +12,7 @@ from ordeal import paths
 from ordeal.config import plans
 from ordeal.errors import HARNESS, USAGE, OrdealError, meant, usage
 
-FOLDER = paths.ROOT / "faults" / "scenario"
+DIRECTORY = paths.ROOT / "faults" / "scenario"
 HELP = "docs/formats/scenario.md describes the format"
 LONGEST_S = 600.0  # the time limit of a script, unless --time is given
 ONLY_OURS = ("log.segment.bytes",)  # defaults that Apache Kafka rejects: it does not allow segments this small
@@ -90,11 +90,11 @@ class Scenario:
 
 def find(name: str) -> Scenario:
     """Reads a scenario file, or a built-in scenario by the name that `ordeal sim --scenario` accepts."""
-    known = {("" if file.parent.name == "corpus" else f"{file.parent.name}.") + file.stem: file for file in FOLDER.glob("*/*.yaml")}
+    known = {("" if file.parent.name == "corpus" else f"{file.parent.name}.") + file.stem: file for file in DIRECTORY.glob("*/*.yaml")}
     path = Path(name) if os.path.isfile(name) else known.get(name, Path(name) if os.path.exists(name) else None)
     if path is None:
         raise usage(f"there is no scenario '{name}'{meant(name, known)}", "a file, or a name that ./ordeal corpus shows")
-    return Scenario(path, plans.ask_parser("--read-scenario", plans.read_bounded(path), paths.shown(path), HELP))
+    return Scenario(path, plans.run_parser("--read-scenario", plans.read_bounded(path), paths.shown(path), HELP))
 
 
 def has_conditions(plan: dict[str, Any]) -> bool:

@@ -29,7 +29,7 @@ SETTINGS = {
     "consumers": Setting(4, limits=(0, 100)),
     "clients": Setting(2, limits=(1, 20)),
     "rate": Setting(6000, limits=(0, 10_000_000)),
-    "workers": Setting(0, limits=(1, 100)),  # 0 stands for the workload's own default
+    "workers": Setting(0, limits=(1, 100)),  # 0 selects the workload's default
     "value_size": Setting(100),
     "acks": Setting("all"),
     "idempotence": Setting(True),

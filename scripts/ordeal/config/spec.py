@@ -4,8 +4,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-PAGE_CACHE = "9223372036854775807"  # as log.flush.interval.messages: never
-PRODUCER_BUGS = ("txn.reinit_after_expiry", "txn.timeout_as_invalid_state")  # of the native client, despite their names
+PAGE_CACHE = "9223372036854775807"  # a value of log.flush.interval.messages that never flushes
+PRODUCER_BUGS = ("txn.reinit_after_expiry", "txn.timeout_as_invalid_state")  # mutations of the native client, despite their names
 
 
 @dataclass
@@ -34,21 +34,21 @@ class Spec:
     min_faults: int
     required: list[str]
     target: str = "ordeal"
-    topic: str = "t"  # what the workload writes to
+    topic: str = "t"  # the topic that the workload writes to
     workload: str = "log"
-    order: str = ""  # of a pipeline's fetch, process and commit
-    workers: int = 0  # of a pipeline or a group; 0: the workload's default
+    order: str = ""  # the order of a pipeline's fetch, process and commit
+    workers: int = 0  # the size of a pipeline or a group; 0 selects the workload's default
     client_version: str = ""
     librdkafka: str = ""  # the path of a library that replaces the default one
-    target_options: dict[str, Any] = field(default_factory=dict)  # the target's own, by their names in OPTIONS
+    target_options: dict[str, Any] = field(default_factory=dict)  # the target's options, by their names in OPTIONS
     mutations: list[str] = field(default_factory=list)
-    settings: dict[str, Any] = field(default_factory=dict)  # --set, Kafka's names
+    settings: dict[str, Any] = field(default_factory=dict)  # the broker settings given with --set
     workload_extra: dict[str, Any] = field(default_factory=dict)  # fields of the plan's workload that have no option
-    script: dict[str, Any] = field(default_factory=dict)  # of a scenario, in place of the plan's steps (scenarios.py)
+    script: dict[str, Any] = field(default_factory=dict)  # a scenario's script, which replaces the plan's steps (scenarios.py)
     app: dict[str, Any] = field(default_factory=dict)  # a user's program (app/declaration.py)
     places: dict[str, str] = field(default_factory=dict)  # the positions of the plan's keys, for error messages
     faults: list[str] = field(default_factory=list)  # the kinds of fault that the plan can inject
-    conditions: bool = False  # a step of the plan waits for one
+    conditions: bool = False  # whether a step of the plan waits for a condition
     keep: bool = False
     fail_fast: bool = False  # stop the workload at the first definite violation
     out: str | None = None

@@ -72,30 +72,30 @@ class External(Cluster):
 class Started(Cluster):
     ours = True
 
-    def __init__(self, name: str, nodes: int, options: dict[str, str], folder: Path, terminal: Terminal):
+    def __init__(self, name: str, nodes: int, options: dict[str, str], directory: Path, terminal: Terminal):
         self.target: Target = (DynamicQuorum if name == DynamicQuorum.name else targets.find(name))(spec_of(name, nodes, options))
-        self.folder, self.terminal = folder.resolve(), terminal
+        self.directory, self.terminal = directory.resolve(), terminal
         self._opened = contextlib.ExitStack()
 
     def __enter__(self) -> "Started":
-        shutil.rmtree(self.folder, ignore_errors=True)
-        self.folder.mkdir(parents=True)
+        shutil.rmtree(self.directory, ignore_errors=True)
+        self.directory.mkdir(parents=True)
         self.target.make_ready(self.terminal)
-        self.target.prepare(self.folder)
+        self.target.prepare(self.directory)
         self.title = self.target.title
         self.terminal.live("start", self.title)
-        self.nemesis = Nemesis(paths.binary("ordeal-nemesis"), self.folder / "nemesis.log")
+        self.nemesis = Nemesis(paths.binary("ordeal-nemesis"), self.directory / "nemesis.log")
         try:
-            target, faults = self.target, str(self.folder / "faults.jsonl")
+            target, faults = self.target, str(self.directory / "faults.jsonl")
             self.nemesis.call(
                 "setup", 60, nodes=target.hosts(), clients=[], quorum=target.quorum, controllers=target.controllers, faults=faults
             )
-            self.dialer = self._opened.enter_context(dialer_process.opened(self.nemesis, self.folder))
-            for pending in [self.nemesis.send("spawn", **self.target.node(self.folder, n)) for n in self.target.nodes()]:
+            self.dialer = self._opened.enter_context(dialer_process.opened(self.nemesis, self.directory))
+            for pending in [self.nemesis.send("spawn", **self.target.node(self.directory, n)) for n in self.target.nodes()]:
                 pending.wait(self.target.start_s + 10)
         except Refused as refused:
             self._close()
-            raise OrdealError(f"{self.title} did not start: {refused}", f"logs: {paths.shown(self.folder)}") from refused
+            raise OrdealError(f"{self.title} did not start: {refused}", f"logs: {paths.shown(self.directory)}") from refused
         except BaseException:
             self._close()
             raise
@@ -109,7 +109,7 @@ class Started(Cluster):
         self.nemesis.call("stop", 60, id=f"n{node}", signal="KILL")
 
     def start(self, node: int) -> None:
-        self.nemesis.call("spawn", self.target.start_s + 10, **self.target.node(self.folder, node))
+        self.nemesis.call("spawn", self.target.start_s + 10, **self.target.node(self.directory, node))
 
     def _close(self) -> None:
         self.nemesis.close()
@@ -120,4 +120,4 @@ class Started(Cluster):
         self._close()
         if kind is None:  # after an error, the logs are needed
             with contextlib.suppress(OSError):
-                shutil.rmtree(self.folder)
+                shutil.rmtree(self.directory)

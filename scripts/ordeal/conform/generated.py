@@ -79,7 +79,7 @@ def changed(values: dict[str, Any], path: tuple[str, ...], value: Any) -> dict[s
     return fresh
 
 
-def _word(value: Any) -> str:
+def _label(value: Any) -> str:
     return re.sub(r"[^\w.,;:*()$-]+", "_", str(value)).strip("_") or "empty"
 
 
@@ -98,16 +98,16 @@ def of(api: schema.Api, seed: dict[str, Any]) -> Iterator[Case]:
         if version in api.request.flexible:
             yield one("tagged", version, values, tags={4711: "x"})
     for path, field, there in places(api.request.fields, values, versions):
-        word = ".".join(path)
-        if word in seed.get("leave", ()):
+        dotted = ".".join(path)
+        if dotted in seed.get("leave", ()):
             continue
         now = at(values, path)
-        own = [(_word(value), value) for value in (seed.get("values") or {}).get(word, ())]
+        own = [(_label(value), value) for value in (seed.get("values") or {}).get(dotted, ())]
         for name, value in dict([*edges(field, now), *own]).items():
-            if (value == now and type(value) is type(now)) or f"{word}={name}" in seed.get("leave", ()):
+            if (value == now and type(value) is type(now)) or f"{dotted}={name}" in seed.get("leave", ()):
                 continue
             for version in sorted({there[0], there[-1]}):
-                yield one(f"{word}={name}", version, changed(values, path, value))
+                yield one(f"{dotted}={name}", version, changed(values, path, value))
 
 
 def everything() -> list[Case]:

@@ -120,13 +120,13 @@ def write_page(results: list[Result], document: dict[str, Any], command: str) ->
     from ordeal.reports.conform import render
 
     paths.runs_dir().mkdir(parents=True, exist_ok=True)
-    folder = Path(tempfile.mkdtemp(prefix=f"conform-{time.strftime('%Y%m%dT%H%M%S')}-", dir=paths.runs_dir()))
-    folder.chmod(0o755)
+    directory = Path(tempfile.mkdtemp(prefix=f"conform-{time.strftime('%Y%m%dT%H%M%S')}-", dir=paths.runs_dir()))
+    directory.chmod(0o755)
     explanations = [
         {"api": c.case.api, "name": c.case.name, "fields": len(c.differences), "text": _plain_text(c, versions)}
         for c, versions in grouped([c for c in results if c.state == DIFFERING])
     ]
-    return render(folder, document | {"command": command, "stories": explanations, "versions": facts.versions()})
+    return render(directory, document | {"command": command, "stories": explanations, "versions": facts.versions()})
 
 
 def write_junit(path: Path, results: list[Result], unneeded: list[str], took_s: float) -> None:

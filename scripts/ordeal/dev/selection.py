@@ -81,22 +81,22 @@ def choose(names: Iterable[str], table: str) -> Chosen:
     return chosen
 
 
-def named(words: Iterable[str]) -> list[str]:
+def named(arguments: Iterable[str]) -> list[str]:
     """Converts paths from the command line to paths relative to the root."""
     out = []
-    for word in words:
-        path = Path(word).resolve()
+    for argument in arguments:
+        path = Path(argument).resolve()
         if not path.exists():
-            raise usage(f"there is no suite or file '{word}'", "./ordeal test --help lists the suites")
+            raise usage(f"there is no suite or file '{argument}'", "./ordeal test --help lists the suites")
         if not path.is_relative_to(paths.ROOT):
-            raise usage(f"{word} is not in this checkout")
+            raise usage(f"{argument} is not in this checkout")
         out.append(str(path.relative_to(paths.ROOT)))
     return out
 
 
 def _python_tests() -> list[str]:
-    folders = ("broker", "checker", "faults", "simulator", "workloads", "scripts/tests", "scripts/trials")
-    found = (p for folder in folders for p in (paths.ROOT / folder).rglob("*.py"))
+    directories = ("broker", "checker", "faults", "simulator", "workloads", "scripts/tests", "scripts/trials")
+    found = (p for directory in directories for p in (paths.ROOT / directory).rglob("*.py"))
     return [str(p.relative_to(paths.ROOT)) for p in found if p.name.startswith("test_") or p.name.endswith("_test.py")]
 
 
@@ -124,8 +124,8 @@ def _tests_for(name: str, tests: list[str]) -> list[str]:
     below = [t for t in tests if t.startswith(f"{name}/")]
     if below:
         return below
-    for folder, others in ELSEWHERE.items():
-        if place.is_relative_to(folder):
+    for directory, others in ELSEWHERE.items():
+        if place.is_relative_to(directory):
             own = f"scripts/tests/test_{place.stem}.py"
             return [own] if own in tests and place.suffix == ".py" else sorted({t for other in others for t in _tests_for(other, tests)})
     for above in place.parents:
@@ -135,8 +135,8 @@ def _tests_for(name: str, tests: list[str]) -> list[str]:
     return []
 
 
-def table(folder: Path) -> str:
+def table(directory: Path) -> str:
     try:
-        return (folder / "tests.txt").read_text()
+        return (directory / "tests.txt").read_text()
     except OSError as error:
-        raise OrdealError(f"{paths.shown(folder)} has no table of its tests: {error.strerror}", "./ordeal build") from error
+        raise OrdealError(f"{paths.shown(directory)} has no table of its tests: {error.strerror}", "./ordeal build") from error

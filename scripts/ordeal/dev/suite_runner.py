@@ -59,7 +59,7 @@ class Silent(Terminal):
         pass
 
 
-class Course:
+class SuiteRunner:
     def __init__(self, terminal: Terminal, level: str, chosen: list[Suite]):
         self.terminal, self.level, self.chosen = terminal, level, chosen
         self.known = _known_times().get(level, {})
@@ -108,9 +108,9 @@ class Course:
 
 def show(terminal: Terminal, outcome: Outcome) -> None:
     passed, failed, skipped = (outcome.count(key) for key in ("passed", "failed", "skipped"))
-    word = terminal.paint("FAIL", "red", "bold") if failed else terminal.paint("ok", "green")
+    status = terminal.paint("FAIL", "red", "bold") if failed else terminal.paint("ok", "green")
     what = f"{passed:>5} passed, {failed} failed{f', {skipped} skipped' if skipped else ''}"
-    terminal.line(f"  {outcome.suite.name:<9} {word:<5} {what}  {seconds(outcome.took_s):>9}  {outcome.suite.what}")
+    terminal.line(f"  {outcome.suite.name:<9} {status:<5} {what}  {seconds(outcome.took_s):>9}  {outcome.suite.what}")
     for result in outcome.results:
         if result.failed:
             terminal.lines(result.output.splitlines()[-OUTPUT_SHOWN:])

@@ -48,7 +48,7 @@ NONE = Range()
 @dataclass
 class Field:
     name: str
-    type: str  # as Kafka writes it, but for structures: `struct` and `[]struct`
+    type: str  # Kafka's type name, except that structures are `struct` and `[]struct`
     versions: Range
     nullable: Range = NONE
     tagged: Range = NONE
@@ -64,7 +64,7 @@ class Field:
 @dataclass
 class Message:
     key: int
-    name: str  # of the API: Produce
+    name: str  # the name of the API, such as Produce
     kind: str  # request or response, or data that is carried in bytes
     versions: Range
     flexible: Range
@@ -128,7 +128,7 @@ def parse(text: str) -> list[Message]:
 
 @cache
 def apis() -> dict[str, Api]:
-    """By name, every API that has a request and a response."""
+    """Returns every API that has a request and a response, by name."""
     try:
         messages = parse(FILE.read_text())
     except OSError as error:

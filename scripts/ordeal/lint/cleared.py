@@ -20,7 +20,7 @@ class Cleared:
         """`build` contains the generated headers. `settings` covers everything else that the result depends on."""
         self._roots = (paths.ROOT, build / "generated")
         self._settings = settings
-        self._folder = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "ordeal" / "lint"
+        self._directory = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "ordeal" / "lint"
         self._texts: dict[str, bytes] = {}
 
     def key(self, name: str) -> str:
@@ -37,16 +37,16 @@ class Cleared:
         return total.hexdigest()
 
     def knows(self, key: str) -> bool:
-        return (self._folder / key).exists()
+        return (self._directory / key).exists()
 
     def add(self, key: str) -> None:
-        self._folder.mkdir(parents=True, exist_ok=True)
-        (self._folder / key).touch()
+        self._directory.mkdir(parents=True, exist_ok=True)
+        (self._directory / key).touch()
 
     def forget_old(self) -> None:
-        if not self._folder.is_dir():
+        if not self._directory.is_dir():
             return
-        entries = sorted(self._folder.iterdir(), key=lambda file: file.stat().st_mtime, reverse=True)
+        entries = sorted(self._directory.iterdir(), key=lambda file: file.stat().st_mtime, reverse=True)
         for file in entries[ENTRIES_MAX:]:
             file.unlink(missing_ok=True)
 

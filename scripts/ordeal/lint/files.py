@@ -15,7 +15,7 @@ OLD_FILES = "scripts/ordeal/lint/old_files.txt"
 CEILING = 1165  # the maximum length of OLD_FILES, which never increases: fix a new file instead of listing it
 
 CPP = (".h", ".hpp", ".cpp", ".cc")
-TEST_FOLDERS = ("scripts/tests/", "scripts/trials/")
+TEST_DIRECTORIES = ("scripts/tests/", "scripts/trials/")
 
 
 @dataclass(frozen=True)
@@ -44,7 +44,7 @@ def is_python(name: str) -> bool:
 def is_python_test(name: str) -> bool:
     path = PurePath(name)
     named = path.name == "conftest.py" or path.name.startswith("test_") or path.name.endswith("_test.py")
-    return named or name.startswith(TEST_FOLDERS) or "fakes" in path.parts
+    return named or name.startswith(TEST_DIRECTORIES) or "fakes" in path.parts
 
 
 def old_files() -> list[str]:
@@ -63,12 +63,12 @@ def new_files() -> list[str]:
 
 def within(names: list[str], wanted: list[str]) -> list[str]:
     """Returns the names that are at or below one of the wanted paths, which are relative to the working directory."""
-    places = [Path(word).resolve() for word in wanted]
-    for word, place in zip(wanted, places):
+    places = [Path(argument).resolve() for argument in wanted]
+    for argument, place in zip(wanted, places):
         if not place.exists():
-            raise usage(f"{word} does not exist")
+            raise usage(f"{argument} does not exist")
         if not place.is_relative_to(paths.ROOT):
-            raise usage(f"{word} is not in {paths.ROOT}")
+            raise usage(f"{argument} is not in {paths.ROOT}")
     return [name for name in names if any((paths.ROOT / name).is_relative_to(place) for place in places)]
 
 

@@ -22,16 +22,16 @@ CONCURRENCY = 2  # each process needs up to a gigabyte
 
 
 def check(terminal: Terminal, names: list[str]) -> tools.Outcome:
-    began, folder = time.monotonic(), paths.ROOT / "build" / "lint"
+    began, directory = time.monotonic(), paths.ROOT / "build" / "lint"
     total = tools.Outcome("clang-tidy", len(names))
     terminal.live("lint", "clang-tidy: preparing flags and generated headers")
     try:
-        _prepare(folder)
-        cleared = Cleared(folder, _settings(folder))
+        _prepare(directory)
+        cleared = Cleared(directory, _settings(directory))
     except OrdealError as error:
         total.broken, total.output = error.message, error.detail
         return total
-    command = (*CLANG_TIDY, "-p", str(folder))
+    command = (*CLANG_TIDY, "-p", str(directory))
     keys = {name: cleared.key(name) for name in names}
     names = [name for name in names if not cleared.knows(keys[name])]
     with ThreadPoolExecutor(min(CONCURRENCY, capacity.cpus())) as pool:
@@ -50,23 +50,23 @@ def check(terminal: Terminal, names: list[str]) -> tools.Outcome:
     return total
 
 
-def _prepare(folder: Path) -> None:
+def _prepare(directory: Path) -> None:
     """Brings compile_commands.json and the generated headers up to date. Nothing is compiled."""
-    with locked(folder):
-        made, presets = folder / "build.ninja", paths.ROOT / "CMakePresets.json"
+    with locked(directory):
+        made, presets = directory / "build.ninja", paths.ROOT / "CMakePresets.json"
         if not made.exists() or made.stat().st_mtime < presets.stat().st_mtime:
-            _run(*CONFIGURE, "-B", str(folder))
-        ninja = ("ninja", "-C", str(folder))
+            _run(*CONFIGURE, "-B", str(directory))
+        ninja = ("ninja", "-C", str(directory))
         _run(*ninja, "build.ninja")  # reconfigures if a file was added or removed
         headers = re.findall(r"^(generated/.+\.h): CUSTOM_COMMAND$", _run(*ninja, "-t", "targets", "all"), re.MULTILINE)
         _run(*ninja, "build.ninja", *headers)
 
 
-def _settings(folder: Path) -> bytes:
+def _settings(directory: Path) -> bytes:
     """Returns the tool's version, its configuration and the compiler flags, independent of the clone's location."""
-    commands = folder / "compile_commands.json"
+    commands = directory / "compile_commands.json"
     arguments = commands.read_text().replace(str(paths.ROOT), "").split() if commands.exists() else []
-    flags = sorted({word for word in arguments if word.startswith("-")})
+    flags = sorted({argument for argument in arguments if argument.startswith("-")})
     return "\0".join((_run(CLANG_TIDY[0], "--version"), (paths.ROOT / ".clang-tidy").read_text(), *flags)).encode()
 
 

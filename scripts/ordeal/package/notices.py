@@ -27,15 +27,15 @@ The shared libraries are separate files, and you may replace them with builds of
 
 
 class Notices:
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
         self._sources: dict[str, str] = {}
         self._covered: dict[str, set[str]] = {}
 
     def add(self, name: str, texts: Iterable[Path], source: str, covers: Iterable[str]) -> None:
-        """Adds a component. `covers` names what is shipped of it, and `source` tells where its source code is."""
-        self.folder.mkdir(parents=True, exist_ok=True)
-        notice = self.folder / name
+        """Adds a component. `covers` names its shipped parts, and `source` is the location of its source code."""
+        self.directory.mkdir(parents=True, exist_ok=True)
+        notice = self.directory / name
         for file in texts:
             text = file.read_bytes() if file.is_file() else b""
             if not text.strip():
@@ -80,7 +80,7 @@ class Notices:
             f"{name}\n  covers: {', '.join(sorted(self._covered[name]))}\n  source: {source}\n"
             for name, source in sorted(self._sources.items())
         ]
-        (self.folder / INDEX).write_text("\n".join([INTRODUCTION, *entries]))
+        (self.directory / INDEX).write_text("\n".join([INTRODUCTION, *entries]))
 
     def _add_common_licences(self, name: str, notice: str) -> None:
         """Debian's notices only refer to the long texts. Matching by substring also brings GPL-3 along with LGPL-3, which builds on it."""
@@ -90,15 +90,15 @@ class Notices:
             text = texts.get(wanted) or texts.get(wanted.removesuffix(".0"))
             if not text:
                 raise _missing(name, f"it refers to {SHARE / 'common-licenses' / wanted}, which does not exist")
-            (self.folder / "common-licenses").mkdir(exist_ok=True)
-            shutil.copyfile(text, self.folder / "common-licenses" / text.name)
+            (self.directory / "common-licenses").mkdir(exist_ok=True)
+            shutil.copyfile(text, self.directory / "common-licenses" / text.name)
 
 
 def included_headers(root: Path) -> set[Path]:
     """Returns the headers of other projects that the C++ sources include, directly or through other headers."""
-    sources = [file for folder in SOURCES for pattern in ("*.cpp", "*.h") for file in (root / folder).rglob(pattern)]
+    sources = [file for directory in SOURCES for pattern in ("*.cpp", "*.h") for file in (root / directory).rglob(pattern)]
     names = {name for file in sources for name in re.findall(r"^\s*#\s*include\s*<(.+?)>", file.read_text(), re.MULTILINE)}
-    # The test framework is in no shipped program. Headers for other CPUs refuse to be read, and belong to the compiler like its others.
+    # The test framework is not shipped. Headers for other CPUs cannot be preprocessed, and the compiler's notice covers them.
     text = "".join(f"#include <{name}>\n" for name in sorted(names) if not re.match(r"doctest/|arm_|\w*intrin\.h", name))
     command = [COMPILER, "-std=c++23", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-M", "-MT", "", "-x", "c++", "-"]
     done = subprocess.run(command, input=text, capture_output=True, text=True)
@@ -134,8 +134,8 @@ def _missing(what: str, why: str) -> OrdealError:
     return OrdealError(f"there is no licence notice for {what}: {why}", "build from Debian's packages, with /usr/share/doc installed")
 
 
-def main(folder: str, *flags: str) -> None:
-    notices = Notices(Path(folder))
+def main(directory: str, *flags: str) -> None:
+    notices = Notices(Path(directory))
     try:
         notices.add_system_files(map(Path, sys.stdin.read().splitlines()))
         if "--compiled-in" in flags:

@@ -16,15 +16,15 @@ MOST_STORED = 50  # failing runs stored per sweep; any other can be replayed fro
 
 
 def arguments_of(arguments: argparse.Namespace) -> list[str]:
-    words = []
+    options = []
     for name in ("scenario", "time", "plan", "workload", "group_protocol", "nodes"):
         if getattr(arguments, name, None) is not None:
-            words += [f"--{name.replace('_', '-')}", str(getattr(arguments, name))]
-    words += [f"--{name}" for name in ("plain", "small") if getattr(arguments, name, False)]
+            options += [f"--{name.replace('_', '-')}", str(getattr(arguments, name))]
+    options += [f"--{name}" for name in ("plain", "small") if getattr(arguments, name, False)]
     for option, values in (("--set", arguments.settings), ("--mutate", arguments.mutate)):
         for value in values:
-            words += [option, value]
-    return words
+            options += [option, value]
+    return options
 
 
 def run(sweep: simulator.Sweep, terminal: Terminal, as_json: bool = False, until_fail: bool = False, most: int = MOST_STORED) -> list[dict]:
@@ -62,13 +62,13 @@ def run(sweep: simulator.Sweep, terminal: Terminal, as_json: bool = False, until
     return sorted(rows, key=lambda row: row["seed"])
 
 
-def replay_command(row: dict, words: list[str]) -> str:
+def replay_command(row: dict, options: list[str]) -> str:
     """Returns the command that replays a simulation: from its directory if it was stored, otherwise from its seed and options."""
     if row.get("folder"):
         return f"{paths.COMMAND} replay {shlex.quote(paths.shown(Path(row['folder'])))}"
-    if "--scenario" in words:
-        return f"{paths.COMMAND} sim " + shlex.join(([str(row["seed"])] if row.get("seed") else []) + words)
-    return f"{paths.COMMAND} replay " + shlex.join([str(row["seed"]), *words])
+    if "--scenario" in options:
+        return f"{paths.COMMAND} sim " + shlex.join(([str(row["seed"])] if row.get("seed") else []) + options)
+    return f"{paths.COMMAND} replay " + shlex.join([str(row["seed"]), *options])
 
 
 def lines_of(row: dict) -> list[str]:

@@ -48,13 +48,13 @@ class Docker:
             raise OrdealError("the Docker engine does not respond", ENGINE, HARNESS, done.stderr.strip())
         return done.stdout.strip()
 
-    def run(self, *words: str, check: bool = True, timeout: float = TIMEOUT_S) -> subprocess.CompletedProcess[str]:
+    def run(self, *arguments: str, check: bool = True, timeout: float = TIMEOUT_S) -> subprocess.CompletedProcess[str]:
         try:
-            done = subprocess.run([self.program, *words], capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=timeout)
+            done = subprocess.run([self.program, *arguments], capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=timeout)
         except subprocess.TimeoutExpired as error:
-            raise OrdealError(f"docker {words[0]} did not finish within {timeout:.0f} s", ENGINE) from error
+            raise OrdealError(f"docker {arguments[0]} did not finish within {timeout:.0f} s", ENGINE) from error
         if check and done.returncode != 0:
-            raise OrdealError(f"docker {words[0]} failed", "fix the error shown above", HARNESS, (done.stdout + done.stderr).strip())
+            raise OrdealError(f"docker {arguments[0]} failed", "fix the error shown above", HARNESS, (done.stdout + done.stderr).strip())
         return done
 
 
@@ -64,7 +64,7 @@ class Holder(NamedTuple):
 
 
 class Containers:
-    """The containers of one trial: `hold` each host, then `create` each one's program, within `making`."""
+    """The containers of one trial. Inside `making`, call `hold` for each host and then `create` for its program."""
 
     def __init__(self) -> None:
         self.docker = Docker()
@@ -72,12 +72,12 @@ class Containers:
         self._prefix = ""
         self._label = f"{LABEL}={owner(os.getpid())}"
         self._holders: dict[str, Holder] = {}
-        self._pids: dict[str, int] = {}  # by host, of the process that holds its namespaces
+        self._pids: dict[str, int] = {}  # by host, the process that holds its namespaces
         self._names: list[str] = []
 
     def make_ready(self, terminal: Terminal, option: str) -> None:
         self.engine = self.docker.engine(option)
-        self.image = broker_image(self.docker, terminal)  # the holders' too: a user's image may have no `cat`
+        self.image = broker_image(self.docker, terminal)  # the holders use it too, because a user's image may lack `cat`
 
     @contextlib.contextmanager
     def making(self, run: Path) -> Iterator[None]:
@@ -86,27 +86,27 @@ class Containers:
         atexit.register(self.close)
         try:
             yield
-        except BaseException:  # an interrupt too: nothing else would remove the containers before the process exits
+        except BaseException:  # includes interrupts, because nothing else would remove the containers before the process exits
             self.close()
             raise
 
     def hold(self, host: str, log: Path, *options: str) -> None:
         name = f"{self._prefix}-{host}-net"
         self._names.append(name)
-        words = ["run", "-i", "--rm", "--name", name, "--label", self._label, "--network", "none", "--log-driver", "none", *options]
+        arguments = ["run", "-i", "--rm", "--name", name, "--label", self._label, "--network", "none", "--log-driver", "none", *options]
         with log.open("ab") as file:
-            command = [self.docker.program, *words, "--entrypoint", "/usr/bin/cat", self.image]
+            command = [self.docker.program, *arguments, "--entrypoint", "/usr/bin/cat", self.image]
             self._holders[host] = Holder(
                 subprocess.Popen(command, stdin=subprocess.PIPE, stdout=file, stderr=file, start_new_session=True), log
             )
 
-    def create(self, host: str, *words: str) -> None:
-        """`words`: options, the image and its arguments. No restart policy: what is killed comes back when the plan says so."""
+    def create(self, host: str, *arguments: str) -> None:
+        """`arguments` are options, the image and its arguments. There is no restart policy, because the plan decides on restarts."""
         name = f"{self._prefix}-{host}"
         self._pids[host] = self._holder_pid(f"{name}-net", self._holders[host])
         self._names.append(name)
         inside = ["--network", f"container:{name}-net", "--pid", f"container:{name}-net"]
-        self.docker.run("create", "--name", name, "--label", self._label, *inside, "--log-driver", "none", *words)
+        self.docker.run("create", "--name", name, "--label", self._label, *inside, "--log-driver", "none", *arguments)
 
     def _holder_pid(self, name: str, holder: Holder) -> int:
         until, pid = time.monotonic() + TIMEOUT_S, 0
@@ -145,12 +145,12 @@ class Containers:
         self._holders.clear()
         names, self._names = self._names, []
         if names:
-            with contextlib.suppress(OrdealError):  # an engine that hangs: their processes have ended, the next trial sweeps up
+            with contextlib.suppress(OrdealError):  # if the engine hangs, the processes have still ended, and the next trial cleans up
                 self.docker.run("rm", "--force", "--volumes", *names, check=False)
 
 
 def broker_image(docker: Docker, terminal: Terminal) -> str:
-    """The image of this broker and these files, built if the engine does not have it; nothing is pulled."""
+    """Returns the image of this broker and these files. A missing image is built, never pulled."""
     broker = paths.binary("ordeal-broker")
     digest = hashlib.sha256(broker.read_bytes())
     for name in ("Dockerfile", "make-base.sh", "start-broker.sh", "broker.properties"):
@@ -160,15 +160,15 @@ def broker_image(docker: Docker, terminal: Terminal) -> str:
         return tag
     began = time.monotonic()
     terminal.live("build", "the broker's container image")
-    with tempfile.TemporaryDirectory(prefix="ordeal-image-") as folder:
-        command = [str(FILES / "make-base.sh"), "--broker-only", "--local", folder]
+    with tempfile.TemporaryDirectory(prefix="ordeal-image-") as directory:
+        command = [str(FILES / "make-base.sh"), "--broker-only", "--local", directory]
         done = subprocess.run(command, capture_output=True, text=True, env={**os.environ, "ORDEAL_BIN": str(broker.parent)})
         if done.returncode != 0:
             raise OrdealError(
                 "the container's root file system could not be created", "fix the error shown above", HARNESS, done.stdout + done.stderr
             )
-        docker.run("build", "--network", "none", "--label", "ordeal.image=1", "-t", tag, folder, timeout=BUILD_S)
-    # Those of earlier builds of the broker; one that a container uses stays.
+        docker.run("build", "--network", "none", "--label", "ordeal.image=1", "-t", tag, directory, timeout=BUILD_S)
+    # Remove the images of earlier builds of the broker, unless a container uses them.
     listed = docker.run("image", "ls", "--filter", "label=ordeal.image", "--format", "{{.Repository}}:{{.Tag}}", check=False)
     for old in listed.stdout.split():
         if old != tag and old.startswith("ordeal-broker:"):  # an image that is derived from ours has the label too

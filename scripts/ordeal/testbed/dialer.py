@@ -1,4 +1,4 @@
-"""Connections into a trial's network: a small process in there dials, and hands the open socket out over a Unix socket.
+"""Opens connections into a trial's network: a small process inside it connects, and passes the socket out over a Unix socket.
 
 `python dialer.py PATH` runs that process. It imports nothing else from the project, and exits when its client disconnects.
 """
@@ -32,13 +32,13 @@ class Dialer:
             raise ConnectionError("the dialer process has not connected")
         with self._lock:
             self._link.sendall(f"{host} {port}\n".encode())
-            said, handles, _, _ = socket.recv_fds(self._link, MESSAGE_MAX, 1)
+            response, handles, _, _ = socket.recv_fds(self._link, MESSAGE_MAX, 1)
         if not handles:
-            raise ConnectionError(f"{host}:{port}: {said.decode() or 'the dialer process has exited'}")
+            raise ConnectionError(f"{host}:{port}: {response.decode() or 'the dialer process has exited'}")
         return socket.socket(fileno=handles[0])
 
     def dial(self, at: tuple[str, int], timeout_s: float) -> socket.socket:
-        """As socket.create_connection."""
+        """Connects like socket.create_connection()."""
         found = self.connect(*at)
         found.settimeout(timeout_s)
         return found

@@ -12,13 +12,13 @@ from ordeal.testbed.nemesis import Nemesis
 
 
 @contextlib.contextmanager
-def opened(nemesis: Nemesis, folder: Path) -> Iterator[dialer.Dialer]:
-    log = str(folder / "door.log")
+def opened(nemesis: Nemesis, directory: Path) -> Iterator[dialer.Dialer]:
+    log = str(directory / "door.log")
     with tempfile.TemporaryDirectory(prefix="ordeal-door-") as scratch:  # a Unix socket's path has to be short
         path = Path(scratch) / "door"
         with contextlib.closing(dialer.Dialer(path)) as made:
             argv = [sys.executable, dialer.__file__, str(path)]
-            nemesis.call("spawn", id="door", kind="client", host="harness", argv=argv, cwd=str(folder), stdout=log, stderr=log)
+            nemesis.call("spawn", id="door", kind="client", host="harness", argv=argv, cwd=str(directory), stdout=log, stderr=log)
             try:
                 made.wait(30)
             except TimeoutError as error:

@@ -100,7 +100,7 @@ class Broker:
         try:
             with contextlib.ExitStack() as ports:
                 places = self._places(ports)
-                self._take_folder()
+                self._acquire_directory()
                 self._spawn(places)
                 self._await_ready()
             if self._topics or self.nodes > 1:
@@ -167,7 +167,7 @@ class Broker:
             "log.flush.interval.messages": 1 if self._data else 2**63 - 1,
         }
 
-    def _take_folder(self) -> None:
+    def _acquire_directory(self) -> None:
         self.folder = self._data or Path(os.environ.get("TMPDIR") or "/tmp").absolute() / f"ordeal-broker-{os.urandom(6).hex()}"
         try:
             if not self._data:

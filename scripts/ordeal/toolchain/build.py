@@ -40,7 +40,7 @@ def ensure(terminal: Terminal, targets=TRIAL_TARGETS, preset: str = "dev", quiet
     directory.mkdir(parents=True, exist_ok=True)
     with open(directory / ".ordeal.lock", "w") as lock:
         _take(lock, terminal)
-        edited_files.update(directory, whole=whole or not targets, draft=preset == "dev" and DRAFT in os.environ)
+        edited_files.update(directory, all_targets=whole or not targets, draft=preset == "dev" and DRAFT in os.environ)
         _configure_when_stale(terminal, preset, directory)
         steps = _ninja(terminal, directory, targets)
     took = time.monotonic() - started

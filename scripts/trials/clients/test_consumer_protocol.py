@@ -1,4 +1,4 @@
-"""Clients of others in groups of the consumer protocol (KIP-848), and in groups that go over to it and back while they read."""
+"""Runs third-party clients in groups of the consumer protocol (KIP-848), and in groups that migrate to it and back while reading."""
 
 import re
 import subprocess
@@ -21,7 +21,7 @@ def quick(tmp_path_factory):
 
 
 class Group:
-    """Named like its topic. After each change of its members more is written, and all of it must have been read once."""
+    """A group named after its topic. After each membership change more records are written, and each must be read exactly once."""
 
     def __init__(self, cluster, name):
         from confluent_kafka.admin import AdminClient, NewTopic
@@ -62,7 +62,7 @@ class Group:
 
 
 @pytest.mark.parametrize("client", ["python", pytest.param("java", marks=pytest.mark.long)])
-def test_a_classic_group_goes_over_and_back_while_it_reads(quick, client):
+def test_a_classic_group_migrates_and_returns_while_it_reads(quick, client):
     group = Group(quick, f"over-{client}")
     old = group.add(Adapted(client, quick, group.name, group.name), "CLASSIC")
     new = group.add(Adapted(client, quick, group.name, group.name, CONSUMER), "CONSUMER")
@@ -75,7 +75,7 @@ def test_a_classic_group_goes_over_and_back_while_it_reads(quick, client):
 @pytest.mark.long
 def test_java_librdkafka_and_franz_go_share_a_consumer_group(quick):
     version = re.search(r"go1\.(\d+)", subprocess.run(["go", "version"], capture_output=True, text=True, check=True).stdout)
-    if int(version[1]) < 21:  # later ones fetch the Go that a module names
+    if int(version[1]) < 21:  # later versions download the Go version that a module requires
         pytest.skip("a franz-go with the consumer protocol needs a newer Go than this")
     program = built_with_go("franz-consumer", "-modfile=current.mod", "-tags=consumer_protocol")
     group = Group(quick, "three")
@@ -105,16 +105,16 @@ def test_a_pattern_is_matched_by_the_broker_also_against_topics_that_come_later(
     consumer.close()
 
 
-def test_a_broker_that_is_told_not_to_serve_it_says_so(tmp_path):
+def test_a_broker_with_the_protocol_disabled_returns_an_error(tmp_path):
     from confluent_kafka import Consumer
 
     cluster = Cluster(tmp_path, 1, {"group.coordinator.rebalance.protocols": "classic"}).start()
     try:
         consumer = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "g", "group.protocol": "consumer"})
         consumer.subscribe(["anything"])
-        said = consumer.poll(60)
-        assert said is not None
-        assert "not supported" in said.error().str()
+        message = consumer.poll(60)
+        assert message is not None
+        assert "not supported" in message.error().str()
         consumer.close()
     finally:
         cluster.stop()

@@ -1,4 +1,4 @@
-"""The Java client, librdkafka and franz-go read from the replica in their rack, and go on when it lags, leaves or dies (KIP-392)."""
+"""The Java client, librdkafka and franz-go read from the replica in their rack, and continue if it lags, leaves or dies (KIP-392)."""
 
 import re
 import time
@@ -36,7 +36,7 @@ def behind_a_link(cluster, node, listener):
 
 @pytest.fixture
 def racked(tmp_path, request, monkeypatch):
-    """Not started yet."""
+    """Provides a cluster with racks that is not started yet."""
     monkeypatch.setenv("RACK", "r4")
     cluster = Cluster(tmp_path, 4, SETTINGS | getattr(request, "param", {}), voters=3)
     add_setting(cluster, 1, f"ordeal.trace.file={tmp_path}/trace.jsonl")
@@ -85,8 +85,8 @@ class Readers:
 
 
 def move(cluster, topics, brokers):
-    placed.asked(cluster).move({(topic, 0): brokers for topic in topics})
-    until(lambda: not placed.asked(cluster).moving(), 30, "the moves are over")
+    placed.admin_client(cluster).move({(topic, 0): brokers for topic in topics})
+    until(lambda: not placed.admin_client(cluster).moving(), 30, "the reassignments are complete")
 
 
 @pytest.mark.slow
@@ -101,7 +101,7 @@ def test_readers_lose_and_repeat_nothing_when_their_follower_leaves_or_dies(rack
     readers.are_sent_there()
     readers.read_more()
     racked.kill_node(4)
-    readers.read_more(first=2)  # franz-go 1.16 waits for a dead follower, and asks no other broker
+    readers.read_more(first=2)  # franz-go 1.16 waits for a dead follower, and tries no other broker
     racked.start_node(4)
     readers.read_more()
     readers.leave()
@@ -109,18 +109,18 @@ def test_readers_lose_and_repeat_nothing_when_their_follower_leaves_or_dies(rack
 
 @pytest.mark.long
 @pytest.mark.parametrize("racked", [{"min.insync.replicas": 1, "replica.lag.time.max.ms": 2000}], indirect=True, ids=["short lag"])
-def test_readers_lose_and_repeat_nothing_when_links_of_their_follower_are_cut(racked, franz):  # noqa: F811
+def test_readers_lose_and_repeat_nothing_when_their_follower_is_partitioned(racked, franz):  # noqa: F811
     to_leader, to_follower = behind_a_link(racked, 1, "REPLICATION"), behind_a_link(racked, 4, "CLIENT")
     readers = Readers(racked.start(), franz, [1, 4])
     readers.are_sent_there()
-    move(racked, ["__consumer_offsets"], [2, 3])  # out of the way of both cuts
+    move(racked, ["__consumer_offsets"], [2, 3])  # so that neither network partition affects it
     readers.read_more()
     with to_follower.cut():
         readers.write_more()
         time.sleep(2)
     readers.read_more()
     with to_leader.cut():
-        readers.read_more()  # which the follower does not have
+        readers.read_more()  # the follower does not have these records
         readers.trace.read()
     readers.are_sent_there()
     readers.read_more()

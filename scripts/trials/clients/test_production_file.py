@@ -1,4 +1,4 @@
-"""A broker started with a production-like file for Apache Kafka, as Linux and as Windows save it, and librdkafka's AlterConfigs."""
+"""Starts a broker from a production-like Kafka configuration, as Linux and Windows save it, and tests librdkafka's AlterConfigs."""
 
 import subprocess
 from pathlib import Path
@@ -37,7 +37,7 @@ def bootstrap(request, tmp_path: Path):
     assert child.wait(40) == 0, log.read_text()
 
 
-def test_it_serves_with_its_settings(bootstrap):
+def test_the_broker_serves_with_the_settings_of_the_file(bootstrap):
     from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic
 
     admin = AdminClient({"bootstrap.servers": bootstrap})
@@ -53,4 +53,4 @@ def test_it_serves_with_its_settings(bootstrap):
     admin.alter_configs([changed])[changed].result(60)
     found = settings()
     assert found["segment.ms"] == "90000"
-    assert found["retention.ms"] == str(72 * 3600 * 1000), "what the request does not name goes back to the default"
+    assert found["retention.ms"] == str(72 * 3600 * 1000), "a setting that the request omits reverts to its default"

@@ -1,4 +1,4 @@
-"""librdkafka's share consumer on queues of ours (KIP-932): where they begin, what they hide, and what outlives every broker."""
+"""Tests our share groups (KIP-932) with librdkafka: their start offset, their isolation level, and their state after restarts."""
 
 import time
 
@@ -51,7 +51,7 @@ class Queue:
         return consumer
 
     def work_off(self, last, outcomes=None):
-        """Values with their delivery counts, up to that one. A record is accepted unless `outcomes` says otherwise."""
+        """Returns the values with their delivery counts, up to the given value. Records are accepted unless `outcomes` overrides it."""
         from confluent_kafka import AcknowledgeType
 
         consumer, got = self.consumer(), []
@@ -68,7 +68,7 @@ class Queue:
         return got
 
 
-def test_a_queue_begins_at_its_end_and_stays_there_while_nobody_reads(quick):
+def test_a_share_group_starts_at_the_log_end_and_keeps_that_offset_without_members(quick):
     queue = Queue(quick, "latest")
     queue.write("old")
     consumer = queue.consumer()
@@ -78,7 +78,7 @@ def test_a_queue_begins_at_its_end_and_stays_there_while_nobody_reads(quick):
     assert queue.work_off("new") == [("new", 1)]
 
 
-def test_a_queue_begins_so_long_ago(quick):
+def test_a_share_group_starts_a_given_duration_ago(quick):
     queue = Queue(quick, "ago", auto_offset_reset="by_duration:PT1H30M")
     for value, hours in (("old", 2), ("new", 1)):
         queue.write(value, timestamp=int(time.time() - 3600 * hours) * 1000)
@@ -101,7 +101,7 @@ def test_aborted_records_are_delivered_by_the_isolation_level(quick, level, seen
     assert [value for value, _ in queue.work_off("last")] == seen
 
 
-def test_acknowledgements_and_delivery_counts_outlive_every_broker(quick):
+def test_acknowledgements_and_delivery_counts_survive_a_restart_of_every_broker(quick):
     queue = Queue(quick, "kept", auto_offset_reset="earliest", delivery_count_limit="10")
     queue.write("released", "accepted", "rejected")
     before = dict(queue.work_off("rejected", {"released": "RELEASE", "rejected": "REJECT"}))

@@ -15,18 +15,18 @@ pytestmark = pytest.mark.long
 TAG = "ordeal-test-billing"
 
 
-def run_docker(docker, *words):
-    done = subprocess.run(["docker", *words], capture_output=True, text=True, env=os.environ | docker, timeout=300)
+def run_docker(docker, *arguments):
+    done = subprocess.run(["docker", *arguments], capture_output=True, text=True, env=os.environ | docker, timeout=300)
     assert done.returncode == 0, told(done)
     return done.stdout
 
 
 @pytest.fixture(scope="module")
 def image(docker, tmp_path_factory):
-    folder = tmp_path_factory.mktemp("image")
-    shutil.copy(apps.go(), folder)
-    shutil.copy(apps.EXAMPLES / "go" / "Dockerfile", folder)
-    run_docker(docker, "build", "--network", "none", "-t", TAG, str(folder))
+    directory = tmp_path_factory.mktemp("image")
+    shutil.copy(apps.go(), directory)
+    shutil.copy(apps.EXAMPLES / "go" / "Dockerfile", directory)
+    run_docker(docker, "build", "--network", "none", "-t", TAG, str(directory))
     yield TAG
     run_docker(docker, "image", "rm", TAG)
 
@@ -50,18 +50,18 @@ def test_an_image_gets_its_arguments_and_fails_with_a_cause(image, tmp_path):
 
 def test_a_container_has_its_directories_its_template_and_its_variables(docker, tmp_path, monkeypatch):
     monkeypatch.setenv("SECRET", "sesame")
-    folder = tmp_path / 'a "b" c'
-    folder.mkdir()
-    (folder / "my.conf").write_text("I am {instance}")
+    directory = tmp_path / 'a "b" c'
+    directory.mkdir()
+    (directory / "my.conf").write_text("I am {instance}")
     base = containers.broker_image(containers.Docker(), Terminal())  # it has a shell
     script = 'cat "$ORDEAL_CONFIG" > "$0"; echo $SECRET $PLAIN >> "$0"; mkdir -p "$ORDEAL_SHARED_DIR/made"; exit 9'
-    (folder / "Dockerfile").write_text(f'FROM {base}\nENTRYPOINT ["/bin/sh", "-c"]\n')
-    run_docker(docker, "build", "--network", "none", "-t", "ordeal-test-shell", str(folder))
+    (directory / "Dockerfile").write_text(f'FROM {base}\nENTRYPOINT ["/bin/sh", "-c"]\n')
+    run_docker(docker, "build", "--network", "none", "-t", "ordeal-test-shell", str(directory))
     declared = {"image": "ordeal-test-shell", "config": "my.conf", "env": {"SECRET": None, "PLAIN": "{group_id}"}, "instances": 1}
-    done = apps.trial(folder, f"'{script}' {{state_dir}}/seen", **declared)
+    done = apps.trial(directory, f"'{script}' {{state_dir}}/seen", **declared)
     run_docker(docker, "image", "rm", "ordeal-test-shell")
     assert done.returncode == 64 and "exited 3 times in a row with code 9" in done.stderr, told(done)
-    run = folder / "latest"
+    run = directory / "latest"
     assert (run / "app" / "instance-1" / "state" / "seen").read_text() == "I am 1sesame ordeal-app\n"
     assert (run / "app" / "shared" / "made").is_dir() and "sesame" not in (run / "trial.json").read_text()
 

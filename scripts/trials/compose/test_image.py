@@ -1,4 +1,4 @@
-"""The image with the wheel in it: a trial, the throwaway broker, and Testcontainers."""
+"""Tests the image that contains the wheel: a trial, the throwaway broker, and Testcontainers."""
 
 import os
 import subprocess
@@ -12,13 +12,13 @@ from ordeal.bench import abilities
 from ordeal.targets.kafka_files import PLUGIN
 
 pytestmark = pytest.mark.long
-NAME = f"ordeal-test-{os.getpid()}"  # of image, network and container
+NAME = f"ordeal-test-{os.getpid()}"  # the name of the image, the network and the container
 
 
 @pytest.fixture(scope="module")
 def run(docker, wheel, tmp_path_factory):
-    def run(*words, code=0, **more):
-        done = subprocess.run(words, capture_output=True, text=True, env=os.environ | docker | more, timeout=600)
+    def run(*arguments, code=0, **more):
+        done = subprocess.run(arguments, capture_output=True, text=True, env=os.environ | docker | more, timeout=600)
         assert done.returncode == code, told(done)
         return done
 
@@ -35,19 +35,19 @@ def test_a_trial(run):
     assert "PASS" in run("docker", "run", "--rm", "--network=none", "--privileged", NAME, "ordeal", "run", "--time=20s", "--seed=1").stdout
 
 
-def test_a_trial_without_privileges_says_so(run):
+def test_a_trial_without_privileges_reports_an_error(run):
     assert "--privileged" in run("docker", "run", "--rm", "--network=none", NAME, "run", code=3).stderr
 
 
-def test_one_variable_of_a_cluster_asks_for_the_others(run):
+def test_one_cluster_variable_requires_the_others(run):
     assert "ORDEAL_ADDRESS" in run("docker", "run", "--rm", "--network=none", "-e", "ORDEAL_NODE_ID=1", NAME, code=2).stderr
 
 
 @pytest.mark.parametrize("published", [False, True])
 def test_the_default_command_is_a_broker(run, published):
     (port,) = free_ports(1)
-    words = [f"-p{port}:9092", NAME, f"--advertise=localhost:{port}"] if published else [NAME]
-    run("docker", "run", "-d", "--name", NAME, "--network", NAME, *words)
+    arguments = [f"-p{port}:9092", NAME, f"--advertise=localhost:{port}"] if published else [NAME]
+    run("docker", "run", "-d", "--name", NAME, "--network", NAME, *arguments)
     try:
         until(
             lambda: f"ready bootstrap=localhost:{port if published else 9092}" in run("docker", "logs", NAME).stdout, 30, "the ready line"
@@ -61,10 +61,10 @@ def test_the_default_command_is_a_broker(run, published):
         run("docker", "rm", "-fv", NAME)
 
 
-def test_testcontainers_starts_it_in_the_place_of_kafkas(run, tmp_path):
+def test_testcontainers_starts_it_in_place_of_kafkas_image(run, tmp_path):
     source = Path(__file__).with_name("testcontainers")
     run("mvn", "-q", "-B", "-f", source / "pom.xml", f"{PLUGIN}:copy-dependencies", f"-DoutputDirectory={tmp_path}")
-    # Its reaper and its checks are images that it would pull.
+    # Testcontainers would pull images for its reaper and its checks.
     how = {"TESTCONTAINERS_RYUK_DISABLED": "true", "TESTCONTAINERS_CHECKS_DISABLE": "true", "TESTCONTAINERS_HOST_OVERRIDE": "localhost"}
     done = run("java", f"-Duser.home={tmp_path}", "-cp", f"{tmp_path}/*", source / "WriteAndRead.java", f"{NAME}:latest", NAME, **how)
     assert done.stdout == "hello from one of 4\n", told(done)

@@ -15,7 +15,7 @@ from ordeal.kafka import codec, schema
 from ordeal.kafka.primitives import Malformed
 from ordeal.terminal import Terminal
 
-SERVED = 55  # APIs
+SERVED = 55  # the number of APIs
 
 
 def unexpected(result):

@@ -1,4 +1,4 @@
-"""Replicas move and consumers read in their racks on Apache Kafka too."""
+"""Tests reassignments and follower reads on Apache Kafka."""
 
 import json
 import sys
@@ -16,10 +16,10 @@ from ordeal.terminal import Terminal
 
 
 @pytest.mark.long
-def test_moves_and_reads_from_followers_lose_nothing_on_kafka(tmp_path):
-    """With the Java client: librdkafka now and then does lose writes there (docs/broker/reassignment.md)."""
-    words = ("--target", "kafka", "--client", "java", "--plan", "moves", "--time", "30s", "--rate", "500", "--seed", "3")
-    done = ordeal(tmp_path, "run", *words, timeout_s=900)
+def test_reassignments_and_follower_reads_lose_nothing_on_kafka(tmp_path):
+    """Uses the Java client, because librdkafka occasionally does lose writes here (docs/broker/reassignment.md)."""
+    arguments = ("--target", "kafka", "--client", "java", "--plan", "moves", "--time", "30s", "--rate", "500", "--seed", "3")
+    done = ordeal(tmp_path, "run", *arguments, timeout_s=900)
     assert done.returncode == 0, told(done)
     assert placed.moved_safely(tmp_path), told(done)
 
@@ -27,28 +27,28 @@ def test_moves_and_reads_from_followers_lose_nothing_on_kafka(tmp_path):
 @pytest.mark.long
 def test_balance_evens_out_a_kafka_cluster_and_empties_a_broker(tmp_path):
     with Started("kafka", 3, {}, tmp_path / "cluster", Terminal()) as kafka:
-        asked = Cluster(list(kafka.brokers.values()), kafka.dialer.dial)
-        until(lambda: len(asked.layout().racks) == 3, 90, "all brokers serve")
+        admin = Cluster(list(kafka.brokers.values()), kafka.dialer.dial)
+        until(lambda: len(admin.layout().racks) == 3, 90, "all brokers serve")
         topic = {"Name": "t", "NumPartitions": -1, "ReplicationFactor": -1}
         topic["Assignments"] = [{"PartitionIndex": n, "BrokerIds": [1, 2]} for n in range(6)]
         call(kafka.brokers[1], "CreateTopics", 5, {"Topics": [topic], "timeoutMs": 30_000}, dial=kafka.dialer.dial)
-        until(lambda: len(asked.layout().replicas) == 6, 30, "the topic is known")
+        until(lambda: len(admin.layout().replicas) == 6, 30, "the topic is known")
 
-        def balance(name, *words):
-            argv = [sys.executable, "-m", "ordeal", "balance", "--bootstrap", kafka.target.bootstrap(), "--execute", *words]
+        def balance(name, *arguments):
+            argv = [sys.executable, "-m", "ordeal", "balance", "--bootstrap", kafka.target.bootstrap(), "--execute", *arguments]
             log, env = str(tmp_path / f"{name}.log"), {"PYTHONPATH": str(paths.ROOT / "scripts")}
             kafka.nemesis.call("spawn", id=name, kind="client", host="harness", argv=argv, env=env, stdout=log, stderr=log)
             assert kafka.nemesis.call("wait", 190, id=name, timeout_ms=180_000).get("code") == 0, (tmp_path / f"{name}.log").read_text()
 
         balance("even", "--throttle", "10M")
-        until(lambda: placed.spread(asked.layout()) == ({1: 4, 2: 4, 3: 4}, {1: 2, 2: 2, 3: 2}), 30, "replicas and leaders are even")
-        until(lambda: not asked.topics_with((execution.SOURCES, execution.NEWCOMERS)), 30, "the throttle is lifted")
+        until(lambda: placed.spread(admin.layout()) == ({1: 4, 2: 4, 3: 4}, {1: 2, 2: 2, 3: 2}), 30, "replicas and leaders are even")
+        until(lambda: not admin.topics_with((execution.SOURCES, execution.NEWCOMERS)), 30, "the throttle is lifted")
         balance("drain", "--drain", "1")
-        until(lambda: placed.spread(asked.layout()) == ({2: 6, 3: 6}, {2: 3, 3: 3}), 30, "broker 1 is empty")
+        until(lambda: placed.spread(admin.layout()) == ({2: 6, 3: 6}, {2: 3, 3: 3}), 30, "broker 1 is empty")
 
 
 @pytest.mark.long
-def test_the_benchmark_of_moves_measures_both_sides(tmp_path):
+def test_the_reassignment_benchmark_measures_both_brokers(tmp_path):
     done = ordeal(tmp_path, "bench", "moves", "--quick", "--preset", "dev", "--json", timeout_s=900)
     assert done.returncode == 0, told(done)
     rows = {row["key"]: row for row in json.loads(done.stdout.strip().splitlines()[-1])["figures"]["rows"]}

@@ -1,4 +1,4 @@
-"""With every client, each guarantee that a trial of Apache Kafka reports as held can fail."""
+"""With every client, each guarantee that a trial of Apache Kafka reports as upheld can fail."""
 
 import planted
 import pytest

@@ -1,4 +1,4 @@
-"""Minimal Debian systems, made of Debian's packages once, and commands in a throwaway copy of one, without network."""
+"""Builds minimal Debian systems once, and runs commands in a disposable copy of one without a network."""
 
 import hashlib
 import os
@@ -14,8 +14,8 @@ from ordeal import paths
 from ordeal.locks import locked
 
 PYTHONS = {"bookworm": "3.11", "trixie": "3.13"}
-OLDEST = "bookworm" if platform.libc_ver()[1] <= "2.36" else "trixie"  # that a wheel made here serves
-# pivot_root, since nobody gets a user namespace in a chroot.
+OLDEST = "bookworm" if platform.libc_ver()[1] <= "2.36" else "trixie"  # the oldest release that can run a wheel built here
+# This uses pivot_root, because a process in a chroot cannot create a user namespace.
 ENTER = """set -e; root=$1; shift
 mount --bind "$root" "$root"; mount -t proc proc "$root/proc"; mount --rbind /dev "$root/dev"; ip link set lo up
 cd "$root"; pivot_root . mnt; umount -l /mnt; exec "$@"
@@ -25,20 +25,20 @@ cd "$root"; pivot_root . mnt; umount -l /mnt; exec "$@"
 def made(suite: str, *options: str) -> Path:
     if os.geteuid() != 0:
         pytest.skip("only root can unpack a system")
-    folder = paths.cache_dir() / "systems" / f"{suite}-{hashlib.sha256(repr(options).encode()).hexdigest()[:8]}"
-    with locked(folder):
-        if not (folder / "root").is_dir():
-            shutil.rmtree(folder / "new", ignore_errors=True)
-            subprocess.run(["unshare", "-m", "mmdebstrap", *options, suite, folder / "new"], check=True, stdin=subprocess.DEVNULL)
-            (folder / "new").rename(folder / "root")
-    return folder / "root"
+    directory = paths.cache_dir() / "systems" / f"{suite}-{hashlib.sha256(repr(options).encode()).hexdigest()[:8]}"
+    with locked(directory):
+        if not (directory / "root").is_dir():
+            shutil.rmtree(directory / "new", ignore_errors=True)
+            subprocess.run(["unshare", "-m", "mmdebstrap", *options, suite, directory / "new"], check=True, stdin=subprocess.DEVNULL)
+            (directory / "new").rename(directory / "root")
+    return directory / "root"
 
 
 class System:
-    """Has one package more than the least Debian, and in /wheels the wheel with what it depends on."""
+    """A minimal Debian system with one additional package. /wheels contains the wheel and its dependencies."""
 
-    def __init__(self, folder: Path, wheel: Path, suite: str = OLDEST, package: str = "python3-venv"):
-        self.root, self.wheel = folder / "root", f"/wheels/{wheel.name}"
+    def __init__(self, directory: Path, wheel: Path, suite: str = OLDEST, package: str = "python3-venv"):
+        self.root, self.wheel = directory / "root", f"/wheels/{wheel.name}"
         subprocess.run(["cp", "-a", made(suite, "--variant=minbase", f"--include={package}"), self.root], check=True)
         download = [
             "download",
@@ -54,7 +54,7 @@ class System:
         subprocess.run([sys.executable, "-m", "pip", *download], check=True)
 
     def run(self, script: str, code: int = 0, user: int = 0, **variables: str) -> str:
-        """What it printed."""
+        """Runs the script and returns its output."""
         environment = {"PATH": "/usr/local/bin:/usr/bin:/usr/sbin", "HOME": "/tmp", "PIP_NO_INDEX": "1", "PIP_FIND_LINKS": "/wheels"}
         become = ["setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups"]
         command = ["unshare", "-mnp", "--kill-child", "sh", "-c", ENTER, "sh", self.root, *become, "bash", "-ec", f"{script}\nexit"]

@@ -31,42 +31,42 @@ def elsewhere(monkeypatch, tmp_path):
     monkeypatch.chdir(tmp_path)
 
 
-def test_a_trial_with_another_librdkafka_is_held_read_and_judged_again(tmp_path):
+def test_a_trial_with_another_librdkafka_is_run_read_and_checked_again(tmp_path):
     library = shutil.copy(CURRENT, tmp_path / "my build.so")
-    held = ordeal.run(time="1s", plan="none", acks=1, idempotence=False, librdkafka=library.name, set={"log.segment.bytes": 65536})
-    assert held and held == ordeal.read() and held.properties["lost-write"].count == 0 and str(library) in held.report.read_text()
-    trial = json.loads((held.folder / "trial.json").read_text())
+    result = ordeal.run(time="1s", plan="none", acks=1, idempotence=False, librdkafka=library.name, set={"log.segment.bytes": 65536})
+    assert result and result == ordeal.read() and result.properties["lost-write"].count == 0 and str(library) in result.report.read_text()
+    trial = json.loads((result.folder / "trial.json").read_text())
     assert trial["versions"]["client librdkafka"] == confluent_kafka.libversion()[0] and trial["config"]["log.segment.bytes"] == "65536"
-    again = ordeal.check(held.folder, promise="durable")
+    again = ordeal.check(result.folder, promise="durable")
     assert not again and again.outcome == "fail"
 
 
 @pytest.mark.parametrize(
-    ("content", "says"),
+    ("content", "message"),
     [(None, "no such file"), ("text", "ELF|too short"), ("zlib", "undefined symbol: rd_kafka"), ("foreign", "another CPU architecture")],
 )
-def test_what_is_no_librdkafka_is_refused_before_anything_starts(tmp_path, content, says):
+def test_a_file_that_is_not_librdkafka_is_rejected_before_anything_starts(tmp_path, content, message):
     zlib = next(Path("/usr/lib").glob("*-linux-gnu/libz.so.1")).read_bytes()
     if content:
         (tmp_path / "it.so").write_bytes({"text": b"hello", "zlib": zlib, "foreign": zlib[:18] + b"\x15\0" + zlib[20:]}[content])
-    with pytest.raises(ordeal.OrdealError, match=says) as refused:
+    with pytest.raises(ordeal.OrdealError, match=message) as refused:
         ordeal.run(librdkafka="it.so")
     assert refused.value.code == 64 and not (tmp_path / "runs").exists()
 
 
 @pytest.mark.parametrize(("name", "model"), [("register-stale.jsonl", "register"), ("transactions.edn", "list-append")])
-def test_any_history_is_judged(name, model):
+def test_any_history_is_checked(name, model):
     verdict = ordeal.check(ROOT / "docs" / "examples" / name, model=model)
     assert verdict.outcome == "fail" and verdict.sentence and verdict.report is None
 
 
-def test_worlds():
-    assert [(world.seed, bool(world)) for world in ordeal.sim(8, 7, small=True)] == [(7, True), (8, True)]
-    (world,) = ordeal.sim(scenario="repl.truncate_to_hw", mutate=["repl.truncate_to_hw"])
-    assert not world and ordeal.read(world.folder).outcome == "fail"
+def test_simulations():
+    assert [(simulation.seed, bool(simulation)) for simulation in ordeal.sim(8, 7, small=True)] == [(7, True), (8, True)]
+    (simulation,) = ordeal.sim(scenario="repl.truncate_to_hw", mutate=["repl.truncate_to_hw"])
+    assert not simulation and ordeal.read(simulation.folder).outcome == "fail"
 
 
-def test_what_is_no_verdict_is_raised(tmp_path):
+def test_a_result_without_a_verdict_raises(tmp_path):
     with pytest.raises(ordeal.OrdealError, match="did you mean --seed"):
         ordeal.run(sede=1)
     (tmp_path / "cut.edn").write_text("{:type :invoke")
@@ -79,7 +79,7 @@ def test_what_is_no_verdict_is_raised(tmp_path):
 
 @pytest.mark.long
 @pytest.mark.parametrize("call", ["send_offsets_to_transaction", "commit_transaction"])
-def test_a_call_that_never_returns_costs_a_worker_and_not_the_verdict(call):
+def test_a_call_that_never_returns_blocks_a_worker_but_not_the_verdict(call):
     command = [
         "clang-19",
         "-shared",
@@ -93,5 +93,5 @@ def test_a_call_that_never_returns_costs_a_worker_and_not_the_verdict(call):
         "-",
     ]
     subprocess.run(command, input=HANGING, text=True, check=True)
-    held = ordeal.run(time="10s", plan="none", workload="eos", librdkafka="patched.so")
-    assert held and any(b"_STUCK" in file.read_bytes() for file in held.folder.glob("history/*"))
+    result = ordeal.run(time="10s", plan="none", workload="eos", librdkafka="patched.so")
+    assert result and any(b"_STUCK" in file.read_bytes() for file in result.folder.glob("history/*"))

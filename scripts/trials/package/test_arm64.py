@@ -1,4 +1,4 @@
-"""What touches bytes, cross-built for arm64 and run under user-mode emulation."""
+"""Cross-builds the code that handles binary formats for arm64, and runs its tests under user-mode emulation."""
 
 import os
 import platform
@@ -21,7 +21,7 @@ def sysroot():
         if link.is_symlink() and (to := link.readlink()).is_absolute():
             link.unlink()
             link.symlink_to(os.path.relpath(root / to.relative_to("/"), link.parent))
-    for file in root.glob("usr/lib/*/cmake/*/*.cmake"):  # some name their files by whole paths
+    for file in root.glob("usr/lib/*/cmake/*/*.cmake"):  # some refer to their files by absolute paths
         if '"/usr' in (text := file.read_text()):
             file.write_text(text.replace('"/usr', '"${CMAKE_SYSROOT}/usr'))
     if not (root / "lib").exists():

@@ -88,7 +88,7 @@ def test_the_image_has_the_licences_of_the_system(tmp_path, wheel):
 
 
 @pytest.mark.long
-def test_the_image_of_the_broker_alone_has_them_too_or_is_not_made(tmp_path):
+def test_the_broker_image_has_the_licences_too_or_is_not_built(tmp_path):
     command, broker = (
         [ROOT / "compose" / "make-base.sh", "--broker-only", tmp_path],
         {"ORDEAL_BIN": str(paths.binary("ordeal-broker").parent)},

@@ -24,9 +24,9 @@ def built(monkeypatch, tmp_path):
 
 
 @contextlib.contextmanager
-def started(*words):
-    words = command("broker", "--port", "0", "--json", *words)
-    with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=environment(Path())) as child:
+def started(*arguments):
+    arguments = command("broker", "--port", "0", "--json", *arguments)
+    with subprocess.Popen(arguments, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=environment(Path())) as child:
         try:
             yield child, json.loads(child.stdout.readline())
         finally:
@@ -67,7 +67,7 @@ def test_groups_and_transactions_under_an_advertised_name(how, name):
 
 
 @pytest.mark.parametrize("nodes", [1, 3])
-def test_data_are_served_again_and_by_one_at_a_time(tmp_path, nodes):
+def test_data_is_served_again_and_by_one_broker_at_a_time(tmp_path, nodes):
     data = tmp_path / "Daten \\ ä"
     for records in (2, 4):
         with Broker(nodes, data=data, topics={"t": 1}) as broker:
@@ -89,7 +89,7 @@ def test_a_port_in_use(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("word", "says"),
+    ("argument", "message"),
     [
         ("--set=num.partition=3", "num.partitions"),
         ("--set=log.dirs=/x", "--data"),
@@ -102,15 +102,15 @@ def test_a_port_in_use(tmp_path):
         ("--advertise=a:b", "NAME:PORT"),
     ],
 )
-def test_bad_usage_leaves_nothing(tmp_path, word, says):
-    done = ordeal(tmp_path, "broker", "--port=0", word)
-    assert done.returncode == 64 and says in done.stderr and not done.stdout, told(done)
+def test_bad_usage_leaves_nothing(tmp_path, argument, message):
+    done = ordeal(tmp_path, "broker", "--port=0", argument)
+    assert done.returncode == 64 and message in done.stderr and not done.stdout, told(done)
     assert not processes_of(tmp_path) and not list(tmp_path.iterdir())
 
 
 @pytest.mark.parametrize(
-    ("listeners", "says"), [("SSL://:9092", "does not support TLS"), ("PLAINTEXT://:9092,TC-0://kafka:19092", "2 client listeners")]
+    ("listeners", "message"), [("SSL://:9092", "does not support TLS"), ("PLAINTEXT://:9092,TC-0://kafka:19092", "2 client listeners")]
 )
-def test_the_image_refuses_listeners_that_it_cannot_have(listeners, says):
-    with pytest.raises(OrdealError, match=says):
+def test_the_image_rejects_unsupported_listeners(listeners, message):
+    with pytest.raises(OrdealError, match=message):
         broker_of({"KAFKA_LISTENERS": listeners})

@@ -1,4 +1,4 @@
-"""The wheel on systems that never saw the source, a compiler, or a library that the programs need."""
+"""Tests the wheel on systems without the source, a compiler, or the libraries that the programs need."""
 
 import json
 import shutil
@@ -14,7 +14,7 @@ from harness import ROOT
 from systems import OLDEST, PYTHONS, System
 
 pytestmark = pytest.mark.slow
-VENV, WORK, NOBODY = "/opt/Prüf stand", "/tmp/meine Läufe", 65534
+VENV, WORK, UNPRIVILEGED_UID = "/opt/Prüf stand", "/tmp/meine Läufe", 65534
 USERS_TESTS = """
 import ordeal, pytest, reports
 
@@ -41,13 +41,13 @@ def system(request, wheel, tmp_path_factory):
 
 
 def as_user(system, script, code=0):
-    return system.run(f"cd '{WORK}'; {script}", code, NOBODY)
+    return system.run(f"cd '{WORK}'; {script}", code, UNPRIVILEGED_UID)
 
 
-def test_a_trial_runs_with_a_current_client_and_is_judged_again(system):
+def test_a_trial_runs_with_a_current_client_and_is_checked_again(system):
     (system.root / "plan.yaml").write_text("steps: [{when: 1s, do: net.partition, on: leader(t/0), hold: 1s, required: true}]")
-    said = as_user(system, "ordeal doctor; ordeal run --yes --time 3s --plan /plan.yaml; ordeal check latest")
-    assert "again  ordeal replay" in said and "./ordeal" not in said
+    output = as_user(system, "ordeal doctor; ordeal run --yes --time 3s --plan /plan.yaml; ordeal check latest")
+    assert "again  ordeal replay" in output and "./ordeal" not in output
     run = system.root / WORK[1:] / "runs" / "latest"
     trial = json.loads((run / "trial.json").read_text())
     assert trial["versions"]["client librdkafka"] == confluent_kafka.libversion()[0]
@@ -57,7 +57,7 @@ def test_a_trial_runs_with_a_current_client_and_is_judged_again(system):
     )
 
 
-def test_worlds_known_bugs_and_foreign_histories(system):
+def test_simulations_known_bugs_and_foreign_histories(system):
     assert "1 passed" in as_user(system, "ORDEAL_RUNS='wo anders' ordeal sim 7 --small; ls 'wo anders'/*/sim.html")
     assert "caught" in as_user(system, "ordeal corpus --bug A1")
     assert "FAIL" in as_user(system, f"ordeal check '{VENV}'/lib/*/*/ordeal/_home/docs/examples/register-stale.jsonl --model register", 1)
@@ -70,7 +70,7 @@ def test_the_broker_serves(system):
 
 
 @pytest.mark.parametrize(
-    ("script", "code", "says"),
+    ("script", "code", "message"),
     [
         ("cd /usr; ordeal run", 3, "ORDEAL_RUNS"),
         ("ordeal broker --data /usr/data", 3, "give a writable directory"),
@@ -78,12 +78,12 @@ def test_the_broker_serves(system):
         ("ordeal test", 64, "in a clone"),
         ("ordeal corpus --record", 64, "in a clone"),
         ("ordeal run --client python", 3, "pipx inject"),
-        ("unshare -U ordeal run", 3, "run as root"),  # whoever has no id in his namespace may make no other
+        ("unshare -U ordeal run", 3, "run as root"),  # a user without a mapped id cannot create another namespace
     ],
 )
-def test_what_cannot_work_says_what_to_do(system, script, code, says):
-    said = as_user(system, script, code)
-    assert says in said and len(said.splitlines()) <= 2, said
+def test_an_unusable_setup_gets_advice(system, script, code, message):
+    output = as_user(system, script, code)
+    assert message in output and len(output.splitlines()) <= 2, output
 
 
 @pytest.mark.long
@@ -91,8 +91,8 @@ def test_the_fixtures_serve_a_teams_own_tests(system):
     (system.root / WORK[1:] / "test_mine.py").write_text(USERS_TESTS)
     (system.root / WORK[1:] / "reports.py").write_text("MINE = True")
     system.run(f"'{VENV}/bin/pip' install pytest")
-    said = as_user(system, f"'{VENV}/bin/pytest' --strict-markers test_mine.py", 1)
-    assert "1 failed, 2 passed" in said and "test_fails" in said and "report.html" in said, said
+    output = as_user(system, f"'{VENV}/bin/pytest' --strict-markers test_mine.py", 1)
+    assert "1 failed, 2 passed" in output and "test_fails" in output and "report.html" in output, output
 
 
 @pytest.mark.long
@@ -102,7 +102,9 @@ def test_the_fixtures_serve_a_teams_own_tests(system):
 def test_pipx_and_uv_install_it(wheel, tmp_path, package, install):
     system = System(tmp_path, wheel, package=package)
     shutil.copy(Path(sys.executable).with_name("uv"), system.root)
-    assert "PASS" in system.run(f"cd; {install} {system.wheel}; .local/bin/ordeal run --time 1s --plan none --workload log", user=NOBODY)
+    assert "PASS" in system.run(
+        f"cd; {install} {system.wheel}; .local/bin/ordeal run --time 1s --plan none --workload log", user=UNPRIVILEGED_UID
+    )
 
 
 @pytest.mark.long
@@ -124,8 +126,8 @@ def test_a_build_from_source_names_the_missing_packages(wheel, tmp_path):
         check=True,
     )
     shutil.copytree(ROOT, system.root / "clone", ignore=shutil.ignore_patterns(".*", "build", "runs", "dist"))
-    said = system.run("python3 -m venv /venv; /venv/bin/pip install /clone", 1, CI="true")
-    assert "apt-get install -y --no-install-recommends clang-19" in said
+    output = system.run("python3 -m venv /venv; /venv/bin/pip install /clone", 1, CI="true")
+    assert "apt-get install -y --no-install-recommends clang-19" in output
 
 
 def build_needs():
@@ -136,11 +138,11 @@ def test_pip_and_the_launcher_build_with_the_same_tools():
     assert build_needs() == (ROOT / "scripts" / "ordeal" / "requirements-package.txt").read_text().splitlines()[1:]
 
 
-def test_it_takes_one_name(wheel):
+def test_the_wheel_installs_one_top_level_name(wheel):
     assert {name.partition("/")[0] for name in zipfile.ZipFile(wheel).namelist() if "dist-info" not in name} == {"ordeal"}
 
 
-def test_it_has_the_licences_of_all_that_it_ships(wheel):
+def test_the_wheel_has_the_licences_of_all_that_it_ships(wheel):
     home = zipfile.Path(wheel, "ordeal/_home/")
     index = (home / "licenses" / "README.txt").read_text()
     assert not [file.name for file in (home / "lib").iterdir() if file.name not in index]

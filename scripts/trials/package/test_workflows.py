@@ -1,4 +1,4 @@
-"""The steps of the example pipelines, against a wheel built here. What their services do (checkout, artifacts) is left out."""
+"""Runs the steps of the example pipelines against a wheel built here. Steps of the CI service (checkout, artifacts) are skipped."""
 
 import json
 import re
@@ -10,7 +10,7 @@ from harness import ROOT
 from systems import System
 
 RUNNER = {"RUNNER_TEMP": "/tmp", "GITHUB_PATH": "/path", "GITHUB_STEP_SUMMARY": "/summary", "GITHUB_OUTPUT": "/output"}
-# GitHub's side of the comment step: pages of thirty comments.
+# A fake of GitHub's API for the comment step. It returns pages of thirty comments.
 GITHUB = """
 const all = JSON.parse(process.argv[1]), say = (what) => async (asked) => console.log(what, asked.comment_id ?? asked.issue_number);
 const context = { serverUrl: "", repo: { owner: "o", repo: "r" }, runId: 1, issue: { number: 7 } };

@@ -1,7 +1,7 @@
-"""A folder under another name, whose disk stands still on command: whatever touches a path with PART in it waits while the file CONTROL
-is there.
+"""Mounts a directory under another name and stalls its disk on demand: any access to a path that contains PART blocks while the
+file CONTROL exists.
 
-Usage: python stalling_files.py FOLDER MOUNT CONTROL PART   (until it is unmounted)
+Usage: python stalling_files.py DIRECTORY MOUNT CONTROL PART   (runs until it is unmounted)
 """
 
 import errno
@@ -17,18 +17,18 @@ PAUSE_S = 0.01
 class StallingFiles(mfusepy.Operations):
     use_ns = True
 
-    def __init__(self, folder: str, control: str, part: str):
-        self._folder, self._control, self._part = folder, control, part
+    def __init__(self, directory: str, control: str, part: str):
+        self._directory, self._control, self._part = directory, control, part
 
     def _at(self, path: str) -> str:
         if self._part in path:
             while os.path.exists(self._control):
                 time.sleep(PAUSE_S)
-        return self._folder + path
+        return self._directory + path
 
     def getattr(self, path, fh=None):
-        # Names are looked up all the time, also by those who only list the folder above: that waits for no disk.
-        facts = os.lstat(self._folder + path)
+        # Lookups never stall. They happen constantly, even when only the parent directory is listed, and would not wait for a disk.
+        facts = os.lstat(self._directory + path)
         return {key: getattr(facts, key) for key in ("st_mode", "st_nlink", "st_size", "st_uid", "st_gid", "st_blocks")} | {
             "st_atime": facts.st_atime_ns,
             "st_mtime": facts.st_mtime_ns,
@@ -39,7 +39,7 @@ class StallingFiles(mfusepy.Operations):
         return [".", "..", *os.listdir(self._at(path))]
 
     def statfs(self, path):
-        facts = os.statvfs(self._folder)
+        facts = os.statvfs(self._directory)
         return {key: getattr(facts, key) for key in ("f_bavail", "f_bfree", "f_blocks", "f_bsize", "f_frsize", "f_namemax")}
 
     def open(self, path, flags):
@@ -91,10 +91,10 @@ class StallingFiles(mfusepy.Operations):
         os.rename(self._at(old), self._at(new))
 
     def chmod(self, path, mode):
-        os.chmod(self._folder + path, mode)
+        os.chmod(self._directory + path, mode)
 
     def utimens(self, path, times=None):
-        os.utime(self._folder + path, ns=times)
+        os.utime(self._directory + path, ns=times)
 
 
 if __name__ == "__main__":

@@ -149,19 +149,21 @@ def test_a_shared_transactional_id_is_named_and_exits_are_counted(tmp_path):
 
 
 def test_a_service_a_built_in_address_and_a_template_reach_the_application(tmp_path):
-    asked = []
+    requested = []
 
     class Service(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
-            asked.append(self.path)
+            requested.append(self.path)
             self.send_response(204)
             self.end_headers()
 
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Service)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     (tmp_path / "my.conf").write_text("http://{service_prices}/{instance}")
-    ask = '__import__("urllib.request").request.urlopen(open(os.environ["ORDEAL_CONFIG"]).read()).close()\n    producer.flush()'
-    command = apps.changed(tmp_path, "loop.py", ('os.environ["ORDEAL_BOOTSTRAP_SERVERS"]', '"localhost:9092"'), ("producer.flush()", ask))
+    request = '__import__("urllib.request").request.urlopen(open(os.environ["ORDEAL_CONFIG"]).read()).close()\n    producer.flush()'
+    command = apps.changed(
+        tmp_path, "loop.py", ('os.environ["ORDEAL_BOOTSTRAP_SERVERS"]', '"localhost:9092"'), ("producer.flush()", request)
+    )
     declared = {"services": {"prices": f"localhost:{server.server_port}"}, "bootstrap": "localhost:9092", "config": "my.conf"}
     steps = [
         {
@@ -178,7 +180,7 @@ def test_a_service_a_built_in_address_and_a_template_reach_the_application(tmp_p
         apps.passes(tmp_path, command, "at-least-once", steps=steps, time="4s", env={"no_proxy": "*"}, **declared)
     finally:
         server.shutdown()
-    assert set(asked) == {"/1", "/2"}
+    assert set(requested) == {"/1", "/2"}
 
 
 @pytest.mark.parametrize(

@@ -18,7 +18,7 @@ ON_THREE = [[1, 2, 3], [2, 3, 1], [3, 1, 2], [1, 3, 2]]
 
 @pytest.fixture
 def grown(tmp_path, request):
-    """Four brokers, of which the last has nothing."""
+    """Starts four brokers, of which the last has no replicas."""
     cluster = Cluster(tmp_path / "cluster", 4, getattr(request, "param", {}), voters=3).start()
     placed.create(cluster, "t", ON_THREE)
     placed.write(cluster, "t", VALUES, 4)
@@ -27,7 +27,7 @@ def grown(tmp_path, request):
 
 
 def spread(cluster):
-    return placed.spread(placed.asked(cluster).layout())
+    return placed.spread(placed.admin_client(cluster).layout())
 
 
 EVEN = dict.fromkeys((1, 2, 3, 4), 3), dict.fromkeys((1, 2, 3, 4), 1)
@@ -41,9 +41,9 @@ def test_a_new_broker_gets_its_share_and_is_emptied_again(grown, tmp_path):
     assert placed.replicas(grown, "t") == ON_THREE
 
     stopped = start(tmp_path, *balance, "--execute", "--throttle", "1k")
-    until(lambda: placed.asked(grown).moving(), 30, "the moves have begun")
+    until(lambda: placed.admin_client(grown).moving(), 30, "the reassignments have begun")
     assert "run the same command again to wait for them" in kill(stopped, signal.SIGINT)
-    assert placed.asked(grown).moving()
+    assert placed.admin_client(grown).moving()
     done = ordeal(tmp_path, *balance, "--execute", "--throttle", "100M")
     assert done.returncode == 0, told(done)
     until(lambda: spread(grown) == EVEN, 10, "replicas and leaders are even")
@@ -56,21 +56,21 @@ def test_a_new_broker_gets_its_share_and_is_emptied_again(grown, tmp_path):
 
 
 @pytest.mark.long
-def test_a_throttle_is_lifted_although_its_moves_ended_after_an_interrupt(grown, tmp_path):
-    asked, balance = placed.asked(grown), ("balance", "--bootstrap", grown.bootstrap, "--execute", "--throttle", "1k")
+def test_a_throttle_is_lifted_although_its_reassignments_ended_after_an_interrupt(grown, tmp_path):
+    admin, balance = placed.admin_client(grown), ("balance", "--bootstrap", grown.bootstrap, "--execute", "--throttle", "1k")
     stopped = start(tmp_path, *balance)
-    until(asked.moving, 30, "the moves have begun")
+    until(admin.moving, 30, "the reassignments have begun")
     kill(stopped, signal.SIGINT)
-    limit_rates(asked, 10**8)
+    limit_rates(admin, 10**8)
     until(lambda: spread(grown)[0] == EVEN[0], 30, "the moves are over")
-    assert asked.topics_with((SOURCES, NEWCOMERS)) == {"t"}
+    assert admin.topics_with((SOURCES, NEWCOMERS)) == {"t"}
     done = ordeal(tmp_path, *balance)
     assert done.returncode == 0, told(done)
-    until(lambda: not asked.topics_with((SOURCES, NEWCOMERS)), 10, "the throttle is lifted")
+    until(lambda: not admin.topics_with((SOURCES, NEWCOMERS)), 10, "the throttle is lifted")
 
 
-def test_what_cannot_be_done_is_said_and_changes_nothing(grown, tmp_path):
-    for words, code, said in (
+def test_an_impossible_request_is_reported_and_changes_nothing(grown, tmp_path):
+    for arguments, code, message in (
         (("--drain", "9"), 64, "--drain 9: there is no such broker; the brokers are 1, 2, 3, 4"),
         (("--drain", "3", "--drain", "4", "--execute"), 64, "t-0 has 3 replicas, and 2 brokers would be left"),
         (("--topic", "tt"), 64, "there is no such topic; did you mean t?"),
@@ -78,15 +78,15 @@ def test_what_cannot_be_done_is_said_and_changes_nothing(grown, tmp_path):
         (("--unregister",), 64, "--unregister needs --execute"),
         (("--bootstrap", "127.0.0.1:1"), 3, "no broker responds on port 1"),
     ):
-        done = ordeal(tmp_path, "balance", "--bootstrap", grown.bootstrap, *words)
-        assert done.returncode == code and said in done.stderr, told(done)
+        done = ordeal(tmp_path, "balance", "--bootstrap", grown.bootstrap, *arguments)
+        assert done.returncode == code and message in done.stderr, told(done)
     assert placed.replicas(grown, "t") == ON_THREE
 
 
 @pytest.mark.long
-def test_a_dead_broker_is_given_up_only_by_name(grown, tmp_path):
+def test_a_dead_broker_is_removed_only_if_it_is_named(grown, tmp_path):
     grown.kill_node(3)
-    until(lambda: 3 not in placed.asked(grown).layout().racks, 30, "broker 3 is fenced")
+    until(lambda: 3 not in placed.admin_client(grown).layout().racks, 30, "broker 3 is fenced")
     balance = ("balance", "--bootstrap", grown.bootstrap, "--execute")
     assert "broker 3 has replicas but is not running" in ordeal(tmp_path, *balance).stderr
     done = ordeal(tmp_path, *balance, "--drain", "3", "--unregister")
@@ -97,21 +97,21 @@ def test_a_dead_broker_is_given_up_only_by_name(grown, tmp_path):
 @pytest.mark.parametrize("grown", [{"ordeal.auto.balance.interval.ms": 100}], indirect=True)
 def test_the_broker_balances_by_itself_and_empties_one_that_is_cordoned(grown):
     until(lambda: spread(grown) == EVEN, 30, "replicas and leaders are even")
-    asked = placed.asked(grown)
-    asked.layout()
-    asked.change(BROKER, "2", {"cordoned.log.dirs": "*"})
+    admin = placed.admin_client(grown)
+    admin.layout()
+    admin.change(BROKER, "2", {"cordoned.log.dirs": "*"})
     until(lambda: spread(grown)[0] == {1: 4, 3: 4, 4: 4}, 30, "broker 2 is empty")
     assert sorted(placed.read(grown, "t", 4)) == VALUES
 
 
-@pytest.mark.parametrize("side", ["leader", pytest.param("follower", marks=pytest.mark.long)])
-def test_a_throttle_holds_a_move_to_its_rate(grown, side):
-    asked = placed.asked(grown)
-    for broker in asked.layout().racks:
-        asked.change(BROKER, str(broker), {f"{side}.replication.throttled.rate": "1000000"})
-    asked.change(TOPIC, "t", {f"{side}.replication.throttled.replicas": "*"})
+@pytest.mark.parametrize("role", ["leader", pytest.param("follower", marks=pytest.mark.long)])
+def test_a_throttle_limits_the_rate_of_a_reassignment(grown, role):
+    admin = placed.admin_client(grown)
+    for broker in admin.layout().racks:
+        admin.change(BROKER, str(broker), {f"{role}.replication.throttled.rate": "1000000"})
+    admin.change(TOPIC, "t", {f"{role}.replication.throttled.replicas": "*"})
     placed.write(grown, "t", VALUES)  # 5 MB in partition 0 now
     began = time.monotonic()
-    asked.move({("t", 0): [1, 2, 4]})
-    until(lambda: not asked.moving(), 60, "the move is over")
-    assert time.monotonic() - began > 3  # a lower bound, which no busy machine breaks
+    admin.move({("t", 0): [1, 2, 4]})
+    until(lambda: not admin.moving(), 60, "the reassignment is complete")
+    assert time.monotonic() - began > 3  # a lower bound, so a busy machine cannot fail it

@@ -1,4 +1,4 @@
-"""Trials in which replicas move and consumers read in their racks."""
+"""Runs trials with reassignments and follower reads."""
 
 import placed
 import pytest
@@ -7,7 +7,7 @@ from harness import ordeal, told
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "words",
+    "arguments",
     [
         ("--time", "10s"),
         pytest.param(("--time", "20s", "--workload", "log", "--client", "java", "--rate", "1000"), marks=pytest.mark.long),
@@ -15,14 +15,14 @@ from harness import ordeal, told
     ],
     ids=" ".join,
 )
-def test_moves_and_reads_from_followers_lose_nothing(tmp_path, words):
-    done = ordeal(tmp_path, "run", "--plan", "moves", "--seed", "3", *words)
+def test_reassignments_and_follower_reads_lose_nothing(tmp_path, arguments):
+    done = ordeal(tmp_path, "run", "--plan", "moves", "--seed", "3", *arguments)
     assert done.returncode == 0, told(done)
-    assert (placed.moved_safely if "log" in words else placed.moved)(tmp_path), told(done)
+    assert (placed.moved_safely if "log" in arguments else placed.moved)(tmp_path), told(done)
     assert any("partition.reader_sent" in trace.read_text() for trace in (tmp_path / "latest").glob("nodes/*/trace.jsonl"))
 
 
 @pytest.mark.long
-def test_a_move_that_gives_up_a_replica_in_sync_is_named(tmp_path):
+def test_a_reassignment_that_drops_an_in_sync_replica_is_reported(tmp_path):
     done = ordeal(tmp_path, "run", "--scenario", "move.ends_without_target", "--mutate", "move.ends_without_target")
     assert done.returncode == 1 and "unsafe-move" in done.stdout, told(done)

@@ -29,7 +29,7 @@ def shares(cluster):
 
 @pytest.fixture(scope="module")
 def released():
-    """Its broker, built from the history of this clone."""
+    """Builds the broker of the released commit from the history of this clone."""
     tree = paths.BUILD / f"released-{RELEASED}"
     if not (tree / "CMakeLists.txt").exists():
         archive = subprocess.run(["git", "archive", RELEASED], cwd=ROOT, capture_output=True)
@@ -38,8 +38,8 @@ def released():
         tree.mkdir(parents=True, exist_ok=True)
         subprocess.run(["tar", "-x", "-C", tree], input=archive.stdout, check=True)
     configure = ("--preset", "dev", "-DBUILD_TESTING=OFF", "-DCMAKE_CXX_FLAGS_RELWITHDEBINFO=-O0")  # the quickest to build
-    for words in (configure, ("--build", "build/dev", "-j2", "--target", "ordeal-broker")):
-        done = subprocess.run(["cmake", *words], cwd=tree, capture_output=True, text=True)
+    for arguments in (configure, ("--build", "build/dev", "-j2", "--target", "ordeal-broker")):
+        done = subprocess.run(["cmake", *arguments], cwd=tree, capture_output=True, text=True)
         assert done.returncode == 0, done.stdout + done.stderr
     return tree / "build" / "dev" / "bin" / "ordeal-broker"
 
@@ -77,12 +77,12 @@ def test_nothing_new_is_written_until_every_broker_is_new(released, tmp_path):
         writer.start()
         for node in (1, 2, 3):
             restart(node)
-        asked = placed.Asked([("127.0.0.1", cluster.client_ports[0])])
+        admin_client = placed.AdminCluster([("127.0.0.1", cluster.client_ports[0])])
         with pytest.raises(OrdealError, match=r"upgrade and start, or unregister: 4$"):
-            asked.move({("t", 0): [1, 2, 4]})
-        asked.layout()
+            admin_client.move({("t", 0): [1, 2, 4]})
+        admin_client.layout()
         with pytest.raises(OrdealError, match=r"upgrade and start, or unregister: 4$"):
-            asked.change(BROKER, "1", {"leader.replication.throttled.rate": "1"})
+            admin_client.change(BROKER, "1", {"leader.replication.throttled.rate": "1"})
         assert "once every broker has been upgraded" in joins(cluster)["ErrorMessage"]
         assert "once every broker has been upgraded" in shares(cluster)["ErrorMessage"]
         assert cluster.stop_node(4) == 0
@@ -92,7 +92,7 @@ def test_nothing_new_is_written_until_every_broker_is_new(released, tmp_path):
         cluster.start_node(4, released)
         until(lambda: starts(4) > before, 30, "the released broker reads what new ones wrote")
         restart(4)
-        asked.move({("t", 0): [4, 2, 3]})
+        admin_client.move({("t", 0): [4, 2, 3]})
         until(lambda: placed.holders(cluster, "t-0") == [2, 3, 4], 30, "the replica has moved")
         until(lambda: joins(cluster)["ErrorCode"] != UNSUPPORTED_VERSION, 30, "the consumer protocol is served")
         assert shares(cluster)["ErrorCode"] != UNSUPPORTED_VERSION

@@ -76,7 +76,7 @@ PLANTED = {
 
 
 @pytest.mark.parametrize("reason", PLANTED)
-def test_what_rules_out_a_pass_is_read_from_the_directory_every_time(run, reason):
+def test_reasons_against_a_pass_are_read_from_the_directory_every_time(run, reason):
     PLANTED[reason](run)
     for _ in range(2):
         assert writer.judge(run) == UNKNOWN

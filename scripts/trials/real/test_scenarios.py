@@ -1,22 +1,22 @@
-"""Scenarios on real processes: played as in a simulated world, or refused by name."""
+"""A scenario runs on real processes as it does in a simulation, or is rejected with the unsupported feature."""
 
 import json
 
 import pytest
 from harness import ROOT, events, ordeal, row, told, verdict
 
-EVERY_WORLD = str(ROOT / "scripts/trials/every_world.yaml")
+PORTABLE_SCENARIO = str(ROOT / "scripts/trials/every_world.yaml")
 
 
-def written(folder, text):
-    (folder / "mine.yaml").write_text(text)
-    return "--scenario", str(folder / "mine.yaml")
+def written(directory, text):
+    (directory / "mine.yaml").write_text(text)
+    return "--scenario", str(directory / "mine.yaml")
 
 
 @pytest.mark.parametrize("client", ["native", pytest.param("librdkafka", marks=pytest.mark.long)])
-def test_one_script_is_played_in_both_worlds(tmp_path, client):
-    for words in (["sim"], ["run", "--client", client]):
-        done = ordeal(tmp_path, *words, "--scenario", EVERY_WORLD)
+def test_one_script_runs_in_a_simulation_and_on_real_processes(tmp_path, client):
+    for arguments in (["sim"], ["run", "--client", client]):
+        done = ordeal(tmp_path, *arguments, "--scenario", PORTABLE_SCENARIO)
         assert done.returncode == 0, told(done)
     healed = [one["kind"] for one in events(tmp_path) if one["event"] == "fault.heal" and one["verified"]]
     assert healed == ["net.message", "net.partition", "net.partition", "proc.kill", "net.reset"]
@@ -31,7 +31,7 @@ def test_a_plan_waits_for_conditions(tmp_path):
     assert acted.index(("fault.heal", "cut")) < acted.index(("fault.begin", "pause"))
 
 
-def test_a_known_bug_shows_by_its_script(tmp_path):
+def test_a_known_bug_is_reproduced_by_its_script(tmp_path):
     done = ordeal(tmp_path, "corpus", "--real", "--bug", "fetch.lso_inclusive", "--json")
     real = json.loads(done.stdout)["real"]
     assert real["caught"] and "--scenario fetch.lso_inclusive" in real["again"], told(done)
@@ -44,16 +44,16 @@ def test_a_known_bug_shows_by_its_script(tmp_path):
         pytest.param("{run: 1h}", ["--time", "2s"], "the script had not finished", marks=pytest.mark.long),
     ],
 )
-def test_a_script_that_does_not_end_is_unknown_also_when_judged_or_played_again(tmp_path, step, more, why):
+def test_a_script_that_does_not_end_is_unknown_also_when_checked_or_replayed(tmp_path, step, more, why):
     scenario = written(tmp_path, f"script: [run: 1s, {{pause: n1}}, {step}]")
-    for words in (["run", *scenario, *more], ["check", "latest"], ["replay", "latest"]):
-        done = ordeal(tmp_path, *words)
+    for arguments in (["run", *scenario, *more], ["check", "latest"], ["replay", "latest"]):
+        done = ordeal(tmp_path, *arguments)
         assert done.returncode == 2 and why in verdict(tmp_path)["sentence"], told(done)
         (tmp_path / "mine.yaml").unlink(missing_ok=True)
 
 
 @pytest.mark.parametrize(
-    ("text", "more", "code", "said"),
+    ("text", "more", "code", "message"),
     [
         ("script: [power_cut: n1, wait: ran() > 0]", [], 64, "needs node.power_cut, ran()"),
         (
@@ -76,21 +76,21 @@ def test_a_script_that_does_not_end_is_unknown_also_when_judged_or_played_again(
         ("script: [send: {topic: other}]", [], 3, "mine.yaml:1:10: send: other-0 is not a partition"),
     ],
 )
-def test_what_cannot_be_played_is_named_and_gets_no_verdict(tmp_path, text, more, code, said):
+def test_an_unsupported_scenario_is_reported_and_gets_no_verdict(tmp_path, text, more, code, message):
     done = ordeal(tmp_path, "run", *written(tmp_path, text), *more)
-    assert done.returncode == code and said in done.stdout + done.stderr, told(done)
+    assert done.returncode == code and message in done.stdout + done.stderr, told(done)
     assert not list(tmp_path.glob("*/verdict.json"))
     assert code == 3 or not list(tmp_path.glob("*/faults.jsonl"))
 
 
 @pytest.mark.parametrize(
-    ("target", "said"),
+    ("target", "message"),
     [("kafka", "step s1: elr(): only Ordeal's own broker reports this"), ("compose", "conditions are not supported with --target compose")],
 )
-def test_a_plan_whose_condition_cannot_be_seen_is_refused(tmp_path, target, said):
+def test_a_plan_whose_condition_cannot_be_observed_is_rejected(tmp_path, target, message):
     (tmp_path / "mine.yaml").write_text("steps: [{do: proc.kill, on: n1, until: {condition: size(elr(t/0)) > 0}}]")
     done = ordeal(tmp_path, "run", "--plan", str(tmp_path / "mine.yaml"), "--target", target)
-    assert done.returncode == 64 and said in done.stdout + done.stderr and not list(tmp_path.glob("*/faults.jsonl")), told(done)
+    assert done.returncode == 64 and message in done.stdout + done.stderr and not list(tmp_path.glob("*/faults.jsonl")), told(done)
 
 
 @pytest.mark.long

@@ -1,4 +1,4 @@
-"""A real broker whose disk stands still under one partition: everything else it does goes on, and nobody takes it for dead."""
+"""When a real broker's disk stalls under one partition, the broker continues its other work and is not considered dead."""
 
 import ctypes.util
 import os
@@ -18,28 +18,28 @@ may_mount = os.geteuid() == 0 and os.path.exists("/dev/fuse") and ctypes.util.fi
 
 @pytest.fixture
 def stalling(tmp_path):
-    """Three brokers; the files of the first are on a file system that stalls `stalled-0` while the file that is given exists."""
+    """Starts three brokers. The first uses a file system that stalls `stalled-0` while the control file exists."""
     cluster = Cluster(tmp_path, settings={"log.segment.bytes": 20000})
-    folder, behind, control = tmp_path / "n1", tmp_path / "behind", tmp_path / "stall"
+    directory, behind, control = tmp_path / "n1", tmp_path / "behind", tmp_path / "stall"
     behind.mkdir()
     for node in (1, 2, 3):
         with open(tmp_path / f"n{node}.properties", "a") as properties:
             properties.write(f"ordeal.trace.file={tmp_path}/n{node}.trace\n")
-    command = [sys.executable, str(HERE / "stalling_files.py"), str(behind), str(folder), str(control), "/stalled-0"]
+    command = [sys.executable, str(HERE / "stalling_files.py"), str(behind), str(directory), str(control), "/stalled-0"]
     mount = subprocess.Popen(command, start_new_session=True)
     try:
-        until(lambda: os.path.ismount(folder) or mount.poll() is not None, 20, "the file system is mounted")
+        until(lambda: os.path.ismount(directory) or mount.poll() is not None, 20, "the file system is mounted")
         assert mount.poll() is None
         yield cluster.start(), control
     finally:
         control.unlink(missing_ok=True)
         cluster.stop()
-        subprocess.run(["umount", "-l", str(folder)], check=False)
+        subprocess.run(["umount", "-l", str(directory)], check=False)
         mount.wait(20)
 
 
 def write(producer: Producer, topic: str, count: int) -> list:
-    """The errors of so many acknowledged or failed writes."""
+    """Writes that many records, and returns the error of each, or None if it was acknowledged."""
     errors = []
     for i in range(count):
         producer.produce(topic, f"{i}".encode() * 100, on_delivery=lambda error, _: errors.append(error))
@@ -59,7 +59,7 @@ def test_a_disk_that_stalls_under_one_partition(stalling):
         topics = admin.list_topics(timeout=10).topics
         return {name: topics[name].partitions[0].leader for name in ("stalled", "calm")}
 
-    # Idempotence would hold back what comes after the record that waits; acks=all it is all the same.
+    # Idempotence would delay the records after the stalled one. The producer still uses acks=all.
     producer = Producer({"bootstrap.servers": cluster.bootstrap, "acks": "all", "linger.ms": 0})
     assert write(producer, "calm", 20) == write(producer, "stalled", 20) == [None] * 20
     before = leaders()
@@ -68,12 +68,12 @@ def test_a_disk_that_stalls_under_one_partition(stalling):
     producer.produce("stalled", b"patience", on_delivery=lambda error, _: waiting.append(error))
     other = Producer({"bootstrap.servers": cluster.bootstrap, "acks": "all", "linger.ms": 0})
     written = 0
-    # Two seconds and more: a broker that is silent for 0.4 is relieved of what it leads, one of 1.5 has no session any more.
+    # This takes over two seconds. A broker loses its leaderships after 0.4 s of silence, and its session after 1.5 s.
     for _ in range(25):
         assert write(other, "calm", 10) == [None] * 10
         written += 10
         producer.poll(0.1)
-    assert waiting == []  # it really stood still
+    assert waiting == []  # the disk really stalled
     consumer = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "none", "enable.auto.commit": False})
     consumer.assign([TopicPartition("calm", 0, 0)])
     assert len(consumer.consume(20 + written, 20)) == 20 + written
@@ -82,6 +82,6 @@ def test_a_disk_that_stalls_under_one_partition(stalling):
     control.unlink()
     assert producer.flush(30) == 0
     assert waiting == [None]
-    told = [line for node in (1, 2, 3) for line in (cluster.folder / f"n{node}.trace").read_text().splitlines()]
-    assert any("partition.leader" in line for line in told)
-    assert not [line for line in told if "controller.suspects" in line]
+    trace = [line for node in (1, 2, 3) for line in (cluster.folder / f"n{node}.trace").read_text().splitlines()]
+    assert any("partition.leader" in line for line in trace)
+    assert not [line for line in trace if "controller.suspects" in line]

@@ -1,9 +1,9 @@
-"""The shortest trial in which ordeal-workload makes topics, drives clients and audits the logs."""
+"""Runs the shortest trial in which ordeal-workload creates topics, drives clients and audits the logs."""
 
 from harness import ordeal, row, told, verdict
 
 
-def test_what_the_clients_wrote_is_audited(tmp_path):
+def test_the_writes_of_the_clients_are_audited(tmp_path):
     done = ordeal(tmp_path, "run", "--workload", "log", "--plan", "none", "--time", "1s")
     assert done.returncode == 0, told(done)
     assert row(verdict(tmp_path), "lost-write")["status"] == "held"

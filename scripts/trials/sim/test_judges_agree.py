@@ -1,6 +1,6 @@
-"""What a trial's own checks name, `--model kafka` names too: of the trial's folder, and of the operations that are exported from it.
+"""`--model kafka` reports the same violations as a trial's checks, both from the run directory and from its exported operations.
 
-The histories are those of known bugs, switched on in a simulated cluster.
+The histories come from simulations with the mutations of known bugs.
 """
 
 import json
@@ -8,7 +8,7 @@ import json
 import pytest
 from harness import ordeal, told
 
-# Of a log that anybody can have; the others need what only trials record.
+# These apply to any log. The other properties need evidence that only trials record.
 ALIKE = {
     "lost-write",
     "vanished-read",
@@ -21,8 +21,8 @@ ALIKE = {
 CALLED = {"aborted-read": "G1a", "aborted-transaction-read": "G1a"}
 
 
-def anomalies(tmp_path, history, *words: str) -> set[str]:
-    done = ordeal(tmp_path, "check", str(history), "--model", "kafka", "--json", *words)
+def anomalies(tmp_path, history, *arguments: str) -> set[str]:
+    done = ordeal(tmp_path, "check", str(history), "--model", "kafka", "--json", *arguments)
     assert done.returncode in (0, 1, 2), told(done)
     return {a["name"] for a in json.loads(done.stdout)["anomalies"] if a["status"] == "violated"}
 
@@ -31,7 +31,7 @@ MORE = ("idem.window_1", "cli.switch_uses_request_offset", "fetch.lso_inclusive"
 
 
 @pytest.mark.parametrize("bug", ["repl.truncate_to_hw", "cli.skip_corrupt", *(pytest.param(bug, marks=pytest.mark.long) for bug in MORE)])
-def test_both_ways_into_the_checker_name_the_same_violations(tmp_path, bug):
+def test_both_entry_points_of_the_checker_report_the_same_violations(tmp_path, bug):
     done = ordeal(tmp_path, "sim", "--scenario", bug, "--mutate", bug, "--json")
     [row] = [json.loads(line) for line in done.stdout.splitlines() if line.startswith("{")]
     verdict = json.loads((tmp_path / row["folder"] / "verdict.json").read_text())

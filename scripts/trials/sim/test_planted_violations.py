@@ -1,4 +1,4 @@
-"""Each guarantee that a stored trial or a simulated run reports as held fails once a violation is planted in it."""
+"""Each guarantee that a stored trial or a simulated run reports as upheld fails once a violation is planted in it."""
 
 import shutil
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""What commit 7ce1db7 read and stored means the same today. The files are that commit's, and never change."""
+"""The files that commit 7ce1db7 read and stored still have the same meaning. They come from that commit and never change."""
 
 import json
 import shutil
@@ -13,22 +13,22 @@ NAMED = {"repl.truncate_to_hw": "lost-write", "grp.accept_old_generation_commit"
 
 @pytest.mark.parametrize("bug", NAMED)
 def test_a_scenario_shows_its_violation_with_the_bug_and_none_without(tmp_path, bug):
-    words = ("sim", "--scenario", str(RELEASED / f"{bug}.yaml"))
-    off, on = ordeal(tmp_path, *words), ordeal(tmp_path, *words, "--mutate", bug, "--json")
+    arguments = ("sim", "--scenario", str(RELEASED / f"{bug}.yaml"))
+    off, on = ordeal(tmp_path, *arguments), ordeal(tmp_path, *arguments, "--mutate", bug, "--json")
     assert off.returncode == 0, told(off)
     assert on.returncode == 1 and json.loads(on.stdout.splitlines()[0])["named"] == NAMED[bug], told(on)
 
 
 @pytest.mark.parametrize(("plan", "kind"), [("zombie-leader", "net."), ("disks", "disk.")])
-def test_a_plan_is_played(tmp_path, plan, kind):
+def test_a_plan_is_simulated(tmp_path, plan, kind):
     done = ordeal(tmp_path, "sim", "--seeds", "1", "--first", "1", "--plan", str(RELEASED / f"{plan}.yaml"), "--json")
     assert done.returncode == 0, told(done)
     assert any(name.startswith(kind) for name in json.loads(done.stdout.splitlines()[0])["fault_kinds"])
 
 
-def test_a_stored_world_is_drawn_and_shows_its_violation_again(tmp_path):
-    world = shutil.copytree(RELEASED / "world", tmp_path / "world")
-    done = ordeal(tmp_path, "report", str(world))
-    assert done.returncode == 0 and 'data-verdict="fail"' in (world / "report.html").read_text(), told(done)
-    again = json.loads(ordeal(tmp_path, "replay", str(world), "--json").stdout)  # under another digest, as in any other build
+def test_a_stored_simulation_is_rendered_and_reproduces_its_violation(tmp_path):
+    stored = shutil.copytree(RELEASED / "world", tmp_path / "world")
+    done = ordeal(tmp_path, "report", str(stored))
+    assert done.returncode == 0 and 'data-verdict="fail"' in (stored / "report.html").read_text(), told(done)
+    again = json.loads(ordeal(tmp_path, "replay", str(stored), "--json").stdout)  # the digest differs, as in any other build
     assert again["exit"] == 1 and again["violations"][0]["property"] == "aborted-transaction-read"

@@ -55,7 +55,7 @@ def test_every_built_in_plan_but_that_of_programs_can_be_simulated():
         ("--scenario", "script: [run: 1s]", ("--nodes", "5"), "--nodes has no effect with --scenario"),
     ],
 )
-def test_what_a_simulation_would_ignore_is_rejected(tmp_path, option, text, arguments, message):
+def test_settings_that_a_simulation_would_ignore_are_rejected(tmp_path, option, text, arguments, message):
     done = simulator(tmp_path, text, *arguments, option=option)
     assert done.returncode == 64 and message in done.stderr and done.stderr.count("\n") == 1, told(done)
 

@@ -11,9 +11,9 @@ from harness import ROOT, ordeal, told
 from ordeal import paths
 
 
-def scenario(folder, name):
+def scenario(directory, name):
     """Its expectation is never met, so the run is stored."""
-    file = folder / "scenario.yaml"
+    file = directory / "scenario.yaml"
     workload = {"rate": 10, "topics": [{"name": "t", "partitions": 1, "replication": 1}]}
     file.write_text(json.dumps({"name": name, "cluster": {"nodes": 1}, "workload": workload, "script": [{"expect": "1 == 2"}]}))
     return str(file)

@@ -1,4 +1,4 @@
-"""kafka-reassign-partitions.sh generates, executes, lists, cancels and verifies moves on this broker."""
+"""kafka-reassign-partitions.sh generates, executes, lists, cancels and verifies reassignments on this broker."""
 
 import json
 
@@ -10,9 +10,9 @@ COMMAND = "reassign.ReassignPartitionsCommand"
 
 
 @pytest.mark.slow
-def test_a_throttled_move_is_cancelled_and_an_unthrottled_one_verified(tools, cluster, tmp_path):
-    def tool(*words):
-        return tools.says(COMMAND, "--bootstrap-server", cluster.bootstrap, *words)
+def test_a_throttled_reassignment_is_cancelled_and_an_unthrottled_one_verified(tools, cluster, tmp_path):
+    def tool(*arguments):
+        return tools.says(COMMAND, "--bootstrap-server", cluster.bootstrap, *arguments)
 
     values = [f"{n:01000}" for n in range(1000)]
     placed.create(cluster, "moved", [[3, 1, 2]])

@@ -1,4 +1,4 @@
-"""Kafka's tools for share groups: its console consumer takes records of ours, and its command shows, resets and deletes the group."""
+"""Kafka's console share consumer reads from our broker, and its share group tool describes, resets and deletes the group."""
 
 import re
 

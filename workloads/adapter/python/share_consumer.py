@@ -1,4 +1,4 @@
-"""A member of a share group that acknowledges explicitly, as far as librdkafka's preview goes: it does not renew locks."""
+"""A share group member that acknowledges explicitly. It does not renew locks, because librdkafka's preview cannot."""
 
 import contextlib
 from typing import Any
@@ -17,10 +17,10 @@ class ShareHost(Host):
     def __init__(self, number: int, config: Fields) -> None:
         super().__init__(number)
         found = properties(config, consumer=True) | {"max.poll.records": config.get("max.poll.records", 500)}
-        found.pop("share.acquire.mode", None)  # it knows batch_optimized only
+        found.pop("share.acquire.mode", None)  # librdkafka supports only batch_optimized
         self.consumer: Any = ShareConsumer(found)
         self.config = config
-        self.held: dict[tuple[str, int, int], Any] = {}
+        self.acquired: dict[tuple[str, int, int], Any] = {}
         self.closed = False
 
     def perform(self, command: Fields) -> None:
@@ -42,7 +42,7 @@ class ShareHost(Host):
 
     def poll(self, timeout: float) -> None:
         records, errors = [], []
-        self.held = {}
+        self.acquired = {}
         try:
             messages = self.consumer.poll(timeout)
         except KafkaException as raised:
@@ -53,17 +53,17 @@ class ShareHost(Host):
             if message.error() is not None:
                 errors.append(where | told(message.error()))
                 continue
-            self.held[message.topic(), message.partition(), message.offset()] = message
+            self.acquired[message.topic(), message.partition(), message.offset()] = message
             records.append(where | {"offset": message.offset(), "value": encoded(message.value()), "deliveries": message.delivery_count()})
         say("polled", id=self.number, records=records, errors=errors, drained=not records and not errors)
 
     def acknowledge(self, records: list[Fields], timeout: float) -> None:
         for one in records:
-            self.consumer.acknowledge(self.held[one["topic"], one["partition"], one["offset"]], AcknowledgeType[one["outcome"].upper()])
+            self.consumer.acknowledge(self.acquired[one["topic"], one["partition"], one["offset"]], AcknowledgeType[one["outcome"].upper()])
         try:
             failures = {(at.topic, at.partition): failure for at, failure in self.consumer.commit_sync(timeout).items()}
         except KafkaException as raised:
-            failures = {(topic, partition): raised for topic, partition, _ in self.held}
+            failures = {(topic, partition): raised for topic, partition, _ in self.acquired}
         results = [
             {"topic": topic, "partition": partition} | ({} if failure is None else told(failure.args[0]))
             for (topic, partition), failure in failures.items()
@@ -86,11 +86,11 @@ class ShareHost(Host):
         if self.closed:
             return
         self.closed = True
-        with contextlib.suppress(Stuck, KafkaException):  # then the group learns of it by the session's end
+        with contextlib.suppress(Stuck, KafkaException):  # the group then removes the member when its session expires
             self.within(CLOSE_S, self.consumer.close)
 
     def crash(self) -> None:
-        """It is dropped without close()."""
+        """Drops the consumer without calling close()."""
 
     def release(self) -> None:
         self.consumer = None
