@@ -80,7 +80,7 @@ def read(run: Place = "latest") -> Verdict:
     try:
         return _verdict(json.loads((directory / "verdict.json").read_bytes()), directory)
     except (OSError, ValueError, KeyError, TypeError) as error:
-        raise OrdealError(f"{directory} has no readable verdict: {error!r}", "call ordeal.check() to check it") from error
+        raise OrdealError(f"{directory} has no readable verdict: {_why_unreadable(error)}", "call ordeal.check() to check it") from error
 
 
 def check(history: Place, **options: Option) -> Verdict:
@@ -127,6 +127,16 @@ def command(name: str, /, *arguments: Place, **options: Option) -> list[dict[str
     result = documents[-1] if documents else {}
     message = result.get("error") or progress.strip() or f"ordeal {name} exited with code {child.returncode}"
     raise OrdealError(message, result.get("next", ""), USAGE if child.returncode == USAGE else HARNESS, progress)
+
+
+def _why_unreadable(error: Exception) -> str:
+    if isinstance(error, FileNotFoundError):
+        return "verdict.json does not exist"
+    if isinstance(error, OSError):
+        return f"verdict.json cannot be opened ({error.strerror})"
+    if isinstance(error, ValueError):
+        return "verdict.json is not valid JSON"
+    return "verdict.json does not contain a verdict"
 
 
 def _option_arguments(name: str, value: Option) -> list[str]:

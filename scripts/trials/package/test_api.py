@@ -73,7 +73,16 @@ def test_a_result_without_a_verdict_raises(tmp_path):
     with pytest.raises(ordeal.OrdealError, match=r"cut\.edn:1") as failed:
         ordeal.check("cut.edn", model="register")
     assert failed.value.code == 3
-    with pytest.raises(ordeal.OrdealError, match="no readable verdict"):
+
+
+@pytest.mark.parametrize(
+    ("content", "reason"),
+    [(None, "does not exist"), ("{", "is not valid JSON"), ("{}", "does not contain a verdict"), ("[]", "does not contain a verdict")],
+)
+def test_an_unreadable_verdict_is_reported_with_its_reason(tmp_path, content, reason):
+    if content is not None:
+        (tmp_path / "verdict.json").write_text(content)
+    with pytest.raises(ordeal.OrdealError, match=rf"has no readable verdict: verdict\.json {reason}"):
         ordeal.read(tmp_path)
 
 
