@@ -9,12 +9,13 @@ STORED_AREAS = (
     ("Writes", "acknowledged records are in the log, once and in order",
      ("lost-write", "unseen", "vanished-read", "inconsistent-offsets", "duplicate", "aborted-read", "phantom-value", "wrong-partition", "corrupt-value",
       "nonmonotonic-send", "int-nonmonotonic-send", "real-time-order", "log-epoch-order", "broken-sequence")),
-    ("Reads", "consumers receive every record in order",
+    ("Reads", "consumers receive every record, in offset order",
      ("read-before-write", "end-offset-regression", "poll-skip", "int-poll-skip", "nonmonotonic-poll", "int-nonmonotonic-poll")),
-    ("Transactions", "atomic commits, no dirty reads",
+    ("Transactions", "commits are atomic, and there are no dirty reads",
      ("aborted-transaction-read", "intermediate-read", "lost-commit", "torn-transaction", "fused-transactions", "hanging-transaction", "zombie-write")),
-    ("Groups", "one owner per partition, and durable offset commits", ("double-ownership", "fenced-commit", "committed-offset-regression")),
-    ("Pipeline", "each input is processed as often as declared",
+    ("Consumer groups", "each partition has one owner, and committed offsets persist",
+     ("double-ownership", "fenced-commit", "committed-offset-regression")),
+    ("Pipeline", "each input is processed as often as the declared delivery semantics require",
      ("input-skipped", "input-processed-twice", "output-without-commit", "commit-without-output")),
 )
 OTHERS = ("Other", "further properties that were checked in this run")
