@@ -1,5 +1,6 @@
 """Tests the build: a second checkout is served from the compiler cache, and an edited file is compiled separately."""
 
+import io
 import json
 import os
 import re
@@ -11,7 +12,8 @@ import pytest
 from tree import ROOT
 
 from ordeal import paths
-from ordeal.toolchain import edited_files
+from ordeal.terminal import Terminal
+from ordeal.toolchain import build, edited_files
 
 SOURCES = ("CMakeLists.txt", "CMakePresets.json", "cmake", "broker", "checker", "faults", "simulator", "workloads")
 VERSION_FILE = "scripts/ordeal/__init__.py"
@@ -108,9 +110,9 @@ def test_no_file_is_compiled_separately_without_git_or_after_its_deletion(tmp_pa
 @pytest.mark.parametrize("edited", range(5))
 def test_each_file_is_compiled_once_however_many_are_edited(tmp_path, edited):
     names = [f"{letter}.cpp" for letter in "abcd"]
-    build = tmp_path / "build"
-    build.mkdir()
-    (build / "apart.cmake").write_text(f"set(ORDEAL_EDITED {' '.join(names[:edited])})\nset(ORDEAL_ADDED)\n")
+    binary_dir = tmp_path / "build"
+    binary_dir.mkdir()
+    (binary_dir / "apart.cmake").write_text(f"set(ORDEAL_EDITED {' '.join(names[:edited])})\nset(ORDEAL_ADDED)\n")
     (tmp_path / "CMakeLists.txt").write_text(
         f"""cmake_minimum_required(VERSION 3.25)
 project(batches LANGUAGES NONE)
@@ -119,9 +121,37 @@ ordeal_batches(compiled it {" ".join(f"${{CMAKE_SOURCE_DIR}}/{name}" for name in
 file(WRITE ${{CMAKE_BINARY_DIR}}/compiled.txt "${{compiled}}")
 """
     )
-    done = subprocess.run(["cmake", "-GNinja", "-S", tmp_path, "-B", build], capture_output=True, text=True)
+    done = subprocess.run(["cmake", "-GNinja", "-S", tmp_path, "-B", binary_dir], capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
     sources = []
-    for file in map(Path, (build / "compiled.txt").read_text().split(";")):
-        sources += re.findall('"(.*)"', file.read_text()) if build in file.parents else [file.name]
+    for file in map(Path, (binary_dir / "compiled.txt").read_text().split(";")):
+        sources += re.findall('"(.*)"', file.read_text()) if binary_dir in file.parents else [file.name]
     assert sorted(sources) == names
+
+
+def test_a_build_reports_steps_only_if_it_built_something(tmp_path, monkeypatch):
+    monkeypatch.setattr(paths, "ROOT", tmp_path)
+    monkeypatch.setattr(paths, "prebuilt", lambda: None)
+    monkeypatch.setattr(paths, "build_dir", lambda preset: tmp_path / "build")
+    preset = {"name": "dev", "generator": "Ninja", "binaryDir": "build"}
+    (tmp_path / "CMakePresets.json").write_text(json.dumps({"version": 3, "configurePresets": [preset]}))
+    (tmp_path / "CMakeLists.txt").write_text(
+        """cmake_minimum_required(VERSION 3.25)
+project(globbing LANGUAGES NONE)
+file(GLOB sources CONFIGURE_DEPENDS *.cpp)
+add_custom_command(OUTPUT program COMMAND touch program)
+add_custom_target(programs ALL DEPENDS program)
+"""
+    )
+
+    def printed():
+        stream = io.StringIO()
+        build.ensure(Terminal(stream), ())
+        return stream.getvalue()
+
+    assert " steps in " in printed()
+    assert " steps in " not in printed(), "ninja only checked the glob"
+    (tmp_path / "unused.cpp").touch()
+    assert " steps in " not in printed(), "CMake ran again, but nothing was built"
+    (tmp_path / "build" / "program").unlink()
+    assert " steps in " in printed()

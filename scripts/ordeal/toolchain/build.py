@@ -23,6 +23,8 @@ DRAFT = "ORDEAL_DRAFT"  # in the environment: what is being edited is not optimi
 MEMORY_PER_JOB = 1_500_000_000  # a heavy translation unit (Asio, RocksDB) at its peak
 
 _STATUS = re.compile(r"^\[(\d+)/(\d+)\] (.*)$")
+# Ninja reports these as steps, although they build nothing. The first runs on every call.
+_BOOKKEEPING = ("Re-checking globbed directories", "Re-running CMake")
 
 
 def jobs() -> int:
@@ -76,17 +78,19 @@ def step_name(description: str) -> str:
 
 
 def _ninja(terminal: Terminal, directory: Path, targets) -> int:
-    """Runs ninja; returns the number of steps it took. Output is kept and shown in full when it fails."""
+    """Runs ninja and returns the number of build steps, or 0 if nothing was built. If it fails, its full output is shown."""
     command = ["ninja", "-C", str(directory), f"-j{jobs()}", *targets]
     environment = {**os.environ, "NINJA_STATUS": "[%f/%t] "}
     child = subprocess.Popen(command, cwd=paths.ROOT, env=environment, stdout=subprocess.PIPE,
                              stderr=subprocess.STDOUT, text=True, errors="replace")
-    output, total, started = [], 0, time.monotonic()
+    output, steps, started = [], 0, time.monotonic()
     try:
         for line in child.stdout:
             status = _STATUS.match(line)
             if status:
                 total = int(status[2])
+                if not status[3].startswith(_BOOKKEEPING):
+                    steps = total
                 share = 100 * int(status[1]) // max(1, total)
                 terminal.live("build", f"{share:3d}%  {status[1]}/{total}  {seconds(time.monotonic() - started)}",
                               step_name(status[3]))
@@ -104,4 +108,4 @@ def _ninja(terminal: Terminal, directory: Path, targets) -> int:
     if code != 0:
         raise OrdealError("the build failed", f"fix the compiler errors above, or run: ninja -C {paths.shown(directory)}",
                           detail="".join(output))
-    return total
+    return steps
