@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "broker/base/min_isr.h"
+
 namespace ordeal::meta {
 
 const Endpoint* BrokerImage::endpoint(std::string_view listener) const {
@@ -19,7 +21,7 @@ bool PartitionImage::is_newcomer(NodeId node) const {
 }
 
 std::int32_t PartitionImage::min_isr(std::int32_t set) const {
-  return std::min(std::max(set, 1), static_cast<std::int32_t>((moving() ? origin : replicas).size()));
+  return effective_min_isr(set, (moving() ? origin : replicas).size());
 }
 
 const PartitionImage* TopicImage::partition(PartitionId number) const {

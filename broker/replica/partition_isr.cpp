@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "broker/base/check.h"
+#include "broker/base/min_isr.h"
 #include "broker/replica/node_sets.h"
 #include "broker/replica/partition.h"
 
@@ -32,9 +33,7 @@ RoleChange Partition::commit_isr(PartitionEpoch epoch, const std::vector<NodeId>
   return change;
 }
 
-std::int32_t Partition::min_isr() const {
-  return std::min(std::max(min_isr_, 1), static_cast<std::int32_t>(replicas_.size()));
-}
+std::int32_t Partition::min_isr() const { return effective_min_isr(min_isr_, replicas_.size()); }
 
 bool Partition::below_min_isr() const { return isr_.size() < static_cast<std::size_t>(min_isr()); }
 
