@@ -81,26 +81,17 @@ void Nemesis::spawn(const json& command, const json& re) {
   });
 }
 
-void Nemesis::reply_on_exit(const std::string& id, const json& re, Duration timeout, bool kill_late) {
-  Managed* managed = world_.find(id);
-  const int incarnation = managed->incarnation;
-  const auto state = std::make_shared<std::pair<bool, bool>>(false, false);  // answered, killed
-  world_.when_exited(*managed, [this, re, state](const ExitStatus& status) {
-    if (std::exchange(state->first, true)) return;
+void Nemesis::reply_on_exit(Managed& managed, const json& re, std::optional<Duration> timeout) {
+  const auto replied = std::make_shared<bool>(false);
+  world_.when_exited(managed, [this, &managed, re, replied](const ExitStatus& status) {
+    if (std::exchange(*replied, true)) return;
     json fields = exit_fields(status);
-    fields["killed"] = state->second;
+    fields["killed"] = managed.killed_late;
     journal_.reply(re, std::move(fields));
   });
-  if (state->first) return;
-  loop_.call_at(now() + timeout, [this, id, re, state, incarnation, kill_late] {
-    if (state->first) return;
-    Managed* late = world_.find(id);
-    if (!kill_late) {
-      state->first = true;
-      return journal_.refuse(re, id + " is still running");
-    }
-    state->second = true;
-    if (late->incarnation == incarnation && late->running()) (void)world_.signal(*late, SIGKILL);
+  if (*replied || !timeout) return;
+  loop_.call_at(now() + *timeout, [this, id = managed.id, re, replied] {
+    if (!std::exchange(*replied, true)) journal_.refuse(re, id + " is still running");
   });
 }
 
@@ -112,21 +103,20 @@ void Nemesis::stop_process(const json& command, const json& re) {
   if (!signal) return journal_.refuse(re, "unknown signal");
   world_.set_supervised(*managed, false);
   if (managed->running()) {
-    managed->expecting_exit = true;
     if (managed->paused) {
       (void)managed->process->signal(SIGCONT);  // a stopped process would not see the signal
       world_.set_paused(*managed, false);
     }
-    if (const Status sent = world_.signal(*managed, *signal); !sent) return journal_.refuse(re, sent.error().text);
+    world_.stop(*managed, *signal, std::chrono::milliseconds(command.value("timeout_ms", 10'000)));
   }
-  reply_on_exit(id, re, std::chrono::milliseconds(command.value("timeout_ms", 10'000)), true);
+  reply_on_exit(*managed, re, std::nullopt);
 }
 
 void Nemesis::wait_process(const json& command, const json& re) {
   const std::string id = command.at("id");
   Managed* managed = world_.find(id);
   if (managed == nullptr) return journal_.refuse(re, "unknown process '" + id + "'");
-  reply_on_exit(id, re, std::chrono::milliseconds(command.value("timeout_ms", 3'600'000)), false);
+  reply_on_exit(*managed, re, std::chrono::milliseconds(command.value("timeout_ms", 3'600'000)));
 }
 
 void Nemesis::signal_process(const json& command, const json& re) {

@@ -88,7 +88,6 @@ class Injector {
   void heal_network(Fault& fault);
   void heal_pause(Fault& fault);
   void heal_start(Fault& fault);
-  void ask_to_leave(Managed& managed, Duration patience);
   void heal_messages(Fault& fault);
   void on_message(const nlohmann::json& told);
   void heal_by_start(Fault& fault);

@@ -94,15 +94,6 @@ void Injector::begin_pause(Fault& fault) {
   failed_to_begin(fault, wrong);
 }
 
-void Injector::ask_to_leave(Managed& managed, Duration patience) {
-  managed.expecting_exit = true;
-  (void)world_.signal(managed, SIGTERM);  // fails only if the process is gone, which the waiter then reports
-  loop_.call_at(now() + patience, [this, name = managed.id, incarnation = managed.incarnation] {
-    Managed* late = world_.find(name);
-    if (late != nullptr && late->incarnation == incarnation && late->running()) (void)world_.signal(*late, SIGKILL);
-  });
-}
-
 void Injector::begin_start(Fault& fault) {
   std::vector<Managed*> idle;
   for (const std::string& host : fault.resolution.targets) {
@@ -128,7 +119,7 @@ void Injector::heal_start(Fault& fault) {
   for (const auto& victim : victims) {
     Managed& managed = *world_.find(victim.first);
     world_.set_supervised(managed, false);
-    if (managed.running()) ask_to_leave(managed, fault.step.params.timeout);
+    if (managed.running()) world_.stop(managed, SIGTERM, fault.step.params.timeout);
     world_.when_exited(managed, [this, id = fault.step.id, name = victim.first](const ExitStatus& status) {
       returned(id, {}, fmt::format("{}: ended, {}", name, status.to_string()));
     });
@@ -146,7 +137,7 @@ void Injector::begin_restart(Fault& fault) {
   const auto victims = fault.victims;  // a copy: callbacks may run at once
   for (const auto& victim : victims) {
     Managed& managed = *world_.find(victim.first);
-    ask_to_leave(managed, fault.step.params.timeout);
+    world_.stop(managed, SIGTERM, fault.step.params.timeout);
     world_.when_exited(managed,
                        [this, id, &managed](const ExitStatus& status) { restart_stopped(id, managed, status); });
   }

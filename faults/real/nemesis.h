@@ -61,7 +61,7 @@ class Nemesis {
   void observe(const TraceEvent& event);
   void when_healed(std::vector<std::string> ids, std::function<void()> done);
   void poll_converge(const json& re, Instant start, Instant deadline);
-  void reply_on_exit(const std::string& id, const json& re, Duration timeout, bool kill_late);
+  void reply_on_exit(Managed& managed, const json& re, std::optional<Duration> timeout);
   Instant idle();
   json environment() const;
 

@@ -187,6 +187,7 @@ Status World::start(Managed& managed) {
   managed.process.emplace(std::move(*process));
   ++managed.incarnation;
   managed.expecting_exit = false;
+  managed.killed_late = false;
   managed.paused = false;
   managed.serving = managed.port == 0;
   update_view(managed);
@@ -248,6 +249,17 @@ Status World::signal(Managed& managed, int number) {
     if (later.incarnation == incarnation) (void)signal(later, number);
   });
   return {};
+}
+
+void World::stop(Managed& managed, int number, Duration timeout) {
+  managed.expecting_exit = true;
+  (void)signal(managed, number);  // it fails only if the process is gone, and SIGKILL follows in any case
+  loop_.call_at(now() + timeout, [this, id = managed.id, incarnation = managed.incarnation] {
+    Managed& late = *find(id);
+    if (late.incarnation != incarnation || !late.running()) return;
+    late.killed_late = true;
+    (void)signal(late, SIGKILL);
+  });
 }
 
 bool World::reap(Managed& managed, Duration patience) {

@@ -38,6 +38,7 @@ struct Managed {
   std::optional<Process> process;  // the last incarnation, running or not
   int incarnation = 0;
   bool expecting_exit = false;
+  bool killed_late = false;  // this incarnation ignored a request to exit
   bool paused = false;
   bool serving = false;  // this incarnation's port was seen open
   std::vector<std::function<void(const ExitStatus&)>> exit_waiters;
@@ -100,6 +101,8 @@ class World {
   void when_serving(Managed& managed, Duration timeout, std::function<void(Result<Duration>)> done);
   void when_exited(Managed& managed, std::function<void(const ExitStatus&)> done);
   Status signal(Managed& managed, int number);     // a request to exit; what a launcher has not started yet gets it later
+  // Requests an exit with that signal, and sends SIGKILL if the process still runs after the timeout.
+  void stop(Managed& managed, int number, Duration timeout);
   bool reap(Managed& managed, Duration patience);  // blocks at most that long; true when it has ended
   void set_supervised(Managed& managed, bool supervised);
   void set_paused(Managed& managed, bool paused);
