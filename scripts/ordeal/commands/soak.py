@@ -96,7 +96,8 @@ def one(arguments, seed: int, folder: Path, commit: str, terminal) -> dict:
         row |= {"exit": HARNESS, "error": runs.harness_error(error).message}
     row["took_s"] = round(time.monotonic() - began, 1)
     if trial:
-        row |= {"faults": trial.live.kinds, "ok": trial.live.total("ok"), "info": trial.live.total("info"), "fail": trial.live.total("fail")}
+        live = trial.monitor.live
+        row |= {"faults": live.kinds, "ok": live.total("ok"), "info": live.total("info"), "fail": live.total("fail")}
     if row["exit"] == PASS and not arguments.keep:
         shutil.rmtree(Path(given.out) / "history", ignore_errors=True)
     return row

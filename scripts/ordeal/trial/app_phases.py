@@ -5,7 +5,7 @@ import time
 from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any, Protocol
+from typing import Any
 
 from ordeal import paths
 from ordeal.app import inputs
@@ -17,12 +17,12 @@ from ordeal.app.image import ContainerInstances
 from ordeal.app.instances import Instances, SinkFailed, host_of, instance_on
 from ordeal.app.logs import OFFSETS, Logs
 from ordeal.app.warmup import Warmup
-from ordeal.config.spec import Spec
 from ordeal.errors import UNKNOWN, USAGE, OrdealError
 from ordeal.tail import Tail, last_lines
 from ordeal.targets.base import Target
 from ordeal.terminal import Terminal, count, seconds
-from ordeal.testbed.nemesis import Nemesis, Pending, exit_words
+from ordeal.testbed.nemesis import exit_words
+from ordeal.trial.monitor import Monitor
 
 NOT_STARTED = (126, 127)  # the shell's codes for a command that it cannot run or find
 EXITS_MAX = 3  # exits of one instance before the first output or commit
@@ -31,58 +31,36 @@ STOP_S = 30
 READ_S = 120
 
 
-class RunningTrial(Protocol):
-    """What the application's phases use of the trial that owns them."""
-
-    spec: Spec
-    terminal: Terminal
-    target: Target
-    folder: Path
-    run_id: str
-    nemesis: Nemesis | None
-    not_whole: str
-    left_down: bool
-
-    def tick(self) -> None: ...
-
-    def wait_for(self, ready: Callable[[], bool], timeout: float, phase: str = "", text: str = "") -> None: ...
-
-    def wait_while(self, pending: Pending, phase: str, text: str, timeout: float) -> dict[str, Any]: ...
-
-
 class AppPhases:
-    def __init__(self, trial: RunningTrial):
-        self.trial, self.app, self.folder = trial, App.of(trial.spec.app), trial.folder / "app"
-        placement = (self.app, self.folder, trial.target.bootstrap())
-        self.instances = ContainerInstances(*placement, trial.terminal) if self.app.image else Instances(*placement)
+    def __init__(self, target: Target, run_directory: Path, run_id: str, monitor: Monitor, terminal: Terminal):
+        self.spec, self.run_id, self.monitor, self.terminal = target.spec, run_id, monitor, terminal
+        self.app, self.directory = App.of(target.spec.app), run_directory / "app"
+        placement = (self.app, self.directory, target.bootstrap())
+        self.instances = ContainerInstances(*placement, terminal) if self.app.image else Instances(*placement)
         self.collector = Collector(self.app, self.instances.by_address, self.instances.read_sink)
         self.warmup = Warmup(self.collector)
-        self.feed = inputs.Feed(self.app, self.folder / "inputs.jsonl")
+        self.feed = inputs.Feed(self.app, self.directory / "inputs.jsonl")
         self.logs = Logs()
         self.exits: Counter[int] = Counter()  # unexpected exits per instance
-        self._followed, self._fed = Tail(self.folder / "followed.jsonl"), Tail(self.folder / "feed.log")
+        self._followed, self._fed = Tail(self.directory / "followed.jsonl"), Tail(self.directory / "feed.log")
         self._topics_ready = False
         self._faults_from_ms = 0
         self._wall_to_monotonic_ns = time.monotonic_ns() - time.time_ns()
-
-    @property
-    def nemesis(self) -> Nemesis:
-        assert self.trial.nemesis
-        return self.trial.nemesis
+        monitor.observers.append(self)
 
     def topology(self, of_trial: dict[str, Any]) -> dict[str, Any]:
         aliases = {"aliases": {self.app.bootstrap: self.instances.bootstrap.split(",")[0]}} if self.app.bootstrap else {}
         return of_trial | {"clients": [*of_trial["clients"], *self.instances.hosts()]} | aliases
 
     def prepare(self) -> None:
-        s = self.trial.spec
+        s = self.spec
         self.instances.prepare()
         self.feed.keep_ahead(0)
         stamped = {to.topic: {"message.timestamp.type": "LogAppendTime"} for to in self.app.outputs}
         configs = {name: {"min.insync.replicas": str(s.min_isr)} | stamped.get(name, {}) for name in self.app.topics}
         topics = [{"name": name, "partitions": s.partitions, "replication": s.rf, "configs": own} for name, own in configs.items()]
-        config = {"run_id": self.trial.run_id, "bootstrap": self.instances.bootstrap, "topics": topics, "rate": self.feed.lines_per_second}
-        (self.folder / "workload.json").write_text(json.dumps(config | {"audit_budget_s": READ_S}, indent=2) + "\n")
+        config = {"run_id": self.run_id, "bootstrap": self.instances.bootstrap, "topics": topics, "rate": self.feed.lines_per_second}
+        (self.directory / "workload.json").write_text(json.dumps(config | {"audit_budget_s": READ_S}, indent=2) + "\n")
 
     def close(self) -> None:
         self.instances.close()
@@ -122,10 +100,10 @@ class AppPhases:
     def begin(self) -> None:
         """Returns when the application is processing records and all settings needed to check it are known."""
         self._spawn("feed", "inputs.jsonl")
-        self.trial.wait_for(lambda: self._topics_ready, 2 * READ_S, "warm-up", "creating the application's topics")
+        self.monitor.wait_for(lambda: self._topics_ready, 2 * READ_S, "warm-up", "creating the application's topics")
         self._spawn("follow", "followed.jsonl")
         for instance in self.instances.numbers:
-            self.nemesis.call("spawn", **self.instances.spawn(instance))
+            self.monitor.nemesis.call("spawn", **self.instances.spawn(instance))
         began = time.monotonic()
 
         def works() -> bool:
@@ -143,11 +121,11 @@ class AppPhases:
         self._until(works, "warm-up", "running the application without faults")
         self._faults_from_ms = time.time_ns() // 10**6
         took = seconds(time.monotonic() - began)
-        self.trial.terminal.phase("warm-up", f"{count(self.app.instances, 'instance')} ready after {took}, in group {self.app.group}")
+        self.terminal.phase("warm-up", f"{count(self.app.instances, 'instance')} ready after {took}, in group {self.app.group}")
         for text in self.warmup.proposed:
-            self.trial.terminal.phase("inferred", text)
+            self.terminal.phase("inferred", text)
 
-    def end(self) -> None:
+    def end(self, unhealthy: str) -> None:
         """Runs after the faults are healed: stops the inputs, lets the application catch up, stops it, and reads the logs."""
         drain = Drain(self.app, time.monotonic())
         self._stop("feed")
@@ -162,25 +140,25 @@ class AppPhases:
             return drain.is_finished(evidence, self.logs.open_topics(), time.monotonic())
 
         self._until(drained, "drain", "waiting for the application")
-        for pending in [self.nemesis.send("stop", id=host_of(n), timeout_ms=STOP_S * 1000) for n in self.instances.numbers]:
-            self.trial.wait_while(pending, "drain", "stopping the application", STOP_S + 10)
+        for pending in [self.monitor.nemesis.send("stop", id=host_of(n), timeout_ms=STOP_S * 1000) for n in self.instances.numbers]:
+            self.monitor.wait_while(pending, "drain", "stopping the application", STOP_S + 10)
         self._stop("follow")
         evidence = self._final_evidence()
-        drain.conclude(evidence, self.trial.not_whole or ("the plan leaves a process down" if self.trial.left_down else ""))
-        evidence.write(self.trial.folder)
-        self.trial.terminal.phase("drain", f"the application {drain.description()} · {self.line()}")
+        drain.conclude(evidence, unhealthy)
+        evidence.write(self.directory.parent)
+        self.terminal.phase("drain", f"the application {drain.description()} · {self.line()}")
 
     def _final_evidence(self) -> Evidence:
         self._spawn("transcript", "transcript.jsonl")
-        waiting = self.nemesis.send("wait", id="transcript", timeout_ms=2 * READ_S * 1000)
-        ended = self.trial.wait_while(waiting, "drain", "reading the application's topics", 2 * READ_S + 10)
+        waiting = self.monitor.nemesis.send("wait", id="transcript", timeout_ms=2 * READ_S * 1000)
+        ended = self.monitor.wait_while(waiting, "drain", "reading the application's topics", 2 * READ_S + 10)
         if ended.get("code") not in (0, UNKNOWN):
             raise self._helper_failed("transcript", ended)
         final = Logs()
-        for line in Tail(self.folder / "transcript.jsonl").read():
+        for line in Tail(self.directory / "transcript.jsonl").read():
             final.add(line)
         evidence = self.collector.collect(final, self.collector.records(final))
-        log = Tail(self.folder / "transcript.log").read()
+        log = Tail(self.directory / "transcript.log").read()
         evidence.cluster_doubts = [f"the logs were not read to their ends: {row['text']}" for row in log if row.get("event") == "error"]
         evidence.cluster_doubts += _losses(self.logs, final, [*self.app.topics, OFFSETS])
         evidence.promise, evidence.ordered, evidence.settle_s = self.app.promise, self.app.ordered, self.app.settle_s
@@ -189,35 +167,35 @@ class AppPhases:
         evidence.repeating = self.warmup.repeating
         if not evidence.cluster_doubts:
             for name in ("inputs.jsonl", "followed.jsonl"):  # the transcript contains the same records
-                (self.folder / name).unlink()
+                (self.directory / name).unlink()
         return evidence
 
     def _until(self, ready: Callable[[], bool], phase: str, text: str) -> None:
         """Polls `ready`. A poll takes longer as the logs grow, so the pause grows too, to leave CPU time for the application."""
         began = time.monotonic()
         while True:
-            self.trial.tick()
+            self.monitor.tick()
             before = time.monotonic()
             if ready():
                 return
-            self.trial.terminal.live(phase, f"{text} · {self.line()} · {seconds(before - began)}")
-            self.trial.wait_for(lambda: False, max(POLL_EVERY_S, 3 * (time.monotonic() - before)))
+            self.terminal.live(phase, f"{text} · {self.line()} · {seconds(before - began)}")
+            self.monitor.sleep(max(POLL_EVERY_S, 3 * (time.monotonic() - before)))
 
     def _spawn(self, command: str, file: str) -> None:
         """Starts a helper on the harness's host, which network faults do not affect."""
-        arguments = [command, "--config", str(self.folder / "workload.json"), "--out", str(self.folder / file)]
-        argv, log = [str(paths.binary("ordeal-workload")), *arguments], str(self.folder / f"{command}.log")
-        self.nemesis.call("spawn", id=command, kind="client", host="harness", argv=argv, stdout=log)
+        arguments = [command, "--config", str(self.directory / "workload.json"), "--out", str(self.directory / file)]
+        argv, log = [str(paths.binary("ordeal-workload")), *arguments], str(self.directory / f"{command}.log")
+        self.monitor.nemesis.call("spawn", id=command, kind="client", host="harness", argv=argv, stdout=log)
 
     def _stop(self, name: str) -> None:
-        ended = self.trial.wait_while(
-            self.nemesis.send("stop", id=name, timeout_ms=READ_S * 1000), "drain", f"stopping {name}", READ_S + 10
+        ended = self.monitor.wait_while(
+            self.monitor.nemesis.send("stop", id=name, timeout_ms=READ_S * 1000), "drain", f"stopping {name}", READ_S + 10
         )
         if ended.get("code") != 0:
             raise self._helper_failed(name, ended)
 
     def _helper_failed(self, name: str, event: dict[str, Any]) -> OrdealError:
-        log = self.folder / f"{name}.log"
+        log = self.directory / f"{name}.log"
         return OrdealError(
             f"ordeal-workload {name} exited with {exit_words(event)}", f"see its log, {paths.shown(log)}", detail=last_lines(log)
         )

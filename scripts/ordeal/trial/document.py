@@ -14,7 +14,7 @@ def write(trial) -> None:
     effective = settings(s, trial.read_back)
     load = {"name": s.workload, **layout.workload(s, trial.run_id, 1, trial.target.bootstrap()), "producers": s.producers, "consumers": s.consumers,
             "rate": s.rate, "acks": effective["acks"], "client_hosts": s.clients}
-    logs = [trial.folder / "clients" / host / "out.log" for host in trial.hosts]
+    logs = [trial.folder / "clients" / host / "out.log" for host in trial.clients.workload_hosts]
     document = {
         "schema": 1, "run_id": trial.run_id, "name": s.name, "command": s.command, "world": "real", "promises": s.promises,
         "min_faults": s.min_faults, "required_faults": s.required, "effective": effective, "read_back": trial.read_back, "phases": trial.phases,
@@ -25,7 +25,7 @@ def write(trial) -> None:
         "protocol_versions": clients.protocol_versions(logs),
         **({"unmet": trial.unmet} if trial.unmet else {}),
         "histories": sorted(path.name for path in (trial.folder / "history").glob("*.ohist")),
-        "crashes": trial.crashes, "not_covered": _not_covered(trial), "spec": dataclasses.asdict(s) | {"plan_text": "see plan.yaml", "places": {}},
+        "crashes": trial.monitor.crashes, "not_covered": _not_covered(trial), "spec": dataclasses.asdict(s) | {"plan_text": "see plan.yaml", "places": {}},
     }
     (trial.folder / "trial.json").write_text(json.dumps(document, indent=2) + "\n")
 

@@ -1,175 +1,270 @@
-"""One trial on real processes: start, drive and break, heal, drain, stop, check, report.
+"""One trial on real processes, phase by phase: start, drive, heal, drain, stop, check.
 
-The order of the phases is the argument of the verdict: faults end and are proven healed before the drain begins, the
-drain reads every partition to its proven end before the brokers stop, and the checker sees the files only after that.
-Whatever goes wrong around the judged cluster ends as HARNESS or UNKNOWN with a reason, never as a pass.
+The verdict depends on this order. Every fault is healed and the heal is verified before the drain begins. The drain reads
+every partition to its verified end before the brokers stop, and only then does the checker read the files. A failure of the
+harness gives the result HARNESS or UNKNOWN with a reason, never a pass.
 """
 
 import json
 import os
 import shlex
 import time
-from pathlib import Path
+from typing import Any
 
 from ordeal import layout, paths, runs, targets
 from ordeal.config import clients, group_protocol, librdkafka
 from ordeal.config.spec import Spec
-from ordeal.errors import HARNESS, PASS, OrdealError
-from ordeal.tail import Tail, last_lines
-from ordeal.terminal import Terminal, count, seconds
-from ordeal.testbed.nemesis import Nemesis, Refused, exit_words
-from ordeal.trial import document, phases, preflight, verdict
+from ordeal.errors import PASS, OrdealError, usage
+from ordeal.tail import last_lines
+from ordeal.targets.base import STATE
+from ordeal.terminal import Terminal, clock, count, seconds
+from ordeal.testbed.nemesis import Pending, Refused
+from ordeal.trial import document, effective, failfast, preflight, verdict
 from ordeal.trial.app_phases import AppPhases
-from ordeal.trial.live import Live
+from ordeal.trial.client_hosts import ORDERS, ClientHosts
+from ordeal.trial.monitor import Monitor
+
+TICK_S = 0.2
+WATCHER_ROUND_S = 0.5  # the watcher queries every broker within this time
+AFTER_HEAL_S = 2  # writes continue this long after the cluster has recovered, but at most for a fifth of the trial's time
 
 
 class Trial:
     def __init__(self, spec: Spec, terminal: Terminal):
         self.spec, self.terminal = spec, terminal
-        self.client_environment = librdkafka.environment(group_protocol.librdkafka_for(spec, terminal))  # of those that drive: the audit stays with the usual one
+        client_env = librdkafka.environment(group_protocol.librdkafka_for(spec, terminal))
         self.target = targets.find(spec.target)(spec)
         self.target.make_ready(terminal)
         clients.make_ready(spec.client, spec.client_version, terminal)
         self.folder = runs.create(spec.name, spec.out)
         self.run_id = f"{spec.name}-{time.strftime('%Y%m%dT%H%M%S')}-{os.getpid()}"
         self.started = time.strftime("%Y-%m-%dT%H:%M:%S%z")
-        self.nemesis: Nemesis | None = None
-        self.live = Live(replicas=spec.rf)
-        self.watch = None  # of --fail-fast
-        self.phases: dict[str, int] = {}
-        self.crashes: list[str] = []
-        self.not_whole = ""
-        self.read_back: dict | None = None
-        self.hosts = [f"c{i}" for i in range(1, spec.clients + 1)]
-        self.script_hosts = [f"c{2 + i}" for i in range(len(spec.script.get("clients", ())))]  # of a script's own clients
-        self.unmet: list[str] = []  # what rules out a pass and is in no other file of the run
-        self._client_tails = {h: Tail(self.folder / "clients" / h / "out.log") for h in self.hosts}
-        self._trace_tails = [Tail(path) for path in self.target.trace_files(self.folder)]
-        self.ended_clients: dict[str, dict] = {}
-        self._reported_ops = -1
-        self.left_down = False  # the plan does not start again what it killed
-        self.app = AppPhases(self) if spec.app else None
+        self.phases: dict[str, int] = {}  # when each phase began
+        self.read_back: dict[str, Any] | None = None
+        self.unmet: list[str] = []  # reasons against a pass that no other file of the run records
+        workload_hosts = [f"c{i}" for i in range(1, spec.clients + 1)]
+        script_hosts = [f"c{2 + i}" for i in range(len(spec.script.get("clients", ())))]
+        self.monitor = Monitor(self.target, self.folder, terminal, workload_hosts, script_hosts)
+        self.clients = ClientHosts(self.target, self.folder, self.monitor, workload_hosts, script_hosts, client_env)
+        self.app = AppPhases(self.target, self.folder, self.run_id, self.monitor, terminal) if spec.app else None
+        self._live_check: failfast.Watch | None = None
 
     def run(self) -> int:
         self._headline()
         runs.check_space(self.folder, layout.expected_bytes(self.spec))
         self._prepare()
         try:
-            phases.start(self)
-            phases.drive(self)
-            phases.heal(self)
+            self._start()
+            self._drive()
+            unhealthy = self._heal()
             if self.app:
-                self.app.end()
-            phases.drain(self)
-            phases.stop(self)
+                self.app.end(unhealthy)
+            self._drain()
+            self._stop()
         except Refused as refused:
             raise OrdealError(f"the nemesis rejected a command: {refused}", "./ordeal doctor") from refused
         finally:
-            if self.watch:
-                self.watch.close()
-            if self.nemesis:
-                self.nemesis.close()
-            if self.app:
-                self.app.close()
-            self.target.close()
+            for part in (self._live_check, self.monitor, self.app, self.target):
+                if part:
+                    part.close()
             runs.point_latest(self.folder)
-        return self._judge()
+        return self._check()
 
     def _headline(self) -> None:
-        s = self.spec
-        words = [f"ordeal trial {s.name}", *([self.target.title] if s.target != targets.DEFAULT else []), count(s.nodes, "broker") + (f" ({s.durability})" if self.target.controlled else ""),
-                 *([f"scenario {s.plan_name}"] if s.script else [f"plan {s.plan_name}", f"{s.time_s:g} s"]), f"seed {s.seed}"] + [f"mutation {m}" for m in s.mutations]
-        self.terminal.line(" · ".join(words))
+        s, target = self.spec, self.target
+        parts = [f"ordeal trial {s.name}", *([target.title] if s.target != targets.DEFAULT else [])]
+        parts.append(count(s.nodes, "broker") + (f" ({s.durability})" if target.controlled else ""))
+        parts += [f"scenario {s.plan_name}"] if s.script else [f"plan {s.plan_name}", f"{s.time_s:g} s"]
+        self.terminal.line(" · ".join([*parts, f"seed {s.seed}", *(f"mutation {name}" for name in s.mutations)]))
 
-    # Files, and everything that can be refused as bad usage before anything starts.
     def _prepare(self) -> None:
+        """Writes the run's files and rejects bad usage before any process starts."""
         s = self.spec
         (self.folder / "history").mkdir()
         (self.folder / "plan.yaml").write_text(s.plan_text, encoding="utf-8")
         preflight.check_plan(s, self.folder / "plan.yaml", watched=not self.target.traces)
         preflight.check_target(s, self.target)
         preflight.prepare_brokers(s, self.target, self.folder)
-        for i in range(1, s.clients + len(self.script_hosts) + 1):
-            layout.write_workload(s, self.run_id, i, self.folder, self.target.bootstrap())
-        preflight.check_workload(s, self.folder / "clients" / "c1" / "workload.json")
+        for number in range(1, len(self.clients.all) + 1):
+            layout.write_workload(s, self.run_id, number, self.folder, self.target.bootstrap())
+        preflight.check_workload(s, self.clients.file("c1", "workload.json"))
         if self.app:
             self.app.prepare()
-        (self.folder / "topology.json").write_text(json.dumps(self.topology(), indent=2) + "\n")
+        (self.folder / "topology.json").write_text(json.dumps(self._topology(), indent=2) + "\n")
         document.write(self)
 
-    def topology(self) -> dict:
-        s = self.spec
-        hosts = {"nodes": self.target.hosts(),
-                 "clients": [{"id": f"c{c}", "ip": layout.client_address(c)} for c in range(1, s.clients + len(self.script_hosts) + 1)]}
+    def _topology(self) -> dict[str, Any]:
+        client_hosts = [{"id": f"c{c}", "ip": layout.client_address(c)} for c in range(1, len(self.clients.all) + 1)]
+        hosts = {"nodes": self.target.hosts(), "clients": client_hosts}
         return self.app.topology(hosts) if self.app else hosts
 
-    def _judge(self) -> int:
+    def _start(self) -> None:
+        s, target, monitor, began = self.spec, self.target, self.monitor, time.monotonic()
+        self._set_up_network()
+        began_nodes = time.monotonic()
+        waiting = {n: monitor.nemesis.send("spawn", **target.node(self.folder, n)) for n in target.nodes()} if target.controlled else {}
+        for node, pending in waiting.items():
+            try:
+                monitor.wait_while(pending, "start", f"waiting for broker n{node}", target.start_s + 10)
+            except Refused as refused:
+                raise self._broker_error(node, f"did not start: {refused}") from refused
+        self._start_watcher()
+        up = f"up in {seconds(time.monotonic() - began_nodes)} (network {seconds(began_nodes - began)})"
+        monitor.wait_for(lambda: monitor.live.controller[0] > 0, 5 if target.quorum else 0)
+        controller = f" · controller n{monitor.live.controller[0]}" if monitor.live.controller[0] else ""
+        state = up if target.controlled else "are responding (external cluster)"
+        self.terminal.phase("start", f"{s.nodes}/{s.nodes} brokers {state}{controller}")
+
+    def _set_up_network(self) -> None:
+        s, target = self.spec, self.target
+        self.terminal.live("start", "network")
+        self.monitor.start_nemesis()
+        setup = {
+            "faults": str(self.folder / "faults.jsonl"),
+            "network": target.network,
+            "quorum": target.quorum,
+            "plan": s.plan_text,
+            "messages": "net.message" in s.script.get("faults", ()),
+            "controllers": target.controllers,
+            "mover": [str(paths.binary("ordeal-workload")), "move", target.bootstrap()],
+        }
+        try:
+            self.monitor.nemesis.call("setup", 60, **setup, **self._topology())
+        except Refused as refused:
+            raise OrdealError(f"the trial's network could not be set up: {refused}", "./ordeal doctor") from refused
+
+    def _start_watcher(self) -> None:
+        """A broker without a trace opens its port before it serves, so the watcher reports when all brokers are registered."""
+        if (watcher := self.target.watcher(self.folder)) is None:
+            return
+        self.monitor.nemesis.call("spawn", **watcher)
+        nodes, live = set(self.target.nodes()), self.monitor.live
+        self.monitor.wait_for(lambda: live.ready >= nodes, self.target.start_s, "start", "waiting until every broker is registered")
+        if missing := sorted(nodes - live.ready):
+            raise self._broker_error(missing[0], f"was not registered within {self.target.start_s} s")
+
+    def _broker_error(self, node: int, problem: str) -> OrdealError:
+        log = self.target.log(self.folder, node)
+        return OrdealError(f"broker n{node} {problem}", f"its log: {paths.shown(log)}", detail=last_lines(log))
+
+    def _drive(self) -> None:
+        s, live = self.spec, self.monitor.live
+        self.phases["drive"] = time.monotonic_ns()
+        self.clients.start()
+        self.read_back = self.clients.read_settings()
+        if "unread" in self.read_back:
+            self.terminal.line(f"  not tested: {effective.untold(s, self.read_back)[0]}")
+        script = self._start_script() if s.script else None
+        if not script:
+            self._start_plan()
+        began = time.monotonic()
+        check = self._live_check = failfast.Watch(s, self.folder) if s.fail_fast else None
+        while (now := time.monotonic()) - began < s.time_s and not (check and check.alarmed()) and not (script and script.done()):
+            self.monitor.tick()
+            self.terminal.live("drive", f"{clock(now - began)}  {self.app.line() if self.app else live.line(now)}", live.below(now))
+            time.sleep(TICK_S)
+        self.monitor.tick()
+        took, ok = time.monotonic() - began, live.total("ok")
+        writes = f"{ok / max(0.1, took):,.0f} writes/s · {ok:,} ok · {live.total('info'):,} unknown · {live.total('fail'):,} failed"
+        self.terminal.phase("drive", f"{clock(took)}  {self.app.line() if self.app else writes} · {live.fault_words()}")
+        if check and check.alarm:
+            self.terminal.phase("alarm", f"{check.words()}; stopping the workload")
+        if script:
+            self._end_script(script)
+
+    def _state_files(self) -> list[str]:
+        of_brokers = [trace.with_name(STATE) for trace in self.target.trace_files(self.folder)]
+        return [str(path) for path in (*(self.clients.file(host, STATE) for host in self.clients.all), *of_brokers)]
+
+    def _start_plan(self) -> None:
+        s = self.spec
+        if self.app:
+            self.app.begin()
+        states = self._state_files() if s.needs_states else []
+        try:
+            self.monitor.nemesis.call("plan.start", plan=s.plan_text, seed=s.seed, time=f"{round(s.time_s * 1000)}ms", states=states)
+        except Refused as refused:
+            raise usage(f"plan {s.plan_name}: {refused}", "docs/formats/plan.md describes the format") from refused
+
+    def _start_script(self) -> Pending:
+        """The reply arrives when the script has ended."""
+        script, orders = self.spec.script, {host: str(self.clients.file(host, ORDERS)) for host in self.clients.all}
+        wiring = {"states": self._state_files(), "patience": self.target.patience, "orders": orders}
+        return self.monitor.nemesis.send("script.play", scenario=script["text"], origin=script["origin"], **wiring)
+
+    def _end_script(self, script: Pending) -> None:
+        ended = script.wait(1) if script.done() else {"unmet": "the script had not finished when the time limit was reached"}
+        if "mistake" in ended:
+            raise OrdealError(ended["mistake"], "docs/formats/scenario.md describes the arguments of each step")
+        if "unmet" in ended:
+            self.unmet.append(ended["unmet"])
+            self.terminal.phase("script", ended["unmet"])
+
+    def _heal(self) -> str:
+        """Heals every fault and waits for the cluster. Returns why it is not healthy, or an empty string."""
+        self.phases["heal"] = time.monotonic_ns()
+        pending = self.monitor.nemesis.send("script.stop" if self.spec.script else "plan.stop")
+        reply = self.monitor.wait_while(pending, "heal", "healing active faults", max(self.target.converge_s, self.target.start_s) + 10)
+        self.unmet += reply.get("unproven", [])
+        if mistake := (reply.get("summary") or {}).get("mistake"):
+            raise OrdealError(mistake, "docs/formats/scenario.md describes the arguments of each function")
+        plan = reply.get("plan") or {}
+        (self.folder / "resolved-plan.json").write_text(json.dumps(plan, indent=2) + "\n")
+        left_down = any((step.get("params") or {}).get("restart") is False for step in plan.get("steps", []))
+        unhealthy = "the plan leaves a process down" if left_down else ""
+        try:
+            self._wait_for_recovery(left_down)
+        except Refused as refused:  # the drain finds out what can still be read
+            problem = f"the cluster did not recover within {self.target.converge_s} s: {refused}"
+            self.terminal.phase("heal", problem)
+            if not left_down:
+                unhealthy = f"every fault was healed, but {problem}"
+                self.unmet.append(unhealthy)
+        self.monitor.sleep(min(AFTER_HEAL_S, self.spec.time_s / 5))
+        return unhealthy
+
+    def _wait_for_recovery(self, left_down: bool) -> None:
+        monitor, limit, began = self.monitor, self.target.converge_s, time.monotonic()
+        if not left_down and not self.target.traces:  # a dead broker stays in the ISR until its session ends, so it must also respond
+            nodes = set(self.target.nodes())
+            monitor.wait_for(lambda: monitor.live.answering >= nodes, limit, "heal", "waiting for every broker to respond")
+            monitor.sleep(WATCHER_ROUND_S)
+            if silent := sorted(nodes - monitor.live.answering):
+                raise Refused("no response from " + ", ".join(f"n{n}" for n in silent))
+        monitor.wait_while(monitor.nemesis.send("converge", timeout_ms=limit * 1000), "heal", "waiting for full ISRs", limit + 10)
+        healed = "all links open" if self.target.controlled else "all clients resumed"
+        self.terminal.phase("heal", f"{healed}, verified · ISR full after {seconds(time.monotonic() - began)}")
+
+    def _drain(self) -> None:
+        s = self.spec
+        self.phases["drain"] = time.monotonic_ns()
+        self.unmet += self.clients.stop()
+        if effective.settings(s, self.read_back).get("log.retention.acts"):  # retention must not delete segments during the final read
+            self.monitor.sleep(1 + min(10, int(s.settings.get("log.retention.check.interval.ms", 0)) / 500))
+        audited = self.clients.audit()
+        partitions = f"{audited.get('partitions_drained', '?')}/{audited.get('partitions', s.partitions)}"
+        self.terminal.phase("drain", f"{partitions} partitions read to their end · {audited.get('records', 0):,} records")
+
+    def _stop(self) -> None:
+        monitor, limit = self.monitor, self.target.stop_s
+        if not self.target.traces:  # leader changes during the shutdown are not part of the trial
+            monitor.wait_while(monitor.nemesis.send("stop", id="watch", timeout_ms=5000), "stop", "stopping the watcher", 10)
+        nodes = self.target.nodes() if self.target.controlled else []
+        waiting = [monitor.nemesis.send("stop", id=f"n{n}", timeout_ms=limit * 1000) for n in nodes]
+        if slow := [one for one in waiting if monitor.wait_while(one, "stop", "controlled shutdown", limit + 10).get("killed")]:
+            self.terminal.phase("stop", f"{count(len(slow), 'broker')} ignored SIGTERM for {limit} s and had to be killed")
+        monitor.tick()
+        self.target.finish(self.folder)
+        document.write(self)
+
+    def _check(self) -> int:
         self.terminal.live("check", "reading the history")
         code = verdict.judge(self.folder)
         verdict.draw(self.folder, self.terminal)
         found = verdict.load(self.folder)
         self.terminal.phase("check", verdict.checked_line(found))
-        again = self.folder.name if self.folder.parent == paths.runs_dir().resolve() else paths.shown(self.folder)
-        verdict.show(self.terminal, self.folder, found, f"./ordeal replay {shlex.quote(again)}   (same plan; timing may differ)")
+        name = self.folder.name if self.folder.parent == paths.runs_dir().resolve() else paths.shown(self.folder)
+        verdict.show(self.terminal, self.folder, found, f"./ordeal replay {shlex.quote(name)}   (same plan; timing may differ)")
         if code == PASS and not self.spec.keep:
             self.target.tidy(self.folder)
         return code
-
-    # One round of looking: events, clients, traces. Raises when what the trial stands on is gone.
-    def tick(self) -> None:
-        if self.nemesis and not self.nemesis.alive():
-            raise self.nemesis.died()
-        now = time.monotonic()
-        for event in self.nemesis.events() if self.nemesis else []:
-            self.live.fault(event, now)
-            self._exit(event)
-            if self.app:
-                self.app.event(event)
-        if self.app:
-            self.app.tick()
-        for host, tail in self._client_tails.items():
-            for row in tail.read():
-                self.live.client(host, row)
-        for tail in self._trace_tails:
-            for row in tail.read():
-                self.live.trace(row)
-        operations = self.live.total("ok")
-        if operations != self._reported_ops and self.nemesis:
-            self._reported_ops = operations
-            self.nemesis.tell("ops", count=operations)
-
-    def _exit(self, event: dict) -> None:
-        kind, name = event.get("event"), event.get("id", "?")
-        how = exit_words(event)
-        if kind == "node.exit" and not event.get("expected"):
-            self.crashes.append(f"broker {name} exited unexpectedly with {how}")
-            self.terminal.line(f"  {'crash'.ljust(9)} broker {name} exited unexpectedly with {how}: {paths.shown(self.target.log(self.folder, int(name[1:])))}")
-        if kind == "client.exit" and name in self.hosts + self.script_hosts:
-            self.ended_clients[name] = event
-            if not event.get("expected"):
-                raise self.client_failed(f"client {name}", event, self.folder / "clients" / name / "err.log")
-
-    def client_failed(self, who: str, event: dict, log: Path) -> OrdealError:
-        how = exit_words(event)
-        said = [r.get("text", "") for r in Tail(log.with_name(log.name.replace("err", "out", 1))).read() if r.get("event") == "error"]
-        return OrdealError(f"{who} exited with {how}, so the history is incomplete", f"its log: {paths.shown(log)}", HARNESS,
-                           "\n".join([last_lines(log), *said]).strip())
-
-    def wait_for(self, ready, timeout: float, phase: str = "", words: str = "") -> None:
-        began = time.monotonic()
-        while time.monotonic() - began < timeout:
-            self.tick()
-            if ready():
-                return
-            if phase:
-                self.terminal.live(phase, f"{words} · {seconds(time.monotonic() - began)}")
-            time.sleep(0.05)
-
-    def wait_while(self, pending, phase: str, words: str, timeout: float) -> dict:
-        """Waits for a reply, looking around meanwhile; the reply's error is the caller's."""
-        began = time.monotonic()
-        while not pending.done() and time.monotonic() - began < timeout:
-            self.tick()
-            self.terminal.live(phase, f"{words} · {seconds(time.monotonic() - began)}")
-            time.sleep(0.05)
-        return pending.wait(1)
