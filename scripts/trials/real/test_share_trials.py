@@ -1,4 +1,4 @@
-"""Trials of share groups with the default settings: each client family passes a correct broker and fails a mutated one."""
+"""Trials of share groups: each client family passes a correct broker and fails a mutated one."""
 
 import pytest
 from harness import ordeal, row, told, verdict
@@ -21,6 +21,9 @@ def test_a_correct_broker_passes_and_its_locks_are_checked(tmp_path, client):
 
 @pytest.mark.parametrize("client", CLIENTS)
 def test_a_broker_that_redelivers_settled_records_fails(tmp_path, client):
-    done = share_trial(tmp_path, client, "--mutate", "share.timer_after_ack")
+    # The mutation acts only behind a record whose lock expires. After a leader change, its effect can pass for a deposed leader's.
+    plan = tmp_path / "plan.yaml"
+    plan.write_text("{workload: {name: share, slow_every_s: 4}, steps: [{when: 18s, do: proc.kill, on: leader(t/0), hold: 1s}]}")
+    done = share_trial(tmp_path, client, "--plan", str(plan), "--mutate", "share.timer_after_ack")
     assert done.returncode == 1, told(done)
     assert row(verdict(tmp_path), "delivered-after-ack")["status"] == "violated", told(done)
