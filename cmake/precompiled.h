@@ -1,4 +1,4 @@
-// What most sources include of other libraries (Precompiled.cmake).
+// The third-party headers that most sources include (Precompiled.cmake).
 #ifdef ORDEAL_WITH_ASIO
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>
@@ -31,7 +31,7 @@
 
 namespace ordeal::precompiled {
 
-// Never called: what is instantiated here need not be in each source.
+// This is never called. It instantiates templates once, so that each source does not have to.
 template <class Json>
 std::string use_json(const std::string& text) {
   Json json = Json::parse(text);

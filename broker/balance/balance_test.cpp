@@ -76,7 +76,7 @@ std::vector<NodeId> drawn_from(Random& random, NodeId brokers, std::int64_t coun
   return drawn;
 }
 
-TEST_CASE("balance: no layout that an exhaustive search finds is better, and a second plan is empty") {
+TEST_CASE("balance: an exhaustive search finds no better layout, and a second plan is empty") {
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     CAPTURE(seed);
     Random random(seed);
@@ -116,7 +116,7 @@ TEST_CASE("balance: new brokers get their share of replicas and leaders, and not
   CHECK(score_of(layout, placed)[2] == 3 * 300);
 }
 
-TEST_CASE("balance: too few brokers are named with the partition") {
+TEST_CASE("balance: the error for too few brokers names the partition") {
   const auto moves = plan_moves({{{1, ""}, {2, ""}}, {{{"t", 4}, {1, 2, 3}}}});
   REQUIRE_FALSE(moves.has_value());
   CHECK(moves.error().text == "t-4 has 3 replicas, and 2 brokers would be left");

@@ -40,7 +40,7 @@ Result<std::vector<std::string>> parse(int argc, const char* const* argv, const 
   std::vector<std::string> last_first;
   for (int i = argc - 1; i > 0; --i) {
     const std::string word = argv[i];
-    // Not the next argument.
+    // The value is empty; it is not the next argument.
     if (word.starts_with("--") && word.find('=') == word.size() - 1) last_first.emplace_back();
     last_first.push_back(word);
   }

@@ -20,7 +20,7 @@ std::string taken_of(std::vector<const char*> words) {
          (rest->empty() ? "" : " " + rest->front());
 }
 
-TEST_CASE("values come as they were written, in their order") {
+TEST_CASE("option values are passed unchanged and in order") {
   CHECK(taken_of({"--set", "a=1,2", "--mutate", "x", "--set=b=", "file"}) == "<a=1,2><x><b=> file");
   CHECK(taken_of({"--set", "[1,2]", "--set", "{}", "--set", "-1", "--set", "", "--set", "-"}) ==
         "<[1,2]><{}><-1><><->");
@@ -29,7 +29,7 @@ TEST_CASE("values come as they were written, in their order") {
   CHECK(taken_of({"--count", "3", "--count", "010"}) == "10");
 }
 
-TEST_CASE("a wrong command line is told by its word") {
+TEST_CASE("the error for an invalid command line names the argument") {
   CHECK(taken_of({"--jsno"}) == "unknown option --jsno");
   CHECK(taken_of({"a", "b"}) == "unexpected argument: b");
   CHECK(taken_of({"--set"}) == "--set needs a value");

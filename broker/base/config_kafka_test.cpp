@@ -48,7 +48,7 @@ std::string refusal_of(const std::string& key, const std::string& value) {
 
 }  // namespace
 
-TEST_CASE("a production file for Apache Kafka is taken, also as Windows saves it") {
+TEST_CASE("a production properties file for Apache Kafka is accepted, also in Windows format") {
   const std::string text = production_file();
   const auto plain = parse_broker_config(text, "f");
   REQUIRE_MESSAGE(plain.has_value(), (plain ? "" : plain.error().text));
@@ -64,7 +64,7 @@ TEST_CASE("a production file for Apache Kafka is taken, also as Windows saves it
   CHECK(windows->given == plain->given);
 }
 
-TEST_CASE("settings without a meaning are named, those that ask for protection refuse the start") {
+TEST_CASE("settings without effect are reported, and security settings prevent start-up") {
   const auto config = parse_broker_config(production_file(), "f");
   REQUIRE(config.has_value());
   const std::vector<std::string> idle = given_without_meaning(*config);
@@ -87,7 +87,7 @@ TEST_CASE("settings without a meaning are named, those that ask for protection r
         std::string::npos);
 }
 
-TEST_CASE("values are taken as Kafka takes them") {
+TEST_CASE("values are parsed as Kafka parses them") {
   struct Answer {
     std::string_view name;
     std::string_view value;
@@ -164,7 +164,7 @@ TEST_CASE("values are taken as Kafka takes them") {
   for (const char* wrong : {"", "+", "-", "+-1", "--1", "inf", "nan", "1x", "e5"}) CHECK_FALSE(java_double(wrong));
 }
 
-TEST_CASE("every key of a topic is shown, and where its value comes from") {
+TEST_CASE("every topic setting is described with the source of its value") {
   const auto broker = parse_broker_config(production_file(), "f");
   REQUIRE(broker.has_value());
   const auto all = describe_topic(*broker, {{"retention.ms", "9"}, {"preallocate", "TRUE"}});
@@ -185,7 +185,7 @@ TEST_CASE("every key of a topic is shown, and where its value comes from") {
   CHECK(shown(find(all, "leader.replication.throttled.replicas")).empty());
 }
 
-TEST_CASE("every key of a broker is shown, but for what Kafka keeps to itself") {
+TEST_CASE("every broker setting is described, except Kafka's internal ones") {
   const auto broker = parse_broker_config(production_file(), "f");
   REQUIRE(broker.has_value());
   const auto all = describe_broker(*broker);

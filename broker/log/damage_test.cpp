@@ -109,7 +109,7 @@ FoundLog look(const TestLog& t) {
 
 }  // namespace
 
-TEST_CASE("a flipped bit in a file of the log directory is refused by name, or changes nothing") {
+TEST_CASE("a flipped bit in a file of the log directory causes an error that names the file, or has no effect") {
   const auto disk = stopped_directory();
   const auto expected = look(*disk->kill());
   REQUIRE(expected);
@@ -136,7 +136,7 @@ TEST_CASE("a flipped bit in a file of the log directory is refused by name, or c
   }
 }
 
-TEST_CASE("files of an earlier release, which have no checksum, are taken as they are") {
+TEST_CASE("files of an earlier release, which have no checksum, are accepted") {
   const auto disk = stopped_directory();
   const auto expected = look(*disk->kill());
   REQUIRE(expected);
@@ -154,7 +154,7 @@ TEST_CASE("files of an earlier release, which have no checksum, are taken as the
   CHECK(*found == *expected);
 }
 
-TEST_CASE("a flipped bit in a file beside the segments is noticed, and what it says comes from the batches") {
+TEST_CASE("a flipped bit in a file next to the segments is detected, and the file is rebuilt from the batches") {
   TestLog t(small_segments());
   write_rich_log(t);
   const Offset end = t.log->log_end();
@@ -185,7 +185,7 @@ TEST_CASE("a flipped bit in a file beside the segments is noticed, and what it s
   }
 }
 
-TEST_CASE("after a clean stop nothing is torn: bytes that make no sense are an error, not the log's end") {
+TEST_CASE("after a clean stop, invalid bytes are an error rather than a torn end of the log") {
   TestLog t;
   for (int i = 0; i < 5; ++i) t.append({});
   REQUIRE(t.log->close_clean());

@@ -17,7 +17,7 @@ void fill(TestLog& t, Random& random) {
   }
 }
 
-TEST_CASE("records that are lent are those that are read, wherever they lie") {
+TEST_CASE("zero-copy reads return the same records as copying reads, from the file or from memory") {
   int lent_whole = 0;
   for (std::uint64_t seed = 0; seed < 60; ++seed) {
     Random random(seed);

@@ -44,7 +44,7 @@ TimestampOffset found(const Result<std::optional<TimestampOffset>>& answer) {
 
 }  // namespace
 
-TEST_CASE("what was made wrongly is no damage: its client must not send it again") {
+TEST_CASE("a malformed batch is not reported as corrupt, so its client does not retry it") {
   TestLog t;
   const Bytes good = make_batch({.records = 2});
   const Bytes records = payload_of(make_batch({}));
@@ -73,7 +73,7 @@ TEST_CASE("what was made wrongly is no damage: its client must not send it again
   CHECK(t.append_error(with_payload(5, records)).code == ErrorCode::unknown_server_error);
 }
 
-TEST_CASE("what may have been damaged on its way is to be sent again") {
+TEST_CASE("a batch that may have been corrupted in transit gets a retriable error") {
   TestLog t;
   Bytes flipped = make_batch({});
   flipped.back() ^= 1;
@@ -105,7 +105,7 @@ TEST_CASE("the beginning of a second batch is dropped") {
   CHECK(t.values(0).size() == 3);
 }
 
-TEST_CASE("the size is looked at before the checksum") {
+TEST_CASE("the size is checked before the checksum") {
   LogConfig config;
   config.max_message_bytes = 2000;
   TestLog t(config);
@@ -114,7 +114,7 @@ TEST_CASE("the size is looked at before the checksum") {
   CHECK(t.append_error(large).code == ErrorCode::message_too_large);
 }
 
-TEST_CASE("a client's mark that its times are the broker's counts for nothing, and is refused where they are") {
+TEST_CASE("a client's LogAppendTime flag is ignored, and is rejected if the topic uses LogAppendTime") {
   Bytes marked = make_batch({});
   wire::set_log_append_time(marked, kTestNow - 5);
   TestLog t;
@@ -134,7 +134,7 @@ TEST_CASE("a client's mark that its times are the broker's counts for nothing, a
   CHECK(refused.records.size() == 1);
 }
 
-TEST_CASE("a marker is a record with a time like any other, so the newest time is found behind a transaction") {
+TEST_CASE("a marker has a timestamp like any record, so the largest timestamp is found after a transaction") {
   TestLog t;
   t.append({.timestamp = kTestNow - 100, .producer = 7, .epoch = 0, .sequence = 0, .transactional = true});
   const Bytes marker = wire::build_control_batch(wire::ControlType::commit, 7, 0, 0, kTestNow);

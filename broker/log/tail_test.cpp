@@ -15,7 +15,7 @@ Bytes drawn_bytes(Random& random, std::size_t size) {
   return bytes;
 }
 
-TEST_CASE("file and tail read as one, whatever was taken, copied, kept and written out") {
+TEST_CASE("a file and its tail read as one, after any sequence of appends and writes") {
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
     Random random(seed);
     TestDisk disk;
@@ -34,7 +34,7 @@ TEST_CASE("file and tail read as one, whatever was taken, copied, kept and writt
       if (random.chance(1, 2)) {
         tail.take(before, Slice::own(std::move(bytes)));
       } else {
-        tail.take(before, bytes);  // and these go away
+        tail.take(before, bytes);  // the caller's bytes are then freed
       }
       if (random.chance(1, 3)) {
         const TailPart part = tail.all();
@@ -66,7 +66,7 @@ TEST_CASE("file and tail read as one, whatever was taken, copied, kept and writt
   }
 }
 
-TEST_CASE("late appends are read at once, and survive a kill from the moment that their ticket is complete") {
+TEST_CASE("deferred appends are readable immediately, and survive a kill once their ticket is complete") {
   TestLog t(small_segments());
   t.log->write_late();
   for (int i = 0; i < 7; ++i) t.append({.value = "m" + std::to_string(i)});
@@ -86,7 +86,7 @@ TEST_CASE("late appends are read at once, and survive a kill from the moment tha
   CHECK(t.values(0).size() == 7);
 }
 
-TEST_CASE("a flush brings late appends to the disk, whatever writes are on their way") {
+TEST_CASE("a flush makes deferred appends durable, whatever writes are in flight") {
   TestLog t(small_segments());
   t.log->write_late();
   for (int i = 0; i < 5; ++i) t.append({.value = "m" + std::to_string(i)});
@@ -103,7 +103,7 @@ TEST_CASE("a flush brings late appends to the disk, whatever writes are on their
   CHECK(t.values(0).size() == 6);
 }
 
-TEST_CASE("what is cut before it was written is gone, and what stays is there") {
+TEST_CASE("truncation removes unwritten appends and preserves the records before them") {
   for (const Offset to : {Offset{0}, Offset{2}, Offset{5}}) {
     TestLog t(small_segments());
     t.log->write_late();
@@ -119,7 +119,7 @@ TEST_CASE("what is cut before it was written is gone, and what stays is there") 
   }
 }
 
-TEST_CASE("a late write that fails ends the log with the name of its file") {
+TEST_CASE("a failed deferred write fails the log with an error that names the file") {
   for (const bool flush : {false, true}) {
     TestLog t;
     t.log->write_late();

@@ -25,7 +25,7 @@ void set(AlterTopicConfigsRequest::Topic& resource, const std::string& name, con
 
 }  // namespace
 
-TEST_CASE("settings of a broker are kept, changed one by one, or replaced") {
+TEST_CASE("broker settings are persisted, changed individually, or replaced") {
   Fixture fixture;
   ControllerRequest first;
   auto& broker = wanted(first, kBrokerResource, "1");
@@ -56,7 +56,7 @@ TEST_CASE("settings of a broker are kept, changed one by one, or replaced") {
   CHECK(fixture.image().resource_configs().size() == 1);  // the group's
 }
 
-TEST_CASE("all settings of a topic are replaced at once") {
+TEST_CASE("all settings of a topic are replaced in one request") {
   Fixture fixture;
   fixture.add_brokers(1);
   REQUIRE(fixture.create("t", 1, 1, {{"retention.ms", " 7"}, {"preallocate", "TRUE"}}).error_code() == 0);
@@ -72,7 +72,7 @@ TEST_CASE("all settings of a topic are replaced at once") {
   CHECK(fixture.call(request).alter_topic_configs().topics(0).error_code() == error_code::kInvalidConfig);
 }
 
-TEST_CASE("a default that changes for all brokers counts for topics that say nothing themselves") {
+TEST_CASE("a changed cluster-wide default applies to topics without an override") {
   Fixture fixture;
   fixture.add_brokers(3);
   REQUIRE(fixture.create("t", 1, 3).error_code() == 0);
@@ -89,7 +89,7 @@ TEST_CASE("a default that changes for all brokers counts for topics that say not
   CHECK(fixture.part("t").elr.empty());
 }
 
-TEST_CASE("a broker is forgotten, and what it led goes to others") {
+TEST_CASE("a broker is unregistered, and other brokers take over its leadership") {
   Fixture fixture;
   fixture.add_brokers(2);
   REQUIRE(fixture.create_on("t", {{2, 1}}).error_code() == 0);

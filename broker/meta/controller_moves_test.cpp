@@ -40,7 +40,7 @@ struct Moves : Fixture {
   }
 };
 
-TEST_CASE("move: the leader leaves once its successor is in sync, also under another controller") {
+TEST_CASE("reassignment: the leader leaves once its successor is in sync, also after a controller failover") {
   Moves test;
   REQUIRE(test.move({4, 2, 3}) == 0);
   CHECK(test.part("t").replicas == Nodes{4, 2, 3, 1});
@@ -53,7 +53,7 @@ TEST_CASE("move: the leader leaves once its successor is in sync, also under ano
   CHECK_FALSE(test.part("t").moving());
 }
 
-TEST_CASE("move: a broker that is down can be replaced, but one in sync is not given up for one that is down") {
+TEST_CASE("reassignment: a broker that is down can be replaced, but cannot replace an in-sync one") {
   Moves test;
   (void)test.heartbeat(3, true);
   SUBCASE("replaced") {
@@ -70,7 +70,7 @@ TEST_CASE("move: a broker that is down can be replaced, but one in sync is not g
   }
 }
 
-TEST_CASE("move: cancelled, it leaves what was there, in its order, however often the target changed") {
+TEST_CASE("reassignment: cancelling restores the original replicas in order, however often the target changed") {
   Moves test;
   CHECK(test.move({}) == error_code::kNoReassignmentInProgress);
   REQUIRE(test.move({3, 4, 5}) == 0);
@@ -82,7 +82,7 @@ TEST_CASE("move: cancelled, it leaves what was there, in its order, however ofte
   CHECK(test.part("t").leader_epoch == 1);
 }
 
-TEST_CASE("move: cancelled, it keeps a newcomer for as long as the minimum needs it") {
+TEST_CASE("reassignment: cancelling retains a new replica while the minimum ISR needs it") {
   Moves test;
   REQUIRE(test.move({1, 4, 5}) == 0);
   test.in_sync({1, 4});
@@ -93,7 +93,7 @@ TEST_CASE("move: cancelled, it keeps a newcomer for as long as the minimum needs
   CHECK(test.part("t").isr == Nodes{1, 2});
 }
 
-TEST_CASE("move: newcomers raise neither the minimum nor the replicas of new partitions") {
+TEST_CASE("reassignment: added replicas raise neither the minimum ISR nor the replicas of new partitions") {
   Moves test;
   REQUIRE(test.create_on("lone", {{1}}).error_code() == 0);
   REQUIRE(test.move({2}, "lone") == 0);
@@ -106,7 +106,7 @@ TEST_CASE("move: newcomers raise neither the minimum nor the replicas of new par
   CHECK(test.part("lone", 1).replicas.size() == 1);
 }
 
-TEST_CASE("move: wrong targets change nothing") {
+TEST_CASE("reassignment: invalid targets change nothing") {
   Moves test;
   const std::uint64_t before = test.image().digest();
   CHECK(test.move({1, 9}) == error_code::kInvalidReplicaAssignment);
@@ -116,7 +116,7 @@ TEST_CASE("move: wrong targets change nothing") {
   CHECK(test.image().digest() == before);
 }
 
-TEST_CASE("level: nothing moves while a broker is of the first release, and none of that joins while something does") {
+TEST_CASE("level: a broker of the first release blocks reassignments, and cannot register during one") {
   Moves test({{5, 0}});
   CHECK(test.move({4, 2, 3}) == error_code::kUnsupportedVersion);
   (void)test.heartbeat(5, true);

@@ -10,7 +10,7 @@ namespace {
 constexpr std::size_t kMegabyte = 1 << 20;
 }
 
-TEST_CASE("a block that was given back is the next one of its size, the newest first") {
+TEST_CASE("freed blocks are reused for the same size, newest first") {
   BlockCache blocks(4 * kMegabyte);
   void* first = blocks.allocate(kMegabyte);
   void* second = blocks.allocate(kMegabyte);
@@ -32,7 +32,7 @@ TEST_CASE("a block that was given back is the next one of its size, the newest f
   CHECK(blocks.cached_bytes() == 2 * kMegabyte + kMegabyte / 2);
 }
 
-TEST_CASE("no more than the limit is kept, and the oldest goes first") {
+TEST_CASE("the cache stays within its limit, and evicts the oldest block first") {
   BlockCache blocks(3 * kMegabyte);
   void* taken[5];
   for (void*& block : taken) block = blocks.allocate(kMegabyte);
@@ -49,7 +49,7 @@ TEST_CASE("no more than the limit is kept, and the oldest goes first") {
   blocks.deallocate(taken[4], kMegabyte);
 }
 
-TEST_CASE("blocks that nobody needed between two trims go back, so many at a time") {
+TEST_CASE("blocks that were idle between two trims are freed, a limited number at a time") {
   BlockCache blocks(8 * kMegabyte);
   void* taken[4];
   for (void*& block : taken) block = blocks.allocate(kMegabyte);
@@ -63,7 +63,7 @@ TEST_CASE("blocks that nobody needed between two trims go back, so many at a tim
   CHECK(blocks.cached_bytes() == 0);
 }
 
-TEST_CASE("small pieces are the heap's") {
+TEST_CASE("small allocations use the heap") {
   BlockCache blocks(kMegabyte);
   void* small = blocks.allocate(1000);
   std::memset(small, 1, 1000);

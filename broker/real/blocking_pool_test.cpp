@@ -6,7 +6,7 @@
 #include <atomic>
 #include <future>
 
-TEST_CASE("a job gets past as many that hang as there are other threads") {
+TEST_CASE("a job runs as long as one thread is not blocked") {
   boost::asio::io_context io;
   ordeal::real::BlockingPool pool(io, 4);
   for (int round = 0; round < 200; ++round) {
@@ -23,7 +23,7 @@ TEST_CASE("a job gets past as many that hang as there are other threads") {
   }
 }
 
-TEST_CASE("a pool that ends has run every job, also those that nobody was woken for") {
+TEST_CASE("a pool runs every job before it ends, including jobs for which no thread was woken") {
   boost::asio::io_context io;
   std::atomic<int> done = 0;
   ordeal::real::BlockingPool pool(io, 2);

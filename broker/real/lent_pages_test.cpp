@@ -20,7 +20,7 @@ namespace {
 // An unlinked file with random bytes.
 struct Scratch {
   explicit Scratch(std::size_t size) : content(size) {
-    std::string path = "/var/tmp/ordeal-lent-XXXXXX";  // /tmp may have no disk behind it
+    std::string path = "/var/tmp/ordeal-lent-XXXXXX";  // /tmp may not be backed by a disk
     descriptor = ::mkstemp(path.data());
     REQUIRE(descriptor >= 0);
     ::unlink(path.c_str());
@@ -38,7 +38,7 @@ struct Scratch {
 
 }  // namespace
 
-TEST_CASE("lent pages have the file's bytes, from any place on") {
+TEST_CASE("lent pages contain the file's bytes, from any offset") {
   const Scratch file(300'000);
   for (const std::size_t offset : {0UL, 1UL, 4095UL, 4096UL, 123'456UL}) {
     for (const std::size_t size : {1UL, 4096UL, 100'000UL}) {
@@ -49,7 +49,7 @@ TEST_CASE("lent pages have the file's bytes, from any place on") {
   }
 }
 
-TEST_CASE("pages that only the disk has are not lent") {
+TEST_CASE("pages that are not in the page cache are not lent") {
   const Scratch file(300'000);
   REQUIRE(::fsync(file.descriptor) == 0);
   REQUIRE(::posix_fadvise(file.descriptor, 0, 0, POSIX_FADV_DONTNEED) == 0);
@@ -63,7 +63,7 @@ TEST_CASE("pages that only the disk has are not lent") {
   ::close(pipe[1]);
 }
 
-TEST_CASE("sending pages of a file that was cut fails, and nobody dies of it") {
+TEST_CASE("sending pages of a truncated file fails without crashing the process") {
   const Scratch file(300'000);
   const auto lent = real::lend_pages(file.descriptor, 0, 300'000);
   REQUIRE(lent);

@@ -49,7 +49,7 @@ struct ManyFiles {
 
 }  // namespace
 
-TEST_CASE("more files than may be open at once are written, synced and read") {
+TEST_CASE("more files than the descriptor limit allows are written, synced and read") {
   ManyFiles t;
   CHECK(t.disk.open_files() <= kMost);
   t.read_all();
@@ -62,7 +62,7 @@ TEST_CASE("more files than may be open at once are written, synced and read") {
   CHECK(t.disk.open_files() == 0);
 }
 
-TEST_CASE("a file that was closed meanwhile is found under its new name, and after its last name is gone") {
+TEST_CASE("an evicted file stays accessible after it is renamed or removed") {
   ManyFiles t;
   REQUIRE(t.disk.rename(t.path(0), t.path(0) + ".new").has_value());
   REQUIRE(t.disk.remove(t.path(1)).has_value());

@@ -73,7 +73,7 @@ Task<> receive_expected(real::RealScheduler* scheduler, env::Network* network, E
 
 }  // namespace
 
-TEST_CASE("a write of many parts arrives whole, though the socket takes a part of it at a time") {
+TEST_CASE("a write of many parts arrives complete, although the socket accepts it in pieces") {
   Random random(3);
   std::vector<Bytes> parts;
   Bytes expected;
@@ -95,7 +95,7 @@ TEST_CASE("a write of many parts arrives whole, though the socket takes a part o
   CHECK(all == expected);
 }
 
-TEST_CASE("who expects many bytes gets them, the few that follow, and the end of a peer that does not send them") {
+TEST_CASE("a reader that expects many bytes receives them, a short message after them, and an early close") {
   NullTrace trace;
   real::RealScheduler scheduler(trace, 1);
   real::RealNetwork network(scheduler);

@@ -57,7 +57,7 @@ Task<> come_back(env::Scheduler* scheduler, int times, std::function<void()> eac
 
 }  // namespace
 
-TEST_CASE("what keeps a cluster alive goes before what is ready already, and does not keep it from running") {
+TEST_CASE("urgent steps run before steps that are already queued, without starving them") {
   NullTrace trace;
   real::RealEnv world(trace, 1);
   std::vector<char> order;
@@ -95,7 +95,7 @@ TEST_CASE("a flood of urgent steps leaves a turn for the others") {
   CHECK(ended);
 }
 
-TEST_CASE("blocking work of the first lane does not wait for that of others") {
+TEST_CASE("blocking work of the first lane does not wait for other blocking work") {
   NullTrace trace;
   real::RealEnv world(trace, 1);
   std::atomic<bool> urgent_done = false;
@@ -119,7 +119,7 @@ TEST_CASE("blocking work of the first lane does not wait for that of others") {
   CHECK(waited_for);
 }
 
-TEST_CASE("a step that takes long is told by the name of its task, and whether it worked or waited") {
+TEST_CASE("a long step is traced with the name of its task, and with whether it used the CPU or waited") {
   ListeningTrace trace;
   {
     real::RealEnv world(trace, 1);

@@ -20,7 +20,7 @@ struct Sending {
   static constexpr std::size_t kFrom = 100;
 
   explicit Sending(std::size_t size) : content(size), received(size - kFrom + 8) {
-    std::string path = "/var/tmp/ordeal-sent-XXXXXX";  // /tmp may have no disk behind it
+    std::string path = "/var/tmp/ordeal-sent-XXXXXX";  // /tmp may not be backed by a disk
     const int descriptor = ::mkstemp(path.data());
     detachable = real::can_detach_pages(descriptor);
     ::close(descriptor);
@@ -78,11 +78,11 @@ bool arrives_unchanged(std::size_t size, std::optional<std::size_t> cut) {
 
 }  // namespace
 
-TEST_CASE("more of a file than a socket takes at once arrives whole") {
+TEST_CASE("a file range larger than the socket buffer arrives complete") {
   CHECK(arrives_unchanged(20'000'000, std::nullopt));
 }
 
-TEST_CASE("what was sent and not yet received outlasts a cut of its file, wherever that falls") {
+TEST_CASE("bytes that were sent but not yet received survive a truncation of their file at any offset") {
   for (const std::size_t cut : {0, 1, 5000, 8192, 32'768, 49'151, 49'152, 49'500}) {
     CAPTURE(cut);
     CHECK(arrives_unchanged(50'000, cut));

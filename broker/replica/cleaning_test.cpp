@@ -5,7 +5,7 @@ using namespace ordeal;
 using namespace ordeal::replica;
 using namespace ordeal::replica::testing;
 
-TEST_CASE("the cleaner rests when there is nothing to do, and not after each log") {
+TEST_CASE("the cleaner backs off when there is nothing to do, not after each log") {
   for (const bool fsync : {true, false}) {
     CAPTURE(fsync);
     Cluster cluster({.seed = 81, .nodes = 1, .fsync = fsync, .flush_checkpoint = 60s});

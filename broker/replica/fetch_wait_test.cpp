@@ -41,7 +41,7 @@ void fill(Cluster& c, std::map<std::string, std::string> configs) {
 
 }  // namespace
 
-TEST_CASE("a fetch does not wait for bytes that its limits would keep out") {
+TEST_CASE("a fetch does not wait for bytes that its limits would exclude") {
   Cluster c({.seed = 31});
   fill(c, {});
   // Three batches fit, a fourth would make up the minimum.
@@ -56,7 +56,7 @@ TEST_CASE("a fetch does not wait for bytes that its limits would keep out") {
   CHECK(impossible.after < 100ms);
 }
 
-TEST_CASE("a fetch that ends with its segment does not wait for what the next one has") {
+TEST_CASE("a fetch that reaches the end of a segment does not wait for bytes in the next segment") {
   Cluster c({.seed = 32});
   fill(c, {{"segment.bytes", "3500"}});
   const Answer first = ask(c, {.min_bytes = 8000});
@@ -64,7 +64,7 @@ TEST_CASE("a fetch that ends with its segment does not wait for what the next on
   CHECK(first.after < 100ms);
 }
 
-TEST_CASE("a fetch waits for bytes that nobody has written yet") {
+TEST_CASE("a fetch waits for bytes that have not been written yet") {
   Cluster c({.seed = 33});
   fill(c, {});
   const Answer all = ask(c, {.min_bytes = 20000});
@@ -75,7 +75,7 @@ TEST_CASE("a fetch waits for bytes that nobody has written yet") {
   CHECK(rest.after >= 5s);
 }
 
-TEST_CASE("a fetch ends although its partitions have to go to the disk in turns") {
+TEST_CASE("a fetch completes although its partitions alternately need disk reads") {
   Cluster c({.seed = 34});
   c.start_all();
   c.controller.create_topic("t", {1}, 2, c.world.now());

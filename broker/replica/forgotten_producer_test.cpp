@@ -34,7 +34,7 @@ ProducerId next_producer(Cluster& cluster) {
 
 }  // namespace
 
-TEST_CASE("a producer that was silent past its expiration goes on, also after a clean restart") {
+TEST_CASE("an expired producer continues its sequence, also after a clean restart") {
   for (const bool restarts : {false, true}) {
     CAPTURE(restarts);
     Cluster cluster({.seed = 71, .nodes = 1});
@@ -54,7 +54,7 @@ TEST_CASE("a producer that was silent past its expiration goes on, also after a 
   }
 }
 
-TEST_CASE("a producer goes on when its topic is made anew") {
+TEST_CASE("a producer continues its sequence when its topic is recreated") {
   Cluster cluster({.seed = 72, .nodes = 1});
   cluster.start_all();
   cluster.create_topic("t", {1});

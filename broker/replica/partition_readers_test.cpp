@@ -14,7 +14,7 @@ Assignment led_by_one(LeaderEpoch epoch, PartitionEpoch change, std::vector<Node
   return {1, epoch, change, {1, 2, 3}, std::move(isr)};
 }
 
-TEST_CASE("a follower answers consumers while it is in sync and hears the leader that it is known to agree with") {
+TEST_CASE("a follower serves consumers while it is in sync and in contact with a leader whose log it matches") {
   Partition follower(2, Partition::Durability::fsync, 10s, mutation::no_switches());
   const auto answers = [&](Duration later = 0s) {
     return follower.check_reader(kNoEpoch, false, kReadAt + later) == ErrorCode::none;
@@ -34,7 +34,7 @@ TEST_CASE("a follower answers consumers while it is in sync and hears the leader
   CHECK_FALSE(answers());
 }
 
-TEST_CASE("a leader names only a follower that keeps up and has the consumer's offset") {
+TEST_CASE("a leader redirects a consumer only to a follower that keeps up and has the consumer's offset") {
   Partition leader(1, Partition::Durability::fsync, 10s, mutation::no_switches());
   (void)leader.assign(led_by_one(4, 1, {1, 2}), kTenRecords, kReadAt);
   CHECK(leader.replica_to_read({2}, 0, kReadAt) == kNoNode);
@@ -49,7 +49,7 @@ TEST_CASE("a leader names only a follower that keeps up and has the consumer's o
   CHECK_FALSE(leader.owes_high_watermark(2));
 }
 
-TEST_CASE("a throttle keeps its rate, saves little while idle, and opens when the rate is changed") {
+TEST_CASE("a throttle enforces its rate, limits bursts after idling, and resets when the rate changes") {
   Throttle throttle;
   throttle.set_rate(1000);
   Instant now = kReadAt;

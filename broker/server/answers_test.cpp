@@ -125,12 +125,12 @@ env::Task<> transactional_batches(AnswersWorld* world) {
 
 }  // namespace
 
-TEST_CASE("offsets of partitions that do not exist are refused one by one, whatever becomes of the others") {
+TEST_CASE("offsets of unknown partitions are rejected individually, whatever the outcome of the others") {
   AnswersWorld world;
   world.run(offsets(&world));
 }
 
-TEST_CASE("a transactional batch needs a transactional id, and a request one producer") {
+TEST_CASE("a transactional batch needs a transactional id, and a request may have only one producer") {
   AnswersWorld world;
   world.run(transactional_batches(&world));
 }

@@ -104,7 +104,7 @@ void check_reply(const Question& question) {
   CHECK_MESSAGE(answer.has_value(), (answer ? std::string() : answer.error().text));
 }
 
-// Every API in turn, `rounds` times.
+// Sends requests of every API in turn, `rounds` times.
 void ask_everything(std::uint64_t seed, int rounds) {
   BrokerWorld world(few_partitions());
   REQUIRE(world.start_and_serve());
@@ -170,7 +170,7 @@ env::Task<> create_and_delete(BrokerWorld* world, std::string name) {
 
 }  // namespace
 
-TEST_CASE("a topic of any legal name can be deleted, and its broker lives and starts again") {
+TEST_CASE("a topic with any legal name can be deleted, and its broker survives and restarts") {
   BrokerWorld world(few_partitions());
   REQUIRE(world.start_and_serve());
   for (const std::size_t length : {212, 213, 249}) {
@@ -183,7 +183,7 @@ TEST_CASE("a topic of any legal name can be deleted, and its broker lives and st
   check_alive(world, "another start");
 }
 
-TEST_CASE("a topic with any legal setting takes records, and its broker lives") {
+TEST_CASE("a broker survives writes to a topic with any legal setting") {
   BrokerWorld world(few_partitions());
   REQUIRE(world.start_and_serve());
   int topics = 0;
@@ -202,11 +202,11 @@ TEST_CASE("a topic with any legal setting takes records, and its broker lives") 
   check_alive(world, "another start");
 }
 
-TEST_CASE("a broker lives through drawn requests of every API, legal and malformed, and serves others meanwhile") {
+TEST_CASE("a broker survives random requests of every API, legal and malformed, and serves others meanwhile") {
   for (const std::uint64_t seed : {1, 2}) ask_everything(seed, 8);
 }
 
-TEST_CASE("ten thousand partitions in one request keep nobody from being served") {
+TEST_CASE("ten thousand partitions in one request do not block other clients") {
   BrokerWorld world(few_partitions());
   REQUIRE(world.start_and_serve());
   check_alive(world, "the start");
@@ -230,7 +230,7 @@ TEST_CASE("ten thousand partitions in one request keep nobody from being served"
   check_alive(world, "the description of ten thousand partitions");
 }
 
-// Run manually with --no-skip -tc="*many drawn requests*".
-TEST_CASE("a broker lives through many drawn requests" * doctest::skip()) {
+// Run manually with --no-skip -tc="*many random requests*".
+TEST_CASE("a broker survives many random requests" * doctest::skip()) {
   for (std::uint64_t seed = 100; seed < 140; ++seed) ask_everything(seed, 30);
 }

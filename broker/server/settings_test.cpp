@@ -80,7 +80,7 @@ TEST_CASE("DescribeTopicPartitions: topics by name, a page at a time") {
   CHECK(response.topics[0].partitions[0].eligible_leader_replicas == std::vector<std::int32_t>{});
 }
 
-TEST_CASE("UpdateFeatures: the level that is there, and no other") {
+TEST_CASE("UpdateFeatures: only the current level is accepted") {
   ServerWorld world;
   const auto ask = [&](const std::string& feature, std::int16_t level, std::int8_t type) {
     wire::UpdateFeaturesRequest request;
@@ -98,7 +98,7 @@ TEST_CASE("UpdateFeatures: the level that is there, and no other") {
   CHECK(put(world, 1, wire::UpdateFeaturesRequest{}).error_code == ErrorCode::none);
 }
 
-TEST_CASE("a broker's settings change while it runs, outlive it, and count for its topics") {
+TEST_CASE("dynamic broker settings take effect, survive a restart, and apply to topics") {
   BrokerWorld world;
   REQUIRE(world.start_and_serve());
   wire::CreateTopicsRequest create;

@@ -59,7 +59,7 @@ Bytes with_error(std::int16_t code, std::string_view text, const Bytes& before, 
 
 }  // namespace
 
-TEST_CASE("a consumer that asks for a streams group is told that it is not served") {
+TEST_CASE("a streams group request gets an error that reports the API as not served") {
   ServerWorld world;
   const auto answer = ask(world, request(88, 0, {2, 'g', 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0}));
   REQUIRE_FALSE(answer.empty());
@@ -72,14 +72,14 @@ TEST_CASE("a consumer that asks for a streams group is told that it is not serve
   CHECK(lines(world, "request.unserved") == 1);
 }
 
-TEST_CASE("what a request names comes back, each with the error") {
+TEST_CASE("the response lists each entity of the request with the error") {
   ServerWorld world;
   const auto groups = ask(world, request(89, 0, {3, 2, 'a', 2, 'b', 0, 0}));
   REQUIRE_FALSE(groups.empty());
   const std::string_view text = "StreamsGroupDescribe is not served by this broker";
   Bytes expected = {0, 0, 0, 0, 0, 3};
   for (const std::uint8_t name : {std::uint8_t{'a'}, std::uint8_t{'b'}}) {
-    // Id, state, epochs, no topology, no members, no operations asked for, tags.
+    // Id, state, epochs, no topology, no members, authorized operations omitted, tags.
     expected = with_error(35, text, expected, {2, name, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 1, 0x80, 0, 0, 0, 0});
   }
   expected.push_back(0);
@@ -91,7 +91,7 @@ TEST_CASE("what a request names comes back, each with the error") {
   CHECK(users.at(5) == 3);
 }
 
-TEST_CASE("without security its APIs answer as Kafka does that has none") {
+TEST_CASE("security APIs respond like a Kafka broker without security") {
   ServerWorld world;
   CHECK(ask(world, request(17, 1, {0, 5, 'P', 'L', 'A', 'I', 'N'}, false)) == Bytes{0, 34, 0, 0, 0, 0});
   CHECK(ask(world, request(41, 3, {0, 0})) == Bytes{0, 0, 64, 1, 0, 0, 0, 0, 0});
@@ -100,7 +100,7 @@ TEST_CASE("without security its APIs answer as Kafka does that has none") {
   CHECK(acls.at(6) == 54);
 }
 
-TEST_CASE("every API that Kafka serves gets an answer, whatever of it this broker serves") {
+TEST_CASE("every API that Kafka supports gets a response, even if this broker does not implement it") {
   ServerWorld world;
   for (const UnservedApi& api : unserved_apis()) {
     CAPTURE(api.name);
@@ -116,7 +116,7 @@ TEST_CASE("every API that Kafka serves gets an answer, whatever of it this broke
   }
 }
 
-TEST_CASE("what is none of the API, and versions that Kafka does not have, end the connection with a line") {
+TEST_CASE("malformed requests and versions that Kafka lacks close the connection and are logged") {
   ServerWorld world;
   CHECK(ask(world, request(89, 0, {0xff, 0xff})).empty());
   CHECK(ask(world, request(69, 9, {1, 0, 0})).empty());

@@ -104,7 +104,7 @@ Written write_rows(CorruptibleStore& at, int synced, int unsynced) {
 
 }  // namespace
 
-TEST_CASE("a flipped bit in any synced record of the write-ahead log is refused by name, in the last one too") {
+TEST_CASE("a flipped bit in any synced record of the write-ahead log, even the last, is reported by file name") {
   CorruptibleStore store;
   constexpr int kRows = 12;
   const Written written = write_rows(store, kRows, 0);
@@ -125,7 +125,7 @@ TEST_CASE("a flipped bit in any synced record of the write-ahead log is refused 
   CHECK(rows_of(**store.open()).value() == kRows);
 }
 
-TEST_CASE("a store whose unsynced end is torn or damaged starts with what was synced") {
+TEST_CASE("a store whose unsynced end is torn or corrupt opens with the synced records") {
   CorruptibleStore store;
   constexpr int kSynced = 5;
   const Written written = write_rows(store, kSynced, 3);
@@ -149,7 +149,7 @@ TEST_CASE("a store whose unsynced end is torn or damaged starts with what was sy
   }
 }
 
-TEST_CASE("a write-ahead log that is gone or cut short is missed") {
+TEST_CASE("a missing or truncated write-ahead log is detected") {
   CorruptibleStore store;
   const Written written = write_rows(store, 4, 0);
   Files gone = written.files;
@@ -162,7 +162,7 @@ TEST_CASE("a write-ahead log that is gone or cut short is missed") {
   CHECK(store.open().error().text.find("4 changes were synced, only 2 can be read") != std::string::npos);
 }
 
-TEST_CASE("a store of an earlier release, which noted nothing, opens and is guarded from its first synced write on") {
+TEST_CASE("a store of an earlier release has no sync mark, opens, and is protected from its first synced write") {
   CorruptibleStore store;
   Written written = write_rows(store, 3, 0);
   REQUIRE(written.files.erase(std::string(kFolder) + "/SYNCED") == 1);
@@ -177,7 +177,7 @@ TEST_CASE("a store of an earlier release, which noted nothing, opens and is guar
   CHECK(rows_of(**store.open()).value() == 4);
 }
 
-TEST_CASE("a flipped bit in any other file of a store is refused, or changes nothing") {
+TEST_CASE("a flipped bit in any other file of a store is detected, or has no effect") {
   CorruptibleStore store;
   write_rows(store, 6, 0);
   {

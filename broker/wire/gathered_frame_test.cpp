@@ -23,7 +23,7 @@ Bytes joined(const GatheredFrame& frame) {
 
 }  // namespace
 
-TEST_CASE("the pieces of every response of every version are its single encoding") {
+TEST_CASE("the pieces of every response of every version equal its contiguous encoding") {
   Random random(11);
   std::size_t pieces = 0;
   for_each_request([&]<class Request>() {
@@ -45,7 +45,7 @@ TEST_CASE("the pieces of every response of every version are its single encoding
   CHECK(pieces > 100);
 }
 
-TEST_CASE("a piece is the record's own memory and keeps it alive; what nobody owns is copied") {
+TEST_CASE("a piece references the record's memory and keeps it alive, and bytes without an owner are copied") {
   FetchResponse response;
   response.responses.resize(1);
   response.responses[0].partitions.resize(2);

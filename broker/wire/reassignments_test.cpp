@@ -9,7 +9,7 @@
 using namespace ordeal;
 using namespace ordeal::wire;
 
-TEST_CASE("golden bytes: moving replicas") {
+TEST_CASE("golden bytes: reassignments") {
   SUBCASE("AlterPartitionReassignments: null cancels, and version 1 can hold the number of replicas") {
     AlterPartitionReassignmentsRequest request{.timeout_ms = 9, .allow_replication_factor_change = false};
     request.topics.push_back({"t", {{5, std::nullopt}}});

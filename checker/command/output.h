@@ -1,4 +1,4 @@
-// What the commands of the checker share when they write results.
+// Output helpers shared by the checker's commands.
 #pragma once
 
 #include <filesystem>

@@ -1,4 +1,4 @@
-// Records what a history contains besides operations, so that no verdict omits input in silence.
+// Records what a history contains besides operations, so that no verdict silently omits input.
 #pragma once
 
 #include <cstdint>

@@ -49,7 +49,7 @@ TEST_CASE("a run passes without a secondary property, and reports that it was no
   CHECK(summary(verdict).contains("needs-readers (no consumer read a record)"));
 }
 
-TEST_CASE("loss in a compacted log is not checked: no headline claims it, and asking for it gives unknown") {
+TEST_CASE("loss in a compacted log is not checked: no headline claims it, and requiring it gives unknown") {
   Context context = one_kill();
   context.settings.compaction = true;
   const auto judged = [&] { return testing::Script().send(0, 0).poll({{0, 0}}).audit({{0, 0}}, 1).judge(context); };

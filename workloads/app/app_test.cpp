@@ -5,7 +5,7 @@
 
 namespace ordeal::app {
 
-TEST_CASE("an input of the feed has its bytes in Base64, and may lack a key") {
+TEST_CASE("a feed input has its bytes in Base64, and may lack a key") {
   const auto input = parse_input(R"({"topic":"in","key":null,"value":"AP8=","headers":{"h":"eA=="},"aborted":true})");
   REQUIRE(input.has_value());
   CHECK(input->topic == "in");
@@ -15,7 +15,7 @@ TEST_CASE("an input of the feed has its bytes in Base64, and may lack a key") {
   CHECK(input->aborted);
 }
 
-TEST_CASE("a line that is no input of the feed is refused with what is wrong") {
+TEST_CASE("an invalid feed input is rejected with the reason") {
   CHECK(parse_input("[").error().text == "expected an object with a topic");
   CHECK(parse_input(R"({"topic":"in"})").error().text == "the value is not valid Base64");
   CHECK(parse_input(R"({"topic":"in","key":7,"value":""})").error().text == "the key is not valid Base64");

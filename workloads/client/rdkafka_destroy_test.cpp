@@ -30,7 +30,7 @@ bool dies_after_a_send(const std::string& bootstrap, int number, std::atomic<int
 
 }  // namespace
 
-TEST_CASE("producers that die while they register a partition do not take the process with them") {
+TEST_CASE("destroying producers while they register a partition does not abort the process") {
   constexpr int kThreads = 60;
   constexpr int kRounds = 4;
   const std::unique_ptr<rd_kafka_t, decltype(&rd_kafka_destroy)> owner(

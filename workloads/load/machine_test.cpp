@@ -10,7 +10,7 @@
 
 using namespace ordeal;
 
-TEST_CASE("bytes pass between a socket and the page cache both ways, and the file is gone afterwards") {
+TEST_CASE("bytes pass between a socket and the page cache in both directions, and the file is removed") {
   const auto path = std::filesystem::temp_directory_path() / ("ordeal-limits-" + std::to_string(::getpid()));
   const auto limits = load::machine_limits(path.string(), 20 << 20);
   REQUIRE(limits.has_value());
@@ -22,7 +22,7 @@ TEST_CASE("bytes pass between a socket and the page cache both ways, and the fil
   CHECK_FALSE(load::machine_limits("/nowhere/at/all", 1).has_value());
 }
 
-TEST_CASE("who was kept from running sees it") {
+TEST_CASE("a stall of the process is detected") {
   int turns = 0;
   const auto pauses = load::watch_pauses([&turns] {
     if (++turns == 3) std::this_thread::sleep_for(std::chrono::milliseconds(60));

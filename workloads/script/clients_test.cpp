@@ -4,7 +4,7 @@
 namespace ordeal::sim {
 namespace {
 
-TEST_CASE("a producer of the script's own commits, aborts, and is fenced") {
+TEST_CASE("a script's producer commits, aborts, and is fenced") {
   passes(R"yaml(
   - clients: off
   - txn: {client: a, id: pay, version: 2, send: {t/0: 2}, end: commit}
@@ -24,7 +24,7 @@ TEST_CASE("a producer of the script's own commits, aborts, and is fenced") {
 )yaml");
 }
 
-TEST_CASE("a transaction of the script's own moves a group's offsets") {
+TEST_CASE("a script's transaction commits a group's offsets") {
   const TrialResult trial = play_text(R"yaml(
   - txn: {client: a, id: pay, version: 2, group: g, offsets: {t/0: 1}, end: commit}
   - {expect: said(a) == 'committed'}
@@ -33,7 +33,7 @@ TEST_CASE("a transaction of the script's own moves a group's offsets") {
   CHECK(trial.outcome() != checker::Outcome::fail);  // nothing reads the records, so durability is not checked
 }
 
-TEST_CASE("members of groups join, share, stand still, die and leave; their history is judged") {
+TEST_CASE("group members join, share partitions, stall, crash and leave, and their history is checked") {
   passes(R"yaml(
   - member: {client: a, group: g, topics: [t]}
   - {wait: received(a) > 5}

@@ -1,4 +1,4 @@
-// What a member of the `share` workload does, and how each step is recorded.
+// Runs a member of the `share` workload and records each step.
 #include "workloads/share/sharer_loop.h"
 
 #include <fmt/format.h>

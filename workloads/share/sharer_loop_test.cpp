@@ -97,7 +97,7 @@ std::map<Function, std::vector<history::Record>> recorded(Answers& answers, Shar
   return all;
 }
 
-TEST_CASE("a sharer records deliveries, lost answers, and acknowledgements as confirmed, unknown or refused") {
+TEST_CASE("a share consumer records deliveries, lost responses, and confirmed, unknown or rejected acks") {
   client::CallResult refused{"INVALID_RECORD_STATE", "not yours"};
   refused.refused = true;
   Answers answers;
@@ -121,7 +121,7 @@ TEST_CASE("a sharer records deliveries, lost answers, and acknowledgements as co
   CHECK(types == std::vector{Type::invoke, Type::ok, Type::invoke, Type::info, Type::invoke, Type::fail});
 }
 
-TEST_CASE("a sharer lowers the limit once, when it has released a record that has reached it") {
+TEST_CASE("a share consumer lowers the limit once, after it releases a record that has reached the limit") {
   for (const std::int32_t limit : {3, 4}) {
     Answers answers;
     answers.to_acknowledgements.resize(2);

@@ -5,7 +5,7 @@ using namespace ordeal;
 using namespace ordeal::coord::group;
 using wire::ErrorCode;
 
-TEST_CASE("an assignment that the log refuses never counts: its members are told, and a new round begins") {
+TEST_CASE("a rejected assignment never takes effect: its members get an error, and a rebalance begins") {
   GroupWorld world;
   const auto ids = world.stable(2);
   const coord::Token joins[] = {world.join({.member_id = ids[0]}), world.join({.member_id = ids[1]})};
@@ -25,7 +25,7 @@ TEST_CASE("an assignment that the log refuses never counts: its members are told
   CHECK(same_durable(world.shard, world.rebuilt()));
 }
 
-TEST_CASE("a static member whose new id was refused comes again, and nobody else is bothered") {
+TEST_CASE("a static member whose new id was rejected rejoins without affecting other members") {
   GroupWorld world;
   const coord::Token first = world.join({.instance = "i"});
   world.pass(4s);
@@ -44,7 +44,7 @@ TEST_CASE("a static member whose new id was refused comes again, and nobody else
   CHECK(world.rebuilt().groups().at("g").durable.value_or(GroupValue{}).members.at(0).member_id == joined.member_id);
 }
 
-TEST_CASE("a group of which the log knows nothing is forgotten when its last record is refused") {
+TEST_CASE("a group without logged state is removed when its last record is rejected") {
   GroupWorld world;
   const std::string id = world.invited();
   world.join({.member_id = id});
@@ -56,7 +56,7 @@ TEST_CASE("a group of which the log knows nothing is forgotten when its last rec
   CHECK(world.shard.groups().empty());
 }
 
-TEST_CASE("groups whose timers are due together: the one that cannot be written takes nobody else with it") {
+TEST_CASE("when the timers of several groups expire together, a rejected write affects only its own group") {
   GroupWorld world;
   const std::string silent = world.stable(1)[0];
   const Instant over = world.find("g").at(silent).deadline;
@@ -70,7 +70,7 @@ TEST_CASE("groups whose timers are due together: the one that cannot be written 
   CHECK(world.joined(joins).generation_id == 1);
 }
 
-TEST_CASE("a refused commit changes nothing, and a group's members stay") {
+TEST_CASE("a rejected commit changes nothing, and the group keeps its members") {
   GroupWorld world;
   const std::string id = world.stable(1)[0];
   world.commit(7, 1, id);
@@ -80,7 +80,7 @@ TEST_CASE("a refused commit changes nothing, and a group's members stay") {
   CHECK(world.beat(id, 1) == ErrorCode::none);
 }
 
-TEST_CASE("what a shard does by itself is tried again when the log refused it, in smaller parts if need be") {
+TEST_CASE("a shard retries its own rejected writes, in smaller batches if necessary") {
   GroupWorld world;
   for (PartitionId p = 0; p < 20; ++p) world.commit(7, -1, "", "t", p);
   world.commit(7, -1, "", "u");

@@ -7,7 +7,7 @@ namespace {
 
 using Err = wire::ErrorCode;
 
-TEST_CASE("a silent consumer is removed when its session ends, counted anew by a coordinator that takes over") {
+TEST_CASE("a silent consumer is removed when its session expires, and a failover restarts the session") {
   GroupWorld first;
   TestConsumer a{"a"};
   TestConsumer b{"b"};
@@ -23,7 +23,7 @@ TEST_CASE("a silent consumer is removed when its session ends, counted anew by a
   CHECK(b.beat(world) == Err::unknown_member_id);
 }
 
-TEST_CASE("a consumer that does not let go is removed after its rebalance timeout, also by the next coordinator") {
+TEST_CASE("a consumer that does not revoke is removed after its rebalance timeout, also after a failover") {
   GroupWorld first;
   TestConsumer a{"a"};
   TestConsumer b{"b"};
@@ -52,7 +52,7 @@ TEST_CASE("a heartbeat that changes nothing writes nothing") {
   CHECK(world.end == end);
 }
 
-TEST_CASE("a pattern follows topics that come, grow and go") {
+TEST_CASE("a pattern subscription tracks topics that are created, expanded and deleted") {
   GroupWorld world;
   TestConsumer a{.id = "a", .topics = {}, .pattern = "(?i)T.*"};
   const auto has = [&] {
@@ -69,7 +69,7 @@ TEST_CASE("a pattern follows topics that come, grow and go") {
   CHECK(has() == 3);
 }
 
-TEST_CASE("an assignment is not held up by the clock of the coordinator before") {
+TEST_CASE("the previous coordinator's clock does not delay an assignment") {
   GroupWorld world;
   world.catalog->config.assignment_interval = 10s;
   TestConsumer a{"a"};
@@ -81,7 +81,7 @@ TEST_CASE("an assignment is not held up by the clock of the coordinator before")
   beat_until_stable(world, {&a, &b});
 }
 
-TEST_CASE("the assignor that most members ask for deals anew") {
+TEST_CASE("the assignor that most members request computes a new assignment") {
   GroupWorld world;
   TestConsumer a{"a"};
   beat_until_stable(world, {&a});
@@ -92,7 +92,7 @@ TEST_CASE("the assignor that most members ask for deals anew") {
   CHECK(world.shard.describe_consumers("g").assignor_name == "range");
 }
 
-TEST_CASE("offsets of a consumer group stay while their topic is wanted; then they go, and the group with them") {
+TEST_CASE("a consumer group's offsets expire only when their topic is unsubscribed, and then the group does") {
   GroupWorld world;
   world.catalog->config.session_timeout = 24h;
   TestConsumer a{"a"};
@@ -121,7 +121,7 @@ TEST_CASE("offsets in a transaction are fenced by the member's epoch") {
   CHECK(world.stage(1, 5) == Err::none);
 }
 
-TEST_CASE("migration: what a cooperative member still claims is given to nobody else") {
+TEST_CASE("migration: partitions that a cooperative member still claims are not assigned to another member") {
   GroupWorld world;
   const std::string old = lone_classic_member(world);
   join_claiming(world, old, {0, 1, 2, 3});
@@ -135,7 +135,7 @@ TEST_CASE("migration: what a cooperative member still claims is given to nobody 
   CHECK(a.owned.size() == 2);
 }
 
-TEST_CASE("migration: a classic member that was removed and joins again commits nothing that it does not have") {
+TEST_CASE("migration: a removed classic member that rejoins cannot commit partitions that it does not own") {
   GroupWorld world;
   const std::string old = lone_classic_member(world);
   TestConsumer a{"a"};
@@ -146,7 +146,7 @@ TEST_CASE("migration: a classic member that was removed and joins again commits 
   CHECK(world.commit(5, epoch, old) == Err::illegal_generation);
 }
 
-TEST_CASE("migration: the round that a downgrade needs is held by the next coordinator too") {
+TEST_CASE("migration: the rebalance that a downgrade needs also runs after a failover") {
   GroupWorld first;
   const std::string old = lone_classic_member(first);
   TestConsumer a{"a"};
@@ -160,7 +160,7 @@ TEST_CASE("migration: the round that a downgrade needs is held by the next coord
   CHECK(world.joined(world.join({.member_id = old})).generation_id == epoch + 1);
 }
 
-TEST_CASE("migration: the policy forbids either way") {
+TEST_CASE("migration: the policy can forbid either direction") {
   GroupWorld world;
   const std::string old = lone_classic_member(world);
   TestConsumer a{"a"};
@@ -177,7 +177,7 @@ TEST_CASE("migration: the policy forbids either way") {
   CHECK(world.joined(world.join({})).error_code == Err::inconsistent_group_protocol);
 }
 
-TEST_CASE("migration: a classic group that an older release wrote over a consumer group is what counts") {
+TEST_CASE("migration: a classic group that an older release wrote over a consumer group takes precedence") {
   GroupWorld first;
   TestConsumer a{"a"};
   beat_until_stable(first, {&a});
@@ -263,7 +263,7 @@ void check_consumer_group(const GroupWorld& world) {
   }
 }
 
-TEST_CASE("random members of both protocols: one holder a partition, and log and view make the same shard") {
+TEST_CASE("random members of both protocols: one owner per partition, and log and view yield the same shard") {
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
     CAPTURE(seed);
     GroupWorld world;
@@ -292,7 +292,7 @@ TEST_CASE("random members of both protocols: one holder a partition, and log and
   }
 }
 
-TEST_CASE("damaged records of a consumer group are errors") {
+TEST_CASE("corrupt records of a consumer group are errors") {
   GroupWorld world;
   lone_classic_member(world);
   TestConsumer a{"a"};

@@ -39,7 +39,7 @@ struct QueueWorld {
   SharePartition queue;
 };
 
-TEST_CASE("only what was released comes again, with a higher count") {
+TEST_CASE("only released records are redelivered, with a higher delivery count") {
   QueueWorld world;
   CHECK(world.fetch(kAnn) == Ranges{{0, 9, 1}});
   CHECK(world.fetch(kBob) == Ranges{{10, 19, 1}});
@@ -48,7 +48,7 @@ TEST_CASE("only what was released comes again, with a higher count") {
   CHECK(world.fetch(kBob, 2) == Ranges{{2, 3, 2}});
 }
 
-TEST_CASE("an acknowledgement is taken whole or not at all, and from the holder only") {
+TEST_CASE("an acknowledgement is atomic, and only the lock holder may send it") {
   QueueWorld world;
   world.fetch(kAnn);
   world.fetch(kBob);
@@ -60,7 +60,7 @@ TEST_CASE("an acknowledgement is taken whole or not at all, and from the holder 
   CHECK(world.fetch(kAnn) == Ranges{{20, 29, 1}});
 }
 
-TEST_CASE("a lock runs out unless it is renewed, and ends with its session") {
+TEST_CASE("a lock expires unless it is renewed, and ends with its session") {
   QueueWorld world;
   world.fetch(kAnn);
   world.now += 9s;
@@ -74,7 +74,7 @@ TEST_CASE("a lock runs out unless it is renewed, and ends with its session") {
   CHECK(world.fetch(kBob, 5) == Ranges{{0, 4, 2}});
 }
 
-TEST_CASE("what keeps coming back goes out in smaller parts, alone the last time, and then no more") {
+TEST_CASE("redelivered records go out in smaller ranges, alone on the last attempt, and are then archived") {
   QueueWorld world;
   for (const Ranges& expected : {Ranges{{0, 9, 1}}, {{0, 9, 2}}, {{0, 9, 3}}, {{0, 4, 4}}, {{0, 0, 5}}, {{1, 1, 5}}}) {
     CHECK(world.fetch(kAnn) == expected);
@@ -90,7 +90,7 @@ TEST_CASE("after the limit was lowered a record is delivered once more") {
   CHECK(world.fetch(kAnn, 9) == Ranges{{1, 9, 1}});
 }
 
-TEST_CASE("a leader gets no further ahead of what is kept than its locks allow") {
+TEST_CASE("a leader runs ahead of the persisted state by no more than its lock limit") {
   QueueWorld world({40, {}}, true);
   CHECK(world.fetch(kAnn).empty());
   world.persist();
@@ -101,7 +101,7 @@ TEST_CASE("a leader gets no further ahead of what is kept than its locks allow")
   CHECK(world.fetch(kAnn, 3, true) == Ranges{{140, 142, 1}});
 }
 
-TEST_CASE("what is aborted, compacted or deleted is passed over") {
+TEST_CASE("aborted, compacted and deleted records are skipped") {
   QueueWorld world;
   const std::array<SharePartition::Batch, 3> log{{{5, 9}, {10, 14, true}, {30, 34}}};
   CHECK(world.queue.acquire(0, log, {kAnn, 100, 100}, world.now) == Ranges{{5, 9, 1}, {30, 34, 1}});
@@ -110,7 +110,7 @@ TEST_CASE("what is aborted, compacted or deleted is passed over") {
   CHECK(world.queue.state().start == 30);
 }
 
-TEST_CASE("whatever happens, and across leaders, each record has the fate that a model gives it") {
+TEST_CASE("under random operations and leader changes, each record's outcome matches a model") {
   struct RecordStatus {
     Holder holder = 0;
     Instant until{};

@@ -7,7 +7,7 @@ using namespace ordeal::coord::txn;
 using namespace ordeal::coord::txn::testing;
 using wire::ErrorCode;
 
-TEST_CASE("a transaction whose markers are written is completed as soon as the log takes it") {
+TEST_CASE("a transaction whose markers are written completes as soon as the log accepts the write") {
   Bench bench;
   const Identity producer = bench.init().producer;
   bench.add(producer);
@@ -26,7 +26,7 @@ TEST_CASE("a transaction whose markers are written is completed as soon as the l
   CHECK(bench.add(producer) == ErrorCode::none);
 }
 
-TEST_CASE("a transaction whose time is over is ended as soon as the log takes it") {
+TEST_CASE("a timed-out transaction is ended as soon as the log accepts the write") {
   Bench bench;
   const Identity producer = bench.init({}, 10'000).producer;
   bench.add(producer);
@@ -40,7 +40,7 @@ TEST_CASE("a transaction whose time is over is ended as soon as the log takes it
   CHECK(bench.state().state == State::prepare_abort);
 }
 
-TEST_CASE("ids are forgotten in smaller portions when the log finds them too many") {
+TEST_CASE("transactional ids expire in smaller batches when the log rejects a large one") {
   Bench bench({.id_expiration = 1h, .scan_interval = Duration::zero()});
   for (int i = 0; i < 12; ++i) bench.init({}, 60'000, "id" + std::to_string(i));
   const std::size_t before = bench.log.size();
@@ -61,7 +61,7 @@ TEST_CASE("ids are forgotten in smaller portions when the log finds them too man
   CHECK(bench.log.size() == before + 12);
 }
 
-TEST_CASE("a refused commit leaves the transaction open, with the time it had") {
+TEST_CASE("a rejected commit leaves the transaction open, with its original deadline") {
   Bench bench;
   const Identity producer = bench.init({}, 10'000).producer;
   bench.add(producer);

@@ -38,7 +38,7 @@ MessageText heartbeat_answer(const Response& body, const TopicNames& names) {
   return with_partitions(say + ", assigned", body.assignment->topic_partitions, names);
 }
 
-// Describes the first few ranges, each with `tell`.
+// Describes the first few ranges, each with `describe`.
 template <class Range, class Tell>
 std::string first_runs(const std::vector<Range>& all, const Tell& tell) {
   constexpr std::size_t kShown = 3;
@@ -76,7 +76,7 @@ MessageText of_session(const char* verb, const Request& body, const TopicNames& 
   return told;
 }
 
-// `tell` describes a partition without an error. A partition with an empty description is omitted.
+// `describe` describes a partition without an error. A partition with an empty description is omitted.
 template <class Response, class Tell>
 MessageText of_partitions(const char* say, const Response& body, const TopicNames& names, const Tell& tell) {
   if (body.error_code != wire::ErrorCode::none) return refusal(body.error_code);

@@ -98,7 +98,7 @@ Records records_of(const Polled& polled) {
   return records;
 }
 
-TEST_CASE("what was fetched ahead of a cut is dropped, and read anew from where the user is") {
+TEST_CASE("prefetched records are dropped after a truncation, and fetched again from the consumer's position") {
   TruncatedLog log;
   log.write(6, 0);
   log.cut(3);
@@ -108,7 +108,7 @@ TEST_CASE("what was fetched ahead of a cut is dropped, and read anew from where 
   CHECK(polled.events.empty());  // no record that the caller had seen was truncated
 }
 
-TEST_CASE("a cut below what the user has read is told first, and what stands there now comes with a later poll") {
+TEST_CASE("a truncation below the consumer's position is reported first, and a later poll has the new records") {
   TruncatedLog log;
   log.write(6, 0);
   CHECK(records_of(log.poll()).size() == 6);

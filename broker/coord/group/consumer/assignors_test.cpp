@@ -52,7 +52,7 @@ struct RandomGroup {
   TopicSizes sizes;
 };
 
-TEST_CASE("uniform: nobody has two more than somebody who could take one, and what is even stays") {
+TEST_CASE("uniform: no member has two more partitions than one that could take them, and balance is stable") {
   for (std::uint64_t seed = 0; seed < 500; ++seed) {
     CAPTURE(seed);
     RandomGroup group(seed, false);
@@ -69,7 +69,7 @@ TEST_CASE("uniform: nobody has two more than somebody who could take one, and wh
   }
 }
 
-TEST_CASE("uniform: where all subscribe alike, as few partitions move as can") {
+TEST_CASE("uniform: with identical subscriptions, as few partitions as possible move") {
   for (std::uint64_t seed = 0; seed < 500; ++seed) {
     CAPTURE(seed);
     const RandomGroup group(seed, true);
@@ -91,7 +91,7 @@ TEST_CASE("uniform: where all subscribe alike, as few partitions move as can") {
   }
 }
 
-TEST_CASE("range: static members come first, and topics of one size are dealt alike") {
+TEST_CASE("range: static members come first, and topics of equal size are assigned identically") {
   const Uuid t = topic_number(0);
   const Uuid u = topic_number(1);
   const std::vector<Subscriber> members{{"a", {}, {t, u}, {}}, {"b", "y", {t, u}, {}}, {"c", "x", {t, u}, {}}};

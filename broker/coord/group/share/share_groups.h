@@ -43,7 +43,7 @@ class ShareGroups {
   [[nodiscard]] std::vector<ShareKey> keys_of(const std::string& group_id) const;  // the keys that have a value
   void not_written(const std::string& group_id);
 
-  // ---- Members (share_members.cpp). `says` has the client's id and host.
+  // ---- Members (share_members.cpp). `reported` has the client's id and host.
   wire::ShareGroupHeartbeatResponse heartbeat(Batch& out, const wire::ShareGroupHeartbeatRequest& request,
                                               ShareMember says, const Now& now);
   [[nodiscard]] wire::ShareGroupDescribeResponse::DescribedGroup describe(const std::string& group_id) const;

@@ -44,7 +44,7 @@ Code write(GroupWorld& world, std::int32_t state_epoch, LeaderEpoch epoch, Offse
       .error_code;
 }
 
-TEST_CASE("share groups: partitions come with the second heartbeat, and go with a session, also under a successor") {
+TEST_CASE("share groups: the second heartbeat assigns partitions, and expiry frees them, also after a failover") {
   GroupWorld first;
   CHECK(held(beat(first, "a", 0)) == 0);
   CHECK(held(beat(first, "a", 2)) == 2);
@@ -59,7 +59,7 @@ TEST_CASE("share groups: partitions come with the second heartbeat, and go with 
   CHECK(held(beat(world, "a", 4)) == 2);
 }
 
-TEST_CASE("share groups: a join that the log refuses leaves nothing behind") {
+TEST_CASE("share groups: a join that the log rejects leaves no state") {
   GroupWorld world;
   world.log_refuses = true;
   beat(world, "a", 0);
@@ -67,7 +67,7 @@ TEST_CASE("share groups: a join that the log refuses leaves nothing behind") {
   CHECK(world.shard.shares().next_timer() == kForever);
 }
 
-TEST_CASE("share groups: writes may come in any order, but not from a leader whose successor has read") {
+TEST_CASE("share groups: writes may be reordered, but a leader is fenced once its successor has read") {
   GroupWorld world;
   CHECK(read(world, 1).error_code == Code::invalid_request);
   beat(world, "a", 0);
@@ -88,7 +88,7 @@ TEST_CASE("share groups: writes may come in any order, but not from a leader who
   CHECK(read(next, 2).start_offset == 3);
 }
 
-TEST_CASE("share groups: the states of a topic go with it") {
+TEST_CASE("share groups: the states of a topic are deleted with it") {
   GroupWorld world;
   beat(world, "a", 0);
   world.catalog->remove("u");
@@ -96,7 +96,7 @@ TEST_CASE("share groups: the states of a topic go with it") {
   CHECK(world.shard.shares().find("g")->states.empty());
 }
 
-TEST_CASE("share groups: a damaged state is an error, whichever byte it is") {
+TEST_CASE("share groups: corruption of any byte of a state is an error") {
   const Bytes whole = value_bytes(ShareState{"u", 2, 1, 10, {{12, 19, acknowledged, 0}, {20, 29, available, 3}}});
   for (std::size_t at = 0; at < whole.size(); ++at) {
     ShareState state;
@@ -107,8 +107,7 @@ TEST_CASE("share groups: a damaged state is an error, whichever byte it is") {
   }
 }
 
-TEST_CASE(
-    "share groups: every partition has a member and every member a partition, and nothing moves without a reason") {
+TEST_CASE("share groups: every partition has a member and every member a partition, and assignments are sticky") {
   Random random(3);
   TestCatalog catalog;
   for (int round = 0; round < 300; ++round) {

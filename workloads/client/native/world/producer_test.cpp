@@ -4,7 +4,7 @@
 namespace ordeal::client {
 namespace {
 
-TEST_CASE("a first batch that is on its way to the old leader is not overtaken at the new one") {
+TEST_CASE("a first batch in flight to the old leader is not overtaken at the new leader") {
   testing::World world;
   world.topic("t", 1);
   const TopicPartition at{"t", 0};

@@ -17,7 +17,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Creates a topic, writes 1000 records idempotently, reads them back in order. Exits 1 with the reason when it cannot. */
+/** Creates a topic, writes 1000 records idempotently, and reads them back in order. Exits 1 with the reason on failure. */
 public final class ClientTest {
   private static final int RECORDS = 1000;
   private static final long DEADLINE_MS = 60_000;

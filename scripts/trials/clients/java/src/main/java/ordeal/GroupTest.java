@@ -14,7 +14,7 @@ import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
-/** Two members share a topic with cooperative rounds; one leaves; the group's successor resumes; a static one returns. */
+/** Two members share a topic with cooperative rebalances, one leaves, a new member resumes, and a static member rejoins. */
 public final class GroupTest {
   private static final long DEADLINE_MS = 60_000;
 
@@ -74,7 +74,7 @@ public final class GroupTest {
     }
   }
 
-  /** A static member that is closed and comes back has what it had, in the same generation. */
+  /** A static member that is closed and rejoins gets its previous assignment, in the same generation. */
   private static void stay(String bootstrap, String topic) {
     Map<String, Object> name = Map.of("group.instance.id", "java-1");
     int generation;

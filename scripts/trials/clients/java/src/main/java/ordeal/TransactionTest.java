@@ -22,7 +22,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Transactions as Java's clients speak them. Exits 1 with the reason when something is not as it should be. */
+/** Tests transactions with the Java clients. Exits 1 with the reason on failure. */
 public final class TransactionTest {
   private static final long DEADLINE_MS = 60_000;
   private static String bootstrap;
@@ -106,7 +106,7 @@ public final class TransactionTest {
       int epoch = admin.describeTransactions(List.of(topic + "-plain")).description(topic + "-plain").get().producerEpoch();
       require(epoch >= 20, "20 transactions ended at epoch " + epoch + ": not each had its own (transaction version 2)");
       producer.beginTransaction();
-      producer.abortTransaction();  // of nothing
+      producer.abortTransaction();  // an empty transaction
       producer.beginTransaction();
       producer.commitTransaction();
     }

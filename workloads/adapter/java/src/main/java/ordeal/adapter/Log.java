@@ -31,7 +31,7 @@ public final class Log extends MarkerIgnoringBase {
         return thread.startsWith(OF_PRODUCERS) ? thread.substring(OF_PRODUCERS.length()) : null;
     }
 
-    /** A request as it goes out or a response as it came in: (api, header, timeout, node, request), (api, node, header, response). */
+    /** Handles a logged request (api, header, timeout, node, request) or response (api, node, header, response). */
     private void exchanged(Object[] told) {
         String client = client();
         if (client == null || told.length < 4) {
