@@ -67,13 +67,13 @@ Replicas after_moves(const Layout& layout) {
   return *moves;
 }
 
-std::vector<NodeId> drawn_from(Random& random, NodeId brokers, std::int64_t count) {
-  std::vector<NodeId> drawn;
-  while (std::ssize(drawn) < count) {
+std::vector<NodeId> random_replicas(Random& random, NodeId brokers, std::int64_t count) {
+  std::vector<NodeId> chosen;
+  while (std::ssize(chosen) < count) {
     const auto broker = static_cast<NodeId>(random.between(1, brokers));
-    if (std::ranges::count(drawn, broker) == 0) drawn.push_back(broker);
+    if (std::ranges::count(chosen, broker) == 0) chosen.push_back(broker);
   }
-  return drawn;
+  return chosen;
 }
 
 TEST_CASE("balance: an exhaustive search finds no better layout, and a second plan is empty") {
@@ -87,7 +87,7 @@ TEST_CASE("balance: an exhaustive search finds no better layout, and a second pl
       layout.racks[id] = racks == 0 ? "" : "r" + std::to_string(random.between(1, racks));
     const auto used = static_cast<NodeId>(random.between(3, staying + 1));  // one broker may be new or leaving
     for (PartitionId number = 0; number < (staying == 5 ? 3 : 5); ++number)
-      layout.replicas[{random.chance(1, 2) ? "t" : "u", number}] = drawn_from(random, used, random.between(1, 3));
+      layout.replicas[{random.chance(1, 2) ? "t" : "u", number}] = random_replicas(random, used, random.between(1, 3));
     const Replicas placed = after_moves(layout);
     CHECK(score_of(layout, placed) == best_by_search(layout));
     CHECK(plan_moves({layout.racks, placed})->empty());
@@ -100,7 +100,7 @@ TEST_CASE("balance: new brokers get their share of replicas and leaders, and not
   Layout layout;
   for (NodeId id = 1; id <= 12; ++id) layout.racks[id] = "r" + std::to_string(id % 3);
   for (PartitionId n = 0; n < kPartitions; ++n)
-    layout.replicas[{"t" + std::to_string(n % 40), n}] = drawn_from(random, 9, 3);
+    layout.replicas[{"t" + std::to_string(n % 40), n}] = random_replicas(random, 9, 3);
   Layout even = layout;
   for (const NodeId id : {10, 11, 12}) even.racks.erase(id);
   layout.replicas = after_moves(even);

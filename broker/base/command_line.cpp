@@ -39,21 +39,22 @@ Result<std::vector<std::string>> parse(int argc, const char* const* argv, const 
   }
   std::vector<std::string> last_first;
   for (int i = argc - 1; i > 0; --i) {
-    const std::string word = argv[i];
+    const std::string argument = argv[i];
     // The value is empty; it is not the next argument.
-    if (word.starts_with("--") && word.find('=') == word.size() - 1) last_first.emplace_back();
-    last_first.push_back(word);
+    if (argument.starts_with("--") && argument.find('=') == argument.size() - 1) last_first.emplace_back();
+    last_first.push_back(argument);
   }
   app.parse(last_first);
-  std::vector<std::string> words = app.remaining();
-  for (const std::string& word : words)
-    if (word.starts_with("--") || most-- == 0)
-      return fail(Errc::invalid_argument, (word.starts_with('-') ? "unknown option " : "unexpected argument: ") + word);
-  return words;
+  std::vector<std::string> arguments = app.remaining();
+  for (const std::string& argument : arguments)
+    if (argument.starts_with("--") || most-- == 0)
+      return fail(Errc::invalid_argument,
+                  (argument.starts_with('-') ? "unknown option " : "unexpected argument: ") + argument);
+  return arguments;
 } catch (const CLI::ParseError& error) {
-  const std::string said = error.what();
-  const bool lacking = error.get_name() == "ArgumentMismatch" && said.ends_with("missing");
-  return fail(Errc::invalid_argument, lacking ? said.substr(0, said.find(':')) + " needs a value" : said);
+  const std::string message = error.what();
+  const bool lacking = error.get_name() == "ArgumentMismatch" && message.ends_with("missing");
+  return fail(Errc::invalid_argument, lacking ? message.substr(0, message.find(':')) + " needs a value" : message);
 }
 
 }  // namespace ordeal::cli

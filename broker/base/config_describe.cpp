@@ -25,10 +25,11 @@ std::vector<std::string_view> names_of(const TopicKey& topic) {
 namespace config_keys {
 
 std::vector<ConfigSynonym> synonyms_of(const BrokerConfig& broker, const std::vector<std::string_view>& names) {
-  std::vector<ConfigSynonym> said;
+  std::vector<ConfigSynonym> synonyms;
   const auto add_from = [&](const ConfigMap& from, ConfigOrigin origin) {
     for (const std::string_view name : names) {
-      if (const auto at = from.find(name); at != from.end()) said.push_back({std::string(name), at->second, origin});
+      if (const auto at = from.find(name); at != from.end())
+        synonyms.push_back({std::string(name), at->second, origin});
     }
   };
   add_from(broker.changed_here, ConfigOrigin::changed_here);
@@ -37,18 +38,18 @@ std::vector<ConfigSynonym> synonyms_of(const BrokerConfig& broker, const std::ve
   for (const std::string_view name : names) {
     const ConfigKey* key = find_broker_key(name);
     if (key == nullptr || !key->fallback) continue;
-    said.push_back({std::string(name), std::string(*key->fallback), ConfigOrigin::default_config});
+    synonyms.push_back({std::string(name), std::string(*key->fallback), ConfigOrigin::default_config});
   }
-  return said;
+  return synonyms;
 }
 
 std::string in_force(const TopicKey& topic, const BrokerConfig& broker) {
-  const std::vector<ConfigSynonym> said = synonyms_of(broker, names_of(topic));
-  if (said.empty()) {
+  const std::vector<ConfigSynonym> synonyms = synonyms_of(broker, names_of(topic));
+  if (synonyms.empty()) {
     ORDEAL_CHECK(topic.key.fallback.has_value(), "{} has no default", topic.key.name);
     return std::string(topic.key.fallback.value_or(""));
   }
-  const ConfigSynonym& strongest = said.front();
+  const ConfigSynonym& strongest = synonyms.front();
   const auto from = std::ranges::find(topic.synonyms, strongest.name, &TopicKey::Synonym::broker_key);
   if (from->factor == 1 || strongest.value == "-1") return strongest.value;  // -1 means unlimited in every unit
   return std::to_string(config_text::to_integer(strongest.value).value_or(0) * from->factor);
@@ -68,13 +69,14 @@ std::vector<std::string_view> kin_of(std::string_view name) {
 }
 
 // As in Kafka, synonyms appear as they were written, and those that take precedence over the key itself are omitted.
-std::vector<ConfigSynonym> shown(std::vector<ConfigSynonym> said, std::string_view name, const BrokerConfig& broker) {
-  said.erase(said.begin(), std::ranges::find(said, name, &ConfigSynonym::name));
-  for (ConfigSynonym& one : said) {
+std::vector<ConfigSynonym> shown(std::vector<ConfigSynonym> synonyms, std::string_view name,
+                                 const BrokerConfig& broker) {
+  synonyms.erase(synonyms.begin(), std::ranges::find(synonyms, name, &ConfigSynonym::name));
+  for (ConfigSynonym& one : synonyms) {
     if (one.origin != ConfigOrigin::static_broker) continue;
     if (const auto at = broker.written.find(one.name); at != broker.written.end()) one.value = at->second;
   }
-  return said;
+  return synonyms;
 }
 
 DescribedConfig described(const ConfigKey& key, std::string_view name) {
@@ -153,10 +155,10 @@ std::vector<DescribedConfig> describe_new_topic(const BrokerConfig& broker, cons
     if (key.key.internal) continue;
     DescribedConfig out = described(key.key, key.key.name);
     out.value = in_force(key, broker);
-    const std::vector<ConfigSynonym> said = synonyms_of(broker, names_of(key));
-    if (!said.empty()) out.origin = said.front().origin;
+    const std::vector<ConfigSynonym> synonyms = synonyms_of(broker, names_of(key));
+    if (!synonyms.empty()) out.origin = synonyms.front().origin;
     if (out.origin == ConfigOrigin::static_broker) {
-      const auto written = broker.written.find(said.front().name);
+      const auto written = broker.written.find(synonyms.front().name);
       if (written != broker.written.end()) out.value = written->second;
     }
     if (const auto own = overrides.find(key.key.name); own != overrides.end()) {

@@ -68,9 +68,9 @@ double take_part(std::string_view& text, char unit, int& parts) {
   if (digits == 0 || digits == std::string_view::npos || std::toupper(static_cast<unsigned char>(text[digits])) != unit)
     return 0;
   double number = 0;
-  const std::string_view figures = text.substr(0, digits);
-  const char* end = figures.data() + figures.size();
-  if (std::from_chars(figures.data(), figures.data() + figures.size(), number).ptr != end) return 0;
+  const std::string_view numeral = text.substr(0, digits);
+  const char* end = numeral.data() + numeral.size();
+  if (std::from_chars(numeral.data(), numeral.data() + numeral.size(), number).ptr != end) return 0;
   text.remove_prefix(digits + 1);
   ++parts;
   return number;
@@ -276,7 +276,8 @@ std::vector<DescribedConfig> describe_metrics(const ConfigMap& own) {
   for (const ConfigKey& key : resource_keys::kMetricsKeys) {
     DescribedConfig one = resource_keys::described(
         key, own, {{std::string(key.name), std::string(key.fallback.value_or("")), ConfigOrigin::default_config}});
-    std::erase_if(one.synonyms, [](const ConfigSynonym& said) { return said.origin == ConfigOrigin::default_config; });
+    std::erase_if(one.synonyms,
+                  [](const ConfigSynonym& synonym) { return synonym.origin == ConfigOrigin::default_config; });
     all.push_back(std::move(one));
   }
   return all;

@@ -88,12 +88,12 @@ TEST_CASE("settings without effect are reported, and security settings prevent s
 }
 
 TEST_CASE("values are parsed as Kafka parses them") {
-  struct Answer {
+  struct Example {
     std::string_view name;
     std::string_view value;
     std::string_view becomes;  // "-": rejected
   };
-  for (const auto& [name, value, becomes] : std::to_array<Answer>({
+  for (const auto& [name, value, becomes] : std::to_array<Example>({
            {"cleanup.policy", "", ""},
            {"cleanup.policy", " ", ""},
            {"cleanup.policy", "compact, delete", "compact,delete"},

@@ -82,9 +82,9 @@ std::string to_java(double number) {
     return fmt::format("{}{}.{}E{}", sign, digits[0], rest, exponent);
   }
   if (exponent < 0) return sign + "0." + std::string(static_cast<std::size_t>(-exponent - 1), '0') + digits;
-  const auto whole = static_cast<std::size_t>(exponent) + 1;
-  if (digits.size() <= whole) digits.resize(whole + 1, '0');
-  return sign + digits.substr(0, whole) + "." + digits.substr(whole);
+  const auto integer_digits = static_cast<std::size_t>(exponent) + 1;
+  if (digits.size() <= integer_digits) digits.resize(integer_digits + 1, '0');
+  return sign + digits.substr(0, integer_digits) + "." + digits.substr(integer_digits);
 }
 
 }  // namespace ordeal

@@ -11,8 +11,8 @@ Result<Pattern> Pattern::compile(const std::string& text) {
   return Pattern(std::move(compiled));
 }
 
-bool Pattern::matches(std::string_view whole) const {
-  return re2::RE2::FullMatch({whole.data(), whole.size()}, *compiled_);
+bool Pattern::matches(std::string_view text) const {
+  return re2::RE2::FullMatch({text.data(), text.size()}, *compiled_);
 }
 
 }  // namespace ordeal::coord

@@ -18,7 +18,7 @@ class Pattern {
  public:
   // Errc::invalid_argument describes the syntax error.
   static Result<Pattern> compile(const std::string& text);
-  [[nodiscard]] bool matches(std::string_view whole) const;
+  [[nodiscard]] bool matches(std::string_view text) const;
 
  private:
   explicit Pattern(std::shared_ptr<const re2::RE2> compiled) : compiled_(std::move(compiled)) {}

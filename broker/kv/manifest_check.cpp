@@ -20,7 +20,7 @@ constexpr std::uint8_t kTypes = 4;  // full, first, middle, last
 std::size_t length_of(ByteView record) { return record[4] | std::size_t{record[5]} << 8; }
 
 // Whether the content matches the checksum under any type.
-bool is_whole(ByteView record) {
+bool is_complete(ByteView record) {
   constexpr std::uint32_t kMask = 0xa282ead8U;  // stored checksums are rotated, then offset by this
   const std::uint32_t stored =
       record[0] | std::uint32_t{record[1]} << 8 | std::uint32_t{record[2]} << 16 | std::uint32_t{record[3]} << 24;
@@ -42,8 +42,8 @@ std::optional<std::size_t> hidden_record(ByteView log) {
     }
     const ByteView rest = log.subspan(at, std::min(left, log.size() - at));
     const std::size_t size = kRecordHeader + length_of(rest);
-    if (size > rest.size()) return is_whole(rest) ? std::optional(at) : std::nullopt;
-    if (rest[6] > kTypes && is_whole(rest.first(size))) return at;
+    if (size > rest.size()) return is_complete(rest) ? std::optional(at) : std::nullopt;
+    if (rest[6] > kTypes && is_complete(rest.first(size))) return at;
     at += size;
   }
   return std::nullopt;

@@ -165,18 +165,18 @@ TEST_CASE("a flipped bit in a file next to the segments is detected, and the fil
   REQUIRE(expected.epochs.size() == 5);
   REQUIRE(expected.aborted.size() == 4);
   t.log.reset();
-  const auto whole = t.disk->kill();
+  const auto intact = t.disk->kill();
   Random random(3);
-  for (const std::string& path : whole->files()) {
+  for (const std::string& path : intact->files()) {
     if (path.ends_with(".log")) continue;  // each of its batches has a checksum
-    const std::size_t size = whole->content(path)->size();
+    const std::size_t size = intact->content(path)->size();
     const bool small = path.ends_with(kEpochFile) || path.ends_with(".txnindex");
     for (std::size_t byte = 0; byte < size; ++byte) {
       for (unsigned bit = small ? 0 : static_cast<unsigned>(random.below(8)); bit < 8; bit += small ? 1 : 8) {
         CAPTURE(path);
         CAPTURE(byte);
         CAPTURE(bit);
-        t.disk = whole->kill();
+        t.disk = intact->kill();
         (*t.disk->content(path))[byte] ^= static_cast<std::uint8_t>(1 << bit);
         t.open({true, end, 0});
         CHECK(look(t) == expected);

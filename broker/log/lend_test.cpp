@@ -18,7 +18,7 @@ void fill(TestLog& t, Random& random) {
 }
 
 TEST_CASE("zero-copy reads return the same records as copying reads, from the file or from memory") {
-  int lent_whole = 0;
+  int large_reads = 0;
   for (std::uint64_t seed = 0; seed < 60; ++seed) {
     Random random(seed);
     LogConfig config;
@@ -44,10 +44,10 @@ TEST_CASE("zero-copy reads return the same records as copying reads, from the fi
       while (const auto batch = batches.next()) end = batch->next_offset();
       CHECK(plan->reached() == end);
       CHECK(plan->available() >= copied->size());
-      if (copied->size() > (64 << 10)) ++lent_whole;
+      if (copied->size() > (64 << 10)) ++large_reads;
     }
   }
-  CHECK(lent_whole > 100);
+  CHECK(large_reads > 100);
 }
 
 }  // namespace

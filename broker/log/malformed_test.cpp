@@ -37,9 +37,9 @@ Bytes joined(Bytes first, const Bytes& second, std::size_t size) {
   return first;
 }
 
-TimestampOffset found(const Result<std::optional<TimestampOffset>>& answer) {
-  REQUIRE(answer.has_value());
-  return answer->value_or(TimestampOffset{});
+TimestampOffset found(const Result<std::optional<TimestampOffset>>& result) {
+  REQUIRE(result.has_value());
+  return result->value_or(TimestampOffset{});
 }
 
 }  // namespace

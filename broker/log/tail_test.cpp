@@ -9,7 +9,7 @@
 namespace ordeal::log {
 namespace {
 
-Bytes drawn_bytes(Random& random, std::size_t size) {
+Bytes random_bytes(Random& random, std::size_t size) {
   Bytes bytes(size);
   for (std::uint8_t& byte : bytes) byte = static_cast<std::uint8_t>(random.below(256));
   return bytes;
@@ -28,7 +28,7 @@ TEST_CASE("a file and its tail read as one, after any sequence of appends and wr
     std::vector<std::pair<std::shared_ptr<env::File>, std::size_t>> older;
     for (int step = 0; step < 60; ++step) {
       const std::size_t size = random.chance(1, 4) ? random.below(40'000) : random.below(300);
-      Bytes bytes = drawn_bytes(random, size);
+      Bytes bytes = random_bytes(random, size);
       const std::size_t before = all.size();
       all.insert(all.end(), bytes.begin(), bytes.end());
       if (random.chance(1, 2)) {

@@ -9,7 +9,7 @@ namespace ordeal::meta {
 namespace {
 
 // Retries arrive within a client's timeout, about 30 seconds.
-constexpr std::size_t kAnswersMax = 1000;
+constexpr std::size_t kResponsesMax = 1000;
 
 }  // namespace
 
@@ -26,13 +26,13 @@ void identify(ControllerRequest& request, Random& random) {
 
 ResponseCache::ResponseCache(const raft::Raft& log) : switches_(&log.switches()) {
   const raft::Index last = log.last_index();
-  const raft::Index first = std::max(log.first_index(), last - static_cast<raft::Index>(kAnswersMax) + 1);
+  const raft::Index first = std::max(log.first_index(), last - static_cast<raft::Index>(kResponsesMax) + 1);
   for (raft::Index index = first; index <= last; ++index) {
     const raft::Entry& entry = log.entry(index);
     if (entry.kind != raft::EntryKind::records) continue;
-    AnsweredRequest answered;
-    ORDEAL_CHECK(answered.ParseFromString(entry.data), "metadata entry {} does not parse", index);
-    keep(answered.request_id(), answered.answer(), index);
+    AnsweredRequest logged;
+    ORDEAL_CHECK(logged.ParseFromString(entry.data), "metadata entry {} does not parse", index);
+    insert(logged.request_id(), logged.answer(), index);
   }
 }
 
@@ -42,21 +42,23 @@ void ResponseCache::attach(const ControllerRequest& request, const ControllerRes
   entry.set_answer(response.SerializeAsString());
 }
 
-void ResponseCache::note(const MetadataBatch& entry, Offset index) { keep(entry.request_id(), entry.answer(), index); }
+void ResponseCache::note(const MetadataBatch& entry, Offset index) {
+  insert(entry.request_id(), entry.answer(), index);
+}
 
-void ResponseCache::keep(const std::string& request_id, const std::string& answer, Offset index) {
+void ResponseCache::insert(const std::string& request_id, const std::string& serialized, Offset index) {
   if (request_id.empty()) return;
-  CachedResponse& kept = answers_.emplace_back();
-  kept.request_id = request_id;
-  kept.index = index;
-  ORDEAL_CHECK(kept.response.ParseFromString(answer), "the answer in metadata entry {} does not parse", index);
-  if (answers_.size() > kAnswersMax) answers_.pop_front();
+  CachedResponse& cached = responses_.emplace_back();
+  cached.request_id = request_id;
+  cached.index = index;
+  ORDEAL_CHECK(cached.response.ParseFromString(serialized), "the answer in metadata entry {} does not parse", index);
+  if (responses_.size() > kResponsesMax) responses_.pop_front();
 }
 
 const ResponseCache::CachedResponse* ResponseCache::find(const std::string& request_id) const {
   if (request_id.empty()) return nullptr;
-  const auto found = std::ranges::find(answers_, request_id, &CachedResponse::request_id);
-  if (found == answers_.end() || switches_->active(mutation::Bug::ctl_repeat_acts_again)) return nullptr;
+  const auto found = std::ranges::find(responses_, request_id, &CachedResponse::request_id);
+  if (found == responses_.end() || switches_->active(mutation::Bug::ctl_repeat_acts_again)) return nullptr;
   return &*found;
 }
 

@@ -38,9 +38,9 @@ class ResponseCache {
   [[nodiscard]] const CachedResponse* find(const std::string& request_id) const;  // nullptr if it is new or was evicted
 
  private:
-  void keep(const std::string& request_id, const std::string& answer, Offset index);
+  void insert(const std::string& request_id, const std::string& serialized, Offset index);
 
-  std::deque<CachedResponse> answers_;  // by index
+  std::deque<CachedResponse> responses_;  // by index
   const mutation::Switches* switches_ = &mutation::no_switches();
 };
 

@@ -109,8 +109,8 @@ void record_changes(const Uuid& topic, const Changes& changes, MetadataBatch& re
 
 void Controller::on_alter_topic_configs(const AlterTopicConfigsRequest& request, Decision& decision) {
   AlterTopicConfigsResponse& response = *decision.response.mutable_alter_topic_configs();
-  std::map<ResourceName, int> asked;
-  for (const auto& wanted : request.topics()) ++asked[{wanted.type(), wanted.name()}];
+  std::map<ResourceName, int> occurrences;
+  for (const auto& wanted : request.topics()) ++occurrences[{wanted.type(), wanted.name()}];
   for (const AlterTopicConfigsRequest::Topic& wanted : request.topics()) {
     AlterTopicConfigsResponse::Topic& result = *response.add_topics();
     result.set_name(wanted.name());
@@ -124,7 +124,7 @@ void Controller::on_alter_topic_configs(const AlterTopicConfigsRequest& request,
       continue;
     }
     const TopicPtr topic = image().topic(wanted.name());
-    const Changed changes = changes_of(wanted, topic, asked.at({0, wanted.name()}));
+    const Changed changes = changes_of(wanted, topic, occurrences.at({0, wanted.name()}));
     if (!changes) {
       result.set_error_code(changes.error().code);
       result.set_error_message(changes.error().why);

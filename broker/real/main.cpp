@@ -136,7 +136,7 @@ env::Task<> tell_state(env::Scheduler* scheduler, server::Broker* broker, std::s
   const std::string host = fmt::format("n{}", broker->config().node_id);
   while (true) {
     const Instant began = scheduler->now();
-    if (const Status told = file.tell(began, host, real::state_of(*broker)); !told) fatal(told.error());
+    if (const Status told = file.record(began, host, real::state_of(*broker)); !told) fatal(told.error());
     co_await scheduler->sleep_for(std::clamp<Duration>(20 * (scheduler->now() - began), 2ms, 50ms));
   }
 }

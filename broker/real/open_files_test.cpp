@@ -17,9 +17,9 @@ constexpr std::size_t kMost = 4;
 constexpr int kFiles = 20;
 
 struct ManyFiles {
-  ManyFiles() : folder(std::filesystem::temp_directory_path() / fmt::format("ordeal-open-files-{}", ::getpid())) {
-    std::filesystem::remove_all(folder);
-    std::filesystem::create_directories(folder / "log");
+  ManyFiles() : directory(std::filesystem::temp_directory_path() / fmt::format("ordeal-open-files-{}", ::getpid())) {
+    std::filesystem::remove_all(directory);
+    std::filesystem::create_directories(directory / "log");
     for (int i = 0; i < kFiles; ++i) {
       auto file = disk.open(path(i), env::OpenMode::create_new);
       REQUIRE(file.has_value());
@@ -27,11 +27,11 @@ struct ManyFiles {
       files.push_back(std::move(*file));
     }
   }
-  ~ManyFiles() { std::filesystem::remove_all(folder); }
+  ~ManyFiles() { std::filesystem::remove_all(directory); }
   ManyFiles(const ManyFiles&) = delete;
   ManyFiles& operator=(const ManyFiles&) = delete;
 
-  [[nodiscard]] std::string path(int i) const { return (folder / "log" / std::to_string(i)).string(); }
+  [[nodiscard]] std::string path(int i) const { return (directory / "log" / std::to_string(i)).string(); }
   std::string read(int i) {
     Bytes buffer(7);
     const auto got = files[static_cast<std::size_t>(i)]->read_at(0, buffer);
@@ -42,7 +42,7 @@ struct ManyFiles {
     for (int i = 0; i < kFiles; ++i) CHECK(read(i) == fmt::format("file {:02}", i));
   }
 
-  std::filesystem::path folder;
+  std::filesystem::path directory;
   real::RealDisk disk{kMost};
   std::vector<std::unique_ptr<env::File>> files;
 };
@@ -68,9 +68,9 @@ TEST_CASE("an evicted file stays accessible after it is renamed or removed") {
   REQUIRE(t.disk.remove(t.path(1)).has_value());
   REQUIRE(t.disk.rename(t.path(2), t.path(3)).has_value());  // takes the other's name
   t.read_all();
-  REQUIRE(t.disk.rename((t.folder / "log").string(), (t.folder / "log.1-delete").string()).has_value());
+  REQUIRE(t.disk.rename((t.directory / "log").string(), (t.directory / "log.1-delete").string()).has_value());
   t.read_all();
-  REQUIRE(t.disk.remove_tree((t.folder / "log.1-delete").string()).has_value());
+  REQUIRE(t.disk.remove_tree((t.directory / "log.1-delete").string()).has_value());
   t.read_all();
   t.files.clear();
   CHECK(t.disk.open_files() == 0);

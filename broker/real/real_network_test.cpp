@@ -38,18 +38,18 @@ Task<> send_on_demand(env::Listener* listener) {
   Bytes demand(1);
   for (const std::size_t size : kSizes) {
     const Bytes piece(size);
-    const Status asked = co_await (*stream)->read_exact(demand);
+    const Status requested = co_await (*stream)->read_exact(demand);
     const Status sent = co_await (*stream)->write_all(piece);
-    CHECK((asked && sent));
+    CHECK((requested && sent));
   }
-  const Status asked = co_await (*stream)->read_exact(demand);
-  CHECK(asked.has_value());
+  const Status requested = co_await (*stream)->read_exact(demand);
+  CHECK(requested.has_value());
 }
 
 Task<Status> demand_bytes(env::Stream* stream, std::size_t size) {
   Bytes piece(size);
-  const Status asked = co_await stream->write_all(as_bytes("?"));
-  CHECK(asked.has_value());
+  const Status requested = co_await stream->write_all(as_bytes("?"));
+  CHECK(requested.has_value());
   for (MutableByteView left(piece); !left.empty();) {
     stream->expect(left.size());
     const auto got = co_await stream->read_some(left);

@@ -41,16 +41,16 @@ void RunQueue::add(const Kind& kind, std::move_only_function<void()> step) {
   (kind.first ? first_ : rest_).push_back({&kind, std::move(step)});
   if (turn_is_due_) return;
   turn_is_due_ = true;
-  ask_for_turn();
+  request_turn();
 }
 
-void RunQueue::ask_for_turn() {
-  asked_for_turn_ = Clock::now();
+void RunQueue::request_turn() {
+  turn_requested_at_ = Clock::now();
   boost::asio::post(io_, [this] { take_turn(); });
 }
 
 void RunQueue::take_turn() {
-  account(asked_for_turn_, kAsio);
+  account(turn_requested_at_, kAsio);
   const Clock::time_point begun = accounted_;
   if (begun - looked_at_processor_ > kLook) {
     looked_at_processor_ = begun;
@@ -62,7 +62,7 @@ void RunQueue::take_turn() {
     if (!rest_.empty() && !stopped_) run_next(rest_);  // at least one per turn, despite urgent steps
   } while (!idle() && !over());
   turn_is_due_ = !idle();
-  if (turn_is_due_) ask_for_turn();
+  if (turn_is_due_) request_turn();
 }
 
 void RunQueue::run_next(std::deque<Step>& lane) {

@@ -77,7 +77,7 @@ class RunQueue {
   static constexpr std::string_view kAsio = "sockets and timers";
 
   void add(const Kind& kind, std::move_only_function<void()> step);
-  void ask_for_turn();
+  void request_turn();
   void take_turn();
   void run_next(std::deque<Step>& lane);
   [[nodiscard]] bool idle() const { return first_.empty() && rest_.empty(); }
@@ -94,7 +94,7 @@ class RunQueue {
   bool abandoned_ = false;
 
   Clock::time_point accounted_{};  // the thread's time is accounted for up to here
-  Clock::time_point asked_for_turn_{};
+  Clock::time_point turn_requested_at_{};
   Clock::time_point looked_at_processor_{};
   std::chrono::nanoseconds cpu_time_{};  // of this thread, at the last measurement
 };

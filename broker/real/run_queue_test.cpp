@@ -34,9 +34,9 @@ class ListeningTrace final : public TraceSink {
       if (field.key == "ms") one.ms = std::get<std::int64_t>(field.value);
       if (field.key == "processor_ms") one.processor_ms = std::get<std::int64_t>(field.value);
     }
-    told.push_back(one);
+    reported.push_back(one);
   }
-  std::vector<BusyEvent> told;
+  std::vector<BusyEvent> reported;
 };
 
 void sleep_here(int ms) { std::this_thread::sleep_for(std::chrono::milliseconds(ms)); }
@@ -134,10 +134,11 @@ TEST_CASE("a long step is traced with the name of its task, and with whether it 
     world.scheduler.spawn(steps(&world.scheduler), "Produce");
     world.scheduler.run();
   }
-  std::erase_if(trace.told, [](const BusyEvent& one) { return one.step != "Produce"; });  // a busy machine reports more
-  REQUIRE(trace.told.size() >= 2);
-  CHECK(trace.told[0].ms >= 130);
-  CHECK(trace.told[0].processor_ms < 60);
-  CHECK(trace.told[0].aloud);
-  CHECK(trace.told[1].ms >= 40);
+  std::erase_if(trace.reported,
+                [](const BusyEvent& one) { return one.step != "Produce"; });  // a busy machine reports more
+  REQUIRE(trace.reported.size() >= 2);
+  CHECK(trace.reported[0].ms >= 130);
+  CHECK(trace.reported[0].processor_ms < 60);
+  CHECK(trace.reported[0].aloud);
+  CHECK(trace.reported[1].ms >= 40);
 }

@@ -58,9 +58,9 @@ env::Task<> send_and_receive(Sending* sending, std::optional<std::size_t> cut) {
     const Bytes other(sending->content.size(), 'x');
     CHECK(sending->file->truncate(at).has_value());
     CHECK(sending->file->write_at(at, std::array{ByteView(other)}).has_value());
-    Bytes kept(at);
-    CHECK(sending->file->read_at(0, kept) == at);
-    CHECK(std::ranges::equal(kept, ByteView(sending->content).first(at)));
+    Bytes remaining(at);
+    CHECK(sending->file->read_at(0, remaining) == at);
+    CHECK(std::ranges::equal(remaining, ByteView(sending->content).first(at)));
   } else {
     sending->world.scheduler.spawn(send_lent(sending, std::move(sender).value()), "send");
   }

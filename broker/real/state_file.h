@@ -17,8 +17,8 @@ class StateFile {
  public:
   explicit StateFile(const std::string& path) : path_(path), file_(path, std::ios::app) {}
 
-  Status tell(Instant seen, const std::string& host, nlohmann::json state) {
-    const auto [known, first] = told_.try_emplace(host, nlohmann::json::object());
+  Status record(Instant seen, const std::string& host, nlohmann::json state) {
+    const auto [known, first] = recorded_.try_emplace(host, nlohmann::json::object());
     nlohmann::json& before = known->second;
     if (!first && before == state) return {};
     nlohmann::json changed = nlohmann::json::object();
@@ -39,7 +39,7 @@ class StateFile {
  private:
   std::string path_;
   std::ofstream file_;
-  std::map<std::string, nlohmann::json> told_;
+  std::map<std::string, nlohmann::json> recorded_;
 };
 
 }  // namespace ordeal::real

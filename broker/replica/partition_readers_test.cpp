@@ -16,22 +16,22 @@ Assignment led_by_one(LeaderEpoch epoch, PartitionEpoch change, std::vector<Node
 
 TEST_CASE("a follower serves consumers while it is in sync and in contact with a leader whose log it matches") {
   Partition follower(2, Partition::Durability::fsync, 10s, mutation::no_switches());
-  const auto answers = [&](Duration later = 0s) {
+  const auto serves = [&](Duration later = 0s) {
     return follower.check_reader(kNoEpoch, false, kReadAt + later) == ErrorCode::none;
   };
   (void)follower.assign(led_by_one(4, 1, {1, 2}), kTenRecords, kReadAt);
-  CHECK_FALSE(answers());
+  CHECK_FALSE(serves());
   follower.on_log_fits(3, kReadAt);
-  CHECK_FALSE(answers());
+  CHECK_FALSE(serves());
   follower.on_log_fits(4, kReadAt);
-  CHECK(answers());
-  CHECK_FALSE(answers(11s));
+  CHECK(serves());
+  CHECK_FALSE(serves(11s));
   CHECK(follower.check_reader(3, false, kReadAt) == ErrorCode::fenced_leader_epoch);
   CHECK(follower.check_reader(5, false, kReadAt) == ErrorCode::unknown_leader_epoch);
   (void)follower.assign(led_by_one(4, 2, {1}), kTenRecords, kReadAt);
-  CHECK_FALSE(answers());
+  CHECK_FALSE(serves());
   (void)follower.assign(led_by_one(5, 3, {1, 2}), kTenRecords, kReadAt);
-  CHECK_FALSE(answers());
+  CHECK_FALSE(serves());
 }
 
 TEST_CASE("a leader redirects a consumer only to a follower that keeps up and has the consumer's offset") {

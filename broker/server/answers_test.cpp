@@ -14,9 +14,9 @@ namespace {
 
 using Partitions = std::vector<std::pair<PartitionId, ErrorCode>>;
 
-class AnswersWorld : public BrokerWorld {
+class RejectionWorld : public BrokerWorld {
  public:
-  AnswersWorld() : BrokerWorld({{"offsets.topic.num.partitions", "1"}}) { REQUIRE(start_and_serve()); }
+  RejectionWorld() : BrokerWorld({{"offsets.topic.num.partitions", "1"}}) { REQUIRE(start_and_serve()); }
 };
 
 env::Task<> make_topic(Wire* wire) {
@@ -41,16 +41,16 @@ env::Task<Partitions> commit(Wire* wire, std::int16_t version, wire::OffsetCommi
   while (true) {
     const auto response = co_await wire->call(version, request);
     REQUIRE(response.topics.size() == 1);
-    Partitions answers;
-    for (const auto& one : response.topics[0].partitions) answers.emplace_back(one.partition_index, one.error_code);
-    const bool loading = std::ranges::any_of(answers, [](const auto& one) {
+    Partitions errors;
+    for (const auto& one : response.topics[0].partitions) errors.emplace_back(one.partition_index, one.error_code);
+    const bool loading = std::ranges::any_of(errors, [](const auto& one) {
       return one.second == ErrorCode::not_coordinator || one.second == ErrorCode::coordinator_load_in_progress;
     });
-    if (!loading) co_return answers;
+    if (!loading) co_return errors;
   }
 }
 
-env::Task<> offsets(AnswersWorld* world) {
+env::Task<> offsets(RejectionWorld* world) {
   auto wire = co_await Wire::open(world->client);
   co_await make_topic(wire.get());
   wire::FindCoordinatorRequest find;
@@ -104,7 +104,7 @@ env::Task<ErrorCode> produced(Wire* wire, wire::ProduceRequest request) {
   co_return response.responses.at(0).partition_responses.at(0).error_code;
 }
 
-env::Task<> transactional_batches(AnswersWorld* world) {
+env::Task<> transactional_batches(RejectionWorld* world) {
   auto wire = co_await Wire::open(world->client);
   co_await make_topic(wire.get());
   for (const ProducerId producer : {kNoProducerId, ProducerId{5}}) {
@@ -126,11 +126,11 @@ env::Task<> transactional_batches(AnswersWorld* world) {
 }  // namespace
 
 TEST_CASE("offsets of unknown partitions are rejected individually, whatever the outcome of the others") {
-  AnswersWorld world;
+  RejectionWorld world;
   world.run(offsets(&world));
 }
 
 TEST_CASE("a transactional batch needs a transactional id, and a request may have only one producer") {
-  AnswersWorld world;
+  RejectionWorld world;
   world.run(transactional_batches(&world));
 }

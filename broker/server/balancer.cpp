@@ -42,12 +42,12 @@ meta::ControllerRequest first_moves(const balance::Replicas& moves) {
 }
 
 // Returns an empty string on success.
-std::string trouble_of(const Result<meta::ControllerResponse>& answer) {
-  if (!answer) return answer.error().text;
-  for (const auto& result : answer->move_partitions().partitions()) {
+std::string error_of(const Result<meta::ControllerResponse>& response) {
+  if (!response) return response.error().text;
+  for (const auto& result : response->move_partitions().partitions()) {
     if (result.error_code() != 0) return result.error_message();
   }
-  return answer->error_message();
+  return response->error_message();
 }
 
 bool led_as_preferred(const meta::ClusterImage& image) {
@@ -79,7 +79,7 @@ env::Task<> keep_balanced(env::Env* env, meta::Node* node, env::Gate* gate, Dura
     if (moves->empty()) request.mutable_elect_leaders();
     env->trace.info("balance.asked", {{"moves", request.move_partitions().partitions_size()}});
     const Instant deadline = env->scheduler.now() + kBalanceTimeout;
-    const std::string trouble = trouble_of(co_await node->call_controller(std::move(request), deadline));
+    const std::string trouble = error_of(co_await node->call_controller(std::move(request), deadline));
     if (!trouble.empty()) env->trace.warn("balance.refused", {{"error", std::string_view(trouble)}});
   }
 }

@@ -68,22 +68,22 @@ class RandomFill {
     for (auto& byte : member.bytes) byte = static_cast<std::uint8_t>(random_.next());
   }
   void fill(const char*, std::string& member, wire::Versions) {
-    static const std::vector<std::string> words{"1",
-                                                "0",
-                                                "-1",
-                                                "14",
-                                                "9223372036854775807",
-                                                "2147483647",
-                                                "1e9",
-                                                "true",
-                                                "range",
-                                                "consumer",
-                                                "segment.bytes",
-                                                "segment.index.bytes",
-                                                "max.message.bytes",
-                                                "cleanup.policy",
-                                                "compact"};
-    member = random_.chance(1, 3) ? one_of(words) : one_of(random_names());
+    static const std::vector<std::string> values{"1",
+                                                 "0",
+                                                 "-1",
+                                                 "14",
+                                                 "9223372036854775807",
+                                                 "2147483647",
+                                                 "1e9",
+                                                 "true",
+                                                 "range",
+                                                 "consumer",
+                                                 "segment.bytes",
+                                                 "segment.index.bytes",
+                                                 "max.message.bytes",
+                                                 "cleanup.policy",
+                                                 "compact"};
+    member = random_.chance(1, 3) ? one_of(values) : one_of(random_names());
   }
   void fill(const char*, Slice& member, wire::Versions) { member = Slice::own(records()); }
   template <class T>

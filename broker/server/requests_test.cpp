@@ -17,7 +17,7 @@ ConfigMap few_partitions() {
   return {{"offsets.topic.num.partitions", "2"}, {"transaction.state.log.num.partitions", "2"}};
 }
 
-struct Question {
+struct Probe {
   std::string what;
   Bytes frame;
   bool sound = true;  // it can be decoded
@@ -25,15 +25,15 @@ struct Question {
   bool done = false;
   std::unique_ptr<Wire> wire;
 };
-using QuestionPtr = std::shared_ptr<Question>;
+using ProbePtr = std::shared_ptr<Probe>;
 
-env::Task<> ask(BrokerWorld* world, QuestionPtr question) {
-  const std::uint16_t port = question->frame.size() % 2 == 0 ? 9092 : 9093;  // brokers may send more APIs
-  question->wire = co_await Wire::open(world->client, port);
-  Bytes frame = question->frame;
-  co_await question->wire->send_bytes(std::move(frame));
-  question->reply = co_await question->wire->receive();
-  question->done = true;
+env::Task<> send_probe(BrokerWorld* world, ProbePtr probe) {
+  const std::uint16_t port = probe->frame.size() % 2 == 0 ? 9092 : 9093;  // brokers may send more APIs
+  probe->wire = co_await Wire::open(world->client, port);
+  Bytes frame = probe->frame;
+  co_await probe->wire->send_bytes(std::move(frame));
+  probe->reply = co_await probe->wire->receive();
+  probe->done = true;
 }
 
 // Another client, which sends ordinary requests.
@@ -65,64 +65,63 @@ void check_alive(BrokerWorld& world, const std::string& after) {
   CHECK(world.world.now() - before < 2s);
 }
 
-void put_question(BrokerWorld& world, const QuestionPtr& question) {
-  world.world.spawn(*world.client, ask(&world, question), "question");
-  (void)world.world.run_until([&] { return question->done; }, 300ms);
-  if (question->done || !question->wire) return;
-  question->wire->close();  // the request is waiting, and its client disconnects
-  (void)world.world.run_until([&] { return question->done; }, 300ms);
+void put_question(BrokerWorld& world, const ProbePtr& probe) {
+  world.world.spawn(*world.client, send_probe(&world, probe), "question");
+  (void)world.world.run_until([&] { return probe->done; }, 300ms);
+  if (probe->done || !probe->wire) return;
+  probe->wire->close();  // the request is waiting, and its client disconnects
+  (void)world.world.run_until([&] { return probe->done; }, 300ms);
 }
 
 template <class Request>
-QuestionPtr draw_question(Random& random) {
+ProbePtr random_probe(Random& random) {
   const wire::ApiVersionRange& api = wire::api_of(Request::kKey);
   const auto version = static_cast<std::int16_t>(random.between(api.supported.from, api.supported.to));
   Request request;
   RandomFill fill(random, version, api.flexible(version));
   request.visit(fill);
-  auto question = std::make_shared<Question>();
-  question->what = fmt::format("{} version {}", Request::kName, version);
-  question->frame = Wire::frame_of(7, version, request);
+  auto probe = std::make_shared<Probe>();
+  probe->what = fmt::format("{} version {}", Request::kName, version);
+  probe->frame = Wire::frame_of(7, version, request);
   if (random.chance(1, 4)) {
     // Corrupt the bytes after the header: lengths, counts and tags.
-    question->sound = false;
+    probe->sound = false;
     const std::size_t header = 20;
-    for (std::uint64_t i = 1 + random.below(3); i > 0 && question->frame.size() > header; --i)
-      question->frame[header + random.below(question->frame.size() - header)] =
-          static_cast<std::uint8_t>(random.next());
+    for (std::uint64_t i = 1 + random.below(3); i > 0 && probe->frame.size() > header; --i)
+      probe->frame[header + random.below(probe->frame.size() - header)] = static_cast<std::uint8_t>(random.next());
   }
-  return question;
+  return probe;
 }
 
 template <class Request>
-void check_reply(const Question& question) {
-  if (!question.reply) return;
-  CHECK(question.reply->size() < kReplyMax + 2 * question.frame.size());
-  if (!question.sound) return;
-  const auto version = load_be<std::int16_t>(question.frame.data() + 6);
-  const auto answer = wire::decode_response<typename Request::Response>(*question.reply, version);
-  CHECK_MESSAGE(answer.has_value(), (answer ? std::string() : answer.error().text));
+void check_reply(const Probe& probe) {
+  if (!probe.reply) return;
+  CHECK(probe.reply->size() < kReplyMax + 2 * probe.frame.size());
+  if (!probe.sound) return;
+  const auto version = load_be<std::int16_t>(probe.frame.data() + 6);
+  const auto response = wire::decode_response<typename Request::Response>(*probe.reply, version);
+  CHECK_MESSAGE(response.has_value(), (response ? std::string() : response.error().text));
 }
 
 // Sends requests of every API in turn, `rounds` times.
-void ask_everything(std::uint64_t seed, int rounds) {
+void probe_every_api(std::uint64_t seed, int rounds) {
   BrokerWorld world(few_partitions());
   REQUIRE(world.start_and_serve());
   check_alive(world, "the start");
   Random random(seed);
-  int answered = 0;
+  int responses = 0;
   for (int round = 0; round < rounds; ++round) {
     wire::for_each_request([&]<class Request>() {
-      const QuestionPtr question = draw_question<Request>(random);
-      INFO("seed ", seed, " round ", round, ": ", question->what);
-      put_question(world, question);
-      check_reply<Request>(*question);
-      answered += question->reply ? 1 : 0;
-      if (random.chance(1, 8)) check_alive(world, question->what);
+      const ProbePtr probe = random_probe<Request>(random);
+      INFO("seed ", seed, " round ", round, ": ", probe->what);
+      put_question(world, probe);
+      check_reply<Request>(*probe);
+      responses += probe->reply ? 1 : 0;
+      if (random.chance(1, 8)) check_alive(world, probe->what);
     });
     check_alive(world, fmt::format("round {} of seed {}", round, seed));
   }
-  CHECK(answered > rounds * 10);
+  CHECK(responses > rounds * 10);
   world.world.kill(1);
   REQUIRE_MESSAGE(world.start_and_serve(), world.world.last_fatal(1).value_or("it does not serve again"));
   check_alive(world, "another start");
@@ -203,7 +202,7 @@ TEST_CASE("a broker survives writes to a topic with any legal setting") {
 }
 
 TEST_CASE("a broker survives random requests of every API, legal and malformed, and serves others meanwhile") {
-  for (const std::uint64_t seed : {1, 2}) ask_everything(seed, 8);
+  for (const std::uint64_t seed : {1, 2}) probe_every_api(seed, 8);
 }
 
 TEST_CASE("ten thousand partitions in one request do not block other clients") {
@@ -214,17 +213,17 @@ TEST_CASE("ten thousand partitions in one request do not block other clients") {
   create.topics.resize(2);
   create.topics[0] = {"many", 9'999, 1, {}, {}};
   create.topics[1] = {"one", 1, 1, {}, {}};
-  auto question = std::make_shared<Question>();
-  question->frame = Wire::frame_of(7, 7, create);
-  put_question(world, question);
+  auto probe = std::make_shared<Probe>();
+  probe->frame = Wire::frame_of(7, 7, create);
+  put_question(world, probe);
   check_alive(world, "ten thousand partitions");
   // A request that lists this large topic many times gets its description only once.
   wire::MetadataRequest about;
   about.topics.emplace().resize(10'000, {{}, "many"});
-  question = std::make_shared<Question>();
-  question->frame = Wire::frame_of(7, 9, about);
-  put_question(world, question);
-  const std::size_t size = question->reply.value_or(Slice{}).size();
+  probe = std::make_shared<Probe>();
+  probe->frame = Wire::frame_of(7, 9, about);
+  put_question(world, probe);
+  const std::size_t size = probe->reply.value_or(Slice{}).size();
   CHECK(size > 10'000);
   CHECK(size < kReplyMax);
   check_alive(world, "the description of ten thousand partitions");
@@ -232,5 +231,5 @@ TEST_CASE("ten thousand partitions in one request do not block other clients") {
 
 // Run manually with --no-skip -tc="*many random requests*".
 TEST_CASE("a broker survives many random requests" * doctest::skip()) {
-  for (std::uint64_t seed = 100; seed < 140; ++seed) ask_everything(seed, 30);
+  for (std::uint64_t seed = 100; seed < 140; ++seed) probe_every_api(seed, 30);
 }

@@ -60,21 +60,21 @@ wire::DescribeConfigsRequest about(std::int8_t type, const std::string& name, co
 TEST_CASE("DescribeTopicPartitions: topics by name, a page at a time") {
   ServerWorld world;
   for (const char* name : {"pb", "pa"}) world.metadata->add_topic(name, 3);
-  const auto ask = [&](const auto&... arguments) { return page(put(world, 0, paged_request(arguments...))); };
+  const auto describe_page = [&](const auto&... arguments) { return page(put(world, 0, paged_request(arguments...))); };
   using Names = std::vector<std::string>;
   using Cursor = wire::TopicPartitionsCursor;
-  CHECK(ask(Names{"pb", "pa", "pa"}, 2000) == "pa:0 0 1 2; pb:0 0 1 2; ");
-  CHECK(ask(Names{"pa", "pb"}, 4) == "pa:0 0 1 2; pb:0 0; next pb-1");
-  CHECK(ask(Names{"pa", "pb"}, 3) == "pa:0 0 1 2; next pb-0");
-  CHECK(ask(Names{"pa", "pb"}, -5) == "pa:0 0; next pa-1");
-  CHECK(ask(Names{"nope", "pa"}, 2000) == "nope:3; pa:0 0 1 2; ");
-  CHECK(ask(Names{"bad/name"}, 2000) == "bad/name:17; ");
-  CHECK(ask(Names{""}, 2000) == ":-1; ");
-  CHECK(ask(Names{}, 2, Cursor{"pa", 0}) == "pa:0 0 1; next pa-2");
-  CHECK(ask(Names{"pa", "pb"}, 2000, Cursor{"pa", 2}) == "pa:0 2; pb:0 0 1 2; ");
-  CHECK(ask(Names{"pa", "pb"}, 2000, Cursor{"pa", 7}) == "pa:0; pb:0 0 1 2; ");
-  CHECK(ask(Names{"pa", "pb"}, 2000, Cursor{"pb", -1}) == "pa:42; pb:42; ");
-  CHECK(ask(Names{"pa"}, 2000, Cursor{"pz", 0}) == "pa:42; ");
+  CHECK(describe_page(Names{"pb", "pa", "pa"}, 2000) == "pa:0 0 1 2; pb:0 0 1 2; ");
+  CHECK(describe_page(Names{"pa", "pb"}, 4) == "pa:0 0 1 2; pb:0 0; next pb-1");
+  CHECK(describe_page(Names{"pa", "pb"}, 3) == "pa:0 0 1 2; next pb-0");
+  CHECK(describe_page(Names{"pa", "pb"}, -5) == "pa:0 0; next pa-1");
+  CHECK(describe_page(Names{"nope", "pa"}, 2000) == "nope:3; pa:0 0 1 2; ");
+  CHECK(describe_page(Names{"bad/name"}, 2000) == "bad/name:17; ");
+  CHECK(describe_page(Names{""}, 2000) == ":-1; ");
+  CHECK(describe_page(Names{}, 2, Cursor{"pa", 0}) == "pa:0 0 1; next pa-2");
+  CHECK(describe_page(Names{"pa", "pb"}, 2000, Cursor{"pa", 2}) == "pa:0 2; pb:0 0 1 2; ");
+  CHECK(describe_page(Names{"pa", "pb"}, 2000, Cursor{"pa", 7}) == "pa:0; pb:0 0 1 2; ");
+  CHECK(describe_page(Names{"pa", "pb"}, 2000, Cursor{"pb", -1}) == "pa:42; pb:42; ");
+  CHECK(describe_page(Names{"pa"}, 2000, Cursor{"pz", 0}) == "pa:42; ");
   const auto response = put(world, 0, paged_request({"pa"}, 1));
   CHECK(response.topics[0].topic_authorized_operations == 3576);
   CHECK(response.topics[0].partitions[0].eligible_leader_replicas == std::vector<std::int32_t>{});
@@ -82,16 +82,16 @@ TEST_CASE("DescribeTopicPartitions: topics by name, a page at a time") {
 
 TEST_CASE("UpdateFeatures: only the current level is accepted") {
   ServerWorld world;
-  const auto ask = [&](const std::string& feature, std::int16_t level, std::int8_t type) {
+  const auto describe_page = [&](const std::string& feature, std::int16_t level, std::int8_t type) {
     wire::UpdateFeaturesRequest request;
     request.feature_updates.push_back({feature, level, false, type});
     return put(world, 2, request).error_code;
   };
-  CHECK(ask("transaction.version", 2, 1) == ErrorCode::none);
+  CHECK(describe_page("transaction.version", 2, 1) == ErrorCode::none);
   for (const std::int16_t level : std::vector<std::int16_t>{-1, 0, 1, 9})
-    CHECK(ask("transaction.version", level, 1) == ErrorCode::invalid_update_version);
-  CHECK(ask("transaction.version", 2, 0) == ErrorCode::invalid_update_version);
-  CHECK(ask("nope", 1, 1) == ErrorCode::invalid_update_version);
+    CHECK(describe_page("transaction.version", level, 1) == ErrorCode::invalid_update_version);
+  CHECK(describe_page("transaction.version", 2, 0) == ErrorCode::invalid_update_version);
+  CHECK(describe_page("nope", 1, 1) == ErrorCode::invalid_update_version);
   wire::UpdateFeaturesRequest request;
   request.feature_updates.push_back({"transaction.version", 2, false, 1});
   REQUIRE(put(world, 0, request).results.size() == 1);
@@ -110,7 +110,7 @@ TEST_CASE("dynamic broker settings take effect, survive a restart, and apply to 
   wire::IncrementalAlterConfigsRequest change;
   change.resources.push_back({4, "1", {{"log.retention.ms", 0, " 600"}}});
   change.resources.push_back({4, "", {{"log.retention.ms", 0, "700"}, {"max.connections", 0, "9"}}});
-  for (const auto& answer : put(world, 1, change).responses) CHECK(answer.error_code == ErrorCode::none);
+  for (const auto& result : put(world, 1, change).responses) CHECK(result.error_code == ErrorCode::none);
   const auto check = [&] {
     const auto topic = only(put(world, 4, about(2, "t", "retention.ms")));
     CHECK(topic.value == "600");
@@ -133,7 +133,7 @@ TEST_CASE("dynamic broker settings take effect, survive a restart, and apply to 
   wire::AlterConfigsRequest replace;
   replace.resources.push_back({4, "1", {}});
   replace.resources.push_back({2, "t", {{"segment.ms", "9"}}});
-  for (const auto& answer : put(world, 2, replace).responses) CHECK(answer.error_code == ErrorCode::none);
+  for (const auto& result : put(world, 2, replace).responses) CHECK(result.error_code == ErrorCode::none);
   CHECK(only(put(world, 4, about(2, "t", "retention.ms"))).value == "700");
   CHECK(only(put(world, 4, about(2, "t", "segment.ms"))).config_source == 1);
 

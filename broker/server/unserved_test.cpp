@@ -33,13 +33,13 @@ env::Task<> exchange(ServerWorld* world, Bytes frame, std::optional<Slice>* repl
 }
 
 // Returns the response without its correlation id, or nothing if the connection was closed.
-Bytes ask(ServerWorld& world, Bytes frame) {
+Bytes round_trip(ServerWorld& world, Bytes frame) {
   std::optional<Slice> reply;
   world.run(exchange(&world, std::move(frame), &reply));
-  const Slice answer = reply.value_or(Slice());
-  if (answer.view.empty()) return {};
-  REQUIRE(*wire::peek_correlation_id(answer.view) == 7);
-  return {answer.view.begin() + 4, answer.view.end()};
+  const Slice response = reply.value_or(Slice());
+  if (response.view.empty()) return {};
+  REQUIRE(*wire::peek_correlation_id(response.view) == 7);
+  return {response.view.begin() + 4, response.view.end()};
 }
 
 std::size_t lines(ServerWorld& world, std::string_view kind) {
@@ -61,10 +61,10 @@ Bytes with_error(std::int16_t code, std::string_view text, const Bytes& before, 
 
 TEST_CASE("a streams group request gets an error that reports the API as not served") {
   ServerWorld world;
-  const auto answer = ask(world, request(88, 0, {2, 'g', 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0}));
-  REQUIRE_FALSE(answer.empty());
+  const auto response = round_trip(world, request(88, 0, {2, 'g', 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0}));
+  REQUIRE_FALSE(response.empty());
   // Header tags and throttle time; member id, four numbers, no status and tasks, an epoch, no endpoints, tags.
-  CHECK(answer == with_error(35, "StreamsGroupHeartbeat is not served by this broker", Bytes(5), [] {
+  CHECK(response == with_error(35, "StreamsGroupHeartbeat is not served by this broker", Bytes(5), [] {
           Bytes rest(27);
           rest[0] = 1;
           return rest;
@@ -74,7 +74,7 @@ TEST_CASE("a streams group request gets an error that reports the API as not ser
 
 TEST_CASE("the response lists each entity of the request with the error") {
   ServerWorld world;
-  const auto groups = ask(world, request(89, 0, {3, 2, 'a', 2, 'b', 0, 0}));
+  const auto groups = round_trip(world, request(89, 0, {3, 2, 'a', 2, 'b', 0, 0}));
   REQUIRE_FALSE(groups.empty());
   const std::string_view text = "StreamsGroupDescribe is not served by this broker";
   Bytes expected = {0, 0, 0, 0, 0, 3};
@@ -86,16 +86,16 @@ TEST_CASE("the response lists each entity of the request with the error") {
   CHECK(groups == expected);
 
   // AlterUserScramCredentials: a deletion and an upsertion.
-  const auto users = ask(world, request(51, 0, {2, 2, 'a', 1, 0, 2, 2, 'b', 1, 0, 0, 16, 0, 2, 9, 2, 9, 0, 0}));
+  const auto users = round_trip(world, request(51, 0, {2, 2, 'a', 1, 0, 2, 2, 'b', 1, 0, 0, 16, 0, 2, 9, 2, 9, 0, 0}));
   REQUIRE_FALSE(users.empty());
   CHECK(users.at(5) == 3);
 }
 
 TEST_CASE("security APIs respond like a Kafka broker without security") {
   ServerWorld world;
-  CHECK(ask(world, request(17, 1, {0, 5, 'P', 'L', 'A', 'I', 'N'}, false)) == Bytes{0, 34, 0, 0, 0, 0});
-  CHECK(ask(world, request(41, 3, {0, 0})) == Bytes{0, 0, 64, 1, 0, 0, 0, 0, 0});
-  const auto acls = ask(world, request(29, 3, {1, 0, 1, 0, 0, 1, 1, 0}));
+  CHECK(round_trip(world, request(17, 1, {0, 5, 'P', 'L', 'A', 'I', 'N'}, false)) == Bytes{0, 34, 0, 0, 0, 0});
+  CHECK(round_trip(world, request(41, 3, {0, 0})) == Bytes{0, 0, 64, 1, 0, 0, 0, 0, 0});
+  const auto acls = round_trip(world, request(29, 3, {1, 0, 1, 0, 0, 1, 1, 0}));
   REQUIRE_FALSE(acls.empty());
   CHECK(acls.at(6) == 54);
 }
@@ -108,9 +108,9 @@ TEST_CASE("every API that Kafka supports gets a response, even if this broker do
     if (wire::find_api(api.key) != nullptr) continue;
     for (std::int16_t version = api.versions.from; version <= api.versions.to; ++version) {
       const bool flexible = version >= api.first_flexible;
-      const auto answer = ask(world, request(api.key, version, Bytes(64), flexible));
-      REQUIRE_FALSE(answer.empty());
-      CHECK(answer.size() >= 3);
+      const auto response = round_trip(world, request(api.key, version, Bytes(64), flexible));
+      REQUIRE_FALSE(response.empty());
+      CHECK(response.size() >= 3);
     }
     CHECK(find_unserved(api.key, 50) == nullptr);
   }
@@ -118,10 +118,10 @@ TEST_CASE("every API that Kafka supports gets a response, even if this broker do
 
 TEST_CASE("malformed requests and versions that Kafka lacks close the connection and are logged") {
   ServerWorld world;
-  CHECK(ask(world, request(89, 0, {0xff, 0xff})).empty());
-  CHECK(ask(world, request(69, 9, {1, 0, 0})).empty());
-  CHECK(ask(world, request(52, 0, {1, 0, 0})).empty());  // Vote: not for clients
-  CHECK(ask(world, request(99, 0, {})).empty());
+  CHECK(round_trip(world, request(89, 0, {0xff, 0xff})).empty());
+  CHECK(round_trip(world, request(69, 9, {1, 0, 0})).empty());
+  CHECK(round_trip(world, request(52, 0, {1, 0, 0})).empty());  // Vote: not for clients
+  CHECK(round_trip(world, request(99, 0, {})).empty());
   CHECK(lines(world, "connection.refused") == 4);
   Random random(5);
   for (int i = 0; i < 300; ++i) {

@@ -18,14 +18,14 @@ using kv::Sync;
 // The files of a store by path, as they would be after the process was killed.
 using Files = std::map<std::string, std::string>;
 
-constexpr const char* kFolder = "/data/metadata";
+constexpr const char* kDirectory = "/data/metadata";
 
 // A store on a disk whose files can be exchanged while it is closed.
 class CorruptibleStore {
  public:
   Result<std::unique_ptr<KvStore>> open() {
     kv::RocksConfig config;
-    config.path = kFolder;
+    config.path = kDirectory;
     config.disk = &handle_;
     config.pinned = true;
     return kv::open_rocks(config);
@@ -37,7 +37,7 @@ class CorruptibleStore {
   }
   void lay_down(const Files& files) {
     disk_.wipe();
-    REQUIRE(handle_.create_directories(kFolder).has_value());
+    REQUIRE(handle_.create_directories(kDirectory).has_value());
     for (const auto& [path, content] : files) {
       const auto file = handle_.open(path, env::OpenMode::create_new);
       REQUIRE(file.has_value());
@@ -137,8 +137,8 @@ TEST_CASE("a store whose unsynced end is torn or corrupt opens with the synced r
     store.lay_down(torn);
     const auto opened = store.open();
     REQUIRE_MESSAGE(opened.has_value(), (opened ? std::string() : opened.error().to_string()));
-    const auto whole = std::ranges::count_if(written.ends, [size](std::size_t end) { return end <= size; });
-    CHECK(rows_of(**opened).value() == whole);
+    const auto complete = std::ranges::count_if(written.ends, [size](std::size_t end) { return end <= size; });
+    CHECK(rows_of(**opened).value() == complete);
   }
   for (std::size_t byte = synced_end; byte < written.ends.back(); byte += 3) {
     CAPTURE(byte);
@@ -165,7 +165,7 @@ TEST_CASE("a missing or truncated write-ahead log is detected") {
 TEST_CASE("a store of an earlier release has no sync mark, opens, and is protected from its first synced write") {
   CorruptibleStore store;
   Written written = write_rows(store, 3, 0);
-  REQUIRE(written.files.erase(std::string(kFolder) + "/SYNCED") == 1);
+  REQUIRE(written.files.erase(std::string(kDirectory) + "/SYNCED") == 1);
   store.lay_down(written.files);
   {
     const auto opened = store.open();
@@ -173,7 +173,7 @@ TEST_CASE("a store of an earlier release has no sync mark, opens, and is protect
     CHECK(rows_of(**opened).value() == 3);
     put_number(**opened, 3, Sync::yes);
   }
-  CHECK(store.files().contains(std::string(kFolder) + "/SYNCED"));
+  CHECK(store.files().contains(std::string(kDirectory) + "/SYNCED"));
   CHECK(rows_of(**store.open()).value() == 4);
 }
 

@@ -28,11 +28,11 @@ struct TestConsumer {
   }
 
   wire::ErrorCode beat(GroupWorld& world) {
-    const auto answer = send(world, epoch);
-    if (!answer) return wire::ErrorCode::coordinator_not_available;
-    epoch = answer->member_epoch;
-    owned = answer->assignment ? partitions_of(answer->assignment->topic_partitions) : Partitions();
-    return answer->error_code;
+    const auto response = send(world, epoch);
+    if (!response) return wire::ErrorCode::coordinator_not_available;
+    epoch = response->member_epoch;
+    owned = response->assignment ? partitions_of(response->assignment->topic_partitions) : Partitions();
+    return response->error_code;
   }
 
   void leave(GroupWorld& world, std::int32_t how = wire::kLeaveEpoch) {

@@ -63,8 +63,8 @@ env::Task<wire::ConsumerGroupHeartbeatResponse> GroupCoordinator::consumer_heart
                                                                                       const Now& now) {
     return dynamic_cast<GroupShard&>(shard).consumer_heartbeat(request, caller, token, now);
   };
-  auto answer = co_await runtime_->submit_for<Response>(group_id, std::move(decide));
-  co_return answer ? std::move(*answer) : Response{.error_code = answer.error()};
+  auto result = co_await runtime_->submit_for<Response>(group_id, std::move(decide));
+  co_return result ? std::move(*result) : Response{.error_code = result.error()};
 }
 
 env::Task<wire::ConsumerGroupDescribeResponse> GroupCoordinator::describe_consumers(
@@ -81,8 +81,8 @@ env::Task<wire::ConsumerGroupDescribeResponse> GroupCoordinator::describe_consum
       Runtime::Look look = [group_id](const Shard& shard, const Now&) {
         return std::any(dynamic_cast<const GroupShard&>(shard).describe_consumers(group_id));
       };
-      auto answer = co_await runtime_->read_for<Described>(group_id, std::move(look));
-      described = answer ? std::move(*answer) : Described{.error_code = answer.error(), .group_id = group_id};
+      auto result = co_await runtime_->read_for<Described>(group_id, std::move(look));
+      described = result ? std::move(*result) : Described{.error_code = result.error(), .group_id = group_id};
     }
     if (request.include_authorized_operations && described.error_code == Code::none)
       described.authorized_operations = kGroupOperations;

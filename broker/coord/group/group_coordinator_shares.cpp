@@ -29,9 +29,9 @@ std::optional<std::string> share_error_text(wire::ErrorCode code) {
 }
 
 template <class Response>
-Response answered(std::expected<Response, wire::ErrorCode> answer) {
-  if (answer) return std::move(*answer);
-  return {.error_code = answer.error(), .error_message = share_error_text(answer.error())};
+Response response_or_error(std::expected<Response, wire::ErrorCode> result) {
+  if (result) return std::move(*result);
+  return {.error_code = result.error(), .error_message = share_error_text(result.error())};
 }
 
 }  // namespace
@@ -50,9 +50,9 @@ env::Task<std::expected<Response, wire::ErrorCode>> GroupCoordinator::decide_sha
     out.replies.push_back({token, std::any(std::move(response))});
     return out;
   };
-  auto answer = co_await runtime_->submit_for<std::optional<Response>>(group_id, std::move(decide));
-  if (!answer) co_return std::unexpected(answer.error());
-  std::optional<Response>& response = *answer;
+  auto result = co_await runtime_->submit_for<std::optional<Response>>(group_id, std::move(decide));
+  if (!result) co_return std::unexpected(result.error());
+  std::optional<Response>& response = *result;
   if (!response) co_return std::unexpected(Code::group_id_not_found);
   co_return std::move(*response);
 }
@@ -63,11 +63,11 @@ env::Task<wire::ShareGroupHeartbeatResponse> GroupCoordinator::share_heartbeat(w
   if (!wire::is_share_member_id(request.member_id)) co_return Response{.error_code = Code::invalid_request};
   if (const char* why = malformed_in(request))
     co_return Response{.error_code = Code::invalid_request, .error_message = why};
-  const ShareMember says{.client_id = std::move(client.id), .client_host = std::move(client.host)};
-  co_return answered(co_await decide_share<Response>(request.group_id,
-                                                     [request, says](ShareGroups& shares, Batch& out, const Now& now) {
-                                                       return shares.heartbeat(out, request, says, now);
-                                                     }));
+  const ShareMember reported{.client_id = std::move(client.id), .client_host = std::move(client.host)};
+  co_return response_or_error(co_await decide_share<Response>(
+      request.group_id, [request, reported](ShareGroups& shares, Batch& out, const Now& now) {
+        return shares.heartbeat(out, request, reported, now);
+      }));
 }
 
 env::Task<wire::ShareGroupDescribeResponse> GroupCoordinator::describe_shares(wire::ShareGroupDescribeRequest request) {
@@ -75,7 +75,7 @@ env::Task<wire::ShareGroupDescribeResponse> GroupCoordinator::describe_shares(wi
   wire::ShareGroupDescribeResponse response;
   std::ranges::stable_partition(request.group_ids, [](const std::string& id) { return id.empty(); });  // as in Kafka
   for (const std::string& id : request.group_ids) {
-    Described described = answered(co_await decide_share<Described>(
+    Described described = response_or_error(co_await decide_share<Described>(
         id, [id](ShareGroups& shares, Batch&, const Now&) { return shares.describe(id); }));
     described.group_id = id;
     if (id.empty()) described.error_message.reset();
@@ -88,16 +88,16 @@ env::Task<wire::ShareGroupDescribeResponse> GroupCoordinator::describe_shares(wi
 
 env::Task<wire::ReadShareGroupStateResponse> GroupCoordinator::read_share_state(
     wire::ReadShareGroupStateRequest request) {
-  auto answer = co_await decide_share<wire::ReadShareGroupStateResponse>(
+  auto result = co_await decide_share<wire::ReadShareGroupStateResponse>(
       request.group_id, [request](ShareGroups& shares, Batch& out, const Now&) { return shares.read(out, request); });
-  co_return answer ? std::move(*answer) : each_refused(request, answer.error());
+  co_return result ? std::move(*result) : each_refused(request, result.error());
 }
 
 env::Task<wire::WriteShareGroupStateResponse> GroupCoordinator::write_share_state(
     wire::WriteShareGroupStateRequest request) {
-  auto answer = co_await decide_share<wire::WriteShareGroupStateResponse>(
+  auto result = co_await decide_share<wire::WriteShareGroupStateResponse>(
       request.group_id, [request](ShareGroups& shares, Batch& out, const Now&) { return shares.write(out, request); });
-  co_return answer ? std::move(*answer) : each_refused(request, answer.error());
+  co_return result ? std::move(*result) : each_refused(request, result.error());
 }
 
 env::Task<wire::DescribeShareGroupOffsetsResponse::Group> GroupCoordinator::share_offsets(
@@ -107,21 +107,21 @@ env::Task<wire::DescribeShareGroupOffsetsResponse::Group> GroupCoordinator::shar
   Runtime::Look look = [request](const Shard& shard, const Now&) {
     return std::any(dynamic_cast<const GroupShard&>(shard).shares().offsets(request));
   };
-  GroupOffsetsResult told =
-      answered(co_await runtime_->read_for<GroupOffsetsResult>(request.group_id, std::move(look)));
-  told.group_id = request.group_id;
-  co_return told;
+  GroupOffsetsResult offsets =
+      response_or_error(co_await runtime_->read_for<GroupOffsetsResult>(request.group_id, std::move(look)));
+  offsets.group_id = request.group_id;
+  co_return offsets;
 }
 
 env::Task<wire::AlterShareGroupOffsetsResponse> GroupCoordinator::alter_share_offsets(
     wire::AlterShareGroupOffsetsRequest request) {
-  co_return answered(co_await decide_share<wire::AlterShareGroupOffsetsResponse>(
+  co_return response_or_error(co_await decide_share<wire::AlterShareGroupOffsetsResponse>(
       request.group_id, [request](ShareGroups& shares, Batch& out, const Now&) { return shares.alter(out, request); }));
 }
 
 env::Task<wire::DeleteShareGroupOffsetsResponse> GroupCoordinator::delete_share_offsets(
     wire::DeleteShareGroupOffsetsRequest request) {
-  co_return answered(co_await decide_share<wire::DeleteShareGroupOffsetsResponse>(
+  co_return response_or_error(co_await decide_share<wire::DeleteShareGroupOffsetsResponse>(
       request.group_id, [request](ShareGroups& shares, Batch& out, const Now&) { return shares.erase(out, request); }));
 }
 

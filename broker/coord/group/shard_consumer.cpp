@@ -13,14 +13,14 @@ namespace {
 using ConsumerBeat = wire::ConsumerGroupHeartbeatRequest;
 using ConsumerBeatResponse = wire::ConsumerGroupHeartbeatResponse;
 
-ConsumerBeatResponse turned_down(wire::ErrorCode code, std::string why) {
+ConsumerBeatResponse error_response(wire::ErrorCode code, std::string why) {
   return {.error_code = code, .error_message = std::move(why)};
 }
 
 ConsumerBeatResponse no_member(wire::ErrorCode code, const ConsumerBeat& request) {
   if (code == wire::ErrorCode::fenced_instance_id)
-    return turned_down(code, fmt::format("another member has the instance id {}", request.instance_id.value_or("")));
-  return turned_down(
+    return error_response(code, fmt::format("another member has the instance id {}", request.instance_id.value_or("")));
+  return error_response(
       code, fmt::format("{} is no member of {}", request.instance_id.value_or(request.member_id), request.group_id));
 }
 
@@ -39,9 +39,9 @@ bool in_its_epoch(const ConsumerBeat& request, const CurrentAssignment& current)
 
 ConsumerBeatResponse fenced_in(const ConsumerBeat& request, const CurrentAssignment& current) {
   ORDEAL_MARK("consumer_group.member_fenced");
-  return turned_down(wire::ErrorCode::fenced_member_epoch,
-                     fmt::format("the member is in epoch {}, not {}: it has to give everything up and join again",
-                                 current.epoch, request.member_epoch));
+  return error_response(wire::ErrorCode::fenced_member_epoch,
+                        fmt::format("the member is in epoch {}, not {}: it has to give everything up and join again",
+                                    current.epoch, request.member_epoch));
 }
 
 // Returns nullopt if the member may continue.
@@ -60,8 +60,8 @@ std::optional<ConsumerBeatResponse> why_not_join(const ConsumerBeat& request, co
   const std::string* owner = request.instance_id ? group.static_member(*request.instance_id) : nullptr;
   if (!known && std::cmp_greater_equal(group.members().size(), config.max_size) &&
       (owner == nullptr || switches.active(mutation::Bug::cgrp_full_refuses_successor))) {
-    return turned_down(wire::ErrorCode::group_max_size_reached,
-                       fmt::format("the group is full: group.consumer.max.size={}", config.max_size));
+    return error_response(wire::ErrorCode::group_max_size_reached,
+                          fmt::format("the group is full: group.consumer.max.size={}", config.max_size));
   }
   if (owner == nullptr) {
     const CurrentAssignment& current = group.assignment_of(request.member_id);
@@ -74,11 +74,11 @@ std::optional<ConsumerBeatResponse> why_not_join(const ConsumerBeat& request, co
   if (group.member(*owner)->classic && !switches.active(mutation::Bug::cgrp_classic_instance_unreleased))
     return std::nullopt;
   ORDEAL_MARK("consumer_group.instance_unreleased");
-  return turned_down(wire::ErrorCode::unreleased_instance_id,
-                     fmt::format("member {} has the instance id, and has not left", *owner));
+  return error_response(wire::ErrorCode::unreleased_instance_id,
+                        fmt::format("member {} has the instance id, and has not left", *owner));
 }
 
-ConsumerMember as_it_says(ConsumerMember member, const ConsumerBeat& request, const Caller& caller) {
+ConsumerMember updated_from_request(ConsumerMember member, const ConsumerBeat& request, const Caller& caller) {
   if (request.instance_id) member.instance_id = request.instance_id;
   if (request.rack_id) member.rack_id = request.rack_id;
   if (request.rebalance_timeout_ms != -1) member.rebalance_timeout_ms = request.rebalance_timeout_ms;
@@ -104,7 +104,7 @@ Effects GroupShard::consumer_heartbeat(const ConsumerBeat& request, const Caller
   const bool may_create = request.member_epoch == wire::kJoinEpoch && !is_share_group(request.group_id);
   Group* group = may_create ? &find_or_create(request.group_id) : find(request.group_id);
   if (group == nullptr || (request.member_epoch != wire::kJoinEpoch && !group->is_consumer())) {
-    answer(out, token, turned_down(Code::group_id_not_found, "there is no consumer group " + request.group_id));
+    answer(out, token, error_response(Code::group_id_not_found, "there is no consumer group " + request.group_id));
     return out;
   }
   answer(out, token,
@@ -121,8 +121,8 @@ ConsumerBeatResponse GroupShard::consumer_stays(Effects& out, Group& group, cons
   ConsumerChange change = change_of(group, now);
   if (upgrades) {
     if (const Status taken = upgrade(change, group); !taken)
-      return turned_down(Code::group_id_not_found,
-                         fmt::format("{} stays a classic group: {}", group.id, taken.error().text));
+      return error_response(Code::group_id_not_found,
+                            fmt::format("{} stays a classic group: {}", group.id, taken.error().text));
   }
   const std::string member_id = request.member_id.empty() ? caller.fresh.to_string() : request.member_id;
   const bool joins = request.member_epoch == wire::kJoinEpoch;
@@ -133,10 +133,10 @@ ConsumerBeatResponse GroupShard::consumer_stays(Effects& out, Group& group, cons
       change.replace(std::string(*before), member_id);
   }
   const ConsumerMember* known = state.member(member_id);
-  const ConsumerMember member = as_it_says(known != nullptr ? *known : ConsumerMember{}, request, caller);
+  const ConsumerMember member = updated_from_request(known != nullptr ? *known : ConsumerMember{}, request, caller);
   if (request.subscribed_topic_regex && (known == nullptr || known->pattern != member.pattern)) {
     if (const Result<Pattern> pattern = Pattern::compile(*request.subscribed_topic_regex); !pattern)
-      return turned_down(Code::invalid_regular_expression, "SubscribedTopicRegex: " + pattern.error().text);
+      return error_response(Code::invalid_regular_expression, "SubscribedTopicRegex: " + pattern.error().text);
   }
 
   const CurrentAssignment before = state.assignment_of(member_id);
@@ -178,11 +178,11 @@ ConsumerBeatResponse GroupShard::consumer_leaves(Effects& out, Group& group, con
   } else {
     // Its assignment is reserved for its successor until its session expires.
     ConsumerChange change = change_of(group, now);
-    CurrentAssignment kept = group.consumer.assignment_of(request.member_id);
-    kept.epoch = wire::kStaticLeaveEpoch;
-    kept.revoking.clear();
-    for (auto& [partition, epoch] : kept.assigned) epoch = 0;
-    change.put(request.member_id, kept);
+    CurrentAssignment retained = group.consumer.assignment_of(request.member_id);
+    retained.epoch = wire::kStaticLeaveEpoch;
+    retained.revoking.clear();
+    for (auto& [partition, epoch] : retained.assigned) epoch = 0;
+    change.put(request.member_id, retained);
     change.write(out);
     group.watch.deadlines[request.member_id].rebalance = kForever;
   }

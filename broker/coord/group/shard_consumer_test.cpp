@@ -92,7 +92,7 @@ TEST_CASE("the assignor that most members request computes a new assignment") {
   CHECK(world.shard.describe_consumers("g").assignor_name == "range");
 }
 
-TEST_CASE("a consumer group's offsets expire only when their topic is unsubscribed, and then the group does") {
+TEST_CASE("offsets of a consumer group expire only for unsubscribed topics, and the empty group is then removed") {
   GroupWorld world;
   world.catalog->config.session_timeout = 24h;
   TestConsumer a{"a"};

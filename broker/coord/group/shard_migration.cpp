@@ -65,12 +65,12 @@ bool has_to_join(const ConsumerGroup& group, const std::string& member_id) {
          });
 }
 
-void heard_of(Group& group, const std::string& member_id, bool told_to_join, const Now& now) {
+void renew_session(Group& group, const std::string& member_id, bool must_rejoin, const Now& now) {
   const ConsumerMember& member = *group.consumer.member(member_id);
   ConsumerWatch::Deadlines& deadlines = group.watch.deadlines[member_id];
   deadlines.session =
       now.now + std::chrono::milliseconds(member.classic.value_or(ClassicMetadata{}).session_timeout_ms);
-  if (told_to_join)
+  if (must_rejoin)
     deadlines.rebalance =
         std::min(deadlines.rebalance, now.now + std::chrono::milliseconds(member.rebalance_timeout_ms));
 }
@@ -228,7 +228,7 @@ wire::JoinGroupResponse GroupShard::join_consumers(Effects& out, Group& group, c
   }
   change.write(out);
   group.watch.deadlines[member_id] = {.sync = now.now + std::chrono::milliseconds(member.rebalance_timeout_ms)};
-  heard_of(group, member_id, false, now);
+  renew_session(group, member_id, false, now);
   return response;
 }
 
@@ -244,7 +244,7 @@ wire::SyncGroupResponse GroupShard::sync_consumers(Group& group, const wire::Syn
   const CurrentAssignment& current = state.assignment_of(request.member_id);
   const bool behind =
       current.epoch < state.target_epoch().epoch && current.progress != CurrentAssignment::Progress::unrevoked;
-  heard_of(group, request.member_id, behind, now);
+  renew_session(group, request.member_id, behind, now);
   if (behind) return {.error_code = Code::rebalance_in_progress};
   group.watch.deadlines[request.member_id].sync = kForever;
   return {.protocol_type = request.protocol_type,
@@ -261,7 +261,7 @@ wire::HeartbeatResponse GroupShard::heartbeat_consumers(Effects& out, Group& gro
   change.assign();
   change.write(out);
   const bool join = has_to_join(group.consumer, request.member_id);
-  heard_of(group, request.member_id, join, now);
+  renew_session(group, request.member_id, join, now);
   return {.error_code = join ? Code::rebalance_in_progress : Code::none};
 }
 

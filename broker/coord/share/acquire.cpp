@@ -52,41 +52,41 @@ class Acquisition {
       : wiring_(&wiring),
         queue_(&queue),
         demand_(std::move(demand)),
-        answers_(demand_.partitions.size()),
-        led_(answers_.size()) {}
+        results_(demand_.partitions.size()),
+        led_(results_.size()) {}
 
   env::Task<std::vector<Acquired>> run() {
-    for (std::size_t i = 0; i < answers_.size(); ++i) {
-      answers_[i].partition_index = demand_.partitions[i].second;
+    for (std::size_t i = 0; i < results_.size(); ++i) {
+      results_[i].partition_index = demand_.partitions[i].second;
       const auto led = queue_->lead(demand_.partitions[i]);
       if (led)
         led_[i] = *led;
       else
-        answers_[i].error_code = led.error();
-      if (led && demand_.max_bytes < 0) answers_[i].error_code = wire::ErrorCode::unknown_server_error;  // as in Kafka
+        results_[i].error_code = led.error();
+      if (led && demand_.max_bytes < 0) results_[i].error_code = wire::ErrorCode::unknown_server_error;  // as in Kafka
     }
     while (!*demand_.over) {
       const bool late = wiring_->now() >= demand_.deadline;
       again_ = false;
       if (late || co_await has_enough()) {
-        for (std::size_t i = 0; i < answers_.size() && demand_.options.max_records > 0 && demand_.max_bytes > 0; ++i)
+        for (std::size_t i = 0; i < results_.size() && demand_.options.max_records > 0 && demand_.max_bytes > 0; ++i)
           co_await take_from(i);
       }
-      for (std::size_t i = 0; i < answers_.size(); ++i)
-        if (led_[i] && led_[i]->dropped != wire::ErrorCode::none && answers_[i].acquired_records.empty())
-          answers_[i].error_code = led_[i]->dropped;
+      for (std::size_t i = 0; i < results_.size(); ++i)
+        if (led_[i] && led_[i]->dropped != wire::ErrorCode::none && results_[i].acquired_records.empty())
+          results_[i].error_code = led_[i]->dropped;
       const bool hopeless =
-          std::ranges::all_of(answers_, [](const Acquired& one) { return one.error_code != wire::ErrorCode::none; });
+          std::ranges::all_of(results_, [](const Acquired& one) { return one.error_code != wire::ErrorCode::none; });
       if (found_ || hopeless || (late && !again_)) break;
       if (!again_) co_await queue_->offers().wait(demand_.deadline);
     }
-    co_return std::move(answers_);
+    co_return std::move(results_);
   }
 
  private:
   // Returns null if the partition currently takes no part in this fetch.
   SharePartition* queue_at(std::size_t i) {
-    if (!led_[i] || led_[i]->dropped != wire::ErrorCode::none || answers_[i].error_code != wire::ErrorCode::none ||
+    if (!led_[i] || led_[i]->dropped != wire::ErrorCode::none || results_[i].error_code != wire::ErrorCode::none ||
         *demand_.over)
       return nullptr;
     std::optional<SharePartition>& queue = led_[i]->queue;
@@ -103,7 +103,7 @@ class Acquisition {
     }
     const auto ends = wiring_->log->ends(led_[i]->at, led_[i]->epoch);
     if (!ends) {
-      answers_[i].error_code = wire::ErrorCode::not_leader_or_follower;
+      results_[i].error_code = wire::ErrorCode::not_leader_or_follower;
       return std::nullopt;
     }
     const std::uint64_t before = queue->version();
@@ -130,7 +130,7 @@ class Acquisition {
   env::Task<bool> has_enough() {
     std::int64_t missing = demand_.min_bytes;
     if (missing <= 1) co_return true;
-    for (std::size_t i = 0; i < answers_.size() && missing > 0; ++i) {
+    for (std::size_t i = 0; i < results_.size() && missing > 0; ++i) {
       const std::optional<Offset> from = next_offset(i);
       if (from) missing -= std::ssize((co_await read(i, *from, demand_.max_bytes)).records.view);
     }
@@ -155,29 +155,29 @@ class Acquisition {
     if (result.error == wire::ErrorCode::offset_out_of_range) co_return;  // the log start offset just moved
     const bool deposed =
         result.error == wire::ErrorCode::fenced_leader_epoch || result.error == wire::ErrorCode::unknown_leader_epoch;
-    answers_[i].error_code = deposed ? wire::ErrorCode::not_leader_or_follower : result.error;
+    results_[i].error_code = deposed ? wire::ErrorCode::not_leader_or_follower : result.error;
     const Scanned scanned = scan(result);
     if (scanned.batches.empty() || (found_ && std::cmp_greater(scanned.ends.front(), demand_.max_bytes))) co_return;
     led_[i]->record_bytes =
         1 + std::ssize(result.records.view) / (scanned.batches.back().last - scanned.batches.front().first + 1);
-    Acquired& answer = answers_[i];
-    answer.acquired_records = queue->acquire(*from, scanned.batches, demand_.options, wiring_->now());
+    Acquired& acquired = results_[i];
+    acquired.acquired_records = queue->acquire(*from, scanned.batches, demand_.options, wiring_->now());
     queue_->changed(false);
-    if (answer.acquired_records.empty()) {
+    if (acquired.acquired_records.empty()) {
       again_ = again_ || queue->next_offset() != from;  // they were aborted, or another member took them
       co_return;
     }
     found_ = true;
-    answer.records = cut_to(answer.acquired_records, scanned, result.records);
-    demand_.max_bytes -= std::ssize(answer.records.view);
-    for (const wire::AcquiredRecords& range : answer.acquired_records)
+    acquired.records = cut_to(acquired.acquired_records, scanned, result.records);
+    demand_.max_bytes -= std::ssize(acquired.records.view);
+    for (const wire::AcquiredRecords& range : acquired.acquired_records)
       demand_.options.max_records -= range.last_offset - range.first_offset + 1;
   }
 
   const Wiring* wiring_;
   Queue* queue_;
   Demand demand_;
-  std::vector<Acquired> answers_;
+  std::vector<Acquired> results_;
   std::vector<LedPtr> led_;
   bool found_ = false;
   bool again_ = false;

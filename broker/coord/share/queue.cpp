@@ -16,7 +16,7 @@ using wire::ErrorCode;
 namespace {
 
 constexpr Duration kCoordinatorWithin = 2s;
-constexpr Duration kAskAgainAfter = 50ms;
+constexpr Duration kRetryBackoff = 50ms;
 constexpr std::size_t kBatchesAtOnce = 10'000;  // per write, so that it fits into a log batch
 constexpr std::size_t kBatchesOfAState = 20;    // the overhead of a state, in batches
 
@@ -97,11 +97,11 @@ void Queue::drop(const LedPtr& led, ErrorCode why) {
 }
 
 // Returns true if the error is permanent.
-bool Queue::refused(const LedPtr& led, ErrorCode answer) {
-  if (answer == ErrorCode::fenced_leader_epoch || answer == ErrorCode::fenced_state_epoch) {
+bool Queue::refused(const LedPtr& led, ErrorCode error) {
+  if (error == ErrorCode::fenced_leader_epoch || error == ErrorCode::fenced_state_epoch) {
     ORDEAL_MARK("share.fenced");
     drop(led, ErrorCode::not_leader_or_follower);
-  } else if (answer != ErrorCode::none && !wire::is_retriable(answer)) {
+  } else if (error != ErrorCode::none && !wire::is_retriable(error)) {
     drop(led, ErrorCode::unknown_server_error);  // the group has no such share-partition
   }
   return led->dropped != ErrorCode::none;
@@ -150,7 +150,7 @@ env::Task<> Queue::run() {
     const bool written = co_await write_states();
     if (!read || !written) {
       ORDEAL_MARK("share.coordinator_away");
-      if (!stopped_) co_await wiring_->env->scheduler.sleep_for(kAskAgainAfter);
+      if (!stopped_) co_await wiring_->env->scheduler.sleep_for(kRetryBackoff);
     } else if (!work_due_) {
       // Offsets are altered while a group is empty, so the next members must get the state from the coordinator.
       if (sessions_ == 0)
@@ -163,7 +163,7 @@ env::Task<> Queue::run() {
 
 // The response has no results if the coordinator was unreachable.
 template <class Request>
-env::Task<typename Request::Response> Queue::ask(Request request) {
+env::Task<typename Request::Response> Queue::call_coordinator(Request request) {
   using Response = Request::Response;
   const meta::ImagePtr image = wiring_->image();
   const meta::TopicPtr topic = image->topic(kOffsetsTopic);
@@ -197,18 +197,18 @@ env::Task<bool> Queue::read_states() {
     open[key] = led;
   }
   if (open.empty()) co_return true;
-  wire::ReadShareGroupStateResponse response = co_await ask(std::move(request));
+  wire::ReadShareGroupStateResponse response = co_await call_coordinator(std::move(request));
   for (auto& topic : response.results) {
     for (auto& result : topic.partitions) {
-      const auto asked = open.find({topic.topic_id, result.partition});
-      if (asked == open.end()) continue;
-      if (refused(asked->second, result.error_code) ||
-          (result.error_code == ErrorCode::none && co_await begin(asked->second, std::move(result))))
-        open.erase(asked);
+      const auto pending = open.find({topic.topic_id, result.partition});
+      if (pending == open.end()) continue;
+      if (refused(pending->second, result.error_code) ||
+          (result.error_code == ErrorCode::none && co_await begin(pending->second, std::move(result))))
+        open.erase(pending);
     }
   }
-  const bool all_answered = open.empty();
-  co_return all_answered;
+  const bool all_completed = open.empty();
+  co_return all_completed;
 }
 
 env::Task<bool> Queue::begin(LedPtr led, wire::ReadShareGroupStateResponse::Partition read) {
@@ -263,20 +263,20 @@ env::Task<bool> Queue::write_states() {
         .push_back({led.key.second, led.state_epoch, led.epoch, state.start, -1, std::move(state.batches)});
     open.emplace(led.key, write);
   }
-  const wire::WriteShareGroupStateResponse response = co_await ask(std::move(request));
+  const wire::WriteShareGroupStateResponse response = co_await call_coordinator(std::move(request));
   for (const auto& topic : response.results) {
     for (const auto& result : topic.partitions) {
-      const auto asked = open.find({topic.topic_id, result.partition});
-      if (asked == open.end()) continue;
-      const Write& write = asked->second;
+      const auto pending = open.find({topic.topic_id, result.partition});
+      if (pending == open.end()) continue;
+      const Write& write = pending->second;
       if (result.error_code == ErrorCode::none) write.queue->on_persisted(write.version, write.start);
-      if (result.error_code == ErrorCode::none || refused(write.led, result.error_code)) open.erase(asked);
+      if (result.error_code == ErrorCode::none || refused(write.led, result.error_code)) open.erase(pending);
     }
   }
   written_.notify_all();
   offers_->notify_all();
-  const bool all_answered = open.empty();
-  co_return all_answered;
+  const bool all_completed = open.empty();
+  co_return all_completed;
 }
 
 }  // namespace ordeal::coord::share

@@ -72,14 +72,14 @@ class Queue {
 
  private:
   void drop(const LedPtr& led, wire::ErrorCode why);
-  bool refused(const LedPtr& led, wire::ErrorCode answer);
+  bool refused(const LedPtr& led, wire::ErrorCode error);
   Instant expire();
   // These return false if a retry is needed.
   env::Task<bool> read_states();
   env::Task<bool> begin(LedPtr led, wire::ReadShareGroupStateResponse::Partition read);
   env::Task<bool> write_states();
   template <class Request>
-  env::Task<typename Request::Response> ask(Request request);
+  env::Task<typename Request::Response> call_coordinator(Request request);
 
   const Wiring* wiring_;
   std::string group_id_;

@@ -28,7 +28,7 @@ struct QueueWorld {
     for (Offset first = *from / 10 * 10; batches.size() < 30; first += 10) batches.push_back({first, first + 9});
     return queue.acquire(*from, batches, {holder, most, 500, exact}, now);
   }
-  ErrorCode say(Holder holder, Offset first, Offset last, std::vector<wire::AcknowledgeType> types) {
+  ErrorCode acknowledge(Holder holder, Offset first, Offset last, std::vector<wire::AcknowledgeType> types) {
     const std::array batches{wire::AcknowledgementBatch{first, last, std::move(types)}};
     return queue.acknowledge(holder, batches, now);
   }
@@ -43,7 +43,7 @@ TEST_CASE("only released records are redelivered, with a higher delivery count")
   QueueWorld world;
   CHECK(world.fetch(kAnn) == Ranges{{0, 9, 1}});
   CHECK(world.fetch(kBob) == Ranges{{10, 19, 1}});
-  CHECK(world.say(kAnn, 0, 4, {accept, reject, release, release, gap}) == ErrorCode::none);
+  CHECK(world.acknowledge(kAnn, 0, 4, {accept, reject, release, release, gap}) == ErrorCode::none);
   CHECK(world.queue.state().start == 2);
   CHECK(world.fetch(kBob, 2) == Ranges{{2, 3, 2}});
 }
@@ -52,11 +52,11 @@ TEST_CASE("an acknowledgement is atomic, and only the lock holder may send it") 
   QueueWorld world;
   world.fetch(kAnn);
   world.fetch(kBob);
-  CHECK(world.say(kAnn, 5, 12, {accept}) == ErrorCode::invalid_record_state);
-  CHECK(world.say(kBob, 15, 20, {accept}) == ErrorCode::invalid_request);
+  CHECK(world.acknowledge(kAnn, 5, 12, {accept}) == ErrorCode::invalid_record_state);
+  CHECK(world.acknowledge(kBob, 15, 20, {accept}) == ErrorCode::invalid_request);
   CHECK(world.queue.version() == 0);
-  CHECK(world.say(kAnn, 0, 9, {accept}) == ErrorCode::none);
-  CHECK(world.say(kBob, 0, 9, {release}) == ErrorCode::none);  // before the start
+  CHECK(world.acknowledge(kAnn, 0, 9, {accept}) == ErrorCode::none);
+  CHECK(world.acknowledge(kBob, 0, 9, {release}) == ErrorCode::none);  // before the start
   CHECK(world.fetch(kAnn) == Ranges{{20, 29, 1}});
 }
 
@@ -64,12 +64,12 @@ TEST_CASE("a lock expires unless it is renewed, and ends with its session") {
   QueueWorld world;
   world.fetch(kAnn);
   world.now += 9s;
-  CHECK(world.say(kAnn, 0, 4, {renew}) == ErrorCode::none);
+  CHECK(world.acknowledge(kAnn, 0, 4, {renew}) == ErrorCode::none);
   world.now += 1s;
-  CHECK(world.say(kAnn, 5, 9, {accept}) == ErrorCode::invalid_record_state);
+  CHECK(world.acknowledge(kAnn, 5, 9, {accept}) == ErrorCode::invalid_record_state);
   CHECK(world.fetch(kBob, 5) == Ranges{{5, 9, 2}});
   world.config.renews = false;
-  CHECK(world.say(kAnn, 0, 4, {renew}) == ErrorCode::invalid_record_state);
+  CHECK(world.acknowledge(kAnn, 0, 4, {renew}) == ErrorCode::invalid_record_state);
   world.queue.release_all(kAnn);
   CHECK(world.fetch(kBob, 5) == Ranges{{0, 4, 2}});
 }
@@ -86,7 +86,7 @@ TEST_CASE("after the limit was lowered a record is delivered once more") {
   QueueWorld world({0, {{0, 0, wire::DeliveryState::available, 3}}});
   world.config.delivery_limit = 2;
   CHECK(world.fetch(kAnn) == Ranges{{0, 0, 4}});
-  CHECK(world.say(kAnn, 0, 0, {release}) == ErrorCode::none);
+  CHECK(world.acknowledge(kAnn, 0, 0, {release}) == ErrorCode::none);
   CHECK(world.fetch(kAnn, 9) == Ranges{{1, 9, 1}});
 }
 
@@ -95,7 +95,7 @@ TEST_CASE("a leader runs ahead of the persisted state by no more than its lock l
   CHECK(world.fetch(kAnn).empty());
   world.persist();
   CHECK(world.fetch(kAnn, 500) == Ranges{{40, 139, 1}});
-  CHECK(world.say(kAnn, 40, 139, {accept}) == ErrorCode::none);
+  CHECK(world.acknowledge(kAnn, 40, 139, {accept}) == ErrorCode::none);
   CHECK(world.fetch(kAnn).empty());
   world.persist();
   CHECK(world.fetch(kAnn, 3, true) == Ranges{{140, 142, 1}});
@@ -106,7 +106,7 @@ TEST_CASE("aborted, compacted and deleted records are skipped") {
   const std::array<SharePartition::Batch, 3> log{{{5, 9}, {10, 14, true}, {30, 34}}};
   CHECK(world.queue.acquire(0, log, {kAnn, 100, 100}, world.now) == Ranges{{5, 9, 1}, {30, 34, 1}});
   world.queue.log_starts_at(7);
-  CHECK(world.say(kAnn, 5, 9, {accept}) == ErrorCode::none);
+  CHECK(world.acknowledge(kAnn, 5, 9, {accept}) == ErrorCode::none);
   CHECK(world.queue.state().start == 30);
 }
 
@@ -136,7 +136,7 @@ TEST_CASE("under random operations and leader changes, each record's outcome mat
     for (auto& [offset, status] : model) {
       if (status.holder != holder || random.chance(1, 3)) continue;
       const bool settles = random.chance(2, 3);
-      REQUIRE(world->say(holder, offset, offset, {settles ? accept : release}) == ErrorCode::none);
+      REQUIRE(world->acknowledge(holder, offset, offset, {settles ? accept : release}) == ErrorCode::none);
       give_back(status);
       status.settled |= settles;
     }

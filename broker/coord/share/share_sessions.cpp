@@ -11,7 +11,7 @@
 namespace ordeal::coord::share {
 namespace {
 
-constexpr Duration kKeptWithin = 5s;
+constexpr Duration kPersistTimeout = 5s;
 
 bool acknowledges(const std::vector<wire::ShareRequestTopic>& topics) {
   return std::ranges::any_of(topics, [](const wire::ShareRequestTopic& topic) {
@@ -45,14 +45,14 @@ std::optional<std::string> text_of(wire::ErrorCode error) {
 }
 
 template <class Response, class Partition>
-Response response_of(std::map<PartitionKey, Partition> answers, const Queue& queue) {
+Response response_of(std::map<PartitionKey, Partition> results, const Queue& queue) {
   Response response{.acquisition_lock_timeout_ms = static_cast<std::int32_t>(queue.config().lock_duration / 1ms)};
-  for (auto& [key, answer] : answers) {
+  for (auto& [key, result] : results) {
     if (response.responses.empty() || response.responses.back().topic_id != key.first)
       response.responses.emplace_back(key.first);
-    answer.partition_index = key.second;
+    result.partition_index = key.second;
 
-    response.responses.back().partitions.push_back(std::move(answer));
+    response.responses.back().partitions.push_back(std::move(result));
   }
   return response;
 }
@@ -164,7 +164,7 @@ std::vector<ShareSessions::Acknowledged> ShareSessions::take(const Session& sess
 }
 
 env::Task<> ShareSessions::await_persisted(Queue* queue, std::vector<Acknowledged>* all) const {
-  const Instant deadline = wiring_.now() + kKeptWithin;
+  const Instant deadline = wiring_.now() + kPersistTimeout;
   for (Acknowledged& one : *all)
     if (one.led) one.error = co_await queue->wait_persisted(one.led, one.version, deadline);
 }
@@ -188,8 +188,8 @@ env::Task<std::map<PartitionKey, wire::ShareFetchResponse::Partition>> ShareSess
                 wiring_.now() + 1ms * std::max(0, request->max_wait_ms),
                 {},
                 std::shared_ptr<const bool>(session, &session->over)};
-  std::map<PartitionKey, wire::ShareFetchResponse::Partition> answers;
-  if (session->partitions.empty() || request->max_records == 0 || max_bytes == 0) co_return answers;
+  std::map<PartitionKey, wire::ShareFetchResponse::Partition> results;
+  if (session->partitions.empty() || request->max_records == 0 || max_bytes == 0) co_return results;
   for (const auto& [key, due] : session->partitions) demand.partitions.push_back(key);
   std::ranges::rotate(demand.partitions,
                       demand.partitions.begin() + request->share_session_epoch % std::ssize(demand.partitions));
@@ -200,11 +200,11 @@ env::Task<std::map<PartitionKey, wire::ShareFetchResponse::Partition>> ShareSess
     if (acquired[i].error_code != wire::ErrorCode::unknown_topic_id &&
         acquired[i].error_code != wire::ErrorCode::unknown_topic_or_partition)
       acquired[i].error_message = text_of(acquired[i].error_code);
-    const auto kept = session->partitions.find(keys[i]);
-    const bool due = opens || (kept != session->partitions.end() && std::exchange(kept->second, failed));
-    if (due || failed || !acquired[i].records.empty()) answers[keys[i]] = std::move(acquired[i]);
+    const auto entry = session->partitions.find(keys[i]);
+    const bool due = opens || (entry != session->partitions.end() && std::exchange(entry->second, failed));
+    if (due || failed || !acquired[i].records.empty()) results[keys[i]] = std::move(acquired[i]);
   }
-  co_return answers;
+  co_return results;
 }
 
 env::Task<wire::ShareFetchResponse> ShareSessions::fetch(wire::ShareFetchRequest request, std::uint64_t connection) {
@@ -229,17 +229,17 @@ env::Task<wire::ShareFetchResponse> ShareSessions::fetch(wire::ShareFetchRequest
   const SessionPtr& session = *found;
   std::vector<Acknowledged> acknowledged;
   if (with_acknowledgements) acknowledged = take(*session, request.topics, request.is_renew_ack);
-  std::map<PartitionKey, Response::Partition> answers;
+  std::map<PartitionKey, Response::Partition> results;
   if (epoch == wire::kClosesShareSession)
     end(*key, true);
   else
-    answers = co_await fetch_in(session, &request);
+    results = co_await fetch_in(session, &request);
   co_await await_persisted(session->queue.get(), &acknowledged);
   for (const Acknowledged& one : acknowledged) {
-    answers[one.key].acknowledge_error_code = one.error;
-    answers[one.key].acknowledge_error_message = one.explained ? text_of(one.error) : std::nullopt;
+    results[one.key].acknowledge_error_code = one.error;
+    results[one.key].acknowledge_error_message = one.explained ? text_of(one.error) : std::nullopt;
   }
-  co_return response_of<Response>(std::move(answers), *session->queue);
+  co_return response_of<Response>(std::move(results), *session->queue);
 }
 
 env::Task<wire::ShareAcknowledgeResponse> ShareSessions::acknowledge(wire::ShareAcknowledgeRequest request) {
@@ -254,13 +254,13 @@ env::Task<wire::ShareAcknowledgeResponse> ShareSessions::acknowledge(wire::Share
   std::vector<Acknowledged> acknowledged = take(*session, request.topics, request.is_renew_ack);
   if (request.share_session_epoch == wire::kClosesShareSession) end(*key, true);
   co_await await_persisted(session->queue.get(), &acknowledged);
-  std::map<PartitionKey, Response::Partition> answers;
+  std::map<PartitionKey, Response::Partition> results;
   const bool with_acknowledgements = acknowledges(request.topics);
   for (const Acknowledged& one : acknowledged) {
     if (one.error == wire::ErrorCode::none && !with_acknowledgements) continue;
-    answers[one.key] = {.error_code = one.error, .error_message = one.explained ? text_of(one.error) : std::nullopt};
+    results[one.key] = {.error_code = one.error, .error_message = one.explained ? text_of(one.error) : std::nullopt};
   }
-  co_return response_of<Response>(std::move(answers), *session->queue);
+  co_return response_of<Response>(std::move(results), *session->queue);
 }
 
 }  // namespace ordeal::coord::share

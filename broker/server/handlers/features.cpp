@@ -91,15 +91,15 @@ env::Task<wire::UnregisterBrokerResponse> unregister_broker(Services& services, 
   meta::ControllerRequest forward;
   forward.mutable_unregister_broker()->set_broker_id(request.broker_id);
   const Instant deadline = services.in(kUnregisterTimeout);
-  Result<meta::ControllerResponse> answer = co_await services.metadata.call_controller(std::move(forward), deadline);
+  Result<meta::ControllerResponse> reply = co_await services.metadata.call_controller(std::move(forward), deadline);
   wire::UnregisterBrokerResponse response;
-  if (const std::optional<ControllerFailure> failure = failure_of(answer)) {
+  if (const std::optional<ControllerFailure> failure = failure_of(reply)) {
     response.error_code = failure->code;
     response.error_message = failure->text;
     co_return response;
   }
-  response.error_code = static_cast<ErrorCode>(answer->unregister_broker().error_code());
-  response.error_message = answer->unregister_broker().error_message();
+  response.error_code = static_cast<ErrorCode>(reply->unregister_broker().error_code());
+  response.error_message = reply->unregister_broker().error_message();
   co_return response;
 }
 

@@ -34,7 +34,7 @@ wire::DescribeQuorumResponse::PartitionData quorum_data(const BrokerConfig& conf
   return data;
 }
 
-bool asks_for_metadata_log(const wire::DescribeQuorumRequest& request) {
+bool requests_metadata_log(const wire::DescribeQuorumRequest& request) {
   if (request.topics.size() != 1 || request.topics[0].topic_name != wire::kMetadataTopic) return false;
   return request.topics[0].partitions.size() == 1 && request.topics[0].partitions[0].partition_index == 0;
 }
@@ -48,9 +48,9 @@ std::optional<wire::RaftVoterResult> wrong_voter(const BrokerConfig& config, con
   return std::nullopt;
 }
 
-wire::RaftVoterResult voter_result(const Result<meta::ControllerResponse>& answer) {
-  if (const std::optional<ControllerFailure> failure = failure_of(answer)) return {0, failure->code, failure->text};
-  const meta::AlterVotersResponse& altered = answer->alter_voters();
+wire::RaftVoterResult voter_result(const Result<meta::ControllerResponse>& reply) {
+  if (const std::optional<ControllerFailure> failure = failure_of(reply)) return {0, failure->code, failure->text};
+  const meta::AlterVotersResponse& altered = reply->alter_voters();
   if (altered.error_code() == 0) return {};
   return {0, static_cast<ErrorCode>(altered.error_code()), altered.error_message()};
 }
@@ -61,11 +61,11 @@ wire::RaftVoterResult voter_result(const Result<meta::ControllerResponse>& answe
 env::Task<wire::DescribeQuorumResponse> describe_quorum(Services& services, wire::DescribeQuorumRequest request) {
   wire::DescribeQuorumResponse response;
   response.error_message = "";
-  if (!asks_for_metadata_log(request)) {
-    for (const auto& asked : request.topics) {
+  if (!requests_metadata_log(request)) {
+    for (const auto& requested : request.topics) {
       auto& topic = response.topics.emplace_back();
-      topic.topic_name = asked.topic_name;
-      for (const auto& partition : asked.partitions) {
+      topic.topic_name = requested.topic_name;
+      for (const auto& partition : requested.partitions) {
         auto& data = topic.partitions.emplace_back();
         data.partition_index = partition.partition_index;
         data.error_code = ErrorCode::unknown_topic_or_partition;
@@ -76,13 +76,13 @@ env::Task<wire::DescribeQuorumResponse> describe_quorum(Services& services, wire
   }
   meta::ControllerRequest forward;
   forward.mutable_describe_quorum();
-  const auto answer = co_await services.metadata.call_controller(std::move(forward), services.in(kQuorumTimeout));
-  if (const std::optional<ControllerFailure> failure = failure_of(answer)) {
+  const auto reply = co_await services.metadata.call_controller(std::move(forward), services.in(kQuorumTimeout));
+  if (const std::optional<ControllerFailure> failure = failure_of(reply)) {
     response.error_code = failure->code;
     response.error_message = failure->text;
     co_return response;
   }
-  const meta::DescribeQuorumResponse& quorum = answer->describe_quorum();
+  const meta::DescribeQuorumResponse& quorum = reply->describe_quorum();
   response.topics.push_back({std::string(wire::kMetadataTopic), {quorum_data(services.config, quorum)}});
   for (const auto& replica : quorum.replicas()) {
     if (!replica.voter()) continue;
@@ -105,9 +105,8 @@ env::Task<wire::AddRaftVoterResponse> add_raft_voter(Services& services, wire::A
   change.set_node_id(request.voter_id);
   change.set_host(listener->host);
   change.set_port(listener->port);
-  const auto answer =
-      co_await services.metadata.call_controller(std::move(forward), services.in_ms(request.timeout_ms));
-  co_return Response{voter_result(answer)};
+  const auto reply = co_await services.metadata.call_controller(std::move(forward), services.in_ms(request.timeout_ms));
+  co_return Response{voter_result(reply)};
 }
 
 env::Task<wire::RemoveRaftVoterResponse> remove_raft_voter(Services& services, wire::RemoveRaftVoterRequest request) {
@@ -122,8 +121,8 @@ env::Task<wire::RemoveRaftVoterResponse> remove_raft_voter(Services& services, w
   meta::ControllerRequest forward;
   forward.mutable_alter_voters()->set_remove(true);
   forward.mutable_alter_voters()->set_node_id(request.voter_id);
-  const auto answer = co_await services.metadata.call_controller(std::move(forward), services.in(kQuorumTimeout));
-  co_return Response{voter_result(answer)};
+  const auto reply = co_await services.metadata.call_controller(std::move(forward), services.in(kQuorumTimeout));
+  co_return Response{voter_result(reply)};
 }
 // NOLINTEND(cppcoreguidelines-avoid-reference-coroutine-parameters)
 

@@ -12,7 +12,7 @@ using wire::ErrorCode;
 
 namespace {
 
-meta::ControllerRequest moves_asked(const wire::AlterPartitionReassignmentsRequest& request) {
+meta::ControllerRequest to_controller_request(const wire::AlterPartitionReassignmentsRequest& request) {
   meta::ControllerRequest forward;
   meta::MovePartitionsRequest& moves = *forward.mutable_move_partitions();
   moves.set_keep_replication_factor(!request.allow_replication_factor_change);
@@ -31,14 +31,14 @@ meta::ControllerRequest moves_asked(const wire::AlterPartitionReassignmentsReque
 }
 
 // A controller of the first release finds no body in these requests.
-std::optional<ControllerFailure> failure_of_move(const Result<meta::ControllerResponse>& answer) {
-  std::optional<ControllerFailure> failure = failure_of(answer);
+std::optional<ControllerFailure> failure_of_move(const Result<meta::ControllerResponse>& reply) {
+  std::optional<ControllerFailure> failure = failure_of(reply);
   if (failure && failure->code == ErrorCode::invalid_request)
     failure = {ErrorCode::unsupported_version, "the controller runs a release that moves no replicas: upgrade it"};
   return failure;
 }
 
-bool is_asked_for(const wire::ListPartitionReassignmentsRequest& request,
+bool is_requested(const wire::ListPartitionReassignmentsRequest& request,
                   const meta::ListMovesResponse::Partition& move) {
   return !request.topics || std::ranges::any_of(*request.topics, [&](const auto& topic) {
     return topic.name == move.topic() && std::ranges::count(topic.partition_indexes, move.partition()) > 0;
@@ -51,11 +51,12 @@ bool is_asked_for(const wire::ListPartitionReassignmentsRequest& request,
 env::Task<wire::AlterPartitionReassignmentsResponse> alter_partition_reassignments(
     Services& services, wire::AlterPartitionReassignmentsRequest request) {
   const Instant deadline = services.in_ms(request.timeout_ms);
-  Result<meta::ControllerResponse> answer = co_await services.metadata.call_controller(moves_asked(request), deadline);
+  Result<meta::ControllerResponse> reply =
+      co_await services.metadata.call_controller(to_controller_request(request), deadline);
   wire::AlterPartitionReassignmentsResponse response;
   response.allow_replication_factor_change = request.allow_replication_factor_change;
   if (request.topics.empty()) response.error_message = "";  // as in Kafka
-  const std::optional<ControllerFailure> failure = failure_of_move(answer);
+  const std::optional<ControllerFailure> failure = failure_of_move(reply);
   if (failure) {
     response.error_code = failure->code;
     response.error_message = failure->text;
@@ -65,8 +66,8 @@ env::Task<wire::AlterPartitionReassignmentsResponse> alter_partition_reassignmen
     auto& results = response.responses.emplace_back(topic.name).partitions;
     for (const auto& partition : topic.partitions) {
       auto& result = results.emplace_back(partition.partition_index, response.error_code);
-      if (failure || next == answer->move_partitions().partitions_size()) continue;
-      const auto& decided = answer->move_partitions().partitions(next++);
+      if (failure || next == reply->move_partitions().partitions_size()) continue;
+      const auto& decided = reply->move_partitions().partitions(next++);
       result.error_code = static_cast<ErrorCode>(decided.error_code());
       const bool worded = result.error_code != ErrorCode::no_reassignment_in_progress;  // as in Kafka
       if (worded && result.error_code != ErrorCode::none) result.error_message = decided.error_message();
@@ -81,16 +82,16 @@ env::Task<wire::ListPartitionReassignmentsResponse> list_partition_reassignments
   meta::ControllerRequest forward;
   forward.mutable_list_moves();
   const Instant deadline = services.in_ms(request.timeout_ms);
-  Result<meta::ControllerResponse> answer = co_await services.metadata.call_controller(std::move(forward), deadline);
+  Result<meta::ControllerResponse> reply = co_await services.metadata.call_controller(std::move(forward), deadline);
   wire::ListPartitionReassignmentsResponse response;
-  if (const std::optional<ControllerFailure> failure = failure_of_move(answer)) {
+  if (const std::optional<ControllerFailure> failure = failure_of_move(reply)) {
     response.error_code = failure->code;
     response.error_message = failure->text;
     co_return response;
   }
   const auto nodes = [](const auto& list) { return std::vector<NodeId>(list.begin(), list.end()); };
-  for (const auto& move : answer->list_moves().partitions()) {
-    if (!is_asked_for(request, move)) continue;
+  for (const auto& move : reply->list_moves().partitions()) {
+    if (!is_requested(request, move)) continue;
     if (response.topics.empty() || response.topics.back().name != move.topic())
       response.topics.emplace_back(move.topic());
     response.topics.back().partitions.emplace_back(move.partition(), nodes(move.replicas()), nodes(move.adding()),

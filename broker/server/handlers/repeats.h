@@ -20,9 +20,9 @@ void drop_repeated_partitions(std::vector<Topic>& topics, Name name_of, std::vec
   for (auto topic = topics.rbegin(); topic != topics.rend(); ++topic) {
     std::vector<Partition>& entries = (*topic).*partitions;
     std::set<std::int32_t>& later = seen[name_of(*topic)];
-    const auto kept = std::remove_if(entries.rbegin(), entries.rend(),
-                                     [&](const Partition& entry) { return !later.insert(entry.*number).second; });
-    entries.erase(entries.begin(), kept.base());
+    const auto retained = std::remove_if(entries.rbegin(), entries.rend(),
+                                         [&](const Partition& entry) { return !later.insert(entry.*number).second; });
+    entries.erase(entries.begin(), retained.base());
   }
   std::erase_if(topics, [&](const Topic& topic) { return (topic.*partitions).empty(); });
 }

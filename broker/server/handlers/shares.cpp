@@ -14,8 +14,8 @@ namespace {
 using ShareOffsets = wire::DescribeShareGroupOffsetsResponse;
 
 template <class Response>
-env::Task<Response> with_leaders(Services* services, std::string listener, env::Task<Response> answer) {
-  Response response = co_await std::move(answer);
+env::Task<Response> with_leaders(Services* services, std::string listener, env::Task<Response> pending) {
+  Response response = co_await std::move(pending);
   std::set<NodeId> leaders;
   for (auto& topic : response.responses) {
     for (auto& partition : topic.partitions) {
@@ -55,47 +55,48 @@ env::Task<> measure_lags(Services* services, NodeId leader, std::map<TopicPartit
   constexpr std::int16_t kVersion = 7;
   wire::ListOffsetsRequest request;
   request.replica_id = -1;
-  for (const auto& [at, told] : open) {
+  for (const auto& [at, result] : open) {
     if (request.topics.empty() || request.topics.back().name != at.topic) request.topics.emplace_back().name = at.topic;
     request.topics.back().partitions.push_back({.partition_index = at.partition, .timestamp = wire::kLatestTimestamp});
   }
   coord::txn::BrokerLink link(services->env, leader, fmt::format("broker-{}-lags", services->config.node_id));
   const auto listed = co_await link.call(services->metadata.image(), std::move(request), kVersion, 3s);
-  const auto refuse = [](ShareOffsets::Partition& told, wire::ErrorCode error) {
-    told = {.partition_index = told.partition_index,
-            .error_code = error,
-            .error_message = "its leader does not tell where the log ends"};
+  const auto refuse = [](ShareOffsets::Partition& result, wire::ErrorCode error) {
+    result = {.partition_index = result.partition_index,
+              .error_code = error,
+              .error_message = "its leader does not tell where the log ends"};
   };
   for (const auto& topic : listed.value_or(wire::ListOffsetsResponse{}).topics) {
     for (const auto& end : topic.partitions) {
-      const auto asked = open.extract({topic.name, end.partition_index});
-      if (!asked) continue;
+      const auto requested = open.extract({topic.name, end.partition_index});
+      if (!requested) continue;
       if (end.error_code == wire::ErrorCode::none)
-        asked.mapped()->lag = end.offset - asked.mapped()->lag;
+        requested.mapped()->lag = end.offset - requested.mapped()->lag;
       else
-        refuse(*asked.mapped(), end.error_code);
+        refuse(*requested.mapped(), end.error_code);
     }
   }
-  for (const auto& [at, told] : open) refuse(*told, wire::ErrorCode::leader_not_available);
+  for (const auto& [at, result] : open) refuse(*result, wire::ErrorCode::leader_not_available);
 }
 
 env::Task<ShareOffsets> describe_offsets(Services* services, wire::DescribeShareGroupOffsetsRequest request) {
   ShareOffsets response;
-  for (auto& asked : request.groups) {
-    if (auto& topics = asked.topics) {
+  for (auto& requested : request.groups) {
+    if (auto& topics = requested.topics) {
       merge_repeated(*topics);
       for (auto& topic : *topics) drop_repeated(topic.partitions, [](PartitionId partition) { return partition; });
     }
-    ShareOffsets::Group group = co_await services->groups->share_offsets(std::move(asked));
+    ShareOffsets::Group group = co_await services->groups->share_offsets(std::move(requested));
     const meta::ImagePtr image = services->metadata.image();
     std::map<NodeId, std::map<TopicPartition, ShareOffsets::Partition*>> by_leader;
 
     for (ShareOffsets::Topic& topic : group.topics) {
       const meta::TopicPtr known = image->topic(topic.topic_id);
-      for (ShareOffsets::Partition& told : topic.partitions) {
-        if (told.start_offset < 0) continue;
-        const meta::PartitionImage* led = known ? known->partition(told.partition_index) : nullptr;
-        by_leader[led == nullptr ? kNoNode : led->leader].try_emplace({topic.topic_name, told.partition_index}, &told);
+      for (ShareOffsets::Partition& result : topic.partitions) {
+        if (result.start_offset < 0) continue;
+        const meta::PartitionImage* led = known ? known->partition(result.partition_index) : nullptr;
+        by_leader[led == nullptr ? kNoNode : led->leader].try_emplace({topic.topic_name, result.partition_index},
+                                                                      &result);
       }
     }
     for (auto& [leader, partitions] : by_leader) co_await measure_lags(services, leader, std::move(partitions));

@@ -44,9 +44,10 @@ PagedTopic without_partitions(const std::string& name, ErrorCode error, std::int
 
 // Rejects a request that is invalid as a whole.
 PagedResponse refuse_all(const wire::DescribeTopicPartitionsRequest& request, ErrorCode error) {
-  constexpr std::int32_t kNotAsked = std::numeric_limits<std::int32_t>::min();
+  constexpr std::int32_t kOperationsOmitted = std::numeric_limits<std::int32_t>::min();
   PagedResponse response;
-  for (const auto& topic : request.topics) response.topics.push_back(without_partitions(topic.name, error, kNotAsked));
+  for (const auto& topic : request.topics)
+    response.topics.push_back(without_partitions(topic.name, error, kOperationsOmitted));
   return response;
 }
 

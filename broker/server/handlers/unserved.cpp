@@ -1,14 +1,14 @@
-// A pattern describes a message, a letter a field:
-//   1 2 4 8 u     numbers of so many bytes and ids: skipped in requests, zero in responses
-//   s b a         a string, bytes, an array without elements; n N x: a string, an array, a structure that is null
-//   [..] (..)     an array of structures, of plain values
+// A pattern describes a message with one character per field:
+//   1 2 4 8 u     numbers of that many bytes, and UUIDs: skipped in requests, zero in responses
+//   s b a         a string, bytes, an empty array; n N x: a null string, array or structure
+//   [..] (..)     an array of structures, an array of plain values
 // Only in responses:
-//   t e m o -     throttle time, the error's code and text, "no operations asked for" as a number, -1 in eight bytes
+//   t e m o -     throttle time, error code, error message, "authorized operations omitted", -1 in eight bytes
 //   '..'          a string with this content
-//   $0            the request's first field again, byte by byte; within an array: of the element that it stands for
-//   [0:..]        an element for each one of the request's first field; [01:..] of the second field of each of those;
+//   $0            a copy of the request's first field; within an array, that of the corresponding request element
+//   [0:..]        one element per element of the request's first field; [01:..] of the second field of each of those;
 //                 [0+1:..] of the first field and then of the second
-// What a request has after the last field of its pattern is not looked at.
+// Request bytes after the last field of the pattern are ignored.
 #include "broker/server/handlers/unserved.h"
 
 #include <fmt/format.h>
@@ -91,11 +91,11 @@ class Listener {
       : bytes_(bytes), reader_(bytes), style_(flexible ? wire::Style::compact : wire::Style::old) {}
 
   ParsedField structure(std::string_view pattern, bool tags) {
-    ParsedField said;
+    ParsedField parsed;
     for (std::size_t at = 0; at < pattern.size() && reader_.ok(); ++at) {
       if (++fields_ > kFieldsMax) reader_.fail(fmt::format("more than {} fields", kFieldsMax));
       const std::size_t begin = reader_.position();
-      ParsedField& field = said.parts.emplace_back();
+      ParsedField& field = parsed.parts.emplace_back();
       const char letter = pattern[at];
       if (letter == 's') {
         (void)reader_.string(style_);
@@ -114,7 +114,7 @@ class Listener {
       if (reader_.ok()) field.bytes = bytes_.subspan(begin, reader_.position() - begin);
     }
     if (tags) skip_tags();
-    return said;
+    return parsed;
   }
   void skip_tags() {
     if (style_ == wire::Style::compact) reader_.skip_tags();
@@ -158,14 +158,14 @@ class Refuser {
   Refuser(Bytes& out, bool flexible, ErrorCode code, std::string text)
       : writer_(out), style_(flexible ? wire::Style::compact : wire::Style::old), code_(code), text_(std::move(text)) {}
 
-  void structure(std::string_view pattern, const ParsedField& said) {
-    for (std::size_t at = 0; at < pattern.size(); ++at) at = field(pattern, at, said);
+  void structure(std::string_view pattern, const ParsedField& parsed) {
+    for (std::size_t at = 0; at < pattern.size(); ++at) at = field(pattern, at, parsed);
     if (style_ == wire::Style::compact) writer_.uvarint(0);
   }
 
  private:
   // Returns where the field ends in the pattern.
-  std::size_t field(std::string_view pattern, std::size_t at, const ParsedField& said) {
+  std::size_t field(std::string_view pattern, std::size_t at, const ParsedField& parsed) {
     switch (pattern[at]) {
       case 'e':
         writer_.integer(static_cast<std::int16_t>(code_));
@@ -196,7 +196,7 @@ class Refuser {
         writer_.array_count(0, style_);
         return at;
       case '$':
-        writer_.raw(said.parts.at(static_cast<std::size_t>(pattern[at + 1] - '0')).bytes);
+        writer_.raw(parsed.parts.at(static_cast<std::size_t>(pattern[at + 1] - '0')).bytes);
         return at + 1;
       case '\'': {
         const std::size_t end = pattern.find('\'', at + 1);
@@ -206,7 +206,7 @@ class Refuser {
       case '[': {
         const std::string_view content = inside(pattern, at);
         const std::size_t colon = content.find(':');
-        const std::vector<const ParsedField*> elements = elements_at(said, content.substr(0, colon));
+        const std::vector<const ParsedField*> elements = elements_at(parsed, content.substr(0, colon));
         writer_.array_count(elements.size(), style_);
         for (const ParsedField* element : elements) structure(content.substr(colon + 1), *element);
         return at + content.size() + 1;
@@ -245,17 +245,17 @@ Result<wire::GatheredFrame> refuse_unserved(const UnservedApi& api, const Slice&
   const bool flexible = load_be<std::int16_t>(head.parts[1].bytes.data()) >= api.first_flexible;
   Listener body(frame.view.subspan(header.position()), flexible);
   body.skip_tags();
-  const ParsedField said = body.structure(api.request, false);
+  const ParsedField parsed = body.structure(api.request, false);
   ORDEAL_TRY(body.status(api.name));
 
-  wire::GatheredFrame answer;
-  answer.own.resize(sizeof(std::int32_t));
-  wire::Writer writer(answer.own);
+  wire::GatheredFrame response;
+  response.own.resize(sizeof(std::int32_t));
+  wire::Writer writer(response.own);
   writer.raw(head.parts[2].bytes);  // the correlation id
   if (flexible) writer.uvarint(0);
-  Refuser(answer.own, flexible, api.code, text_of(api)).structure(api.response, said);
-  store_be<std::int32_t>(answer.own.data(), static_cast<std::int32_t>(answer.own.size() - sizeof(std::int32_t)));
-  return answer;
+  Refuser(response.own, flexible, api.code, text_of(api)).structure(api.response, parsed);
+  store_be<std::int32_t>(response.own.data(), static_cast<std::int32_t>(response.own.size() - sizeof(std::int32_t)));
+  return response;
 }
 
 }  // namespace ordeal::server

@@ -19,34 +19,34 @@ std::string describe_heartbeat(std::int32_t epoch) {
   return epoch == wire::kLeaveEpoch ? "leave" : fmt::format("heartbeat in epoch {}", epoch);
 }
 
-MessageText with_partitions(const std::string& say, const std::vector<wire::PartitionsOfTopic>& topics,
+MessageText with_partitions(const std::string& summary, const std::vector<wire::PartitionsOfTopic>& topics,
                             const TopicNames& names) {
-  MessageText told{say, {}};
+  MessageText message{summary, {}};
   for (const wire::PartitionsOfTopic& topic : topics)
     for (const std::int32_t partition : topic.partitions)
-      told.parts.push_back({partition_name(names.of(topic.topic_id), partition), ""});
-  if (told.parts.empty()) told.say += " nothing";
-  return {sentence(told), {}};  // neither the request nor its response counts as being about these partitions
+      message.parts.push_back({partition_name(names.of(topic.topic_id), partition), ""});
+  if (message.parts.empty()) message.say += " nothing";
+  return {sentence(message), {}};  // neither the request nor its response counts as being about these partitions
 }
 
 template <class Response>
-MessageText heartbeat_answer(const Response& body, const TopicNames& names) {
+MessageText heartbeat_response(const Response& body, const TopicNames& names) {
   if (body.error_code != wire::ErrorCode::none) return refusal(body.error_code);
   if (body.member_epoch < 0) return {"left the group", {}};
-  const std::string say = fmt::format("member epoch {}", body.member_epoch);
-  if (!body.assignment) return {say, {}};
-  return with_partitions(say + ", assigned", body.assignment->topic_partitions, names);
+  const std::string summary = fmt::format("member epoch {}", body.member_epoch);
+  if (!body.assignment) return {summary, {}};
+  return with_partitions(summary + ", assigned", body.assignment->topic_partitions, names);
 }
 
 // Describes the first few ranges, each with `describe`.
-template <class Range, class Tell>
-std::string first_runs(const std::vector<Range>& all, const Tell& tell) {
+template <class Range, class Describe>
+std::string first_runs(const std::vector<Range>& all, const Describe& describe) {
   constexpr std::size_t kShown = 3;
   std::vector<std::string> shown;
   for (const Range& one : all | std::views::take(kShown)) {
-    shown.push_back(tell(one, one.first_offset == one.last_offset
-                                  ? std::to_string(one.first_offset)
-                                  : fmt::format("{}..{}", one.first_offset, one.last_offset)));
+    shown.push_back(describe(one, one.first_offset == one.last_offset
+                                      ? std::to_string(one.first_offset)
+                                      : fmt::format("{}..{}", one.first_offset, one.last_offset)));
   }
   if (all.size() > kShown) shown.push_back(fmt::format("{} more", all.size() - kShown));
   return fmt::to_string(fmt::join(shown, " and "));
@@ -64,44 +64,45 @@ std::string acknowledged(const wire::AcknowledgementBatch& batch, const std::str
 template <class Request>
 MessageText of_session(const char* verb, const Request& body, const TopicNames& names) {
   const std::int32_t epoch = body.share_session_epoch;
-  MessageText told{epoch == wire::kOpensShareSession    ? fmt::format("{} in a new session", verb)
-                   : epoch == wire::kClosesShareSession ? "close the session"
-                                                        : fmt::format("{} in session epoch {}", verb, epoch),
-                   {}};
+  MessageText message{epoch == wire::kOpensShareSession    ? fmt::format("{} in a new session", verb)
+                      : epoch == wire::kClosesShareSession ? "close the session"
+                                                           : fmt::format("{} in session epoch {}", verb, epoch),
+                      {}};
   for (const wire::ShareRequestTopic& topic : body.topics)
     for (const wire::ShareRequestPartition& one : topic.partitions)
-      told.parts.push_back({partition_name(names.of(topic.topic_id), one.partition_index),
-                            first_runs(one.acknowledgement_batches, acknowledged)});
-  if (!told.parts.empty()) told.say += ':';
-  return told;
+      message.parts.push_back({partition_name(names.of(topic.topic_id), one.partition_index),
+                               first_runs(one.acknowledgement_batches, acknowledged)});
+  if (!message.parts.empty()) message.say += ':';
+  return message;
 }
 
 // `describe` describes a partition without an error. A partition with an empty description is omitted.
-template <class Response, class Tell>
-MessageText of_partitions(const char* say, const Response& body, const TopicNames& names, const Tell& tell) {
+template <class Response, class Describe>
+MessageText of_partitions(const char* summary, const Response& body, const TopicNames& names,
+                          const Describe& describe) {
   if (body.error_code != wire::ErrorCode::none) return refusal(body.error_code);
-  MessageText told{say, {}};
+  MessageText message{summary, {}};
   for (const auto& topic : body.responses) {
     for (const auto& one : topic.partitions) {
-      std::string text = one.error_code == wire::ErrorCode::none ? tell(one) : refusal(one.error_code).say;
+      std::string text = one.error_code == wire::ErrorCode::none ? describe(one) : refusal(one.error_code).say;
       if (!text.empty())
-        told.parts.push_back({partition_name(names.of(topic.topic_id), one.partition_index), std::move(text)});
+        message.parts.push_back({partition_name(names.of(topic.topic_id), one.partition_index), std::move(text)});
     }
   }
-  told.say += told.parts.empty() ? " nothing" : ":";
-  return told;
+  message.say += message.parts.empty() ? " nothing" : ":";
+  return message;
 }
 
 }  // namespace
 
 MessageText words(const wire::ConsumerGroupHeartbeatRequest& body, const TopicNames& names) {
-  const std::string say = describe_heartbeat(body.member_epoch);
-  if (!body.topic_partitions || body.member_epoch <= 0) return {say, {}};
-  return with_partitions(say + ", owns", *body.topic_partitions, names);
+  const std::string summary = describe_heartbeat(body.member_epoch);
+  if (!body.topic_partitions || body.member_epoch <= 0) return {summary, {}};
+  return with_partitions(summary + ", owns", *body.topic_partitions, names);
 }
 
 MessageText words(const wire::ConsumerGroupHeartbeatResponse& body, const TopicNames& names) {
-  return heartbeat_answer(body, names);
+  return heartbeat_response(body, names);
 }
 
 MessageText words(const wire::ShareGroupHeartbeatRequest& body, const TopicNames& /*names*/) {
@@ -109,7 +110,7 @@ MessageText words(const wire::ShareGroupHeartbeatRequest& body, const TopicNames
 }
 
 MessageText words(const wire::ShareGroupHeartbeatResponse& body, const TopicNames& names) {
-  return heartbeat_answer(body, names);
+  return heartbeat_response(body, names);
 }
 
 MessageText words(const wire::ShareFetchRequest& body, const TopicNames& names) {

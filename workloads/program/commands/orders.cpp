@@ -9,9 +9,9 @@
 
 namespace ordeal::program {
 
-workload::MakeRecorder recorders_in(const std::string& folder) {
-  return [folder](history::Header header) {
-    const std::string path = folder + "/" + header.writer + ".ohist";
+workload::MakeRecorder recorders_in(const std::string& directory) {
+  return [directory](history::Header header) {
+    const std::string path = directory + "/" + header.writer + ".ohist";
     return history::Recorder::create(path, std::move(header));
   };
 }
@@ -38,27 +38,27 @@ Status Orders::start() {
 env::Task<> Orders::follow() {
   std::string line;
   std::int64_t count = 0;
-  while (told_ && co_await tasks_.sleep_for(2ms)) {
+  while (state_written_ && co_await tasks_.sleep_for(2ms)) {
     orders_.clear();
     for (std::string more; std::getline(orders_, more);) {
       line += more;
       if (!orders_.eof()) tasks_.spawn(carry_out(try_json(std::exchange(line, {})), ++count), "order");
     }
-    told_ = states_.tell(env_.scheduler.now(), arguments_.host, state());
+    state_written_ = states_.record(env_.scheduler.now(), arguments_.host, state());
   }
 }
 
 env::Task<> Orders::carry_out(nlohmann::json order, std::int64_t number) {
   taken_ = number;
-  Status answer;
+  Status result;
   try {
-    answer = co_await obey(&order);
+    result = co_await obey(&order);
   } catch (const nlohmann::json::exception& error) {
-    answer = fail(Errc::invalid_argument, fmt::format("{}:{}: {}", arguments_.orders, number, error.what()));
+    result = fail(Errc::invalid_argument, fmt::format("{}:{}: {}", arguments_.orders, number, error.what()));
   }
-  if (number < answered_) co_return;  // the script did not wait for it
-  answered_ = number;
-  answer_ = std::move(answer);
+  if (number < completed_) co_return;  // the script did not wait for it
+  completed_ = number;
+  result_ = std::move(result);
 }
 
 env::Task<Status> Orders::obey(const nlohmann::json* order) {
@@ -93,9 +93,9 @@ env::Task<Status> Orders::obey(const nlohmann::json* order) {
 
 nlohmann::json Orders::state() const {
   nlohmann::json state;
-  state["orders"] = {{"taken", taken_}, {"answered", answered_}};
-  if (!answer_) {
-    const Error& error = answer_.error();
+  state["orders"] = {{"taken", taken_}, {"answered", completed_}};
+  if (!result_) {
+    const Error& error = result_.error();
     state["orders"][error.code == Errc::invalid_argument || error.code == Errc::not_found ? "mistake" : "unmet"] =
         error.text;
   }
@@ -112,7 +112,7 @@ env::Task<Status> Orders::stop() {
   if (client_) left = co_await client_->leave();
   if (!left && left.error().code != Errc::timed_out) co_return left;
   if (!left) say({{"event", "unserved"}, {"text", left.error().text}});
-  co_return told_;
+  co_return state_written_;
 }
 
 // NOLINTBEGIN(misc-const-correctness,performance-unnecessary-value-param): clang-tidy 19 sees none of the changes here

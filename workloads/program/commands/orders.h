@@ -33,12 +33,12 @@ class Orders {
   real::StateFile states_;
   std::shared_ptr<workload::ScriptedClient> client_;
   std::int64_t taken_ = 0;
-  std::int64_t answered_ = 0;  // the latest order that has a result
-  Status answer_;
-  Status told_;
+  std::int64_t completed_ = 0;  // the latest order that has a result
+  Status result_;
+  Status state_written_;
   env::Gate tasks_;
 };
 
-workload::MakeRecorder recorders_in(const std::string& folder);
+workload::MakeRecorder recorders_in(const std::string& directory);
 
 }  // namespace ordeal::program

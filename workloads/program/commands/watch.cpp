@@ -28,12 +28,12 @@ int run_watch(const Arguments& arguments, int signals) {
   watch::Watch watch(world.env(), std::move(*config), [out, &lost](const std::string& line) {
     if (std::fputs(line.c_str(), out) < 0 || std::fflush(out) != 0) lost = true;
   });
-  const auto tell = [&](Instant asked, NodeId node, const nlohmann::json& state) {
-    if (!states.tell(asked, fmt::format("n{}", node), state)) lost = true;
+  const auto record = [&](Instant asked, NodeId node, const nlohmann::json& state) {
+    if (!states.record(asked, fmt::format("n{}", node), state)) lost = true;
   };
   auto start = [&](env::Env&) -> env::Task<Status> {
     watch.start();
-    if (!arguments.state.empty()) watch.watch_states(tell);
+    if (!arguments.state.empty()) watch.watch_states(record);
     co_return Status{};
   };
   auto stop = [&watch](env::Env&) -> env::Task<Status> {

@@ -10,9 +10,9 @@ namespace ordeal::coord::group {
 namespace {
 
 // The target assignment under construction, with members ordered by their number of partitions.
-class Dealer {
+class TargetBuilder {
  public:
-  explicit Dealer(const std::vector<Subscriber>& members) : members_(&members), targets_(members.size()) {
+  explicit TargetBuilder(const std::vector<Subscriber>& members) : members_(&members), targets_(members.size()) {
     for (std::size_t member = 0; member < members.size(); ++member) by_load_.insert(load(member));
   }
 
@@ -89,15 +89,15 @@ std::map<Uuid, std::vector<std::size_t>> subscribers_by_topic(const std::vector<
 }  // namespace
 
 std::vector<Partitions> assign_uniformly(const std::vector<Subscriber>& members, const TopicSizes& sizes) {
-  Dealer dealer(members);
-  Partitions kept;
+  TargetBuilder builder(members);
+  Partitions retained;
   std::map<Uuid, std::size_t> takers;
   for (std::size_t member = 0; member < members.size(); ++member) {
     for (const Uuid& topic : members[member].topics) ++takers[topic];
     for (const TopicIdPartition& had : members[member].had) {
       const bool stays =
           members[member].topics.contains(had.topic) && had.partition >= 0 && had.partition < sizes.at(had.topic);
-      if (stays && kept.insert(had).second) dealer.give(member, had);
+      if (stays && retained.insert(had).second) builder.give(member, had);
     }
   }
   // Topics with the fewest subscribers are assigned first.
@@ -105,12 +105,12 @@ std::vector<Partitions> assign_uniformly(const std::vector<Subscriber>& members,
   std::ranges::stable_sort(topics, {}, &std::pair<Uuid, std::size_t>::second);
   for (const auto& [topic, count] : topics) {
     for (PartitionId partition = 0; partition < sizes.at(topic); ++partition) {
-      if (!kept.contains({topic, partition})) dealer.give_to_poorest({topic, partition});
+      if (!retained.contains({topic, partition})) builder.give_to_poorest({topic, partition});
     }
   }
-  while (dealer.even_out()) {
+  while (builder.even_out()) {
   }
-  return dealer.take();
+  return builder.take();
 }
 
 std::vector<Partitions> assign_ranges(const std::vector<Subscriber>& members, const TopicSizes& sizes) {

@@ -35,7 +35,7 @@ struct RandomGroup {
     }
   }
 
-  void check_whole(const std::vector<Partitions>& targets) const {
+  void check_complete(const std::vector<Partitions>& targets) const {
     for (const auto& [id, size] : sizes) {
       const bool wanted = std::ranges::any_of(members, [&](const Subscriber& one) { return one.topics.contains(id); });
       for (PartitionId partition = 0; partition < size; ++partition) {
@@ -57,7 +57,7 @@ TEST_CASE("uniform: no member has two more partitions than one that could take t
     CAPTURE(seed);
     RandomGroup group(seed, false);
     const std::vector<Partitions> targets = assign_uniformly(group.members, group.sizes);
-    group.check_whole(targets);
+    group.check_complete(targets);
     for (std::size_t poor = 0; poor < targets.size(); ++poor) {
       group.members[poor].had = targets[poor];
       for (const Partitions& rich : targets) {
@@ -74,20 +74,20 @@ TEST_CASE("uniform: with identical subscriptions, as few partitions as possible 
     CAPTURE(seed);
     const RandomGroup group(seed, true);
     const std::vector<Partitions> targets = assign_uniformly(group.members, group.sizes);
-    group.check_whole(targets);
+    group.check_complete(targets);
     std::size_t all = 0;
-    std::size_t kept = 0;
+    std::size_t retained = 0;
     std::vector<std::size_t> had;
     for (std::size_t i = 0; i < targets.size(); ++i) {
       all += targets[i].size();
       had.push_back(group.members[i].had.size());
-      for (const TopicIdPartition& at : targets[i]) kept += group.members[i].had.count(at);
+      for (const TopicIdPartition& at : targets[i]) retained += group.members[i].had.count(at);
     }
     // The larger shares go to the members that had the most partitions.
     std::ranges::sort(had, std::greater{});
     std::size_t most = 0;
     for (std::size_t i = 0; i < had.size(); ++i) most += std::min(had[i], (all + had.size() - 1 - i) / had.size());
-    CHECK(kept == most);
+    CHECK(retained == most);
   }
 }
 
@@ -99,7 +99,7 @@ TEST_CASE("range: static members come first, and topics of equal size are assign
   CHECK(assign_ranges(members, {{t, 4}, {u, 4}}) == expected);
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
     const RandomGroup group(seed, false);
-    group.check_whole(assign_ranges(group.members, group.sizes));
+    group.check_complete(assign_ranges(group.members, group.sizes));
   }
 }
 

@@ -45,7 +45,7 @@ class ShareGroups {
 
   // ---- Members (share_members.cpp). `reported` has the client's id and host.
   wire::ShareGroupHeartbeatResponse heartbeat(Batch& out, const wire::ShareGroupHeartbeatRequest& request,
-                                              ShareMember says, const Now& now);
+                                              ShareMember reported, const Now& now);
   [[nodiscard]] wire::ShareGroupDescribeResponse::DescribedGroup describe(const std::string& group_id) const;
   void begin_sessions(const Now& now);
   [[nodiscard]] Instant next_timer() const;

@@ -14,9 +14,9 @@ using Batches = std::vector<wire::ShareStateBatch>;
 template <class Decide>
 auto decided(GroupWorld& world, const Decide& decide) {
   Effects out;
-  auto answer = decide(world.shard.shares(), out.batch);
+  auto response = decide(world.shard.shares(), out.batch);
   world.perform(std::move(out));
-  return answer;
+  return response;
 }
 
 wire::ShareGroupHeartbeatResponse beat(GroupWorld& world, const std::string& member, std::int32_t epoch) {
@@ -24,8 +24,8 @@ wire::ShareGroupHeartbeatResponse beat(GroupWorld& world, const std::string& mem
   return decided(world, [&](ShareGroups& groups, Batch& out) { return groups.heartbeat(out, request, {}, world.now); });
 }
 
-std::size_t held(const wire::ShareGroupHeartbeatResponse& answer) {
-  return answer.assignment ? partitions_of(answer.assignment->topic_partitions).size() : 0;
+std::size_t held(const wire::ShareGroupHeartbeatResponse& response) {
+  return response.assignment ? partitions_of(response.assignment->topic_partitions).size() : 0;
 }
 
 wire::ReadShareGroupStateResponse::Partition read(GroupWorld& world, LeaderEpoch epoch) {
@@ -76,9 +76,9 @@ TEST_CASE("share groups: writes may be reordered, but a leader is fenced once it
   CHECK(write(world, state_epoch, 1, 0, {{0, 24, available, 1}, {25, 34, archived, 0}}) == Code::none);
   CHECK(write(world, state_epoch, 1, 10, {{9, 9, archived, 0}}) == Code::invalid_request);
   GroupWorld next = world.failed_over();
-  const auto kept = read(next, 2);
-  CHECK(kept.start_offset == 10);
-  CHECK(kept.state_batches ==
+  const auto persisted = read(next, 2);
+  CHECK(persisted.start_offset == 10);
+  CHECK(persisted.state_batches ==
         Batches{{10, 11, available, 1}, {12, 19, acknowledged, 0}, {20, 24, available, 3}, {25, 34, archived, 0}});
   CHECK(write(next, state_epoch, 1, 40) == Code::fenced_leader_epoch);
 
@@ -97,11 +97,11 @@ TEST_CASE("share groups: the states of a topic are deleted with it") {
 }
 
 TEST_CASE("share groups: corruption of any byte of a state is an error") {
-  const Bytes whole = value_bytes(ShareState{"u", 2, 1, 10, {{12, 19, acknowledged, 0}, {20, 29, available, 3}}});
-  for (std::size_t at = 0; at < whole.size(); ++at) {
+  const Bytes intact = value_bytes(ShareState{"u", 2, 1, 10, {{12, 19, acknowledged, 0}, {20, 29, available, 3}}});
+  for (std::size_t at = 0; at < intact.size(); ++at) {
     ShareState state;
-    CHECK_FALSE(read_value(ByteView(whole).first(at), state).has_value());
-    Bytes damaged = whole;
+    CHECK_FALSE(read_value(ByteView(intact).first(at), state).has_value());
+    Bytes damaged = intact;
     damaged[at] = 0xff;
     if (read_value(damaged, state)) CHECK(well_formed(state.start, state.batches));
   }

@@ -49,8 +49,8 @@ std::optional<ShareBeatResponse> share_refusal(const wire::ShareGroupHeartbeatRe
 
 }  // namespace
 
-ShareBeatResponse ShareGroups::heartbeat(Batch& out, const wire::ShareGroupHeartbeatRequest& request, ShareMember says,
-                                         const Now& now) {
+ShareBeatResponse ShareGroups::heartbeat(Batch& out, const wire::ShareGroupHeartbeatRequest& request,
+                                         ShareMember reported, const Now& now) {
   const ShareGroupConfig config = catalog_->share_config_of(request.group_id);
   if (auto refusal = share_refusal(request, find(request.group_id), config.max_size)) return std::move(*refusal);
   if (request.member_epoch == wire::kLeaveEpoch) {
@@ -59,15 +59,15 @@ ShareBeatResponse ShareGroups::heartbeat(Batch& out, const wire::ShareGroupHeart
   }
   ShareGroup& group = groups_[request.group_id];
   if (const auto known = group.members.find(request.member_id); known != group.members.end()) {
-    says.rack_id = known->second.rack_id;
-    says.topics = known->second.topics;
+    reported.rack_id = known->second.rack_id;
+    reported.topics = known->second.topics;
   }
-  if (request.rack_id) says.rack_id = request.rack_id;
+  if (request.rack_id) reported.rack_id = request.rack_id;
   if (request.subscribed_topic_names) {
     const std::set<std::string> names(request.subscribed_topic_names->begin(), request.subscribed_topic_names->end());
-    says.topics.assign(names.begin(), names.end());
+    reported.topics.assign(names.begin(), names.end());
   }
-  return stay(out, request, group, says, config, now);
+  return stay(out, request, group, reported, config, now);
 }
 
 ShareBeatResponse ShareGroups::stay(Batch& out, const wire::ShareGroupHeartbeatRequest& request, ShareGroup& group,
@@ -102,13 +102,13 @@ ShareBeatResponse ShareGroups::stay(Batch& out, const wire::ShareGroupHeartbeatR
   if (next.epoch != current.epoch || next.assigned != current.assigned) write(ShareKey::Kind::assignment, next);
   set_session(request.group_id, group, id, now.now + config.session_timeout);
 
-  ShareBeatResponse answer{.member_id = id,
-                           .member_epoch = next.epoch,
-                           .heartbeat_interval_ms = static_cast<std::int32_t>(config.heartbeat_interval / 1ms)};
+  ShareBeatResponse response{.member_id = id,
+                             .member_epoch = next.epoch,
+                             .heartbeat_interval_ms = static_cast<std::int32_t>(config.heartbeat_interval / 1ms)};
   // A member that sends an earlier epoch has missed a response.
   if (request.subscribed_topic_names || next.assigned != current.assigned || request.member_epoch != current.epoch)
-    answer.assignment = {by_topic(next.assigned)};
-  return answer;
+    response.assignment = {by_topic(next.assigned)};
+  return response;
 }
 
 // Returns, for each subscribed topic, the number of leading partitions that have a state.

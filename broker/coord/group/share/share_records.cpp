@@ -125,9 +125,9 @@ std::int64_t ShareState::settled() const {
 bool well_formed(Offset start, const StateBatches& batches) {
   for (const wire::ShareStateBatch& batch : batches) {
     const DeliveryState state = batch.delivery_state;
-    const bool kept =
+    const bool persistable =
         state == DeliveryState::available || state == DeliveryState::acknowledged || state == DeliveryState::archived;
-    if (!kept || batch.delivery_count < 0 || start < 0 || batch.first_offset < start ||
+    if (!persistable || batch.delivery_count < 0 || start < 0 || batch.first_offset < start ||
         batch.last_offset < batch.first_offset || batch.last_offset == kBeyondAll)
       return false;
     start = batch.last_offset + 1;

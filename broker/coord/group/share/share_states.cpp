@@ -44,19 +44,20 @@ wire::ReadShareGroupStateResponse ShareGroups::read(Batch& out, const wire::Read
   wire::ReadShareGroupStateResponse response;
   for (const auto& topic : request.topics) {
     auto& results = response.results.emplace_back(topic.topic_id).partitions;
-    for (const auto& asked : topic.partitions) {
-      const TopicIdPartition at{topic.topic_id, asked.partition};
+    for (const auto& requested : topic.partitions) {
+      const TopicIdPartition at{topic.topic_id, requested.partition};
       const ShareState* state = state_of(request.group_id, at);
-      if (const wire::ErrorCode refusal = check_reader(state, asked.leader_epoch); refusal != wire::ErrorCode::none) {
-        results.push_back({asked.partition, refusal});
+      if (const wire::ErrorCode refusal = check_reader(state, requested.leader_epoch);
+          refusal != wire::ErrorCode::none) {
+        results.push_back({requested.partition, refusal});
         continue;
       }
-      results.push_back({asked.partition, {}, {}, state->state_epoch, state->start, state->batches});
+      results.push_back({requested.partition, {}, {}, state->state_epoch, state->start, state->batches});
       // From here on, the previous leader cannot confirm anything that this leader does not know.
-      if (asked.leader_epoch == state->leader_epoch || switches_->active(mutation::Bug::share_read_keeps_epoch))
+      if (requested.leader_epoch == state->leader_epoch || switches_->active(mutation::Bug::share_read_keeps_epoch))
         continue;
       ShareState fenced = *state;
-      fenced.leader_epoch = asked.leader_epoch;
+      fenced.leader_epoch = requested.leader_epoch;
       out.records.push_back(state_record(request.group_id, at, fenced));
     }
   }
@@ -86,23 +87,23 @@ wire::WriteShareGroupStateResponse ShareGroups::write(Batch& out,
 
 wire::DescribeShareGroupOffsetsResponse::Group ShareGroups::offsets(
     const wire::DescribeShareGroupOffsetsRequest::Group& request) const {
-  wire::DescribeShareGroupOffsetsResponse::Group told{.group_id = request.group_id};
+  wire::DescribeShareGroupOffsetsResponse::Group described{.group_id = request.group_id};
   if (request.topics) {
-    for (const auto& asked : *request.topics) {
-      const Uuid id = catalog_->topic(asked.topic_name).value_or(Catalog::Topic{}).id;
-      auto& partitions = told.topics.emplace_back(asked.topic_name, id).partitions;
-      for (const PartitionId partition : asked.partitions)
+    for (const auto& requested : *request.topics) {
+      const Uuid id = catalog_->topic(requested.topic_name).value_or(Catalog::Topic{}).id;
+      auto& partitions = described.topics.emplace_back(requested.topic_name, id).partitions;
+      for (const PartitionId partition : requested.partitions)
         partitions.push_back(offset_of(partition, state_of(request.group_id, {id, partition})));
     }
   } else if (const ShareGroup* group = find(request.group_id)) {
     for (const auto& [at, state] : group->states) {
       if (!catalog_->topic(at.topic)) continue;
-      if (told.topics.empty() || told.topics.back().topic_id != at.topic)
-        told.topics.emplace_back(state.topic, at.topic);
-      told.topics.back().partitions.push_back(offset_of(at.partition, &state));
+      if (described.topics.empty() || described.topics.back().topic_id != at.topic)
+        described.topics.emplace_back(state.topic, at.topic);
+      described.topics.back().partitions.push_back(offset_of(at.partition, &state));
     }
   }
-  return told;
+  return described;
 }
 
 wire::AlterShareGroupOffsetsResponse ShareGroups::alter(Batch& out,
@@ -112,10 +113,10 @@ wire::AlterShareGroupOffsetsResponse ShareGroups::alter(Batch& out,
     return {.error_code = wire::ErrorCode::non_empty_group, .error_message = request.group_id + " has members"};
   const ShareEpoch epoch = group == nullptr ? ShareEpoch{} : group->epoch.value_or(ShareEpoch{});
   wire::AlterShareGroupOffsetsResponse response;
-  for (const auto& asked : request.topics) {
-    const Catalog::Topic topic = catalog_->topic(asked.topic_name).value_or(Catalog::Topic{});
-    auto& results = response.responses.emplace_back(asked.topic_name, topic.id).partitions;
-    for (const auto& [partition, start] : asked.partitions) {
+  for (const auto& requested : request.topics) {
+    const Catalog::Topic topic = catalog_->topic(requested.topic_name).value_or(Catalog::Topic{});
+    auto& results = response.responses.emplace_back(requested.topic_name, topic.id).partitions;
+    for (const auto& [partition, start] : requested.partitions) {
       if (partition < 0 || partition >= topic.partitions) {
         results.push_back({partition, wire::ErrorCode::unknown_topic_or_partition, "there is no such partition"});
         continue;
@@ -144,15 +145,15 @@ wire::DeleteShareGroupOffsetsResponse ShareGroups::erase(Batch& out,
     return {.error_code = wire::ErrorCode::non_empty_group, .error_message = request.group_id + " has members"};
   wire::DeleteShareGroupOffsetsResponse response;
 
-  for (const auto& asked : request.topics) {
-    const Uuid id = catalog_->topic(asked.topic_name).value_or(Catalog::Topic{}).id;
+  for (const auto& requested : request.topics) {
+    const Uuid id = catalog_->topic(requested.topic_name).value_or(Catalog::Topic{}).id;
     auto state = group->states.lower_bound({id, 0});
     if (state == group->states.end() || state->first.topic != id) {
       response.responses.push_back(
-          {asked.topic_name, {}, wire::ErrorCode::unknown_topic_or_partition, "the group has no offsets there"});
+          {requested.topic_name, {}, wire::ErrorCode::unknown_topic_or_partition, "the group has no offsets there"});
       continue;
     }
-    response.responses.push_back({asked.topic_name, id});
+    response.responses.push_back({requested.topic_name, id});
     for (; state != group->states.end() && state->first.topic == id; ++state)
       out.records.push_back(state_record(request.group_id, state->first, std::nullopt));
   }
