@@ -113,8 +113,8 @@ class Exporter {
         audits_[key_of(r)] = begin(process(key_of(r), Role::auditor), r.time_ns);
         return audit(r, ExportStep::What::start);
       case Function::audit:
-        if (const auto fate = journal_.fate_at(index_, key_of(r), r.offset);
-            fate == checker::Fate::plain || fate == checker::Fate::committed)
+        if (const auto outcome = journal_.fate_at(index_, key_of(r), r.offset);
+            outcome == checker::Fate::plain || outcome == checker::Fate::committed)
           audit(r, ExportStep::What::read);
         return;
       case Function::audit_end:
@@ -239,14 +239,14 @@ class Exporter {
   }
   static Value record_of(const ExportStep& step) { return Value::list({Value::integer(step.offset), value_of(step)}); }
 
-  [[nodiscard]] std::vector<Value> micro_ops_of(const ExportedOperation& operation, bool answered) const {
+  [[nodiscard]] std::vector<Value> micro_ops_of(const ExportedOperation& operation, bool completed) const {
     std::vector<Value> out;
     const auto& steps = operation.steps;
     for (std::size_t i = 0; i < steps.size(); ++i) {
       const ExportStep& step = steps[i];
       if (step.what == ExportStep::What::send && !step.refused) {
         out.push_back(Value::list(
-            {Value::word("send"), name(step.key), answered && step.offset >= 0 ? record_of(step) : value_of(step)}));
+            {Value::word("send"), name(step.key), completed && step.offset >= 0 ? record_of(step) : value_of(step)}));
       } else if (step.what == ExportStep::What::read) {
         std::map<std::uint16_t, std::vector<Value>> polled;
         std::size_t end = i;
@@ -259,9 +259,9 @@ class Exporter {
           std::get<3>(records.data).push_back(Value::list(std::move(list)));
         }
         formats::put_in_order(records);
-        out.push_back(answered ? Value::list({Value::word("poll"), std::move(records)})
-                               : Value::list({Value::word("poll")}));
-      } else if (answered && step.what != ExportStep::What::send) {
+        out.push_back(completed ? Value::list({Value::word("poll"), std::move(records)})
+                                : Value::list({Value::word("poll")}));
+      } else if (completed && step.what != ExportStep::What::send) {
         const char* const word = step.what == ExportStep::What::start ? "start" : "end";
         out.push_back(
             Value::list({Value::word(word), name(step.key), Value::integer(std::max<std::int64_t>(step.offset, 0))}));

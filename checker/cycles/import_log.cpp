@@ -101,12 +101,12 @@ class LogImporter {
 
   // [:send key value], or [:send key [offset value]] once acknowledged.
   Status send(const Value& mop, const std::vector<Value>& parts, bool has_offset) {
-    const bool answered = parts[2].is_list(2);
-    const std::int64_t* offset = answered ? parts[2].items()->front().number() : nullptr;
+    const bool acknowledged = parts[2].is_list(2);
+    const std::int64_t* offset = acknowledged ? parts[2].items()->front().number() : nullptr;
     if (offset != nullptr ? *offset > formats::kMaxOffset
-                          : answered && has_offset && !parts[2].items()->front().is_nil())
+                          : acknowledged && has_offset && !parts[2].items()->front().is_nil())
       return unreadable("the offset of a sent record must be an integer up to 2^60", mop);
-    const Value& value = answered ? parts[2].items()->back() : parts[2];
+    const Value& value = acknowledged ? parts[2].items()->back() : parts[2];
     add({.what = LogMicroOp::What::send,
          .key = key_named(parts[1]),
          .offset = offset == nullptr || *offset < 0 ? -1 : *offset,

@@ -281,7 +281,7 @@ class KeyChecks {
 
   // `last` is what a final read would have found.
   template <class Check>
-  Status judged(const std::vector<Record>& last, std::span<const Prop> wanted, const Check& check) {
+  Status run_checks(const std::vector<Record>& last, std::span<const Prop> wanted, const Check& check) {
     const history::History history = log_.view(last);
     auto index = checker::build_index(history);
     if (!index)
@@ -294,7 +294,7 @@ class KeyChecks {
     check(*index, findings);
     for (const Prop prop : wanted) {
       const checker::Findings::Tally& tally = findings.of(prop);
-      for (const Finding& finding : tally.kept_violated) tell(finding);
+      for (const Finding& finding : tally.kept_violated) report_finding(finding);
       flaws_.add_more(prop->name, tally.violated - tally.kept_violated.size());
     }
     return {};
@@ -312,7 +312,7 @@ class KeyChecks {
     for (std::uint32_t number = 0; number < values_.size(); ++number)
       if (values_[number].acked_offset >= 0)
         acknowledged.push_back(noted(Function::audit, values_[number].acked_offset, number));
-    return judged(acknowledged, kAll, [](checker::Index& index, checker::Findings& findings) {
+    return run_checks(acknowledged, kAll, [](checker::Index& index, checker::Findings& findings) {
       check_log(index, 0, findings);
       check_send_order(index, findings);
       check_polls(index, checker::Journal{}, findings);
@@ -338,7 +338,7 @@ class KeyChecks {
 
   // Runs all checks as for a trial.
   Status audited() {
-    return judged(audit_, kAll, [](checker::Index& index, checker::Findings& findings) {
+    return run_checks(audit_, kAll, [](checker::Index& index, checker::Findings& findings) {
       place_acks(index, checker::Acks::all, findings);
       check_log(index, 0, findings);
       check_sends(index, checker::Acks::all, findings);
@@ -364,7 +364,7 @@ class KeyChecks {
         unseen(value);
     }
     if (!lost) return {};
-    return judged(audit, kLost, [](checker::Index& index, checker::Findings& findings) {
+    return run_checks(audit, kLost, [](checker::Index& index, checker::Findings& findings) {
       check_sends(index, checker::Acks::all, findings);
     });
   }
@@ -378,14 +378,14 @@ class KeyChecks {
       if (last == polled_last_.end() || operation(last->second).invoked <= sender.returned) continue;
       const std::uint32_t since = operation(last->second).since;
       if (since != kNone && !follows(since)) continue;
-      const std::uint32_t asked = operation(last->second).txn;
+      const std::uint32_t poller = operation(last->second).txn;
       const auto describe_flaw = [&] {
         return fmt::format(
             "{} sent {} to {} and received an acknowledgement, but no poll returned it, although {} polled later: it "
             "is delayed or lost",
-            txn_name(sender.txn), txns_.spell(value.element), name(), txn_name(asked));
+            txn_name(sender.txn), txns_.spell(value.element), name(), txn_name(poller));
       };
-      return flaws_.add(checker::kUnseen.name, {sender.txn, asked}, describe_flaw, true);
+      return flaws_.add(checker::kUnseen.name, {sender.txn, poller}, describe_flaw, true);
     }
   }
 
@@ -402,7 +402,7 @@ class KeyChecks {
     return i == kNone ? kNone : operation(i).txn;
   }
 
-  void tell(const Finding& f) {
+  void report_finding(const Finding& f) {
     const std::uint32_t before = txn_at(f.refs[0]), after = txn_at(f.refs[1]);
     const auto add = [&](const std::vector<std::uint32_t>& txns, const auto& describe_flaw) {
       flaws_.add(f.prop->name, txns, describe_flaw);

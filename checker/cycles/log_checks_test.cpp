@@ -17,13 +17,14 @@ using Names = std::vector<std::string>;
 // Builds a sequential history of one log, x.
 class Clients {
  public:
-  Clients& end(const char* type, int process, const std::string& told, const char* f = "txn", const char* more = "") {
+  Clients& end(const char* type, int process, const std::string& micro_ops, const char* f = "txn",
+               const char* more = "") {
     text_ += fmt::format("{{:type :invoke :process {} :f :{} :value []}}\n", process, f);
-    text_ += fmt::format("{{:type :{} :process {} :f :{} :value {} {}}}\n", type, process, f, told, more);
+    text_ += fmt::format("{{:type :{} :process {} :f :{} :value {} {}}}\n", type, process, f, micro_ops, more);
     return *this;
   }
-  Clients& ok(int process, const std::string& told, const char* more = "") {
-    return end("ok", process, told, "txn", more);
+  Clients& ok(int process, const std::string& micro_ops, const char* more = "") {
+    return end("ok", process, micro_ops, "txn", more);
   }
   // Acknowledged in this order, from offset 0 on.
   Clients& sent(std::initializer_list<int> values) {
@@ -35,14 +36,14 @@ class Clients {
     return ok(process, fmt::format("[[:poll {{:x {}}}]]", records), more);
   }
 
-  Report judged(const char* profile = "kafka-read-committed") const {
+  Report checked(const char* profile = "kafka-read-committed") const {
     const auto history = formats::read("h", text_, formats::Format::edn, {.keys = formats::Semantics::Keys::none});
     REQUIRE_MESSAGE(history, history.error().text);
     const auto txns = transactions_of(*history, Model::log);
     REQUIRE_MESSAGE(txns, txns.error().text);
     return testing::judged(*txns, profile);
   }
-  [[nodiscard]] Names wrong() const { return names(judged()); }
+  [[nodiscard]] Names wrong() const { return names(checked()); }
 
  private:
   std::string text_;
@@ -51,13 +52,13 @@ class Clients {
 }  // namespace
 
 TEST_CASE("imported logs: an acknowledged record that consumers have passed is lost") {
-  const Report report = Clients().sent({10, 11, 12}).polled(1, "[[0 10] [2 12]]").judged();
+  const Report report = Clients().sent({10, 11, 12}).polled(1, "[[0 10] [2 12]]").checked();
   CHECK(names(report) == Names{"int-poll-skip", "lost-write"});
   CHECK(report.anomalies.front().name == "lost-write");
   CHECK(report.anomalies.front().shown.at(0).text.at(0) ==
         "T2 sent 11 to offset 1 of x; consumers have read past that offset, but no poll returned it");
   // No consumer has reached that offset, and none has polled since.
-  const Report late = Clients().polled(1, "[]").sent({10, 11}).judged();
+  const Report late = Clients().polled(1, "[]").sent({10, 11}).checked();
   CHECK(names(late).empty());
   CHECK(late.sentence == "no poll returned a record, so nothing was tested");
   // A consumer that reports reaching the end has passed the record too.
@@ -79,7 +80,7 @@ TEST_CASE("imported logs: a read from the start to the end decides which records
 }
 
 TEST_CASE("imported logs: a record that no later poll returned is delayed or lost, and the verdict is unknown") {
-  const Report report = Clients().sent({10, 11}).polled(1, "[[0 10]]").ok(1, "[[:poll {}]]").judged();
+  const Report report = Clients().sent({10, 11}).polled(1, "[[0 10]]").ok(1, "[[:poll {}]]").checked();
   CHECK(report.ruling == Ruling::unknown);
   REQUIRE(report.anomalies.size() == 1);
   CHECK(report.anomalies[0].name == "unseen");
@@ -141,11 +142,11 @@ TEST_CASE("imported logs: one producer's records are reordered") {
 }
 
 TEST_CASE("imported logs: an offset in an indeterminate operation counts only if one of its records was read") {
-  const auto unanswered = [] { return Clients().end("info", 0, "[[:send :x [0 1]] [:send :x [1 2]]]"); };
-  const Report alone = unanswered().ok(1, "[[:send :x [0 3]]]").judged();
+  const auto indeterminate = [] { return Clients().end("info", 0, "[[:send :x [0 1]] [:send :x [1 2]]]"); };
+  const Report alone = indeterminate().ok(1, "[[:send :x [0 3]]]").checked();
   CHECK(alone.ruling == Ruling::unknown);  // nothing was polled
   CHECK(names(alone, true).empty());
-  CHECK(unanswered().ok(1, "[[:send :x [0 3]]]").polled(2, "[[1 2]]").wrong() ==
+  CHECK(indeterminate().ok(1, "[[:send :x [0 3]]]").polled(2, "[[1 2]]").wrong() ==
         Names{"inconsistent-offsets", "lost-write"});
   CHECK(
       Clients().end("fail", 0, "[[:send :x [0 1]]]").ok(1, "[[:send :x [0 3]]]").polled(2, "[[0 3]]").wrong().empty());
@@ -166,7 +167,7 @@ TEST_CASE("imported logs: only the first violations are explained, but all are c
     sends += fmt::format("[:send :x [{} {}]]", 2 * i, i);
     polls += fmt::format("[{} {}]", 2 * i + 1, i);
   }
-  const Report report = Clients().ok(0, "[" + sends + "]").polled(1, ("[" + polls + "]").c_str()).judged();
+  const Report report = Clients().ok(0, "[" + sends + "]").polled(1, ("[" + polls + "]").c_str()).checked();
   const auto duplicate = std::ranges::find(report.anomalies, "duplicate", &Anomaly::name);
   REQUIRE(duplicate != report.anomalies.end());
   CHECK(duplicate->count == 500);

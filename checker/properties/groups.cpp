@@ -29,9 +29,9 @@ bool two_owners(const Ops& ops) {
   });
 }
 
-void explain_double_ownership(Story& story, const Finding& /*finding*/) {
-  story.title() = fmt::format("two members committed offsets for {} in the same generation", story.where());
-  story.course();
+void explain_double_ownership(Story& explanation, const Finding& /*finding*/) {
+  explanation.title() = fmt::format("two members committed offsets for {} in the same generation", explanation.where());
+  explanation.course();
 }
 
 bool fenced(const Ops& ops) {
@@ -56,10 +56,10 @@ bool revived(const Ops& ops) {
 
 bool shows_fenced_commit(const Ops& ops) { return fenced(ops) || revived(ops); }
 
-void explain_fenced_commit(Story& story, const Finding& finding) {
-  story.title() = fmt::format("offset {} of {} was committed by a member that had been replaced",
-                              number_text(finding.offset), story.where());
-  story.course();
+void explain_fenced_commit(Story& explanation, const Finding& finding) {
+  explanation.title() = fmt::format("offset {} of {} was committed by a member that had been replaced",
+                                    number_text(finding.offset), explanation.where());
+  explanation.course();
 }
 
 // The time at which another producer took over the transactional id.
@@ -87,9 +87,9 @@ std::uint64_t until_of(const Ops& ops, const Operation& commit) {
                        op.type != Type::invoke && (op.type != Type::info || is_fencing(op.error)) &&
                        same_client(op, commit) && op.where == commit.where && op.offset == commit.offset &&
                        op.time_ns >= commit.time_ns;
-    const bool whole = commit.txn != history::kNoTxn && is(op, Function::txn_commit, Type::ok) &&
-                       same_client(op, commit) && op.txn == commit.txn;
-    if (plain || whole) until = std::min(until, op.time_ns);
+    const bool txn_committed = commit.txn != history::kNoTxn && is(op, Function::txn_commit, Type::ok) &&
+                               same_client(op, commit) && op.txn == commit.txn;
+    if (plain || txn_committed) until = std::min(until, op.time_ns);
   }
   return commit.txn == history::kNoTxn ? until : std::min(until, taken_of(ops, commit));
 }
@@ -157,8 +157,9 @@ bool regressed(const Ops& ops) {
     if (!is_fetch(response) || response.type != Type::ok) return false;
     if (overtaken_again(ops, response, began(response))) return true;
     return any(ops, [&](const Operation& other) {
-      const bool tells = is_commit(other) || (is_fetch(other) && other.type == Type::ok);
-      if (!tells || other.where != response.where || other.offset == response.offset || other.offset < 0) return false;
+      const bool shows_offset = is_commit(other) || (is_fetch(other) && other.type == Type::ok);
+      if (!shows_offset || other.where != response.where || other.offset == response.offset || other.offset < 0)
+        return false;
       const auto [own_from, own_to] = zone(response);
       const auto [other_from, other_to] = zone(other);
       return own_from < other_to && other_from < own_to;
@@ -168,14 +169,15 @@ bool regressed(const Ops& ops) {
 
 bool never_committed(const Finding& finding, const Journal& /*journal*/) { return finding.other_offset < 0; }
 
-void explain_committed_offset_regression(Story& story, const Finding& finding) {
+void explain_committed_offset_regression(Story& explanation, const Finding& finding) {
   if (finding.other_offset < 0)
-    story.title() = fmt::format("offset {} of {} was returned as committed, but no client committed it",
-                                number_text(finding.offset), story.where());
+    explanation.title() = fmt::format("offset {} of {} was returned as committed, but no client committed it",
+                                      number_text(finding.offset), explanation.where());
   else
-    story.title() = fmt::format("the committed offset of {} was returned as {} after it had been {}", story.where(),
-                                number_text(finding.offset), number_text(finding.other_offset));
-  story.course();
+    explanation.title() =
+        fmt::format("the committed offset of {} was returned as {} after it had been {}", explanation.where(),
+                    number_text(finding.offset), number_text(finding.other_offset));
+  explanation.course();
 }
 
 }  // namespace

@@ -23,9 +23,9 @@ constexpr PropertyKind kUnluckyOffset{
           return any(ops, [](const Operation& op) { return is_send(op, Type::ok) && op.offset == 13; });
         },
     .explain =
-        [](Story& story, const Finding& finding) {
-          story.title() = "bad luck in " + story.where();
-          story.send_line(finding.value);
+        [](Story& explanation, const Finding& finding) {
+          explanation.title() = "bad luck in " + explanation.where();
+          explanation.send_line(finding.value);
         }};
 
 void check_luck(Scope& scope) {

@@ -28,16 +28,16 @@ void check_removals(Scope& scope, std::uint16_t object) {
   }
 }
 
-void explain_unsafe_move(Story& story, const Finding& finding) {
+void explain_unsafe_move(Story& explanation, const Finding& finding) {
   const auto placed = [](const Placement& placement) {
     return fmt::format("replicas {}; ISR {}", fmt::join(placement.replicas, ", "), fmt::join(placement.isr, ", "));
   };
-  story.title() = fmt::format("a reassignment left too few in-sync replicas of {}", story.where());
-  for (const Removal& removal : story.evidence().removals(story.index().partitions[finding.object].name)) {
+  explanation.title() = fmt::format("a reassignment left too few in-sync replicas of {}", explanation.where());
+  for (const Removal& removal : explanation.evidence().removals(explanation.index().partitions[finding.object].name)) {
     if (removal.t_ns != finding.from_ns) continue;
-    story.line("before the change: " + placed(removal.before));
-    story.line(fmt::format("at {} the controller committed partition epoch {}: {}", story.at(removal.t_ns),
-                           removal.partition_epoch, placed(removal.after)));
+    explanation.line("before the change: " + placed(removal.before));
+    explanation.line(fmt::format("at {} the controller committed partition epoch {}: {}", explanation.at(removal.t_ns),
+                                 removal.partition_epoch, placed(removal.after)));
   }
 }
 

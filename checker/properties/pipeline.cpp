@@ -30,30 +30,33 @@ bool input_skipped_once(const Ops& ops) {
   });
 }
 
-void explain_input_skipped(Story& story, const Finding& finding) {
-  story.title() = fmt::format("the input at offset {} of {} has no output, but the group committed offset {}",
-                              number_text(finding.offset), story.where(), number_text(finding.other_offset));
-  story.course();
+void explain_input_skipped(Story& explanation, const Finding& finding) {
+  explanation.title() =
+      fmt::format("the input at offset {} of {} has no output, but the group committed offset {}",
+                  number_text(finding.offset), explanation.where(), number_text(finding.other_offset));
+  explanation.course();
 }
 
 bool twice(const Ops& ops) {
-  const auto kept = [&](std::uint64_t value) {
+  const auto persisted = [&](std::uint64_t value) {
     return any(ops, [&](const Operation& op) { return op.function == Function::accept && op.value == value; });
   };
   const bool other = any_pair(ops, [&](const Operation& a, const Operation& b) {
     return a.function == Function::made_of && b.function == Function::made_of && a.where == b.where &&
            a.offset == b.offset && a.value != b.value &&
-           ((committed_in_log(ops, a.value) && committed_in_log(ops, b.value)) || (kept(a.value) && kept(b.value)));
+           ((committed_in_log(ops, a.value) && committed_in_log(ops, b.value)) ||
+            (persisted(a.value) && persisted(b.value)));
   });
   return other || any_pair(ops, [](const Operation& a, const Operation& b) {
            return a.function == Function::accept && b.function == Function::accept && a.value == b.value;
          });
 }
 
-void explain_input_processed_twice(Story& story, const Finding& finding) {
-  story.title() = fmt::format("the input at offset {} of {} was processed twice, producing values {} and {}",
-                              number_text(finding.offset), story.where(), finding.other_value, finding.value);
-  story.course();
+void explain_input_processed_twice(Story& explanation, const Finding& finding) {
+  explanation.title() =
+      fmt::format("the input at offset {} of {} was processed twice, producing values {} and {}",
+                  number_text(finding.offset), explanation.where(), finding.other_value, finding.value);
+  explanation.course();
 }
 
 bool uncommitted_output(const Ops& ops) {
@@ -63,11 +66,11 @@ bool uncommitted_output(const Ops& ops) {
   });
 }
 
-void explain_output_without_commit(Story& story, const Finding& finding) {
-  story.title() =
+void explain_output_without_commit(Story& explanation, const Finding& finding) {
+  explanation.title() =
       fmt::format("the input at offset {} of {} has output {}, but the group's committed offset is only {}",
-                  number_text(finding.offset), story.where(), finding.value, number_text(finding.other_offset));
-  story.course();
+                  number_text(finding.offset), explanation.where(), finding.value, number_text(finding.other_offset));
+  explanation.course();
 }
 
 bool commit_alone(const Ops& ops) {
@@ -78,10 +81,11 @@ bool commit_alone(const Ops& ops) {
          });
 }
 
-void explain_commit_without_output(Story& story, const Finding& finding) {
-  story.title() = fmt::format("the input at offset {} of {} was committed in a transaction whose output is missing",
-                              number_text(finding.offset), story.where());
-  story.course();
+void explain_commit_without_output(Story& explanation, const Finding& finding) {
+  explanation.title() =
+      fmt::format("the input at offset {} of {} was committed in a transaction whose output is missing",
+                  number_text(finding.offset), explanation.where());
+  explanation.course();
 }
 
 }  // namespace

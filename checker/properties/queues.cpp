@@ -95,23 +95,25 @@ std::string sentence(const Operation& op) {
                      op.type == Type::fail ? "failed" : "has an unknown outcome", op.error);
 }
 
-void explain(Story& story, const Finding& finding) {
-  story.title() = fmt::format("{}: {} of {}", finding.prop->broken, offset_text(finding.offset), story.where());
-  story.send_line(finding.value);
-  for (const Operation& op : story.operations())
-    if (std::string line = sentence(op); !line.empty()) story.step(op.time_ns, std::move(line));
+void explain(Story& explanation, const Finding& finding) {
+  explanation.title() =
+      fmt::format("{}: {} of {}", finding.prop->broken, offset_text(finding.offset), explanation.where());
+  explanation.send_line(finding.value);
+  for (const Operation& op : explanation.operations())
+    if (std::string line = sentence(op); !line.empty()) explanation.step(op.time_ns, std::move(line));
   if (finding.because == Cause::deposed_leader)
-    story.line("a deposed leader may have delivered the record, which Kafka allows");
+    explanation.line("a deposed leader may have delivered the record, which Kafka allows");
   if (finding.because == Cause::lowered_limit)
-    story.line(
+    explanation.line(
         "allowed: a record that is waiting when the limit is lowered to its delivery count is delivered once more");
   if (finding.because == Cause::unseen_deliveries)
-    story.line("allowed: fetches whose responses reached no consumer may have used up the record's delivery attempts");
+    explanation.line(
+        "allowed: fetches whose responses reached no consumer may have used up the record's delivery attempts");
 }
 
-void explain_redelivery(Story& story, const Finding& finding) {
-  explain(story, finding);
-  story.line(
+void explain_redelivery(Story& explanation, const Finding& finding) {
+  explain(explanation, finding);
+  explanation.line(
       "no acknowledgement of the record had been confirmed: its lock expired, its session ended, the leader changed or "
       "a response was lost");
 }

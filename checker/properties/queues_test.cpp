@@ -34,7 +34,7 @@ struct Queue : testing::Script {
     if (offset >= 0) recorder().read(now(), who, 0, offset, static_cast<std::uint64_t>(offset));
     return *this;
   }
-  Queue& say(std::uint16_t who, Offset offset, history::Outcome outcome, const std::string& error = "") {
+  Queue& ack(std::uint16_t who, Offset offset, history::Outcome outcome, const std::string& error = "") {
     const Type end = error.empty() ? Type::ok : error == "INVALID_RECORD_STATE" ? Type::fail : Type::info;
     recorder().append(history::acknowledgement(now(), Type::invoke, who, 0, offset, outcome));
     recorder().append(history::acknowledgement(now(), end, who, 0, offset, outcome,
@@ -111,7 +111,7 @@ Queue adapter_queue() {
 
 TEST_CASE("share groups: redelivery and reordering are shown as allowed") {
   const Verdict verdict =
-      Queue().get(7, 0, 1).wait(11).get(8, 1, 1).say(8, 1, reject).get(8, 0, 2).say(8, 0, accept).verdict();
+      Queue().get(7, 0, 1).wait(11).get(8, 1, 1).ack(8, 1, reject).get(8, 0, 2).ack(8, 0, accept).verdict();
   CHECK(verdict.outcome == Outcome::pass);
   CHECK(verdict.find("redelivery")->status == Standing::allowed);
   CHECK(verdict.find("delivery-order")->status == Standing::allowed);
@@ -120,7 +120,7 @@ TEST_CASE("share groups: redelivery and reordering are shown as allowed") {
 
 TEST_CASE("double-lock: only where both sessions and one leader are known to have lasted") {
   const auto both = [](Queue&& queue, std::int32_t count, const std::string& error) {
-    return queue.get(8, 0, count).say(8, 0, release).say(7, 0, release, error).of("double-lock");
+    return queue.get(8, 0, count).ack(8, 0, release).ack(7, 0, release, error).of("double-lock");
   };
   CHECK(both(std::move(Queue().get(7, 0, 1)), 2, "INVALID_RECORD_STATE") == Standing::violated);
   CHECK(both(std::move(Queue().get(7, 0, 1).wait(11)), 1, "INVALID_RECORD_STATE") == Standing::violated);
@@ -130,31 +130,31 @@ TEST_CASE("double-lock: only where both sessions and one leader are known to hav
 }
 
 TEST_CASE("delivered-after-ack: by the same leader or a later one, but not by one that was deposed") {
-  const Verdict verdict = Queue().get(7, 0, 1).say(7, 0, accept).get(8, 0, 2).verdict();
+  const Verdict verdict = Queue().get(7, 0, 1).ack(7, 0, accept).get(8, 0, 2).verdict();
   REQUIRE(verdict.find("delivered-after-ack")->status == Standing::violated);
   CHECK(verdict.violations[0].title == "a record was delivered after it was accepted or rejected: offset 0 of t-0");
   CHECK(verdict.violations[0].operations.size() == 3);
-  CHECK(Queue().get(7, 0, 1).say(7, 0, reject).elect(2).get(8, 0, 1, 2).of("delivered-after-ack") ==
+  CHECK(Queue().get(7, 0, 1).ack(7, 0, reject).elect(2).get(8, 0, 1, 2).of("delivered-after-ack") ==
         Standing::violated);
-  CHECK(Queue().elect(2).get(7, 0, 1, 2).say(7, 0, accept).get(8, 0, 1, 1).of("delivered-after-ack") ==
+  CHECK(Queue().elect(2).get(7, 0, 1, 2).ack(7, 0, accept).get(8, 0, 1, 1).of("delivered-after-ack") ==
         Standing::allowed);
-  CHECK(Queue().get(7, 0, 1).say(7, 0, accept, "_TRANSPORT").get(8, 0, 2).say(8, 0, accept).of("delivered-after-ack") ==
+  CHECK(Queue().get(7, 0, 1).ack(7, 0, accept, "_TRANSPORT").get(8, 0, 2).ack(8, 0, accept).of("delivered-after-ack") ==
         Standing::held);
 }
 
 TEST_CASE("delivered-after-ack: a prefetching client that does not report the broker") {
-  CHECK(Queue().get(7, 0, 2, kNoNode).say(7, 0, accept).get(8, 0, 1, kNoNode, 5s).of("delivered-after-ack") ==
+  CHECK(Queue().get(7, 0, 2, kNoNode).ack(7, 0, accept).get(8, 0, 1, kNoNode, 5s).of("delivered-after-ack") ==
         Standing::held);
-  CHECK(Queue().get(7, 0, 1, kNoNode).say(7, 0, accept).wait(6).get(8, 0, 2, kNoNode, 5s).of("delivered-after-ack") ==
+  CHECK(Queue().get(7, 0, 1, kNoNode).ack(7, 0, accept).wait(6).get(8, 0, 2, kNoNode, 5s).of("delivered-after-ack") ==
         Standing::violated);
-  CHECK(Queue().get(7, 0, 1, kNoNode).say(7, 0, accept).elect(2).get(8, 0, 1, kNoNode).of("delivered-after-ack") ==
+  CHECK(Queue().get(7, 0, 1, kNoNode).ack(7, 0, accept).elect(2).get(8, 0, 1, kNoNode).of("delivered-after-ack") ==
         Standing::violated);  // the only deposed leader is the one that confirmed the acknowledgement
 }
 
 TEST_CASE("delivery-limit and delivery-count-regression") {
   CHECK(Queue().get(7, 0, 3).of("delivery-limit") == Standing::held);
   CHECK(Queue().get(7, 0, 4).of("delivery-limit") == Standing::violated);
-  CHECK(Queue().get(7, 0, 2).say(7, 0, release).elect(2).get(8, 0, 2, 2).of("delivery-count-regression") ==
+  CHECK(Queue().get(7, 0, 2).ack(7, 0, release).elect(2).get(8, 0, 2, 2).of("delivery-count-regression") ==
         Standing::violated);
   CHECK(Queue().get(7, 0, 2).elect(2).get(8, 0, 2, 2).of("delivery-count-regression") == Standing::unknown);
 }
@@ -162,7 +162,7 @@ TEST_CASE("delivery-limit and delivery-count-regression") {
 TEST_CASE("delivery-limit: one delivery over a limit that was lowered, but no second") {
   std::optional<Queue> queue;
   const auto over = [&](std::int64_t seconds) -> Queue& {
-    return queue.emplace().get(7, 0, 1).say(7, 0, release).lower().wait(seconds).get(7, 0, 2).say(7, 0, release);
+    return queue.emplace().get(7, 0, 1).ack(7, 0, release).lower().wait(seconds).get(7, 0, 2).ack(7, 0, release);
   };
   CHECK(over(4).of("delivery-limit") == Standing::allowed);
   CHECK(over(0).get(7, 0, 3).of("delivery-limit") == Standing::allowed);  // its leader may not know the new limit yet
@@ -173,21 +173,21 @@ TEST_CASE("delivery-limit: one delivery over a limit that was lowered, but no se
           return line.contains("lowered the delivery limit to 1");
         }) == 1);
   CHECK(Queue().lower(Type::info).wait(4).get(7, 0, 1).get(7, 0, 2).of("delivery-limit") == Standing::held);
-  CHECK(Queue().get(7, 1, 1).say(7, 1, accept).get(7, 0, 1).lower(Type::info).of("forgotten-record") == Standing::held);
+  CHECK(Queue().get(7, 1, 1).ack(7, 1, accept).get(7, 0, 1).lower(Type::info).of("forgotten-record") == Standing::held);
 }
 
 TEST_CASE("forgotten-record: unless its deliveries were, or may have been, used up") {
-  CHECK(Queue().get(7, 1, 1).say(7, 1, accept).of("forgotten-record") == Standing::violated);
-  CHECK(Queue().get(7, 1, 1).say(7, 1, accept).get(7, 0, 3).of("forgotten-record") == Standing::held);
-  CHECK(Queue().get(7, 1, 1).say(7, 1, accept).get(7, 0, 1).lose().of("forgotten-record") == Standing::violated);
-  CHECK(Queue().get(7, 1, 1).say(7, 1, accept).get(7, 0, 1).lose().lose().of("forgotten-record") == Standing::allowed);
-  CHECK(Queue("false").get(7, 1, 1).say(7, 1, accept).get(8, 0, 2).of("forgotten-record") == Standing::allowed);
+  CHECK(Queue().get(7, 1, 1).ack(7, 1, accept).of("forgotten-record") == Standing::violated);
+  CHECK(Queue().get(7, 1, 1).ack(7, 1, accept).get(7, 0, 3).of("forgotten-record") == Standing::held);
+  CHECK(Queue().get(7, 1, 1).ack(7, 1, accept).get(7, 0, 1).lose().of("forgotten-record") == Standing::violated);
+  CHECK(Queue().get(7, 1, 1).ack(7, 1, accept).get(7, 0, 1).lose().lose().of("forgotten-record") == Standing::allowed);
+  CHECK(Queue("false").get(7, 1, 1).ack(7, 1, accept).get(8, 0, 2).of("forgotten-record") == Standing::allowed);
 }
 
 TEST_CASE("forgotten-record: past the start offset only if the leader has had nothing to deliver for a long time") {
-  CHECK(Queue().get(7, 0, 1).say(7, 0, accept).wait(5).get(7, kNoOffset, -1).of("forgotten-record", 1) ==
+  CHECK(Queue().get(7, 0, 1).ack(7, 0, accept).wait(5).get(7, kNoOffset, -1).of("forgotten-record", 1) ==
         Standing::unknown);
-  CHECK(Queue().get(7, 0, 1).say(7, 0, accept).wait(30).get(7, kNoOffset, -1).of("forgotten-record", 1) ==
+  CHECK(Queue().get(7, 0, 1).ack(7, 0, accept).wait(30).get(7, kNoOffset, -1).of("forgotten-record", 1) ==
         Standing::violated);
 }
 
@@ -197,19 +197,19 @@ TEST_CASE("lock-not-returned: a later record is delivered first, or nothing is d
   CHECK(Queue()
             .get(7, 0, 1)
             .wait(9)
-            .say(7, 0, renew)
+            .ack(7, 0, renew)
             .wait(5)
             .get(8, 1, 1)
             .get(8, 0, 2)
             .wait(20)
             .of("lock-not-returned") == Standing::held);
-  CHECK(Queue().get(7, 0, 3).get(8, 1, 1).say(8, 1, accept).wait(30).get(8, kNoOffset, -1).of("lock-not-returned", 0) ==
+  CHECK(Queue().get(7, 0, 3).get(8, 1, 1).ack(8, 1, accept).wait(30).get(8, kNoOffset, -1).of("lock-not-returned", 0) ==
         Standing::violated);
 }
 
 TEST_CASE("double-lock: a prefetching client cannot have acquired a record before it was sent") {
   const auto both = [](Queue& queue, std::int32_t count) {
-    queue.prefetched(8, 0, count).say(8, 0, accept).say(7, 0, accept, "INVALID_RECORD_STATE");
+    queue.prefetched(8, 0, count).ack(8, 0, accept).ack(7, 0, accept, "INVALID_RECORD_STATE");
     return queue.of("double-lock");
   };
   CHECK(both(adapter_queue().produce().prefetched(7, 0, 1), 2) == Standing::violated);
@@ -225,8 +225,8 @@ TEST_CASE("double-lock: a prefetching client cannot have acquired a record befor
 TEST_CASE("double-lock: the lock that follows a release lasts from that release on") {
   const auto third = [](const std::string& error) {
     Queue queue = adapter_queue();
-    queue.produce().prefetched(6, 0, 1).wait(2).say(6, 0, release, error).prefetched(7, 0, 2).wait(1);
-    queue.prefetched(8, 0, 3).say(8, 0, accept).say(7, 0, accept, "INVALID_RECORD_STATE");
+    queue.produce().prefetched(6, 0, 1).wait(2).ack(6, 0, release, error).prefetched(7, 0, 2).wait(1);
+    queue.prefetched(8, 0, 3).ack(8, 0, accept).ack(7, 0, accept, "INVALID_RECORD_STATE");
     return queue.of("double-lock");
   };
   CHECK(third("") == Standing::violated);
@@ -235,7 +235,7 @@ TEST_CASE("double-lock: the lock that follows a release lasts from that release 
 
 TEST_CASE("delivered-after-ack and delivery-count-regression: counts order what prefetching leaves open") {
   const auto after = [](Queue& queue, history::Outcome outcome, std::int32_t count) {
-    return queue.say(7, 0, outcome)
+    return queue.ack(7, 0, outcome)
         .wait(1)
         .prefetched(8, 0, count)
         .of(outcome == release ? "delivery-count-regression" : "delivered-after-ack");
@@ -250,7 +250,7 @@ TEST_CASE("delivered-after-ack and delivery-count-regression: counts order what 
 
 TEST_CASE("delivered-after-ack: a leader that was deposed before the record was written cannot have delivered it") {
   const auto again = [](Queue& queue) {
-    return queue.prefetched(7, 0, 1).say(7, 0, accept).wait(6).prefetched(8, 0, 1).of("delivered-after-ack");
+    return queue.prefetched(7, 0, 1).ack(7, 0, accept).wait(6).prefetched(8, 0, 1).of("delivered-after-ack");
   };
   CHECK(again(adapter_queue().elect(2).produce(1)) == Standing::violated);
   CHECK(again(adapter_queue().produce(0).elect(2)) == Standing::unknown);
@@ -258,11 +258,11 @@ TEST_CASE("delivered-after-ack: a leader that was deposed before the record was 
 
 TEST_CASE("forgotten-record: members that ended explain only what they can have prefetched") {
   const auto skip_first = [](Queue& queue) -> Queue& {
-    return queue.produce().produce().prefetched(7, 1, 1).say(7, 1, accept);
+    return queue.produce().produce().prefetched(7, 1, 1).ack(7, 1, accept);
   };
   CHECK(skip_first(adapter_queue().members_end(100, 5).wait(60)).of("forgotten-record") == Standing::violated);
   Queue later = adapter_queue();
-  skip_first(later).wait(20).produce().prefetched(7, 2, 1).say(7, 2, accept).wait(20).members_end(100, 5);
+  skip_first(later).wait(20).produce().prefetched(7, 2, 1).ack(7, 2, accept).wait(20).members_end(100, 5);
   CHECK(later.of("forgotten-record") == Standing::violated);
 
   const Verdict open = skip_first(adapter_queue().members_end(100, 5)).verdict();
@@ -272,8 +272,8 @@ TEST_CASE("forgotten-record: members that ended explain only what they can have 
 
 TEST_CASE("forgotten-record: a fault explains only what a client can have lost to it") {
   const auto skip_second = [](Queue& queue, const char* fault, std::int32_t count) {
-    queue.produce().produce().prefetched(7, 0, 1).say(7, 0, accept).prefetched(7, 1, count).say(7, 1, release);
-    queue.fault(fault, 3).wait(1).elect(2).produce(1).prefetched(7, 2, 1).say(7, 2, accept);
+    queue.produce().produce().prefetched(7, 0, 1).ack(7, 0, accept).prefetched(7, 1, count).ack(7, 1, release);
+    queue.fault(fault, 3).wait(1).elect(2).produce(1).prefetched(7, 2, 1).ack(7, 2, accept);
     queue.wait(20).fault("net.partition", 5).wait(10).members_end(7, 1);
     return queue.of("forgotten-record");
   };
@@ -284,32 +284,32 @@ TEST_CASE("forgotten-record: a fault explains only what a client can have lost t
 
 TEST_CASE("forgotten-record: one unreported timeout without a fault is no reason to accuse the broker") {
   Queue queue = adapter_queue();
-  queue.produce().prefetched(7, 0, 4).say(7, 0, release).wait(20).produce().prefetched(7, 1, 1).say(7, 1, accept);
+  queue.produce().prefetched(7, 0, 4).ack(7, 0, release).wait(20).produce().prefetched(7, 1, 1).ack(7, 1, accept);
   CHECK(queue.wait(20).members_end(7, 1).of("forgotten-record") == Standing::unknown);
 }
 
 TEST_CASE("forgotten-record: responses that were lost after a record was gone do not explain it") {
   CHECK(Queue()
             .get(7, 1, 1)
-            .say(7, 1, accept)
+            .ack(7, 1, accept)
             .wait(20)
             .get(9, kNoOffset, -1)
             .lose()
             .lose()
             .lose()
             .of("forgotten-record") == Standing::violated);
-  CHECK(Queue().lose().lose().lose().get(7, 1, 1).say(7, 1, accept).of("forgotten-record") == Standing::allowed);
+  CHECK(Queue().lose().lose().lose().get(7, 1, 1).ack(7, 1, accept).of("forgotten-record") == Standing::allowed);
 }
 
 TEST_CASE("lock-not-returned: a prefetching client sees later records overtake a lock that never ends") {
   Queue queue = adapter_queue();
-  queue.produce().prefetched(7, 0, 1).wait(20).produce().prefetched(8, 1, 1).say(8, 1, accept);
-  queue.wait(20).produce().prefetched(8, 2, 1).say(8, 2, accept).wait(20).members_end(8, 1);
+  queue.produce().prefetched(7, 0, 1).wait(20).produce().prefetched(8, 1, 1).ack(8, 1, accept);
+  queue.wait(20).produce().prefetched(8, 2, 1).ack(8, 2, accept).wait(20).members_end(8, 1);
   CHECK(queue.of("lock-not-returned", 0) == Standing::violated);
 }
 
 TEST_CASE("share groups: a property that no delivery tested is not checked, and the reason is given") {
-  const Verdict verdict = Queue().get(7, 0, 1).get(7, 1, 1).say(7, 0, accept).say(7, 1, accept).verdict();
+  const Verdict verdict = Queue().get(7, 0, 1).get(7, 1, 1).ack(7, 0, accept).ack(7, 1, accept).verdict();
   CHECK(verdict.outcome == Outcome::pass);
   for (const auto& [name, reason] : {std::pair("double-lock", "more members than partitions"),
                                      {"delivery-limit", "at its delivery limit"},
@@ -319,7 +319,7 @@ TEST_CASE("share groups: a property that no delivery tested is not checked, and 
     CHECK(verdict.find(name)->why.contains(reason));
   }
   const Verdict unconfirmed =
-      Queue().get(7, 0, 1).get(7, 1, 1).say(7, 0, accept, "_TRANSPORT").say(7, 1, accept, "_TRANSPORT").verdict();
+      Queue().get(7, 0, 1).get(7, 1, 1).ack(7, 0, accept, "_TRANSPORT").ack(7, 1, accept, "_TRANSPORT").verdict();
   CHECK(unconfirmed.outcome == Outcome::unknown);
   CHECK(unconfirmed.find("forgotten-record")->status == Standing::unknown);
   CHECK(unconfirmed.find("delivered-after-ack")->status == Standing::unknown);
@@ -327,7 +327,7 @@ TEST_CASE("share groups: a property that no delivery tested is not checked, and 
 
 TEST_CASE("share groups: a history round-trips through JSON lines, and must include its group's settings") {
   const history::History written =
-      Queue().get(7, 0, 2, 3, 5s).say(7, 0, renew).say(7, 0, reject, "_TRANSPORT").lose().lower().history();
+      Queue().get(7, 0, 2, 3, 5s).ack(7, 0, renew).ack(7, 0, reject, "_TRANSPORT").lose().lower().history();
   std::stringstream lines;
   REQUIRE(history::export_jsonl(written, lines).has_value());
   const std::string text = lines.str();

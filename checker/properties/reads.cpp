@@ -18,10 +18,10 @@ bool shows_read_before_write(const Ops& ops) {
   });
 }
 
-void explain_read_before_write(Story& story, const Finding& finding) {
-  story.title() = fmt::format("value {} of {} was read before it was sent", finding.value, story.where());
-  story.seen_lines(finding.value, 1);
-  story.send_line(finding.value);
+void explain_read_before_write(Story& explanation, const Finding& finding) {
+  explanation.title() = fmt::format("value {} of {} was read before it was sent", finding.value, explanation.where());
+  explanation.seen_lines(finding.value, 1);
+  explanation.send_line(finding.value);
 }
 
 void check_one_ends(Scope& scope, std::uint16_t object) {
@@ -34,11 +34,11 @@ bool end_regressed(const Ops& ops, bool stale_too) {
         response.function != Function::list_end || response.type != Type::ok || !same_client(invoke, response) ||
         invoke.where != response.where || response.time_ns < invoke.time_ns)
       return false;
-    const auto proven = [&](LeaderEpoch epoch) { return epoch >= 0 && epoch <= response.leader_epoch; };
+    const auto verified = [&](LeaderEpoch epoch) { return epoch >= 0 && epoch <= response.leader_epoch; };
     return any(ops, [&](const Operation& fact) {
       if (fact.where != response.where || fact.type != Type::ok || fact.time_ns >= invoke.time_ns) return false;
       if (fact.function == Function::list_end)
-        return fact.offset > response.offset && (stale_too || proven(fact.leader_epoch));
+        return fact.offset > response.offset && (stale_too || verified(fact.leader_epoch));
       if (fact.function != Function::send || fact.offset < response.offset) return false;
       return stale_too || any(ops, [&](const Operation& audit) {
                // Strictly higher: a later leader than the appending one may have acknowledged the record.
@@ -49,17 +49,18 @@ bool end_regressed(const Ops& ops, bool stale_too) {
   });
 }
 
-void explain_end_offset_regression(Story& story, const Finding& finding) {
-  story.title() = fmt::format("the end offset of {} regressed from {} to {}", story.where(),
-                              grouped(static_cast<std::uint64_t>(finding.other_offset)),
-                              grouped(static_cast<std::uint64_t>(finding.offset)));
+void explain_end_offset_regression(Story& explanation, const Finding& finding) {
+  explanation.title() = fmt::format("the end offset of {} regressed from {} to {}", explanation.where(),
+                                    grouped(static_cast<std::uint64_t>(finding.other_offset)),
+                                    grouped(static_cast<std::uint64_t>(finding.offset)));
   if (finding.value != history::kNoValue) {
-    story.send_line(finding.value);
-    story.seen_lines(finding.value, 1);
+    explanation.send_line(finding.value);
+    explanation.seen_lines(finding.value, 1);
   }
-  story.ref_lines();
+  explanation.ref_lines();
   if (finding.because == Cause::stale_answer)
-    story.line("the response came from an older or unknown leader epoch, so it is a stale read, which Kafka allows");
+    explanation.line(
+        "the response came from an older or unknown leader epoch, so it is a stale read, which Kafka allows");
 }
 
 void check_all_polls(Scope& scope) {
@@ -117,11 +118,12 @@ bool skipped(const Ops& ops) {
          });
 }
 
-void explain_poll_skip(Story& story, const Finding& finding) {
-  story.title() = fmt::format("a consumer of {} skipped the record at {}", story.where(), offset_text(finding.offset));
-  story.ref_lines();
-  if (!finding.proof.empty()) story.course();
-  story.seen_lines(finding.value, 1);
+void explain_poll_skip(Story& explanation, const Finding& finding) {
+  explanation.title() =
+      fmt::format("a consumer of {} skipped the record at {}", explanation.where(), offset_text(finding.offset));
+  explanation.ref_lines();
+  if (!finding.proof.empty()) explanation.course();
+  explanation.seen_lines(finding.value, 1);
 }
 
 bool went_back(const Ops& ops) {
@@ -134,11 +136,11 @@ bool went_back(const Ops& ops) {
          });
 }
 
-void explain_nonmonotonic_poll(Story& story, const Finding& finding) {
-  story.title() = fmt::format("a consumer of {} moved backward from {} to {}", story.where(),
-                              offset_text(finding.other_offset), offset_text(finding.offset));
-  if (!finding.proof.empty()) story.course();
-  story.ref_lines();
+void explain_nonmonotonic_poll(Story& explanation, const Finding& finding) {
+  explanation.title() = fmt::format("a consumer of {} moved backward from {} to {}", explanation.where(),
+                                    offset_text(finding.other_offset), offset_text(finding.offset));
+  if (!finding.proof.empty()) explanation.course();
+  explanation.ref_lines();
 }
 
 }  // namespace

@@ -18,10 +18,10 @@ bool aborted_read(const Ops& ops) {
   });
 }
 
-void explain_aborted_transaction_read(Story& story, const Finding& finding) {
-  story.title() = fmt::format("value {} of an aborted transaction was read at offset {} of {}", finding.value,
-                              number_text(finding.offset), story.where());
-  story.course();
+void explain_aborted_transaction_read(Story& explanation, const Finding& finding) {
+  explanation.title() = fmt::format("value {} of an aborted transaction was read at offset {} of {}", finding.value,
+                                    number_text(finding.offset), explanation.where());
+  explanation.course();
 }
 
 bool intermediate_read(const Ops& ops) {
@@ -37,10 +37,11 @@ bool intermediate_read(const Ops& ops) {
   });
 }
 
-void explain_intermediate_read(Story& story, const Finding& finding) {
-  story.title() = fmt::format("value {} at offset {} of {} was read before {} was committed", finding.value,
-                              number_text(finding.offset), story.where(), story.txn_name(finding.value));
-  story.course();
+void explain_intermediate_read(Story& explanation, const Finding& finding) {
+  explanation.title() =
+      fmt::format("value {} at offset {} of {} was read before {} was committed", finding.value,
+                  number_text(finding.offset), explanation.where(), explanation.txn_name(finding.value));
+  explanation.course();
 }
 
 bool txn_send(const Operation& op) { return is(op, Function::send, Type::invoke) && op.txn != history::kNoTxn; }
@@ -66,10 +67,10 @@ bool lost_commit(const Ops& ops) {
   });
 }
 
-void explain_lost_commit(Story& story, const Finding& finding) {
-  story.title() = fmt::format("{} was acknowledged as committed, but its value {} is not committed in the log",
-                              story.txn_name(finding.value), finding.value);
-  story.course();
+void explain_lost_commit(Story& explanation, const Finding& finding) {
+  explanation.title() = fmt::format("{} was acknowledged as committed, but its value {} is not committed in the log",
+                                    explanation.txn_name(finding.value), finding.value);
+  explanation.course();
 }
 
 bool committed(const Ops& ops, const Operation& send) {
@@ -85,10 +86,10 @@ bool torn(const Ops& ops) {
   });
 }
 
-void explain_torn_transaction(Story& story, const Finding& finding) {
-  story.title() = fmt::format("{} is torn: value {} is committed, but value {} is not", story.txn_name(finding.value),
-                              finding.other_value, finding.value);
-  story.course();
+void explain_torn_transaction(Story& explanation, const Finding& finding) {
+  explanation.title() = fmt::format("{} is torn: value {} is committed, but value {} is not",
+                                    explanation.txn_name(finding.value), finding.other_value, finding.value);
+  explanation.course();
 }
 
 bool fused(const Ops& ops) {
@@ -118,18 +119,19 @@ bool commit_never_requested(const Finding& finding, const Journal& journal) {
   return txn != kNone && journal.txns[txn].ended != Ended::aborted;
 }
 
-void explain_fused_transactions(Story& story, const Finding& finding) {
+void explain_fused_transactions(Story& explanation, const Finding& finding) {
   if (finding.other_value == history::kNoValue)
-    story.title() = fmt::format(
+    explanation.title() = fmt::format(
         "value {} of {} is committed, although its client aborted the transaction or never requested a commit",
-        finding.value, story.txn_name(finding.value));
+        finding.value, explanation.txn_name(finding.value));
   else
-    story.title() = fmt::format("{} and {} were merged into one transaction in {}", story.txn_name(finding.other_value),
-                                story.txn_name(finding.value), story.where());
-  story.course();
+    explanation.title() =
+        fmt::format("{} and {} were merged into one transaction in {}", explanation.txn_name(finding.other_value),
+                    explanation.txn_name(finding.value), explanation.where());
+  explanation.course();
   if (finding.other_value != history::kNoValue)
-    story.line(fmt::format("the log has no transaction marker between value {} and value {}", finding.other_value,
-                           finding.value));
+    explanation.line(fmt::format("the log has no transaction marker between value {} and value {}", finding.other_value,
+                                 finding.value));
 }
 
 bool hanging(const Ops& ops) {
@@ -142,11 +144,11 @@ bool hanging(const Ops& ops) {
          });
 }
 
-void explain_hanging_transaction(Story& story, const Finding& finding) {
-  story.title() = fmt::format("a transaction in {} never ended: it is still open at offset {}", story.where(),
-                              number_text(finding.offset));
-  story.course();
-  story.line(
+void explain_hanging_transaction(Story& explanation, const Finding& finding) {
+  explanation.title() = fmt::format("a transaction in {} never ended: it is still open at offset {}",
+                                    explanation.where(), number_text(finding.offset));
+  explanation.course();
+  explanation.line(
       "after the last fault was healed, the final read waited longer than the transaction timeout plus the "
       "coordinator's cleanup interval");
 }
@@ -161,29 +163,30 @@ bool zombie(const Ops& ops) {
            if (!is(old_init, Function::txn_init, Type::invoke) || !is(new_init, Function::txn_init, Type::invoke) ||
                old_init.transactional_id != new_init.transactional_id || same_client(old_init, new_init))
              return false;
-           const auto answered = [&](const Operation& init, auto test) {
+           const auto completed = [&](const Operation& init, auto test) {
              return any(ops, [&](const Operation& op) {
                return is(op, Function::txn_init, Type::ok) && same_client(op, init) && test(op);
              });
            };
-           if (!answered(old_init, [&](const Operation& op) { return op.time_ns < new_init.time_ns; })) return false;
-           return any_pair(ops, [&](const Operation& asked, const Operation& done) {
-             const bool about_it = asked.function == Function::txn_commit || asked.function == Function::offset_commit;
-             return about_it && asked.type == Type::invoke && done.type == Type::ok &&
-                    done.function == asked.function && same_client(asked, old_init) && same_client(done, asked) &&
-                    done.time_ns >= asked.time_ns &&
-                    answered(new_init, [&](const Operation& op) { return op.time_ns < asked.time_ns; });
+           if (!completed(old_init, [&](const Operation& op) { return op.time_ns < new_init.time_ns; })) return false;
+           return any_pair(ops, [&](const Operation& request, const Operation& done) {
+             const bool about_it =
+                 request.function == Function::txn_commit || request.function == Function::offset_commit;
+             return about_it && request.type == Type::invoke && done.type == Type::ok &&
+                    done.function == request.function && same_client(request, old_init) && same_client(done, request) &&
+                    done.time_ns >= request.time_ns &&
+                    completed(new_init, [&](const Operation& op) { return op.time_ns < request.time_ns; });
            });
          });
 }
 
-void explain_zombie_write(Story& story, const Finding& finding) {
-  story.title() =
+void explain_zombie_write(Story& explanation, const Finding& finding) {
+  explanation.title() =
       finding.offset >= 0
           ? fmt::format("{} has a batch with an older producer epoch at offset {}, after a batch with a newer one",
-                        story.where(), number_text(finding.offset))
-          : fmt::format("a request from a fenced producer was accepted ({})", story.where());
-  story.course();
+                        explanation.where(), number_text(finding.offset))
+          : fmt::format("a request from a fenced producer was accepted ({})", explanation.where());
+  explanation.course();
 }
 
 }  // namespace

@@ -30,22 +30,23 @@ bool lost(const Ops& ops) {
   });
 }
 
-void explain_lost_write(Story& story, const Finding& finding) {
-  story.title() = fmt::format("value {} was acknowledged at {} of {} and then lost", finding.value,
-                              offset_text(finding.offset), story.where());
+void explain_lost_write(Story& explanation, const Finding& finding) {
+  explanation.title() = fmt::format("value {} was acknowledged at {} of {} and then lost", finding.value,
+                                    offset_text(finding.offset), explanation.where());
   if (finding.offset < 0)
-    story.title() = fmt::format("value {} was acknowledged by {} and then lost", finding.value, story.where());
-  story.send_line(finding.value);
-  story.seen_lines(finding.value, 2);
-  story.audit_line();
+    explanation.title() =
+        fmt::format("value {} was acknowledged by {} and then lost", finding.value, explanation.where());
+  explanation.send_line(finding.value);
+  explanation.seen_lines(finding.value, 2);
+  explanation.audit_line();
   if (finding.because == Cause::client_sequence)
-    story.line(
+    explanation.line(
         "the client gave up on the record at that offset and reused its sequence number for this one, so the broker "
         "discarded this one as a duplicate");
-  for (const LogRecord& other : story.records()) {
+  for (const LogRecord& other : explanation.records()) {
     if (other.offset != finding.offset || other.value == finding.value) continue;
-    story.line(fmt::format("{} contains {}{} ({})", offset_text(finding.offset), value_text(other.value),
-                           epoch_text(other.leader_epoch), other.where));
+    explanation.line(fmt::format("{} contains {}{} ({})", offset_text(finding.offset), value_text(other.value),
+                                 epoch_text(other.leader_epoch), other.where));
     break;
   }
 }
@@ -60,11 +61,11 @@ bool vanished(const Ops& ops) {
   });
 }
 
-void explain_vanished_read(Story& story, const Finding& finding) {
-  story.title() = fmt::format("{} was delivered at {} of {} and then lost", value_text(finding.value),
-                              offset_text(finding.offset), story.where());
-  story.seen_lines(finding.value, 3);
-  story.audit_line();
+void explain_vanished_read(Story& explanation, const Finding& finding) {
+  explanation.title() = fmt::format("{} was delivered at {} of {} and then lost", value_text(finding.value),
+                                    offset_text(finding.offset), explanation.where());
+  explanation.seen_lines(finding.value, 3);
+  explanation.audit_line();
 }
 
 bool inconsistent(const Ops& ops) {
@@ -85,19 +86,19 @@ bool inconsistent(const Ops& ops) {
          });
 }
 
-void explain_inconsistent_offsets(Story& story, const Finding& finding) {
+void explain_inconsistent_offsets(Story& explanation, const Finding& finding) {
   if (finding.other_offset < 0) {
-    story.title() = fmt::format("value {} was acknowledged at {} of {} but is at a different offset", finding.value,
-                                offset_text(finding.offset), story.where());
-    story.send_line(finding.value);
-    story.seen_lines(finding.value, 2);
+    explanation.title() = fmt::format("value {} was acknowledged at {} of {} but is at a different offset",
+                                      finding.value, offset_text(finding.offset), explanation.where());
+    explanation.send_line(finding.value);
+    explanation.seen_lines(finding.value, 2);
     return;
   }
-  story.title() = fmt::format("{} of {} contained both {} and {}", offset_text(finding.offset), story.where(),
-                              value_text(finding.value), value_text(finding.other_value));
+  explanation.title() = fmt::format("{} of {} contained both {} and {}", offset_text(finding.offset),
+                                    explanation.where(), value_text(finding.value), value_text(finding.other_value));
   for (const std::uint64_t value : {finding.value, finding.other_value}) {
-    story.send_line(value);
-    story.seen_lines(value, 1);
+    explanation.send_line(value);
+    explanation.seen_lines(value, 1);
   }
 }
 
@@ -111,36 +112,37 @@ bool duplicated(const Ops& ops) {
   });
 }
 
-void explain_duplicate(Story& story, const Finding& finding) {
-  story.send_line(finding.value);
-  story.seen_lines(finding.value, 4);
+void explain_duplicate(Story& explanation, const Finding& finding) {
+  explanation.send_line(finding.value);
+  explanation.seen_lines(finding.value, 4);
   if (finding.other_offset < 0) {
-    story.title() =
-        fmt::format("value {} was rejected as out of order although {} contains it", finding.value, story.where());
+    explanation.title() = fmt::format("value {} was rejected as out of order although {} contains it", finding.value,
+                                      explanation.where());
     if (finding.because == Cause::stale_refusal)
-      story.line(
+      explanation.line(
           "the leader had changed, so a deposed leader may have rejected a batch that its own log lacked, which Kafka "
           "allows");
     if (finding.because == Cause::client_sequence)
-      story.line(
+      explanation.line(
           "the batch in the log has a different first or last record: the client gave up on some of its records and "
           "resent the rest");
     return;
   }
-  story.title() = fmt::format("value {} appears at both {} and {} of {}", finding.value, offset_text(finding.offset),
-                              offset_text(finding.other_offset), story.where());
-  for (const history::AuditBatch& batch : story.index().partitions[finding.object].batches) {
+  explanation.title() =
+      fmt::format("value {} appears at both {} and {} of {}", finding.value, offset_text(finding.offset),
+                  offset_text(finding.other_offset), explanation.where());
+  for (const history::AuditBatch& batch : explanation.index().partitions[finding.object].batches) {
     const bool holds = (batch.base_offset <= finding.offset && finding.offset <= batch.last_offset) ||
                        (batch.base_offset <= finding.other_offset && finding.other_offset <= batch.last_offset);
-    if (holds) story.line(batch_text(batch));
+    if (holds) explanation.line(batch_text(batch));
   }
   if (finding.because == Cause::client_epoch)
-    story.line("the copies have different producer ids or epochs: the client resent the value in a new session");
+    explanation.line("the copies have different producer ids or epochs: the client resent the value in a new session");
   if (finding.because == Cause::client_sequence)
-    story.line(
+    explanation.line(
         "the copies have the same producer epoch but different sequence numbers: the client renumbered the value");
   if (finding.because == Cause::refused_held)
-    story.line(
+    explanation.line(
         "the client started a new producer epoch because the broker rejected a batch as out of order although the log "
         "contains it");
 }
@@ -151,11 +153,11 @@ bool shows_aborted_read(const Ops& ops) {
   });
 }
 
-void explain_aborted_read(Story& story, const Finding& finding) {
-  story.title() = fmt::format("value {} was rejected, but it appears at {} of {}", finding.value,
-                              offset_text(finding.offset), story.where());
-  story.send_line(finding.value);
-  story.seen_lines(finding.value, 2);
+void explain_aborted_read(Story& explanation, const Finding& finding) {
+  explanation.title() = fmt::format("value {} was rejected, but it appears at {} of {}", finding.value,
+                                    offset_text(finding.offset), explanation.where());
+  explanation.send_line(finding.value);
+  explanation.seen_lines(finding.value, 2);
 }
 
 bool foreign(const Operation& op) { return op.value == history::kForeignValue; }
@@ -171,10 +173,10 @@ bool shows_phantom_value(const Ops& ops) {
   });
 }
 
-void explain_phantom_value(Story& story, const Finding& finding) {
-  story.title() = fmt::format("{} appears at {} of {}, but no producer sent it", value_text(finding.value),
-                              offset_text(finding.offset), story.where());
-  story.seen_lines(finding.value, 3);
+void explain_phantom_value(Story& explanation, const Finding& finding) {
+  explanation.title() = fmt::format("{} appears at {} of {}, but no producer sent it", value_text(finding.value),
+                                    offset_text(finding.offset), explanation.where());
+  explanation.seen_lines(finding.value, 3);
 }
 
 bool shows_wrong_partition(const Ops& ops) {
@@ -183,13 +185,14 @@ bool shows_wrong_partition(const Ops& ops) {
   });
 }
 
-void explain_wrong_partition(Story& story, const Finding& finding) {
-  story.title() = fmt::format("value {} appears at {} of {}, but was sent to another partition", finding.value,
-                              offset_text(finding.offset), story.where());
-  if (const Send* send = story.send_of(finding.value))
-    story.line(fmt::format("the value was sent to {}", story.index().partitions[send->object].name.to_string()));
-  story.send_line(finding.value);
-  story.seen_lines(finding.value, 2);
+void explain_wrong_partition(Story& explanation, const Finding& finding) {
+  explanation.title() = fmt::format("value {} appears at {} of {}, but was sent to another partition", finding.value,
+                                    offset_text(finding.offset), explanation.where());
+  if (const Send* send = explanation.send_of(finding.value))
+    explanation.line(
+        fmt::format("the value was sent to {}", explanation.index().partitions[send->object].name.to_string()));
+  explanation.send_line(finding.value);
+  explanation.seen_lines(finding.value, 2);
 }
 
 void check_one_batches(Scope& scope, std::uint16_t object) { check_batches(scope.index, object, scope.findings); }
@@ -200,17 +203,19 @@ bool shows_corrupt_value(const Ops& ops) {
 
 bool by_checksum(const Finding& finding, const Journal& /*journal*/) { return finding.because == Cause::crc; }
 
-void explain_corrupt_value(Story& story, const Finding& finding) {
+void explain_corrupt_value(Story& explanation, const Finding& finding) {
   if (finding.because == Cause::crc) {
-    story.title() = fmt::format("a batch at {} of {} has a wrong checksum", offset_text(finding.offset), story.where());
-    story.batches_at(finding.offset);
+    explanation.title() =
+        fmt::format("a batch at {} of {} has a wrong checksum", offset_text(finding.offset), explanation.where());
+    explanation.batches_at(finding.offset);
     return;
   }
-  story.title() = fmt::format("a corrupt value was returned at {} of {}", offset_text(finding.offset), story.where());
-  for (const Operation& op : story.operations())
+  explanation.title() =
+      fmt::format("a corrupt value was returned at {} of {}", offset_text(finding.offset), explanation.where());
+  for (const Operation& op : explanation.operations())
     if (op.offset == finding.offset && op.value == history::kForeignValue) {
-      story.step(op.time_ns, fmt::format("{} read a corrupt value at {} of {}: {}", op.writer, offset_text(op.offset),
-                                         story.where(), op.error));
+      explanation.step(op.time_ns, fmt::format("{} read a corrupt value at {} of {}: {}", op.writer,
+                                               offset_text(op.offset), explanation.where(), op.error));
       return;
     }
 }
@@ -230,11 +235,12 @@ bool sends_reordered(const Ops& ops) {
   });
 }
 
-void explain_nonmonotonic_send(Story& story, const Finding& finding) {
-  story.title() = fmt::format("one producer sent value {} after value {}, but they are in the opposite order in {}",
-                              finding.value, finding.other_value, story.where());
-  story.send_line(finding.other_value);
-  story.send_line(finding.value);
+void explain_nonmonotonic_send(Story& explanation, const Finding& finding) {
+  explanation.title() =
+      fmt::format("one producer sent value {} after value {}, but they are in the opposite order in {}", finding.value,
+                  finding.other_value, explanation.where());
+  explanation.send_line(finding.other_value);
+  explanation.send_line(finding.value);
 }
 
 void check_one_real_time(Scope& scope, std::uint16_t object) { check_real_time(scope.index, object, scope.findings); }
@@ -248,27 +254,28 @@ bool real_time_broken(const Ops& ops) {
   });
 }
 
-void explain_real_time_order(Story& story, const Finding& finding) {
-  story.title() =
+void explain_real_time_order(Story& explanation, const Finding& finding) {
+  explanation.title() =
       fmt::format("value {} was acknowledged before value {} was sent, but they are in the opposite order in {}",
-                  finding.other_value, finding.value, story.where());
-  story.send_line(finding.other_value);
-  story.send_line(finding.value);
+                  finding.other_value, finding.value, explanation.where());
+  explanation.send_line(finding.other_value);
+  explanation.send_line(finding.value);
 }
 
 bool by_batches(const Finding& /*finding*/, const Journal& /*journal*/) { return true; }
 
-void explain_log_epoch_order(Story& story, const Finding& finding) {
-  story.title() = fmt::format("the leader epoch decreases in {} at {}", story.where(), offset_text(finding.offset));
-  story.batches_at(finding.other_offset);
-  story.batches_at(finding.offset);
+void explain_log_epoch_order(Story& explanation, const Finding& finding) {
+  explanation.title() =
+      fmt::format("the leader epoch decreases in {} at {}", explanation.where(), offset_text(finding.offset));
+  explanation.batches_at(finding.other_offset);
+  explanation.batches_at(finding.offset);
 }
 
-void explain_broken_sequence(Story& story, const Finding& finding) {
-  story.title() = fmt::format("a producer's sequence numbers are not consecutive in {} at {}", story.where(),
-                              offset_text(finding.offset));
-  story.batches_at(finding.other_offset);
-  story.batches_at(finding.offset);
+void explain_broken_sequence(Story& explanation, const Finding& finding) {
+  explanation.title() = fmt::format("a producer's sequence numbers are not consecutive in {} at {}",
+                                    explanation.where(), offset_text(finding.offset));
+  explanation.batches_at(finding.other_offset);
+  explanation.batches_at(finding.offset);
 }
 
 }  // namespace

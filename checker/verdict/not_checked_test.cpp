@@ -52,12 +52,12 @@ TEST_CASE("a run passes without a secondary property, and reports that it was no
 TEST_CASE("loss in a compacted log is not checked: no headline claims it, and requiring it gives unknown") {
   Context context = one_kill();
   context.settings.compaction = true;
-  const auto judged = [&] { return testing::Script().send(0, 0).poll({{0, 0}}).audit({{0, 0}}, 1).judge(context); };
-  CHECK_FALSE(judged().find("lost-write")->checked);
-  CHECK_FALSE(judged().sentence.contains("survived"));
-  CHECK(summary(judged()).contains("lost: not checked"));
+  const auto check_run = [&] { return testing::Script().send(0, 0).poll({{0, 0}}).audit({{0, 0}}, 1).judge(context); };
+  CHECK_FALSE(check_run().find("lost-write")->checked);
+  CHECK_FALSE(check_run().sentence.contains("survived"));
+  CHECK(summary(check_run()).contains("lost: not checked"));
   context.promise_set = "durable";
-  CHECK(judged().outcome == Outcome::unknown);
+  CHECK(check_run().outcome == Outcome::unknown);
 }
 
 TEST_CASE("a workload that recorded none of its own operations does not pass on its plain writes") {

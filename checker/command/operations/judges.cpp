@@ -28,7 +28,7 @@ Result<Judged> transactions(const formats::History& history, const Asked& asked)
   if (!profile) return fail(profile.error());
   const bool of_log = (*profile)->model == cycles::Model::log;
   const bool real_time = of_log || (*profile)->forbids(cycles::Class::g0, cycles::Level::realtime);
-  auto out = judged(cycles::transactions_of(history, (*profile)->model), **profile, asked, history.doubt(real_time));
+  auto out = check_transactions(cycles::transactions_of(history, (*profile)->model), **profile, asked, history.doubt(real_time));
   if (!out || !of_log) return out;
   for (const formats::Operation& operation : history.operations)
     if (!cycles::is_log_function(operation.function))

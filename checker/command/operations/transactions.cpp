@@ -51,52 +51,53 @@ void add_verdict(const checker::Verdict& verdict, cycles::Transactions& txns) {
 
 }  // namespace
 
-Result<const cycles::Profile*> profile_of(const Asked& asked) {
-  const auto model = cycles::parse_model(asked.model);
+Result<const cycles::Profile*> profile_of(const Asked& options) {
+  const auto model = cycles::parse_model(options.model);
   if (!model) return fail(model.error());
   const char* usual = *model == cycles::Model::log ? "kafka-read-committed" : "strict-serializable";
-  const cycles::Profile* const profile = cycles::find_profile(asked.profile.empty() ? usual : asked.profile);
+  const cycles::Profile* const profile = cycles::find_profile(options.profile.empty() ? usual : options.profile);
   if (profile != nullptr && profile->model == *model) return profile;
   std::string names;
   for (const cycles::Profile& other : cycles::profiles())
     if (other.model == *model) names += (names.empty() ? "" : ", ") + other.name;
   return fail(Errc::invalid_argument, fmt::format("'{}' is not a profile of the model {}; choose one of: {}",
-                                                  asked.profile, asked.model, names));
+                                                  options.profile, options.model, names));
 }
 
-Result<Judged> judged(const Result<cycles::Transactions>& txns, const cycles::Profile& profile, const Asked& asked,
-                      std::string doubt) {
+Result<Judged> check_transactions(const Result<cycles::Transactions>& txns, const cycles::Profile& profile,
+                                  const Asked& options, std::string doubt) {
   if (!txns) return fail(txns.error());
-  const cycles::Report report = cycles::judge(
-      *txns, profile,
-      {.max_witnesses = asked.witnesses, .threads = static_cast<unsigned>(asked.threads), .doubt = std::move(doubt)});
+  const cycles::Report report = cycles::judge(*txns, profile,
+                                              {.max_witnesses = options.witnesses,
+                                               .threads = static_cast<unsigned>(options.threads),
+                                               .doubt = std::move(doubt)});
   return Judged{static_cast<int>(report.ruling), cycles::to_text(report, *txns), cycles::to_json(report, *txns)};
 }
 
-Result<Judged> judge_transactions_of_trial(const std::string& folder, const Asked& asked) {
-  const auto profile = profile_of(asked);
+Result<Judged> judge_transactions_of_trial(const std::string& directory, const Asked& options) {
+  const auto profile = profile_of(options);
   if (!profile) return fail(profile.error());
-  const std::string inner = folder + "/history";
+  const std::string inner = directory + "/history";
   const bool trial = std::filesystem::exists(inner);
-  const auto history = history::read_folder(trial ? inner : folder);
+  const auto history = history::read_folder(trial ? inner : directory);
   if (!history) return fail(history.error());
   checker::Context context;
   context.faults_known = false;
   if (trial) {
-    auto read = checker::read_context(folder);
+    auto read = checker::read_context(directory);
     if (!read) return fail(read.error());
     context = std::move(*read);
   }
-  if (asked.exports && context.settings.compaction)
+  if (options.exports && context.settings.compaction)
     return fail(Errc::invalid_argument,
-                folder + ": the operations of a compacted log cannot be checked, so they are not exported");
+                directory + ": the operations of a compacted log cannot be checked, so they are not exported");
   auto txns = cycles::recorded(*history);
   if (!txns) return fail(txns.error());
-  const auto verdict = checker::check(*history, context, {.threads = static_cast<unsigned>(asked.threads)});
+  const auto verdict = checker::check(*history, context, {.threads = static_cast<unsigned>(options.threads)});
   if (!verdict) return fail(verdict.error());
   add_verdict(*verdict, *txns);
-  auto out = judged(txns, **profile, asked);
-  if (!out || !asked.exports) return out;
+  auto out = check_transactions(txns, **profile, options);
+  if (!out || !options.exports) return out;
   auto operations = cycles::exported(*history);
   if (!operations) return fail(operations.error());
   out->exported = std::move(*operations);

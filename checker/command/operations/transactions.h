@@ -7,8 +7,8 @@
 namespace ordeal::command {
 
 // Returns the requested profile, or the model's default. The invalid_argument error lists the valid profiles.
-Result<const cycles::Profile*> profile_of(const Asked& asked);
-Result<Judged> judged(const Result<cycles::Transactions>& txns, const cycles::Profile& profile, const Asked& asked,
-                      std::string doubt = {});
+Result<const cycles::Profile*> profile_of(const Asked& options);
+Result<Judged> check_transactions(const Result<cycles::Transactions>& txns, const cycles::Profile& profile,
+                                  const Asked& options, std::string doubt = {});
 
 }  // namespace ordeal::command

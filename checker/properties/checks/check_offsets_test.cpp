@@ -9,9 +9,9 @@ using namespace ordeal::checker::testing;
 
 namespace {
 
-Membership nobody() { return {"g", "", "", -1}; }
+Membership no_member() { return {"g", "", "", -1}; }
 
-Standing judged(TxnScript& s, Offset in_the_end) {
+Standing checked_status(TxnScript& s, Offset in_the_end) {
   s.later(60).audit({{0, 0}}, 1);
   s.committed_in_the_end(in_the_end);
   const Verdict verdict = s.judge(eos());
@@ -22,7 +22,7 @@ Standing judged(TxnScript& s, Offset in_the_end) {
 TxnScript begun() {
   TxnScript s;
   s.send(0, 0);
-  s.commit(2, nobody(), 3).init(1).begin(0);
+  s.commit(2, no_member(), 3).init(1).begin(0);
   return s;
 }
 
@@ -31,8 +31,8 @@ TxnScript begun() {
 TEST_CASE("a plain commit that follows a staged one persists, and the staged one never takes effect") {
   const auto ends_at = [](Offset offset) {
     TxnScript s = begun();
-    s.commit(4, nobody(), 1, 0).commit(7, nobody(), 3).finish(0);
-    return judged(s, offset);
+    s.commit(4, no_member(), 1, 0).commit(7, no_member(), 3).finish(0);
+    return checked_status(s, offset);
   };
   CHECK(ends_at(7) == Standing::held);
   CHECK(ends_at(4) == Standing::violated);
@@ -42,8 +42,8 @@ TEST_CASE("a plain commit that follows a staged one persists, and the staged one
 TEST_CASE("a plain commit before one that is staged is replaced by it") {
   const auto ends_at = [](Offset offset) {
     TxnScript s = begun();
-    s.commit(7, nobody(), 3).commit(4, nobody(), 1, 0).finish(0);
-    return judged(s, offset);
+    s.commit(7, no_member(), 3).commit(4, no_member(), 1, 0).finish(0);
+    return checked_status(s, offset);
   };
   CHECK(ends_at(4) == Standing::held);
   CHECK(ends_at(7) == Standing::violated);
@@ -52,10 +52,10 @@ TEST_CASE("a plain commit before one that is staged is replaced by it") {
 TEST_CASE("a plain commit concurrent with the staging allows either result, but not one after the other") {
   const auto ends_at = [](Offset seen, Offset offset) {
     TxnScript s = begun();
-    s.commit(7, nobody(), 3, -1, Type::invoke).commit(4, nobody(), 1, 0);
+    s.commit(7, no_member(), 3, -1, Type::invoke).commit(4, no_member(), 1, 0);
     s.recorder().offset_commit_done(s.now(), 3, 0, 7, Type::ok);
     s.finish(0).fetch(seen);
-    return judged(s, offset);
+    return checked_status(s, offset);
   };
   CHECK(ends_at(4, 4) == Standing::held);
   CHECK(ends_at(7, 7) == Standing::held);
@@ -67,8 +67,8 @@ TEST_CASE("of two transactions, the one that staged last wins, whichever ends la
   const auto ends_at = [](Offset offset) {
     TxnScript s = begun();
     s.init(4, "other").begin(1, 4);
-    s.commit(4, nobody(), 1, 0).commit(7, nobody(), 4, 1).finish(1, true, Type::ok, 4).finish(0);
-    return judged(s, offset);
+    s.commit(4, no_member(), 1, 0).commit(7, no_member(), 4, 1).finish(1, true, Type::ok, 4).finish(0);
+    return checked_status(s, offset);
   };
   CHECK(ends_at(7) == Standing::held);
   CHECK(ends_at(4) == Standing::violated);
@@ -80,9 +80,9 @@ TEST_CASE("transaction version 1: an offset of an aborted transaction may be com
     bool faults = true;
     Type staged = Type::info;
   };
-  const auto judged = [](const Case& of) {
+  const auto checked_status = [](const Case& of) {
     TxnScript s = begun();
-    s.later(1).commit(4, nobody(), 1, 0, of.staged).finish(0, false).begin(1).finish(1).later(60);
+    s.later(1).commit(4, no_member(), 1, 0, of.staged).finish(0, false).begin(1).finish(1).later(60);
     s.audit({{0, 0}}, 1).committed_in_the_end(4);
     Context context = eos(of.version);
     if (of.faults)
@@ -91,8 +91,8 @@ TEST_CASE("transaction version 1: an offset of an aborted transaction may be com
           fault(30'000'000, "fault.heal", "f1")};
     return status(s.judge(context), "committed-offset-regression");
   };
-  CHECK(judged({}) == Standing::allowed);
-  CHECK(judged({.version = 2}) == Standing::violated);
-  CHECK(judged({.faults = false}) == Standing::violated);
-  CHECK(judged({.staged = Type::ok}) == Standing::violated);  // it arrived in time, and the abort discarded it
+  CHECK(checked_status({}) == Standing::allowed);
+  CHECK(checked_status({.version = 2}) == Standing::violated);
+  CHECK(checked_status({.faults = false}) == Standing::violated);
+  CHECK(checked_status({.staged = Type::ok}) == Standing::violated);  // it arrived in time, and the abort discarded it
 }

@@ -43,10 +43,10 @@ class ShareGroupCheck {
       : scope_(&scope),
         object_(object),
         queue_(&queue),
-        reigns_(scope.evidence.reigns(scope.index.partitions[object].name)),
+        epochs_(scope.evidence.reigns(scope.index.partitions[object].name)),
         doubt_(scope.evidence.leader_doubt(scope.index.partitions[object].name)),
         by_time_(by_time(queue)),
-        unseen_(queue, by_time_, scope.evidence, reigns_) {}
+        unseen_(queue, by_time_, scope.evidence, epochs_) {}
 
   void run() {
     const std::span<const Acquisition> all = queue_->acquisitions;
@@ -60,8 +60,8 @@ class ShareGroupCheck {
     const Partition& partition = scope_->index.partitions[object_];
     for (std::size_t at = 0; at < partition.slot.size(); ++at) {
       const std::int64_t offset = partition.map.offset_at(at);
-      const Fate fate = scope_->journal.fate_at(scope_->index, object_, offset);
-      if ((partition.seen[at] & kSlotAudited) == 0 || fate == Fate::aborted || fate == Fate::open) continue;
+      const Fate outcome = scope_->journal.fate_at(scope_->index, object_, offset);
+      if ((partition.seen[at] & kSlotAudited) == 0 || outcome == Fate::aborted || outcome == Fate::open) continue;
       ending(offset, partition.slot[at] & history::kNoValue,
              std::ranges::equal_range(all, offset, {}, &Acquisition::offset));
     }
@@ -85,9 +85,9 @@ class ShareGroupCheck {
   }
 
   [[nodiscard]] bool epoch_may_change(std::uint64_t from_ns, std::uint64_t to_ns) const {
-    if (reigns_.empty()) return troubled(from_ns, to_ns);
-    return std::ranges::any_of(reigns_.subspan(1), [&](const Reign& reign) {
-      return reign.not_before_ns <= to_ns && reign.from_ns >= from_ns;
+    if (epochs_.empty()) return troubled(from_ns, to_ns);
+    return std::ranges::any_of(epochs_.subspan(1), [&](const Reign& epoch) {
+      return epoch.not_before_ns <= to_ns && epoch.from_ns >= from_ns;
     });
   }
 
@@ -100,8 +100,8 @@ class ShareGroupCheck {
   // The leader epoch that wrote the record lasted until then. Earlier leaders do not have the record, so every delivery
   // of it up to then came from that epoch, even if the client does not report the broker.
   [[nodiscard]] bool writer_leads(const Acquisition& one, std::uint64_t until_ns) const {
-    return !reigns_.empty() && one.written_in != kNoEpoch && std::ranges::none_of(reigns_, [&](const Reign& reign) {
-      return reign.epoch > one.written_in && reign.not_before_ns <= until_ns;
+    return !epochs_.empty() && one.written_in != kNoEpoch && std::ranges::none_of(epochs_, [&](const Reign& epoch) {
+      return epoch.epoch > one.written_in && epoch.not_before_ns <= until_ns;
     });
   }
 
@@ -126,10 +126,10 @@ class ShareGroupCheck {
     if (acked.node != kNoNode ? acked.node == later.node : writer_leads(acked, acked.ack_done_ns)) return false;
     LeaderEpoch highest = kNoEpoch;
     LeaderEpoch lowest = kNoEpoch;
-    for (const Reign& reign : reigns_) {
-      if (reign.leader == acked.node && reign.not_before_ns <= acked.ack_done_ns) highest = reign.epoch;
-      if (reign.leader == later.node && (lowest == kNoEpoch || reign.from_ns <= later.requested_ns))
-        lowest = reign.epoch;
+    for (const Reign& epoch : epochs_) {
+      if (epoch.leader == acked.node && epoch.not_before_ns <= acked.ack_done_ns) highest = epoch.epoch;
+      if (epoch.leader == later.node && (lowest == kNoEpoch || epoch.from_ns <= later.requested_ns))
+        lowest = epoch.epoch;
     }
     return highest == kNoEpoch || lowest == kNoEpoch ? in_doubt(later.requested_ns, acked.ack_done_ns)
                                                      : lowest < highest;
@@ -364,7 +364,7 @@ class ShareGroupCheck {
   Scope* scope_;
   std::uint16_t object_;
   const ShareHistory* queue_;
-  std::span<const Reign> reigns_;
+  std::span<const Reign> epochs_;
   std::vector<Evidence::Span> doubt_;
   std::vector<const Acquisition*> by_time_;
   UnseenDeliveries unseen_;

@@ -125,13 +125,13 @@ std::string reads_during_sends(const Scope& scope) {
 }
 
 std::string end_offsets(const Scope& scope) {
-  bool answered = false;
+  bool has_end = false;
   bool with_epoch = false;
   for (const Partition& partition : scope.index.partitions) {
-    answered |= !partition.ends.empty();
+    has_end |= !partition.ends.empty();
     with_epoch |= std::ranges::any_of(partition.ends, [](const EndAnswer& end) { return end.epoch != kNoEpoch; });
   }
-  if (!answered) return "no client received the end offset of a partition";
+  if (!has_end) return "no client received the end offset of a partition";
   if (!with_epoch) return "the ListOffsets responses carry no leader epoch, so each may come from a deposed leader";
   return unless(counted(scope, &kEndOffsetRegression),
                 "no leader returned an end offset after an earlier one that it had to know");

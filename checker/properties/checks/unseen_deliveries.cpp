@@ -17,8 +17,8 @@ bool is_kill(const FaultSpan& fault) { return fault.kind == "proc.kill"; }
 }  // namespace
 
 UnseenDeliveries::UnseenDeliveries(const ShareHistory& queue, std::span<const Acquisition* const> by_time,
-                                   const Evidence& evidence, std::span<const Reign> reigns)
-    : queue_(&queue), by_time_(by_time), evidence_(&evidence), reigns_(reigns), lost_(queue.lost) {
+                                   const Evidence& evidence, std::span<const Reign> epochs)
+    : queue_(&queue), by_time_(by_time), evidence_(&evidence), epochs_(epochs), lost_(queue.lost) {
   if (queue.losses_reported) return;
   // A kill loses the responses that are in flight, and at most one of them contains a given record.
   for (const FaultSpan& fault : evidence.faults())
@@ -29,8 +29,8 @@ UnseenDeliveries::UnseenDeliveries(const ShareHistory& queue, std::span<const Ac
 
 // Returns 0 for an epoch that is unknown.
 std::uint64_t UnseenDeliveries::epoch_began_ns(LeaderEpoch epoch) const {
-  const auto reign = std::ranges::lower_bound(reigns_, epoch, {}, &Reign::epoch);
-  return reign != reigns_.end() && reign->epoch == epoch ? reign->not_before_ns : 0;
+  const auto found = std::ranges::lower_bound(epochs_, epoch, {}, &Reign::epoch);
+  return found != epochs_.end() && found->epoch == epoch ? found->not_before_ns : 0;
 }
 
 // Whether clients may have lost any number of responses in that period without reporting it.
@@ -76,16 +76,16 @@ Explanation UnseenDeliveries::explain(const Unsettled& record) const {
   ORDEAL_CHECK(lacking > 0, "offset {} has reached its delivery limit", record.offset);
   // A record that members saw for at least half of its deliveries can plausibly have lost the rest.
   const bool near_limit = lacking <= record.limit / 2;
-  const Bound proven = bound(record, Locks::may_outlast_faults);
-  const std::uint64_t until_ns = proven.overtaken_by != nullptr ? proven.overtaken_by->received_ns : UINT64_MAX;
+  const Bound verified = bound(record, Locks::may_outlast_faults);
+  const std::uint64_t until_ns = verified.overtaken_by != nullptr ? verified.overtaken_by->received_ns : UINT64_MAX;
   // A fault can delay or duplicate a request, which then acquires records at another time than its client reports.
   const bool displaced =
       near_limit && evidence_->troubled_between(record.since_ns, until_ns) &&
       std::ranges::count_if(lost_, [&](const LostFetch& lost) { return lost.to_ns >= record.since_ns; }) >= lacking;
-  if (proven.deliveries < lacking && !displaced && !unbounded(record.since_ns, until_ns)) {
+  if (verified.deliveries < lacking && !displaced && !unbounded(record.since_ns, until_ns)) {
     // An overloaded broker makes a fetch time out now and then without any fault, and such a client does not report it.
     if (near_limit && !queue_->losses_reported) return {Cause::unknown_losses};
-    return {Cause::matrix, proven.overtaken_by};
+    return {Cause::matrix, verified.overtaken_by};
   }
   if (near_limit || (queue_->losses_reported && bound(record, Locks::expire_on_time).deliveries >= lacking))
     return {Cause::unseen_deliveries};

@@ -35,7 +35,7 @@ class UnseenDeliveries {
  public:
   // `by_time` has the queue's deliveries, sorted by `received_ns`. All arguments outlive this object.
   UnseenDeliveries(const ShareHistory& queue, std::span<const Acquisition* const> by_time, const Evidence& evidence,
-                   std::span<const Reign> reigns);
+                   std::span<const Reign> epochs);
 
   // The record's count must be below its limit.
   [[nodiscard]] Explanation explain(const Unsettled& record) const;
@@ -56,7 +56,7 @@ class UnseenDeliveries {
   const ShareHistory* queue_;
   std::span<const Acquisition* const> by_time_;
   const Evidence* evidence_;
-  std::span<const Reign> reigns_;
+  std::span<const Reign> epochs_;
   std::vector<LostFetch> lost_;  // sorted by `from_ns`
 };
 
