@@ -93,9 +93,9 @@ double cpu_spent(pid_t process) {
 
 std::uint64_t resident_bytes(pid_t process) {
   std::ifstream file(fmt::format("/proc/{}/statm", process));
-  std::uint64_t whole = 0;
+  std::uint64_t total = 0;
   std::uint64_t resident = 0;
-  file >> whole >> resident;
+  file >> total >> resident;
   return resident * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
 }
 

@@ -70,30 +70,30 @@ std::function<std::string(const Watched&)> quietly(const std::function<std::stri
 
 // Returns the outcome of a small simulation in which a task misbehaves on a node, or on a client (node 0).
 std::string world_with(Mischief task, NodeId where = 1) {
-  const auto told = apart(quietly([&](const Watched& watched) {
-                            WorldOptions options;
-                            options.loop.last_step = watched.last_step;
-                            options.loop.ending = watched.ending;
-                            options.loop.steps_max = 20'000;
-                            World world(options);
-                            world.trace().observe([](const TraceEvent& event) {
-                              if (event.kind == "seen") check_failed("broker/wire/message.cpp", 3, "known", "");
-                            });
-                            env::Env& client = world.add_client("10.77.0.101");
-                            world.add_node(1, "10.77.0.11", [](NodeContext&) { return std::make_shared<int>(1); });
-                            world.start(1);
-                            world.run_for(10ms);
-                            env::Env& env = where > 0 ? world.env(where) : client;
-                            env.scheduler.spawn(task(&env), "mischief");
-                            try {
-                              world.run_for(1s);
-                            } catch (const NodeEnded& ended) {
-                              return fmt::format("{} of node {}: {}", ended.invariant, ended.node, ended.why);
-                            }
-                            return std::string("went on");
-                          }),
-                          {.step_cpu_s = 0.2, .step_bytes = std::uint64_t{64} << 20});
-  return told ? *told : "harness: " + told.error().text;
+  const auto returned = apart(quietly([&](const Watched& watched) {
+                                WorldOptions options;
+                                options.loop.last_step = watched.last_step;
+                                options.loop.ending = watched.ending;
+                                options.loop.steps_max = 20'000;
+                                World world(options);
+                                world.trace().observe([](const TraceEvent& event) {
+                                  if (event.kind == "seen") check_failed("broker/wire/message.cpp", 3, "known", "");
+                                });
+                                env::Env& client = world.add_client("10.77.0.101");
+                                world.add_node(1, "10.77.0.11", [](NodeContext&) { return std::make_shared<int>(1); });
+                                world.start(1);
+                                world.run_for(10ms);
+                                env::Env& env = where > 0 ? world.env(where) : client;
+                                env.scheduler.spawn(task(&env), "mischief");
+                                try {
+                                  world.run_for(1s);
+                                } catch (const NodeEnded& ended) {
+                                  return fmt::format("{} of node {}: {}", ended.invariant, ended.node, ended.why);
+                                }
+                                return std::string("went on");
+                              }),
+                              {.step_cpu_s = 0.2, .step_bytes = std::uint64_t{64} << 20});
+  return returned ? *returned : "harness: " + returned.error().text;
 }
 
 TEST_CASE("a crash in a broker's task is attributed to that broker, and recurs when the simulation is repeated") {
@@ -115,7 +115,7 @@ TEST_CASE("a failure of the harness is never attributed to a broker") {
 }
 
 TEST_CASE("a broker that aborts violates an invariant, and the simulation keeps its evidence") {
-  const auto told = apart(quietly([](const Watched& watched) {
+  const auto returned = apart(quietly([](const Watched& watched) {
     TrialOptions options;
     options.cluster.loop.last_step = watched.last_step;
     options.cluster.loop.ending = watched.ending;
@@ -134,8 +134,8 @@ TEST_CASE("a broker that aborts violates an invariant, and the simulation keeps 
         result.evidence && !result.evidence->traces.empty() && !result.evidence->history.files.empty();
     return fmt::format("{}{}", result.sentence(), evidence ? "" : " without evidence");
   }));
-  REQUIRE_MESSAGE(told.has_value(), told.error().text);
-  CHECK(*told == "Fatal: node 2: it aborted: CHECK failed at broker/log/segment.cpp:12: sorted: 3 after 5");
+  REQUIRE_MESSAGE(returned.has_value(), returned.error().text);
+  CHECK(*returned == "Fatal: node 2: it aborted: CHECK failed at broker/log/segment.cpp:12: sorted: 3 after 5");
 }
 
 }  // namespace

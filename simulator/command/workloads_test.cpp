@@ -29,7 +29,7 @@ constexpr workload::WorkloadKind kIdleWorkload{
     .read = read_idlers,
     .modest = [](workload::LogConfig&, nlohmann::json& section) { section["idlers"] = 1; },
     .odds = 10,
-    .draw = [](const Random&, workload::LogConfig&, nlohmann::json& section) { section["idlers"] = 3; }};
+    .generate = [](const Random&, workload::LogConfig&, nlohmann::json& section) { section["idlers"] = 3; }};
 
 struct WithIdlers {
   WithIdlers() { workload::workload_kinds().push_back(&kIdleWorkload); }
@@ -37,16 +37,16 @@ struct WithIdlers {
 };
 
 TEST_CASE_FIXTURE(WithIdlers, "a registered workload can be named, generated and run") {
-  std::array words{"ordeal-sim", "--workload", "idle", "--time", "3s", "--small"};
+  std::array argv{"ordeal-sim", "--workload", "idle", "--time", "3s", "--small"};
   Arguments arguments;
-  REQUIRE(parse_arguments(words.size(), words.data(), arguments) == "");
+  REQUIRE(parse_arguments(argv.size(), argv.data(), arguments) == "");
   const auto played = play(draw_world(1, arguments.world), {});
   REQUIRE(played.has_value());
   CHECK_MESSAGE(played->trial.trouble.empty(), played->trial.trouble);
   CHECK(idlers_woken == 3);
-  std::set<std::string> drawn;
-  for (std::uint64_t seed = 0; seed < 100; ++seed) drawn.insert(draw_workload(Random(seed), ""));
-  CHECK(drawn.contains("idle"));
+  std::set<std::string> selected;
+  for (std::uint64_t seed = 0; seed < 100; ++seed) selected.insert(draw_workload(Random(seed), ""));
+  CHECK(selected.contains("idle"));
 }
 
 }  // namespace

@@ -240,16 +240,16 @@ std::string Effects::apply_disk_fault(const plan::Step& step, bool begins, DiskF
 }
 
 Result<std::string> Effects::flip_bits(const plan::Step& step) {
-  std::string said;
+  std::string description;
   for (const NodeId id : nodes_of(step)) {
     Random random = random_for(step, id);
     const Result<std::string> flipped = step.params.at == plan::FlipAt::drawn
                                             ? world_.disk(id).flip_drawn_bit(step.params.path, random)
                                             : flip_named_bit(world_.disk(id), id, step.params);
     if (!flipped) return fail(flipped.error());
-    said += (said.empty() ? "" : ", ") + *flipped;
+    description += (description.empty() ? "" : ", ") + *flipped;
   }
-  return said;
+  return description;
 }
 
 }  // namespace ordeal::sim

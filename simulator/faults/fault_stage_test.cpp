@@ -52,7 +52,7 @@ struct PlanFixture {
     world.run_for(1s);
     stage->player.start(plan::draw(parsed(text), seed, 30s));
   }
-  [[nodiscard]] std::string story() const {
+  [[nodiscard]] std::string timeline() const {
     std::string text;
     for (const FaultEvent& event : stage->events()) {
       text += event.event.substr(6) + "(" + event.step;
@@ -76,9 +76,9 @@ TEST_CASE("a kill targets the leader, and is healed when the node reports that i
   CHECK(test.stage->view().killed == std::set<std::string>{"n2"});
   test.world.run_for(1600ms);
   CHECK(test.world.state(2) == NodeState::running);
-  CHECK(test.story() == "resolve(a n2) begin(a n2) ");
+  CHECK(test.timeline() == "resolve(a n2) begin(a n2) ");
   test.world.run_for(1s);
-  CHECK(test.story() == "resolve(a n2) begin(a n2) heal(a n2) ");
+  CHECK(test.timeline() == "resolve(a n2) begin(a n2) heal(a n2) ");
   CHECK(test.stage->player.done());
   CHECK(test.stage->verified_faults() == 1);
 }
@@ -105,7 +105,7 @@ TEST_CASE("pause, clean restart, power cut and crash each take effect and end") 
   CHECK(test.world.state(1) == NodeState::paused);
   test.world.run_for(20s);
   CHECK(
-      test.story() ==
+      test.timeline() ==
       "resolve(a n1) begin(a n1) heal(a n1) resolve(b n2) begin(b n2) heal(b n2) resolve(c n3) begin(c n3) heal(c n3) "
       "resolve(d n3) begin(d n3) heal(d n3) ");
   CHECK(test.stops == 1);
@@ -138,7 +138,7 @@ TEST_CASE("a vacant role is a miss, operation counts trigger steps, and finish h
       "name: m\nsteps: [{id: a, when: 1s, do: proc.kill, on: leader(x/0), hold: 1s},"
       "{id: b, when: {operations: 3}, do: net.partition, on: controller}]");
   test.world.run_for(2s);
-  CHECK(test.story() == "missed(a unverified) ");
+  CHECK(test.timeline() == "missed(a unverified) ");
   for (int i = 1; i <= 3; ++i) test.stage->player.operations(i);
   test.world.run_for(1ms);
   CHECK(test.world.network().is_cut("10.77.0.11", "10.77.0.13", 0));
@@ -158,7 +158,7 @@ TEST_CASE("a built-in plan runs, the same way for the same seed") {
     test.stage->player.finish();
     test.stage->revive();
     test.world.run_for(2s);
-    stories[i] = test.story();
+    stories[i] = test.timeline();
     digests[i] = test.world.digest();
     CHECK(test.stage->verified_faults() > 1);
     CHECK(test.stage->view().killed.empty());
@@ -191,7 +191,7 @@ TEST_CASE("faults on links and messages last as long as their step") {
   test.world.run_for(3s);
   CHECK(standing() == std::vector<bool>(6, false));
   CHECK(test.stage->verified_faults() == 5);
-  CHECK(test.story().find("missed(f n1 n2 unverified)") != std::string::npos);  // there was no connection to forget
+  CHECK(test.timeline().find("missed(f n1 n2 unverified)") != std::string::npos);  // there was no connection to forget
 }
 
 TEST_CASE("faults on disks and clocks last as long as their step, and a node that exited on a disk fault restarts") {
@@ -235,9 +235,9 @@ TEST_CASE("corruption stays within what the plan declares") {
     CHECK(test.world.disk(2).files().empty());
     test.world.run_for(20s);
     CHECK(test.world.state(2) == NodeState::running);
-    CHECK(test.story() == fmt::format("resolve(a n2) begin(a n2) heal(a n2) resolve(b n2) begin(b n2) heal(b n2) "
-                                      "resolve(c n3) {}",
-                                      any ? "begin(c n3) heal(c n3) " : "missed(c n3 unverified) "));
+    CHECK(test.timeline() == fmt::format("resolve(a n2) begin(a n2) heal(a n2) resolve(b n2) begin(b n2) heal(b n2) "
+                                         "resolve(c n3) {}",
+                                         any ? "begin(c n3) heal(c n3) " : "missed(c n3 unverified) "));
   }
 }
 

@@ -50,9 +50,9 @@ TEST_CASE("a script names hosts as a plan does") {
   - start: killed
   - wait: whole()
 )yaml");
-  const TrialResult nobody = play_text("  - resume: paused\n");
-  CHECK(nobody.unmet);
-  CHECK(nobody.trouble.ends_with("resume: 'paused' currently matches no host"));
+  const TrialResult none_paused = play_text("  - resume: paused\n");
+  CHECK(none_paused.unmet);
+  CHECK(none_paused.trouble.ends_with("resume: 'paused' currently matches no host"));
 }
 
 }  // namespace ordeal::sim

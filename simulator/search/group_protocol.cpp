@@ -56,8 +56,9 @@ Overrides with_protocol_settled(Random random, Overrides given) {
 
 Members generate_members(Random random, const Overrides& overrides, const std::string& name,
                          workload::LogConfig& workload, ConfigMap& set) {
-  const auto drawn = one_of<std::string>(random, {"classic", "classic", "classic", "consumer", "consumer", "mixed"});
-  Members members{overrides.group_protocol.value_or(overrides.focus.empty() ? drawn : "classic")};
+  const auto generated =
+      one_of<std::string>(random, {"classic", "classic", "classic", "consumer", "consumer", "mixed"});
+  Members members{overrides.group_protocol.value_or(overrides.focus.empty() ? generated : "classic")};
   if (members.protocol == "classic" || !has_group_protocol(name)) return {};
   nlohmann::json section = parse_json(workload.sections.at(name));
   section["protocol"] = members.protocol;
@@ -75,14 +76,14 @@ Members generate_members(Random random, const Overrides& overrides, const std::s
   return members;
 }
 
-void target_member_requests(Random random, const Members& members, plan::Plan& drawn) {
+void target_member_requests(Random random, const Members& members, plan::Plan& generated) {
   const std::string& protocol = members.protocol;
-  if (protocol == "classic" || !drawn.random) return;
+  if (protocol == "classic" || !generated.random) return;
   const auto aim = [&](plan::Params& params) {
     const bool of_rounds = params.api == "JoinGroup" || params.api == "SyncGroup";
     if (params.api == "Heartbeat" || (of_rounds && protocol == "consumer")) params.api = "ConsumerGroupHeartbeat";
   };
-  for (plan::Choice& choice : drawn.random->choose) {
+  for (plan::Choice& choice : generated.random->choose) {
     aim(choice.params);
     for (plan::Move& move : choice.moves) aim(move.step.params);
   }
@@ -92,11 +93,11 @@ void target_member_requests(Random random, const Members& members, plan::Plan& d
   ORDEAL_CHECK(unheard.has_value(), "{}", unheard.error().to_string());
   if (members.profile == MemberProfile::isolated &&
       random.chance(3, 4)) {  // no other faults, so other members progress
-    drawn = std::move(*unheard);
+    generated = std::move(*unheard);
     return;
   }
-  if (const auto& more = unheard->random) std::ranges::copy(more->choose, std::back_inserter(drawn.random->choose));
-  drawn.description += ", unheard members";
+  if (const auto& more = unheard->random) std::ranges::copy(more->choose, std::back_inserter(generated.random->choose));
+  generated.description += ", unheard members";
 }
 
 }  // namespace ordeal::sim

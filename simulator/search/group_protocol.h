@@ -31,6 +31,6 @@ Overrides with_protocol_settled(Random random, Overrides given);
 Members generate_members(Random random, const Overrides& overrides, const std::string& name,
                          workload::LogConfig& workload, ConfigMap& set);
 // Redirects faults on requests of the classic protocol to the requests that these members send.
-void target_member_requests(Random random, const Members& members, plan::Plan& drawn);
+void target_member_requests(Random random, const Members& members, plan::Plan& generated);
 
 }  // namespace ordeal::sim

@@ -104,7 +104,7 @@ void draw_workers(Random random, const std::string& name, workload::LogConfig& w
   nlohmann::json section = parse_json(workload::default_workload(3, name).sections.at(name));
   section["workers"] = random.between(1, 4);
   if (section.contains("session_timeout_ms")) draw_membership(random.fork("membership"), timeout, section);
-  workload::find_workload(name)->draw(random, workload, section);
+  workload::find_workload(name)->generate(random, workload, section);
   if (!focus.empty()) {
     hurry_workers(random.fork("haste"), section, set);
     suit_group(random.fork("group"), focus.front(), section, workload, set);

@@ -82,7 +82,7 @@ Status SimStage::start(NodeId node) {
 Status SimStage::order(const nlohmann::json& order) {
   if (order.contains("client")) return order_client(order);
   if (order["verb"] == "send") return send(order);
-  if (order["verb"] != "clients") return ask_controller(order);
+  if (order["verb"] != "clients") return send_to_controller(order);
   trial_.pause_clients(order["paused"]);
   return {};
 }
@@ -124,7 +124,7 @@ Status SimStage::send(const nlohmann::json& order) {
   return fail(Errc::timed_out, "the outcomes of the writes did not arrive in time");
 }
 
-Status SimStage::ask_controller(const nlohmann::json& order) {
+Status SimStage::send_to_controller(const nlohmann::json& order) {
   constexpr Duration kResponseTimeout = 10s;
   const auto request = request_of(order);
   if (!request) return fail(request.error());

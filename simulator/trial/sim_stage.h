@@ -21,7 +21,7 @@ class SimStage final : public SimStateView {
   Status record(const std::string& event, const scenario::Fault& fault, const Result<std::string>& done);
   Status order_client(const nlohmann::json& order);
   Status send(const nlohmann::json& order);
-  Status ask_controller(const nlohmann::json& order);
+  Status send_to_controller(const nlohmann::json& order);
 
   std::map<int, workload::ScriptedClient*> clients_;  // the trial owns them
 };

@@ -30,9 +30,9 @@ class AdapterSharer final : public client::ShareClient {
   Message call(const std::string& name, Message command, const std::string& expected, Duration takes) {
     command.update({{"cmd", name}, {"id", id_}});
     process_->post(command.dump());
-    auto told = answer(*process_, id_, name, expected, process_->limits().reply + 1ms * (takes / 1ms));
-    if (!told) process_->fail_with("failed in a share consumer: " + told.error().text);
-    return std::move(told).value_or(Message::object());
+    auto response = answer(*process_, id_, name, expected, process_->limits().reply + 1ms * (takes / 1ms));
+    if (!response) process_->fail_with("failed in a share consumer: " + response.error().text);
+    return std::move(response).value_or(Message::object());
   }
 
   client::SharedBatch poll(int timeout_ms) override {
@@ -65,19 +65,20 @@ class AdapterSharer final : public client::ShareClient {
                          {"outcome", kOutcomes.at(static_cast<std::size_t>(one.outcome))}});
       results[one.object] = {"_NOT_ANSWERED", "the client reported no result for the partition"};
     }
-    const Message told = call("acknowledge", {{"records", records}, {"timeout_ms", request_timeout_ / 1ms}},
-                              "acknowledged", request_timeout_);
-    for (const Message& one : list_of(told, "results"))
+    const Message response = call("acknowledge", {{"records", records}, {"timeout_ms", request_timeout_ / 1ms}},
+                                  "acknowledged", request_timeout_);
+    for (const Message& one : list_of(response, "results"))
       if (const auto object = object_in(objects_, one))
         results[*object] = {text_of(one, "error"), shown(text_of(one, "text"))};
     return results;
   }
 
   client::CallResult configure(const std::string& name, const std::string& value) override {
-    const Message told = call("configure", {{"name", name}, {"value", value}, {"timeout_ms", request_timeout_ / 1ms}},
-                              "configured", request_timeout_);
+    const Message response =
+        call("configure", {{"name", name}, {"value", value}, {"timeout_ms", request_timeout_ / 1ms}}, "configured",
+             request_timeout_);
     if (broken()) return {"_NOT_ANSWERED", "the adapter has failed"};
-    return {text_of(told, "error"), shown(text_of(told, "text"))};
+    return {text_of(response, "error"), shown(text_of(response, "text"))};
   }
 
   void leave() override {

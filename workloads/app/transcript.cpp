@@ -16,7 +16,7 @@ using nlohmann::json;
 
 namespace {
 
-constexpr Duration kAskFor = 2s;
+constexpr Duration kRequestTimeout = 2s;
 constexpr Duration kNewTopicsEvery = 500ms;
 
 json base64_or_null(const std::optional<ByteView>& bytes) {
@@ -75,7 +75,7 @@ Transcript::Transcript(env::Env& env, const workload::LogConfig& config, Write w
 }
 
 Task<Status> Transcript::find_partitions() {
-  const auto reply = co_await cluster_.call_any(wire::MetadataRequest{}, now() + kAskFor);
+  const auto reply = co_await cluster_.call_any(wire::MetadataRequest{}, now() + kRequestTimeout);
   if (!reply) co_return fail(reply.error());
   for (const auto& topic : reply->topics) {
     for (const auto& partition : topic.partitions) {
@@ -121,12 +121,12 @@ Task<Status> Transcript::follow(const std::atomic<bool>* stop) {
   co_return Status{};
 }
 
-Task<Status> Transcript::ask_ends() {
+Task<Status> Transcript::fetch_end_offsets() {
   const Status found = co_await find_partitions();
   if (!found) co_return found;
   for (auto& [tp, reading] : readings_) {
     if (!recorded_topics_.contains(tp.topic)) continue;  // others may still be written to
-    const auto listed = co_await cluster_.list_offset(tp, wire::kLatestTimestamp, now() + kAskFor);
+    const auto listed = co_await cluster_.list_offset(tp, wire::kLatestTimestamp, now() + kRequestTimeout);
     if (!listed) co_return fail(listed.error().at(tp.to_string()));
     reading.end = listed->offset;
   }
@@ -143,17 +143,17 @@ Status Transcript::reached() const {
 }
 
 Task<Status> Transcript::read_to_end(Instant deadline) {
-  Status proven;
+  Status verified;
   while (true) {
-    proven = co_await ask_ends();
-    if (proven) proven = reached();
-    if (proven || now() >= deadline) break;
+    verified = co_await fetch_end_offsets();
+    if (verified) verified = reached();
+    if (verified || now() >= deadline) break;
     co_await read_a_while();
     while (!reached() && now() < deadline) co_await read_a_while();
   }
   cluster_.close();
   co_await consumer_.close();
-  co_return proven;
+  co_return verified;
 }
 
 }  // namespace ordeal::app

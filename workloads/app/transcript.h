@@ -30,7 +30,7 @@ class Transcript {
  private:
   env::Task<Status> find_partitions();
   env::Task<> read_a_while();
-  env::Task<Status> ask_ends();
+  env::Task<Status> fetch_end_offsets();
   [[nodiscard]] Status reached() const;
   [[nodiscard]] Instant now() const { return env_.scheduler.now(); }
 

@@ -13,7 +13,7 @@ namespace ordeal::workload {
 namespace {
 
 constexpr auto kGroupResource = std::to_underlying(wire::ConfigResourceType::group);
-constexpr Duration kAskAgain = 100ms;
+constexpr Duration kRetryBackoff = 100ms;
 
 // Fails with Errc::invalid_argument if the settings are rejected.
 env::Task<Status> set_once(client::NativeCluster* cluster, std::string group, client::GroupConfigs settings,
@@ -45,7 +45,7 @@ env::Task<Status> configure_share_groups(client::NativeCluster* cluster, const L
       if (set) break;
       if (set.error().code == Errc::invalid_argument || scheduler.now() >= deadline)
         co_return fail(set.error().at("the settings of share group " + group));
-      co_await scheduler.sleep_for(kAskAgain);
+      co_await scheduler.sleep_for(kRetryBackoff);
     }
   }
   co_return Status{};
@@ -56,16 +56,16 @@ env::Task<> audit_share_groups(client::NativeCluster* cluster, const LogConfig* 
   env::Scheduler& scheduler = cluster->env().scheduler;
   for (const auto& [group, settings] : config->share_groups) {
     client::NativeCoordinator coordinator(*cluster, client::NativeCoordinator::Kind::group, group);
-    auto told = co_await client::share_offsets(&coordinator, group, config->objects(), deadline);
-    while (!told && scheduler.now() + kAskAgain < deadline) {
-      co_await scheduler.sleep_for(kAskAgain);
-      told = co_await client::share_offsets(&coordinator, group, config->objects(), deadline);
+    auto offsets = co_await client::share_offsets(&coordinator, group, config->objects(), deadline);
+    while (!offsets && scheduler.now() + kRetryBackoff < deadline) {
+      co_await scheduler.sleep_for(kRetryBackoff);
+      offsets = co_await client::share_offsets(&coordinator, group, config->objects(), deadline);
     }
-    if (!told) into->note(fmt::format("the start offsets of {} are not known: {}", group, told.error().text));
-    for (std::size_t i = 0; told && i < told->size(); ++i) {
+    if (!offsets) into->note(fmt::format("the start offsets of {} are not known: {}", group, offsets.error().text));
+    for (std::size_t i = 0; offsets && i < offsets->size(); ++i) {
       into->append(history::codec::make(
           scheduler.now(), history::Function::audit_queue, history::Type::ok, process, static_cast<std::uint16_t>(i),
-          {.offset = std::max((*told)[i].start_offset, kNoOffset), .detail = into->membership_id({group})}));
+          {.offset = std::max((*offsets)[i].start_offset, kNoOffset), .detail = into->membership_id({group})}));
     }
   }
 }

@@ -81,6 +81,6 @@ void draw_eos(const Random& world, LogConfig&, nlohmann::json& section) {
 
 extern const WorkloadKind kEosWorkload{
     .name = "eos", .about = "copy records from a source topic to a sink topic in transactions",
-    .read = read_eos, .modest = modest_eos, .odds = 4, .draw = draw_eos, .requests = "groups transactions"};
+    .read = read_eos, .modest = modest_eos, .odds = 4, .generate = draw_eos, .requests = "groups transactions"};
 
 }  // namespace ordeal::workload

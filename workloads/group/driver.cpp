@@ -37,6 +37,6 @@ void draw_group(const Random& world, LogConfig&, nlohmann::json& section) {
 
 extern const WorkloadKind kGroupWorkload{
     .name = "group", .about = "consume with one group whose members join and leave",
-    .read = read_group, .modest = modest_group, .odds = 2, .draw = draw_group, .requests = "groups"};
+    .read = read_group, .modest = modest_group, .odds = 2, .generate = draw_group, .requests = "groups"};
 
 }  // namespace ordeal::workload

@@ -23,7 +23,7 @@ namespace {
 
 using ParsedJson = nlohmann::json;
 
-using json_line::whole;
+using json_line::integer;
 
 // Returns the first field of an event that the format does not have, or nothing.
 std::string unknown_field(const ParsedJson& line) {
@@ -98,7 +98,7 @@ struct Importer {
   }
 
   std::uint16_t object_of(const ParsedJson& line) {
-    const TopicPartition where{line.at("topic").get<std::string>(), whole<PartitionId>(line, "partition")};
+    const TopicPartition where{line.at("topic").get<std::string>(), integer<PartitionId>(line, "partition")};
     const auto known = objects.find(where);
     if (known != objects.end()) return known->second;
     if (file().header.objects.size() + 1 >= kNoObject) throw std::runtime_error("too many topic-partitions");
@@ -109,7 +109,7 @@ struct Importer {
 
   void header(const ParsedJson& in) {
     Header out;
-    out.schema = whole(in, "schema", kSchema);
+    out.schema = integer(in, "schema", kSchema);
     if (out.schema > kSchema) throw std::runtime_error("the history schema is newer than this build supports");
     out.run_id = in.value("run_id", "import");
     out.writer = in.value("writer", fmt::format("import-{}", files.size()));
@@ -117,10 +117,10 @@ struct Importer {
     out.client_version = in.value("client_version", "");
     out.protocol_versions = in.value("protocol_versions", std::map<std::string, std::int32_t>{});
     out.config = in.value("config", std::map<std::string, std::string>{});
-    out.value_first = whole(in, "value_first", std::uint64_t{0});
-    out.value_stride = whole(in, "value_stride", std::uint64_t{0});
+    out.value_first = integer(in, "value_first", std::uint64_t{0});
+    out.value_stride = integer(in, "value_stride", std::uint64_t{0});
     for (const ParsedJson& object : in.value("objects", ParsedJson::array()))
-      out.objects.push_back({object.at("topic").get<std::string>(), whole<PartitionId>(object, "partition")});
+      out.objects.push_back({object.at("topic").get<std::string>(), integer<PartitionId>(object, "partition")});
     begin_file(std::move(out));
   }
 
@@ -133,19 +133,19 @@ struct Importer {
       const ParsedJson& error = line.at("error");
       file().side.errors[id] =
           error.is_string() ? ErrorDetail{error.get<std::string>(), 0, "", false, ""}
-                            : ErrorDetail{error.value("class", ""), whole(error, "code", 0), error.value("text", ""),
+                            : ErrorDetail{error.value("class", ""), integer(error, "code", 0), error.value("text", ""),
                                           error.value("retriable", false), error.value("status", "")};
     } else if (line.contains("group")) {
       const ParsedJson& who = line.at("group");
       if (id != kDetailOverflow)  // one that stands for several would charge the wrong member
         file().side.memberships[id] = {who.at("id").get<std::string>(), who.value("member", ""),
-                                       who.value("instance", ""), whole(who, "generation", -1),
+                                       who.value("instance", ""), integer(who, "generation", -1),
                                        who.value("protocol", "") == "consumer"};
     } else if (line.contains("transactional_id")) {
       file().side.txn_ids[id] = line.at("transactional_id").get<std::string>();
     } else {
       const ParsedJson& foreign = line.at("foreign");
-      file().side.foreign[id] = {foreign.value("reason", "bad_magic"), whole(foreign, "size", 0U),
+      file().side.foreign[id] = {foreign.value("reason", "bad_magic"), integer(foreign, "size", 0U),
                                  unhex(foreign.value("head", ""))};
     }
     return id;
@@ -154,23 +154,23 @@ struct Importer {
   // What has a name of its own in the line and shares a field of the record (record.h).
   static void special(const ParsedJson& line, Record& record) {
     const bool begins = record.type == Type::invoke;
-    const std::int64_t txn = whole(line, "txn", kNoTxn);
+    const std::int64_t txn = integer(line, "txn", kNoTxn);
     if (txn < kNoTxn || txn >= static_cast<std::int64_t>(kForeignValue)) throw std::runtime_error("\"txn\" is out of range");
     if ((record.function == Function::send || record.function == Function::poll) && begins)
       record.offset = txn;
     else if (txn >= 0)
       record.set_value(static_cast<std::uint64_t>(txn), record.leader_epoch());
     if (record.function == Function::offset_fetch && begins) record.offset = line.value("stable", false) ? 1 : 0;
-    if (record.function == Function::acquire && begins) record.offset = whole(line, "earlier_ns", std::int64_t{0});
-    if (record.function == Function::acquire) record.set_value(kNoValue, whole(line, "deliveries", std::int16_t{-1}));
-    if (record.function == Function::lower_limit) record.offset = whole<std::int64_t>(line, "limit");
+    if (record.function == Function::acquire && begins) record.offset = integer(line, "earlier_ns", std::int64_t{0});
+    if (record.function == Function::acquire) record.set_value(kNoValue, integer(line, "deliveries", std::int16_t{-1}));
+    if (record.function == Function::lower_limit) record.offset = integer<std::int64_t>(line, "limit");
     if (record.function == Function::acknowledge) {
       const auto named = std::ranges::find(kOutcomeNames, line.at("outcome").get<std::string>());
       record.set_value(kNoValue, static_cast<LeaderEpoch>(named - kOutcomeNames.begin()));
     }
     if ((record.function == Function::offset_fetch || record.function == Function::acquire) && line.contains("node"))
-      record.set_value(whole<std::uint64_t>(line, "node"), record.leader_epoch());
-    if (record.function == Function::txn_init && !begins) record.offset = whole(line, "producer_id", kNoProducerId);
+      record.set_value(integer<std::uint64_t>(line, "node"), record.leader_epoch());
+    if (record.function == Function::txn_init && !begins) record.offset = integer(line, "producer_id", kNoProducerId);
   }
 
   // An optional field has a default, which must not stand in for a field whose name is misspelt.
@@ -201,16 +201,16 @@ struct Importer {
     const auto type = types().find(line.value("type", "ok"));
     if (type == types().end()) throw std::runtime_error("unknown \"type\": " + line.at("type").dump());
     Record record;
-    record.time_ns = whole<std::uint64_t>(line, "t");
-    record.process = whole(line, "p", std::uint16_t{0});
+    record.time_ns = integer<std::uint64_t>(line, "t");
+    record.process = integer(line, "p", std::uint16_t{0});
     record.function = function->second;
     record.type = type->second;
     if (line.contains("topic")) record.object = object_of(line);
-    record.offset = whole(line, "offset", std::int64_t{-1});
+    record.offset = integer(line, "offset", std::int64_t{-1});
     if (const char* problem = codec::range_problem(record)) throw std::runtime_error(problem);
     check_fields(line, record);
     record.detail = detail(line);
-    const LeaderEpoch epoch = whole(line, "epoch", kNoEpoch);
+    const LeaderEpoch epoch = integer(line, "epoch", kNoEpoch);
     if (epoch < -1 || epoch >= (1 << 23)) throw std::runtime_error("\"epoch\" is out of range");
     record.set_value(line.contains("foreign") ? kForeignValue : kNoValue, epoch);
     special(line, record);
@@ -233,16 +233,16 @@ struct Importer {
     ensure_file();
     AuditBatch batch;
     batch.object = object_of(in);
-    batch.base_offset = whole<Offset>(in, "base_offset");
-    batch.last_offset = whole<Offset>(in, "last_offset");
+    batch.base_offset = integer<Offset>(in, "base_offset");
+    batch.last_offset = integer<Offset>(in, "last_offset");
     if (batch.base_offset < 0 || batch.last_offset < batch.base_offset || batch.last_offset > codec::kLargestOffset)
       throw std::runtime_error("the offsets are invalid");
-    batch.leader_epoch = whole(in, "epoch", kNoEpoch);
-    batch.producer_id = whole(in, "producer_id", kNoProducerId);
-    batch.producer_epoch = whole(in, "producer_epoch", ProducerEpoch{-1});
-    batch.base_sequence = whole(in, "base_sequence", -1);
-    batch.record_count = whole(in, "records", 0U);
-    const int control = whole(in, "control", 0);
+    batch.leader_epoch = integer(in, "epoch", kNoEpoch);
+    batch.producer_id = integer(in, "producer_id", kNoProducerId);
+    batch.producer_epoch = integer(in, "producer_epoch", ProducerEpoch{-1});
+    batch.base_sequence = integer(in, "base_sequence", -1);
+    batch.record_count = integer(in, "records", 0U);
+    const int control = integer(in, "control", 0);
     if (control < 0 || control > 3) throw std::runtime_error("unknown \"control\"");
     batch.control = static_cast<ControlType>(control);
     batch.crc_ok = in.value("crc_ok", true);
@@ -254,10 +254,10 @@ struct Importer {
   void reset(const ParsedJson& in) {
     ensure_file();
     file().side.resets.push_back(
-        {whole(in, "p", std::uint16_t{0}), whole(in, "t", std::uint64_t{0}), whole(in, "old_producer_id", kNoProducerId),
-         whole(in, "old_producer_epoch", ProducerEpoch{-1}), whole(in, "new_producer_id", kNoProducerId),
-         whole(in, "new_producer_epoch", ProducerEpoch{-1}), whole(in, "cause", 0), whole(in, "cause_object", kNoObject),
-         whole(in, "cause_sequence", -1), whole(in, "cause_node", kNoNode)});
+        {integer(in, "p", std::uint16_t{0}), integer(in, "t", std::uint64_t{0}), integer(in, "old_producer_id", kNoProducerId),
+         integer(in, "old_producer_epoch", ProducerEpoch{-1}), integer(in, "new_producer_id", kNoProducerId),
+         integer(in, "new_producer_epoch", ProducerEpoch{-1}), integer(in, "cause", 0), integer(in, "cause_object", kNoObject),
+         integer(in, "cause_sequence", -1), integer(in, "cause_node", kNoNode)});
   }
 
   void line(const std::string& text) {

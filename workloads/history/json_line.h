@@ -43,7 +43,7 @@ inline nlohmann::json parse_object(std::string_view text) {
 
 // Returns an integer field. The library's own conversion would wrap around and drop fractions. 2.0 counts as 2.
 template <class Integer>
-Integer whole(const nlohmann::json& object, const char* name) {
+Integer integer(const nlohmann::json& object, const char* name) {
   const nlohmann::json& value = object.at(name);
   if (value.is_number_unsigned()) {
     if (std::in_range<Integer>(value.get<std::uint64_t>())) return value.get<Integer>();
@@ -58,8 +58,8 @@ Integer whole(const nlohmann::json& object, const char* name) {
 }
 
 template <class Integer>
-Integer whole(const nlohmann::json& object, const char* name, Integer absent) {
-  return object.contains(name) ? whole<Integer>(object, name) : absent;
+Integer integer(const nlohmann::json& object, const char* name, Integer absent) {
+  return object.contains(name) ? integer<Integer>(object, name) : absent;
 }
 
 // Returns the message without the library's identifier and without its line number, which is always 1.

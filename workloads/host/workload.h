@@ -27,7 +27,7 @@ struct WorkloadKind {
   // The defaults for scenarios: several client faults per simulated minute, and short timeouts.
   void (*modest)(LogConfig& config, nlohmann::json& section) = nullptr;
   std::uint64_t odds = 0;  // its weight among the workloads with workers in random simulations
-  void (*draw)(const Random& world, LogConfig& config, nlohmann::json& section) = nullptr;
+  void (*generate)(const Random& world, LogConfig& config, nlohmann::json& section) = nullptr;
   std::string_view requests;  // targeted by random faults: "groups", "transactions" or both
 };
 

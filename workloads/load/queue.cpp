@@ -69,11 +69,11 @@ Status begin_at_start(const Options& options, const std::string& group) {
     request.topics.front().partitions.push_back({partition, 0});
   Connection line(*coordinator, kShareTimeoutMs);
   for (const std::int64_t until = now_ns() + 60 * kSecond;; std::this_thread::sleep_for(100ms)) {
-    const auto answer = line.ask(request, 0);
-    if (!answer) return fail(answer.error());
-    if (answer->error_code == wire::ErrorCode::none) return {};
-    if (now_ns() > until || !wire::is_retriable(answer->error_code))
-      return fail(Errc::refused, fmt::format("the offsets of {}: {}", group, wire::error_name(answer->error_code)));
+    const auto response = line.ask(request, 0);
+    if (!response) return fail(response.error());
+    if (response->error_code == wire::ErrorCode::none) return {};
+    if (now_ns() > until || !wire::is_retriable(response->error_code))
+      return fail(Errc::refused, fmt::format("the offsets of {}: {}", group, wire::error_name(response->error_code)));
   }
 }
 
@@ -92,13 +92,13 @@ struct Pass {
     for (const PartitionId partition : seat.partitions) named.push_back({partition});
     std::map<PartitionId, std::int64_t> held;
     for (; settled < work->records && now_ns() < until; ++request.share_session_epoch) {
-      const auto answer = line.ask(request, 1);
-      if (!answer) return fail(answer.error());
-      if (answer->error_code != wire::ErrorCode::none)
-        return fail(Errc::refused, fmt::format("ShareFetch: {}", wire::error_name(answer->error_code)));
+      const auto response = line.ask(request, 1);
+      if (!response) return fail(response.error());
+      if (response->error_code != wire::ErrorCode::none)
+        return fail(Errc::refused, fmt::format("ShareFetch: {}", wire::error_name(response->error_code)));
       named.clear();
       auto accepted = std::exchange(held, {});
-      for (const auto& topic : answer->responses) {
+      for (const auto& topic : response->responses) {
         for (const auto& one : topic.partitions) {
           if (one.error_code != wire::ErrorCode::none || one.acknowledge_error_code != wire::ErrorCode::none) ++errors;
           if (one.acknowledge_error_code == wire::ErrorCode::none && accepted[one.partition_index] > 0) {

@@ -29,9 +29,9 @@ constexpr const char* kGroup = "rebalance";
 Result<bool> assign_at_once(const std::string& address) {
   wire::IncrementalAlterConfigsRequest request;
   request.resources.push_back({kGroupResource, kGroup, {{"consumer.assignment.interval.ms", 0, "0"}}});
-  const auto answer = Connection(address, kGroupTimeoutMs).ask(request, 1);
-  if (!answer) return fail(answer.error());
-  return answer->responses.size() == 1 && answer->responses.front().error_code == wire::ErrorCode::none;
+  const auto response = Connection(address, kGroupTimeoutMs).ask(request, 1);
+  if (!response) return fail(response.error());
+  return response->responses.size() == 1 && response->responses.front().error_code == wire::ErrorCode::none;
 }
 
 struct Round {
@@ -59,13 +59,13 @@ struct Round {
     std::vector<std::int32_t> held;
     const auto share = static_cast<std::size_t>(options->partitions / members);
     while (!over()) {
-      auto answer = line.ask(beat, 1);
-      if (!answer) return fail(answer.error());
-      if (answer->error_code != wire::ErrorCode::none && !wire::is_retriable(answer->error_code))
-        return fail(Errc::refused, fmt::format("heartbeat: {}", wire::error_name(answer->error_code)));
-      if (answer->error_code == wire::ErrorCode::none)
-        beat = {.group_id = kGroup, .member_id = beat.member_id, .member_epoch = answer->member_epoch};
-      const auto& assignment = answer->assignment;
+      auto response = line.ask(beat, 1);
+      if (!response) return fail(response.error());
+      if (response->error_code != wire::ErrorCode::none && !wire::is_retriable(response->error_code))
+        return fail(Errc::refused, fmt::format("heartbeat: {}", wire::error_name(response->error_code)));
+      if (response->error_code == wire::ErrorCode::none)
+        beat = {.group_id = kGroup, .member_id = beat.member_id, .member_epoch = response->member_epoch};
+      const auto& assignment = response->assignment;
       if (!assignment) {
         std::this_thread::sleep_for(kInterval);
         continue;

@@ -35,6 +35,6 @@ void draw_register(const Random& world, LogConfig&, nlohmann::json& section) {
 
 extern const WorkloadKind kRegisterWorkload{
     .name = "register", .about = "commit and fetch the offsets of one group concurrently",
-    .read = read_register, .modest = modest_register, .odds = 1, .draw = draw_register, .requests = "groups"};
+    .read = read_register, .modest = modest_register, .odds = 1, .generate = draw_register, .requests = "groups"};
 
 }  // namespace ordeal::workload

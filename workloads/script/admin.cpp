@@ -39,27 +39,27 @@ env::Task<Status> administer(client::NativeCluster* cluster, const nlohmann::jso
     wire::ElectLeadersRequest request{.election_type = static_cast<std::int8_t>(order->value("unclean", false)),
                                       .timeout_ms = kAdminMs};
     request.topic_partitions.emplace().push_back({topic, {order->at("partition").get<PartitionId>()}});
-    const auto answer = co_await cluster->call_any(std::move(request), deadline);
-    if (!answer) co_return fail(answer.error());
-    for (const auto& result : answer->replica_election_results) ORDEAL_CO_TRY(all_granted(result.partition_result));
-    co_return granted(answer->error_code);
+    const auto response = co_await cluster->call_any(std::move(request), deadline);
+    if (!response) co_return fail(response.error());
+    for (const auto& result : response->replica_election_results) ORDEAL_CO_TRY(all_granted(result.partition_result));
+    co_return granted(response->error_code);
   }
   if (verb == "move") {
     const TopicPartition at{topic, order->at("partition").get<PartitionId>()};
-    co_return co_await ask_for_replicas(cluster, at, order->value("to", std::vector<NodeId>()), deadline);
+    co_return co_await request_reassignment(cluster, at, order->value("to", std::vector<NodeId>()), deadline);
   }
   if (verb == "alter") {
     wire::IncrementalAlterConfigsRequest request{
         .resources = {{std::to_underlying(wire::ConfigResourceType::topic), topic, {}}}};
     for (const auto& [key, value] : set) request.resources[0].configs.push_back({.name = key, .value = value});
-    const auto answer = co_await cluster->call_any(std::move(request), deadline);
-    co_return answer ? all_granted(answer->responses) : fail(answer.error());
+    const auto response = co_await cluster->call_any(std::move(request), deadline);
+    co_return response ? all_granted(response->responses) : fail(response.error());
   }
   if (verb != "delete") co_return fail(Errc::invalid_argument, "unknown command " + verb);
   constexpr std::int16_t kByName = 5;
-  const auto answer = co_await cluster->call_any(
+  const auto response = co_await cluster->call_any(
       wire::DeleteTopicsRequest{.topic_names = {topic}, .timeout_ms = kAdminMs}, deadline, kByName);
-  co_return answer ? all_granted(answer->responses) : fail(answer.error());
+  co_return response ? all_granted(response->responses) : fail(response.error());
 }
 
 }  // namespace ordeal::workload

@@ -52,9 +52,9 @@ env::Task<Result<std::int64_t>> minimum_of(client::NativeCluster* cluster, std::
   wire::DescribeConfigsRequest request;
   request.resources.push_back({std::to_underlying(wire::ConfigResourceType::topic), std::move(topic),
                                std::vector<std::string>{"min.insync.replicas"}});
-  const auto answer = co_await cluster->call_any(std::move(request), deadline);
-  if (!answer) co_return fail(answer.error());
-  for (const auto& result : answer->results) {
+  const auto response = co_await cluster->call_any(std::move(request), deadline);
+  if (!response) co_return fail(response.error());
+  for (const auto& result : response->results) {
     for (const auto& config : result.configs) {
       const auto minimum = config_text::to_integer(config.value.value_or(""));
       if (config.name == "min.insync.replicas" && minimum) co_return minimum.value();
@@ -65,17 +65,17 @@ env::Task<Result<std::int64_t>> minimum_of(client::NativeCluster* cluster, std::
 
 }  // namespace
 
-env::Task<Status> ask_for_replicas(client::NativeCluster* cluster, TopicPartition at, std::vector<NodeId> replicas,
-                                   Instant deadline) {
+env::Task<Status> request_reassignment(client::NativeCluster* cluster, TopicPartition at, std::vector<NodeId> replicas,
+                                       Instant deadline) {
   wire::AlterPartitionReassignmentsRequest request{.timeout_ms = ms_until(*cluster, deadline)};
   auto& partition = request.topics.emplace_back(at.topic).partitions.emplace_back(at.partition);
   if (!replicas.empty()) partition.replicas = std::move(replicas);
-  const auto answer = co_await cluster->call_any(std::move(request), deadline);
-  if (!answer) co_return fail(answer.error());
-  for (const auto& topic : answer->responses) {
+  const auto response = co_await cluster->call_any(std::move(request), deadline);
+  if (!response) co_return fail(response.error());
+  for (const auto& topic : response->responses) {
     for (const auto& result : topic.partitions) ORDEAL_CO_TRY(move_granted(result.error_code, result.error_message));
   }
-  co_return move_granted(answer->error_code, answer->error_message);
+  co_return move_granted(response->error_code, response->error_message);
 }
 
 env::Task<Result<std::vector<NodeId>>> move_replica(client::NativeCluster* cluster, TopicPartition at, NodeId from,
@@ -86,7 +86,7 @@ env::Task<Result<std::vector<NodeId>>> move_replica(client::NativeCluster* clust
   if (!minimum) co_return fail(minimum.error());
   Result<std::vector<NodeId>> after = balance::with_one_moved(*before, from, to, *minimum);
   if (!after) co_return after;
-  ORDEAL_CO_TRY(co_await ask_for_replicas(cluster, at, std::move(*after), deadline));
+  ORDEAL_CO_TRY(co_await request_reassignment(cluster, at, std::move(*after), deadline));
   co_return before;
 }
 
@@ -95,9 +95,9 @@ env::Task<Status> move_back(client::NativeCluster* cluster, TopicPartition at, s
                             Instant deadline) {
   env::Scheduler& scheduler = cluster->env().scheduler;
   while (true) {
-    Status asked = co_await ask_for_replicas(cluster, at, {}, scheduler.now() + kMoveAttempt);
-    if (asked) asked = co_await ask_for_replicas(cluster, at, replicas, scheduler.now() + kMoveAttempt);
-    if (asked || scheduler.now() >= deadline) co_return asked;
+    Status status = co_await request_reassignment(cluster, at, {}, scheduler.now() + kMoveAttempt);
+    if (status) status = co_await request_reassignment(cluster, at, replicas, scheduler.now() + kMoveAttempt);
+    if (status || scheduler.now() >= deadline) co_return status;
     co_await scheduler.sleep_for(kMovePause);
   }
 }

@@ -8,8 +8,8 @@
 namespace ordeal::workload {
 
 // Sends one request. An empty replica list cancels the reassignment in progress, if there is one.
-env::Task<Status> ask_for_replicas(client::NativeCluster* cluster, TopicPartition at, std::vector<NodeId> replicas,
-                                   Instant deadline);
+env::Task<Status> request_reassignment(client::NativeCluster* cluster, TopicPartition at, std::vector<NodeId> replicas,
+                                       Instant deadline);
 
 // Replaces `from` with `to`. With kNoNode the replica is only removed, provided that at least two replicas and the
 // topic's minimum remain. Returns the previous replicas.

@@ -43,7 +43,7 @@ void modest_share(LogConfig& /*config*/, nlohmann::json& section) {
                   {"linger_share", 0.02}});
 }
 
-void draw_share(const Random& world, LogConfig& /*config*/, nlohmann::json& section) {
+void generate_share(const Random& world, LogConfig& /*config*/, nlohmann::json& section) {
   Random random = world.fork("sharers");
   section["lock_ms"] = random.between(1000, 4000);
   section["delivery_limit"] = one_of(random, {2, 3, 5, 10, 10});
@@ -65,7 +65,7 @@ extern const WorkloadKind kShareWorkload{.name = "share",
                                          .read = read_share,
                                          .modest = modest_share,
                                          .odds = 2,
-                                         .draw = draw_share,
+                                         .generate = generate_share,
                                          .requests = "shares"};
 
 }  // namespace ordeal::workload

@@ -19,13 +19,14 @@ SharerLoop::SharerLoop(ClientContext context, const ShareConfig& share)
       share_(&share),
       run_hash_(history::run_hash(context_.config.run_id)),
       random_(context_.random("sharer")),
-      lives_(context_, share.workers, {share.crash_every_s, share.back_after_s, share.slow_every_s, share.slow_s}),
+      incarnations_(context_, share.workers,
+                    {share.crash_every_s, share.back_after_s, share.slow_every_s, share.slow_s}),
       departures_({share.leave_every_s, share.back_after_s, 0, 0}, context_.random("departures"), context_.time()),
       lower_at_(share.lowered_limit > 0 && context_.index == 0 ? context_.time().in_seconds(share.lower_after_s)
                                                                : Instant::max()) {}
 
 Status SharerLoop::come_up() {
-  ORDEAL_TRY(lives_.begin());
+  ORDEAL_TRY(incarnations_.begin());
   auto settings = settings_for<client::ShareSettings>(context_.config, context_.name(share_->group));
   settings.group = share_->group;
   settings.topics = topic_names(context_.config);
@@ -40,14 +41,14 @@ Status SharerLoop::come_up() {
 }
 
 void SharerLoop::end(const std::string& why) {
-  lives_.end(why);
+  incarnations_.end(why);
   client_.reset();
-  lives_.stay_away();
+  incarnations_.stay_away();
 }
 
 std::vector<Taken> SharerLoop::poll(bool draining) {
   history::Recorder& recorder = *context_.recorder;
-  const std::uint16_t process = lives_.process();
+  const std::uint16_t process = incarnations_.process();
   const Instant began = context_.now();
   recorder.poll_invoke(began, process);
   recorder.append(history::acquire_begins(began, process, client_->ahead()));
@@ -60,9 +61,9 @@ std::vector<Taken> SharerLoop::poll(bool draining) {
                                       batch.deliveries[i], batch.node));
     taken.push_back(record_read(recorder, run_hash_, now, process, received));
   }
-  for (const std::size_t asked : batch.asked) {
+  for (const std::size_t object : batch.asked) {
     history::Record of_all =
-        history::acquired(now, process, static_cast<std::uint16_t>(asked), kNoOffset, -1, batch.node);
+        history::acquired(now, process, static_cast<std::uint16_t>(object), kNoOffset, -1, batch.node);
     if (batch.lost) of_all.type = history::Type::info;
     if (batch.lost || (draining && taken.empty() && batch.errors.empty())) recorder.append(of_all);
   }
@@ -78,7 +79,7 @@ std::vector<Taken> SharerLoop::poll(bool draining) {
 void SharerLoop::acknowledge(const std::vector<client::Acknowledgement>& all) {
   history::Recorder& recorder = *context_.recorder;
   const auto record = [&](Instant now, history::Type type, const client::Acknowledgement& one, std::uint16_t error) {
-    recorder.append(history::acknowledgement(now, type, lives_.process(), static_cast<std::uint16_t>(one.object),
+    recorder.append(history::acknowledgement(now, type, incarnations_.process(), static_cast<std::uint16_t>(one.object),
                                              one.offset, one.outcome, error));
   };
   const Instant began = context_.now();
@@ -99,7 +100,8 @@ void SharerLoop::acknowledge(const std::vector<client::Acknowledgement>& all) {
 void SharerLoop::lower_limit() {
   history::Recorder& recorder = *context_.recorder;
   const auto record = [&](history::Type type, std::uint16_t error) {
-    recorder.append(history::limit_lowered(context_.now(), type, lives_.process(), share_->lowered_limit, error));
+    recorder.append(
+        history::limit_lowered(context_.now(), type, incarnations_.process(), share_->lowered_limit, error));
   };
   record(history::Type::invoke, 0);
   const client::CallResult result = client_->configure(history::kShareLimit, std::to_string(share_->lowered_limit));
@@ -128,15 +130,15 @@ history::Outcome SharerLoop::outcome_for(const Taken& record) {
 }
 
 Status SharerLoop::round(bool draining) {
-  if (client_ == nullptr) return lives_.is_back() ? come_up() : Status{};
+  if (client_ == nullptr) return incarnations_.is_back() ? come_up() : Status{};
   if (draining) client_->take_more(kDrainRecords);
   const std::vector<Taken> taken = poll(draining);
   ORDEAL_TRY(context_.recorder->status());
   if (const auto broken = client_->broken()) return fail(*broken);
   if (taken.empty()) return {};
   if (!draining && happens(random_, share_->linger_share)) linger(taken);
-  lives_.stand_still();
-  if (lives_.crash_due()) {
+  incarnations_.stand_still();
+  if (incarnations_.crash_due()) {
     const bool hangs = random_.chance(1, 2);
     if (hangs) hanging_ = std::move(client_);
     end(hangs ? "hangs indefinitely" : "crashed");
@@ -184,7 +186,7 @@ Status SharerLoop::run(const Stage& stage) {
   while (!stage.ended) {
     const bool draining = stage.draining;
     if (draining) {
-      lives_.calm();
+      incarnations_.calm();
       departures_.calm();
       if (drained()) break;
     }

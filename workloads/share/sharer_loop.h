@@ -30,7 +30,7 @@ class SharerLoop {
   const ShareConfig* share_;
   std::uint64_t run_hash_;
   Random random_;
-  Lives lives_;
+  Lives incarnations_;
   Accidents departures_;
   std::unique_ptr<client::ShareClient> client_;
   std::unique_ptr<client::ShareClient> hanging_;  // crashed, but its connections are still open

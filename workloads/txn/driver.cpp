@@ -44,6 +44,6 @@ void draw_txn(const Random& world, LogConfig& config, nlohmann::json& section) {
 
 extern const WorkloadKind kTxnWorkload{
     .name = "txn", .about = "run transactions that mix sends and polls",
-    .read = read_txn, .modest = modest_txn, .odds = 3, .draw = draw_txn, .requests = "transactions"};
+    .read = read_txn, .modest = modest_txn, .odds = 3, .generate = draw_txn, .requests = "transactions"};
 
 }  // namespace ordeal::workload

@@ -54,21 +54,21 @@ class TruncatedLog {
   wire::FetchResponse fetch(const wire::FetchRequest& request) {
     wire::FetchResponse response;
     if (request.topics.empty()) return response;
-    const auto& asked = request.topics[0].partitions[0];
+    const auto& requested = request.topics[0].partitions[0];
     auto& topic = response.responses.emplace_back();
     topic.topic = t0.topic;
     auto& data = topic.partitions.emplace_back();
     data.high_watermark = data.last_stable_offset = std::ssize(log_);
     data.log_start_offset = 0;
     // Find the end of the requested epoch, or of the last one before it.
-    const auto end = std::ranges::upper_bound(log_, asked.last_fetched_epoch) - log_.begin();
+    const auto end = std::ranges::upper_bound(log_, requested.last_fetched_epoch) - log_.begin();
     const LeaderEpoch epoch = end == 0 ? 0 : log_[static_cast<std::size_t>(end - 1)];
-    if (asked.last_fetched_epoch >= 0 && (end < asked.fetch_offset || epoch < asked.last_fetched_epoch)) {
+    if (requested.last_fetched_epoch >= 0 && (end < requested.fetch_offset || epoch < requested.last_fetched_epoch)) {
       data.diverging_epoch = {epoch, end};
       return response;
     }
     Bytes bytes;
-    for (Offset at = asked.fetch_offset; at < std::ssize(log_); ++at) {
+    for (Offset at = requested.fetch_offset; at < std::ssize(log_); ++at) {
       wire::BatchOptions options;
       options.base_offset = at;
       options.partition_leader_epoch = log_[static_cast<std::size_t>(at)];
@@ -115,11 +115,11 @@ TEST_CASE("a truncation below the consumer's position is reported first, and a l
   log.write(2, 0);
   log.cut(3);
   log.write(4, 2);
-  const Polled told = log.poll();
-  CHECK(records_of(told).empty());
-  REQUIRE(told.events.size() == 1);
-  CHECK(told.events[0].kind == ConsumerEvent::Kind::truncated);
-  CHECK(std::pair(told.events[0].position, told.events[0].offset) == std::pair<Offset, Offset>(6, 3));
+  const Polled first_poll = log.poll();
+  CHECK(records_of(first_poll).empty());
+  REQUIRE(first_poll.events.size() == 1);
+  CHECK(first_poll.events[0].kind == ConsumerEvent::Kind::truncated);
+  CHECK(std::pair(first_poll.events[0].position, first_poll.events[0].offset) == std::pair<Offset, Offset>(6, 3));
   CHECK(records_of(log.poll()) == Records{{3, 2}, {4, 2}, {5, 2}, {6, 2}});
 }
 

@@ -76,11 +76,11 @@ Task<Duration> NativeGroup::consumer_beat() {
   std::set<TopicPartition> claims = claimed();
   wire::ConsumerGroupHeartbeatRequest request = make_consumer_beat(claims);
   reported_.reset();
-  auto answer = co_await coordinator_.call(std::move(request), until(now() + options_.session_timeout));
-  if (outdated() || !answer.body) co_return options_.retry_backoff;
-  const wire::ConsumerGroupHeartbeatResponse response = std::move(*answer.body);
+  auto reply = co_await coordinator_.call(std::move(request), until(now() + options_.session_timeout));
+  if (outdated() || !reply.body) co_return options_.retry_backoff;
+  const wire::ConsumerGroupHeartbeatResponse response = std::move(*reply.body);
   if (response.error_code != ErrorCode::none) {
-    on_consumer_error(response.error_code, answer.node);
+    on_consumer_error(response.error_code, reply.node);
     co_return options_.retry_backoff;
   }
   const auto all_named = [&] {
@@ -156,8 +156,8 @@ Task<> NativeGroup::send_consumer_leave(GroupIdentity who, bool for_good, Instan
   request.member_id = who.member_id;
   request.member_epoch = options_.instance_id && !for_good ? wire::kStaticLeaveEpoch : wire::kLeaveEpoch;
   request.instance_id = options_.instance_id;
-  const auto answer = co_await coordinator_.call(std::move(request), until(deadline));
-  tell_left(std::move(who), answer.body ? std::optional(answer.body->error_code) : std::nullopt, answer.error);
+  const auto reply = co_await coordinator_.call(std::move(request), until(deadline));
+  tell_left(std::move(who), reply.body ? std::optional(reply.body->error_code) : std::nullopt, reply.error);
 }
 
 }  // namespace ordeal::client

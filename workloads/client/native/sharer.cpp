@@ -49,20 +49,20 @@ env::Task<Result<std::vector<wire::DescribeShareGroupOffsetsResponse::Partition>
     if (topics.empty() || topics.back().topic_name != at.topic) topics.emplace_back(at.topic);
     topics.back().partitions.push_back(at.partition);
   }
-  const auto answer = co_await coordinator->call(std::move(request), deadline);
-  if (!answer.body) co_return fail(answer.error);
-  std::map<TopicPartition, wire::DescribeShareGroupOffsetsResponse::Partition> told;
-  for (const auto& of_group : answer.body->groups) {
-    coordinator->forget_if_moved(of_group.error_code, answer.node);
+  const auto response = co_await coordinator->call(std::move(request), deadline);
+  if (!response.body) co_return fail(response.error);
+  std::map<TopicPartition, wire::DescribeShareGroupOffsetsResponse::Partition> offsets;
+  for (const auto& of_group : response.body->groups) {
+    coordinator->forget_if_moved(of_group.error_code, response.node);
     if (of_group.error_code != wire::ErrorCode::none) co_return fail(Errc::not_found, name_of(of_group.error_code));
     for (const auto& topic : of_group.topics)
       for (const auto& one : topic.partitions)
-        if (one.error_code == wire::ErrorCode::none) told[{topic.topic_name, one.partition_index}] = one;
+        if (one.error_code == wire::ErrorCode::none) offsets[{topic.topic_name, one.partition_index}] = one;
   }
   std::vector<wire::DescribeShareGroupOffsetsResponse::Partition> ordered;
   for (const TopicPartition& at : partitions) {
-    if (!told.contains(at)) co_return fail(Errc::not_found, "no start offset of " + at.to_string());
-    ordered.push_back(told[at]);
+    if (!offsets.contains(at)) co_return fail(Errc::not_found, "no start offset of " + at.to_string());
+    ordered.push_back(offsets[at]);
   }
   co_return ordered;
 }
@@ -103,15 +103,15 @@ Uuid NativeSharer::topic_of(std::size_t object) const {
 
 void NativeSharer::heartbeat(SharedBatch& batch) {
   wire::ShareGroupHeartbeatRequest request{settings_.group, member_id_, member_epoch_};
-  if (!std::exchange(heard_, false)) request.subscribed_topic_names = settings_.topics;
+  if (!std::exchange(heartbeat_applied_, false)) request.subscribed_topic_names = settings_.topics;
   const Instant began = fibers_->now();
-  const auto answer = fibers_->wait(coordinator_.call(std::move(request), began + kAsideWithin));
+  const auto reply = fibers_->wait(coordinator_.call(std::move(request), began + kAsideWithin));
   // An unavailable coordinator takes at most half of the time.
   beat_at_ = fibers_->now() + std::max<Duration>(fibers_->now() - began, 4 * cluster_.options().retry_backoff);
-  if (!answer.body) return;
-  const wire::ShareGroupHeartbeatResponse& response = *answer.body;
+  if (!reply.body) return;
+  const wire::ShareGroupHeartbeatResponse& response = *reply.body;
   if (response.error_code != wire::ErrorCode::none) {
-    coordinator_.forget_if_moved(response.error_code, answer.node);
+    coordinator_.forget_if_moved(response.error_code, reply.node);
     if (wire::is_retriable(response.error_code)) return;
     batch.errors.push_back({std::nullopt, name_of(response.error_code), response.error_message.value_or("")});
     member_epoch_ = wire::kJoinEpoch;
@@ -120,13 +120,14 @@ void NativeSharer::heartbeat(SharedBatch& batch) {
   }
   member_epoch_ = response.member_epoch;
   beat_at_ = fibers_->now() + 1ms * response.heartbeat_interval_ms;
-  heard_ = true;
+  heartbeat_applied_ = true;
   if (!response.assignment) return;
   assigned_.clear();
   for (const wire::PartitionsOfTopic& topic : response.assignment->topic_partitions) {
     if (!cluster_.topic_name(topic.topic_id)) {
       const bool refreshed = fibers_->wait(cluster_.refresh(fibers_->now() + kAsideWithin)).has_value();
-      heard_ = heard_ && refreshed && cluster_.topic_name(topic.topic_id).has_value();  // otherwise it retries
+      heartbeat_applied_ =
+          heartbeat_applied_ && refreshed && cluster_.topic_name(topic.topic_id).has_value();  // otherwise it retries
     }
     for (const PartitionId partition : topic.partitions)
       if (const auto object = object_of(topic.topic_id, partition)) assigned_.insert(*object);
@@ -152,9 +153,9 @@ SharedBatch NativeSharer::poll(int timeout_ms) {
     fibers_->sleep_for(1ms * timeout_ms);
     return batch;
   }
-  const auto after = leaders.upper_bound(last_asked_);
+  const auto after = leaders.upper_bound(last_fetched_from_);
   const auto& [node, objects] = after == leaders.end() ? *leaders.begin() : *after;
-  last_asked_ = node;
+  last_fetched_from_ = node;
   fetch(node, objects, std::max(1, timeout_ms / static_cast<int>(leaders.size())), batch);
   if (batch.records.empty() && !batch.errors.empty()) fibers_->sleep_for(cluster_.options().retry_backoff);
   return batch;
@@ -195,28 +196,28 @@ void NativeSharer::fetch(NodeId node, const std::set<std::size_t>& objects, int 
   batch.node = node;
   batch.asked.assign(objects.begin(), objects.end());
   const std::int16_t version = cluster_.version_for(node, wire::ApiKey::share_fetch, 2, Lane::joining);
-  const auto answer = fibers_->wait(session.channel->call(std::move(request), version, in_time() + 1ms * wait_ms));
-  batch.lost = !answer || answer->error_code != wire::ErrorCode::none;  // a request may have been duplicated
-  if (!answer) return give_up("_TRANSPORT", answer.error().text);
-  if (batch.lost) return give_up(name_of(answer->error_code), "ShareFetch");
-  for (const auto& topic : answer->responses)
+  const auto response = fibers_->wait(session.channel->call(std::move(request), version, in_time() + 1ms * wait_ms));
+  batch.lost = !response || response->error_code != wire::ErrorCode::none;  // a request may have been duplicated
+  if (!response) return give_up("_TRANSPORT", response.error().text);
+  if (batch.lost) return give_up(name_of(response->error_code), "ShareFetch");
+  for (const auto& topic : response->responses)
     for (const auto& one : topic.partitions)
       if (const auto object = object_of(topic.topic_id, one.partition_index)) take(*object, one, batch);
   if (batch.lost) lose_session(node);
 }
 
-void NativeSharer::take(std::size_t object, const wire::ShareFetchResponse::Partition& answer, SharedBatch& batch) {
-  if (answer.error_code != wire::ErrorCode::none) {
+void NativeSharer::take(std::size_t object, const wire::ShareFetchResponse::Partition& response, SharedBatch& batch) {
+  if (response.error_code != wire::ErrorCode::none) {
     cluster_.mark_stale(table_[object], batch.node);
-    batch.errors.push_back({object, name_of(answer.error_code), answer.error_message.value_or("")});
+    batch.errors.push_back({object, name_of(response.error_code), response.error_message.value_or("")});
     return;
   }
   if (!batch.memory) batch.memory = std::make_shared<std::deque<Bytes>>();
   auto& values = *std::static_pointer_cast<std::deque<Bytes>>(batch.memory);
   std::map<Offset, std::int16_t> open;
-  for (const wire::AcquiredRecords& range : answer.acquired_records)
+  for (const wire::AcquiredRecords& range : response.acquired_records)
     for (Offset offset = range.first_offset; offset <= range.last_offset; ++offset) open[offset] = range.delivery_count;
-  wire::BatchIterator batches(answer.records.view);
+  wire::BatchIterator batches(response.records.view);
   bool sound = true;
   while (const std::optional<wire::BatchView> view = batches.next()) {
     if (view->is_control()) continue;
@@ -246,7 +247,7 @@ std::map<std::size_t, CallResult> NativeSharer::acknowledge(const std::vector<Ac
   Types types = std::exchange(gaps_, {});
   for (const Acknowledgement& one : all)
     types[one.object][one.offset] = static_cast<wire::AcknowledgeType>(one.outcome);
-  return send(last_asked_, types, false);
+  return send(last_fetched_from_, types, false);
 }
 
 std::map<std::size_t, CallResult> NativeSharer::send(NodeId node, const Types& types, bool closing) {
@@ -270,13 +271,14 @@ std::map<std::size_t, CallResult> NativeSharer::send(NodeId node, const Types& t
     for (const auto& [offset, type] : by_offset) request.is_renew_ack |= type == wire::AcknowledgeType::renew;
   }
   const std::int16_t version = cluster_.version_for(node, wire::ApiKey::share_acknowledge, 2, Lane::joining);
-  const auto answer = fibers_->wait(session.channel->call(std::move(request), version, in_time()));
-  if (!answer || answer->error_code != wire::ErrorCode::none) {
+  const auto response = fibers_->wait(session.channel->call(std::move(request), version, in_time()));
+  if (!response || response->error_code != wire::ErrorCode::none) {
     lose_session(node);
-    return each(answer ? CallResult{name_of(answer->error_code), ""} : CallResult{"_TRANSPORT", answer.error().text});
+    return each(response ? CallResult{name_of(response->error_code), ""}
+                         : CallResult{"_TRANSPORT", response.error().text});
   }
   each({"_NOT_ANSWERED", "the response omits the partition"});
-  for (const auto& topic : answer->responses) {
+  for (const auto& topic : response->responses) {
     for (const auto& one : topic.partitions) {
       const auto object = object_of(topic.topic_id, one.partition_index);
       if (!object) continue;
@@ -303,10 +305,11 @@ CallResult NativeSharer::configure(const std::string& name, const std::string& v
 }
 
 std::optional<std::int64_t> NativeSharer::lag() {
-  const auto told = fibers_->wait(share_offsets(&coordinator_, settings_.group, table_, in_time()));
-  if (!told || std::ranges::any_of(*told, [](const auto& one) { return one.start_offset < 0; })) return std::nullopt;
+  const auto offsets = fibers_->wait(share_offsets(&coordinator_, settings_.group, table_, in_time()));
+  if (!offsets || std::ranges::any_of(*offsets, [](const auto& one) { return one.start_offset < 0; }))
+    return std::nullopt;
   std::int64_t lag = 0;
-  for (const auto& one : *told) lag += std::max<std::int64_t>(one.lag, 0);
+  for (const auto& one : *offsets) lag += std::max<std::int64_t>(one.lag, 0);
   return lag;
 }
 

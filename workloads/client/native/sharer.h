@@ -48,7 +48,7 @@ class NativeSharer final : public ShareClient {
   void heartbeat(SharedBatch& batch);
   std::map<NodeId, std::set<std::size_t>> by_leader();
   void fetch(NodeId node, const std::set<std::size_t>& objects, int wait_ms, SharedBatch& batch);
-  void take(std::size_t object, const wire::ShareFetchResponse::Partition& answer, SharedBatch& batch);
+  void take(std::size_t object, const wire::ShareFetchResponse::Partition& response, SharedBatch& batch);
   std::map<std::size_t, CallResult> send(NodeId node, const Types& types, bool closing);
   void lose_session(NodeId node);
   [[nodiscard]] std::optional<std::size_t> object_of(const Uuid& topic, PartitionId partition) const;
@@ -62,13 +62,13 @@ class NativeSharer final : public ShareClient {
   NativeCoordinator coordinator_;
   std::string member_id_;
   std::int32_t member_epoch_ = wire::kJoinEpoch;
-  bool heard_ = false;  // the last heartbeat's response was fully applied
+  bool heartbeat_applied_ = false;  // the last heartbeat's response was fully applied
   Instant beat_at_{};
   std::set<std::size_t> assigned_;
   std::map<NodeId, Session> sessions_;
-  NodeId last_asked_ = kNoNode;  // the source of the last poll's records
-  Types gaps_;                   // offsets acquired in that poll that have no records
-  std::set<NodeId> stuck_;       // only with a mutation
+  NodeId last_fetched_from_ = kNoNode;  // the source of the last poll's records
+  Types gaps_;                          // offsets acquired in that poll that have no records
+  std::set<NodeId> stuck_;              // only with a mutation
 };
 
 }  // namespace ordeal::client

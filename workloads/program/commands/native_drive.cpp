@@ -58,10 +58,10 @@ env::Task<Status> NativeDrive::wind_down() {
 
 Status NativeDrive::finish() {
   running_ = false;
-  const auto ask_left = [this] {
+  const auto query_left = [this] {
     if (plan_.left && sent_) left_ = plan_.left().value_or(left_.load());
   };
-  return world_.await([this] { return wind_down(); }, ask_left);
+  return world_.await([this] { return wind_down(); }, query_left);
 }
 
 }  // namespace ordeal::program

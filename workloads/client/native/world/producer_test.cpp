@@ -9,9 +9,9 @@ TEST_CASE("a first batch in flight to the old leader is not overtaken at the new
   world.topic("t", 1);
   const TopicPartition at{"t", 0};
   env::Env& host = world.add_host();
-  ClusterOptions patient = world.client_options();
-  patient.request_timeout = 10s;
-  NativeCluster cluster(host, patient);
+  ClusterOptions long_timeouts = world.client_options();
+  long_timeouts.request_timeout = 10s;
+  NativeCluster cluster(host, long_timeouts);
   std::map<std::uint64_t, Offset> offsets;
   NativeProducer producer(cluster, {}, [&](const Delivery& delivery) { offsets[delivery.tag] = delivery.offset; });
   const auto send = [&](const TopicPartition& to, std::uint64_t tag) {

@@ -89,7 +89,7 @@ public final class TransactionTest {
   }
 
   private static void commitAndAbort(Admin admin) throws Exception {
-    List<String> kept = new ArrayList<>();
+    List<String> committedValues = new ArrayList<>();
     try (KafkaProducer<String, String> producer = producer(topic + "-plain")) {
       for (int i = 0; i < 20; i++) {
         List<String> values = List.of("a" + i, "b" + i, "c" + i);
@@ -98,7 +98,7 @@ public final class TransactionTest {
         if (i == 0) require(read(topic, true).isEmpty(), "an open transaction is read");
         if (i % 2 == 0) {
           producer.commitTransaction();
-          kept.addAll(values);
+          committedValues.addAll(values);
         } else {
           producer.abortTransaction();
         }
@@ -110,7 +110,7 @@ public final class TransactionTest {
       producer.beginTransaction();
       producer.commitTransaction();
     }
-    sees(topic, kept);
+    sees(topic, committedValues);
     require(read(topic, false).size() == 60, "uncommitted readers see all 60 values");
   }
 

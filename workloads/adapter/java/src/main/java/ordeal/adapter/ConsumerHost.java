@@ -69,7 +69,7 @@ final class ConsumerHost extends Host {
                 close(CLOSE_MS);
                 subscribed = false;
                 ObjectNode left = event("left");
-                tellRebalances(left);
+                reportRebalances(left);
                 out.put(left);
             }
             case "poll" -> poll(fields.path("timeout_ms").asLong());
@@ -127,7 +127,7 @@ final class ConsumerHost extends Host {
         }
     }
 
-    private void tellRebalances(ObjectNode row) {
+    private void reportRebalances(ObjectNode row) {
         row.putArray("rebalances").addAll(rebalances);
         rebalances.clear();
         putMembership(row);
@@ -146,12 +146,12 @@ final class ConsumerHost extends Host {
 
     private void committed(JsonNode fields) {
         ObjectNode done = event("offsets");
-        Set<TopicPartition> asked = new HashSet<>();
-        fields.path("partitions").forEach(one -> asked.add(partition(one)));
+        Set<TopicPartition> requested = new HashSet<>();
+        fields.path("partitions").forEach(one -> requested.add(partition(one)));
         try {
-            ArrayNode told = done.putArray("offsets");
-            consumer.committed(asked, Duration.ofMillis(fields.path("timeout_ms").asLong())).forEach((one, held) ->
-                told.addObject().put("topic", one.topic()).put("partition", one.partition()).put("offset", held == null ? -1 : held.offset()));
+            ArrayNode results = done.putArray("offsets");
+            consumer.committed(requested, Duration.ofMillis(fields.path("timeout_ms").asLong())).forEach((one, held) ->
+                results.addObject().put("topic", one.topic()).put("partition", one.partition()).put("offset", held == null ? -1 : held.offset()));
         } catch (KafkaException error) {
             done.put("error", Errors.name(error)).put("text", Errors.text(error));
         }
@@ -201,7 +201,7 @@ final class ConsumerHost extends Host {
             errors.addObject().put("error", Errors.name(error)).put("text", Errors.text(error));
             pause();
         }
-        tellRebalances(polled);
+        reportRebalances(polled);
         out.put(polled);
     }
 

@@ -32,23 +32,23 @@ public final class Log extends MarkerIgnoringBase {
     }
 
     /** Handles a logged request (api, header, timeout, node, request) or response (api, node, header, response). */
-    private void exchanged(Object[] told) {
+    private void exchanged(Object[] arguments) {
         String client = client();
-        if (client == null || told.length < 4) {
+        if (client == null || arguments.length < 4) {
             return;
         }
-        Object last = told[told.length - 1];
-        if (last instanceof ProduceRequest request && told[1] instanceof RequestHeader header) {
+        Object last = arguments[arguments.length - 1];
+        if (last instanceof ProduceRequest request && arguments[1] instanceof RequestHeader header) {
             Refusals.of(client).sending(header.correlationId(), request);
-        } else if (last instanceof ProduceResponse response && told[2] instanceof RequestHeader header) {
-            Refusals.of(client).received(header.correlationId(), String.valueOf(told[1]), response);
+        } else if (last instanceof ProduceResponse response && arguments[2] instanceof RequestHeader header) {
+            Refusals.of(client).received(header.correlationId(), String.valueOf(arguments[1]), response);
         }
     }
 
-    private void identified(String format, Object[] told) {
+    private void identified(String format, Object[] arguments) {
         String client = client();
-        boolean set = format.contains("ProducerId set to {} with epoch {}") && told.length == 2;
-        if (client != null && set && told[0] instanceof Long id && told[1] instanceof Short epoch) {
+        boolean set = format.contains("ProducerId set to {} with epoch {}") && arguments.length == 2;
+        if (client != null && set && arguments[0] instanceof Long id && arguments[1] instanceof Short epoch) {
             Refusals.of(client).identity(id, epoch);
         }
     }
@@ -86,9 +86,9 @@ public final class Log extends MarkerIgnoringBase {
     }
 
     @Override
-    public void debug(String format, Object... told) {
+    public void debug(String format, Object... arguments) {
         if (network) {
-            exchanged(told);
+            exchanged(arguments);
         }
     }
 
@@ -100,9 +100,9 @@ public final class Log extends MarkerIgnoringBase {
     }
 
     @Override
-    public void info(String format, Object... told) {
+    public void info(String format, Object... arguments) {
         if (identity) {
-            identified(format, told);
+            identified(format, arguments);
         }
     }
 
@@ -122,9 +122,9 @@ public final class Log extends MarkerIgnoringBase {
     }
 
     @Override
-    public void error(String format, Object... told) {
-        var whole = MessageFormatter.arrayFormat(format, Arrays.copyOf(told, told.length));
-        print(whole.getMessage(), whole.getThrowable());
+    public void error(String format, Object... arguments) {
+        var formatted = MessageFormatter.arrayFormat(format, Arrays.copyOf(arguments, arguments.length));
+        print(formatted.getMessage(), formatted.getThrowable());
     }
 
     @Override
@@ -142,7 +142,7 @@ public final class Log extends MarkerIgnoringBase {
     public void trace(String format, Object one, Object other) {}
 
     @Override
-    public void trace(String format, Object... told) {}
+    public void trace(String format, Object... arguments) {}
 
     @Override
     public void trace(String text, Throwable error) {}
@@ -175,7 +175,7 @@ public final class Log extends MarkerIgnoringBase {
     public void warn(String format, Object one) {}
 
     @Override
-    public void warn(String format, Object... told) {}
+    public void warn(String format, Object... arguments) {}
 
     @Override
     public void warn(String format, Object one, Object other) {}

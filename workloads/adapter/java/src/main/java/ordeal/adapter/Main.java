@@ -98,13 +98,13 @@ public final class Main {
 
     /** Reads the version from the library's jar, because the class that parses it has moved between releases. */
     private static String version() {
-        Properties said = new Properties();
+        Properties properties = new Properties();
         try (InputStream in = KafkaProducer.class.getResourceAsStream("/kafka/kafka-version.properties")) {
-            said.load(in);
+            properties.load(in);
         } catch (IOException error) {
             throw new UncheckedIOException(error);
         }
-        return said.getProperty("version");
+        return properties.getProperty("version");
     }
 
     /** ShareHost is omitted from builds whose client has no share groups. */

@@ -44,7 +44,7 @@ final class ProducerHost extends Host {
         final long tag;
         final Thread sender = Thread.currentThread();
         boolean sending = true;
-        final AtomicBoolean told = new AtomicBoolean();
+        final AtomicBoolean reported = new AtomicBoolean();
 
         Open(long tag) {
             this.tag = tag;
@@ -54,13 +54,13 @@ final class ProducerHost extends Host {
             if (error != null) {
                 boolean before = Thread.currentThread() == sender && sending && Errors.precedesEveryAttempt(error);
                 failed(before ? Errors.nameBeforeAnyAttempt(error) : Errors.name(error), Errors.text(error), before);
-            } else if (told.compareAndSet(false, true)) {
+            } else if (reported.compareAndSet(false, true)) {
                 out.sent(id, tag, metadata.hasOffset() ? metadata.offset() : -1, metadata.hasTimestamp() ? metadata.timestamp() : -1);
             }
         }
 
         void failed(String name, String text, boolean neverTried) {
-            if (told.compareAndSet(false, true)) {
+            if (reported.compareAndSet(false, true)) {
                 out.put(Main.JSON.createObjectNode().put("event", "failed").put("id", id).put("tag", tag).put("error", name)
                     .put("text", text).put("persisted", neverTried ? "no" : "maybe"));
             }
@@ -82,7 +82,7 @@ final class ProducerHost extends Host {
     }
 
     private void transact(String call, JsonNode fields) {
-        ObjectNode said = Main.JSON.createObjectNode().put("event", "txn").put("id", id).put("call", call);
+        ObjectNode event = Main.JSON.createObjectNode().put("event", "txn").put("id", id).put("call", call);
         try {
             switch (call) {
                 case "init" -> producer.initTransactions();
@@ -93,11 +93,11 @@ final class ProducerHost extends Host {
                 default -> producer.abortTransaction();
             }
         } catch (KafkaException error) {
-            said.put("error", Errors.commitName(error)).put("text", Errors.text(error)).put("next", Errors.next(call, error));
+            event.put("error", Errors.commitName(error)).put("text", Errors.text(error)).put("next", Errors.next(call, error));
         } catch (IllegalStateException error) { // the client's state no longer allows this call
-            said.put("error", "_STATE").put("text", Errors.text(error)).put("next", "end");
+            event.put("error", "_STATE").put("text", Errors.text(error)).put("next", "end");
         }
-        out.put(said);
+        out.put(event);
     }
 
     private void send(JsonNode record) {

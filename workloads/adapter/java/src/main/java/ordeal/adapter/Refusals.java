@@ -136,14 +136,14 @@ final class Refusals {
             return; // the old identity was dropped; the next one follows
         }
         if (producerId != NONE && host != null) {
-            host.out.put(told(newId, newEpoch));
+            host.out.put(bumpEvent(newId, newEpoch));
         }
         refused.clear();
         producerId = newId;
         epoch = newEpoch;
     }
 
-    private ObjectNode told(long newId, short newEpoch) {
+    private ObjectNode bumpEvent(long newId, short newEpoch) {
         ObjectNode message = Main.JSON.createObjectNode().put("event", "reset").put("id", host.id);
         message.put("old_producer_id", producerId).put("old_epoch", epoch).put("new_producer_id", newId).put("new_epoch", newEpoch);
         ArrayNode rows = message.putArray("refused");
