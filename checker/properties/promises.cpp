@@ -106,7 +106,12 @@ Judgement Promises::judge(Prop property, const Facts& facts, std::string_view se
       const auto fact = effective.find(condition.first);
       return fact != effective.end() && std::ranges::find(condition.second, fact->second) != condition.second.end();
     });
-    if (holds) return {rule.then, rule.because};
+    if (!holds) continue;
+    if (effective == facts || rule.then != Promise::promised) return {rule.then, rule.because};
+    // The rule's reason would name settings that the run did not have.
+    const Judgement declared = judge(property, facts, {});
+    if (declared.promise == Promise::promised) return declared;
+    return {rule.then, "the guarantee set \"" + std::string(set) + "\" requires it"};
   }
   check_failed(__FILE__, __LINE__, "the last rule has no conditions", property->name);
 }

@@ -261,6 +261,16 @@ TEST_CASE("a named set takes the excuses of weak settings away, and names the se
   CHECK(Promises::standard().weaknesses("durable", setting_facts(Settings{})).empty());
 }
 
+TEST_CASE("a guarantee that only the set requires is not explained by settings that the run lacks") {
+  Settings weak;
+  weak.acks = Acks::leader;
+  Facts facts = setting_facts(weak);
+  facts["leader_moved"] = "yes";
+  CHECK(Promises::standard().judge(&kLostWrite, facts, "durable").because == "the guarantee set \"durable\" requires it");
+  facts["acks"] = "all";
+  CHECK(Promises::standard().judge(&kLostWrite, facts, "durable").because == "acks=all and clean elections");
+}
+
 TEST_CASE("every property is said in one sentence") {
   for (const Prop prop : kProperties) {
     const std::string says = prop->says;

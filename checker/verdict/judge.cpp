@@ -48,8 +48,8 @@ class Judge {
   void weak_settings() {
     const Facts facts = setting_facts(context_.settings);
     for (const Weakness& weak : Promises::standard().weaknesses(context_.promise_set, facts))
-      failures_.push_back(fmt::format("the guarantee set \"{}\" needs {}={}, but the trial ran with {}: {}",
-                                      context_.promise_set, weak.fact, weak.needs, weak.has, weak.because));
+      failures_.push_back(fmt::format("the guarantee set \"{}\" needs {}={}, but the trial ran with {}={}: {}",
+                                      context_.promise_set, weak.fact, weak.needs, weak.fact, weak.has, weak.because));
     Property property;
     property.name = "settings";
     property.title = fmt::format("the settings are strong enough for the guarantee set \"{}\"", context_.promise_set);

@@ -137,7 +137,7 @@ def _details(kind: str, verdict: dict) -> list[str]:
         lines += [f"first: {violation['story'][0]}"] if violation.get("story") else []
         lines += violation.get("story", [])[1:None if "inputs" in violation else 6]
         if violation.get("faults") and "inputs" not in violation:  # the story of a program's has them
-            lines.append(f"active faults: {', '.join(violation['faults'])}")
+            lines.append(f"plan steps active then: {', '.join(violation['faults'])}")
     if len(broken) > 1:
         lines.append("also violated: " + "; ".join(v.get("title", v.get("property", "?")) for v in broken[1:4]))
     allowed = [p for p in verdict.get("properties", []) if p.get("status") == "allowed" and p.get("count")]
