@@ -1,4 +1,5 @@
 // Plants violations of the properties of share groups.
+#include <algorithm>
 #include <iterator>
 
 #include "broker/base/check.h"
@@ -122,7 +123,9 @@ Plants repeat_count(const Recorded& run) {
 }
 
 Plants skip_record(const Recorded& run) {
-  const auto fresh = deliveries(run, [](const Acquisition& one, const ShareHistory&) { return one.count == 1; });
+  auto fresh = deliveries(run, [](const Acquisition& one, const ShareHistory&) { return one.count == 1; });
+  // The sample then includes the earliest delivery, which is the most likely to precede every fault.
+  std::ranges::stable_sort(fresh, {}, [](const Deliveries& site) { return site.first->received_ns; });
   return at_sites(fresh, [](Draft& draft, const Deliveries& site) { withhold(draft, site, 0); });
 }
 

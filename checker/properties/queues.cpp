@@ -144,7 +144,10 @@ std::string no_release(const Scope& scope) {
 
 std::string unexplained_records(const Scope& scope) {
   const std::uint64_t undecided = scope.findings.of(&kForgottenRecord).unknown;
-  if (undecided == 0) return unless_looked(scope, &kForgottenRecord, "no acknowledgement was confirmed");
+  if (undecided == 0) {
+    return unless_looked(scope, &kForgottenRecord,
+                         "no acknowledgement was confirmed, or faults could have hidden the deliveries of any record");
+  }
   return fmt::format(
       "{} of the records in the log were neither accepted, rejected nor delivered up to the limit, and the history "
       "does not show whether the broker forgot them: the drain may have ended too early, or lost fetch responses may "

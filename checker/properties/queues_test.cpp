@@ -282,6 +282,15 @@ TEST_CASE("forgotten-record: a fault explains only what a client can have lost t
   CHECK(skip_second(adapter_queue().wait(1), "proc.pause", 4) == Standing::allowed);
 }
 
+TEST_CASE("forgotten-record: not checked if a fault could have hidden the deliveries of every record") {
+  const auto accept_both = [](Queue& queue) {
+    queue.produce().produce().prefetched(7, 0, 1).prefetched(7, 1, 1).say(7, 0, accept).say(7, 1, accept);
+    return queue.wait(20).of("forgotten-record");
+  };
+  CHECK(accept_both(adapter_queue().wait(1)) == Standing::held);
+  CHECK(accept_both(adapter_queue().wait(1).fault("net.partition", 5)) == Standing::unknown);
+}
+
 TEST_CASE("forgotten-record: one unreported timeout without a fault is no reason to accuse the broker") {
   Queue queue = adapter_queue();
   queue.produce().prefetched(7, 0, 4).ack(7, 0, release).wait(20).produce().prefetched(7, 1, 1).ack(7, 1, accept);

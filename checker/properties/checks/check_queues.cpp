@@ -304,13 +304,21 @@ class ShareGroupCheck {
     return queue_->idle_ns > calm_ns && queue_->idle_ns - calm_ns > queue_->lock_ns + kIdleFor;
   }
 
+  // A leader that skipped this record could have been shown to do so only if no unseen delivery would explain it.
+  void count_provable_skip(const Unsettled& record) {
+    if (skip_provable_ || record.limit <= 0) return;
+    skip_provable_ = unseen_.explain(record).cause == Cause::matrix;
+    if (skip_provable_) scope_->findings.looked(&kForgottenRecord);
+  }
+
   // Determines the outcome of a record that is in the log.
   void ending(std::int64_t offset, std::uint64_t value, std::span<const Acquisition> all) {
     const std::uint64_t sent_ns = value < scope_->index.sends.size() ? scope_->index.sends[value].invoke_ns : 0;
     Unsettled record{.offset = offset, .limit = lowest_limit(), .since_ns = sent_ns};
+    const Unsettled if_skipped = record;
     for (const Acquisition& one : all) {
       if (one.settles() && !refused(one)) {  // an unconfirmed acknowledgement may have settled it, which proves nothing
-        if (one.ack_state == Sent::ok) scope_->findings.looked(&kForgottenRecord);
+        if (one.ack_state == Sent::ok) count_provable_skip(if_skipped);
         return;
       }
       record.count = std::max(record.count, one.count);
@@ -318,7 +326,7 @@ class ShareGroupCheck {
       record.received_ns = one.received_ns;
       record.active_ns = std::max({record.active_ns, one.received_ns, one.ack_done_ns, one.renewal_end_ns});
     }
-    scope_->findings.looked(&kForgottenRecord);
+    count_provable_skip(if_skipped);
     unsettled(record, value, std::max(sent_ns, last_confirmed_activity(all)), all);
   }
 
@@ -358,6 +366,7 @@ class ShareGroupCheck {
     } else {
       finding.because = Cause::not_drained;
     }
+    scope_->findings.looked(&kForgottenRecord);
     scope_->findings.add(finding);
   }
 
@@ -368,6 +377,7 @@ class ShareGroupCheck {
   std::vector<Evidence::Span> doubt_;
   std::vector<const Acquisition*> by_time_;
   UnseenDeliveries unseen_;
+  bool skip_provable_ = false;
   std::vector<const Acquisition*> exclusive_;  // deliveries whose members provably held the lock when they got them
 };
 
