@@ -21,7 +21,8 @@ def replicas(cluster, topic):
 def create(cluster, topic, layout):
     admin = AdminClient({"bootstrap.servers": cluster.bootstrap})
     admin.create_topics([NewTopic(topic, len(layout), replica_assignment=layout)])[topic].result(60)
-    until(lambda: replicas(cluster, topic) == layout, 30, f"{topic} is known")
+    # A broker that balances by itself may have changed the layout already.
+    until(lambda: len(replicas(cluster, topic)) == len(layout), 30, f"{topic} is known")
 
 
 def write(cluster, topic, values, partitions=1):
