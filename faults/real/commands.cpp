@@ -107,7 +107,8 @@ void Nemesis::stop_process(const json& command, const json& re) {
       (void)managed->process->signal(SIGCONT);  // a stopped process would not see the signal
       world_.set_paused(*managed, false);
     }
-    world_.stop(*managed, *signal, std::chrono::milliseconds(command.value("timeout_ms", 10'000)));
+    const std::chrono::milliseconds timeout(command.value("timeout_ms", 10'000));
+    if (const Status sent = world_.stop(*managed, *signal, timeout); !sent) return journal_.refuse(re, sent.error().text);
   }
   reply_on_exit(*managed, re, std::nullopt);
 }

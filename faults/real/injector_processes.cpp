@@ -119,7 +119,8 @@ void Injector::heal_start(Fault& fault) {
   for (const auto& victim : victims) {
     Managed& managed = *world_.find(victim.first);
     world_.set_supervised(managed, false);
-    if (managed.running()) world_.stop(managed, SIGTERM, fault.step.params.timeout);
+    // It fails only if the process is gone, which the waiter then reports.
+    if (managed.running()) (void)world_.stop(managed, SIGTERM, fault.step.params.timeout);
     world_.when_exited(managed, [this, id = fault.step.id, name = victim.first](const ExitStatus& status) {
       returned(id, {}, fmt::format("{}: ended, {}", name, status.to_string()));
     });
@@ -137,7 +138,7 @@ void Injector::begin_restart(Fault& fault) {
   const auto victims = fault.victims;  // a copy: callbacks may run at once
   for (const auto& victim : victims) {
     Managed& managed = *world_.find(victim.first);
-    world_.stop(managed, SIGTERM, fault.step.params.timeout);
+    (void)world_.stop(managed, SIGTERM, fault.step.params.timeout);  // as in heal_start
     world_.when_exited(managed,
                        [this, id, &managed](const ExitStatus& status) { restart_stopped(id, managed, status); });
   }

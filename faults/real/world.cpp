@@ -251,15 +251,15 @@ Status World::signal(Managed& managed, int number) {
   return {};
 }
 
-void World::stop(Managed& managed, int number, Duration timeout) {
+Status World::stop(Managed& managed, int number, Duration timeout) {
   managed.expecting_exit = true;
-  (void)signal(managed, number);  // it fails only if the process is gone, and SIGKILL follows in any case
   loop_.call_at(now() + timeout, [this, id = managed.id, incarnation = managed.incarnation] {
     Managed& late = *find(id);
     if (late.incarnation != incarnation || !late.running()) return;
     late.killed_late = true;
     (void)signal(late, SIGKILL);
   });
+  return signal(managed, number);
 }
 
 bool World::reap(Managed& managed, Duration patience) {

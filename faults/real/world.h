@@ -102,7 +102,7 @@ class World {
   void when_exited(Managed& managed, std::function<void(const ExitStatus&)> done);
   Status signal(Managed& managed, int number);     // a request to exit; what a launcher has not started yet gets it later
   // Requests an exit with that signal, and sends SIGKILL if the process still runs after the timeout.
-  void stop(Managed& managed, int number, Duration timeout);
+  Status stop(Managed& managed, int number, Duration timeout);
   bool reap(Managed& managed, Duration patience);  // blocks at most that long; true when it has ended
   void set_supervised(Managed& managed, bool supervised);
   void set_paused(Managed& managed, bool paused);
