@@ -284,7 +284,7 @@ TEST_CASE("forgotten-record: a fault explains only what a client can have lost t
 
 TEST_CASE("forgotten-record: not checked if a fault could have hidden the deliveries of every record") {
   const auto accept_both = [](Queue& queue) {
-    queue.produce().produce().prefetched(7, 0, 1).prefetched(7, 1, 1).say(7, 0, accept).say(7, 1, accept);
+    queue.produce().produce().prefetched(7, 0, 1).prefetched(7, 1, 1).ack(7, 0, accept).ack(7, 1, accept);
     return queue.wait(20).of("forgotten-record");
   };
   CHECK(accept_both(adapter_queue().wait(1)) == Standing::held);
