@@ -68,6 +68,29 @@ Task<> Auditor::ask_end(std::uint16_t object, Instant deadline) {
   drain.proven = drain.end == listed->offset && drain.position >= drain.end && drain.asked_after_reaching;
   drain.asked_after_reaching = drain.position >= listed->offset;
   drain.end = listed->offset;
+  if (!drain.proven || config_.acks == -1) co_return;
+  const Offset appended = co_await log_end(object, deadline);
+  if (appended <= drain.end) co_return;
+  drain.proven = false;
+  drain.trouble = fmt::format("the high watermark stayed below the log end offset {}", appended);
+}
+
+// The leader's log end offset, which is where its current epoch ends. kNoOffset if the broker does not report it.
+Task<Offset> Auditor::log_end(std::uint16_t object, Instant deadline) {
+  const TopicPartition& at = objects_[object];
+  const auto leader = co_await cluster_.leader_of(at, deadline);
+  if (!leader || leader->epoch == kNoEpoch) co_return kNoOffset;
+  wire::OffsetForLeaderEpochRequest request;
+  request.replica_id = -1;
+  auto& topic = request.topics.emplace_back();
+  topic.topic = at.topic;
+  auto& asked = topic.partitions.emplace_back();
+  asked.partition = at.partition;
+  asked.current_leader_epoch = asked.leader_epoch = leader->epoch;
+  const auto reply = co_await cluster_.call(leader->node, std::move(request), env_.scheduler.now() + 5s);
+  if (!reply || reply->topics.size() != 1 || reply->topics[0].partitions.size() != 1) co_return kNoOffset;
+  const auto& answer = reply->topics[0].partitions[0];
+  co_return answer.error_code == wire::ErrorCode::none ? answer.end_offset : kNoOffset;
 }
 
 // Records the last stable offset once it is at the end, or as it was last answered.

@@ -2,6 +2,7 @@
 //
 // The end is proven when the position has reached the latest offset that the leader answers, and the same answer comes
 // again after that. Whatever was not reached within the budget is reported as such: late is not lost.
+// Without acks=all, an acknowledged write can lie above the high watermark, so that must reach the log end offset too.
 // Where transactions are used it then waits until the last stable offset is there too, longer than they may last.
 #pragma once
 
@@ -42,6 +43,7 @@ class Auditor {
 
   env::Task<bool> find_start(std::uint16_t object, Instant deadline);
   env::Task<> ask_end(std::uint16_t object, Instant deadline);
+  env::Task<Offset> log_end(std::uint16_t object, Instant deadline);
   env::Task<> ask_stable(std::uint16_t object, Instant deadline);
   void take(const client::Fetched& chunk);
   void take_batch(std::uint16_t object, const client::Fetched& chunk, const client::UnpackedBatch& batch);
