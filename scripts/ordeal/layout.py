@@ -81,8 +81,12 @@ def workload(spec: Spec, run_id: str, host: int, servers: str) -> dict:
             **({"parts": [beside(number, part) for number, part in enumerate(work.parts)]} if work.parts else {})}
 
 
+def client_file(run: Path, host: str, name: str) -> Path:
+    return run / "clients" / host / name
+
+
 def write_workload(spec: Spec, run_id: str, host: int, run: Path, servers: str) -> Path:
-    path = run / "clients" / f"c{host}" / "workload.json"
+    path = client_file(run, f"c{host}", "workload.json")
     path.parent.mkdir(parents=True)
     path.write_text(json.dumps(workload(spec, run_id, host, servers), indent=2) + "\n")
     return path

@@ -25,6 +25,10 @@ def status(runs: Path, name: str) -> tuple[str, int]:
     return found["status"], found.get("count", 0)
 
 
+def upheld_if_checked(runs: Path, name: str) -> bool:
+    return status(runs, name) == ("held" if row(verdict(runs), name)["checked"] else "unknown", 0)
+
+
 def exactly_once_holds(runs: Path, *words: str) -> None:
     done = pipeline(runs, "exactly-once", *words)
     assert done.returncode == 0, told(done)
@@ -70,7 +74,7 @@ def consumer_protocol_holds(runs: Path, *words: str, killed: str = "group_coordi
     assert done.returncode == 0, told(done)
     # A short trial may lack two members in one epoch, or a commit of an old one. It passes only if members committed.
     for name in ("double-ownership", "fenced-commit"):
-        assert status(runs, name) == ("held" if row(verdict(runs), name)["checked"] else "unknown", 0), told(done)
+        assert upheld_if_checked(runs, name), told(done)
 
 
 def a_lowered_limit_is_exceeded_once(runs: Path, *words: str) -> None:
@@ -92,4 +96,4 @@ def a_queue_holds(runs: Path, *words: str) -> None:
     for name in ("double-lock", "delivered-after-ack", "delivery-limit", "delivery-count-regression", "forgotten-record"):
         assert status(runs, name)[0] in ("held", "allowed"), told(done)
     # In a short trial, every lock that expires may overlap the kill.
-    assert status(runs, "lock-not-returned") == ("held" if row(verdict(runs), "lock-not-returned")["checked"] else "unknown", 0), told(done)
+    assert upheld_if_checked(runs, "lock-not-returned"), told(done)

@@ -4,7 +4,7 @@ import time
 from pathlib import Path
 from typing import Any
 
-from ordeal import paths
+from ordeal import layout, paths
 from ordeal.config import clients, workloads
 from ordeal.errors import HARNESS, UNKNOWN, OrdealError
 from ordeal.tail import Tail, last_lines
@@ -29,7 +29,7 @@ class ClientHosts:
         self._spec, self._target, self._directory, self._monitor, self._env = target.spec, target, directory, monitor, env
 
     def file(self, host: str, name: str) -> Path:
-        return self._directory / "clients" / host / name
+        return layout.client_file(self._directory, host, name)
 
     def start(self) -> None:
         """Returns when the clients are ready for the first step of the script or the plan."""

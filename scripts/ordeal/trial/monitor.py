@@ -5,7 +5,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, Protocol
 
-from ordeal import paths
+from ordeal import layout, paths
 from ordeal.errors import HARNESS, OrdealError
 from ordeal.tail import Tail, last_lines
 from ordeal.targets.base import Target
@@ -33,7 +33,7 @@ class Monitor:
         self._target, self._directory, self._terminal = target, directory, terminal
         self._nemesis: Nemesis | None = None
         self._client_hosts = {*workload_hosts, *script_hosts}
-        self._client_tails = {host: Tail(directory / "clients" / host / "out.log") for host in workload_hosts}
+        self._client_tails = {host: Tail(layout.client_file(directory, host, "out.log")) for host in workload_hosts}
         self._trace_tails = [Tail(path) for path in target.trace_files(directory)]
         self._reported_operations = -1
 
@@ -101,7 +101,7 @@ class Monitor:
         if kind == "client.exit" and name in self._client_hosts:
             self.exited_clients.add(name)
             if not event.get("expected"):
-                raise client_failed(f"client {name}", event, self._directory / "clients" / name / "err.log")
+                raise client_failed(f"client {name}", event, layout.client_file(self._directory, name, "err.log"))
 
 
 def client_failed(who: str, event: dict[str, Any], log: Path) -> OrdealError:
