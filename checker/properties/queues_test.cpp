@@ -288,7 +288,9 @@ TEST_CASE("forgotten-record: not checked if a fault could have hidden the delive
     return queue.wait(20).of("forgotten-record");
   };
   CHECK(accept_both(adapter_queue().wait(1)) == Standing::held);
-  CHECK(accept_both(adapter_queue().wait(1).fault("net.partition", 5)) == Standing::unknown);
+  Queue hidden = adapter_queue();
+  CHECK(accept_both(hidden.wait(1).fault("net.partition", 5)) == Standing::unknown);
+  CHECK_FALSE(hidden.verdict().sentence.contains("forgotten-record"));  // every record is settled, so none is in doubt
 }
 
 TEST_CASE("forgotten-record: one unreported timeout without a fault is no reason to accuse the broker") {

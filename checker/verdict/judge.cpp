@@ -90,6 +90,8 @@ class Judge {
   // A secondary property is not optional if the run had its subject, and the check still examined nothing.
   bool optional(Prop prop) const {
     if (prop == &kLostWrite) return index_.counts.sends_ok == 0;
+    // A forgotten record that cannot be proven still shows as an undecided one, so without those there is none.
+    if (prop == &kForgottenRecord) return findings_.of(prop).unknown == 0;
     const bool coordinated = prop->needs == &Journal::has_txns || prop->needs == &Journal::has_members;
     return prop->secondary && (!coordinated || findings_.of(prop).looked > 0);
   }

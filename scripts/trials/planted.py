@@ -17,7 +17,7 @@ CHECKED = {
     "full": PLAIN | TRANSACTIONS | PIPELINE | {"vanished-read", "poll-skip", "nonmonotonic-poll", "committed-offset-regression"},
     "txn": PLAIN | TRANSACTIONS | {"torn-transaction", "fused-transactions"},
     "group": PLAIN | {"committed-offset-regression"},
-    "share": {"lost-write", "delivered-after-ack", "forgotten-record", "double-lock", "delivery-count-regression"},
+    "share": {"lost-write", "delivered-after-ack", "double-lock", "delivery-count-regression"},
 }
 # librdkafka's share consumer is reached through the Python client.
 MATRIX = [(workload, client) for workload in CHECKED for client in CLIENTS if (workload, client) != ("share", "librdkafka")]

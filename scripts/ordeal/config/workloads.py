@@ -25,7 +25,6 @@ class Workload:
     finish_s: int = 0  # how much longer its clients may take to end
     not_covered: str = ""
     parts: tuple = ()  # of several beside one another
-    after_heal_s: int = 0  # the minimum time that a plan's trial keeps writing after the cluster has recovered
 
     @property
     def brokers(self) -> dict:

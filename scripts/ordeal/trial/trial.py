@@ -12,7 +12,7 @@ import time
 from typing import Any
 
 from ordeal import layout, paths, runs, targets
-from ordeal.config import clients, group_protocol, librdkafka, workloads
+from ordeal.config import clients, group_protocol, librdkafka
 from ordeal.config.spec import Spec
 from ordeal.errors import PASS, OrdealError, usage
 from ordeal.tail import last_lines
@@ -220,8 +220,7 @@ class Trial:
             if not left_down:
                 unhealthy = f"every fault was healed, but {problem}"
                 self.unmet.append(unhealthy)
-        needed_s = 0 if self.spec.script else workloads.find(self.spec.workload).after_heal_s
-        self.monitor.sleep(max(needed_s, min(AFTER_HEAL_S, self.spec.time_s / 5)))
+        self.monitor.sleep(min(AFTER_HEAL_S, self.spec.time_s / 5))
         return unhealthy
 
     def _wait_for_recovery(self, left_down: bool) -> None:

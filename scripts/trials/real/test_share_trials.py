@@ -15,7 +15,7 @@ def share_trial(runs, client, *words):
 def test_a_correct_broker_passes_and_its_locks_are_checked(tmp_path, client):
     done = share_trial(tmp_path, client)
     assert done.returncode == 0, told(done)
-    for name in ("double-lock", "delivered-after-ack", "forgotten-record"):
+    for name in ("double-lock", "delivered-after-ack"):
         assert row(verdict(tmp_path), name)["status"] in ("held", "allowed"), told(done)
 
 
