@@ -12,7 +12,12 @@ void TransactionInvariants::committed(const TopicPartition& at, const BatchId& b
 
 void TransactionInvariants::restarted(const TopicPartition& at, const std::vector<BatchId>& left) {
   // Coordinators decide anew what their log has lost, whatever markers they had sent. So do Apache Kafka's.
-  if (at.topic == "__transaction_state") outcomes_.clear();
+  if (at.topic == "__transaction_state") {
+    outcomes_.clear();
+    for (auto& [name, partition] : partitions_) {  // they may also have forgotten a transaction that is open
+      for (auto& [id, producer] : partition.producers) producer.end_lost = producer.open.has_value();
+    }
+  }
   if (!partitions_.contains(at)) return;
   partitions_.erase(at);
   for (const BatchId& batch : left)
