@@ -5,6 +5,7 @@
 #include <limits>
 #include <tuple>
 
+#include "checker/evidence/power_loss.h"
 #include "checker/evidence/sort.h"
 
 namespace ordeal::checker {
@@ -44,7 +45,8 @@ void apply(const FaultEvent& event, FaultSpan& span) {
   if (const std::string planned = text_of(event.body, "planned"); !planned.empty()) span.planned = planned;
   if (const std::string resolved = text_of(event.body, "resolved"); !resolved.empty()) span.resolved = resolved;
   if (event.event == "fault.begin") {
-    span.begin_ns = event.t_ns;
+    // The effect may have begun before it was observed.
+    span.begin_ns = std::min(event.t_ns, static_cast<std::uint64_t>(number_of(event.body, "since", INT64_MAX)));
     span.verified = is_true(event.body, "verified");
     span.status = span.verified ? "acted" : "failed";
     span.took_hold = span.verified;
@@ -172,17 +174,17 @@ Evidence::Evidence(const Context& context, std::uint64_t t0_ns)
     : settings_(setting_facts(context.settings)),
       unclean_permitted_(context.settings.unclean),
       anything_possible_(!context.faults_known),
+      min_isr_(static_cast<std::size_t>(std::max(1, std::min(context.settings.min_isr, context.settings.replication)))),
       t0_ns_(t0_ns),
       faults_(fault_spans(context.faults)),
       stories_(partition_stories(context.traces)),
       removals_(removals_in(context.traces)) {
-  static const std::set<std::string> kPower{"node.power_cut", "node.crash"};
   static const std::set<std::string> kDamage{"node.amnesia", "node.rollback", "disk.wipe",
-                                             "disk.bitflip", "disk.torn",     "disk.fsync_lie"};
+                                             "disk.bitflip", "disk.torn",     "disk.fsync_lie", "disk.truncate"};
   for (const FaultSpan& fault : faults_) {
     anything_possible_ |= fault.status == "failed";  // undone, but perhaps not before it did something
     if (!fault.acted()) continue;
-    if (kPower.contains(fault.kind)) lost_power_.insert(fault.nodes.begin(), fault.nodes.end());
+    lost_power_ |= is_power_failure(fault) && !fault.nodes.empty();
     if (kDamage.contains(fault.kind)) damaged_.insert(fault.nodes.begin(), fault.nodes.end());
   }
   for (const TraceEvent& event : context.traces)
@@ -205,6 +207,13 @@ bool Evidence::whole_isr_within(const TopicPartition& partition, const std::set<
   return std::ranges::any_of(story->second.isr, [&](const IsrState& state) {
     return state.isr.empty() || std::ranges::includes(nodes, state.isr);
   });
+}
+
+// The minimum of an internal topic is not known, and a replica with a damaged disk does not count towards it.
+std::vector<std::uint64_t> Evidence::power_losses(const TopicPartition& partition) const {
+  const auto story = stories_.find(partition);
+  const std::size_t intact = partition.topic.starts_with("__") ? 1 : min_isr_ - std::min(min_isr_, damaged_.size());
+  return total_power_losses(story == stories_.end() || dropped_ > 0 ? nullptr : &story->second, faults_, intact);
 }
 
 bool Evidence::unclean_election(const PartitionStory& story) const {
@@ -267,8 +276,8 @@ Facts Evidence::facts(const TopicPartition& partition) const {
   facts["leader_moved"] = yes(moved);
   facts["leader_changed"] = yes(changed);
   facts["unclean_election"] = yes(unclean);
-  facts["power_cut"] = yes(!lost_power_.empty());
-  facts["safe_set_lost_power"] = yes(whole_isr_within(partition, lost_power_));
+  facts["power_cut"] = yes(lost_power_);
+  facts["safe_set_lost_power"] = yes(!power_losses(partition).empty());
   facts["storage_damaged"] = yes(!damaged_.empty());
   facts["safe_set_damaged"] = yes(whole_isr_within(partition, damaged_));
   return facts;

@@ -95,6 +95,7 @@ class Evidence {
   // By node: the first epoch in which it led. Empty where the traces are missing or have gaps.
   std::map<NodeId, LeaderEpoch> first_led(const TopicPartition& partition) const;
   std::vector<Removal> removals(const TopicPartition& partition) const;
+  std::vector<std::uint64_t> power_losses(const TopicPartition& partition) const;  // see power_loss.h
   std::uint64_t dropped_trace_events() const { return dropped_; }
 
  private:
@@ -106,11 +107,13 @@ class Evidence {
   Facts settings_;
   bool unclean_permitted_ = false;
   bool anything_possible_ = false;  // faults may have acted that nobody recorded or proved
+  std::size_t min_isr_ = 1;
   std::uint64_t t0_ns_ = 0;
   std::vector<FaultSpan> faults_;
   std::map<TopicPartition, PartitionStory> stories_;
   std::vector<Removal> removals_;
-  std::set<std::int32_t> lost_power_, damaged_;
+  bool lost_power_ = false;
+  std::set<std::int32_t> damaged_;
   std::uint64_t dropped_ = 0;
 };
 

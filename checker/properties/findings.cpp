@@ -45,6 +45,7 @@ void Findings::add(const Finding& finding) {
       return;
     case Standing::allowed:
       ++tally.allowed;
+      if (finding.prop == &kLostWrite) tally.lost.emplace_back(finding.object, finding.to_ns);
       tally.stale += finding.because == Cause::stale_answer || finding.because == Cause::stale_refusal ? 1 : 0;
       tally.version += finding.because == Cause::protocol_v1 ? 1 : 0;
       if (tally.kept_allowed.size() < keep_) tally.kept_allowed.push_back(finding);
@@ -69,6 +70,7 @@ void Findings::merge(Findings&& other) {
     to.stale += from.stale;
     to.version += from.version;
     to.looked += from.looked;
+    to.lost.insert(to.lost.end(), from.lost.begin(), from.lost.end());
     for (const Finding& finding : from.kept_violated)
       if (to.kept_violated.size() < keep_) to.kept_violated.push_back(finding);
     for (const Finding& finding : from.kept_allowed)

@@ -76,6 +76,7 @@ class Findings {
     std::vector<Finding> kept_violated, kept_allowed;
     std::set<std::uint16_t> client_objects;  // where the findings counted in `client` are
     std::uint64_t client_value = history::kNoValue;  // the value of one of them
+    std::vector<std::pair<std::uint16_t, std::uint64_t>> lost;  // of allowed lost writes: partition and acknowledgement
     std::string unchecked;                           // the result of PropertyKind::unchecked
     std::uint64_t total() const { return violated + allowed + unknown; }
   };

@@ -27,9 +27,13 @@ std::string_view family(std::string_view kind) {
   if (kind == "net.message") return "message fault";
   if (kind == "net.reset") return "connection reset";
   if (kind == "partition.move") return "reassignment";
-  if (kind.starts_with("net.")) return "network partition";
+  if (kind == "net.partition" || kind == "net.simplex" || kind == "net.isolate" || kind == "net.link") return "network partition";
+  if (kind.starts_with("net.")) return "link fault";
   if (kind == "node.power_cut" || kind == "node.crash") return "power failure";
-  if (kind.starts_with("disk.")) return "disk fault";
+  if (kind.ends_with(".limit")) return "resource limit";
+  if (kind == "partition.elect") return "leader election";
+  if (kind == "topic.set") return "settings change";
+  if (kind.starts_with("disk.") || kind == "node.amnesia" || kind == "node.rollback") return "disk fault";
   if (kind.starts_with("clock.")) return "clock fault";
   return "other fault";
 }

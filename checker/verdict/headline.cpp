@@ -10,6 +10,8 @@
 namespace ordeal::checker {
 namespace {
 
+constexpr std::uint64_t kRecordedLate = 200'000'000;
+
 bool has_held(const Verdict& verdict, Prop prop) {
   const Property* found = verdict.find(prop->name);
   return found != nullptr && found->status == Standing::held;
@@ -51,6 +53,31 @@ std::string library_that_sent(const history::History& history, std::uint64_t val
   return "the client library";
 }
 
+// What the power failures cost with these settings, or an empty string.
+std::string power_failure_losses(const Judged& of) {
+  if (of.context.settings.fsync) return {};
+  std::map<std::uint16_t, std::vector<std::uint64_t>> by_partition;
+  std::uint64_t count = 0;
+  std::uint64_t window_ns = 0;
+  for (const auto& [object, acknowledged_ns] : of.findings.of(&kLostWrite).lost) {
+    if (!by_partition.contains(object))
+      by_partition[object] = of.evidence.power_losses(of.index.partitions[object].name);
+    // A client may record an acknowledgement shortly after the failure.
+    const auto failure =
+        std::ranges::lower_bound(by_partition[object], acknowledged_ns - std::min(acknowledged_ns, kRecordedLate));
+    if (failure == by_partition[object].end()) continue;
+    ++count;
+    window_ns = std::max(window_ns, *failure - std::min(*failure, acknowledged_ns));
+  }
+  if (count == 0) return {};
+  return fmt::format(
+      "{} acknowledged write{} lost when every in-sync replica lost power, the oldest acknowledged {:.1f} s before a "
+      "power "
+      "failure; {}log.flush.interval.messages=1 would prevent this",
+      grouped(count), count == 1 ? " was" : "s were", static_cast<double>(window_ns) / 1e9,
+      of.context.settings.acks == Acks::all ? "" : "acks=all with ");
+}
+
 }  // namespace
 
 std::string client_anomaly(const Judged& of, Prop prop) {
@@ -80,7 +107,9 @@ std::string pass_headline(const Judged& of, const Verdict& verdict) {
     return tally.allowed > tally.client + tally.stale;
   });
   std::string text;
-  if (weak_settings) {
+  if (const std::string losses = power_failure_losses(of); !losses.empty()) {
+    text = fmt::format("no guarantee was violated under {}, but {}", faults, losses);
+  } else if (weak_settings) {
     text = fmt::format(
         "no guarantee was violated under {}; anomalies that these settings permit were seen and are shown as allowed",
         faults);
