@@ -40,6 +40,7 @@ nav:
       - guides/cluster.md
       - guides/client.md
       - guides/fault-plan.md
+      - guides/power-and-disks.md
       - guides/simulation.md
       - guides/history.md
       - guides/ci.md

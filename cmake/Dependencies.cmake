@@ -18,6 +18,7 @@ pkg_check_modules(PC_lz4 REQUIRED IMPORTED_TARGET liblz4)
 pkg_check_modules(PC_zstd REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(PC_snappy REQUIRED IMPORTED_TARGET snappy)
 pkg_check_modules(PC_re2 REQUIRED re2)  # only its libraries: its -pthread does not go with the precompiled headers
+pkg_check_modules(PC_fuse3 REQUIRED fuse3>=3.12)  # likewise
 pkg_check_modules(PC_rdkafka REQUIRED IMPORTED_TARGET rdkafka)
 
 # RocksDB's package offers a shared and a static target under different names over the years.

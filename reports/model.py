@@ -28,7 +28,10 @@ KIND_WORDS = {
     "net.simplex": "one-way network partition", "net.message": "message fault", "proc.kill": "killed", "proc.pause": "paused",
     "proc.restart": "restarted", "proc.stop": "stopped", "net.reset": "connections reset", "proc.start": "added",
     "partition.move": "replica reassigned", "partition.elect": "leader election", "node.power_cut": "power loss", "node.crash": "crashed",
-    "clients.pause": "paused", "net.damage": "network corruption",
+    "clients.pause": "paused", "net.damage": "network corruption", "net.corrupt": "network corruption", "net.loss": "packet loss",
+    "net.duplicate": "duplicated packets", "net.reorder": "reordered packets", "net.rate": "limited bandwidth",
+    "node.rollback": "disk rolled back", "node.amnesia": "disk lost", "cpu.limit": "CPU limit", "memory.limit": "memory limit",
+    "topic.set": "topic settings changed",
 }
 FAULT_FAMILIES = {"net": "network ", "disk": "disk ", "clock": "clock "}
 

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <fmt/chrono.h>
 #include <fmt/format.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -24,7 +25,9 @@ void append_json_string(std::string& out, std::string_view text) {
 
 std::int64_t nanos(clockid_t clock) {
   timespec at{};
-  ::clock_gettime(clock, &at);
+  // A clock fault can make the C library's monotonic clock drift, but all traces share the machine's.
+  static const bool skewed = std::getenv("ORDEAL_CLOCK") != nullptr;
+  skewed && clock == CLOCK_MONOTONIC ? ::syscall(SYS_clock_gettime, clock, &at) : ::clock_gettime(clock, &at);
   return std::int64_t{at.tv_sec} * 1'000'000'000 + at.tv_nsec;
 }
 

@@ -64,6 +64,36 @@ void SimDisk::wipe() {
   tell(DiskChange::wipe, "");
 }
 
+static std::shared_ptr<Inode> copy_of(const Inode& inode) {
+  auto copy = std::make_shared<Inode>(inode.is_directory);
+  copy->cached = copy->durable = inode.cached;
+  copy->modified = inode.modified;
+  for (const auto& [name, child] : inode.names) copy->names[name] = copy_of(*child);
+  copy->durable_names = copy->names;
+  return copy;
+}
+
+std::shared_ptr<Inode> SimDisk::copy() const { return copy_of(*root_); }
+
+void SimDisk::restore(std::shared_ptr<Inode> copy) {
+  failed_ = true;
+  root_ = std::move(copy);
+  tell(DiskChange::wipe, "");
+}
+
+Result<std::string> SimDisk::truncate_drawn(const std::string& path_part, std::uint64_t bytes, Random& random) {
+  const auto path = draw_file(path_part, random);
+  if (!path) return path;
+  const auto inode = find(*path);
+  const std::uint64_t before = inode->cached.size();
+  const std::uint64_t size = bytes == 0 ? random.below(before) : before - std::min(before, bytes);
+  failed_ = true;
+  inode->apply(Inode::Change{.truncates = true, .offset = size});
+  inode->sync();
+  tell(DiskChange::rot, *path, size);
+  return fmt::format("{} truncated from {} to {} bytes", *path, before, size);
+}
+
 Status SimDisk::flip_bit(const std::string& path, std::uint64_t offset, unsigned bit) {
   const auto inode = find(path);
   if (inode == nullptr || inode->is_directory) return missing(path);

@@ -89,6 +89,8 @@ class SimDisk {
 
   void power_cut();  // the cache is lost; drawn parts of what was unsynced stay
   void wipe();       // a new, empty disk
+  std::shared_ptr<Inode> copy() const;        // of what a process would read now
+  void restore(std::shared_ptr<Inode> copy);  // replaces the disk; the copy is durable
 
   // Faults. The crash strikes inside the `calls`-th changing call from now (1 = the next), before, amid or after its
   // effect by draw; from then on every call fails, and `on_crash` is told so that the node can be killed.
@@ -108,6 +110,8 @@ class SimDisk {
   bool stalls() const;                                                           // whether a call waits for a heal now
   void set_capacity(std::uint64_t bytes) { capacity_ = bytes; }                  // writes beyond fail with no_space
   Status flip_bit(const std::string& path, std::uint64_t offset, unsigned bit);  // rot: in cache and on the platter
+  // Removes `bytes` from the end of a drawn file (0: a drawn part of it); says which.
+  Result<std::string> truncate_drawn(const std::string& path_part, std::uint64_t bytes, Random& random);
   // Rot at a drawn place of a drawn file that is not empty and whose path contains `path_part`; says where.
   Result<std::string> flip_drawn_bit(const std::string& path_part, Random& random);
 
@@ -146,6 +150,7 @@ class SimDisk {
   };
 
   std::shared_ptr<Inode> find(const std::string& path) const;
+  Result<std::string> draw_file(const std::string& path_part, Random& random) const;  // one that is not empty
   // Accounting, then the injected fault if one strikes this call: an error, or what else is to be done to it.
   Result<Struck> begin(const Frozen& handle, FileOp op, const std::string& path);
   Armed* striking(FileOp op, const std::string& path);

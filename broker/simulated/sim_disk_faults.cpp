@@ -153,13 +153,19 @@ bool SimDisk::strikes(const std::string& path) {
   return true;
 }
 
-Result<std::string> SimDisk::flip_drawn_bit(const std::string& path_part, Random& random) {
+Result<std::string> SimDisk::draw_file(const std::string& path_part, Random& random) const {
   std::vector<std::string> candidates;
   for (std::string& path : files()) {
     if (path.find(path_part) != std::string::npos && !peek(path)->empty()) candidates.push_back(std::move(path));
   }
   if (candidates.empty()) return fail(Errc::not_found, fmt::format("no file with '{}' holds a byte", path_part));
-  const std::string& path = candidates[random.below(candidates.size())];
+  return candidates[random.below(candidates.size())];
+}
+
+Result<std::string> SimDisk::flip_drawn_bit(const std::string& path_part, Random& random) {
+  const auto drawn = draw_file(path_part, random);
+  if (!drawn) return drawn;
+  const std::string& path = *drawn;
   const std::uint64_t offset = random.below(peek(path)->size());
   const auto bit = static_cast<unsigned>(random.below(8));
   ORDEAL_TRY(flip_bit(path, offset, bit));

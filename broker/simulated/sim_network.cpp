@@ -8,6 +8,7 @@
 #include "broker/base/sample.h"
 #include "broker/simulated/sim_connection.h"
 #include "broker/simulated/sim_message_log.h"
+#include "broker/wire/batch_damage.h"
 
 namespace ordeal::sim {
 
@@ -39,6 +40,7 @@ void SimNetwork::heal_all() {
   clogs_.clear();
   slowed_.clear();
   losing_.clear();
+  impairments_.clear();
   refusing_.clear();
   message_faults_.clear();
   for (const ConnectionPtr& connection : alive()) {
@@ -114,6 +116,25 @@ bool SimNetwork::held_back(const Connection& connection, int side) const {
   return cut_from(connection, side);
 }
 
+Duration SimNetwork::apply_impairments(Connection& connection, int side, Packet& packet) {
+  Connection::Side& from = connection.side[side];
+  Duration extra{};
+  for (const Impairment& one : impairments_) {
+    const bool on_link = one.link.from == from.local.host && one.link.to == connection.side[1 - side].local.host;
+    if (!on_link || (one.link.port != 0 && one.link.port != connection.side[1].local.port)) continue;
+    if (!from.random.chance(one.per_million, 1'000'000)) continue;
+    extra += one.extra + Duration(from.random.between(0, one.jitter.count()));
+    if (one.bytes_per_s > 0) {  // behind what the connection has queued
+      extra += std::max(from.last_arrival, loop_.now()) - loop_.now();
+      extra += Duration(1s) * packet.bytes.size() / one.bytes_per_s;
+    }
+    if (const auto records = one.corrupts ? wire::find_checksummed_records(packet.bytes) : std::nullopt) {
+      packet.bytes[records->first + from.random.below(records->second - records->first)] ^= 1U;
+    }
+  }
+  return extra;
+}
+
 Instant SimNetwork::draw_arrival(Connection& connection, int side, Duration extra) {
   Connection::Side& from = connection.side[side];
   Duration latency = profile_.latency_min;
@@ -159,6 +180,7 @@ void SimNetwork::transmit(const ConnectionPtr& connection, int side, Packet pack
     const auto losing = losing_.find({from.local.host, connection->side[1 - side].local.host});
     if (losing != losing_.end() && from.random.chance(1, losing->second)) reset(*connection, Gone::reset_by_loss);
   }
+  extra += apply_impairments(*connection, side, packet);
   const std::uint64_t number = from.next_send++;
   from.last_arrival = draw_arrival(*connection, side, extra);
   loop_.call_at(from.last_arrival, [this, connection, side, number, arrived = std::move(packet)]() mutable {

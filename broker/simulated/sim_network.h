@@ -51,6 +51,17 @@ struct Link {
   auto operator<=>(const Link&) const = default;
 };
 
+// A fault of the packets on a link, as far as it shows in a TCP stream.
+struct Impairment {
+  std::string name;
+  Link link;
+  std::uint64_t per_million = 1'000'000;  // the share of writes that it affects
+  Duration extra{};                       // such a write arrives this much later
+  Duration jitter{};
+  std::uint64_t bytes_per_s = 0;  // 0: no limit
+  bool corrupts = false;          // flips a bit in the records of a batch
+};
+
 struct Connection;
 struct MessageId;
 struct ListenerState;
@@ -82,6 +93,10 @@ class SimNetwork {
   // One write in `one_in` from `from` to `to` is lost and resets its connection; 0 ends it.
   void lose(const std::string& from, const std::string& to, std::uint64_t one_in);
   bool is_losing(const std::string& from, const std::string& to) const { return losing_.contains({from, to}); }
+  void impair(Impairment impairment) { impairments_.push_back(std::move(impairment)); }
+  void repair(const std::string& name) {
+    std::erase_if(impairments_, [&](const Impairment& one) { return one.name == name; });
+  }
   // New connections to `host` are refused as if nobody listened; port 0: to all of its ports.
   void refuse(const std::string& host, std::uint16_t port = 0) { refusing_.insert({host, port}); }
   void accept_again(const std::string& host, std::uint16_t port = 0) { refusing_.erase({host, port}); }
@@ -136,6 +151,7 @@ class SimNetwork {
   void flush_messages(const ConnectionPtr& connection, int side);  // the stream ends: half a header leaves
   void end_side(const ConnectionPtr& connection, int side, bool abort);
   std::vector<ConnectionPtr> alive();  // in order of creation; forgets those gone
+  Duration apply_impairments(Connection& connection, int side, Packet& packet);  // returns the added delay
   Instant draw_arrival(Connection& connection, int side, Duration extra);
   bool cut_from(const Connection& connection, int side) const;
   bool held_back(const Connection& connection, int side) const;  // cut or clogged
@@ -151,6 +167,7 @@ class SimNetwork {
   std::map<std::pair<std::string, std::string>, Instant> clogs_;
   std::map<std::pair<std::string, std::string>, std::pair<Duration, Duration>> slowed_;
   std::map<std::pair<std::string, std::string>, std::uint64_t> losing_;
+  std::vector<Impairment> impairments_;
   std::set<std::pair<std::string, std::uint16_t>> refusing_;
   std::vector<MessageFault> message_faults_;
   std::map<std::string, std::uint64_t> message_hits_;

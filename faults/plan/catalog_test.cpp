@@ -13,6 +13,8 @@ TEST_CASE("every fault is found by its name, and what is printed of its paramete
                    .byte = -4,
                    .offset = -5s,
                    .ppm = -7,
+                   .per_million = 2'500,
+                   .bytes_per_s = 5'000,
                    .set = {{"a", "b"}}};
   for (const FaultKind& kind : kFaultKinds) {
     CAPTURE(std::string(kind.name));

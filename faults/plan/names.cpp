@@ -46,8 +46,6 @@ std::vector<Verb> real_verbs() {
 }
 
 std::string_view why_not_real(Verb verb, const Params& params) {
-  if (params.one_in > 0) return
-      "on real processes, connections are reset once when the fault begins, so one_in is not supported";
   return params.action == MessageAction::damage ?
       "messages cannot be corrupted on real processes" : kind_of(verb).not_real;
 }
@@ -71,6 +69,17 @@ std::vector<Verb> verbs_of(const Plan& plan) {
   std::set<Verb> needed;
   for_each_fault(plan, [&](Verb verb, const Params&) { needed.insert(verb); });
   return {needed.begin(), needed.end()};
+}
+
+std::map<Facility, Verb> facilities_of(const Plan& plan) {
+  std::map<Facility, Verb> needed;
+  for_each_fault(plan, [&](Verb verb, const Params& params) { needed.emplace(facility_of(verb, params), verb); });
+  return needed;
+}
+
+Facility facility_of(Verb verb, const Params& params) {
+  if (verb == Verb::net_reset && params.one_in > 0) return Facility::link_engine;
+  return verb == Verb::disk_bitflip && params.transient ? Facility::file_calls : kind_of(verb).facility;
 }
 
 Status check_verbs(const Plan& plan, const std::vector<Verb>& world, std::string_view world_name) {

@@ -2,6 +2,8 @@
 #include "faults/plan/params.h"
 
 #include <algorithm>
+#include <charconv>
+#include <cmath>
 #include <functional>
 #include <map>
 #include <utility>
@@ -12,6 +14,7 @@ namespace ordeal::plan {
 namespace {
 
 constexpr std::int64_t kParameterMax = 1'000'000'000;
+constexpr double kPerPercent = 10'000;
 constexpr std::int64_t kPpmMax = 500'000;
 
 struct GivenParam {
@@ -94,6 +97,26 @@ nlohmann::json print_offset(const Params& params) {
   return (params.offset < Duration::zero() ? "-" : "") + format_duration(std::chrono::abs(params.offset));
 }
 
+// Below 0.1 %, probes would need too long to show the effect.
+void read_percent(const GivenParam& given, Params& into) {
+  std::string text = given.reader.text(given.node, given.path);
+  if (text.ends_with('%')) text.pop_back();
+  double percent = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), percent);
+  if (error == std::errc() && end == text.data() + text.size() && percent >= 0.1 && percent <= 100) {
+    into.per_million = static_cast<std::uint64_t>(std::llround(percent * kPerPercent));
+  } else {
+    given.reader.complain(given.node, given.path, "a percentage from 0.1 to 100 is expected");
+  }
+}
+
+nlohmann::json print_percent(const Params& params) { return static_cast<double>(params.per_million) / kPerPercent; }
+
+void read_period(const GivenParam& given, Params& into) {
+  into.period = given.reader.duration(given.node, given.path);
+  if (into.period < 1ms) given.reader.complain(given.node, given.path, "at least 1ms is expected");
+}
+
 void read_settings(const GivenParam& given, Params& into) {
   if (!given.node.IsMap()) {
     given.reader.complain(given.node, given.path, "a mapping such as {retention.ms: 1000} is expected");
@@ -140,6 +163,11 @@ const Param& param_named(std::string_view name) {
       {"bit", number_param(&Params::bit, 0, 7)},
       {"offset", {read_offset, print_offset}},
       {"ppm", number_param(&Params::ppm, -kPpmMax, kPpmMax)},
+      {"period", {read_period, duration_param(&Params::period).print}},
+      {"percent", {read_percent, print_percent}},
+      {"bytes_per_s", number_param(&Params::bytes_per_s, 1000)},
+      {"checksum", choice_param(&Params::valid_checksum, {"invalid", "valid"})},
+      {"bytes", number_param(&Params::bytes, 1)},
       {"timers", truth_param(&Params::timers)},
       {"unclean", truth_param(&Params::unclean)},
       {"back", truth_param(&Params::back)},

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -83,6 +84,11 @@ struct Params {
   bool process = false;                // and only the process dies
   Duration offset{};                   // clock.jump
   std::int64_t ppm = 0;                // clock.drift
+  Duration period = 100ms;             // clock.strobe: between two changes
+  std::uint64_t per_million = 0;       // of packets, or of a CPU core; written as `percent`
+  std::uint64_t bytes_per_s = 0;       // net.rate
+  bool valid_checksum = false;         // net.corrupt: TCP does not notice the change
+  std::uint64_t bytes = 0;             // disk.truncate: removed from the end; 0: drawn
   bool timers = false;                 // and of the node's timeouts too
   bool unclean = false;                // partition.elect: any live replica when there is no leader
   bool remove = false;                 // quorum.voters
@@ -90,6 +96,10 @@ struct Params {
   std::string topic;                   // topic.set; empty: the topic of the step's partition
   std::vector<std::pair<std::string, std::string>> set;  // topic.set
 };
+
+inline constexpr std::uint64_t kMillion = 1'000'000;
+inline Duration reorder_delay(const Params& params) { return params.by > Duration::zero() ? params.by : 10ms; }
+inline Duration rollback_age(const Params& params) { return params.by > Duration::zero() ? params.by : 3s; }
 
 // "isr=1,2": compares numbers as numbers, anything else as text. `isr_size` is derived from `isr`, `node` from `n`.
 struct FieldTest {
@@ -240,6 +250,8 @@ std::string format_duration(Duration duration);  // exact: the largest unit that
 
 // The verbs a plan needs, without repetition; and the refusal when a world cannot do them all.
 std::vector<Verb> verbs_of(const Plan& plan);
+Facility facility_of(Verb verb, const Params& params);
+std::map<Facility, Verb> facilities_of(const Plan& plan);  // each with a fault that needs it
 Status check_verbs(const Plan& plan, const std::vector<Verb>& world, std::string_view world_name);
 
 // The `params` of a step by themselves, as JSON.

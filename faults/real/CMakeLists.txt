@@ -1,5 +1,13 @@
-ordeal_library(ordeal_nemesis_lib ordeal_scenario ordeal_wire ordeal_base nlohmann_json::nlohmann_json ROOMS messages)
+ordeal_library(ordeal_nemesis_lib ordeal_scenario ordeal_wire ordeal_base nlohmann_json::nlohmann_json ${PC_fuse3_LINK_LIBRARIES}
+  ROOMS messages kinds links disks clocks limits)
 ordeal_program(ordeal-nemesis main.cpp ordeal_nemesis_lib)
+# It is loaded into other people's programs, so it needs only the C library, and gets no sanitizer.
+add_library(ordeal-clock SHARED clocks/preload/preload.cpp)
+target_include_directories(ordeal-clock PRIVATE ${CMAKE_SOURCE_DIR})
+target_compile_options(ordeal-clock PRIVATE -O2 -Wall -Wextra -fno-exceptions -U_FORTIFY_SOURCE)
+target_link_options(ordeal-clock PRIVATE -nostdlib++ -Wl,--as-needed $<$<BOOL:${ORDEAL_LLD}>:--ld-path=${ORDEAL_LLD}>)
+set_target_properties(ordeal-clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+add_dependencies(ordeal-nemesis ordeal-clock)
 if(BUILD_TESTING)
   find_package(Python3 COMPONENTS Interpreter REQUIRED)
   add_test(NAME nemesis_integration

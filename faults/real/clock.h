@@ -7,10 +7,14 @@
 
 namespace ordeal::nemesis {
 
+inline Duration to_duration(const timespec& time) { return std::chrono::seconds(time.tv_sec) + Duration(time.tv_nsec); }
+
+inline timespec to_timespec(Duration time) { return {time / 1s, (time % 1s).count()}; }
+
 inline Instant now() {
   timespec time{};
   ::clock_gettime(CLOCK_MONOTONIC, &time);
-  return Instant(std::chrono::seconds(time.tv_sec) + Duration(time.tv_nsec));
+  return Instant(to_duration(time));
 }
 
 }  // namespace ordeal::nemesis

@@ -102,6 +102,7 @@ void Nemesis::stop_process(const json& command, const json& re) {
   if (managed == nullptr) return journal_.refuse(re, "unknown process '" + id + "'");
   if (!signal) return journal_.refuse(re, "unknown signal");
   world_.set_supervised(*managed, false);
+  managed->harmed = false;
   if (managed->running()) {
     if (managed->paused) {
       (void)managed->process->signal(SIGCONT);  // a stopped process would not see the signal
@@ -167,7 +168,7 @@ void Nemesis::plan_start(const json& command, const json& re) {
   if (const json before = injector_.active(); !before.empty()) {
     return journal_.refuse(re, "some faults are still active: " + before.dump());
   }
-  injector_.forget_finished();
+  injector_.start_afresh(drawn.loss);
   if (command.contains("traces")) follow(command["traces"]);
   journal_.event("plan.start", {{"name", drawn.name}, {"seed", drawn.seed.value_or(0)}, {"steps", drawn.steps.size()}});
   json steps = json::array();
@@ -208,7 +209,7 @@ void Nemesis::script_play(const json& command, const json& re) {
   for (const plan::Verb verb : scenario::verbs_of(read->script)) needs.steps.push_back({.verb = verb});
   if (const Status able = world_.can_do(needs); !able) return journal_.refuse(re, able.error().text);
   RealStage::Wiring wiring{command.at("states"), command.at("orders"), std::clamp(command.value("patience", 1), 1, 100)};
-  injector_.forget_finished();
+  injector_.start_afresh(plan::Loss::any);
   script_ = std::make_unique<RealStage>(loop_, world_, injector_, std::move(wiring));
   loop_.call_at(now(), [this, re, played = *read] {  // not from within the reading of commands, which goes on meanwhile
     journal_.event("script.start", {{"name", played.name}});
@@ -241,7 +242,7 @@ void Nemesis::fault_begin(const json& command, const json& re) {
   json step = command;
   for (const char* key : {"cmd", "re"}) step.erase(key);
   if (!step.contains("id")) step["id"] = fmt::format("f{}", next_fault_++);
-  auto plan = plan::parse_plan(json{{"steps", {step}}}.dump(), "fault");
+  auto plan = plan::parse_plan(json{{"steps", {step}}, {"loss", "any"}}.dump(), "fault");
   if (!plan) return journal_.refuse(re, plan.error().text);
   const plan::Step& only = plan->steps[0];
   if (const Status able = world_.can_do(*plan); !able) {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <sys/mount.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/un.h>
@@ -13,6 +14,7 @@
 #include <nlohmann/json.hpp>
 
 #include "broker/base/json.h"
+#include "faults/real/equipment.h"
 #include "faults/real/firewall.h"
 #include "faults/real/netns.h"
 #include "faults/real/prober.h"
@@ -60,12 +62,6 @@ class Examination {
 Status try_pidfd() {
   const Fd pidfd(static_cast<int>(::syscall(SYS_pidfd_open, ::getpid(), 0)));
   if (!pidfd) return fail_errno("pidfd_open");
-  return {};
-}
-
-Status can_open(const char* path, int flags) {
-  const Fd fd(::open(path, flags | O_CLOEXEC));
-  if (!fd) return fail_errno(path);
   return {};
 }
 
@@ -138,6 +134,30 @@ Status try_process_faults(const Host& host) {
   return process->reap_within(5s) ? Status() : fail(Errc::timed_out, "a process survived SIGKILL for 5 s");
 }
 
+Status try_volume(const std::filesystem::path& directory, const char* technique) {
+  ::setenv("ORDEAL_DISKS", technique, 1);
+  const auto volume = Volume::create(directory / technique, false);
+  return volume ? (*volume)->release() : fail(volume.error());
+}
+
+// The files are in a tmpfs that only this process sees, so nothing has to be removed.
+void examine_machines(Examination& examination) {
+  std::error_code unknown;
+  const std::filesystem::path library = std::filesystem::read_symlink("/proc/self/exe", unknown).replace_filename("libordeal-clock.so");
+  const std::filesystem::path scratch = "/dev/shm";
+  Status mounted = enter_private_mounts();
+  if (mounted && ::mount("scratch", scratch.c_str(), "tmpfs", 0, "size=256m") != 0) mounted = fail_errno("mounting a tmpfs");
+  examination.record("loop devices", mounted ? try_volume(scratch, "loop") : mounted,
+                     "power failures use FUSE with an emulated page cache instead of ext4", false);
+  examination.record("FUSE", mounted ? try_volume(scratch, "fuse") : mounted,
+                     "node.crash and the faults of single file operations are not available; without loop devices, "
+                     "no disk fault or power failure is", false);
+  examination.record("clock library", mounted ? HostClock::create(scratch / "clock", library) : fail(mounted.error()),
+                     "clock faults are not available", false);
+  examination.record("cgroups", Cgroup::create(fmt::format("ordeal-{}-doctor", ::getpid())),
+                     "cpu.limit and memory.limit are not available", false);
+}
+
 // Each thing stands on the ones before it, so the first failure ends the chain.
 void examine_network(Examination& examination) {
   const std::string costs = "trials on real processes cannot run; simulations still work";
@@ -163,7 +183,11 @@ void examine_network(Examination& examination) {
                      "TCP backs off for more than one second during network partitions", false);
   const auto reaper = start_reaper();
   examination.record("PID namespaces", reaper, costs);
-  if (reaper) examination.record("kill and pause", try_process_faults(one), costs);
+  if (!reaper) return;
+  examination.record("kill and pause", try_process_faults(one), costs);
+  examination.record("packet sockets", LinkEngine::start(*network),
+                     "links cannot be delayed, clogged, throttled or corrupted, and cannot lose packets", false);
+  examine_machines(examination);
 }
 
 json examine_here() {
@@ -173,10 +197,6 @@ json examine_here() {
                      "trials on real processes need root");
   examination.record("pidfd", try_pidfd(), "processes cannot be supervised safely");
   if (rootless) examine_network(examination);
-  examination.record("FUSE", can_open("/dev/fuse", O_RDWR),
-      "disk faults cannot be injected through a FUSE filesystem", false);
-  examination.record("loop devices", can_open("/dev/loop-control", O_RDWR),
-      "power failures cannot be injected on real filesystems", false);
   examination.record("docker", try_docker(), "targets cannot run in containers", false);
   return examination.finish(rootless.value_or(false));
 }

@@ -7,11 +7,18 @@
 #include "broker/base/check.h"
 #include "broker/base/random.h"
 #include "faults/real/clock.h"
+#include "faults/real/kinds/kinds.h"
 
 namespace ordeal::nemesis {
 
 using nlohmann::json;
-using plan::Verb;
+
+Injector::Injector(Loop& loop, Journal& journal, World& world) : loop_(loop), journal_(journal), world_(world) {
+  world_.on_message = [this](const json& told) {
+    const auto found = faults_.find(told.at("id").get<std::string>());
+    if (found != faults_.end()) found->second->on_message(told);
+  };
+}
 
 const Fault* Injector::find(const std::string& id) const {
   const auto found = faults_.find(id);
@@ -26,25 +33,21 @@ std::vector<std::string> Injector::active() const {
   return ids;
 }
 
-void Injector::forget_finished() {
+void Injector::start_afresh(plan::Loss loss) {
   std::erase_if(faults_, [](const auto& entry) { return entry.second->state == Fault::State::over; });
+  loss_ = loss;
+  lost_ = {};
 }
 
-void Injector::event(const std::string& name, const Fault& fault, json fields) {
-  fields["id"] = fault.step.id;
-  fields["kind"] = plan::verb_name(fault.step.verb);
-  if (!name.starts_with("fault.heal")) fields["planned"] = plan::describe(fault.step);
-  journal_.event(name, std::move(fields));
+std::set<PortCut> Injector::sum_of_cuts() const {
+  std::set<PortCut> sum;
+  for (const auto& [id, fault] : faults_) {
+    if (fault->state != Fault::State::over) sum.insert(fault->cuts.begin(), fault->cuts.end());
+  }
+  return sum;
 }
 
-// Why other faults leave nothing for this one to do; empty when there is something.
-std::string Injector::why_superseded(const plan::Resolution& resolution, const plan::Step& step) const {
-  if (cuts_add_up || !plan::is_network(step.verb)) return {};  // processes that are down, paused or starting are not drawn at all
-  const std::set<PortCut> before = sum_of_cuts(nullptr);
-  const std::set<PortCut> cuts = cuts_of(resolution, step);
-  const bool all = std::includes(before.begin(), before.end(), cuts.begin(), cuts.end());
-  return all && !cuts.empty() ? "other faults already block all of its links" : "";
-}
+Status Injector::apply_cuts() { return world_.firewall().set(sum_of_cuts()); }
 
 std::string Injector::who_is_away() const {
   std::string list;
@@ -58,7 +61,8 @@ std::string Injector::who_is_away() const {
 }
 
 // Who is meant, now. What the seed drew is drawn again, a few times, when it would change nothing.
-Result<plan::Resolution> Injector::resolve(const plan::Step& step, bool again, json& told) {
+Result<plan::Resolution> Injector::resolve(const Fault& fault, bool again, json& told) {
+  const plan::Step& step = fault.step;
   constexpr int kDraws = 12;
   std::vector<plan::Step> earlier;
   for (const auto& [id, known] : faults_) {
@@ -70,7 +74,7 @@ Result<plan::Resolution> Injector::resolve(const plan::Step& step, bool again, j
   for (int draw = 1;; ++draw) {
     auto resolution = plan::resolve(drawn, world_.view, earlier);
     if (!resolution) return resolution;
-    const std::string why = why_superseded(*resolution, step);
+    const std::string why = fault.why_superseded(*resolution);
     if (first.empty()) first = why;
     if (why.empty() && draw > 1) told = {{"draws", draw}, {"superseded", first}};
     if (why.empty() || !again || step.resolved || !step.seed || draw == kDraws) return resolution;
@@ -78,43 +82,31 @@ Result<plan::Resolution> Injector::resolve(const plan::Step& step, bool again, j
   }
 }
 
-Injector::Effect Injector::effect_of(Verb verb) {
-  static const std::map<Verb, Effect> effects{{Verb::net_partition, {&Injector::begin_network, &Injector::heal_network}},
-                                              {Verb::net_simplex, {&Injector::begin_network, &Injector::heal_network}},
-                                              {Verb::net_reset, {&Injector::begin_reset, &Injector::heal_nothing}},
-                                              {Verb::net_message, {&Injector::begin_messages, &Injector::heal_messages}},
-                                              {Verb::proc_kill, {&Injector::begin_kill, &Injector::heal_by_start}},
-                                              {Verb::proc_pause, {&Injector::begin_pause, &Injector::heal_pause}},
-                                              {Verb::proc_start, {&Injector::begin_start, &Injector::heal_start}},
-                                              {Verb::partition_move, {&Injector::begin_move, &Injector::heal_move}},
-                                              {Verb::proc_restart, {&Injector::begin_restart, &Injector::heal_by_start}}};
-  ORDEAL_CHECK(effects.contains(verb),
-      "{} is not implemented for real processes, and the catalog gives no reason", plan::verb_name(verb));
-  return effects.at(verb);
-}
-
 void Injector::begin(const plan::Step& step, FaultEvents events, bool again) {
   auto& slot = faults_[step.id];
   ORDEAL_CHECK(!slot || slot->state == Fault::State::over, "fault {} is already active", step.id);
-  slot = std::make_unique<Fault>();
+  slot = make_fault(step, *this);
   Fault& fault = *slot;
   fault.step = step;
   fault.events = std::move(events);
   fault.invoked = now();
   json told = json::object();
-  auto resolution = resolve(step, again, told);
+  auto resolution = resolve(fault, again, told);
   if (!resolution) {
     // What was drawn for a process found nobody because earlier faults are not over for somebody.
     const std::string away = again && !plan::is_network(step.verb) ? who_is_away() : "";
-    return missed(fault, resolution.error().text + (away.empty() ? "" : ": " + away), !away.empty());
+    return fault.missed(resolution.error().text + (away.empty() ? "" : ": " + away), !away.empty());
   }
   fault.resolution = std::move(*resolution);
   json resolved = plan::to_json(fault.resolution);
   resolved.update(told);
   resolved["resolved"] = plan::describe(fault.resolution);
-  event("fault.resolve", fault, std::move(resolved));
+  fault.journal("fault.resolve", std::move(resolved));
   if (fault.events.resolved) fault.events.resolved(fault.resolution);
-  (this->*effect_of(step.verb).begin)(fault);
+  const std::size_t nodes = world_.view.nodes.size();
+  const std::size_t voters = world_.view.voters.empty() ? nodes : std::min(nodes, world_.view.voters.size());
+  const Status allowed = lost_.admit(step.verb, fault.resolution.targets, loss_, voters, nodes);
+  allowed ? fault.begin() : fault.missed(allowed.error().text);
 }
 
 void Injector::heal(const std::string& id) {
@@ -123,77 +115,21 @@ void Injector::heal(const std::string& id) {
   Fault& fault = *found->second;
   if (fault.state == Fault::State::beginning) {
     fault.heal_wanted = true;
-    if (fault.step.verb == Verb::net_message) heal_messages(fault);  // it waits for a message, perhaps in vain
+    fault.cancel();
   }
   if (fault.state != Fault::State::held) return;
   fault.state = Fault::State::healing;
   fault.heal_invoked = now();
-  event("fault.heal.invoke", fault, {{"targets", fault.resolution.targets}});
-  (this->*effect_of(fault.step.verb).heal)(fault);
+  fault.journal("fault.heal.invoke", {{"targets", fault.resolution.targets}});
+  fault.heal();
 }
 
-void Injector::begun(Fault& fault, const std::string& evidence) {
-  const Duration latency = now() - fault.invoked;
-  fault.state = Fault::State::held;
-  fault.begin_verified = true;
-  fault.evidence = evidence;
-  event("fault.begin", fault,
-        {{"targets", fault.resolution.targets},
-         {"verified", true},
-         {"evidence", evidence},
-         {"latency_us", latency / 1us}});
-  const auto changed = role_changed_.find(fault.resolution.role);
-  const std::string moved = plan::why_moved(fault.resolution, world_.view);
-  if (!moved.empty() && changed != role_changed_.end() && Instant(Duration(changed->second)) < fault.invoked) {
-    fault.outcome = Fault::Outcome::missed;
-    event("fault.missed", fault, {{"why", moved + " before the fault took effect"}, {"acted", true}});
-  }
-  const std::string id = fault.step.id;
-  const bool heal_now = fault.heal_wanted;
-  if (fault.events.begun) fault.events.begun();
-  if (heal_now) heal(id);
+bool Injector::role_changed_before(const std::string& role, Instant time) const {
+  return role_changed_.contains(role) && Instant(Duration(role_changed_.at(role))) < time;
 }
 
-void Injector::missed(Fault& fault, const std::string& why, bool superseded) {
-  fault.state = Fault::State::over;
-  fault.outcome = superseded ? Fault::Outcome::superseded : Fault::Outcome::missed;
-  fault.evidence = why;
-  json fields = {{"why", why}, {"acted", false}};
-  if (superseded) fields["superseded"] = true;
-  event("fault.missed", fault, std::move(fields));
-  if (fault.events.gave_up) fault.events.gave_up();
-}
-
-void Injector::failed_to_begin(Fault& fault, const std::string& why) {
-  fault.state = Fault::State::over;
-  fault.outcome = Fault::Outcome::failed;
-  fault.evidence = why;
-  event("fault.failed", fault, {{"why", why}, {"phase", "begin"}, {"targets", fault.resolution.targets}});
-  const auto inherited = std::move(fault.inherited);
-  if (fault.events.gave_up) fault.events.gave_up();
-  for (const auto& earlier : inherited) earlier(false);
-}
-
-void Injector::healed(Fault& fault, bool verified, const std::string& evidence, json more) {
-  fault.state = Fault::State::over;
-  fault.heal_verified = verified;
-  fault.evidence = evidence;
-  if (fault.outcome == Fault::Outcome::open) {
-    fault.outcome = verified && fault.begin_verified ? Fault::Outcome::verified : Fault::Outcome::failed;
-  }
-  more.update({{"targets", fault.resolution.targets},
-               {"verified", verified},
-               {"evidence", evidence},
-               {"latency_us", (now() - fault.heal_invoked) / 1us}});
-  event("fault.heal", fault, std::move(more));
-  if (verified) {
-    converging_.push_back({fault.step.id, std::string(plan::verb_name(fault.step.verb)), now()});
-  } else {
-    event("fault.failed", fault, {{"why", evidence}, {"phase", "heal"}, {"targets", fault.resolution.targets}});
-  }
-  const auto inherited = std::move(fault.inherited);
-  if (fault.events.healed) fault.events.healed();
-  for (const auto& earlier : inherited) earlier(verified);
+void Injector::await_convergence(const Fault& fault) {
+  converging_.push_back({fault.step.id, std::string(plan::verb_name(fault.step.verb)), now()});
 }
 
 void Injector::check_convergence(Duration budget) {

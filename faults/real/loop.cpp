@@ -30,7 +30,7 @@ bool Loop::round(Instant until) {
   std::vector<pollfd> polls;
   for (const auto& entry : watched_) polls.push_back({entry.first, POLLIN, 0});
   const Duration wait = std::clamp<Duration>(wake == kForever ? Duration(1h) : wake - now(), Duration::zero(), 1h);
-  const timespec timeout{wait.count() / 1'000'000'000, wait.count() % 1'000'000'000};
+  const timespec timeout = to_timespec(wait);
   if (::ppoll(polls.data(), polls.size(), &timeout, nullptr) <= 0) return true;
   for (const pollfd& poll : polls) {
     if (poll.revents == 0) continue;

@@ -39,6 +39,9 @@ int Nemesis::run() {
   loop_.on_idle([this] { return idle(); });
   loop_.run();
   world_.kill_everything();
+  if (const Status released = world_.equipment.release_volumes(); !released) {
+    journal_.event("error", {{"error", "the data directories were not saved: " + released.error().text}});
+  }
   journal_.event("nemesis.stop", {{"pid", ::getpid()}});
   return 0;
 }
@@ -98,6 +101,10 @@ void Nemesis::execute(const std::string& name, const json& command, const json& 
   if (name == "converge") return converge(command, re);
   if (name == "matrix") return matrix(re);
   if (name == "status") return status(re);
+  if (name == "unmount") {
+    const Status released = world_.equipment.release_volumes();
+    return released ? journal_.reply(re, json::object()) : journal_.refuse(re, released.error().text);
+  }
   if (name == "follow") {
     follow(command.at("traces"));
     return journal_.reply(re, json::object());
@@ -121,6 +128,7 @@ json Nemesis::environment() const {
                  {"cpus", ::sysconf(_SC_NPROCESSORS_ONLN)},
                  {"rootless", rootless_}};
   if (world_.owns_network()) fields["firewall"] = world_.firewall().placement();
+  fields.update(world_.equipment.techniques());
   return fields;
 }
 
@@ -171,7 +179,7 @@ void Nemesis::setup(const json& command, const json& re) {
   }
   Status ready = own ? world_.build(nodes, hosts("clients"), profile, aliases) : world_.stay_outside(hosts("clients"));
   if (ready && own_control) ready = world_.network().use_congestion_control(congestion_control_);
-  if (ready) ready = prepare_messages(command);
+  if (ready) ready = equip(command);
   if (!ready) return journal_.refuse(re, "setup: " + ready.error().text);
   const ProbeReport report = world_.probe();
   journal_.event("env", environment());
@@ -181,14 +189,33 @@ void Nemesis::setup(const json& command, const json& re) {
                       {"rootless", rootless_}});
 }
 
-// Whoever is to touch single messages must stand in their way before the first connection is made.
-Status Nemesis::prepare_messages(const json& command) {
-  const bool possible = world_.owns_network() && world_.owns_brokers() && !world_.in_containers();
-  if (!command.contains("plan") || !possible) return {};
-  const auto plan = plan_of(command["plan"]);
-  if (!plan) return fail(plan.error());
-  const std::vector<plan::Verb> verbs = plan::verbs_of(*plan);
-  if (std::ranges::find(verbs, plan::Verb::net_message) == verbs.end() && !command.value("messages", false)) return {};
+// Installs what the faults of the plan or script need. A facility cannot be added once processes run.
+Status Nemesis::equip(const json& command) {
+  plan::Plan plan;
+  if (command.contains("plan")) {
+    auto read = plan_of(command["plan"]);
+    if (!read) return fail(read.error());
+    plan = std::move(*read);
+  }
+  for (const std::string& name : command.value("script_faults", std::vector<std::string>())) {
+    const auto verb = plan::parse_verb(name);
+    if (!verb) return fail(Errc::invalid_argument, "`script_faults` names the unknown fault " + name);
+    plan.steps.push_back({.verb = *verb, .params = {.transient = true}});  // the variant that needs the most
+  }
+  if (command.value("messages", false)) plan.steps.push_back({.verb = plan::Verb::net_message});
+  std::map<plan::Facility, plan::Verb> needed = plan::facilities_of(plan);
+  if (needed.contains(plan::Facility::file_calls)) needed.erase(plan::Facility::volumes);
+  for (const auto& [facility, verb] : needed) {
+    if (!world_.why_impossible(facility).empty()) continue;  // the plan is refused when it starts
+    const Status installed = facility == plan::Facility::message_proxy
+                                 ? start_message_proxy(command)
+                                 : world_.equipment.install(facility, command, world_.network());
+    if (!installed) return fail(installed.error().at(fmt::format("{} is not available", plan::verb_name(verb))));
+  }
+  return {};
+}
+
+Status Nemesis::start_message_proxy(const json& command) {
   const std::string controllers = command.value("controllers", "ordeal");
   if (controllers != "ordeal" && controllers != "kafka") {
     return fail(Errc::invalid_argument, "`controllers` must be ordeal or kafka, not '" + controllers + "'");

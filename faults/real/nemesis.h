@@ -37,7 +37,8 @@ class Nemesis {
   void execute(const std::string& name, const json& command, const json& re);
 
   void setup(const json& command, const json& re);
-  Status prepare_messages(const json& command);
+  Status equip(const json& command);
+  Status start_message_proxy(const json& command);
   void spawn(const json& command, const json& re);
   void stop_process(const json& command, const json& re);
   void wait_process(const json& command, const json& re);

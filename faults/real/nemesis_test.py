@@ -13,7 +13,7 @@ import traceback
 from concurrent.futures import ProcessPoolExecutor
 from functools import partial
 
-from nemesis_tests import cuts, firewalls, lives, messages, outside, plans, processes, wrappers
+from nemesis_tests import cuts, firewalls, links, lives, machines, messages, outside, plans, processes, wrappers
 
 
 def passes(test, binary):
@@ -40,7 +40,7 @@ def main():
 
     passed = [passes(test, binary) for test in tests(lives)]  # these look at all processes and namespaces of the machine
     with ProcessPoolExecutor(3) as pool:  # the others mostly wait
-        passed += pool.map(partial(passes, binary=binary), tests(outside, processes, plans, messages, cuts, wrappers, firewalls))
+        passed += pool.map(partial(passes, binary=binary), tests(outside, processes, plans, messages, cuts, wrappers, firewalls, links, machines))
     return 0 if all(passed) else 1
 
 

@@ -18,6 +18,13 @@ namespace {
 
 constexpr int kLoopbackIndex = 1;
 
+std::string sysctl_path(std::string name) {
+  std::replace(name.begin(), name.end(), '.', '/');
+  return "/proc/sys/" + name;
+}
+
+}  // namespace
+
 Status write_text(const std::string& path, const std::string& text) {
   Fd file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
   if (!file) return fail_errno("opening " + path);
@@ -26,13 +33,6 @@ Status write_text(const std::string& path, const std::string& text) {
   }
   return {};
 }
-
-std::string sysctl_path(std::string name) {
-  std::replace(name.begin(), name.end(), '.', '/');
-  return "/proc/sys/" + name;
-}
-
-}  // namespace
 
 InNetns::InNetns(int netns) : home_(::open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC)) {
   ORDEAL_CHECK(home_, "the current network namespace cannot be opened: {}", std::strerror(errno));

@@ -31,6 +31,7 @@ Result<Fd> new_netns();
 // The calling thread leaves its network namespace for a new, empty one, for good.
 Status enter_new_netns();
 
+Status write_text(const std::string& path, const std::string& text);  // in one call, to a file of the kernel
 // /proc/sys/<path with dots as slashes> of the caller's network namespace. False when this kernel does not have it.
 bool write_sysctl(const std::string& name, const std::string& value);
 std::string read_sysctl(const std::string& name);

@@ -27,7 +27,7 @@ struct FieldLayout {
 };
 
 const FieldLayout& layout_of(NftField field) {
-  static constexpr std::array<FieldLayout, 8> kLayouts = {{
+  static constexpr std::array<FieldLayout, 9> kLayouts = {{
       {true, NFT_META_IIF, 0, 4, 20},
       {true, NFT_META_OIF, 0, 4, 20},
       {true, NFT_META_L4PROTO, 0, 1, 12},
@@ -36,6 +36,7 @@ const FieldLayout& layout_of(NftField field) {
       {false, NFT_PAYLOAD_NETWORK_HEADER, 16, 4, 7},
       {false, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 2, 13},
       {false, NFT_PAYLOAD_TRANSPORT_HEADER, 2, 2, 13},
+      {false, NFT_PAYLOAD_TRANSPORT_HEADER, 13, 1, 14},
   }};
   return kLayouts.at(static_cast<std::size_t>(field));
 }
@@ -140,6 +141,11 @@ NftRule& NftRule::drop() {
     put_number(message, NFTA_VERDICT_CODE, NF_DROP);
     message.end().end();
   });
+}
+
+NftRule& NftRule::reset() {
+  return expression("reject",
+                    [](NetlinkMessage& message) { put_number(message, NFTA_REJECT_TYPE, NFT_REJECT_TCP_RST); });
 }
 
 NftRule& NftRule::send_to(Place destination) {

@@ -29,6 +29,7 @@ enum class NftField : std::uint8_t {
   destination_address,
   source_port,
   destination_port,
+  tcp_flags,
 };
 
 // The key of a set element has one word per field.
@@ -42,6 +43,7 @@ class NftRule {
   NftRule& where_in(const std::vector<NftField>& fields, const std::string& set);
 
   NftRule& drop();
+  NftRule& reset();  // answers with a TCP reset
   NftRule& send_to(Place destination);
   NftRule& redirect_to(std::uint16_t port);
   NftRule& masquerade();

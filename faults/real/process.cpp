@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -12,6 +13,7 @@
 
 #include "faults/plan/text.h"
 #include "faults/real/clock.h"
+#include "faults/real/netns.h"
 
 extern char** environ;
 
@@ -59,6 +61,9 @@ void redirect(int report, int fd, const std::string& path, int flags, int target
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::setpgid(0, 0);
   if (netns >= 0 && ::setns(netns, CLONE_NEWNET) != 0) give_up(report, "entering the host's network namespace");
+  for (const std::string& members : spec.cgroups) {
+    if (!write_text(members, "0")) give_up(report, members.c_str());
+  }
   sigset_t none;
   ::sigemptyset(&none);
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
@@ -169,7 +174,7 @@ bool Process::reap_within(Duration patience) {
     const Duration left = deadline - now();
     if (left <= Duration::zero()) return false;
     pollfd poll{pidfd_.get(), POLLIN, 0};
-    const timespec timeout{left.count() / 1'000'000'000, left.count() % 1'000'000'000};
+    const timespec timeout = to_timespec(left);
     ::ppoll(&poll, 1, &timeout, nullptr);
   }
   return true;
@@ -183,6 +188,24 @@ Status Process::stop_and_verify(Duration patience) {
 Status Process::resume_and_verify(Duration patience) {
   paused_ = false;
   return resume_tree(scan(), patience);
+}
+
+std::string read_memory_file(const Fd& memory) {
+  std::string text(std::size_t{1} << 20U, '\0');
+  const ssize_t got = ::pread(memory.get(), text.data(), text.size(), 0);
+  text.resize(got > 0 ? static_cast<std::size_t>(got) : 0);
+  return text;
+}
+
+Result<Finished> run_to_end(SpawnSpec spec, Duration timeout) {
+  const Fd output(::memfd_create("output", MFD_CLOEXEC));
+  if (!output) return fail_errno("creating an in-memory file");
+  spec.stdout_fd = output.get();
+  auto process = Process::spawn(spec, -1);
+  if (!process) return fail(process.error());
+  if (process->reap_within(timeout)) return Finished{*process->exit(), read_memory_file(output)};
+  ORDEAL_TRY(process->signal(SIGKILL));
+  return fail(Errc::timed_out, fmt::format("{} did not finish within {} s", spec.argv[0], timeout / 1s));
 }
 
 std::optional<int> signal_number(const std::string& name) {

@@ -31,6 +31,7 @@ struct SpawnSpec {
   int stderr_fd = -1;
   std::optional<Residents> starts;  // argv is a launcher: signals go to what it starts there, its exit is their exit
   Lifetime lifetime = Lifetime::first_process;
+  std::vector<std::string> cgroups;  // the cgroup.procs files that it joins
 };
 
 class Process {
@@ -68,6 +69,13 @@ class Process {
   std::optional<Residents> starts_;
   std::optional<ExitStatus> exit_;
 };
+
+struct Finished {
+  ExitStatus status;
+  std::string output;  // of both streams
+};
+Result<Finished> run_to_end(SpawnSpec spec, Duration timeout);  // blocks, in the caller's network namespace
+std::string read_memory_file(const Fd& memory);                 // at most 1 MiB
 
 std::optional<int> signal_number(const std::string& name);  // "TERM", "SIGTERM" or "15"
 

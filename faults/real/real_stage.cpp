@@ -43,9 +43,9 @@ Status RealStage::play(const scenario::Scenario& scenario) {
   const bool says_when = !scenario.script.empty() && scenario.script.front().verb == "clients";
   if (!says_when) ORDEAL_TRY(order({{"verb", "clients"}, {"paused", false}}));
   began_ = now();
-  injector_.cuts_add_up = true;
+  injector_.scripted = true;
   Status played = player_.play(scenario);
-  injector_.cuts_add_up = false;
+  injector_.scripted = false;
   if (!played && played.error().code == Errc::not_found)
     played.error().code = Errc::timed_out;  // a missing target depends on timing, so it is not an error in the script
   return played;
@@ -56,6 +56,9 @@ Status RealStage::heal_and_resume() {
   for (const std::string& id : injector_.active()) injector_.heal(id);
   if (!wait([&] { return injector_.active().empty(); }, 60s, false))
     return fail(Errc::timed_out, "not every fault was healed");
+  for (const auto& [id, process] : world_.processes()) {  // a disk fault of the script has made it exit
+    if (process->node && process->harmed && !process->running()) ORDEAL_TRY(world_.start_serving(*process));
+  }
   return order({{"verb", "clients"}, {"paused", false}});
 }
 
@@ -112,15 +115,13 @@ Status RealStage::start(NodeId node) {
   const std::string host = plan::node_name(node);
   state_view_.started(host, now());
   for (const std::string& id : injector_.active()) {
-    if (injector_.find(id)->victims.contains(host)) injector_.heal(id);
+    const Fault& fault = *injector_.find(id);
+    if (fault.victims.contains(host) && plan::subject_of(fault.step.verb) == plan::Subject::process) injector_.heal(id);
   }
   Managed* const process = world_.find(host);
   if (process == nullptr) return fail(Errc::invalid_argument, host + " was never started");
   if (process->running()) return {};
-  ORDEAL_TRY(world_.start(*process));  // it had exited without a fault
-  world_.when_serving(*process, process->ready_timeout,
-                      [](const Result<Duration>&) {});  // its trace reports when it is ready
-  return {};
+  return world_.start_serving(*process);  // it had exited by itself
 }
 
 Status RealStage::order(const nlohmann::json& order) {
@@ -149,7 +150,7 @@ nlohmann::json RealStage::client(int number) const {
 }
 
 Result<plan::Value> RealStage::ask(std::string_view function, std::span<const plan::Value> arguments) const {
-  if (function == "held") return plan::Value::number(injector_.find(std::get<std::string>(arguments[0].is))->touched);
+  if (function == "held") return plan::Value::number(injector_.find(std::get<std::string>(arguments[0].is))->affected);
   return state_view_.ask(function, arguments);
 }
 

@@ -54,10 +54,22 @@ nlohmann::json exit_fields(const ExitStatus& status) {
   return {{"code", status.code}};
 }
 
-std::vector<plan::Verb> World::verbs() const {
-  if (!owns_network()) return {plan::Verb::proc_pause};
-  if (!owns_brokers()) return {plan::Verb::net_partition, plan::Verb::net_simplex, plan::Verb::proc_pause};
-  return plan::real_verbs();
+std::string_view World::why_impossible(plan::Facility facility) const {
+  using enum plan::Facility;
+  if (facility == signals) return {};
+  if (!owns_network()) return "the nemesis did not create the network";
+  if (facility == firewall || facility == link_engine) return {};
+  if (!owns_brokers()) return "the brokers are external";
+  if (facility == brokers || facility == admin || facility == orders || !in_containers()) return {};
+  return facility == message_proxy ? "the message proxy cannot intercept their traffic"
+                                   : "their disks, clocks and cgroups belong to the container engine";
+}
+
+bool World::has(plan::Facility facility) const {
+  using enum plan::Facility;
+  if (facility == message_proxy) return messages_ != nullptr;
+  if (facility == admin) return !mover.empty();
+  return facility == signals || facility == firewall || facility == brokers || equipment.has(facility);
 }
 
 bool World::in_containers() const {
@@ -65,20 +77,25 @@ bool World::in_containers() const {
 }
 
 Status World::can_do(const plan::Plan& plan) const {
-  ORDEAL_TRY(plan::check_verbs(plan, verbs(), whose()));
   ORDEAL_TRY(plan::check_real(plan));
-  const std::vector<plan::Verb> needed = plan::verbs_of(plan);
-  if (mover.empty() && std::ranges::count(needed, plan::Verb::partition_move) > 0)
-    return fail(Errc::unsupported,
-        "partition.move needs a program that requests the reassignment: pass `mover` to `setup`");
-  if (messages_ || std::ranges::find(needed, plan::Verb::net_message) == needed.end()) return {};
-  return fail(Errc::unsupported, in_containers()
-                                     ?
-                                         "net.message is not supported for brokers in containers: the message proxy "
-                                         "cannot intercept their traffic"
-                                     :
-                                         "net.message needs the message proxy from the start of the trial: pass the "
-                                         "plan to `setup`");
+  if (!owns_network() || !owns_brokers()) {
+    std::vector<plan::Verb> verbs = plan::real_verbs();
+    std::erase_if(verbs, [this](plan::Verb verb) { return !why_impossible(plan::kind_of(verb).facility).empty(); });
+    ORDEAL_TRY(plan::check_verbs(plan, verbs, whose()));
+  }
+  for (const auto& [facility, verb] : plan::facilities_of(plan)) {
+    if (const std::string_view why = why_impossible(facility); !why.empty()) {
+      return fail(Errc::unsupported,
+                  fmt::format("{} is not supported for brokers in containers: {}", plan::verb_name(verb), why));
+    }
+    if (has(facility)) continue;
+    const char* const missing =
+        facility == plan::Facility::admin           ? "a program that sends the request: pass `mover`"
+        : facility == plan::Facility::message_proxy ? "the message proxy from the start of the trial: pass the plan"
+                                                    : "preparation: pass the plan and `machines`";
+    return fail(Errc::unsupported, fmt::format("{} needs {} to `setup`", plan::verb_name(verb), missing));
+  }
+  return {};
 }
 
 std::string_view World::whose() const {
@@ -166,6 +183,7 @@ Result<Managed*> World::add(Managed managed) {
         "a launcher needs a host whose namespace was passed to `setup`, but the nemesis created the namespace of '{}'",
                                                     managed.host));
   }
+  if (managed.id == managed.host) equipment.attach(managed.host, managed.spec);
   std::unique_ptr<Managed>& slot = processes_[managed.id];
   if (slot && slot->running()) {
     return fail(Errc::already_exists, fmt::format(
@@ -182,12 +200,14 @@ Status World::start(Managed& managed) {
   ORDEAL_CHECK(!managed.running(), "{} is already running", managed.id);
   const Host* host = network_.find(managed.host);
   if (managed.launcher) managed.spec.starts = host->residents;
+  ORDEAL_TRY(equipment.set_disk_state(managed.id, DiskState::on));
   auto process = Process::spawn(managed.spec, managed.launcher ? outside_.get() : host->netns.get());
   if (!process) return fail(process.error());
   managed.process.emplace(std::move(*process));
   ++managed.incarnation;
   managed.expecting_exit = false;
   managed.killed_late = false;
+  managed.harmed = false;
   managed.paused = false;
   managed.serving = managed.port == 0;
   update_view(managed);
@@ -204,6 +224,18 @@ Status World::start(Managed& managed) {
   return {};
 }
 
+Status World::start_serving(Managed& managed) {
+  ORDEAL_TRY(start(managed));
+  when_serving(managed, managed.ready_timeout, [](const Result<Duration>&) {});
+  return {};
+}
+
+Status World::kill(Managed& managed) {
+  managed.expecting_exit = true;
+  ORDEAL_TRY(managed.process->signal(SIGKILL));
+  return equipment.set_disk_state(managed.id, DiskState::draining);
+}
+
 void World::ended(Managed& managed) {
   loop_.unwatch(managed.process->pidfd());
   const ExitStatus status = *managed.process->exit();
@@ -214,17 +246,21 @@ void World::ended(Managed& managed) {
     loop_.stop();
   }
   // A client that finished its work has every right to leave; a broker has not.
-  const bool expected = managed.expecting_exit || (!managed.node && !managed.app && status.clean());
+  // No fault excuses a segmentation fault, though.
+  const bool harmed = (managed.harmed || managed.harmful_faults > 0) && !managed.expecting_exit && status.signal != SIGSEGV;
+  const bool expected = managed.expecting_exit || (harmed && managed.node) || (!managed.node && !managed.app && status.clean());
   nlohmann::json fields = {{"id", managed.id},
                            {"pid", managed.process->pid()},
                            {"incarnation", managed.incarnation},
                            {"expected", expected}};
   if (managed.node) fields["node"] = std::stoi(managed.host.substr(1));
   fields.update(exit_fields(status));
+  if (harmed) fields["after_fault"] = true;
   managed.paused = false;
   update_view(managed);
   journal_.event(event_of(managed, "exit"), std::move(fields));
-  if (!expected && managed.supervised) start_again_later(managed);
+  const bool recovers = harmed && managed.node && managed.harmful_faults == 0;
+  if (recovers || (!expected && managed.supervised)) start_again_later(managed);
   const auto waiters = std::move(managed.exit_waiters);
   managed.exit_waiters.clear();
   for (const auto& waiter : waiters) waiter(status);
@@ -233,9 +269,9 @@ void World::ended(Managed& managed) {
 void World::start_again_later(const Managed& managed) {
   loop_.call_at(now() + kSupervisorDelay, [this, id = managed.id, incarnation = managed.incarnation] {
     Managed& ended = *find(id);
-    if (!ended.supervised || ended.incarnation != incarnation) return;
-    if (const Status started = start(ended); !started) {
-      journal_.event("app.failed", {{"id", id}, {"why", started.error().text}});
+    if (!(ended.supervised || (ended.node && ended.harmed)) || ended.incarnation != incarnation) return;
+    if (const Status started = start_serving(ended); !started) {
+      journal_.event(event_of(ended, "failed"), {{"id", id}, {"why", started.error().text}});
     }
   });
 }
@@ -257,7 +293,7 @@ Status World::stop(Managed& managed, int number, Duration timeout) {
     Managed& late = *find(id);
     if (late.incarnation != incarnation || !late.running()) return;
     late.killed_late = true;
-    (void)signal(late, SIGKILL);
+    (void)kill(late);
   });
   return signal(managed, number);
 }
@@ -372,8 +408,7 @@ void World::poll_port(const std::shared_ptr<PortWait>& wait) {
 void World::kill_everything() {
   for (auto& [id, managed] : processes_) {
     if (!managed->running()) continue;
-    managed->expecting_exit = true;
-    (void)managed->process->signal(SIGKILL);  // it may have ended by itself just now
+    (void)kill(*managed);  // it may have ended by itself just now
   }
   for (auto& [id, managed] : processes_) reap(*managed, 5s);
 }

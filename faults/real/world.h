@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "faults/plan/roles.h"
+#include "faults/real/equipment.h"
 #include "faults/real/firewall.h"
 #include "faults/real/journal.h"
 #include "faults/real/loop.h"
@@ -39,11 +40,15 @@ struct Managed {
   int incarnation = 0;
   bool expecting_exit = false;
   bool killed_late = false;  // this incarnation ignored a request to exit
+  int harmful_faults = 0;    // active faults of its disk or memory; while there are any, it may exit and stays down
+  bool harmed = false;       // such a fault has hit this incarnation, so it may exit, and is then started again
   bool paused = false;
   bool serving = false;  // this incarnation's port was seen open
   std::vector<std::function<void(const ExitStatus&)>> exit_waiters;
 
   bool running() const { return process && process->running(); }
+  Process& current() { return process.value(); }
+  std::vector<pid_t> pids() const { return process ? process->acting() : std::vector<pid_t>(); }
   bool stopped_cleanly(const ExitStatus& status) const {
     return app || (status.signal == 0 && clean_codes.contains(status.code));  // a user's program leaves as it likes
   }
@@ -71,8 +76,9 @@ class World {
   std::string_view whose() const;                             // for refusals: the world that cannot do something
   bool owns_brokers() const { return !brokers_elsewhere_; }   // otherwise only links of clients are ours
   bool in_containers() const;                                 // brokers live in namespaces of somebody else's
-  std::vector<plan::Verb> verbs() const;                      // what can be done here
-  Status can_do(const plan::Plan& plan) const;                // or why it is refused
+  // Why this kind of target cannot have the facility; empty: it can, if `setup` has installed it.
+  std::string_view why_impossible(plan::Facility facility) const;
+  Status can_do(const plan::Plan& plan) const;  // or why it is refused
   // As plan::why_not_converged; without `quorum` nobody is expected to tell who the controller is.
   std::string why_not_whole() const;
   bool quorum = true;
@@ -97,6 +103,8 @@ class World {
 
   Result<Managed*> add(Managed managed);  // Errc::already_exists while the old one of that id runs
   Status start(Managed& managed);         // the first or the next incarnation
+  Status start_serving(Managed& managed);  // likewise; an event tells when it serves
+  Status kill(Managed& managed);
   // Calls back once the port accepts a connection from the harness's host, the process ends, or the time is over.
   void when_serving(Managed& managed, Duration timeout, std::function<void(Result<Duration>)> done);
   void when_exited(Managed& managed, std::function<void(const ExitStatus&)> done);
@@ -112,9 +120,11 @@ class World {
   void kill_everything();
 
   plan::WorldView view;
+  Equipment equipment;
 
  private:
   struct PortWait;
+  bool has(plan::Facility facility) const;
   void ended(Managed& managed);
   void update_view(const Managed& managed);
   void poll_port(const std::shared_ptr<PortWait>& wait);

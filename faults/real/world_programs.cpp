@@ -7,18 +7,6 @@
 #include "faults/real/world.h"
 
 namespace ordeal::nemesis {
-namespace {
-
-constexpr std::size_t kOutputMax = std::size_t{1} << 20U;
-
-std::string read_back(const Fd& memory) {
-  std::string text(kOutputMax, '\0');
-  const ssize_t got = ::pread(memory.get(), text.data(), text.size(), 0);
-  text.resize(got > 0 ? static_cast<std::size_t>(got) : 0);
-  return text;
-}
-
-}  // namespace
 
 Status World::run(SpawnSpec spec, const std::string& host, const std::string& input, Duration timeout,
                   std::function<void(const Ran&)> done) {
@@ -38,7 +26,7 @@ Status World::run(SpawnSpec spec, const std::string& host, const std::string& in
   const auto late = std::make_shared<bool>(false);
   loop_.watch(process->pidfd(), [this, process, output, errors, late, done = std::move(done)] {
     if (!process->reap()) return;
-    done({process->exit().value_or(ExitStatus{}), read_back(*output), read_back(*errors), *late});
+    done({process->exit().value_or(ExitStatus{}), read_memory_file(*output), read_memory_file(*errors), *late});
     loop_.unwatch(process->pidfd());
   });
   loop_.call_at(now() + timeout, [process, late] {

@@ -17,6 +17,7 @@ INSTALLED = (PACKAGE / "_home").is_dir()
 ROOT = PACKAGE / "_home" if INSTALLED else PACKAGE.parent.parent
 BUILD = cache_dir() / "build" if INSTALLED else ROOT / "build"
 PLANS = ROOT / "faults" / "plan" / "plans"
+CLOCK_LIBRARY = "libordeal-clock.so"  # it is built with the nemesis, and lies beside it
 COMMAND = "ordeal" if INSTALLED else "./ordeal"
 
 

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 from ordeal.trial.effective import settings
 from ordeal.trial.options import PAGE_CACHE
 
-SPEC = SimpleNamespace(acks=-1, idempotence=True, rf=3, min_isr=2, durability="fsync", settings={}, topic="t", workload_extra={})
+SPEC = SimpleNamespace(acks=-1, idempotence=True, rf=3, min_isr=2, durability="fsync", settings={}, topic="t", workload_extra={}, topic_changes=[])
 TOPIC = {"flush.messages": "1", "min.insync.replicas": "2", "unclean.leader.election.enable": "false"}
 
 
@@ -34,3 +34,10 @@ def test_of_the_topics_of_a_scenario_the_weakest_counts():
     weak = TOPIC | {"min.insync.replicas": "1", "cleanup.policy": "compact"}
     found = settings(spec, answers(topics={"t": TOPIC, "u": weak}, replication={"t": 3, "u": 1}))
     assert (found["replication.factor"], found["min.insync.replicas"], found["cleanup.policy"]) == (1, "1", "compact")
+
+
+def test_what_a_plan_sets_during_the_trial_weakens_all_of_it():
+    changes = [{"min.insync.replicas": "1", "retention.ms": "800"}, {"unclean.leader.election.enable": "true", "flush.messages": "9"}]
+    found = settings(SimpleNamespace(**vars(SPEC) | {"topic_changes": changes, "script": {}, "workload": "log"}), answers())
+    assert found["min.insync.replicas"] == "1" and found["log.flush.interval.messages"] == PAGE_CACHE
+    assert found["log.retention.acts"] == found["unclean.leader.election.enable"] == "true"

@@ -120,7 +120,7 @@ def test_every_order_of_a_pipeline_has_a_row():
 @pytest.mark.parametrize("config", truth.CONFIGS, ids=lambda c: c.name)
 def test_every_configuration_is_a_trial(config):
     spec = trial_of(config)
-    assert len(spec.required) == 3 and spec.min_faults == 3 and spec.durability == "page-cache"
+    assert len(spec.required) == 3 and spec.min_faults == 3 and spec.durability == ("fsync" if "fsync" in config.name else "page-cache")
 
 
 def test_a_campaign_goes_on_where_it_stopped(tmp_path):

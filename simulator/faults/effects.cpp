@@ -8,29 +8,31 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/wire/batch_damage.h"
+
 namespace ordeal::sim {
 namespace {
 
-constexpr Duration kClogMax = 24h;  // healing the step ends the clog earlier
+constexpr Duration kClogMax = 24h;           // healing the step ends the clog earlier
+constexpr Duration kRetransmission = 200ms;  // TCP's minimum timeout on Linux
+
+// TCP turns a lost packet, or one with a wrong checksum, into a delay. It discards duplicates.
+Impairment impairment_of(const plan::Step& step, Link link) {
+  using enum plan::Verb;
+  const plan::Params& params = step.params;
+  Impairment made{.name = step.id, .link = std::move(link), .jitter = params.jitter, .bytes_per_s = params.bytes_per_s};
+  if (params.per_million > 0) made.per_million = params.per_million;
+  made.corrupts = params.valid_checksum;
+  made.extra = step.verb == net_reorder ? plan::reorder_delay(params) : params.by;
+  if (step.verb == net_loss || (step.verb == net_corrupt && !made.corrupts)) made.extra = kRetransmission;
+  return made;
+}
 
 std::vector<std::uint16_t> ports_of(const plan::Step& step) {
   std::vector<std::uint16_t> ports;
   std::ranges::transform(step.params.listeners, std::back_inserter(ports), plan::listener_port);
   if (ports.empty()) ports.push_back(0);
   return ports;
-}
-
-// Returns a position inside the last record value of a segment's middle batch.
-Result<std::uint64_t> place_of_value(const Bytes& bytes, const std::string& path) {
-  constexpr std::size_t kHead = 12;    // base offset and length
-  constexpr std::size_t kFromEnd = 8;  // only the header count follows the value
-  std::vector<std::size_t> ends;
-  for (std::size_t at = 0; at + kHead <= bytes.size();) {
-    at += kHead + load_be<std::uint32_t>(bytes.data() + at + 8);
-    if (at <= bytes.size()) ends.push_back(at);
-  }
-  if (ends.size() < 3) return fail(Errc::not_found, "too few batches in " + path);
-  return ends[ends.size() / 2] - kFromEnd;
 }
 
 Result<std::string> flip_named_bit(SimDisk& disk, NodeId node, const plan::Params& params) {
@@ -40,9 +42,10 @@ Result<std::string> flip_named_bit(SimDisk& disk, NodeId node, const plan::Param
     return fail(Errc::not_found, fmt::format("n{} has no file whose path contains '{}'", node, params.path));
   const auto bytes = disk.cached(*path);
   if (!bytes) return fail(Errc::not_found, *path + " no longer exists");
-  Result<std::uint64_t> place = static_cast<std::uint64_t>(params.byte + (params.byte < 0 ? std::ssize(*bytes) : 0));
-  if (params.at == plan::FlipAt::value) place = place_of_value(*bytes, *path);
-  if (!place) return fail(place.error());
+  std::optional<std::uint64_t> place =
+      static_cast<std::uint64_t>(params.byte + (params.byte < 0 ? std::ssize(*bytes) : 0));
+  if (params.at == plan::FlipAt::value) place = wire::position_of_value(*bytes);
+  if (!place) return fail(Errc::not_found, "too few batches in " + *path);
   if (*place >= bytes->size()) return fail(Errc::out_of_range, fmt::format("{} has {} bytes", *path, bytes->size()));
   ORDEAL_TRY(disk.flip_bit(*path, *place, static_cast<unsigned>(params.bit)));
   return fmt::format("{} byte {} bit {}", *path, *place, params.bit);
@@ -100,6 +103,11 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
     return fmt::format("clock offset {} ms, drift {} ppm", world_.wall_offset(nodes.back()) / 1ms,
                        world_.clock_drift(nodes.back()));
   };
+  const auto impair = [&] {
+    return links([&](auto& from, auto& to, auto port) {
+      begins ? network.impair(impairment_of(step, {from, to, port})) : network.repair(step.id);
+    });
+  };
   switch (step.verb) {
     case net_partition:
     case net_simplex:
@@ -110,12 +118,20 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
         if (params.purge) network.reset_connections(from, to, port);
       });
       return "links open";
+    case net_loss:
+    case net_duplicate:
+    case net_reorder:
+    case net_rate:
+    case net_corrupt:
+      return impair();
     case net_delay:
+      if (!params.listeners.empty()) return impair();
       return links([&](auto& from, auto& to, auto) {
         begins ? network.slow(from, to, params.by, params.jitter) : network.slow(from, to, {});
       });
     case net_clog:
-      return links([&](auto& from, auto& to, auto) {
+      return links([&](auto& from, auto& to, auto port) {
+        if (port != 0) return begins ? network.cut({from, to, port}) : network.heal({from, to, port});
         const Duration longest = step.hold.value_or(step.until ? step.until->timeout + 1min : kClogMax);
         begins ? network.clog(from, to, world_.now() + longest) : network.unclog(from, to);
       });
@@ -162,6 +178,11 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
         world_.power_cut(id);
         world_.wipe(id);
       });
+    case node_rollback:
+      if (!begins) timed_.erase(step.id);
+      return once("disk copied", [&](NodeId id) { roll_back_later(step, id); });
+    case disk_truncate:
+      return begins ? damage_files(step) : "ended";
     case disk_wipe:
       for (const NodeId id : nodes) {
         if (!begins || world_.state(id) == NodeState::down) continue;
@@ -179,7 +200,7 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
     case disk_fsync_lie:
       return apply_disk_fault(step, begins, DiskFault::Kind::lie, FileOp::any, kUntilHealed);
     case disk_bitflip:
-      if (begins && !params.transient) return flip_bits(step);
+      if (begins && !params.transient) return damage_files(step);
       return apply_disk_fault(step, begins, DiskFault::Kind::corrupt_read, FileOp::read, 1);
     case disk_full:
       return each_node(fmt::format("{} bytes free", params.room), [&](NodeId id) {
@@ -189,6 +210,8 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
       return clocks([&](NodeId id) {
         world_.set_wall_offset(id, world_.wall_offset(id) + (begins ? params.offset : -params.offset));
       });
+    case clock_strobe:
+      return clocks([&](NodeId id) { begins ? begin_strobe(step, id) : end_strobe(step, id); });
     case clock_drift:
       return clocks([&](NodeId id) { world_.set_clock_drift(id, begins ? params.ppm : 0, begins && params.timers); });
     case partition_elect:
@@ -203,6 +226,9 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
       return pause_clients(begins);
     case proc_start:
       return fail(Errc::unsupported, "applications cannot run in a simulation");
+    case cpu_limit:
+    case memory_limit:
+      return fail(Errc::unsupported, "a simulation has no model of CPU time or memory");
   }
   std::unreachable();
 }
@@ -239,17 +265,46 @@ std::string Effects::apply_disk_fault(const plan::Step& step, bool begins, DiskF
   return hits > 0 ? fmt::format("{} file operations affected", hits) : "ended";
 }
 
-Result<std::string> Effects::flip_bits(const plan::Step& step) {
+Result<std::string> Effects::damage_files(const plan::Step& step) {
+  const plan::Params& params = step.params;
   std::string description;
   for (const NodeId id : nodes_of(step)) {
     Random random = random_for(step, id);
-    const Result<std::string> flipped = step.params.at == plan::FlipAt::drawn
-                                            ? world_.disk(id).flip_drawn_bit(step.params.path, random)
-                                            : flip_named_bit(world_.disk(id), id, step.params);
-    if (!flipped) return fail(flipped.error());
-    description += (description.empty() ? "" : ", ") + *flipped;
+    SimDisk& disk = world_.disk(id);
+    const Result<std::string> done = step.verb == plan::Verb::disk_truncate
+                                         ? disk.truncate_drawn(params.path, params.bytes, random)
+                                     : params.at == plan::FlipAt::drawn ? disk.flip_drawn_bit(params.path, random)
+                                                                        : flip_named_bit(disk, id, params);
+    if (!done) return fail(done.error());
+    description += (description.empty() ? "" : ", ") + *done;
   }
   return description;
+}
+
+void Effects::roll_back_later(const plan::Step& step, NodeId id) {
+  timed_[step.id][id] = false;
+  world_.at(world_.now() + plan::rollback_age(step.params), [this, name = step.id, id, copy = world_.disk(id).copy()] {
+    if (!timed_.contains(name)) return;
+    world_.power_cut(id);
+    world_.disk(id).restore(copy);
+  });
+}
+
+void Effects::begin_strobe(const plan::Step& step, NodeId id) {
+  timed_[step.id][id] = false;
+  strobe(step.id, id, step.params.offset, step.params.period);
+}
+
+void Effects::strobe(const std::string& name, NodeId id, Duration offset, Duration period) {
+  if (!timed_[name].contains(id)) return;
+  const bool shifted = timed_[name][id] = !timed_[name][id];
+  world_.set_wall_offset(id, world_.wall_offset(id) + (shifted ? offset : -offset));
+  world_.at(world_.now() + period, [=, this] { strobe(name, id, offset, period); });
+}
+
+void Effects::end_strobe(const plan::Step& step, NodeId id) {
+  if (timed_[step.id][id]) world_.set_wall_offset(id, world_.wall_offset(id) - step.params.offset);
+  timed_[step.id].erase(id);
 }
 
 }  // namespace ordeal::sim

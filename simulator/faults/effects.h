@@ -58,7 +58,11 @@ class Effects {
   Result<std::string> end_connections(const plan::Step& step);
   std::string apply_disk_fault(const plan::Step& step, bool begins, DiskFault::Kind kind, FileOp op,
                                std::uint64_t count);
-  Result<std::string> flip_bits(const plan::Step& step);
+  Result<std::string> damage_files(const plan::Step& step);
+  void roll_back_later(const plan::Step& step, NodeId id);
+  void begin_strobe(const plan::Step& step, NodeId id);
+  void strobe(const std::string& name, NodeId id, Duration offset, Duration period);
+  void end_strobe(const plan::Step& step, NodeId id);
   Random random_for(const plan::Step& step, NodeId id) { return random_.fork(step.id).fork(world_.host(id)); }
   // effects_requests.cpp
   Result<std::string> pause_clients(bool begins);
@@ -77,7 +81,8 @@ class Effects {
   std::map<std::string, std::string> addresses_;                               // n1, c1 -> host
   std::map<std::string, std::map<std::string, std::string>> settings_before_;  // by step: the topic's overrides
   std::map<TopicPartition, std::vector<NodeId>> replicas_before_;              // of active reassignments
-  int pauses_ = 0;                                                             // active client pauses
+  std::map<std::string, std::map<NodeId, bool>> timed_;  // active steps that have timers; true: the clock is shifted
+  int pauses_ = 0;                                       // active client pauses
 };
 
 }  // namespace ordeal::sim

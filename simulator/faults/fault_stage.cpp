@@ -88,24 +88,11 @@ void FaultStage::note(std::string event, const plan::Step& step, bool verified, 
   events_.push_back(std::move(line));
 }
 
-// A plan may not corrupt more nodes than its `loss` declares. Beyond that no guarantee applies, so the run would show
-// nothing.
 Status FaultStage::within_loss_limit(const Cue& cue) {
   if (!plan::kind_of(cue.step.verb).corrupts) return {};
-  std::set<NodeId> corrupted = corrupted_;
-  for (const NodeId id : effects_.nodes_of(cue.step)) corrupted.insert(id);
-  const plan::Loss loss = cue.plan.loss;
-  std::size_t node_count = world_.nodes().size();
-  // A majority of the metadata quorum must survive too, and it can be smaller than the cluster.
-  if (effects_.hooks().voters) node_count = std::min(node_count, effects_.hooks().voters().size());
-  const std::size_t minority = (node_count - 1) / 2;
-  if (loss != plan::Loss::any && corrupted.size() > (loss == plan::Loss::minority ? minority : 0))
-    return fail(
-        Errc::unsupported,
-        fmt::format("the fault would corrupt or lose data on {} of {} nodes, more than the plan's `loss` allows",
-                    corrupted.size(), world_.nodes().size()));
-  corrupted_ = std::move(corrupted);
-  return {};
+  const std::size_t nodes = world_.nodes().size();
+  const std::size_t voters = effects_.hooks().voters ? effects_.hooks().voters().size() : nodes;
+  return loss_.admit(cue.step.verb, resolved(cue.step).targets, cue.plan.loss, std::min(nodes, voters), nodes);
 }
 
 void FaultStage::miss(const Cue& cue, std::string why) {
@@ -134,7 +121,8 @@ void FaultStage::await_node_state(const Cue& cue) {
   };
   const bool crash = step.verb == plan::Verb::node_crash;
   const bool power = crash && !step.params.process;
-  when(struck, crash ? Duration(1s) : step.params.timeout, [this, cue, nodes, power](bool done) {
+  const Duration copied = step.verb == plan::Verb::node_rollback ? plan::rollback_age(step.params) : Duration::zero();
+  when(struck, crash ? Duration(1s) : copied + step.params.timeout, [this, cue, nodes, power](bool done) {
     if (!done && revived_) return;   // the plan has ended, so nothing would restart the nodes
     for (const NodeId id : nodes) {  // after a timeout, the nodes are taken down by force
       if (!done && power) world_.power_cut(id);

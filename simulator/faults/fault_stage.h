@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "faults/plan/loss.h"
 #include "faults/scenario/stage.h"
 #include "simulator/faults/effects.h"
 
@@ -70,7 +71,7 @@ class FaultStage : public scenario::Stage {
   std::map<NodeId, std::uint64_t> ready_;  // the latest incarnation that has reported ready
   std::vector<FaultEvent> events_;
   std::vector<const plan::Step*> active_;  // the steps that have begun and are not healed
-  std::set<NodeId> corrupted_;             // nodes whose synced data a fault may have lost or corrupted
+  plan::LossLimit loss_;
   bool revived_ = false;
 };
 

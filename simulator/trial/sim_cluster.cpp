@@ -183,7 +183,8 @@ void SimCluster::start_all() {
 
 void SimCluster::start(NodeId node) {
   world_.start(node);
-  for (const char* kind : {"proc.kill", "proc.restart", "node.power_cut", "node.crash", "node.amnesia"}) note_heal(kind, node);
+  for (const char* kind : {"proc.kill", "proc.restart", "node.power_cut", "node.crash", "node.amnesia", "node.rollback"})
+    note_heal(kind, node);
 }
 
 void SimCluster::kill(NodeId node) {

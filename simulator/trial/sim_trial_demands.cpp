@@ -18,7 +18,9 @@ constexpr LivenessBounds kBounds{};
 
 // A voter that lost its disk votes again only when all the others have followed its leader since.
 bool Trial::any_wiped() const {
-  const auto wiped = [](const FaultEvent& event) { return event.kind == "node.amnesia" || event.kind == "disk.wipe"; };
+  const auto wiped = [](const FaultEvent& event) { 
+    return event.kind == "node.amnesia" || event.kind == "disk.wipe" || event.kind == "node.rollback";
+  };
   return std::ranges::any_of(fault_events(), wiped);
 }
 

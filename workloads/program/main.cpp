@@ -61,6 +61,7 @@ std::optional<Arguments> parse_arguments(int argc, char** argv) {
       cli::text("--config", arguments.config),
       cli::text("--out", arguments.out),
       cli::text("--orders", arguments.orders),
+      cli::flag("--planned", arguments.planned),
       cli::text("--state", arguments.state),
       cli::text("--host", arguments.host),
   }, 1);

@@ -78,7 +78,12 @@ Status RegisterClient::round() {
 }
 
 Status RegisterClient::run(const Stage& stage) {
-  while (!stage.draining) ORDEAL_TRY(round());
+  while (!stage.draining) {
+    if (stage.paused)
+      context_.time().sleep_for(20ms);
+    else
+      ORDEAL_TRY(round());
+  }
   client_.reset();
   return context_.recorder->close();
 }

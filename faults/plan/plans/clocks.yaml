@@ -1,5 +1,5 @@
 name: clocks
-description: Makes wall clocks jump and drift and timers run fast or slow, along with kills and pauses. Simulation only.
+description: Makes wall clocks jump and drift and timers run fast or slow, along with kills and pauses.
 min_faults: 2
 random:
   start: 3s

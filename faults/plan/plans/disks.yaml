@@ -1,5 +1,5 @@
 name: disks
-description: Makes disks fail, fill up, slow down and stall, along with power failures and crashes. Simulation only.
+description: Makes disks fail, fill up, slow down and stall, along with power failures and crashes.
 min_faults: 2
 random:
   start: 3s

@@ -1,7 +1,6 @@
 name: gray-links
 description: >-
-  Delays and stalls links, and causes reset, half-open and refused connections, along with leader kills. Simulation
-  only.
+  Delays and stalls links, and causes reset, half-open and refused connections, along with leader kills.
 min_faults: 2
 random:
   start: 3s

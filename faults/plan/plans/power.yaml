@@ -1,5 +1,5 @@
 name: power
-description: Injects machine crashes and power failures, which lose data that was not synced to disk. Simulation only.
+description: Injects machine crashes and power failures, which lose data that was not synced to disk.
 min_faults: 1
 random:
   start: 3s

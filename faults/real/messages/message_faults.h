@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "broker/base/result.h"
-#include "faults/real/fd.h"
+#include "faults/real/companion.h"
 #include "faults/real/messages/rules.h"
 #include "faults/real/nftables.h"
 #include "faults/real/switch.h"
@@ -27,15 +27,13 @@ class MessageFaults {
   // Before any node runs. `controllers`: what is spoken on the control listener. The process dies with the nemesis.
   static Result<std::unique_ptr<MessageFaults>> start(const std::vector<Host>& hosts, sim::Protocol controllers);
 
-  Status arm(const MessageRule& rule) { return order({{"arm", to_json(rule)}}); }
-  Status disarm(const std::string& id) { return order({{"disarm", id}}); }
-  const Fd& told() const { return control_; }  // readable: take() has something, or the process is gone
-  std::optional<nlohmann::json> take();        // what MessageRules tells; none: it is gone
+  Status arm(const MessageRule& rule) { return carrier_.send({{"arm", to_json(rule)}}); }
+  Status disarm(const std::string& id) { return carrier_.send({{"disarm", id}}); }
+  const Fd& told() const { return carrier_.control(); }  // readable: take() has something, or the process is gone
+  Result<nlohmann::json> take() { return carrier_.receive(); }  // what MessageRules tells
 
  private:
-  Status order(const nlohmann::json& what) const;
-
-  Fd control_;
+  Companion carrier_;
   std::vector<NftTable> redirects_;
 };
 

@@ -44,7 +44,7 @@ except OSError as e: print("reset", type(e).__name__)
 
 
 class Nemesis:
-    def __init__(self, binary, prefix=(), nodes=3, clients=2, setup=True, folder=None):
+    def __init__(self, binary, prefix=(), nodes=3, clients=2, setup=True, folder=None, **more):
         self.folder = folder or tempfile.mkdtemp(prefix="nemesis-test-")
         os.chmod(self.folder, 0o777)
         self.process = subprocess.Popen([*prefix, binary], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
@@ -54,7 +54,7 @@ class Nemesis:
         self.reader.start()
         self.faults = os.path.join(self.folder, "faults.jsonl")
         if setup:
-            self.setup = self.call("setup", faults=self.faults,
+            self.setup = self.call("setup", faults=self.faults, **more,
                                    nodes=[{"id": f"n{i}", "ip": f"10.77.0.{10 + i}"} for i in range(1, nodes + 1)],
                                    clients=[{"id": f"c{j}", "ip": f"10.77.0.{100 + j}"} for j in range(1, clients + 1)])
 
@@ -106,6 +106,16 @@ class Nemesis:
         log = os.path.join(self.folder, f"n{number}.log")
         call = self.call if wait else self.send
         return call("spawn", id=f"n{number}", argv=[PYTHON, "-c", ECHO, *arguments], stdout=log, wait=wait, **more)
+
+    def inject(self, verb, on, **params):
+        reply = self.call("fault.begin", do=verb, on=on, params=params)
+        assert reply["status"] == "begun", reply
+        return reply["id"]
+
+    def heal(self, fault):
+        reply = self.call("fault.heal", id=fault)
+        assert reply["verified"], reply
+        return reply["evidence"]
 
     def reaches(self, host, ip, port=9092, timeout=0.4):
         reply = self.call("exec", host=host, argv=[PYTHON, "-S", "-c", CONNECT, ip, str(port), str(timeout)])

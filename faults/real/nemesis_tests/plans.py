@@ -102,8 +102,8 @@ def test_bad_input_is_refused_and_survived(binary):
     assert late["timed_out"] and late["signal"] == 9
     n.process.stdin.close()  # the end of input is a shutdown
     assert n.process.wait(10) == 0
-    for arguments, text in ((["--check-plan", "power"], "does not support"), (["--check-plan", "nosuch"], "neither")):
-        done = subprocess.run([binary, *arguments], capture_output=True, text=True)
+    for arguments, text in ((["--check-plan", "-"], "does not support"), (["--check-plan", "nosuch"], "neither")):
+        done = subprocess.run([binary, *arguments], input="steps: [{do: quorum.voters, on: n1}]", capture_output=True, text=True)
         assert done.returncode == 64 and text in done.stderr, done
     drawn = subprocess.run([binary, "--draw", "mixed", "--seed", "7", "--time", "60s"], capture_output=True, text=True)
     assert drawn.returncode == 0 and len(json.loads(drawn.stdout)["steps"]) > 4

@@ -22,4 +22,5 @@ def show(terminal: Terminal, heading: str, rows: list[tuple[str, str]]) -> None:
 def show_by_support(terminal: Terminal, rows: list[tuple[str, str, bool]]) -> None:
     """Each row has a name, a description, and whether real processes support it."""
     show(terminal, "Supported on real processes (ordeal run):", [(name, text) for name, text, real in rows if real])
-    show(terminal, "Only in simulation (ordeal sim):", [(name, text) for name, text, real in rows if not real])
+    if simulated := [(name, text) for name, text, real in rows if not real]:
+        show(terminal, "Only in simulation (ordeal sim):", simulated)

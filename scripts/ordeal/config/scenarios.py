@@ -108,6 +108,18 @@ def fault_kinds(plan: dict[str, Any]) -> list[str]:
     return sorted({part["do"] for part in _mappings([plan.get("steps"), plan.get("random")]) if "do" in part})
 
 
+def topic_changes(plan: dict[str, Any]) -> list[dict[str, str]]:
+    """Returns the topic settings that each step can put in force. An unclean election counts as permitting one."""
+    found = []
+    for part in _mappings([plan.get("steps"), plan.get("random")]):
+        params = part.get("params") or {}
+        if part.get("do") == "topic.set":
+            found.append(params["set"])
+        if part.get("do") == "partition.elect" and params.get("unclean"):
+            found.append({"unclean.leader.election.enable": "true"})
+    return found
+
+
 def _mappings(part: object) -> Iterator[dict[str, Any]]:
     if isinstance(part, dict):
         yield part

@@ -47,12 +47,18 @@ class Spec:
     script: dict[str, Any] = field(default_factory=dict)  # a scenario's script, which replaces the plan's steps (scenarios.py)
     app: dict[str, Any] = field(default_factory=dict)  # a user's program (app/declaration.py)
     places: dict[str, str] = field(default_factory=dict)  # the positions of the plan's keys, for error messages
+    topic_changes: list[dict] = field(default_factory=list)  # settings that steps of the plan give to topics
     faults: list[str] = field(default_factory=list)  # the kinds of fault that the plan can inject
     conditions: bool = False  # whether a step of the plan waits for a condition
     keep: bool = False
     fail_fast: bool = False  # stop the workload at the first definite violation
     out: str | None = None
     command: str = ""
+
+    @property
+    def all_faults(self) -> list[str]:
+        """The kinds of fault of the plan or the script."""
+        return sorted({*self.faults, *self.script.get("faults", ())})
 
     @property
     def needs_states(self) -> bool:

@@ -16,6 +16,7 @@ from ordeal.package.notices import SHARE, Notices
 from ordeal.toolchain import build
 
 PROGRAMS = (*build.TRIAL_TARGETS, *build.OTHER_PROGRAMS)
+BINARIES = (*PROGRAMS, paths.CLOCK_LIBRARY)
 # The projects that this librdkafka vendors or links statically, each with its Debian source package and its upstream source.
 LIBRDKAFKA_VERSION = "2.16.0"
 IN_LIBRDKAFKA = {
@@ -53,9 +54,10 @@ def fill(home: Path) -> None:
             if not (home / "lib" / soname).exists():
                 _run("patchelf", "--set-rpath", "$ORIGIN", _copy(file, home / "lib" / soname))
                 bundled.append(file)
+    _run("strip", _copy(paths.binary(paths.CLOCK_LIBRARY), home / "bin" / paths.CLOCK_LIBRARY))
     notices.add_system_files(bundled)
     notices.add_compiled_in()
-    notices.add("ordeal", [paths.ROOT / "LICENSE"], "Ordeal's repository, at the commit that ../commit names", PROGRAMS)
+    notices.add("ordeal", [paths.ROOT / "LICENSE"], "Ordeal's repository, at the commit that ../commit names", BINARIES)
     notices.finish([*(home / "bin").iterdir(), *(home / "lib").iterdir()])
 
 

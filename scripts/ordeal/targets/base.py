@@ -16,7 +16,8 @@ from ordeal.terminal import Terminal
 WATCH_FOLDER = "watch"  # under nodes/: where the watcher's trace stands, so that whoever reads traces finds it
 STATE = "state.jsonl"
 WATCH_EVERY_MS = 100
-DISK_FAULTS = "power loss and other disk faults: a trial on real processes can crash a process, but not a machine or a disk"
+# Patterns, as in `Target.impossible`.
+DISK_FAULTS, CLOCK_FAULTS, LIMITS = ("node.*", "disk.*"), ("clock.*",), ("*.limit",)
 
 
 class Target:
@@ -29,7 +30,7 @@ class Target:
     controllers = "kafka"  # what is spoken on the controllers' listener: Kafka's protocol, or our own (`ordeal`)
     traces = True  # its brokers write trace.jsonl; otherwise a watcher does
     tells_settings = False  # it serves DescribeConfigs for certain; a trial of another goes on if the answer cannot be had
-    impossible: dict[str, str] = {}  # verbs that the real world can do but not with this target, and why
+    impossible: dict[str, str] = {}  # faults that this target does not support, and why; a key may be a pattern such as disk.*
     tells_state = False  # its brokers write state.jsonl beside their trace, when conditions are asked
     patience = 4  # a script waits so many times as long as it says: its times are those of our broker
     start_s = 30  # for a node to serve
@@ -103,7 +104,7 @@ class Target:
 
     def not_covered(self) -> list[str]:
         """Faults that cannot be injected here, and what the watcher cannot see, for the report."""
-        return [DISK_FAULTS, *(f"{verb}: {why}" for verb, why in self.impossible.items())]
+        return [f"{verb}: {why}" for verb, why in self.impossible.items()]
 
     def tidy(self, run: Path) -> None:
         """After a pass without --keep: drops what only somebody who looks for a fault would want."""

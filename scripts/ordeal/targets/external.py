@@ -27,7 +27,7 @@ from ordeal.terminal import Terminal, count
 ANSWER_S = 10
 CLIENT_ROLES = re.compile(r"(client|clients|c\d+|one|same|\(|\)|\||&|-|\s)*")  # words that name client hosts only
 OF_CLIENTS = ("client", "clients")
-LINKS = ("net.partition", "net.simplex")
+LINKS = ("net.partition", "net.simplex", "net.delay", "net.clog", "net.loss", "net.duplicate", "net.reorder", "net.rate", "net.corrupt")
 NEEDED_FOR_LINKS = ("network namespaces", "network partitions", "nftables translates addresses", "PID namespaces")
 BROKERS_MAX, NODE_ID_MAX = 80, 99999  # that our network has addresses and names for
 

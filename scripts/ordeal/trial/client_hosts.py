@@ -101,10 +101,11 @@ class ClientHosts:
     def _spawn(self, host: str, name: str, command: str) -> None:
         config, is_main = self.file(host, "workload.json"), name == host
         argv = [paths.binary("ordeal-workload"), command, "--config", config, "--out", self._directory / "history", "--host", host]
-        if is_main and self._spec.script:
+        planned = "clients.pause" in self._spec.faults
+        if is_main and (self._spec.script or planned):
             self.file(host, ORDERS).touch()
-            argv += ["--orders", self.file(host, ORDERS)]
-        if is_main and self._spec.needs_states:
+            argv += ["--orders", self.file(host, ORDERS), *(["--planned"] if planned else [])]
+        if is_main and (self._spec.needs_states or planned):
             argv += ["--state", self.file(host, STATE)]
         suffix = "" if is_main else f"-{name}"
         logs = {"stdout": str(self.file(host, f"out{suffix}.log")), "stderr": str(self.file(host, f"err{suffix}.log"))}

@@ -5,6 +5,7 @@ import json
 
 from ordeal import facts, layout
 from ordeal.config import clients, workloads
+from ordeal.trial import machines
 from ordeal.trial.effective import settings, untold
 
 
@@ -23,6 +24,7 @@ def write(trial) -> None:
         "config": trial.target.settings() | {"log.flush.interval.messages": effective["log.flush.interval.messages"]},
         "started": trial.started, "workload": load, "machine": facts.machine(trial.folder), "versions": facts.versions() | trial.target.versions() | clients.versions(logs),
         "protocol_versions": clients.protocol_versions(logs),
+        **({"disks": trial.disks} if trial.disks else {}),
         **({"unmet": trial.unmet} if trial.unmet else {}),
         "histories": sorted(path.name for path in (trial.folder / "history").glob("*.ohist")),
         "crashes": trial.monitor.crashes, "not_covered": _not_covered(trial), "spec": dataclasses.asdict(s) | {"plan_text": "see plan.yaml", "places": {}},
@@ -31,7 +33,7 @@ def write(trial) -> None:
 
 
 def _not_covered(trial) -> list[str]:
-    missing = [*trial.target.not_covered(), workloads.find(trial.spec.workload).not_covered, *untold(trial.spec, trial.read_back)]
+    missing = [*(machines.not_covered(trial.spec) if trial.target.controlled else ()), *trial.target.not_covered(), workloads.find(trial.spec.workload).not_covered, *untold(trial.spec, trial.read_back)]
     if trial.spec.nodes < 3:
         missing.append("failover: the cluster has fewer than three brokers")
     return missing

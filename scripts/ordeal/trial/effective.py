@@ -23,10 +23,11 @@ def settings(spec: Spec, read_back: dict | None) -> dict:
 
 
 def _of_all_topics(spec: Spec, read_back: dict) -> dict:
-    """Where a scenario or plan brings topics of its own, the weakest counts, as in a simulated world."""
+    """Where a scenario or plan brings topics of its own, or changes their settings, the weakest counts, as in a simulated world."""
     load, topics = spec.workload_extra, list(read_back["topics"].values())
-    if "topics" not in load or not topics:
+    if not topics or ("topics" not in load and not spec.topic_changes):
         return {}
+    topics += [topic | change for topic in topics for change in spec.topic_changes]
     found = {"replication.factor": min(read_back["replication"].values(), default=spec.rf),
              "min.insync.replicas": min((t.get("min.insync.replicas", str(spec.min_isr)) for t in topics), key=int)}
     if spec.script.get("unclean") or any(t.get("unclean.leader.election.enable") == "true" for t in topics):
@@ -35,6 +36,8 @@ def _of_all_topics(spec: Spec, read_back: dict) -> dict:
         found["cleanup.policy"] = "compact"
     if any(int(t.get("retention.bytes", -1)) >= 0 or 0 <= int(t.get("retention.ms", -1)) < 3_600_000 for t in topics):
         found["log.retention.acts"] = "true"
+    if any(change.get("flush.messages", "1") != "1" for change in spec.topic_changes):
+        found["log.flush.interval.messages"] = PAGE_CACHE
     names = {"max_in_flight": "max.in.flight.requests.per.connection", "isolation": "isolation.level"} | ({"keys": "record.keys"} if spec.workload == "log" else {})
     return found | {name: load[key] for key, name in names.items() if key in load}
 

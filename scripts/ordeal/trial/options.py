@@ -114,7 +114,7 @@ def resolve(arguments) -> Spec:
         compression=chosen["compression"], client=chosen["client"], client_version=str(chosen["client_version"]), durability=chosen["durability"],
         promises=(None if app and arguments.promise == app.promise else arguments.promise) or plan.get("promises") or "declared",
         app=dataclasses.asdict(app) if app else {}, plan_name=plan_name, plan_text=source.text, places=source.places,
-        min_faults=plan.get("min_faults", 0), faults=scenarios.fault_kinds(plan),
+        min_faults=plan.get("min_faults", 0), faults=scenarios.fault_kinds(plan), topic_changes=scenarios.topic_changes(plan),
         required=[step["id"] for step in plan.get("steps", []) if step.get("required")],
         target=target, target_options=targets.options_of(target, arguments), mutations=list(arguments.mutate), settings=settings,
         workload_extra={k: v for k, v in workload.items() if k not in PLAN_WORKLOAD},

@@ -1,5 +1,6 @@
 """Checks a trial's plan and workload before any process starts, with the programs that will run them."""
 
+import fnmatch
 import json
 import re
 import subprocess
@@ -22,9 +23,10 @@ def check_plan(spec: Spec, file: Path, watched: bool) -> None:
 
 def check_target(spec: Spec, target: Target) -> None:
     """Rejects faults that the nemesis supports, but not with this target."""
-    for verb in sorted({*spec.faults, *spec.script.get("faults", ())} & set(target.impossible)):
-        cause = f"{verb} is not supported with {target.title}: {target.impossible[verb]}"
-        raise usage(f"plan {spec.plan_name}: {cause}", "use another plan or another --target")
+    for pattern, reason in target.impossible.items():
+        for verb in fnmatch.filter(spec.all_faults, pattern):
+            cause = f"{verb} is not supported with {target.title}: {reason}"
+            raise usage(f"plan {spec.plan_name}: {cause}", "use another plan or another --target")
 
 
 def check_workload(spec: Spec, file: Path) -> None:

@@ -19,12 +19,13 @@ from ordeal.tail import last_lines
 from ordeal.targets.base import STATE
 from ordeal.terminal import Terminal, clock, count, seconds
 from ordeal.testbed.nemesis import Pending, Refused
-from ordeal.trial import document, effective, failfast, preflight, verdict
+from ordeal.trial import document, effective, failfast, machines, preflight, verdict
 from ordeal.trial.app_phases import AppPhases
 from ordeal.trial.client_hosts import ORDERS, ClientHosts
 from ordeal.trial.monitor import Monitor
 
 TICK_S = 0.2
+UNMOUNT_S = 600
 WATCHER_ROUND_S = 0.5  # the watcher queries every broker within this time
 AFTER_HEAL_S = 2  # writes continue this long after the cluster has recovered, but at most for a fifth of the trial's time
 
@@ -41,6 +42,7 @@ class Trial:
         self.started = time.strftime("%Y-%m-%dT%H:%M:%S%z")
         self.phases: dict[str, int] = {}  # when each phase began
         self.read_back: dict[str, Any] | None = None
+        self.disks = ""  # the technique of the data directories, if the plan has disk faults
         self.unmet: list[str] = []  # reasons against a pass that no other file of the run records
         workload_hosts = [f"c{i}" for i in range(1, spec.clients + 1)]
         script_hosts = [f"c{2 + i}" for i in range(len(spec.script.get("clients", ())))]
@@ -85,6 +87,7 @@ class Trial:
         preflight.check_plan(s, self.folder / "plan.yaml", watched=not self.target.traces)
         preflight.check_target(s, self.target)
         preflight.prepare_brokers(s, self.target, self.folder)
+        machines.check_data_directories(self.target, self.folder)
         for number in range(1, len(self.clients.all) + 1):
             layout.write_workload(s, self.run_id, number, self.folder, self.target.bootstrap())
         preflight.check_workload(s, self.clients.file("c1", "workload.json"))
@@ -124,14 +127,18 @@ class Trial:
             "network": target.network,
             "quorum": target.quorum,
             "plan": s.plan_text,
-            "messages": "net.message" in s.script.get("faults", ()),
+            **machines.setup_fields(target, self.folder, self.clients, self.app.instances if self.app else None),
             "controllers": target.controllers,
             "mover": [str(paths.binary("ordeal-workload")), "move", target.bootstrap()],
         }
         try:
-            self.monitor.nemesis.call("setup", 60, **setup, **self._topology())
+            reply = self.monitor.nemesis.call("setup", 120, **setup, **self._topology())
         except Refused as refused:
-            raise OrdealError(f"the trial's network could not be set up: {refused}", "./ordeal doctor") from refused
+            what = f"plan {s.plan_name}" if " is not available: " in str(refused) else "the trial's network could not be set up"
+            raise OrdealError(f"{what}: {refused}", "./ordeal doctor") from refused
+        self.disks = " and ".join(sorted(set(reply.get("env", {}).get("disks", {}).values())))
+        if self.disks:
+            self.terminal.phase("disks", f"{self.disks} · a test power cut kept synced data and dropped unsynced data")
 
     def _start_watcher(self) -> None:
         """A broker without a trace opens its port before it serves, so the watcher reports when all brokers are registered."""
@@ -253,6 +260,8 @@ class Trial:
         waiting = [monitor.nemesis.send("stop", id=f"n{n}", timeout_ms=limit * 1000) for n in nodes]
         if slow := [one for one in waiting if monitor.wait_while(one, "stop", "controlled shutdown", limit + 10).get("killed")]:
             self.terminal.phase("stop", f"{count(len(slow), 'broker')} ignored SIGTERM for {limit} s and had to be killed")
+        if self.disks:
+            monitor.wait_while(monitor.nemesis.send("unmount"), "stop", "saving the data directories", UNMOUNT_S)
         monitor.tick()
         self.target.finish(self.folder)
         document.write(self)

@@ -56,11 +56,14 @@ PLANS = {
 JUDGED_AS = {"MoveKeepsCommitted": "unsafe-move"}  # invariants that the checker has as properties
 ALONE = "needs a single lost request, but a real connection also drops those behind it"
 ITSELF = "needs a fault on a message that a node sends to itself, which bypasses the proxy"
+JOURNAL = "needs a lost directory change, but any later fsync commits the journal of ext4, and the change with it"
 # Scripts that real processes play, without coming to the point.
 UNSHOWN = {
     "idem.accept_gap": ALONE, "idem.any_first_seq": ALONE, "idem.evict_state_with_log_start": ALONE,
     "txn.drop_marker_on_error": ITSELF, "txn.marker_epoch_ge": ITSELF,
     "isr.hw_uses_committed_isr_only": "needs a network partition between a leader's proposal and the follower's next fetch, within one round trip",
+    "disk.no_dir_fsync": JOURNAL, "disk.keep_clean_marker": JOURNAL,
+    "disk.epoch_ckpt_unsynced": "needs a renamed file whose data is lost, but ext4 writes the data back when a rename replaces a file",
     "cli.resend_in_doubt": "needs an appended batch with an unknown outcome at the moment when an older one expires",
     "repl.epoch_start_on_first_append": "needs a kill between a follower's truncation and its next fetch, within one round trip",
 }

@@ -69,6 +69,13 @@ def writes(name: str, plan: str, settings: tuple[str, bool, int, int, bool], pro
     return Config(name, plan, told, words, (Ask(LOST, promised, lost),), "durable", why)
 
 
+def power(replicas: str, durability: str, lost: str, why: str) -> Config:
+    """What power cuts of some replicas do to the writes that all-min2 has acknowledged."""
+    base = writes("", f"power-{replicas}", ("all", True, 2, 3, False), "allowed" if lost == FOUND else "promised", lost, why)
+    words = (*base.words[:-1], durability)
+    return base._replace(name=f"power-{replicas}-{durability}", settings=f"acks=all, RF 3, min ISR 2, {durability}", words=words)
+
+
 def pipeline(order: str, settings: str, skipped: str, twice: str, why: str) -> Config:
     """What a pipeline makes of its inputs, by its order of fetch, process and commit."""
     asks = tuple(Ask(name, "allowed" if seen == FOUND else "promised", seen) for name, seen in ((SKIPPED, skipped), (TWICE, twice)))
@@ -85,6 +92,10 @@ CONFIGS = (
     writes("all-one-copy", "truth", ("all", True, 1, 1, False), "promised", NONE, "a killed process retains its page cache"),
     writes("unclean-acks1", "outsider", ("1", False, 1, 3, True), "allowed", FOUND, "both acks=1 and the unclean election lose writes"),
     writes("acks1-one-copy", "truth", ("1", False, 1, 1, False), "allowed", MAY, "acks=1 does not cover a leader restart, but no other replica can take over"),
+    power("one", "page-cache", NONE, "the other in-sync replicas have each acknowledged record"),
+    power("majority", "page-cache", NONE, "the replica that kept its power is in sync, and becomes leader"),
+    power("all", "page-cache", FOUND, "no replica had flushed the latest records"),
+    *(power(replicas, "fsync", NONE, "each in-sync replica flushes a record before it is acknowledged") for replicas in ("one", "majority", "all")),
     pipeline("at-most-once", "commits, then processes", FOUND, NONE, "a worker can crash after committing inputs that it has not processed"),
     pipeline("at-least-once", "processes, then commits", NONE, FOUND, "a worker can crash after processing inputs that it has not committed"),
     pipeline("exactly-once", "outputs and offsets in one transaction", NONE, NONE, "outputs and offsets commit atomically"),

@@ -17,6 +17,7 @@ struct Arguments {
   std::string config;
   std::string out;
   std::string host = "c1";
+  bool planned = false;  // the orders come from a plan, so sending starts at once
   std::string orders;  // of a script: where they come, and where this host says how far it is
   std::string state;
 };

@@ -94,7 +94,7 @@ int run_clients(const Arguments& arguments, workload::LogConfig config, int sign
   workload::Progress progress;
   EnvThread world;
   const workload::MakeRecorder make_recorder = recorders_in(arguments.out);
-  const bool scripted = !arguments.orders.empty();
+  const bool scripted = !arguments.orders.empty() && !arguments.planned;
   const auto scripted_version = static_cast<std::int16_t>(scripted ? config.transaction_version : 0);
   const bool native = config.client == "native";
   const auto family = make_family(config);

@@ -1,4 +1,4 @@
-// The commands `balance`, which plans reassignments, and `move`, which performs one for a fault.
+// The commands `balance`, which plans reassignments, and `move`, which sends the request of an administrative fault.
 #include "workloads/script/moves.h"
 
 #include <fmt/format.h>
@@ -11,6 +11,7 @@
 #include "broker/base/json.h"
 #include "workloads/program/commands/commands.h"
 #include "workloads/program/commands/env_thread.h"
+#include "workloads/script/changes.h"
 
 namespace ordeal::program {
 namespace {
@@ -24,24 +25,48 @@ int bad_usage(std::string_view why) {
   return kExitUsage;
 }
 
-struct WantedMove {
-  TopicPartition at;
-  NodeId from = kNoNode;
-  NodeId to = kNoNode;
-  std::vector<NodeId> back_to;  // instead of those two
-  Duration within{};
-};
-using ReplicasBefore = Result<std::vector<NodeId>>;
+template <class T>
+Result<nlohmann::json> as_json(const Result<T>& result) {
+  if (!result) return fail(result.error());
+  return nlohmann::json(*result);
+}
 
-env::Task<ReplicasBefore> make_move(env::Env* env, std::vector<Endpoint> bootstrap, WantedMove move) {
+// Each request returns the state that it has replaced.
+env::Task<Result<nlohmann::json>> send_request(client::NativeCluster* cluster, const nlohmann::json* given) {
+  const Instant deadline =
+      cluster->env().scheduler.now() + std::chrono::milliseconds(given->at("within_ms").get<std::int64_t>());
+  if (given->contains("set")) {
+    workload::TopicOverrides wanted;
+    for (const auto& item : given->at("set").items()) {
+      wanted[item.key()] = item.value().is_null() ? std::nullopt : std::optional(item.value().get<std::string>());
+    }
+    const auto before = co_await workload::change_settings(cluster, given->at("topic"), wanted, deadline);
+    if (!before) co_return fail(before.error());
+    nlohmann::json found;
+    for (const auto& [name, value] : *before) found[name] = value ? nlohmann::json(*value) : nlohmann::json();
+    co_return found;
+  }
+  const TopicPartition at = partition_in(*given);
+  if (given->contains("elect")) {
+    co_return as_json(co_await workload::elect_leader(cluster, at, given->at("elect") == "unclean", deadline));
+  }
+  if (given->contains("replicas")) {
+    ORDEAL_CO_TRY(co_await workload::move_back(cluster, at, given->at("replicas"), deadline));
+    co_return nlohmann::json::array();
+  }
+  co_return as_json(co_await workload::move_replica(cluster, at, given->value("from", kNoNode),
+                                                    given->value("to", kNoNode), deadline));
+}
+
+env::Task<Result<nlohmann::json>> connect_and_send(env::Env* env, std::vector<Endpoint> bootstrap,
+                                                   const nlohmann::json* given) {
   client::NativeCluster cluster(*env,
                                 {.bootstrap = std::move(bootstrap), .client_id = "mover", .connect_timeout = 500ms});
-  const Instant deadline = env->scheduler.now() + move.within;
-  ReplicasBefore before;
-  if (move.back_to.empty()) {
-    before = co_await workload::move_replica(&cluster, move.at, move.from, move.to, deadline);
-  } else if (const Status back = co_await workload::move_back(&cluster, move.at, move.back_to, deadline); !back) {
-    before = fail(back.error());
+  Result<nlohmann::json> before;
+  try {
+    before = co_await send_request(&cluster, given);
+  } catch (const nlohmann::json::exception& error) {
+    before = fail(Errc::invalid_argument, error.what());
   }
   cluster.close();
   co_return before;
@@ -68,16 +93,13 @@ int run_balance() try {
 
 int run_move(const std::string& bootstrap, const std::string& wanted) try {
   const nlohmann::json given = parse_json(wanted);
-  const TopicPartition at = partition_in(given);
-  const nlohmann::json cluster_file{{"run_id", "move"}, {"bootstrap", bootstrap}, {"topics", {{{"name", at.topic}}}}};
+  const nlohmann::json cluster_file{
+      {"run_id", "move"}, {"bootstrap", bootstrap}, {"topics", {{{"name", given.at("topic")}}}}};
   const Result<workload::LogConfig> config = workload::parse_config(cluster_file.dump(), "move");
   if (!config) return bad_usage(config.error().text);
-  const WantedMove move{at, given.value("from", kNoNode), given.value("to", kNoNode),
-                        given.value("replicas", std::vector<NodeId>()),
-                        std::chrono::milliseconds(given.at("within_ms").get<std::int64_t>())};
   EnvThread world;
-  const auto before =
-      world.run<ReplicasBefore>([&](env::Env& env) { return make_move(&env, config->bootstrap, move); }, [] {});
+  const auto before = world.run<Result<nlohmann::json>>(
+      [&](env::Env& env) { return connect_and_send(&env, config->bootstrap, &given); }, [] {});
   say(before ? nlohmann::json{{"before", *before}} : nlohmann::json{{"unmet", before.error().text}});
   return before ? 0 : kExitUnproven;
 } catch (const nlohmann::json::exception& error) {

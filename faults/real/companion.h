@@ -1,0 +1,31 @@
+// A helper process that the nemesis forks, for work that must go on while its own loop blocks. It dies with the
+// nemesis.
+#pragma once
+
+#include <functional>
+#include <nlohmann/json.hpp>
+#include <vector>
+
+#include "faults/real/fd.h"
+
+namespace ordeal::nemesis {
+
+class Companion {
+ public:
+  // `main` runs in the child, which has only stderr, its end of the control socket and the descriptors in `keep`.
+  static Result<Companion> start(const char* name, std::vector<int> keep, const std::function<void(int control)>& main);
+
+  Status send(const nlohmann::json& message) const;
+  Result<nlohmann::json> receive() const;
+  Result<nlohmann::json> ask(const nlohmann::json& request) const;  // blocks until the child has answered
+  [[nodiscard]] const Fd& control() const { return control_; }
+
+ private:
+  std::string name_;
+  Fd control_;
+};
+
+// Answers one request in the child. The child exits if the nemesis is gone.
+void answer_request(int control, const std::function<nlohmann::json(const nlohmann::json&)>& handle);
+
+}  // namespace ordeal::nemesis

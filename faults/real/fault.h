@@ -1,0 +1,83 @@
+// One fault on real processes. Each kind of fault is a subclass in kinds/, which injects it, verifies it and heals it.
+//
+// A fault whose effect cannot be observed is undone and does not count. Its events are fault.resolve, fault.invoke,
+// then fault.begin, fault.missed or fault.failed, and after a begin fault.heal.invoke, fault.heal and fault.converged.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+
+#include "faults/plan/targets.h"
+#include "faults/real/world.h"
+#include "faults/scenario/stage.h"
+
+namespace ordeal::nemesis {
+
+class Injector;
+
+class Fault {
+ public:
+  enum class State : std::uint8_t { beginning, held, healing, over };
+  enum class Outcome : std::uint8_t { open, verified, failed, missed, superseded };
+
+  explicit Fault(Injector& injector) : injector_(injector) {}
+  virtual ~Fault() = default;
+  Fault(const Fault&) = delete;
+  Fault& operator=(const Fault&) = delete;
+
+  // Leads to begun(), missed() or failed(), now or from a callback.
+  virtual void begin() = 0;
+  // Leads to healed(). It is called only after begun().
+  virtual void heal() = 0;
+  // The heal is due before the fault has begun. A fault that waits for something gives up here.
+  virtual void cancel() {}
+  // Returns why other faults leave this one nothing to do on those targets, or an empty string.
+  [[nodiscard]] virtual std::string why_superseded(const plan::Resolution& /*targets*/) const { return {}; }
+  virtual void on_message(const nlohmann::json& /*event*/) {}  // of the message proxy
+
+  void missed(const std::string& why, bool superseded = false);
+  void journal(const std::string& event, nlohmann::json fields) const;
+
+  plan::Step step;
+  plan::Resolution resolution;
+  scenario::FaultEvents events;
+  State state = State::beginning;
+  Outcome outcome = Outcome::open;
+  bool begin_verified = false;
+  bool heal_verified = false;
+  bool heal_wanted = false;
+  std::string evidence;  // of the latest step
+  Instant invoked;
+  Instant heal_invoked;
+  std::int64_t affected = 0;           // messages, as far as they are reported one by one
+  std::map<std::string, int> victims;  // the processes that it must bring back, with their incarnations
+  std::set<PortCut> cuts;              // the links that it blocks now
+  bool waits_for_other = false;
+  std::vector<std::function<void(bool verified)>> inherited;  // heals of other faults that end with this one's
+
+ protected:
+  [[nodiscard]] Injector& injector() const { return injector_; }
+  [[nodiscard]] World& world() const;
+
+  void invoke(nlohmann::json fields = nlohmann::json::object());
+  // `since` is when the effect began, if it took a while to observe it.
+  void begun(const std::string& observed, std::optional<Instant> since = std::nullopt);
+  void failed(const std::string& why);
+  void healed(bool verified, const std::string& observed, nlohmann::json more = nlohmann::json::object());
+  void healed(const Result<std::string>& observed);
+
+  // Timers end with the fault.
+  void after(Duration delay, std::function<void()> then);
+  // Calls `then` with true once the condition holds, or with false after the timeout.
+  void when(std::function<bool()> condition, Duration timeout, std::function<void(bool)> then);
+  [[nodiscard]] Duration planned_duration() const;  // 24 h if it lasts until the plan ends
+
+ private:
+  void finish(const std::function<void()>& callback, bool verified);
+
+  Injector& injector_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace ordeal::nemesis

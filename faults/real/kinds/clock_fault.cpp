@@ -1,0 +1,72 @@
+// clock.jump, clock.drift and clock.strobe. A fault counts once a process of each target has read the changed clock.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "faults/real/evidence.h"
+#include "faults/real/injector.h"
+#include "faults/real/kinds/kinds.h"
+#include "faults/real/kinds/outage.h"
+
+namespace ordeal::nemesis {
+namespace {
+
+class ClockFault final : public Outage {
+ public:
+  using Outage::Outage;
+
+  void begin() override {
+    if (!choose_hosts(world().equipment.clocks, "has no clock of its own")) return;
+    for (const Managed* managed : victim_processes()) {
+      if (!managed->running()) return missed(managed->id + " is not running");
+      const std::string why = clock(managed->host).why_unreached(managed->pids());
+      if (!why.empty()) return missed(fmt::format("the clock of {} cannot be changed: {}", managed->id, why));
+    }
+    victims.clear();  // it stops no process
+    invoke();
+    for (const std::string& host : resolution.targets) clock(host).add(step);
+    when([this] { return all_read(); }, kReadTimeout,
+         [this](bool read) {
+           if (read) return begun(offsets(), invoked);
+           remove();
+           missed(fmt::format("no process read the clock within {} s", kReadTimeout / 1s));
+         });
+  }
+
+  // A process that is down or paused will read the healed clock when it runs.
+  void heal() override {
+    remove();
+    when([this] { return all_read(); }, kHealTimeout,
+         [this](bool read) { healed(true, offsets() + (read ? "" : "; not yet read")); });
+  }
+
+ private:
+  static constexpr Duration kReadTimeout = 3s;
+  static constexpr Duration kHealTimeout = 500ms;
+
+  [[nodiscard]] HostClock& clock(const std::string& host) const { return *world().equipment.clocks.at(host); }
+
+  [[nodiscard]] bool all_read() const {
+    return std::ranges::all_of(resolution.targets, [this](const std::string& host) {
+      return clock(host).was_read(false) || (step.params.timers && clock(host).was_read(true));
+    });
+  }
+
+  void remove() const {
+    for (const std::string& host : resolution.targets) clock(host).remove(step.id);
+  }
+
+  [[nodiscard]] std::string offsets() const {
+    std::string text;
+    for (const std::string& host : resolution.targets) {
+      add(text, fmt::format("{}: wall clock offset {:.1f} ms", host, ms(clock(host).offset())));
+    }
+    return text;
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Fault> make_clock_fault(Injector& injector) { return std::make_unique<ClockFault>(injector); }
+
+}  // namespace ordeal::nemesis

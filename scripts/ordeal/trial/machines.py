@@ -1,0 +1,54 @@
+"""Tells the nemesis which directory, clock and limits each host has, for the faults of disks, clocks and resources."""
+
+from fnmatch import fnmatchcase
+from pathlib import Path
+from typing import Any
+
+from ordeal import paths
+from ordeal.app.instances import Instances, host_of
+from ordeal.config.spec import Spec
+from ordeal.errors import usage
+from ordeal.targets.base import CLOCK_FAULTS, DISK_FAULTS, STATE, Target
+from ordeal.trial.client_hosts import ORDERS, ClientHosts
+
+
+def uses(spec: Spec, patterns: tuple[str, ...]) -> bool:
+    return any(fnmatchcase(verb, pattern) for verb in spec.all_faults for pattern in patterns)
+
+
+def check_data_directories(target: Target, run: Path) -> None:
+    """Faults empty and replace a data directory, and its mount hides it from this process."""
+    if not uses(target.spec, DISK_FAULTS):
+        return
+    for node in target.nodes():
+        data = target.data(run, node).resolve()
+        needed = (target.log(run, node), *target.trace_files(run))
+        if not data.is_relative_to(run.resolve()) or any(file.resolve().is_relative_to(data) for file in needed):
+            raise usage(
+                f"plan {target.spec.plan_name}: disk faults cannot use {data} as the data directory of n{node}",
+                "let the target's data() return a directory inside the run that holds neither the log nor the trace",
+            )
+
+
+def setup_fields(target: Target, run: Path, clients: ClientHosts, instances: Instances | None) -> dict[str, Any]:
+    """Returns fields of the command `setup`. The nemesis prepares only what the faults need."""
+    machines: dict[str, dict[str, Any]] = {}
+    for node in target.nodes() if target.controlled else ():
+        # The checks of an application compare the timestamps that different brokers assign.
+        clock = {} if instances else {"clock": str(target.folder(run, node).resolve() / "clock")}
+        machines[f"n{node}"] = {"data": str(target.data(run, node).resolve()), "limits": True, **clock}
+    for number in instances.numbers if instances and not instances.app.image else ():
+        assert instances
+        state = Path(instances.values(number)["state_dir"])
+        machines[host_of(number)] = {"data": str(state), "clock": str(state.with_name("clock")), "limits": True}
+    for host in clients.workload_hosts:
+        machines[host] = {"channel": {"orders": str(clients.file(host, ORDERS)), "state": str(clients.file(host, STATE))}}
+    library = {"clock_library": str(paths.binary(paths.CLOCK_LIBRARY))} if uses(target.spec, CLOCK_FAULTS) else {}
+    return {"machines": machines, "script_faults": list(target.spec.script.get("faults", ())), **library}
+
+
+def not_covered(spec: Spec) -> list[str]:
+    missing = [] if uses(spec, DISK_FAULTS) else ["power failures and disk faults: the plan has none (see the plans power and disks)"]
+    if spec.app and uses(spec, CLOCK_FAULTS):
+        missing.append("clock faults of brokers: the checks of an application compare broker timestamps")
+    return missing

@@ -1,0 +1,83 @@
+"""Trials with faults of power, disks, links, clocks, resources and administration."""
+
+import json
+import re
+import subprocess
+
+import apps
+import pytest
+from harness import events, ordeal, row, told, verdict
+
+ALL_LOSE_POWER = "{time: 5s, workload: {name: log, rate: 500}, steps: [{when: 2s, do: node.power_cut, on: all, hold: 0s, required: true}]}"
+TARGET = """
+from ordeal.targets.ordeal import OrdealBroker
+
+class Changed(OrdealBroker):
+    {}
+
+TARGET = Changed
+"""
+
+
+def run_plan(runs, text, *words, **environment):
+    (runs / "plan.yaml").write_text(text)
+    return ordeal(runs, "run", "--plan", str(runs / "plan.yaml"), *words, **environment)
+
+
+def changed_target(runs, method):
+    (runs / "changed.py").write_text(TARGET.format(method))
+    return "--target", str(runs / "changed.py")
+
+
+@pytest.mark.parametrize("technique", ["", pytest.param("fuse", marks=pytest.mark.long)])
+def test_the_verdict_counts_what_a_power_failure_loses_from_the_page_cache(tmp_path, technique):
+    done = run_plan(tmp_path, ALL_LOSE_POWER, "--durability", "page-cache", "--keep", ORDEAL_DISKS=technique)
+    assert done.returncode == 0, told(done)
+    found = verdict(tmp_path)
+    assert row(found, "lost-write")["status"] == "allowed"
+    assert re.search(r"acknowledged writes were lost when .* log.flush.interval.messages=1 would prevent this", found["sentence"])
+    assert json.loads((tmp_path / "latest" / "trial.json").read_text())["disks"]
+    assert (tmp_path / "latest" / "nodes" / "1" / "data" / "meta.properties").is_file()
+
+
+@pytest.mark.long
+def test_a_broker_whose_fsync_does_nothing_fails_with_default_settings(tmp_path):
+    library = tmp_path / "nosync.so"
+    source = "int fsync(int fd) { return 0; } int fdatasync(int fd) { return 0; }"
+    subprocess.run(["clang-19", "-shared", "-fPIC", "-x", "c", "-", "-o", library], input=source, text=True, check=True)
+    method = f"def node(self, run, n): return super().node(run, n) | {{'env': {{'LD_PRELOAD': '{library}'}}}}"
+    done = run_plan(tmp_path, ALL_LOSE_POWER, *changed_target(tmp_path, method))
+    assert done.returncode == 1 and row(verdict(tmp_path), "lost-write")["status"] == "violated", told(done)
+    assert run_plan(tmp_path, ALL_LOSE_POWER).returncode == 0
+
+
+def test_a_data_directory_outside_the_run_is_rejected(tmp_path):
+    (tmp_path / "mine").mkdir()
+    method = f"def data(self, run, n): return run / '{tmp_path / 'mine'}'"
+    done = run_plan(tmp_path, ALL_LOSE_POWER, *changed_target(tmp_path, method))
+    assert done.returncode == 64 and "disk faults cannot use" in done.stderr, told(done)
+
+
+@pytest.mark.long
+def test_power_cuts_of_a_directory_that_the_broker_does_not_use_do_not_count(tmp_path):
+    done = run_plan(tmp_path, ALL_LOSE_POWER, *changed_target(tmp_path, "def data(self, run, n): return run / 'nodes' / str(n) / 'unused'"))
+    assert done.returncode == 2, told(done)
+    assert any("has stored nothing" in event.get("why", "") for event in events(tmp_path))
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("plan", ["power", "disks", "links", "gray-links", "clocks", "resources", "admin", "everything"])
+def test_a_built_in_plan_passes(tmp_path, plan):
+    done = ordeal(tmp_path, "run", "--plan", plan, "--time", "40s", "--rate", "1000", "--seed", "41")
+    assert done.returncode == 0, told(done)
+    assert not [event for event in events(tmp_path) if event["event"] == "fault.failed"]
+
+
+@pytest.mark.long
+def test_an_application_gets_power_link_and_clock_faults(tmp_path):
+    faults = {"node.power_cut": {}, "net.loss": {"percent": 10}, "net.delay": {"by": "100ms"}, "clock.jump": {"offset": "-1h"}}
+    steps = [
+        {"when": f"{1 + 4 * n}s", "do": verb, "on": "one(app)", "params": params, "hold": "2s", "required": True}
+        for n, (verb, params) in enumerate(faults.items())
+    ]
+    apps.passes(tmp_path, apps.python("transactional.py"), "exactly-once", steps=steps, time="20s")
