@@ -2,6 +2,8 @@
 
 import json
 import os
+from collections.abc import Callable
+from typing import Any
 
 from nemesis_tests.driver import PYTHON, Nemesis, wait_until
 
@@ -30,19 +32,19 @@ except OSError as e: print(type(e).__name__)
 LINK = {"from": "c1", "to": "n1"}
 
 
-def with_link_engine(binary):
+def with_link_engine(binary: str) -> Nemesis:
     nemesis = Nemesis(binary, plan={"steps": [{"do": "net.clog", "on": "n1"}]})
     nemesis.node(1)
     return nemesis
 
 
-def measure(nemesis, port=9092):
+def measure(nemesis: Nemesis, port: int = 9092) -> Any:
     reply = nemesis.call("exec", host="c1", argv=[PYTHON, "-S", "-c", MEASURE, str(port)], timeout_ms=14000)
     assert reply["code"] == 0, reply
     return json.loads(reply["stdout"])
 
 
-def next_send_after(nemesis, act):
+def next_send_after(nemesis: Nemesis, act: Callable[[], object]) -> Any:
     """Opens a connection to n1, calls `act`, and returns what the client notices before and when it sends again."""
     signal = f"{nemesis.folder}/send"
     pending = nemesis.send("exec", host="c1", argv=[PYTHON, "-S", "-c", SEND_LATER, signal])
@@ -52,7 +54,7 @@ def next_send_after(nemesis, act):
     return nemesis.answer(pending)["stdout"].split()
 
 
-def test_a_delay_applies_to_one_listener_and_partitions_are_still_verified(binary):
+def test_a_delay_applies_to_one_listener_and_partitions_are_still_verified(binary: str) -> None:
     nemesis = with_link_engine(binary)
     fault = nemesis.inject("net.delay", LINK, by="50ms", listeners=["client"])
     assert measure(nemesis)["rtt"][0] >= 0.05
@@ -66,7 +68,7 @@ def test_a_delay_applies_to_one_listener_and_partitions_are_still_verified(binar
     nemesis.close()
 
 
-def test_tcp_delivers_everything_over_impaired_links(binary):
+def test_tcp_delivers_everything_over_impaired_links(binary: str) -> None:
     nemesis = with_link_engine(binary)
     for verb, params in (
         ("net.loss", {"percent": 10}),
@@ -83,7 +85,7 @@ def test_tcp_delivers_everything_over_impaired_links(binary):
     nemesis.close()
 
 
-def test_a_clogged_link_delivers_after_the_heal(binary):
+def test_a_clogged_link_delivers_after_the_heal(binary: str) -> None:
     nemesis = with_link_engine(binary)
     fault = nemesis.inject("net.clog", LINK)
     pending = nemesis.send("exec", host="c1", argv=[PYTHON, "-S", "-c", MEASURE, "9092"])
@@ -93,18 +95,18 @@ def test_a_clogged_link_delivers_after_the_heal(binary):
     nemesis.close()
 
 
-def test_a_half_open_connection_is_noticed_only_by_a_send(binary):
+def test_a_half_open_connection_is_noticed_only_by_a_send(binary: str) -> None:
     nemesis = with_link_engine(binary)
-    forget = lambda: nemesis.heal(nemesis.inject("net.half_open", {"from": "n1", "to": "c1"}))  # noqa: E731
-    assert next_send_after(nemesis, forget) == ["silent", "ConnectionResetError"]
+    noticed = next_send_after(nemesis, lambda: nemesis.heal(nemesis.inject("net.half_open", {"from": "n1", "to": "c1"})))
+    assert noticed == ["silent", "ConnectionResetError"]
     nemesis.close()
 
 
-def test_a_refusal_spares_established_connections_and_other_listeners(binary):
+def test_a_refusal_spares_established_connections_and_other_listeners(binary: str) -> None:
     nemesis = with_link_engine(binary)
-    faults = []
-    refuse = lambda: faults.append(nemesis.inject("net.refuse", "n1", listeners=["client"]))  # noqa: E731
-    assert next_send_after(nemesis, refuse) == ["silent", "b'hi'"]
+    faults: list[str] = []
+    noticed = next_send_after(nemesis, lambda: faults.append(nemesis.inject("net.refuse", "n1", listeners=["client"])))
+    assert noticed == ["silent", "b'hi'"]
     assert not nemesis.reaches("c1", "10.77.0.11") and nemesis.reaches("c1", "10.77.0.11", 9093, timeout=5)
     assert nemesis.heal(faults[0]) == "1 of 1 listeners accept connections again"
     nemesis.close()

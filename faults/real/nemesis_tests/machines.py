@@ -7,6 +7,8 @@ import signal
 import subprocess
 import tempfile
 import time
+from collections.abc import Sequence
+from typing import Any
 
 from nemesis_tests.driver import PYTHON, Nemesis, wait_until
 from nemesis_tests.links import next_send_after
@@ -42,7 +44,7 @@ TECHNIQUES = ("loop", "fuse") if ROOT else ("fuse",)
 class Machine(Nemesis):
     """A nemesis whose node n1 has what the given faults need."""
 
-    def __init__(self, binary, *verbs, technique="", argv=None, prefix=()):
+    def __init__(self, binary: str, *verbs: str, technique: str = "", argv: Sequence[str] = (), prefix: Sequence[str] = ()):
         folder = tempfile.mkdtemp(prefix="nemesis-test-")
         self.data = f"{folder}/data"
         os.mkdir(self.data)
@@ -52,30 +54,32 @@ class Machine(Nemesis):
         super().__init__(binary, prefix, folder=folder, machines=machines, script_faults=verbs, clock_library=library)
         self.call("spawn", id="n1", argv=argv or [PYTHON, "-c", NODE, self.data], port=0 if argv else 9092, wait=True)
 
-    def start(self, expression):
+    def start(self, expression: str) -> Any:
         return self.send("exec", host="c1", argv=[PYTHON, "-S", "-c", ASK, expression])
 
-    def eval(self, expression):
+    def eval(self, expression: str) -> Any:
         return json.loads(self.answer(self.start(expression))["stdout"])
 
-    def arm(self, verb, **params):
+    def cut_power(self) -> None:
+        self.heal(self.inject("node.power_cut", "n1"))
+
+    def arm(self, verb: str, **params: object) -> Any:
         """The reply comes with the first operation that the fault affects."""
         pending = self.send("fault.begin", id=f"armed{self.next}", do=verb, on="n1", params=params)
         self.call("ping")
         return pending
 
-    def disarm(self, pending):
+    def disarm(self, pending: int) -> Any:
         reply = self.answer(pending)
         assert reply["status"] == "begun", reply
         return self.heal(reply["id"])
 
 
-def test_a_power_cut_is_silent_and_drops_only_unsynced_data(binary):
+def test_a_power_cut_is_silent_and_drops_only_unsynced_data(binary: str) -> None:
     for technique in TECHNIQUES:
         node = Machine(binary, "node.power_cut", technique=technique)
         node.eval("[append('synced', True), append(' unsynced'), change_mapped()]")
-        cut = lambda node=node: node.heal(node.inject("node.power_cut", "n1"))  # noqa: E731
-        assert next_send_after(node, cut) == ["silent", "ConnectionResetError"]
+        assert next_send_after(node, node.cut_power) == ["silent", "ConnectionResetError"]
         assert node.eval("read()") == "synced", technique
         node.eval("[append(' cached'), change_mapped()]")
         node.heal(node.inject("proc.kill", "n1"))
@@ -86,7 +90,7 @@ def test_a_power_cut_is_silent_and_drops_only_unsynced_data(binary):
         node.close()
 
 
-def test_file_operations_fail_as_planned(binary):
+def test_file_operations_fail_as_planned(binary: str) -> None:
     node = Machine(binary, "disk.eio")
     for verb, params, call, result, content in (
         ("disk.eio", {"skip": 1}, "[append('a'), append('b')]", "Input/output error", "a"),
@@ -104,7 +108,7 @@ def test_file_operations_fail_as_planned(binary):
     node.close()
 
 
-def test_a_lying_fsync_loses_data_and_a_stalled_process_can_be_killed(binary):
+def test_a_lying_fsync_loses_data_and_a_stalled_process_can_be_killed(binary: str) -> None:
     for technique in TECHNIQUES:
         node = Machine(binary, "disk.eio", technique=technique)
         node.eval("append('synced', True)")
@@ -123,7 +127,7 @@ def test_a_lying_fsync_loses_data_and_a_stalled_process_can_be_killed(binary):
         node.close()
 
 
-def test_stored_data_is_flipped_truncated_rolled_back_and_wiped(binary):
+def test_stored_data_is_flipped_truncated_rolled_back_and_wiped(binary: str) -> None:
     node = Machine(binary, "node.power_cut")
     node.eval("append('abcdef', True)")
     node.heal(node.inject("disk.bitflip", "n1", path="log", at="byte", byte=-2, bit=5))
@@ -141,7 +145,7 @@ def test_stored_data_is_flipped_truncated_rolled_back_and_wiped(binary):
     node.close()
 
 
-def test_clocks_change_for_one_node_and_its_timeouts_still_end(binary):
+def test_clocks_change_for_one_node_and_its_timeouts_still_end(binary: str) -> None:
     node = Machine(binary, "clock.jump")
     jump = node.inject("clock.jump", "n1", offset="-2h")
     before = time.time()
@@ -159,7 +163,7 @@ def test_clocks_change_for_one_node_and_its_timeouts_still_end(binary):
     node.close()
 
 
-def test_a_clock_fault_is_missed_if_it_cannot_reach_the_program(binary):
+def test_a_clock_fault_is_missed_if_it_cannot_reach_the_program(binary: str) -> None:
     node = Machine(binary, "clock.jump", argv=["env", "-u", "LD_PRELOAD", "sleep", "60"])
     wait_until(lambda: "sleep" in os.readlink(f"/proc/{node.event('node.start')['pid']}/exe"), "the program runs")
     reply = node.call("fault.begin", do="clock.jump", on="n1", params={"offset": "1h"})
@@ -167,12 +171,12 @@ def test_a_clock_fault_is_missed_if_it_cannot_reach_the_program(binary):
     node.close()
 
 
-def loop_devices_of(folder):
+def loop_devices_of(folder: str) -> list[str]:
     listed = subprocess.run(["cat", "/dev/null", *glob.glob("/sys/block/loop*/loop/backing_file")], capture_output=True, text=True)
     return [line for line in listed.stdout.splitlines() if folder in line]
 
 
-def test_limits_take_effect_and_sigkill_leaves_no_cgroup_or_loop_device(binary):
+def test_limits_take_effect_and_sigkill_leaves_no_cgroup_or_loop_device(binary: str) -> None:
     doctor = json.loads(subprocess.run([binary, "--doctor", "--json"], capture_output=True, text=True).stdout)
     if not ROOT or not any(row["name"] == "cgroups" and row["ok"] for row in doctor["capabilities"]):
         print("skipped: limits need root and cgroups")

@@ -1,5 +1,6 @@
 """Cuts the power under a writer many times, and checks the disk against what the writer had acknowledged."""
 
+import itertools
 import json
 import re
 import shutil
@@ -57,11 +58,11 @@ def test_synced_data_survives_100_power_cuts_and_unsynced_data_none(tmp_path, te
     for cut in range(101):
         wait_until(lambda cut=cut: len(rows := incarnations()) > cut and len(rows[cut]) > 5, "the writer is at work", 30)
         if cut < 100:
-            node.heal(node.inject("node.power_cut", "n1"))
+            node.cut_power()
     node.close()
     rows = incarnations()
     assert len(rows) == 101
-    for before, after in zip(rows, rows[1:], strict=False):
+    for before, after in itertools.pairwise(rows):
         assert after[0][0] >= before[-1][0] and after[0][1] == 0
 
 

@@ -20,7 +20,10 @@ def test_planted_violations_fail_a_stored_trial_with_librdkafka(tmp_path):
             ("1", "--workload", "txn", "--plain", "--time", "8s"),
             planted.CHECKED["txn"] | {"zombie-write", "aborted-read", "aborted-transaction-read"},
         ),
-        (("3", "--workload", "share", "--plain", "--time", "12s"), planted.CHECKED["share"] | {"delivery-limit", "lock-not-returned", "forgotten-record"}),
+        (
+            ("3", "--workload", "share", "--plain", "--time", "12s"),
+            planted.CHECKED["share"] | {"delivery-limit", "lock-not-returned", "forgotten-record"},
+        ),
         (("1", "--scenario", "grp.accept_old_generation_commit"), {"double-ownership", "fenced-commit"}),
         (("1", "--workload", "log", "--plain", "--time", "8s", "--plan", "moves"), {"unsafe-move"}),
     ],
