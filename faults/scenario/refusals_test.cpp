@@ -8,7 +8,7 @@ namespace ordeal::scenario {
 TEST_CASE("faults and conditions are refused by name, each once, with their place") {
   const auto read = parse_scenario(R"yaml(script:
   - let: {a: raft_leader(n1)}
-  - repeat: {times: ran(), do: [{disk: {node: a, fault: stall}}, {fault: disk.stall, on: elr(t/0)}]}
+  - repeat: {times: ran(), do: [{damage: {api: Produce}}, {damage: {api: Fetch}}, {kill: elr(t/0)}]}
   - {if: "count(log.cleaned) > count(partition.isr)", then: [{kill: a}], else: [{drop: {api: raft_append}}]}
 )yaml",
                                    "s");
@@ -18,8 +18,8 @@ TEST_CASE("faults and conditions are refused by name, each once, with their plac
     for (const Refusal& one : refusals(*read, seen)) all += one.what + " ";
     return all;
   };
-  CHECK(names(Depth::state) == "ran() disk.stall ");
-  CHECK(names(Depth::protocol) == "raft_leader() ran() disk.stall elr() count(log.cleaned) raft_append ");
+  CHECK(names(Depth::state) == "ran() net.message ");
+  CHECK(names(Depth::protocol) == "raft_leader() ran() net.message elr() count(log.cleaned) raft_append ");
   CHECK(refusals(*read, Depth::state)[1].where == "s:3:33");
 }
 
