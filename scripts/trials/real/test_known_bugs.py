@@ -1,7 +1,7 @@
 """Known bugs switched on in real brokers under real faults: each must be caught, and named as what it is.
 
 Which bugs real processes can show, and by which plan, is a table of the corpus (ordeal/corpus_real.py); the others need faults that
-real processes do not have yet (power cuts, flipped bits) or schedules too narrow to hit in real time. The simulator plays all of
+real processes do not have, or schedules too narrow to hit in real time. The simulator plays all of
 them (scripts/trials/sim).
 """
 

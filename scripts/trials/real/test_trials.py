@@ -13,7 +13,6 @@ import pytest
 from harness import ROOT, command, environment, events, kill, ordeal, processes_of, row, start, told, until, until_driving, verdict
 
 from ordeal import paths
-from ordeal.config import plans
 
 NOBODY = pwd.getpwnam("nobody")
 
