@@ -15,9 +15,9 @@ class Companion {
   // `main` runs in the child, which has only stderr, its end of the control socket and the descriptors in `keep`.
   static Result<Companion> start(const char* name, std::vector<int> keep, const std::function<void(int control)>& main);
 
-  Status send(const nlohmann::json& message) const;
-  Result<nlohmann::json> receive() const;
-  Result<nlohmann::json> ask(const nlohmann::json& request) const;  // blocks until the child has answered
+  [[nodiscard]] Status send(const nlohmann::json& message) const;
+  [[nodiscard]] Result<nlohmann::json> receive() const;
+  [[nodiscard]] Result<nlohmann::json> ask(const nlohmann::json& request) const;  // blocks until the child has answered
   [[nodiscard]] const Fd& control() const { return control_; }
 
  private:

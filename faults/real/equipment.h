@@ -29,7 +29,8 @@ class Equipment {
   [[nodiscard]] nlohmann::json techniques() const;  // for the report
 
   void attach(const std::string& host, SpawnSpec& spec) const;  // puts a process under its host's clock and limits
-  Status set_disk_state(const std::string& host, DiskState state) const;  // does nothing without intercepted operations
+  [[nodiscard]] Status set_disk_state(const std::string& host,
+                                      DiskState state) const;  // does nothing without intercepted operations
   Status release_volumes();
 
   std::unique_ptr<LinkEngine> links;

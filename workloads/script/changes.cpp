@@ -20,9 +20,9 @@ env::Task<Result<TopicOverrides>> read_overrides(client::NativeCluster* cluster,
   wire::DescribeConfigsRequest request;
   request.resources.push_back(
       {.resource_type = std::to_underlying(wire::ConfigResourceType::topic), .resource_name = topic});
-  request.resources[0].configuration_keys.emplace();
+  std::vector<std::string>& keys = request.resources[0].configuration_keys.emplace();
   for (auto& [name, value] : names) {
-    request.resources[0].configuration_keys->push_back(name);
+    keys.push_back(name);
     value.reset();
   }
   const auto response = co_await cluster->call_any(std::move(request), deadline);

@@ -48,7 +48,7 @@ Result<FaultFs> FaultFs::mount(const std::filesystem::path& at, const std::files
   }
   auto server = Companion::start("ordeal-disk", {device.get()}, [&](int control) {
     Passthrough files{.backing = backing, .shown_as = "/" + at.filename().string()};
-    if (emulate_cache) files.undo.emplace();
+    if (emulate_cache) files.undo = std::make_unique<UndoLog>();
     std::thread([&] {
       while (true) answer_request(control, [&](auto& request) { return handle_disk_request(files, request); });
     }).detach();

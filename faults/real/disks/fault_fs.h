@@ -14,16 +14,16 @@ class FaultFs {
   static Result<FaultFs> mount(const std::filesystem::path& at, const std::filesystem::path& backing,
                                bool emulate_cache);
 
-  Status arm(const plan::Step& step) const;
-  Result<std::uint64_t> hits(const std::string& id) const;
-  Result<std::uint64_t> disarm(const std::string& id) const;  // returns the hits
-  Status set_state(DiskState state) const;
+  [[nodiscard]] Status arm(const plan::Step& step) const;
+  [[nodiscard]] Result<std::uint64_t> hits(const std::string& id) const;
+  [[nodiscard]] Result<std::uint64_t> disarm(const std::string& id) const;  // returns the hits
+  [[nodiscard]] Status set_state(DiskState state) const;
   // After a power cut: waits until every file is closed, and drops the unsynced writes if it emulates the cache.
-  Status settle() const;
+  [[nodiscard]] Status settle() const;
 
  private:
   explicit FaultFs(Companion server) : server_(std::move(server)) {}
-  Result<std::uint64_t> ask(const nlohmann::json& request) const;
+  [[nodiscard]] Result<std::uint64_t> ask(const nlohmann::json& request) const;
 
   Companion server_;
 };

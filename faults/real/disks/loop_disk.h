@@ -13,12 +13,12 @@ class LoopDisk {
   static Result<LoopDisk> mount(const std::filesystem::path& at);  // the image is on the file system of `at`
 
   // Shuts the file system down without writing its journal, and checks that it rejects writes.
-  Status shut_down() const;
-  Status mount_again() const;  // drops the page cache and replays the journal
-  Status unmount() const;
+  [[nodiscard]] Status shut_down() const;
+  [[nodiscard]] Status mount_again() const;  // drops the page cache and replays the journal
+  [[nodiscard]] Status unmount() const;
 
  private:
-  Status mount_device() const;
+  [[nodiscard]] Status mount_device() const;
 
   std::filesystem::path at_;
   std::string device_path_;

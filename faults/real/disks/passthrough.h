@@ -3,7 +3,7 @@
 #pragma once
 
 #include <atomic>
-#include <optional>
+#include <memory>
 #include <string>
 
 #include "faults/real/disks/file_rules.h"
@@ -15,7 +15,7 @@ struct Passthrough {
   std::string backing;
   std::string shown_as;  // the prefix of the paths that faults match
   FileRules rules;
-  std::optional<UndoLog> undo;
+  std::unique_ptr<UndoLog> undo;  // null if the backing file system can lose power
   std::atomic<int> open_files = 0;
 };
 

@@ -31,8 +31,8 @@ class Volume {
   Result<std::uint64_t> restore_power();
 
   // No process may run during these.
-  Status wipe() const;
-  Status replace_with(const std::filesystem::path& copy) const;
+  [[nodiscard]] Status wipe() const;
+  [[nodiscard]] Status replace_with(const std::filesystem::path& copy) const;
   Status release();  // unmounts everything, and leaves the files in the directory
 
  private:

@@ -36,7 +36,7 @@ class Damage final : public Outage {
   }
 
  private:
-  Result<std::string> damage(const Volume& volume, const std::string& host) const {
+  [[nodiscard]] Result<std::string> damage(const Volume& volume, const std::string& host) const {
     Random random = Random(step.seed.value_or(0)).fork(host);
     const std::size_t prefix = volume.backing().parent_path().string().size();
     std::vector<std::pair<std::string, std::uint64_t>> files;  // sorted by name, so a log's first segment comes first

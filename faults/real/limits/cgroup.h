@@ -17,11 +17,12 @@ class Cgroup {
 
   [[nodiscard]] std::vector<std::string> process_lists() const;  // a process joins by writing 0 to each
 
-  Status limit_cpu(std::optional<std::uint64_t> per_million) const;  // of one core; nullopt lifts the limit
+  [[nodiscard]] Status limit_cpu(
+      std::optional<std::uint64_t> per_million) const;  // of one core; nullopt lifts the limit
   [[nodiscard]] std::uint64_t times_throttled() const;
   // Sets the limit to the memory that the kernel cannot reclaim, plus `room`, and returns it.
-  Result<std::uint64_t> limit_memory(std::uint64_t room) const;
-  Status lift_memory_limit() const;
+  [[nodiscard]] Result<std::uint64_t> limit_memory(std::uint64_t room) const;
+  [[nodiscard]] Status lift_memory_limit() const;
   [[nodiscard]] std::uint64_t times_at_memory_limit() const;
 
  private:

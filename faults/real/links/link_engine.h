@@ -28,7 +28,7 @@ class LinkEngine {
       : network_(network), process_(std::move(process)), bridge_(bridge) {}
 
  private:
-  Status route(const plan::Cut& link) const;  // through the engine exactly if a rule names it
+  [[nodiscard]] Status route(const plan::Cut& link) const;  // through the engine exactly if a rule names it
 
   const Switch& network_;
   Companion process_;

@@ -93,4 +93,4 @@ def line_of(row: dict, terminal) -> str:
     code = terminal.paint(f"{row['code']:<10}", COLOURS[row["code"]])
     kinds = ", ".join(f"{n} {kind}" for kind, n in (row.get("faults") or {}).items())
     words = [truth.found_words(row), f"expected {row['expected']}", kinds, seconds(row.get("took_s", 0))]
-    return f"  {row['target']:<7}{row['name']:<18}{code} " + " · ".join(w for w in words if w)
+    return f"  {row['target']:<7}{row['name']:<26} {code} " + " · ".join(w for w in words if w)
