@@ -108,7 +108,8 @@ def test_the_configurations_cover_what_decides_about_losses():
         assert {getattr(spec, field) for spec in writes.values()} == values, field
     for config in writes:
         (lost,) = config.asks
-        assert lost.promised == ("allowed" if "acks=all" not in config.settings or "unclean election on" in config.settings else "promised")
+        weak = "acks=all" not in config.settings or "unclean election on" in config.settings or config.name == "power-all-page-cache"
+        assert lost.promised == ("allowed" if weak else "promised")
         assert lost.seen == truth.NONE or lost.promised == "allowed"
     assert len({c.name for c in truth.CONFIGS}) == len(truth.CONFIGS) >= 12
 

@@ -38,6 +38,7 @@ def test_the_verdict_counts_what_a_power_failure_loses_from_the_page_cache(tmp_p
     assert re.search(r"acknowledged writes were lost when .* log.flush.interval.messages=1 would prevent this", found["sentence"])
     assert json.loads((tmp_path / "latest" / "trial.json").read_text())["disks"]
     assert (tmp_path / "latest" / "nodes" / "1" / "data" / "meta.properties").is_file()
+    assert ordeal(tmp_path, "check", "latest", "--promise", "durable").returncode == 1
 
 
 @pytest.mark.long
