@@ -54,8 +54,8 @@ def fill(home: Path) -> None:
             if not (home / "lib" / soname).exists():
                 _run("patchelf", "--set-rpath", "$ORIGIN", _copy(file, home / "lib" / soname))
                 bundled.append(file)
-    _run("strip", _copy(paths.binary(paths.CLOCK_LIBRARY), home / "bin" / paths.CLOCK_LIBRARY))
     notices.add_system_files(bundled)
+    _run("strip", _copy(paths.binary(paths.CLOCK_LIBRARY), home / "bin" / paths.CLOCK_LIBRARY))
     notices.add_compiled_in()
     notices.add("ordeal", [paths.ROOT / "LICENSE"], "Ordeal's repository, at the commit that ../commit names", BINARIES)
     notices.finish([*(home / "bin").iterdir(), *(home / "lib").iterdir()])

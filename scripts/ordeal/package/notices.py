@@ -100,7 +100,7 @@ def included_headers(root: Path) -> set[Path]:
     names = {name for file in sources for name in re.findall(r"^\s*#\s*include\s*<(.+?)>", file.read_text(), re.MULTILINE)}
     # The test framework is not shipped. Headers for other CPUs cannot be preprocessed, and the compiler's notice covers them.
     text = "".join(f"#include <{name}>\n" for name in sorted(names) if not re.match(r"doctest/|arm_|\w*intrin\.h", name))
-    command = [COMPILER, "-std=c++23", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-M", "-MT", "", "-x", "c++", "-"]
+    command = [COMPILER, "-std=c++23", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-DFUSE_USE_VERSION=312", "-M", "-MT", "", "-x", "c++", "-"]
     done = subprocess.run(command, input=text, capture_output=True, text=True)
     if done.returncode != 0:
         raise OrdealError("the headers that the programs include could not be listed", "./ordeal build", detail=done.stderr)
