@@ -9,6 +9,8 @@ from importlib.machinery import ModuleSpec
 from types import ModuleType
 
 MOVED = {
+    "ordeal.conform.batches": "ordeal.kafka.batches",
+    "ordeal.conform.codec": "ordeal.kafka.codec",
     "ordeal.conform.link": "ordeal.kafka.connection",
     "ordeal.conform.primitives": "ordeal.kafka.primitives",
     "ordeal.conform.schema": "ordeal.kafka.schema",
