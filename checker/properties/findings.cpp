@@ -23,6 +23,8 @@ Standing Findings::status_of(const Finding& finding) const {
     case Cause::not_settled:
     case Cause::no_final_offset:
       return Standing::unknown;
+    case Cause::after_power_loss:
+      return Standing::violated;
     case Cause::matrix:
     case Cause::refused_held:
     case Cause::crc:

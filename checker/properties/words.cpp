@@ -32,6 +32,9 @@ std::string_view family(std::string_view kind) {
   if (kind == "node.power_cut" || kind == "node.crash") return "power failure";
   if (kind.ends_with(".limit")) return "resource limit";
   if (kind == "partition.elect") return "leader election";
+  if (kind == "partition.add") return "topic expansion";
+  if (kind == "quorum.voters") return "voter change";
+  if (kind == "broker.remove") return "broker removal";
   if (kind == "topic.set") return "settings change";
   if (kind.starts_with("disk.") || kind == "node.amnesia" || kind == "node.rollback") return "disk fault";
   if (kind.starts_with("clock.")) return "clock fault";

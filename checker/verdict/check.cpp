@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "broker/base/check.h"
+#include "checker/evidence/power_loss.h"
 #include "checker/evidence/settings.h"
 #include "checker/properties/checks/checks.h"
 #include "checker/properties/checks/checks_groups.h"
@@ -40,6 +41,14 @@ PromiseBook make_promises(const Index& index, const Evidence& evidence, const st
     }
   }
   return book;
+}
+
+std::uint64_t durable_again_ns(const Evidence& evidence, const TopicPartition& partition, const std::string& set) {
+  const auto guaranteed = [&](const Facts& facts) { return Promises::standard().judge(&kLostWrite, facts, set).promise == Promise::promised; };
+  Facts facts = evidence.facts(partition);
+  if (guaranteed(facts)) return UINT64_MAX;
+  facts["safe_set_lost_power"] = "no";
+  return guaranteed(facts) ? power_restored_ns(evidence.power_losses(partition), evidence.faults()) : UINT64_MAX;
 }
 
 // Of the properties that this history is judged by, each check once.
@@ -121,6 +130,7 @@ Result<Verdict> check(const history::History& history, const Context& given, con
   place_acks(*index, context.settings.acks, findings);
   for (Partition& partition : index->partitions) {
     partition.leader_moved_ns = evidence.leader_moved_ns(partition.name);
+    partition.durable_again_ns = durable_again_ns(evidence, partition.name, context.promise_set);
     partition.first_led = evidence.first_led(partition.name);
   }
   Journal journal = index->has_more_than_log || context.settings.delivery != Delivery::none

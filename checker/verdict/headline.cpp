@@ -72,8 +72,8 @@ std::string power_failure_losses(const Judged& of) {
   if (count == 0) return {};
   return fmt::format(
       "{} acknowledged write{} lost when every in-sync replica lost power, the oldest acknowledged {:.1f} s before a "
-      "power "
-      "failure; {}log.flush.interval.messages=1 would prevent this",
+      "power failure; {}log.flush.interval.messages=1 would prevent this, or flush.messages=1 where a topic overrides "
+      "it",
       grouped(count), count == 1 ? " was" : "s were", static_cast<double>(window_ns) / 1e9,
       of.context.settings.acks == Acks::all ? "" : "acks=all with ");
 }

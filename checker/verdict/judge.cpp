@@ -164,9 +164,14 @@ class Judge {
     verdict_.properties.push_back(std::move(property));
   }
 
+  std::string reason_for(const Finding& finding) const {
+    if (finding.because == Cause::after_power_loss) return "acks=all, and the write was sent after the last power failure of all in-sync replicas";
+    return book_.because.at(finding.prop)[finding.object];
+  }
+
   bool tell(const StoryTeller& teller, const Finding& finding, Standing status) {
     Violation violation;
-    const std::string& because = book_.because.at(finding.prop)[finding.object];
+    const std::string because = reason_for(finding);
     std::string promise;
     if (status == Standing::violated) promise = "guaranteed: " + because;
     if (status == Standing::allowed && finding.because == Cause::matrix) promise = "allowed: " + because;
@@ -211,7 +216,7 @@ class Judge {
   std::string headline(Prop prop, const Findings::Tally& tally) const {
     const Finding& first = tally.kept_violated.front();
     const std::string where = index_.partitions[first.object].name.to_string();
-    const std::string& because = book_.because.at(prop)[first.object];
+    const std::string because = reason_for(first);
     return fmt::format("{}: {}, {} time{}, first in {} (guaranteed: {})", prop->name, prop->broken,
                        grouped(tally.violated), tally.violated == 1 ? "" : "s", where, because);
   }

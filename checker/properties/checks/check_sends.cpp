@@ -62,6 +62,7 @@ void check_missing(Index& index, const Partition& partition, std::uint64_t value
   finding.from_ns = send.invoke_ns;
   finding.to_ns = send.end_ns;
   if (may_be_deleted(partition, value, send)) return;
+  if (send.invoke_ns > partition.durable_again_ns) finding.because = Cause::after_power_loss;
   if (number_reused(index, partition, send)) {
     send.flags |= kNumberReused;
     finding.because = Cause::client_sequence;

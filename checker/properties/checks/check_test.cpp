@@ -61,6 +61,22 @@ TEST_CASE("the steps of a witness are in time order, and its remarks follow them
   CHECK(lines[5].starts_with("guaranteed: "));
 }
 
+TEST_CASE("lost-write: a power failure of all replicas does not explain the loss of a later write") {
+  Context context;
+  context.settings.fsync = false;
+  context.faults = {fault(4'500'000, "fault.begin", "f1", {{"kind", "node.power_cut"}, {"targets", {"n1", "n2", "n3"}}, {"verified", true}}),
+                    fault(9'000'000, "fault.heal", "f1")};
+  context.traces = {leader(1, 1, 1)};
+  const auto with_log = [&](std::vector<std::pair<Offset, std::uint64_t>> records) {
+    return Script().send(0, 0).send(1, 1).later(5).send(2, 1).audit(records, std::ssize(records)).judge(context);
+  };
+  CHECK(with_log({{0, 0}, {1, 2}}).find("lost-write")->status == Standing::allowed);
+  const Verdict verdict = with_log({{0, 0}});
+  expect_violated(verdict, {"lost-write"});
+  CHECK(verdict.find("lost-write")->violated == 1);
+  CHECK(verdict.sentence.contains("sent after the last power failure"));
+}
+
 TEST_CASE("lost-write: acknowledged beyond the proven end") {
   expect_violated(Script().send(0, 0).send(1, 1).audit({{0, 0}}, 1).judge(), {"lost-write"});
 }
