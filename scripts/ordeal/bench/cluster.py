@@ -16,7 +16,8 @@ START_MS = 30_000
 class Cluster(Loads):
     """`with Cluster(folder, nodes=3, fsync=True) as cluster: cluster.load("produce", ...)`."""
 
-    def __init__(self, folder: Path, nodes: int, fsync: bool, preset: str, settings: dict | None = None):
+    def __init__(self, folder: Path, nodes: int, fsync: bool, preset: str, settings: dict | None = None, setup: dict | None = None):
+        self.setup = setup or {}  # further fields of that command
         self.folder, self.nodes, self.preset = folder, nodes, preset
         self.settings = {"log.flush.interval.messages": "1" if fsync else PAGE_CACHE, **(settings or {})}
         self.pids: dict[int, int] = {}
@@ -28,7 +29,7 @@ class Cluster(Loads):
         try:
             nodes = [{"id": f"n{n}", "ip": layout.node_address(n)} for n in range(1, self.nodes + 1)]
             self.nemesis.call("setup", 60, nodes=nodes, clients=[{"id": CLIENT, "ip": layout.client_address(1)}],
-                              congestion_control=CONGESTION_CONTROL, faults=str(self.folder / "faults.jsonl"))
+                              congestion_control=CONGESTION_CONTROL, faults=str(self.folder / "faults.jsonl"), **self.setup)
             for pending, node in [(self.nemesis.send("spawn", **self._node(n)), n) for n in range(1, self.nodes + 1)]:
                 reply = pending.wait(START_MS / 1000 + 10)
                 self.pids[node] = reply["pid"]

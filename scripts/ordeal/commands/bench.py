@@ -18,7 +18,7 @@ from ordeal.toolchain import build
 
 TARGETS = {"broker": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "versus": ("ordeal-broker", "ordeal-nemesis", "ordeal-load", "ordeal-workload"), "check": ("ordeal-check", "ordeal-judge"), "sim": ("ordeal-sim",),
            "coordinator": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "throwaway": ("ordeal-broker",),
-           "moves": ("ordeal-broker", "ordeal-nemesis", "ordeal-load")}
+           "faults": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "moves": ("ordeal-broker", "ordeal-nemesis", "ordeal-load")}
 BESIDE_ANOTHER = ("versus", "moves")
 FULL_LOAD = "full-load"  # the section of `bench broker` that can be had alone
 VERSUS_ONLY = ("target", "full", "kafka_version", "kafka_home")
@@ -54,7 +54,7 @@ def main(arguments, terminal) -> int:
     folder = paths.runs_dir() / f"bench-{time.strftime('%Y%m%dT%H%M%S')}"
     folder.mkdir(parents=True)
     began, preset = time.monotonic(), "prebuilt" if paths.prebuilt() else arguments.preset
-    figures = {"broker": _broker, "check": _check, "coordinator": _coordinator, "moves": _moves, "sim": _sim, "throwaway": _throwaway, "versus": _versus}[arguments.what](arguments, folder, terminal)
+    figures = {"broker": _broker, "check": _check, "coordinator": _coordinator, "faults": _faults, "moves": _moves, "sim": _sim, "throwaway": _throwaway, "versus": _versus}[arguments.what](arguments, folder, terminal)
     terminal.clear()
     document = {"schema": 1, "bench": arguments.what, "quick": arguments.quick, "preset": preset,
                 "machine": facts.machine(folder), "versions": facts.versions() | figures.pop("versions", {}), "command": f"{paths.COMMAND} " + shlex.join(sys.argv[1:]), "took_s": round(time.monotonic() - began, 1),
@@ -113,6 +113,15 @@ def _refuse(arguments) -> None:
 def _name_programs(preset: str) -> None:
     if not paths.prebuilt():  # targets name their programs without a preset
         os.environ["ORDEAL_BIN"] = str(paths.build_dir(preset) / "bin")
+
+
+def _faults(arguments, folder, terminal) -> dict:
+    from ordeal.bench import faults
+
+    found = faults.measure(folder, arguments.preset, arguments.quick, terminal)
+    terminal.clear()
+    faults.show(terminal, found)
+    return found
 
 
 def _moves(arguments, folder, terminal) -> dict:
