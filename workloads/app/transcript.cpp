@@ -93,8 +93,11 @@ Task<> Transcript::read_a_while() {
     if (!batches) {
       write_({{"topic", chunk.tp.topic}, {"partition", chunk.tp.partition}, {"unreadable", batches.error().text}});
     } else {
-      for (const auto& batch : *batches)
-        write_(batch_line(chunk.tp, batch.view, recorded_topics_.contains(chunk.tp.topic)));
+      for (const auto& batch : *batches) {
+        json line = batch_line(chunk.tp, batch.view, recorded_topics_.contains(chunk.tp.topic));
+        line["read_ms"] = env_.scheduler.wall_ms();
+        write_(line);
+      }
     }
     readings_[chunk.tp].position = chunk.next;
   }

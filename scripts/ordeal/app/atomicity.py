@@ -78,7 +78,9 @@ def _link(evidence: Evidence, one: Input, output: Output, downstream: dict[str, 
     if together >= max(1, one.expected[output.destination][0]) and covers(offset_in(evidence, output, one), one):
         return Link.ATOMIC
     first, last = evidence.transactions[passing.transaction], evidence.transactions[output.transaction]
-    if last.time_ms < first.time_ms:
+    in_one_log = first.producer == last.producer  # the decisions of one producer are numbered in log order
+    by_time = evidence.comparable(first.time_ms, last.time_ms) and last.time_ms < first.time_ms
+    if output.transaction < passing.transaction if in_one_log else by_time:
         return Link.SEPARATE
     # An application with several stages commits the offset with a write to an intermediate topic, and the output with that topic's offset.
     if any(downstream.get(topic, {topic}).intersection(last.reads) for topic in first.writes):

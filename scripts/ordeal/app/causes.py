@@ -17,7 +17,8 @@ from ordeal.terminal import count
 SLACK_MS = 2000  # how long before or after a record an instance may have been working on it
 RESUMED_MS = 10_000  # how long a resumed instance may take to finish the transaction that it was in
 PATTERN = 3  # fewer occurrences than this may be coincidence
-STOPS = ("proc.kill", "proc.restart", "")  # the kinds of disruption that stop an instance; "" is an unexpected exit
+# The kinds of disruption that stop an instance; "" is an unexpected exit.
+STOPS = ("proc.kill", "proc.restart", "node.power_cut", "node.crash", "node.amnesia", "node.rollback", "")
 
 
 class Causes:
@@ -59,6 +60,8 @@ class Causes:
         return f"offsets are committed before the output is written (seen for {others}), and the instance stopped between the two"
 
     def of_duplicate(self, one: Input, first: Output, second: Output) -> str:
+        if not self.evidence.comparable(first.time_ms, second.time_ms):
+            return ""
         if first.outcome != "plain":
             return self._not_fenced(one, first, second) or self._not_fenced(one, second, first) or self._read_again(one, first, second)
         commit = self.evidence.passing(one)
@@ -94,7 +97,8 @@ class Causes:
             committed = f"{', '.join(transaction.reads)} for group {', '.join(transaction.groups)}"
             return f"its transaction commits offsets of {committed}, but no input offsets for the application's group"
         if passing and passing.transaction not in (UNIDENTIFIED, output.transaction):
-            when = "an earlier" if evidence.transactions[passing.transaction].time_ms < transaction.time_ms else "a later"
+            times_ms = evidence.transactions[passing.transaction].time_ms, transaction.time_ms
+            when = "another" if not evidence.comparable(*times_ms) else "an earlier" if times_ms[0] < times_ms[1] else "a later"
             return f"its output was committed in one transaction, and its offset in {when} one"
         return "its transaction commits no offset of its partition" if not own else ""
 

@@ -83,12 +83,12 @@ def commits_and_first_outputs(evidence: Evidence) -> Iterator[tuple[Input, Commi
     for one in evidence.visible_inputs:
         outputs, commit = _in_topics(evidence, one), evidence.passing(one)
         first = min(outputs, key=lambda output: output.time_ms, default=None)
-        if first and first.time_ms and commit and commit.producer < 0:
+        if first and first.time_ms and commit and commit.producer < 0 and evidence.comparable(first.time_ms, commit.time_ms):
             yield one, commit, first
 
 
 def ahead(evidence: Evidence) -> Iterator[Finding]:
-    """Compares broker timestamps, which share one clock. An application with state or several stages can do this without loss."""
+    """Compares broker timestamps. An application with state or several stages can do this without loss."""
     for one, commit, first in commits_and_first_outputs(evidence):
         if first.time_ms > commit.time_ms:
             yield Finding(one, commit.time_ms, first.time_ms, first.destination, [first], commit)

@@ -48,6 +48,7 @@ class Collector:
             ],
             stages=any(commit.of[0] not in topics for commit in counted),
             transactions=identified,
+            skewed_from_ms=logs.skewed_from_ms,
             other_topics=logs.other_topics(self.app.topics),
             transactional_ids={str(producer): name for producer, name in logs.transactional_ids.items()},
             members=sorted({self.instances.get(host, 0) for one in logs.generations[self.app.group] for host in one.owners.values()} - {0}),

@@ -13,6 +13,7 @@ from ordeal.testbed.nemesis import exit_words
 Row = dict[str, Any]
 VERBS = {"proc.kill": "killed", "proc.pause": "paused", "proc.restart": "stopped with SIGTERM", "proc.start": "added"}
 NOUNS = {"proc.kill": "kill", "proc.pause": "pause", "proc.restart": "restart", "proc.start": "added instance"}
+FAMILIES = {"net": "network fault", "node": "power failure", "disk": "disk fault", "clock": "clock fault"}
 
 
 def with_instance_names(text: str) -> str:
@@ -71,7 +72,7 @@ class Disruptions:
 
     def summary(self) -> str:
         """Returns a phrase that counts the faults by kind."""
-        nouns = Counter(NOUNS.get(fault.kind, "network fault") for fault in self.faults if fault.instances)
+        nouns = Counter(_noun(fault.kind) for fault in self.faults if fault.instances)
         parts = [count(many, noun) for noun, many in nouns.most_common()]
         own = [f"{', '.join(parts[:-1])}{' and ' * (len(parts) > 1)}{parts[-1]} of the application"] if parts else []
         others = len(self.faults) - nouns.total()
@@ -93,6 +94,10 @@ class Disruptions:
             state = "down" if not runs else "paused" if "proc.pause" in kinds else "cut" if partitioned else "up"
             spans.append({"from_ns": begin, "to_ns": end, "state": state, "controller": False})
         return spans
+
+
+def _noun(kind: str) -> str:
+    return NOUNS.get(kind) or FAMILIES.get(kind.partition(".")[0], "resource limit")
 
 
 def _listed(noun: str, names: list[str]) -> str:

@@ -9,7 +9,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import NamedTuple
 
-from ordeal.app import stored
+from ordeal.app import clocks, stored
 from ordeal.app.inputs import Bounds
 from ordeal.app.logs import VISIBLE, Partition
 from ordeal.app.transactions import UNIDENTIFIED, Transaction
@@ -66,6 +66,7 @@ class Evidence:
     transactional_ids: dict[str, str] = field(default_factory=dict)  # by producer id
     members: list[int] = field(default_factory=list)  # the instances that were assigned partitions
     session_timeout_ms: int = 0
+    skewed_from_ms: int = 0  # when a broker's clock was first changed, or 0
     # The trial sets the remaining fields.
     promise: str = ""
     ordered: bool = True
@@ -117,6 +118,9 @@ class Evidence:
 
     def monotonic_ns(self, wall_ms: int) -> int:
         return wall_ms * 10**6 + self.wall_to_monotonic_ns
+
+    def comparable(self, *times_ms: int) -> bool:
+        return clocks.comparable(self.skewed_from_ms, *times_ms)
 
     def first_beyond(self, place: Place) -> Committed | None:
         """Returns the first commit of a higher offset in that partition."""

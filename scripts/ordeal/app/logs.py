@@ -49,6 +49,7 @@ class Commit:
     of: Partition
     offset: int
     owner: str  # the address of the member that owned the partition, or an empty string if unknown
+    log_offset: int  # in its partition of __consumer_offsets
 
 
 @dataclass
@@ -76,7 +77,8 @@ class Decision:
 
 
 class Logs:
-    def __init__(self) -> None:
+    def __init__(self, skewed_from_ms: int = 0) -> None:
+        self.skewed_from_ms = skewed_from_ms  # see clocks.py
         self.records: dict[str, list[Record]] = defaultdict(list)  # by topic, in offset order within a partition
         self.sizes: Counter[str] = Counter()  # record counts per topic, including topics whose records are not stored
         self.commits: list[Commit] = []
@@ -124,7 +126,7 @@ class Logs:
                 self.records[topic].append(record)
             elif record.key and record.value:  # tombstones are skipped
                 try:
-                    self._internal(batch, Reader(record.key), Reader(record.value))
+                    self._internal(batch, record.offset, Reader(record.key), Reader(record.value))
                 except Malformed as error:
                     self.gaps[topic, partition] = f"the record at offset {record.offset} cannot be read: {error}"
 
@@ -153,14 +155,14 @@ class Logs:
             _skip_tags(value, compact)
         self.decisions.append(Decision(producer, time_ms, partitions))
 
-    def _internal(self, batch: Batch, key: Reader, value: Reader) -> None:
+    def _internal(self, batch: Batch, offset: int, key: Reader, value: Reader) -> None:
         kind, version = key.number("int16"), value.number("int16")
         if batch.topic == TRANSACTIONS:
             self._transaction_state(batch.time_ms, _text(key), version, value)
         elif kind in (0, 1):
             group, of = _text(key), (_text(key), key.number("int32"))
             owners = self.generations[group][-1].owners if self.generations[group] else {}
-            self.commits.append(Commit(batch, group, of, value.number("int64"), owners.get(of, "")))
+            self.commits.append(Commit(batch, group, of, value.number("int64"), owners.get(of, ""), offset))
         elif kind == 2:  # records of KIP-848 groups are skipped, since they would only add the partition owners
             self.generations[_text(key)].append(_generation(batch.time_ms, version, value))
 

@@ -10,6 +10,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from ordeal.app.clocks import comparable
 from ordeal.app.logs import OFFSETS, Logs, Span
 
 UNIDENTIFIED = -1
@@ -36,7 +37,7 @@ def identify(logs: Logs) -> list[Transaction]:
     for key, spans in logs.spans.items():
         if key[1] != OFFSETS and not logs.records.get(key[1]):
             continue  # undeclared topics are not read to their ends
-        for span, number in _pair(spans, naming[key], [logs.decisions[n].time_ms for n in naming[key]]):
+        for span, number in _pair(spans, naming[key], [logs.decisions[n].time_ms for n in naming[key]], logs.skewed_from_ms):
             for batch in span.batches:
                 batch.transaction = number
             if span.ended_ms is None:
@@ -53,13 +54,14 @@ def identify(logs: Logs) -> list[Transaction]:
     ]
 
 
-def _pair(spans: list[Span], numbers: list[int], times_ms: list[int]) -> Iterator[tuple[Span, int]]:
+def _pair(spans: list[Span], numbers: list[int], times_ms: list[int], skewed_from_ms: int) -> Iterator[tuple[Span, int]]:
     """Pairs one producer's committed and open spans in a partition with its decisions that name the partition."""
     if sum(span.ended_ms is not None for span in spans) == len(numbers):
         yield from zip(spans, [*numbers, UNIDENTIFIED])
         return
     # The counts differ if a transaction added the partition and wrote nothing to it, or if a marker is still missing.
-    # All brokers of a trial share one clock, and a decision lies between the transaction's last batch and its marker.
+    # While all brokers share one clock, a decision lies between the transaction's last batch and its marker.
     for span in spans:
         at = (len(times_ms) if span.ended_ms is None else bisect.bisect_right(times_ms, span.ended_ms)) - 1
-        yield span, numbers[at] if at >= 0 and times_ms[at] >= span.batches[0].time_ms else UNIDENTIFIED
+        known = at >= 0 and comparable(skewed_from_ms, times_ms[at], span.ended_ms or skewed_from_ms)
+        yield span, numbers[at] if known and times_ms[at] >= span.batches[0].time_ms else UNIDENTIFIED

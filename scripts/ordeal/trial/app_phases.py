@@ -9,6 +9,7 @@ from typing import Any
 
 from ordeal import paths
 from ordeal.app import inputs
+from ordeal.app.clocks import BrokerClocks
 from ordeal.app.collector import Collector
 from ordeal.app.declaration import App
 from ordeal.app.drain import Drain
@@ -46,6 +47,7 @@ class AppPhases:
         self._topics_ready = False
         self._faults_from_ms = 0
         self._wall_to_monotonic_ns = time.monotonic_ns() - time.time_ns()
+        self.clocks = BrokerClocks(self._wall_to_monotonic_ns)
         monitor.observers.append(self)
 
     def topology(self, of_trial: dict[str, Any]) -> dict[str, Any]:
@@ -67,7 +69,7 @@ class AppPhases:
 
     def tick(self) -> None:
         for line in self._followed.read():
-            self.logs.add(line)
+            self.logs.add(self.clocks.dated(line))
         for row in self._fed.read():
             self._topics_ready |= row.get("event") == "topics_ready"
             if row.get("event") == "status":
@@ -75,6 +77,7 @@ class AppPhases:
 
     def event(self, event: dict[str, Any]) -> None:
         kind, name = event.get("event"), event.get("id", "")
+        self.clocks.event(event)
         if kind == "app.failed":
             raise OrdealError(f"instance {instance_on(name)} could not be restarted: {event['why']}")
         if kind == "client.exit" and name in ("feed", "follow") and not event.get("expected"):
@@ -154,9 +157,9 @@ class AppPhases:
         ended = self.monitor.wait_while(waiting, "drain", "reading the application's topics", 2 * READ_S + 10)
         if ended.get("code") not in (0, UNKNOWN):
             raise self._helper_failed("transcript", ended)
-        final = Logs()
+        final = Logs(self.clocks.skewed_from_ms)
         for line in Tail(self.directory / "transcript.jsonl").read():
-            final.add(line)
+            final.add(self.clocks.dated(line))
         evidence = self.collector.collect(final, self.collector.records(final))
         log = Tail(self.directory / "transcript.log").read()
         evidence.cluster_doubts = [f"the logs were not read to their ends: {row['text']}" for row in log if row.get("event") == "error"]
@@ -210,7 +213,7 @@ def _losses(followed: Logs, final: Logs, topics: list[str]) -> list[str]:
 
     def contents(logs: Logs, topic: str) -> set[tuple[object, ...]]:
         if topic == OFFSETS:
-            return {(commit.batch.time_ms, commit.group, commit.of, commit.offset) for commit in logs.commits}
+            return {(commit.log_offset, commit.group, commit.of, commit.offset) for commit in logs.commits}
         return {(record.batch.partition, record.offset, record.key, record.value) for record in logs.records[topic]}
 
     gaps = [f"{topic}/{partition} is incomplete: {why}" for (topic, partition), why in sorted(final.gaps.items()) if topic in topics]
