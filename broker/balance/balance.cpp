@@ -136,6 +136,15 @@ Result<Replicas> plan_moves(const Layout& layout) {
   return planned;
 }
 
+Result<Replicas> plan_drain(Layout layout, const std::vector<NodeId>& nodes) {
+  const auto on_nodes = [&](const auto& entry) {
+    return std::ranges::find_first_of(nodes, entry.second) != nodes.end();
+  };
+  if (std::ranges::none_of(layout.replicas, on_nodes)) return Replicas{};
+  for (const NodeId node : nodes) layout.racks.erase(node);
+  return plan_moves(layout);
+}
+
 Result<std::vector<NodeId>> with_one_moved(std::vector<NodeId> replicas, NodeId from, NodeId to, std::int64_t min_isr) {
   if (std::ranges::count(replicas, from) == 0) return fail(Errc::not_found, fmt::format("n{} has no replica", from));
   if (std::ranges::count(replicas, to) > 0) return fail(Errc::not_found, fmt::format("n{} already has a replica", to));

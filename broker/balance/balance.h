@@ -29,6 +29,9 @@ struct Layout {
 // replicas than there are remaining brokers.
 Result<Replicas> plan_moves(const Layout& layout);
 
+// The same without these brokers. The result is empty if they have no replicas.
+Result<Replicas> plan_drain(Layout layout, const std::vector<NodeId>& nodes);
+
 // For faults: replaces `from` with `to`. With kNoNode the replica is only removed, provided that at least two replicas
 // and `min_isr` remain. Errc::not_found gives the reason for a failure.
 Result<std::vector<NodeId>> with_one_moved(std::vector<NodeId> replicas, NodeId from, NodeId to, std::int64_t min_isr);

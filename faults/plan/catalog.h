@@ -53,6 +53,8 @@ enum class Verb : std::uint8_t {
   clock_strobe,   // the wall clock alternates between two times
   cpu_limit,
   memory_limit,
+  partition_add,  // each topic of the workload gets one more partition
+  broker_remove,  // a broker is drained, stopped and unregistered, and added again when healed
 };
 
 // What a fault acts on, which decides the form of its targets.
@@ -84,15 +86,38 @@ enum class Facility : std::uint8_t {
   orders,  // the clients follow a file of commands
 };
 
+// Where the brokers of a trial run, which decides the facilities that it can have.
+enum class Hosting : std::uint8_t {
+  local,
+  containers,
+  external,        // only the clients are in network namespaces
+  caller_network,  // the brokers are external, and the clients run in the caller's network
+};
+inline constexpr auto kHostingNames = std::to_array<std::string_view>({"local", "containers", "external", "caller"});
+
+// Returns an empty string if the facility is supported.
+constexpr std::string_view why_unsupported(Facility facility, Hosting hosting) {
+  using enum Facility;
+  if (facility == signals || hosting == Hosting::local) return {};
+  if (hosting == Hosting::caller_network) return "the nemesis did not create the network";
+  if (facility == firewall || facility == link_engine) return {};
+  if (hosting == Hosting::external) return "the brokers are external";
+  if (facility == brokers || facility == admin || facility == orders) return {};
+  return facility == message_proxy ? "the message proxy cannot intercept container traffic"
+                                   : "the container engine owns the disks, clocks and cgroups";
+}
+
+// With fewer voters, one lost disk could destroy the metadata.
+inline constexpr std::size_t kVotersMin = 3;
+
 struct FaultKind {
   Verb verb;
   std::string_view name;
   Subject subject;
   Facility facility = Facility::brokers;
-  std::string_view params;    // names from params.cpp, separated by spaces
-  std::string_view needs;     // one of these must be given
-  bool corrupts = false;      // can lose or corrupt data that a node had synced; see Plan::loss
-  std::string_view not_real;  // why only simulations support it; empty if real processes do too
+  std::string_view params;  // names from params.cpp, separated by spaces
+  std::string_view needs;   // one of these must be given
+  bool corrupts = false;    // can lose or corrupt data that a node had synced; see Plan::loss
   std::string_view verification;
 };
 
@@ -248,8 +273,7 @@ inline constexpr auto kFaultKinds = std::to_array<FaultKind>({
      .subject = Subject::request,
      .facility = Facility::admin,
      .params = "change",
-     .not_real = "the voters of a trial on real processes are static",
-     .verification = "the request was sent"},
+     .verification = "DescribeQuorum shows the change"},
     {.verb = Verb::clients_pause,
      .name = "clients.pause",
      .subject = Subject::clients,
@@ -347,11 +371,22 @@ inline constexpr auto kFaultKinds = std::to_array<FaultKind>({
      .facility = Facility::cgroups,
      .params = "room timeout restart restart_after",
      .verification = "the process has reached the limit"},
+    {.verb = Verb::partition_add,
+     .name = "partition.add",
+     .subject = Subject::request,
+     .facility = Facility::admin,
+     .verification = "the metadata shows the new partitions"},
+    {.verb = Verb::broker_remove,
+     .name = "broker.remove",
+     .subject = Subject::process,
+     .facility = Facility::admin,
+     .params = "timeout restart restart_after",
+     .verification = "the broker has no replicas, has exited and is unregistered"},
 });
 
 const FaultKind& kind_of(Verb verb);
 std::optional<Verb> parse_verb(std::string_view name);
-std::vector<Verb> real_verbs();  // the faults that can be injected into real processes
+std::vector<Verb> supported_verbs(Hosting hosting);
 
 inline std::string_view verb_name(Verb verb) { return kind_of(verb).name; }
 inline Subject subject_of(Verb verb) { return kind_of(verb).subject; }

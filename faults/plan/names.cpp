@@ -37,17 +37,16 @@ std::optional<Verb> parse_verb(std::string_view name) {
   return found == kFaultKinds.end() ? std::nullopt : std::optional(found->verb);
 }
 
-std::vector<Verb> real_verbs() {
+std::vector<Verb> supported_verbs(Hosting hosting) {
   std::vector<Verb> verbs;
   for (const FaultKind& kind : kFaultKinds) {
-    if (kind.not_real.empty()) verbs.push_back(kind.verb);
+    if (why_unsupported(kind.facility, hosting).empty()) verbs.push_back(kind.verb);
   }
   return verbs;
 }
 
-std::string_view why_not_real(Verb verb, const Params& params) {
-  return params.action == MessageAction::damage ?
-      "messages cannot be corrupted on real processes" : kind_of(verb).not_real;
+std::string_view why_not_real(const Params& params) {
+  return params.action == MessageAction::damage ? "messages cannot be corrupted on real processes" : "";
 }
 
 std::string_view shape_name(Shape shape) { return kShapeNames.at(static_cast<std::size_t>(shape)); }
@@ -101,13 +100,11 @@ Status check_verbs(const Plan& plan, const std::vector<Verb>& world, std::string
 Status check_real(const Plan& plan) {
   std::set<std::string> reasons;
   for_each_fault(plan, [&](Verb verb, const Params& params) {
-    const std::string_view why = why_not_real(verb, params);
+    const std::string_view why = why_not_real(params);
     if (!why.empty()) reasons.insert(fmt::format("\n{}: {}", verb_name(verb), why));
   });
   if (reasons.empty()) return {};
-  const Status able = check_verbs(plan, real_verbs(), "a trial on real processes");
-  std::string text = able ? fmt::format(
-      "plan '{}' needs features that a trial on real processes does not support", plan.name) : able.error().text;
+  std::string text = fmt::format("plan '{}' needs features that a trial on real processes does not support", plan.name);
   for (const std::string& reason : reasons) text += reason;
   return fail(Errc::unsupported, text);
 }

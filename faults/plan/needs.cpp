@@ -26,6 +26,9 @@ void check_targets(Reader& reader, const YAML::Node& at, const std::string& path
     if (verb == Verb::quorum_voters && on.nodes.empty()) {
       reader.complain(at, path, "quorum.voters needs targets, such as on: one");
     }
+    if (verb == Verb::partition_add && !on.nodes.empty()) {
+      reader.complain(at, path, "partition.add takes no targets, because it applies to every topic of the workload");
+    }
     if (verb == Verb::clients_pause && (links || !on.nodes.empty())) {
       reader.complain(at, path, "clients.pause takes no targets, because it applies to every producer");
     }

@@ -257,7 +257,7 @@ Status check_verbs(const Plan& plan, const std::vector<Verb>& world, std::string
 // The `params` of a step by themselves, as JSON.
 Result<Params> parse_params(Verb verb, const std::string& text);
 // Why real processes cannot be given this; empty: they can.
-std::string_view why_not_real(Verb verb, const Params& params);
+std::string_view why_not_real(const Params& params);
 Status check_real(const Plan& plan);
 
 // Plans that come with the program: mixed (the default), kills, partitions, pauses, ...

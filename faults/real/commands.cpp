@@ -205,8 +205,8 @@ void Nemesis::script_play(const json& command, const json& re) {
   if (const auto refused = scenario::refusals(*read, plan::Depth::state); !refused.empty()) {
     return journal_.refuse(re, refused[0].what + ": " + refused[0].why);
   }
-  plan::Plan needs{.name = read->name};
-  for (const plan::Verb verb : scenario::verbs_of(read->script)) needs.steps.push_back({.verb = verb});
+  plan::Plan needs = scenario::faults_as_plan(read->script);
+  needs.name = read->name;
   if (const Status able = world_.can_do(needs); !able) return journal_.refuse(re, able.error().text);
   RealStage::Wiring wiring{command.at("states"), command.at("orders"), std::clamp(command.value("patience", 1), 1, 100)};
   injector_.start_afresh(plan::Loss::any);

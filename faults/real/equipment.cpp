@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <fstream>
+
 #include "faults/real/clock.h"
 
 namespace ordeal::nemesis {
@@ -106,6 +108,12 @@ void Equipment::attach(const std::string& host, SpawnSpec& spec) const {
 Status Equipment::set_disk_state(const std::string& host, DiskState state) const {
   const FaultFs* const calls = volumes.contains(host) ? volumes.at(host)->calls() : nullptr;
   return calls != nullptr ? calls->set_state(state) : Status();
+}
+
+Result<std::int64_t> Equipment::send_order(const std::string& file, const nlohmann::json& order) {
+  std::ofstream orders(file, std::ios::app);
+  if (!(orders << order.dump() << std::endl)) return fail(Errc::io, "a command cannot be written to " + file);
+  return ++orders_sent_[file];
 }
 
 Status Equipment::release_volumes() {

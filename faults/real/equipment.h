@@ -17,8 +17,6 @@ namespace ordeal::nemesis {
 struct ClientChannel {
   std::string orders;
   Tail states;
-  nlohmann::json state = nlohmann::json::object();
-  std::int64_t sent = 0;  // the number of commands
 };
 
 class Equipment {
@@ -32,6 +30,8 @@ class Equipment {
   [[nodiscard]] Status set_disk_state(const std::string& host,
                                       DiskState state) const;  // does nothing without intercepted operations
   Status release_volumes();
+  // Appends a command to a client host's file, and returns its number there.
+  Result<std::int64_t> send_order(const std::string& file, const nlohmann::json& order);
 
   std::unique_ptr<LinkEngine> links;
   // By host.
@@ -44,6 +44,8 @@ class Equipment {
   Status install_volumes(const nlohmann::json& setup, bool intercept);
   Status install_clocks(const nlohmann::json& setup);
   Status install_cgroups(const nlohmann::json& setup);
+
+  std::map<std::string, std::int64_t> orders_sent_;  // by file
 };
 
 }  // namespace ordeal::nemesis

@@ -1,5 +1,7 @@
 #include "faults/real/fault.h"
 
+#include <algorithm>
+
 #include "faults/real/clock.h"
 #include "faults/real/injector.h"
 
@@ -32,8 +34,7 @@ void Fault::begun(const std::string& observed, std::optional<Instant> since) {
   journal("fault.begin", std::move(fields));
   const std::string moved = plan::why_moved(resolution, world().view);
   if (!moved.empty() && injector_.role_changed_before(resolution.role, invoked)) {
-    outcome = Outcome::missed;
-    journal("fault.missed", {{"why", moved + " before the fault took effect"}, {"acted", true}});
+    discount(moved + " before the fault took effect");
   }
   Injector& owner = injector_;  // the callback may replace this fault
   const std::string id = step.id;
@@ -56,6 +57,11 @@ void Fault::missed(const std::string& why, bool superseded) {
   if (superseded) fields["superseded"] = true;
   journal("fault.missed", std::move(fields));
   finish(events.gave_up, false);
+}
+
+void Fault::discount(const std::string& why) {
+  if (std::exchange(outcome, Outcome::missed) != Outcome::missed)
+    journal("fault.missed", {{"why", why}, {"acted", true}});
 }
 
 void Fault::failed(const std::string& why) {
@@ -86,6 +92,19 @@ void Fault::healed(bool verified, const std::string& observed, nlohmann::json mo
 
 void Fault::healed(const Result<std::string>& observed) {
   healed(observed.has_value(), observed ? *observed : observed.error().text);
+}
+
+bool Fault::other_is_active(plan::Verb verb, const std::function<bool(const Fault&)>& conflicts) const {
+  return std::ranges::any_of(injector_.faults(), [&](const auto& entry) {
+    const Fault& other = *entry.second;
+    return &other != this && other.step.verb == verb && other.state != State::over && (!conflicts || conflicts(other));
+  });
+}
+
+bool Fault::other_is_active_on_targets() const {
+  return other_is_active(step.verb, [this](const Fault& other) {
+    return std::ranges::find_first_of(resolution.targets, other.resolution.targets) != resolution.targets.end();
+  });
 }
 
 void Fault::after(Duration delay, std::function<void()> then) {

@@ -64,8 +64,21 @@ class Fault {
   // `since` is when the effect began, if it took a while to observe it.
   void begun(const std::string& observed, std::optional<Instant> since = std::nullopt);
   void failed(const std::string& why);
+  void discount(const std::string& why);  // it has had an effect, but not the planned one, so it does not count
   void healed(bool verified, const std::string& observed, nlohmann::json more = nlohmann::json::object());
   void healed(const Result<std::string>& observed);
+
+  // Returns whether each target has a process and is in `equipped`. If not, the fault is missed.
+  template <class Equipped>
+  bool targets_have(const Equipped& equipped, std::string_view lacking) {
+    for (const std::string& host : resolution.targets) {
+      if (!equipped.contains(host) || world().find(host) == nullptr)
+        return missed(host + " " + std::string(lacking)), false;
+    }
+    return true;
+  }
+  [[nodiscard]] bool other_is_active(plan::Verb verb, const std::function<bool(const Fault&)>& conflicts = {}) const;
+  [[nodiscard]] bool other_is_active_on_targets() const;  // of the same kind
 
   // Timers end with the fault.
   void after(Duration delay, std::function<void()> then);

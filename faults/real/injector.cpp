@@ -13,10 +13,11 @@ namespace ordeal::nemesis {
 
 using nlohmann::json;
 
-Injector::Injector(Loop& loop, Journal& journal, World& world) : loop_(loop), journal_(journal), world_(world) {
-  world_.on_message = [this](const json& told) {
-    const auto found = faults_.find(told.at("id").get<std::string>());
-    if (found != faults_.end()) found->second->on_message(told);
+Injector::Injector(Loop& loop, Journal& journal, World& world)
+    : client_states(world.view), loop_(loop), journal_(journal), world_(world) {
+  world_.on_message = [this](const json& fields) {
+    const auto found = faults_.find(fields.at("id").get<std::string>());
+    if (found != faults_.end()) found->second->on_message(fields);
   };
 }
 
@@ -61,7 +62,7 @@ std::string Injector::who_is_away() const {
 }
 
 // Who is meant, now. What the seed drew is drawn again, a few times, when it would change nothing.
-Result<plan::Resolution> Injector::resolve(const Fault& fault, bool again, json& told) {
+Result<plan::Resolution> Injector::resolve(const Fault& fault, bool again, json& fields) {
   const plan::Step& step = fault.step;
   constexpr int kDraws = 12;
   std::vector<plan::Step> earlier;
@@ -76,7 +77,7 @@ Result<plan::Resolution> Injector::resolve(const Fault& fault, bool again, json&
     if (!resolution) return resolution;
     const std::string why = fault.why_superseded(*resolution);
     if (first.empty()) first = why;
-    if (why.empty() && draw > 1) told = {{"draws", draw}, {"superseded", first}};
+    if (why.empty() && draw > 1) fields = {{"draws", draw}, {"superseded", first}};
     if (why.empty() || !again || step.resolved || !step.seed || draw == kDraws) return resolution;
     drawn.seed = Random(*step.seed).fork(fmt::format("again {}", draw)).next();
   }
@@ -90,8 +91,8 @@ void Injector::begin(const plan::Step& step, FaultEvents events, bool again) {
   fault.step = step;
   fault.events = std::move(events);
   fault.invoked = now();
-  json told = json::object();
-  auto resolution = resolve(fault, again, told);
+  json fields = json::object();
+  auto resolution = resolve(fault, again, fields);
   if (!resolution) {
     // What was drawn for a process found nobody because earlier faults are not over for somebody.
     const std::string away = again && !plan::is_network(step.verb) ? who_is_away() : "";
@@ -99,7 +100,7 @@ void Injector::begin(const plan::Step& step, FaultEvents events, bool again) {
   }
   fault.resolution = std::move(*resolution);
   json resolved = plan::to_json(fault.resolution);
-  resolved.update(told);
+  resolved.update(fields);
   resolved["resolved"] = plan::describe(fault.resolution);
   fault.journal("fault.resolve", std::move(resolved));
   if (fault.events.resolved) fault.events.resolved(fault.resolution);

@@ -8,6 +8,7 @@
 
 #include "faults/plan/loss.h"
 #include "faults/real/fault.h"
+#include "faults/real/real_state_view.h"
 
 namespace ordeal::nemesis {
 
@@ -44,9 +45,10 @@ class Injector {
 
   // A script cuts a link once more that is cut already, waits for effects itself, and starts nodes itself.
   bool scripted = false;
+  RealStateView client_states;  // what has been read from the clients' channels
 
  private:
-  Result<plan::Resolution> resolve(const Fault& fault, bool again, nlohmann::json& told);
+  Result<plan::Resolution> resolve(const Fault& fault, bool again, nlohmann::json& fields);
   std::string who_is_away() const;
 
   struct Converging {

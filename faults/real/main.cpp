@@ -25,6 +25,7 @@ constexpr const char* kHelp =
 ordeal-nemesis --doctor [--json]    check what this machine supports, and the consequence of each missing feature
 ordeal-nemesis --verbs              list the faults that can be injected into real processes
 ordeal-nemesis --faults             print all faults as a Markdown table
+ordeal-nemesis --unsupported        print the faults that each kind of hosting rules out, as JSON
 ordeal-nemesis --list-plans         list the built-in plans
 ordeal-nemesis --show-plan NAME     print a built-in plan
 ordeal-nemesis --check-plan PLAN    check that a plan (a file or a built-in name) can run on real processes
@@ -102,7 +103,7 @@ int read_scenario(const std::string& path, const std::string& origin) {
   if (read->script.empty()) out["time_s"] = std::chrono::duration<double>(read->time).count();
   out["places"] = plan::places_of(document->root, origin);
   out["clients"] = scenario::clients_of(read->script);
-  for (const plan::Verb verb : scenario::verbs_of(read->script)) out["faults"].push_back(plan::verb_name(verb));
+  for (const plan::Verb verb : plan::verbs_of(scenario::faults_as_plan(read->script))) out["faults"].push_back(plan::verb_name(verb));
   for (const auto& [key, seen] : {std::pair{"refused", plan::Depth::state}, {"refused_if_watched", plan::Depth::protocol}}) {
     for (const auto& [what, why, where] : scenario::refusals(*read, seen)) out[key].push_back({what, why, where});
   }
@@ -113,8 +114,21 @@ int read_scenario(const std::string& path, const std::string& origin) {
 int list_faults() {
   fmt::print("| fault | parameters | verified by | on real processes |\n|---|---|---|---|\n");
   for (const plan::FaultKind& kind : plan::kFaultKinds) {
-    fmt::print("| `{}` | {} | {} | {}{} |\n", kind.name, kind.params, kind.verification, kind.not_real.empty() ? "yes" : "no: ", kind.not_real);
+    fmt::print("| `{}` | {} | {} | yes |\n", kind.name, kind.params, kind.verification);
   }
+  return 0;
+}
+
+int list_unsupported() {
+  nlohmann::json out;
+  for (std::size_t hosting = 0; hosting < plan::kHostingNames.size(); ++hosting) {
+    nlohmann::json& reasons = out[plan::kHostingNames[hosting]] = nlohmann::json::object();
+    for (const plan::FaultKind& kind : plan::kFaultKinds) {
+      const std::string_view why = plan::why_unsupported(kind.facility, static_cast<plan::Hosting>(hosting));
+      if (!why.empty()) reasons[kind.name] = why;
+    }
+  }
+  print_json(out);
   return 0;
 }
 
@@ -160,6 +174,7 @@ int control() {
 int main(int argc, char** argv) {
   if (argc == 1) return control();
   bool help = false, examine = false, json = false, verbs = false, faults = false, plans = false, watched = false;
+  bool unsupported = false;
   std::string show, check, read, origin, scenario, draw, time;
   std::optional<std::uint64_t> seed;
   const auto words = cli::parse(argc, argv, {
@@ -168,6 +183,7 @@ int main(int argc, char** argv) {
       cli::flag("--json", json),
       cli::flag("--verbs", verbs),
       cli::flag("--faults", faults),
+      cli::flag("--unsupported", unsupported),
       cli::flag("--list-plans", plans),
       cli::text("--show-plan", show),
       cli::text("--check-plan", check),
@@ -183,12 +199,13 @@ int main(int argc, char** argv) {
   if (!words) return usage(words.error().text);
   if (examine) return doctor(json);
   if (faults) return list_faults();
+  if (unsupported) return list_unsupported();
   if (!check.empty()) return check_plan(check, watched ? plan::Depth::protocol : plan::Depth::state, seed, time);
   if (!read.empty()) return read_plan(read, origin.empty() ? read : origin);
   if (!scenario.empty()) return read_scenario(scenario, origin.empty() ? scenario : origin);
   if (!draw.empty()) return draw_plan(draw, seed, time);
   if (verbs) {
-    for (const plan::Verb verb : plan::real_verbs()) fmt::print("{}\n", plan::verb_name(verb));
+    for (const plan::Verb verb : plan::supported_verbs(plan::Hosting::local)) fmt::print("{}\n", plan::verb_name(verb));
   } else if (plans) {
     for (const std::string& name : plan::builtin_plan_names())
       fmt::print("{:16} {}\n", name, load(name).value_or(plan::Plan{}).description);

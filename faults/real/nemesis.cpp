@@ -10,6 +10,7 @@
 #include "broker/base/json.h"
 #include "faults/plan/text.h"
 #include "faults/real/clock.h"
+#include "faults/scenario/refusals.h"
 #include "faults/real/netns.h"
 
 namespace ordeal::nemesis {
@@ -169,6 +170,7 @@ void Nemesis::setup(const json& command, const json& re) {
   congestion_control_ = command.value("congestion_control", read_sysctl("net.ipv4.tcp_congestion_control"));
   world_.quorum = command.value("quorum", true);
   world_.mover = command.value("mover", std::vector<std::string>());
+  world_.partitions = command.value("partitions", world_.partitions);
   tcp_profile_ = command.value("tcp", "fast-heal");
   if (tcp_profile_ != "fast-heal" && tcp_profile_ != "default") {
     return journal_.refuse(re, "`tcp` must be fast-heal or default, not '" + tcp_profile_ + "'");
@@ -197,16 +199,16 @@ Status Nemesis::equip(const json& command) {
     if (!read) return fail(read.error());
     plan = std::move(*read);
   }
-  for (const std::string& name : command.value("script_faults", std::vector<std::string>())) {
-    const auto verb = plan::parse_verb(name);
-    if (!verb) return fail(Errc::invalid_argument, "`script_faults` names the unknown fault " + name);
-    plan.steps.push_back({.verb = *verb, .params = {.transient = true}});  // the variant that needs the most
+  if (command.contains("scenario")) {
+    const auto read = scenario::parse_scenario(command["scenario"].get<std::string>(), "scenario");
+    if (!read) return fail(read.error());
+    std::ranges::copy(scenario::faults_as_plan(read->script).steps, std::back_inserter(plan.steps));
   }
   if (command.value("messages", false)) plan.steps.push_back({.verb = plan::Verb::net_message});
   std::map<plan::Facility, plan::Verb> needed = plan::facilities_of(plan);
   if (needed.contains(plan::Facility::file_calls)) needed.erase(plan::Facility::volumes);
   for (const auto& [facility, verb] : needed) {
-    if (!world_.why_impossible(facility).empty()) continue;  // the plan is refused when it starts
+    if (!plan::why_unsupported(facility, world_.hosting()).empty()) continue;  // the plan is refused when it starts
     const Status installed = facility == plan::Facility::message_proxy
                                  ? start_message_proxy(command)
                                  : world_.equipment.install(facility, command, world_.network());

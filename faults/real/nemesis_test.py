@@ -12,6 +12,7 @@ import time
 import traceback
 from concurrent.futures import ProcessPoolExecutor
 from functools import partial
+from unittest import SkipTest
 
 from nemesis_tests import cuts, firewalls, links, lives, machines, messages, outside, plans, processes, wrappers
 
@@ -20,6 +21,9 @@ def passes(test, binary):
     name, start = test.__name__[5:].replace("_", " "), time.monotonic()
     try:
         test(binary)
+    except SkipTest as reason:
+        print(f"skip {name}: {reason}\n", end="", flush=True)
+        return True
     except Exception as error:  # a test's own words, whatever they are
         print(f"{traceback.format_exc()}FAIL {name}: {error}\n", end="", flush=True)
         return False

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <fstream>
 
 #include "faults/real/clock.h"
 
@@ -129,10 +128,9 @@ Status RealStage::order(const nlohmann::json& order) {
   const std::string host = wiring_.orders.contains(own) ? own : "c1";
   nlohmann::json line = order;
   line.emplace("via", std::get<std::int64_t>(ask("controller", {})->is));
-  std::ofstream file(wiring_.orders[host], std::ios::app);
-  if (!(file << line.dump() << std::endl)) return fail(Errc::io, "the commands for " + host + " cannot be written");
-  const std::int64_t number = ++ordered_[host];
-  const auto reached = [&](const char* key) { return state_view_.reported(host, "orders").value(key, 0) >= number; };
+  const auto number = world_.equipment.send_order(wiring_.orders[host], line);
+  if (!number) return fail(number.error());
+  const auto reached = [&](const char* key) { return state_view_.reported(host, "orders").value(key, 0) >= *number; };
   const Duration within = Duration(order.value("within", std::int64_t{0})) + 30s;
   if (!wait([&] { return reached(order.value("wait", true) ? "answered" : "taken"); }, within, false)) {
     return fail(Errc::timed_out, "no response from " + host);

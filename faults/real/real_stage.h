@@ -56,7 +56,6 @@ class RealStage final : private scenario::Stage {
   Wiring wiring_;
   std::vector<Tail> states_;
   RealStateView state_view_;
-  std::map<std::string, std::int64_t> ordered_;  // by host
   Instant began_ = kForever;
   bool interrupted_ = false;
   std::multimap<Instant, std::function<void()>> due_;  // unlike the loop's timers, these end with the stage

@@ -54,15 +54,10 @@ nlohmann::json exit_fields(const ExitStatus& status) {
   return {{"code", status.code}};
 }
 
-std::string_view World::why_impossible(plan::Facility facility) const {
-  using enum plan::Facility;
-  if (facility == signals) return {};
-  if (!owns_network()) return "the nemesis did not create the network";
-  if (facility == firewall || facility == link_engine) return {};
-  if (!owns_brokers()) return "the brokers are external";
-  if (facility == brokers || facility == admin || facility == orders || !in_containers()) return {};
-  return facility == message_proxy ? "the message proxy cannot intercept their traffic"
-                                   : "their disks, clocks and cgroups belong to the container engine";
+plan::Hosting World::hosting() const {
+  if (!owns_network()) return plan::Hosting::caller_network;
+  if (!owns_brokers()) return plan::Hosting::external;
+  return in_containers() ? plan::Hosting::containers : plan::Hosting::local;
 }
 
 bool World::has(plan::Facility facility) const {
@@ -78,13 +73,9 @@ bool World::in_containers() const {
 
 Status World::can_do(const plan::Plan& plan) const {
   ORDEAL_TRY(plan::check_real(plan));
-  if (!owns_network() || !owns_brokers()) {
-    std::vector<plan::Verb> verbs = plan::real_verbs();
-    std::erase_if(verbs, [this](plan::Verb verb) { return !why_impossible(plan::kind_of(verb).facility).empty(); });
-    ORDEAL_TRY(plan::check_verbs(plan, verbs, whose()));
-  }
+  if (!owns_network() || !owns_brokers()) ORDEAL_TRY(plan::check_verbs(plan, plan::supported_verbs(hosting()), whose()));
   for (const auto& [facility, verb] : plan::facilities_of(plan)) {
-    if (const std::string_view why = why_impossible(facility); !why.empty()) {
+    if (const std::string_view why = plan::why_unsupported(facility, hosting()); !why.empty()) {
       return fail(Errc::unsupported,
                   fmt::format("{} is not supported for brokers in containers: {}", plan::verb_name(verb), why));
     }

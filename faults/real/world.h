@@ -76,13 +76,13 @@ class World {
   std::string_view whose() const;                             // for refusals: the world that cannot do something
   bool owns_brokers() const { return !brokers_elsewhere_; }   // otherwise only links of clients are ours
   bool in_containers() const;                                 // brokers live in namespaces of somebody else's
-  // Why this kind of target cannot have the facility; empty: it can, if `setup` has installed it.
-  std::string_view why_impossible(plan::Facility facility) const;
+  plan::Hosting hosting() const;
   Status can_do(const plan::Plan& plan) const;  // or why it is refused
   // As plan::why_not_converged; without `quorum` nobody is expected to tell who the controller is.
   std::string why_not_whole() const;
   bool quorum = true;
   std::vector<std::string> mover;  // the program that asks for moves, but for its last word; empty: none
+  std::map<std::string, std::int32_t> partitions;  // by topic: the count that partition.add may reach
   const Switch& network() const { return network_; }
   Firewall& firewall() { return *firewall_; }
   const Firewall& firewall() const { return *firewall_; }

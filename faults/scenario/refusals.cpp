@@ -46,8 +46,6 @@ void refuse_unseen(const Expression& expression, Depth seen, const Refuse& refus
     const auto& kind = std::get<std::string>(expression.literal.is);
     if (!watched.contains(kind)) refuse("count(" + kind + ")", kOnlyOurs);
   }
-  if (seen == Depth::protocol && (expression.word == "@voters" || expression.word == "@observers"))
-    refuse(expression.word.substr(1), kOnlyOurs);
   const auto function = std::ranges::find(functions(), expression.word, &Function::name);
   if (function == functions().end() || function->depth <= seen) return;
   refuse(expression.word + "()",
@@ -70,13 +68,12 @@ std::vector<Refusal> refusals(const Scenario& scenario, Depth seen) {
   for_each_step(scenario.script, [&](const Step& step) {
     const Refuse refuse = into(found, step.where);
     for (const Fault& fault : faults_of(step)) {
-      refuse(std::string(plan::verb_name(fault.step.verb)), plan::why_not_real(fault.step.verb, fault.step.params));
+      refuse(std::string(plan::verb_name(fault.step.verb)), plan::why_not_real(fault.step.params));
       const std::string& api = fault.step.params.api;
       if (seen == Depth::protocol && std::islower(static_cast<unsigned char>(api[0])) != 0) {
         refuse(api, "only Ordeal's own controllers send that message");
       }
     }
-    if (step.verb == "voters") refuse("quorum.voters", "the voters cannot change in a trial on real processes");
     for (const std::string& text : expressions_of(step)) {
       const Result<Expression> whole = parse_expression(text, scope);
       refuse_unseen(whole ? *whole : plan::parse_script_target(text, scope.nodes).value_or(Expression{}), seen, refuse);
@@ -85,12 +82,13 @@ std::vector<Refusal> refusals(const Scenario& scenario, Depth seen) {
   return found;
 }
 
-std::set<plan::Verb> verbs_of(const Script& script) {
-  std::set<plan::Verb> needed;
+plan::Plan faults_as_plan(const Script& script) {
+  plan::Plan all;
   for_each_step(script, [&](const Step& step) {
-    for (const Fault& fault : faults_of(step)) needed.insert(fault.step.verb);
+    for (const Fault& fault : faults_of(step)) all.steps.push_back(fault.step);
+    if (step.verb == "voters") all.steps.push_back({.verb = plan::Verb::quorum_voters});
   });
-  return needed;
+  return all;
 }
 
 }  // namespace ordeal::scenario

@@ -13,6 +13,6 @@ struct Refusal {
 
 std::vector<Refusal> refusals(const Scenario& scenario, Depth seen);
 std::vector<Refusal> refusals(const plan::Plan& plan, Depth seen);  // plan::check_real() checks the faults
-std::set<plan::Verb> verbs_of(const Script& script);
+plan::Plan faults_as_plan(const Script& script);  // with their parameters, but without targets and times
 
 }  // namespace ordeal::scenario

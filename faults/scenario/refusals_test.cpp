@@ -34,7 +34,7 @@ TEST_CASE("the conditions of a plan, and roles that the watcher cannot observe, 
   CHECK(first(plan, Depth::state).empty());
   CHECK(first(plan, Depth::protocol) == "step a raft_term()");
   CHECK(first("script: [kill: one(observers)]", Depth::state).empty());
-  CHECK(first("script: [kill: one(observers)]", Depth::protocol) == "s:1:10 observers");
+  CHECK(first("script: [kill: one(observers)]", Depth::protocol).empty());
 }
 
 TEST_CASE("a short target is refused where it can mean nothing to a script") {

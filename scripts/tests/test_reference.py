@@ -52,15 +52,12 @@ def test_exactly_the_faults_and_parameters_of_the_nemesis_are_described():
     assert {parameter for row in rows for parameter in row[1].split()} == set(catalog.PARAMETERS)
 
 
-@pytest.mark.parametrize(("command", "real", "simulated"), [("plans", "disks", None), ("faults", "disk.eio", "quorum.voters")])
-def test_a_list_shows_what_real_processes_support(ordeal, command, real, simulated):
+@pytest.mark.parametrize(("command", "heading"), [("plans", "Built-in plans:"), ("faults", "Faults:")])
+def test_a_list_shows_everything_that_is_built_in(ordeal, command, heading):
     code, output = ordeal(command)
-    listing = output.partition("Supported on real processes")[2]  # a build may report its progress first
-    first, second = (re.findall(r"^  (\S+)  *\w", part, re.MULTILINE) for part in listing.partition("Only in simulation")[::2])
-    assert code == 0 and real in first and second == [simulated] * bool(simulated)
-    assert sorted(first + second) == sorted(plans.names() if command == "plans" else catalog.DESCRIPTIONS)
-    rows = json.loads(ordeal(command, "--json")[1])[command]
-    assert [row["name"] for row in rows if row["real"]] == first
+    names = re.findall(r"^  (\S+)  *\w", output.partition(heading)[2], re.MULTILINE)  # a build may report its progress first
+    assert code == 0 and sorted(names) == sorted(plans.names() if command == "plans" else catalog.DESCRIPTIONS)
+    assert [row["name"] for row in json.loads(ordeal(command, "--json")[1])[command]] == names
 
 
 def test_a_printed_plan_can_be_used_as_a_file(ordeal, tmp_path: Path):
@@ -73,10 +70,9 @@ def test_a_printed_plan_can_be_used_as_a_file(ordeal, tmp_path: Path):
 
 def test_a_fault_is_described_with_its_parameters(ordeal):
     output = ordeal("faults", "clock.drift")[1]
-    assert "not supported: " in ordeal("faults", "quorum.voters")[1]
-    assert "not supported" not in output and re.search(r"^  ppm +the drift", output, re.MULTILINE)
+    assert re.search(r"^  ppm +the drift", output, re.MULTILINE)
     (row,) = json.loads(ordeal("faults", "clock.drift", "--json")[1])["faults"]
-    assert list(row["parameters"]) == ["ppm", "timers"] and not row["why_not_real"]
+    assert list(row["parameters"]) == ["ppm", "timers"]
 
 
 @pytest.mark.parametrize(("command", "name", "meant"), [("plans", "mixt", "mixed"), ("faults", "proc.kil", "proc.kill")])

@@ -220,6 +220,10 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
       return begins ? request_reassignment(step) : revert_reassignment(step);
     case quorum_voters:
       return begins ? request_voter_change(step) : "ended";
+    case partition_add:
+      return begins ? request_partitions(step) : "ended";
+    case broker_remove:
+      return begins ? begin_removal(step) : end_removal(step);
     case topic_set:
       return begins ? request_settings(step) : restore_settings(step);
     case clients_pause:

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/balance/balance.h"
 #include "broker/simulated/sim_world.h"
 #include "faults/plan/plan.h"
 
@@ -27,6 +28,10 @@ struct ClusterHooks {
   // Returns a partition's replicas and its min.insync.replicas. The list is empty if the partition does not exist or is
   // being reassigned.
   std::function<std::pair<std::vector<NodeId>, std::int32_t>(const TopicPartition& at)> replicas;
+  // Returns the live brokers and all replicas, or nothing while a partition is being reassigned.
+  std::function<std::optional<balance::Layout>()> layout;
+  // Returns the number of partitions of each topic of the workload that lacks some.
+  std::function<std::map<std::string, std::int32_t>()> growing_topics;
 };
 
 meta::ControllerRequest election_request(const TopicPartition& at, bool unclean);
@@ -47,6 +52,8 @@ class Effects {
   // none. They neither wait for nodes nor restart them.
   Result<std::string> begin(const plan::Step& step) { return apply(step, true); }
   Result<std::string> heal(const plan::Step& step) { return apply(step, false); }
+
+  void stop() { stopped_ = true; }  // the plan has ended, so a removal must not go on to stop its broker
 
   [[nodiscard]] std::vector<NodeId> nodes_of(const plan::Step& step) const;
   [[nodiscard]] const ClusterHooks& hooks() const { return hooks_; }
@@ -74,6 +81,15 @@ class Effects {
   Result<std::string> request_reassignment(const plan::Step& step);
   std::string revert_reassignment(const plan::Step& step);
 
+  // effects_cluster.cpp
+  Result<std::string> request_partitions(const plan::Step& step);
+  Result<std::string> begin_removal(const plan::Step& step);
+  std::string end_removal(const plan::Step& step);
+  Result<bool> drain(const std::vector<NodeId>& nodes);  // returns whether they have no replicas
+  bool unregister(const std::vector<NodeId>& nodes);
+  [[nodiscard]] Status reassign(const balance::Replicas& wanted) const;
+  void repeat_until(std::function<bool()> done, Instant deadline);
+
   World& world_;
   std::function<void(NodeId)> stop_;
   ClusterHooks hooks_;
@@ -82,7 +98,10 @@ class Effects {
   std::map<std::string, std::map<std::string, std::string>> settings_before_;  // by step: the topic's overrides
   std::map<TopicPartition, std::vector<NodeId>> replicas_before_;              // of active reassignments
   std::map<std::string, std::map<NodeId, bool>> timed_;  // active steps that have timers; true: the clock is shifted
-  int pauses_ = 0;                                       // active client pauses
+  std::string removal_;                                  // the active step of broker.remove
+  balance::Replicas before_removal_;
+  bool stopped_ = false;
+  int pauses_ = 0;  // active client pauses
 };
 
 }  // namespace ordeal::sim

@@ -15,9 +15,6 @@
 namespace ordeal::sim {
 namespace {
 
-
-constexpr std::size_t kVotersLeast = 3;
-
 std::string topic_of(const plan::Step& step) {
   return step.params.topic.empty() ? step.resolved->partition->topic : step.params.topic;
 }
@@ -116,7 +113,7 @@ Result<std::string> Effects::request_voter_change(const plan::Step& step) {
   std::size_t left = voters.size();
   for (const NodeId id : nodes_of(step)) {
     const bool votes = std::ranges::find(voters, id) != voters.end();
-    if (votes != step.params.remove || (step.params.remove && left <= kVotersLeast)) continue;
+    if (votes != step.params.remove || (step.params.remove && left <= plan::kVotersMin)) continue;
     ORDEAL_TRY(send_request(step, voters_request(id, world_.host(id), step.params.remove)));
     left -= step.params.remove ? 1 : 0;
     said += fmt::format("{} {}", said.empty() ? (step.params.remove ? "requested to remove" : "requested to add") : ",",

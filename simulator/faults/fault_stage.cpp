@@ -53,6 +53,7 @@ Status FaultStage::pass(Duration time) {
 
 void FaultStage::revive() {
   revived_ = true;
+  effects_.stop();
   world_.heal_all();
   for (const NodeId id : world_.nodes()) {
     world_.disk(id).clear_faults();

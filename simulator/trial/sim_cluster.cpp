@@ -183,7 +183,7 @@ void SimCluster::start_all() {
 
 void SimCluster::start(NodeId node) {
   world_.start(node);
-  for (const char* kind : {"proc.kill", "proc.restart", "node.power_cut", "node.crash", "node.amnesia", "node.rollback"})
+  for (const char* kind : {"proc.kill", "proc.restart", "node.power_cut", "node.crash", "node.amnesia", "node.rollback", "broker.remove"})
     note_heal(kind, node);
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "broker/meta/topic_config.h"
+#include "faults/scenario/refusals.h"
 #include "workloads/program/kinds.h"
 
 namespace ordeal::sim {
@@ -62,6 +63,8 @@ Result<TrialOptions> trial_options(const scenario::Scenario& scenario, bool with
   }
   auto workload = workload::workload_of(scenario.workload, cluster.nodes);
   if (!workload) return fail(workload.error());
+  const plan::Plan faults = scenario.plan ? *scenario.plan : scenario::faults_as_plan(scenario.script);
+  workload->grow_topics |= std::ranges::count(plan::verbs_of(faults), plan::Verb::partition_add) > 0;
   const auto chosen = workload::choose_workload(workload::workload_name(*workload), *workload, "workload");
   if (!chosen) return fail(chosen.error());
   if ((*chosen)->name != "log") {

@@ -156,6 +156,7 @@ void Trial::start_clients() {
   ORDEAL_CHECK(driver_ != nullptr, "prepare() must be called first");
   begin_phase("drive");
   driven_ = world().now();
+  driver_->watch_growth();
   driver_->start();
   if (workers_) workers_->start();
   watching_ = true;
@@ -181,6 +182,21 @@ void Trial::count_operations() {
 }
 
 namespace {
+
+std::optional<balance::Layout> layout_at_rest(const meta::ImagePtr& image) {
+  if (!image) return std::nullopt;
+  balance::Layout layout;
+  for (const auto& [id, broker] : image->brokers()) {
+    if (broker.active()) layout.racks[id] = "";
+  }
+  for (const auto& [name, topic] : image->topics()) {
+    for (PartitionId index = 0; const meta::PartitionImage& partition : topic->partitions) {
+      if (partition.moving()) return std::nullopt;
+      layout.replicas[{name, index++}] = partition.replicas;
+    }
+  }
+  return layout;
+}
 
 // What a plan sets during the trial weakens what the whole of it promises.
 workload::LogConfig with_settings_of(const plan::Plan& drawn, workload::LogConfig workload) {
@@ -224,6 +240,16 @@ ClusterHooks Trial::hooks() {
     const meta::PartitionImage* partition = image ? image->partition(at.topic, at.partition) : nullptr;
     return std::pair(partition == nullptr || partition->moving() ? std::vector<NodeId>() : partition->replicas,
                      set == own.end() ? broker->topic_defaults.min_insync_replicas : std::stoi(set->second));
+  };
+  hooks.layout = [this] { return layout_at_rest(cluster_->newest_image()); };
+  hooks.growing_topics = [this] {
+    const meta::ImagePtr image = cluster_->newest_image();
+    std::map<std::string, std::int32_t> sizes;
+    for (const workload::TopicSpec& wanted : workload_.topics) {
+      const auto topic = image ? image->topic(wanted.name) : nullptr;
+      if (topic && std::ssize(topic->partitions) < wanted.partitions) sizes[wanted.name] = static_cast<std::int32_t>(topic->partitions.size());
+    }
+    return sizes;
   };
   return hooks;
 }

@@ -12,6 +12,7 @@
 #include "simulator/trial/sim_workers.h"
 #include "workloads/audit/audit.h"
 #include "workloads/log/env_clients.h"
+#include "workloads/log/growth.h"
 #include "workloads/script/client.h"
 
 namespace ordeal::sim {
@@ -57,6 +58,10 @@ void Trial::end_faults() {
   for (const NodeId id : world().nodes())
     if (world().state(id) == NodeState::paused) cluster_->resume(id);
   cluster_->start_all();
+  if (!workload_.grow_topics) return;
+  constexpr Duration kBound = 60s;
+  const auto grown = cluster_->result_of(*client_, workload::complete_topics(client_, &workload_, world().now() + kBound), "growth", 2 * kBound);
+  if (!grown || !*grown) result_.trouble = grown ? grown->error().text : "the remaining partitions were not added";
 }
 
 bool Trial::end_guests() {

@@ -69,28 +69,27 @@ Task<> Auditor::ask_end(std::uint16_t object, Instant deadline) {
   drain.asked_after_reaching = drain.position >= listed->offset;
   drain.end = listed->offset;
   if (!drain.proven || config_.acks == -1) co_return;
-  const Offset appended = co_await log_end(object, deadline);
-  if (appended <= drain.end) co_return;
+  const Result<Offset> appended = co_await log_end(object, deadline);
+  if (!appended && appended.error().code == Errc::unsupported) {
+    recorder_.note(fmt::format("audit of {} ends at the high watermark: {}", objects_[object].to_string(), appended.error().text));
+    co_return;
+  }
+  if (appended && *appended <= drain.end) co_return;
   drain.proven = false;
-  drain.trouble = fmt::format("the high watermark stayed below the log end offset {}", appended);
+  drain.trouble = appended ? fmt::format("the high watermark stayed below the log end offset {}", *appended)
+                           : "the log end offset is not known: " + appended.error().text;
 }
 
-// The leader's log end offset, which is where its current epoch ends. kNoOffset if the broker does not report it.
-Task<Offset> Auditor::log_end(std::uint16_t object, Instant deadline) {
+// The leader's log end offset, which is where its current epoch ends. Errc::unsupported if the broker cannot report it.
+Task<Result<Offset>> Auditor::log_end(std::uint16_t object, Instant deadline) {
   const TopicPartition& at = objects_[object];
   const auto leader = co_await cluster_.leader_of(at, deadline);
-  if (!leader || leader->epoch == kNoEpoch) co_return kNoOffset;
-  wire::OffsetForLeaderEpochRequest request;
-  request.replica_id = -1;
-  auto& topic = request.topics.emplace_back();
-  topic.topic = at.topic;
-  auto& asked = topic.partitions.emplace_back();
-  asked.partition = at.partition;
-  asked.current_leader_epoch = asked.leader_epoch = leader->epoch;
-  const auto reply = co_await cluster_.call(leader->node, std::move(request), env_.scheduler.now() + 5s);
-  if (!reply || reply->topics.size() != 1 || reply->topics[0].partitions.size() != 1) co_return kNoOffset;
-  const auto& answer = reply->topics[0].partitions[0];
-  co_return answer.error_code == wire::ErrorCode::none ? answer.end_offset : kNoOffset;
+  if (!leader) co_return fail(Errc::timed_out, "there is no leader");
+  if (leader->epoch == kNoEpoch) co_return fail(Errc::unsupported, "the broker reports no leader epochs");
+  const auto end = co_await cluster_.end_of_epoch(at, *leader, leader->epoch, env_.scheduler.now() + 5s);
+  if (end) co_return end->offset;
+  cluster_.mark_stale(at, leader->node);
+  co_return fail(end.error());
 }
 
 // Records the last stable offset once it is at the end, or as it was last answered.

@@ -43,7 +43,7 @@ class Auditor {
 
   env::Task<bool> find_start(std::uint16_t object, Instant deadline);
   env::Task<> ask_end(std::uint16_t object, Instant deadline);
-  env::Task<Offset> log_end(std::uint16_t object, Instant deadline);
+  env::Task<Result<Offset>> log_end(std::uint16_t object, Instant deadline);
   env::Task<> ask_stable(std::uint16_t object, Instant deadline);
   void take(const client::Fetched& chunk);
   void take_batch(std::uint16_t object, const client::Fetched& chunk, const client::UnpackedBatch& batch);

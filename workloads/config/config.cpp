@@ -126,6 +126,7 @@ fields::Table<LogConfig> config_fields(const std::vector<std::string>& sections)
       {"adapter", [](C& config, const json& value) { config.adapter = string_map(value); }},
       {"topics", set_topics},
       {"create_topics", flag(&C::create_topics)},
+      {"grow_topics", flag(&C::grow_topics)},
       {"producers", number(&C::producers, 0, 100)},
       {"consumers", number(&C::consumers, 0, 100)},
       {"rate", number(&C::rate, 0, 10e6)},

@@ -40,6 +40,8 @@ struct LogConfig {
   std::vector<std::string> adapter_argv;  // the program that hosts the clients (docs/formats/adapter.md)
   std::vector<TopicSpec> topics;
   bool create_topics = true;
+  bool grow_topics = false;  // topics start with half of their partitions, and partition.add creates the others
+  std::int32_t initial_partitions(const TopicSpec& topic) const { return grow_topics ? (topic.partitions + 1) / 2 : topic.partitions; }
 
   std::int32_t producers = 3;
   std::int32_t consumers = 2;

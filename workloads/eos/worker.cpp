@@ -72,7 +72,7 @@ void Worker::write(const std::vector<Taken>& inputs) {
   for (const Taken& input : inputs) {
     if (input.value == history::kForeignValue)
       continue;  // what nobody sent is reported by the read; nothing is made of it
-    const std::uint16_t sink = sinks_[random_.below(sinks_.size())];
+    const std::uint16_t sink = context_.progress.partitions.existing(objects_, sinks_[random_.below(sinks_.size())]);
     const std::string id = fmt::format("{}", input.value);
     (void)producer_->send(objects_[sink], sink, as_bytes(id), Input{input.object, input.offset});
   }

@@ -79,6 +79,7 @@ class EnvDriver {
   // Until each leader knows that it leads. Kafka takes any sequence for a producer's first: where it refuses the first of
   // several batches under way and takes the second, their order is gone (KAFKA-14359).
   env::Task<Status> await_leaders(Instant deadline);
+  void watch_growth();  // once per host, before any of its clients starts
   void start();
   env::Task<> stop_sending();       // no new records; what is under way finishes
   env::Task<Status> stop();         // the same, then the readers; closes the recorders
@@ -100,6 +101,7 @@ class EnvDriver {
   std::atomic<bool> sending_{true};
   std::atomic<bool> paused_{false};
   std::atomic<bool> consuming_{true};
+  bool watches_growth_ = false;
   Status first_failure_;
   std::vector<history::Recorder*> recorders_;
   std::vector<std::unique_ptr<ProducerLoop>> producers_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "workloads/log/env_clients.h"
+#include "workloads/log/growth.h"
 #include "workloads/audit/share_groups.h"
 #include "workloads/recording/header.h"
 
@@ -126,7 +127,7 @@ Task<Status> EnvDriver::create_topics(Instant deadline) {
   for (const TopicSpec& topic : config_.topics) {
     client::TopicToCreate wanted;
     wanted.name = topic.name;
-    wanted.partitions = topic.partitions;
+    wanted.partitions = config_.initial_partitions(topic);
     wanted.replication = topic.replication;
     wanted.configs = topic.configs;
     topics.push_back(std::move(wanted));
@@ -141,7 +142,7 @@ Task<Status> EnvDriver::await_leaders(Instant deadline) {
   auto cluster = std::make_unique<client::NativeCluster>(env_, native_cluster_options(config_, host_ + "-admin"));
   Status ready;
   for (const TopicSpec& topic : config_.topics) {
-    for (PartitionId partition = 0; ready && partition < topic.partitions;) {
+    for (PartitionId partition = 0; ready && partition < config_.initial_partitions(topic);) {
       const TopicPartition at{topic.name, partition};
       const auto listed = co_await cluster->list_offset(at, wire::kLatestTimestamp, deadline);
       if (listed)
@@ -156,7 +157,14 @@ Task<Status> EnvDriver::await_leaders(Instant deadline) {
   co_return ready;
 }
 
+void EnvDriver::watch_growth() {
+  if (!config_.grow_topics) return;
+  for (const TopicSpec& topic : config_.topics) progress_.partitions.set(topic.name, config_.initial_partitions(topic));
+  watches_growth_ = true;
+}
+
 void EnvDriver::start() {
+  if (watches_growth_) reading_->spawn(follow_growth(&env_, &config_, &progress_.partitions, reading_.get()), "log-growth");
   const auto note = [this](const Status& ended) {
     if (first_failure_) first_failure_ = ended;
   };

@@ -55,7 +55,7 @@ void ProducerLoop::on_delivery(const client::Delivery& delivery) {
 
 void ProducerLoop::send_one() {
   const std::uint64_t value = recorder_->value_id(next_value_++);
-  const std::uint16_t object = targets_[random_.below(targets_.size())];
+  const std::uint16_t object = progress_.partitions.existing(objects_, targets_[random_.below(targets_.size())]);
   const Bytes payload = history::make_payload(run_hash_, {value, object}, static_cast<std::size_t>(config_.value_size));
   const std::string key = key_of(config_.keys, value);
   recorder_->send_invoke(family_.time().now(), process_, object, value);

@@ -7,6 +7,8 @@
 #include <optional>
 #include <string>
 
+#include "workloads/recording/partition_counts.h"
+
 namespace ordeal::workload {
 
 struct Progress {
@@ -17,6 +19,7 @@ struct Progress {
   std::atomic<std::uint64_t> reads{0};
   std::atomic<std::uint64_t> member_commits{0};  // offsets accepted in the name of a group's member
   std::atomic<std::uint32_t> connected{0};  // clients that completed at least one operation
+  PartitionCounts partitions;
 
   // Only in simulated worlds, where all clients share one thread and these counters, and no machine is slow.
   struct Demands {

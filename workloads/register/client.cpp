@@ -59,7 +59,7 @@ void RegisterClient::fetch(std::uint16_t object) {
 Status RegisterClient::round() {
   if (client_ == nullptr) return lives_.is_back() ? come_up() : Status{};
   const std::size_t shared = std::min(objects_.size(), static_cast<std::size_t>(reg_.registers));
-  const auto object = static_cast<std::uint16_t>(random_.below(shared));
+  const auto object = context_.progress.partitions.existing(objects_, random_.below(shared));
   if (happens(random_, reg_.commit_share))
     commit(object);
   else

@@ -4,8 +4,10 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "broker/wire/messages/configs.h"
 #include "broker/wire/messages/elections.h"
+#include "workloads/client/native/retry.h"
+#include "workloads/script/changes.h"
+#include "workloads/script/membership.h"
 #include "workloads/script/moves.h"
 
 namespace ordeal::workload {
@@ -13,10 +15,7 @@ namespace {
 
 constexpr std::int32_t kAdminMs = 10'000;
 
-Status granted(wire::ErrorCode error) {
-  if (error == wire::ErrorCode::none || error == wire::ErrorCode::election_not_needed) return {};
-  return fail(Errc::refused, "rejected with " + std::string(wire::error_name(error)));
-}
+Status granted(wire::ErrorCode error) { return client::accepted(error, {}, wire::ErrorCode::election_not_needed); }
 
 Status all_granted(const auto& items) {
   for (const auto& item : items) ORDEAL_TRY(granted(item.error_code));
@@ -28,6 +27,11 @@ Status all_granted(const auto& items) {
 env::Task<Status> administer(client::NativeCluster* cluster, const nlohmann::json* order) {
   const Instant deadline = cluster->env().scheduler.now() + std::chrono::milliseconds(kAdminMs);
   const std::string verb = order->at("verb");
+  if (verb == "voters") {
+    const bool remove = order->contains("remove");
+    if (order->contains("add") == remove) co_return fail(Errc::invalid_argument, "voters takes either add or remove");
+    co_return co_await change_voter(cluster, order->at(remove ? "remove" : "add"), remove, deadline);
+  }
   const std::string topic = order->at("topic");
   const auto set = order->value("set", std::map<std::string, std::string>());
   if (verb == "create") {
@@ -46,15 +50,9 @@ env::Task<Status> administer(client::NativeCluster* cluster, const nlohmann::jso
   }
   if (verb == "move") {
     const TopicPartition at{topic, order->at("partition").get<PartitionId>()};
-    co_return co_await request_reassignment(cluster, at, order->value("to", std::vector<NodeId>()), deadline);
+    co_return co_await request_reassignments(cluster, {{at, order->value("to", std::vector<NodeId>())}}, deadline);
   }
-  if (verb == "alter") {
-    wire::IncrementalAlterConfigsRequest request{
-        .resources = {{std::to_underlying(wire::ConfigResourceType::topic), topic, {}}}};
-    for (const auto& [key, value] : set) request.resources[0].configs.push_back({.name = key, .value = value});
-    const auto response = co_await cluster->call_any(std::move(request), deadline);
-    co_return response ? all_granted(response->responses) : fail(response.error());
-  }
+  if (verb == "alter") co_return co_await request_overrides(cluster, topic, {set.begin(), set.end()}, deadline);
   if (verb != "delete") co_return fail(Errc::invalid_argument, "unknown command " + verb);
   constexpr std::int16_t kByName = 5;
   const auto response = co_await cluster->call_any(

@@ -1,4 +1,4 @@
-// Sends the requests of a script (elect, alter, create, delete) in Kafka's protocol.
+// Sends the requests of a script (elect, move, voters, alter, create, delete) in Kafka's protocol.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>

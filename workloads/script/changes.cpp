@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "broker/wire/messages/configs.h"
+#include "workloads/client/native/retry.h"
 #include "workloads/script/admin.h"
 
 namespace ordeal::workload {
@@ -28,30 +29,12 @@ env::Task<Result<TopicOverrides>> read_overrides(client::NativeCluster* cluster,
   const auto response = co_await cluster->call_any(std::move(request), deadline);
   if (!response) co_return fail(response.error());
   for (const auto& result : response->results) {
-    if (result.error_code != wire::ErrorCode::none)
-      co_return fail(Errc::refused, std::string(wire::error_name(result.error_code)));
+    ORDEAL_CO_TRY(client::accepted(result.error_code));
     for (const auto& config : result.configs) {
       if (config.config_source == kTopicSource && names.contains(config.name)) names[config.name] = config.value;
     }
   }
   co_return names;
-}
-
-env::Task<Status> request_overrides(client::NativeCluster* cluster, std::string topic, TopicOverrides wanted,
-                                    Instant deadline) {
-  wire::IncrementalAlterConfigsRequest request{
-      .resources = {{std::to_underlying(wire::ConfigResourceType::topic), topic, {}}}};
-  for (const auto& [name, value] : wanted) {
-    request.resources[0].configs.push_back({name, value ? std::int8_t{0} : kDeleteSetting, value});
-  }
-  const auto response = co_await cluster->call_any(std::move(request), deadline);
-  if (!response) co_return fail(response.error());
-  for (const auto& result : response->responses) {
-    if (result.error_code == wire::ErrorCode::none) continue;
-    co_return fail(Errc::refused,
-                   std::string(wire::error_name(result.error_code)) + " " + result.error_message.value_or(""));
-  }
-  co_return Status{};
 }
 
 env::Task<Status> apply_overrides(client::NativeCluster* cluster, std::string topic, TopicOverrides wanted,
@@ -68,6 +51,20 @@ env::Task<Status> apply_overrides(client::NativeCluster* cluster, std::string to
 }
 
 }  // namespace
+
+env::Task<Status> request_overrides(client::NativeCluster* cluster, std::string topic, TopicOverrides wanted,
+                                    Instant deadline) {
+  wire::IncrementalAlterConfigsRequest request{
+      .resources = {{std::to_underlying(wire::ConfigResourceType::topic), topic, {}}}};
+  for (const auto& [name, value] : wanted) {
+    request.resources[0].configs.push_back({name, value ? std::int8_t{0} : kDeleteSetting, value});
+  }
+  const auto response = co_await cluster->call_any(std::move(request), deadline);
+  if (!response) co_return fail(response.error());
+  for (const auto& result : response->responses)
+    ORDEAL_CO_TRY(client::accepted(result.error_code, result.error_message));
+  co_return Status{};
+}
 
 env::Task<Result<NodeId>> elect_leader(client::NativeCluster* cluster, TopicPartition at, bool unclean,
                                        Instant deadline) {
@@ -87,11 +84,8 @@ env::Task<Result<NodeId>> elect_leader(client::NativeCluster* cluster, TopicPart
 env::Task<Result<TopicOverrides>> change_settings(client::NativeCluster* cluster, std::string topic,
                                                   TopicOverrides wanted, Instant deadline) {
   env::Scheduler& scheduler = cluster->env().scheduler;
-  Result<TopicOverrides> before = fail(Errc::timed_out, "no request was sent");
-  while (!before && scheduler.now() < deadline) {
-    before = co_await read_overrides(cluster, topic, wanted, std::min(deadline, scheduler.now() + 2s));
-    if (!before) co_await scheduler.sleep_for(kChangePoll);
-  }
+  const auto read = [&](Instant until) { return read_overrides(cluster, topic, wanted, until); };
+  const Result<TopicOverrides> before = co_await client::retry_until(&cluster->env(), deadline, read);
   if (!before) co_return before;
   Status applied = co_await apply_overrides(cluster, topic, wanted, deadline);
   if (applied) co_return before;

@@ -10,6 +10,10 @@ namespace ordeal::workload {
 
 using TopicOverrides = std::map<std::string, std::optional<std::string>>;  // nullopt: the topic has the default
 
+// Sends one request, and does not read the settings back.
+env::Task<Status> request_overrides(client::NativeCluster* cluster, std::string topic, TopicOverrides wanted,
+                                    Instant deadline);
+
 // Returns the previous leader, or kNoNode.
 env::Task<Result<NodeId>> elect_leader(client::NativeCluster* cluster, TopicPartition at, bool unclean,
                                        Instant deadline);

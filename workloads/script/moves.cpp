@@ -1,35 +1,24 @@
 // Sends the requests that reassign a replica, and reads their responses.
 #include "workloads/script/moves.h"
 
-#include <fmt/format.h>
-
-#include <algorithm>
 #include <utility>
 
-#include "broker/balance/balance.h"
 #include "broker/base/config_text.h"
 #include "broker/wire/messages/configs.h"
 #include "broker/wire/messages/metadata.h"
 #include "broker/wire/messages/reassignments.h"
+#include "workloads/client/native/retry.h"
 
 namespace ordeal::workload {
 namespace {
 
-constexpr Duration kMoveAttempt = 2s;
-constexpr Duration kMovePause = 200ms;
-
-Status move_granted(wire::ErrorCode error, const std::optional<std::string>& why = {}) {
-  if (error == wire::ErrorCode::none || error == wire::ErrorCode::no_reassignment_in_progress) return {};
-  return fail(Errc::refused, fmt::format("rejected with {}{}", wire::error_name(error), why ? ": " + *why : ""));
-}
-
-std::int32_t ms_until(client::NativeCluster& cluster, Instant deadline) {
-  return static_cast<std::int32_t>(std::max<std::int64_t>((deadline - cluster.env().scheduler.now()) / 1ms, 1));
+Status move_granted(wire::ErrorCode error, const std::optional<std::string>& why) {
+  return client::accepted(error, why, wire::ErrorCode::no_reassignment_in_progress);
 }
 
 env::Task<Result<std::vector<NodeId>>> replicas_at_rest(client::NativeCluster* cluster, TopicPartition at,
                                                         Instant deadline) {
-  wire::ListPartitionReassignmentsRequest list{.timeout_ms = ms_until(*cluster, deadline)};
+  wire::ListPartitionReassignmentsRequest list{.timeout_ms = client::ms_until(cluster->env(), deadline)};
   list.topics.emplace().push_back({at.topic, {at.partition}});
   const auto moving = co_await cluster->call_any(std::move(list), deadline);
   if (!moving) co_return fail(moving.error());
@@ -63,13 +52,23 @@ env::Task<Result<std::int64_t>> minimum_of(client::NativeCluster* cluster, std::
   co_return fail(Errc::not_found, "no broker returned its min.insync.replicas");
 }
 
+// Cancels first, because Kafka continues to wait for the new replicas of a reassignment that another one replaces.
+env::Task<Status> replace_reassignments(client::NativeCluster* cluster, balance::Replicas wanted, Instant deadline) {
+  balance::Replicas cancelled = wanted;
+  for (auto& [at, replicas] : cancelled) replicas.clear();
+  ORDEAL_CO_TRY(co_await request_reassignments(cluster, std::move(cancelled), deadline));
+  co_return co_await request_reassignments(cluster, std::move(wanted), deadline);
+}
+
 }  // namespace
 
-env::Task<Status> request_reassignment(client::NativeCluster* cluster, TopicPartition at, std::vector<NodeId> replicas,
-                                       Instant deadline) {
-  wire::AlterPartitionReassignmentsRequest request{.timeout_ms = ms_until(*cluster, deadline)};
-  auto& partition = request.topics.emplace_back(at.topic).partitions.emplace_back(at.partition);
-  if (!replicas.empty()) partition.replicas = std::move(replicas);
+env::Task<Status> request_reassignments(client::NativeCluster* cluster, balance::Replicas wanted, Instant deadline) {
+  wire::AlterPartitionReassignmentsRequest request{.timeout_ms = client::ms_until(cluster->env(), deadline)};
+  for (auto& [at, replicas] : wanted) {
+    if (request.topics.empty() || request.topics.back().name != at.topic) request.topics.emplace_back(at.topic);
+    auto& partition = request.topics.back().partitions.emplace_back(at.partition);
+    if (!replicas.empty()) partition.replicas = std::move(replicas);
+  }
   const auto response = co_await cluster->call_any(std::move(request), deadline);
   if (!response) co_return fail(response.error());
   for (const auto& topic : response->responses) {
@@ -86,20 +85,14 @@ env::Task<Result<std::vector<NodeId>>> move_replica(client::NativeCluster* clust
   if (!minimum) co_return fail(minimum.error());
   Result<std::vector<NodeId>> after = balance::with_one_moved(*before, from, to, *minimum);
   if (!after) co_return after;
-  ORDEAL_CO_TRY(co_await request_reassignment(cluster, at, std::move(*after), deadline));
+  ORDEAL_CO_TRY(co_await request_reassignments(cluster, {{at, *after}}, deadline));
   co_return before;
 }
 
-// Cancels first, because Kafka continues to wait for the new replicas of a reassignment that another one replaces.
-env::Task<Status> move_back(client::NativeCluster* cluster, TopicPartition at, std::vector<NodeId> replicas,
-                            Instant deadline) {
-  env::Scheduler& scheduler = cluster->env().scheduler;
-  while (true) {
-    Status status = co_await request_reassignment(cluster, at, {}, scheduler.now() + kMoveAttempt);
-    if (status) status = co_await request_reassignment(cluster, at, replicas, scheduler.now() + kMoveAttempt);
-    if (status || scheduler.now() >= deadline) co_return status;
-    co_await scheduler.sleep_for(kMovePause);
-  }
+env::Task<Status> move_back(client::NativeCluster* cluster, balance::Replicas before, Instant deadline) {
+  return client::retry_until(&cluster->env(), deadline, [cluster, before = std::move(before)](Instant until) {
+    return replace_reassignments(cluster, before, until);
+  });
 }
 
 }  // namespace ordeal::workload

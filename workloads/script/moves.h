@@ -3,13 +3,13 @@
 
 #include <vector>
 
+#include "broker/balance/balance.h"
 #include "workloads/client/native/cluster.h"
 
 namespace ordeal::workload {
 
 // Sends one request. An empty replica list cancels the reassignment in progress, if there is one.
-env::Task<Status> request_reassignment(client::NativeCluster* cluster, TopicPartition at, std::vector<NodeId> replicas,
-                                       Instant deadline);
+env::Task<Status> request_reassignments(client::NativeCluster* cluster, balance::Replicas wanted, Instant deadline);
 
 // Replaces `from` with `to`. With kNoNode the replica is only removed, provided that at least two replicas and the
 // topic's minimum remain. Returns the previous replicas.
@@ -17,7 +17,6 @@ env::Task<Result<std::vector<NodeId>>> move_replica(client::NativeCluster* clust
                                                     NodeId to, Instant deadline);
 
 // Retries until the deadline.
-env::Task<Status> move_back(client::NativeCluster* cluster, TopicPartition at, std::vector<NodeId> replicas,
-                            Instant deadline);
+env::Task<Status> move_back(client::NativeCluster* cluster, balance::Replicas before, Instant deadline);
 
 }  // namespace ordeal::workload

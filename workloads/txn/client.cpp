@@ -85,7 +85,7 @@ std::vector<Taken> TxnClient::steps() {
         taken.push_back(record);
       continue;
     }
-    const auto object = static_cast<std::uint16_t>(random_.below(objects_.size()));
+    const auto object = context_.progress.partitions.existing(objects_, random_.below(objects_.size()));
     (void)producer_->send(objects_[object], object, {}, std::nullopt);
   }
   return taken;

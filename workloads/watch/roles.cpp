@@ -108,6 +108,10 @@ std::vector<RoleEvent> Roles::observe(const QuorumSeen& seen) {
     controller_ = kNoNode;
     events.push_back({"controller.resigned", seen.from, {{"term", term_}}, {}});
   }
+  if (seen.from == controller_ && seen.high_watermark >= 0 && seen.voters != voters_) {
+    voters_ = seen.voters;
+    events.push_back({"raft.voters", seen.from, {{"index", seen.high_watermark}}, {{"voters", joined(voters_)}}});
+  }
   return events;
 }
 

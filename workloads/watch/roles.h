@@ -38,6 +38,8 @@ struct QuorumSeen {  // one DescribeQuorum answer of a node about itself
   NodeId from = kNoNode;
   bool leads = false;
   std::int64_t term = -1;
+  std::int64_t high_watermark = -1;
+  std::set<NodeId> voters;
 };
 
 // One line of the trace, ready to be written: kind, the node it is about, and its fields (docs/formats/trial.md).
@@ -71,6 +73,7 @@ class Roles {
   std::map<NodeId, Instant> answered_;  // when a node's last Metadata answer came
   std::set<NodeId> ready_;
   std::set<NodeId> answering_;
+  std::set<NodeId> voters_;
   NodeId controller_ = kNoNode;
   std::int64_t term_ = -1;
 };

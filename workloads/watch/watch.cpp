@@ -46,6 +46,8 @@ QuorumSeen seen_of(const wire::DescribeQuorumResponse& reply, NodeId from) {
   const auto& partition = reply.topics[0].partitions[0];
   seen.leads = partition.error_code == wire::ErrorCode::none && partition.leader_id == from;
   seen.term = partition.leader_epoch;
+  seen.high_watermark = partition.high_watermark;
+  for (const auto& voter : partition.current_voters) seen.voters.insert(voter.replica_id);
   return seen;
 }
 

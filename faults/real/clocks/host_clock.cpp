@@ -47,13 +47,17 @@ Result<std::unique_ptr<HostClock>> HostClock::create(const std::filesystem::path
   clock->file_ = std::filesystem::canonical(file);
   clock->library_ = library;
   clock->publish();
+  ORDEAL_TRY(clock->probe());
+  return clock;
+}
+
+Status HostClock::probe() const {
   SpawnSpec date{.argv = {"date"}};
-  clock->attach(date);
+  attach(date);
   const auto ran = run_to_end(date, 30s);
   if (!ran) return fail(ran.error());
-  if (!clock->was_read(false))
-    return fail(Errc::unsupported, fmt::format("{} is not loaded: {}", library, ran->output));
-  return clock;
+  if (!was_read(false)) return fail(Errc::unsupported, fmt::format("{} is not loaded: {}", library_, ran->output));
+  return {};
 }
 
 void HostClock::attach(SpawnSpec& spec) const {

@@ -17,6 +17,7 @@ class HostClock {
   static Result<std::unique_ptr<HostClock>> create(const std::filesystem::path& file, const std::string& library);
 
   void attach(SpawnSpec& spec) const;
+  [[nodiscard]] Status probe() const;  // runs a program that must read the current wall clock
   // Returns why one of these processes does not see the host's clocks, or an empty string.
   [[nodiscard]] std::string why_unreached(const std::vector<pid_t>& pids) const;
 

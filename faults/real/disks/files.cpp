@@ -21,6 +21,15 @@ FileSizes regular_files(const std::filesystem::path& directory) {
   return sizes;
 }
 
+bool has_regular_file(const std::filesystem::path& directory) {
+  std::error_code gone;
+  for (std::filesystem::directory_iterator entry(directory, gone), end; entry != end; entry.increment(gone)) {
+    const std::filesystem::file_status status = entry->symlink_status(gone);
+    if (is_regular_file(status) || (is_directory(status) && has_regular_file(entry->path()))) return true;
+  }
+  return false;
+}
+
 Status empty_directory(const std::filesystem::path& directory) {
   return run_tool({"find", directory, "-mindepth", "1", "-delete"});
 }

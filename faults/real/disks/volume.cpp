@@ -126,7 +126,7 @@ Result<std::uint64_t> Volume::restore_power() {
 
 Status Volume::wipe() const {
   ORDEAL_TRY(empty_directory(backing_));
-  if (!regular_files(backing_).empty()) return fail(Errc::io, directory_.string() + " is not empty");
+  if (has_regular_file(backing_)) return fail(Errc::io, directory_.string() + " is not empty");
   return disk_ ? sync_file_system(backing_) : Status();
 }
 

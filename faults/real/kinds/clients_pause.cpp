@@ -1,10 +1,6 @@
 // clients.pause: each client host gets a command, and its count of records sent shows the effect.
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <fstream>
-
-#include "broker/base/json.h"
 #include "faults/real/clock.h"
 #include "faults/real/injector.h"
 #include "faults/real/kinds/kinds.h"
@@ -17,13 +13,9 @@ class ClientsPause final : public Fault {
   using Fault::Fault;
 
   void begin() override {
-    const auto pauses = [this](const auto& entry) {
-      return entry.second.get() != this && entry.second->step.verb == step.verb && entry.second->state != State::over;
-    };
-    if (std::ranges::any_of(injector().faults(), pauses)) return missed("the producers are already paused", true);
-    invoke();
-    order(true,
-          [this](bool answered) { answered ? await_silence(now() + kTimeout) : give_up("a client did not respond"); });
+    if (other_is_active(step.verb)) return missed("the producers are already paused", true);
+    when([this, sent = total("records", "sent")] { return total("records", "sent") > sent; }, kSendTimeout,
+         [this](bool sending) { sending ? pause() : missed("no producer is sending records"); });
   }
 
   // Producers may be blocked by another fault, so sending is not required to go on.
@@ -35,14 +27,19 @@ class ClientsPause final : public Fault {
  private:
   static constexpr Duration kTimeout = 10s;
   static constexpr Duration kSilence = 200ms;
+  static constexpr Duration kSendTimeout = 2s;
+
+  void pause() {
+    invoke();
+    order(true,
+          [this](bool answered) { answered ? await_silence(now() + kTimeout) : give_up("a client did not respond"); });
+  }
 
   [[nodiscard]] std::int64_t total(const char* section, const char* counter) const {
     std::int64_t sum = 0;
     for (auto& [host, channel] : world().equipment.clients) {
-      channel.states.poll([&state = channel.state](std::string_view line) {
-        if (const nlohmann::json row = try_json(line); row.contains("changed")) state.update(row["changed"]);
-      });
-      sum += channel.state.value(section, nlohmann::json::object()).value(counter, std::int64_t{0});
+      channel.states.poll([this](std::string_view line) { injector().client_states.take(line); });
+      sum += injector().client_states.reported(host, section).value(counter, std::int64_t{0});
     }
     return sum;
   }
@@ -50,9 +47,9 @@ class ClientsPause final : public Fault {
   void order(bool paused, const std::function<void(bool)>& then) {
     std::int64_t orders = 0;
     for (auto& [host, channel] : world().equipment.clients) {
-      std::ofstream file(channel.orders, std::ios::app);
-      if (!(file << nlohmann::json{{"verb", "clients"}, {"paused", paused}}.dump() << std::endl)) return then(false);
-      orders += ++channel.sent;
+      const auto number = world().equipment.send_order(channel.orders, {{"verb", "clients"}, {"paused", paused}});
+      if (!number) return then(false);
+      orders += *number;
     }
     when([this, orders] { return total("orders", "answered") >= orders; }, kTimeout, then);
   }

@@ -6,23 +6,22 @@
 #include "faults/real/evidence.h"
 #include "faults/real/injector.h"
 #include "faults/real/kinds/kinds.h"
-#include "faults/real/kinds/outage.h"
 
 namespace ordeal::nemesis {
 namespace {
 
-class ClockFault final : public Outage {
+class ClockFault final : public Fault {
  public:
-  using Outage::Outage;
+  using Fault::Fault;
 
   void begin() override {
-    if (!choose_hosts(world().equipment.clocks, "has no clock of its own")) return;
-    for (const Managed* managed : victim_processes()) {
+    if (!targets_have(world().equipment.clocks, "has no clock of its own")) return;
+    for (const std::string& host : resolution.targets) {
+      const Managed* const managed = world().find(host);
       if (!managed->running()) return missed(managed->id + " is not running");
-      const std::string why = clock(managed->host).why_unreached(managed->pids());
+      const std::string why = clock(host).why_unreached(managed->pids());
       if (!why.empty()) return missed(fmt::format("the clock of {} cannot be changed: {}", managed->id, why));
     }
-    victims.clear();  // it stops no process
     invoke();
     for (const std::string& host : resolution.targets) clock(host).add(step);
     when([this] { return all_read(); }, kReadTimeout,
@@ -33,11 +32,17 @@ class ClockFault final : public Outage {
          });
   }
 
-  // A process that is down or paused will read the healed clock when it runs.
+  // If the host's processes are down, paused or asleep, a probe reads the healed clock in their place.
   void heal() override {
     remove();
     when([this] { return all_read(); }, kHealTimeout,
-         [this](bool read) { healed(true, offsets() + (read ? "" : "; not yet read")); });
+         [this](bool) {
+           for (const std::string& host : resolution.targets) {
+             const Status read = clock(host).was_read(false) ? Status() : clock(host).probe();
+             if (!read) return healed(false, read.error().text);
+           }
+           healed(true, offsets());
+         });
   }
 
  private:

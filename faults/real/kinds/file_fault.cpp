@@ -1,9 +1,11 @@
-// The faults of single file operations. Each begins with the first operation that it affects.
+// The faults of single file operations. Each begins with the first operation that it affects, and counts if
+// it has affected one on every target.
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "faults/real/clock.h"
+#include "faults/real/evidence.h"
 #include "faults/real/injector.h"
 #include "faults/real/kinds/kinds.h"
 #include "faults/real/kinds/outage.h"
@@ -20,7 +22,7 @@ class FileFault final : public Outage {
     invoke();
     tolerate_exits();
     for (const std::string& host : resolution.targets) {
-      if (const Status armed = calls(host).arm(step); !armed) return failed(armed.error().text);
+      if (const Status armed = calls(host).arm(step); !armed) return give_up(armed.error().text);
     }
     await_operation(now() + planned_duration());
   }
@@ -29,6 +31,9 @@ class FileFault final : public Outage {
     const auto operations = disarm();
     if (!operations) return healed(false, operations.error().text);
     observed = fmt::format("{} file operations affected", *operations);
+    for (const std::string& host : resolution.targets) {
+      if (hits_[host] == 0) discount("no matching file operation was seen on " + host);
+    }
     heal_after_exits();
   }
 
@@ -37,29 +42,38 @@ class FileFault final : public Outage {
     return *world().equipment.volumes.at(host)->calls();
   }
 
-  [[nodiscard]] Result<std::uint64_t> disarm() const {
-    std::uint64_t operations = 0;
+  // Disarms every target, even after an error. Returns the number of operations that were affected.
+  Result<std::uint64_t> disarm() {
+    Result<std::uint64_t> operations = 0;
     for (const std::string& host : resolution.targets) {
       const auto hits = calls(host).disarm(step.id);
-      if (!hits) return hits;
-      operations += *hits;
+      hits_[host] = std::max(hits_[host], hits.value_or(0));
+      if (operations) operations = hits ? *operations + hits_[host] : hits;
     }
     return operations;
+  }
+
+  void give_up(std::string why) {
+    if (const auto undone = disarm(); !undone) add(why, "the rollback failed too: " + undone.error().text);
+    stop_tolerating_exits();
+    failed(why);
   }
 
   void await_operation(Instant deadline) {
     for (const std::string& host : resolution.targets) {
       const auto hits = calls(host).hits(step.id);
-      if (!hits) return failed(hits.error().text);
+      if (!hits) return give_up(hits.error().text);
       if (*hits > 0) return begun(host + ": a file operation was affected");
     }
     if (!heal_wanted && now() < deadline) return after(2ms, [this, deadline] { await_operation(deadline); });
     const auto operations = disarm();
-    if (!operations) return failed(operations.error().text);
+    if (!operations) return give_up(operations.error().text);
     if (*operations > 0) return begun("a file operation was affected");
     stop_tolerating_exits();
     missed("no matching file operation was seen");
   }
+
+  std::map<std::string, std::uint64_t> hits_;  // by host
 };
 
 }  // namespace

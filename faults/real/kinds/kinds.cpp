@@ -27,6 +27,9 @@ std::unique_ptr<Fault> make_fault(const plan::Step& step, Injector& injector) {
                                                       {memory_limit, make_memory_limit},
                                                       {partition_move, make_move},
                                                       {partition_elect, make_election},
+                                                      {partition_add, make_added_partitions},
+                                                      {quorum_voters, make_voter_change},
+                                                      {broker_remove, make_broker_removal},
                                                       {topic_set, make_topic_settings},
                                                       {clients_pause, make_clients_pause}};
   const plan::Facility facility = plan::facility_of(step.verb, step.params);

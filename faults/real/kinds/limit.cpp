@@ -1,7 +1,6 @@
-// cpu.limit and memory.limit. A fault begins when the kernel first enforces the limit.
+// cpu.limit and memory.limit. A fault begins when the kernel first enforces the limit, and counts if
+// the kernel has enforced it on every target.
 #include <fmt/format.h>
-
-#include <algorithm>
 
 #include "faults/real/evidence.h"
 #include "faults/real/injector.h"
@@ -16,25 +15,20 @@ class Limit : public Outage {
   using Outage::Outage;
 
   void begin() final {
-    for (const auto& [id, other] : injector().faults()) {
-      const bool active = other.get() != this && other->step.verb == step.verb && other->state != State::over;
-      if (active &&
-          std::ranges::find_first_of(resolution.targets, other->resolution.targets) != resolution.targets.end()) {
-        return missed("another fault limits the same resource", true);
-      }
-    }
-    if (!choose_hosts(world().equipment.cgroups, "has no cgroup")) return;
+    if (other_is_active_on_targets()) return missed("another fault limits the same resource", true);
+    if (!targets_have(world().equipment.cgroups, "has no cgroup")) return;
+    choose_hosts();
     invoke();
-    const std::uint64_t before = total_enforced();
     for (const std::string& host : resolution.targets) {
+      before_[host] = enforced(group(host));
       const Result<std::string> set = limit(group(host));
       if (!set) return failed(set.error().text + (lift_all() ? "" : "; the rollback failed too"));
       add(observed, host + ": " + *set);
     }
     if (may_kill()) tolerate_exits();
-    when([this, before] { return heal_wanted || total_enforced() > before; }, planned_duration(),
-         [this, before](bool) {
-           if (total_enforced() > before) return begun(observed, invoked);
+    when([this] { return heal_wanted || total_enforced() > 0; }, planned_duration(),
+         [this](bool) {
+           if (total_enforced() > 0) return begun(observed, invoked);
            if (may_kill()) stop_tolerating_exits();
            const Status lifted = lift_all();
            lifted ? missed("the process stayed below the limit") : failed(lifted.error().text);
@@ -43,7 +37,10 @@ class Limit : public Outage {
 
   void heal() final {
     if (const Status lifted = lift_all(); !lifted) return healed(false, lifted.error().text);
-    observed = fmt::format("the limit is lifted; the kernel has enforced limits {} times", total_enforced());
+    observed = fmt::format("the limit is lifted; the kernel has enforced it {} times", total_enforced());
+    for (const auto& [host, before] : before_) {
+      if (enforced(group(host)) == before) discount(host + " stayed below the limit");
+    }
     may_kill() ? heal_after_exits() : healed(true, observed);
   }
 
@@ -57,7 +54,7 @@ class Limit : public Outage {
 
   [[nodiscard]] std::uint64_t total_enforced() const {
     std::uint64_t total = 0;
-    for (const std::string& host : resolution.targets) total += enforced(group(host));
+    for (const auto& [host, before] : before_) total += enforced(group(host)) - before;
     return total;
   }
 
@@ -65,6 +62,8 @@ class Limit : public Outage {
     for (const std::string& host : resolution.targets) ORDEAL_TRY(lift(group(host)));
     return {};
   }
+
+  std::map<std::string, std::uint64_t> before_;  // by host: how often earlier limits were enforced
 };
 
 class CpuLimit final : public Limit {

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <csignal>
+
 #include "faults/real/clock.h"
 #include "faults/real/evidence.h"
 #include "faults/real/injector.h"
@@ -29,13 +31,17 @@ bool Outage::choose_victims(bool may_be_paused) {
   return false;
 }
 
+void Outage::choose_hosts() {
+  for (const std::string& host : resolution.targets) victims[host] = world().find(host)->incarnation;
+}
+
 // If a broker keeps its data elsewhere, a fault of its directory would test nothing.
 bool Outage::choose_volumes() {
-  if (!choose_hosts(world().equipment.volumes, "has no data directory")) return false;
+  if (!targets_have(world().equipment.volumes, "has no data directory")) return false;
+  choose_hosts();
   for (const Managed* managed : victim_processes()) {
     const Volume& volume = *world().equipment.volumes.at(managed->host);
-    if (!managed->node || !managed->running() || !managed->serving || !regular_files(volume.backing()).empty())
-      continue;
+    if (!managed->node || !managed->running() || !managed->serving || has_regular_file(volume.backing())) continue;
     failed(fmt::format("{} has stored nothing in its data directory {}", managed->id, volume.directory().string()));
     return false;
   }
@@ -71,6 +77,26 @@ Status Outage::kill_victims() {
   return wrong.empty() ? Status() : fail(Errc::io, wrong);
 }
 
+void Outage::stop_victims(const std::function<void(const Status&)>& done) {
+  pending_ = victims.size();
+  for (Managed* managed : victim_processes()) {
+    // It fails only if the process is gone, which the waiter then reports. A second SIGTERM makes some programs skip
+    // their clean shutdown.
+    if (!managed->expecting_exit) std::ignore = world().stop(*managed, SIGTERM, step.params.timeout);
+    world().when_exited(*managed, [this, managed, done, since = now()](const ExitStatus& status) {
+      const double took = ms(now() - since);
+      if (managed->stopped_cleanly(status)) {
+        add(observed, fmt::format("{}: pid {} exited {} {:.1f} ms after SIGTERM", managed->id, managed->current().pid(),
+                                  managed->app ? "(" + status.to_string() + ")" : "cleanly", took));
+      } else {
+        add(trouble_,
+            fmt::format("{}: did not shut down cleanly: {} after {:.1f} ms", managed->id, status.to_string(), took));
+      }
+      if (--pending_ == 0) done(trouble_.empty() ? Status() : fail(Errc::io, std::exchange(trouble_, {})));
+    });
+  }
+}
+
 void Outage::await_victims(const std::function<void(Managed&)>& each) {
   pending_ = victims.size();
   for (Managed* managed : victim_processes()) each(*managed);
@@ -78,7 +104,7 @@ void Outage::await_victims(const std::function<void(Managed&)>& each) {
 
 void Outage::victim_done(const Result<std::string>& result) {
   result ? add(observed, *result) : add(trouble_, result.error().text);
-  if (--pending_ == 0) healed(trouble_.empty(), trouble_.empty() ? observed : trouble_);
+  if (--pending_ == 0) victims_done(trouble_.empty() ? Result<std::string>(observed) : fail(Errc::io, trouble_));
 }
 
 void Outage::restart_victims() {
@@ -137,7 +163,7 @@ void Outage::stop_tolerating_exits() {
 
 void Outage::heal_after_exits() {
   stop_tolerating_exits();
-  // A process that was stopped on purpose is left to whoever stopped it.
+  // A process that was stopped on purpose is restarted by the step that stopped it.
   std::erase_if(victims, [this](const auto& victim) {
     const Managed& managed = *world().find(victim.first);
     return managed.running() || managed.expecting_exit;

@@ -16,23 +16,16 @@ class Outage : public Fault {
  protected:
   // Chooses the processes that run on the targets. If there is none, the fault is missed and the result is false.
   bool choose_victims(bool may_be_paused);
-  // Chooses the broker or application instance of each target, running or not. Each must be in `equipped`.
-  template <class Equipped>
-  bool choose_hosts(const Equipped& equipped, std::string_view lacking) {
-    for (const std::string& host : resolution.targets) {
-      if (!equipped.contains(host) || world().find(host) == nullptr)
-        return missed(host + " " + std::string(lacking)), false;
-      victims[host] = world().find(host)->incarnation;
-    }
-    return true;
-  }
-  bool choose_volumes();
+  void choose_hosts();    // the broker or application instance of each target, running or not
+  bool choose_volumes();  // the same, provided that each uses its data directory
   [[nodiscard]] std::vector<Managed*> victim_processes() const;
 
   Status kill_victims();
-  void restart_victims();                                         // and reports the heal when they serve again
-  void await_victims(const std::function<void(Managed&)>& each);  // each leads to one call of victim_done()
+  void stop_victims(const std::function<void(const Status&)>& done);  // fails unless each shuts down cleanly
+  void restart_victims();                                             // and reports the heal when they serve again
+  void await_victims(const std::function<void(Managed&)>& each);      // each leads to one call of victim_done()
   void victim_done(const Result<std::string>& result);
+  virtual void victims_done(const Result<std::string>& result) { healed(result); }
 
   // Between these calls, a process may exit because of the fault, and then stays down. One that the fault has affected
   // may also exit later, and is then restarted.

@@ -80,40 +80,21 @@ class Restart final : public Outage {
 
   void begin() override {
     if (!choose_victims(false)) return;
-    // A second SIGTERM makes some programs skip their clean shutdown.
     std::erase_if(victims, [this](const auto& victim) { return world().find(victim.first)->expecting_exit; });
     if (victims.empty()) return missed("it is already shutting down", true);
     invoke();
-    stopping_ = victims.size();
-    for (Managed* managed : victim_processes()) {
-      // It fails only if the process is gone, which the waiter then reports.
-      std::ignore = world().stop(*managed, SIGTERM, step.params.timeout);
-      world().when_exited(*managed, [this, managed](const ExitStatus& status) { stopped(*managed, status); });
-    }
+    stop_victims([this](const Status& stopped) { stopped ? begun(observed) : give_up(stopped.error().text); });
   }
 
  private:
-  void stopped(Managed& managed, const ExitStatus& status) {
-    const double took = ms(now() - invoked);
-    if (managed.stopped_cleanly(status)) {
-      add(observed, fmt::format("{}: pid {} exited {} {:.1f} ms after SIGTERM", managed.id, managed.current().pid(),
-                                managed.app ? "(" + status.to_string() + ")" : "cleanly", took));
-    } else {
-      add(unclean_,
-          fmt::format("{}: did not shut down cleanly: {} after {:.1f} ms", managed.id, status.to_string(), took));
-    }
-    if (--stopping_ > 0) return;
-    if (unclean_.empty()) return begun(observed);
-    // This is not the planned fault, so it does not count. The nodes still have to come back.
+  // This is not the planned fault, so it does not count. The nodes still have to come back.
+  void give_up(std::string why) {
     for (Managed* victim : victim_processes()) {
       if (victim->running() || victim->incarnation != victims.at(victim->id)) continue;
-      if (const Status started = world().start_serving(*victim); !started) add(unclean_, started.error().text);
+      if (const Status started = world().start_serving(*victim); !started) add(why, started.error().text);
     }
-    failed(unclean_);
+    failed(why);
   }
-
-  std::size_t stopping_ = 0;
-  std::string unclean_;
 };
 
 class SpareStart final : public Outage {
@@ -140,7 +121,7 @@ class SpareStart final : public Outage {
     observed.clear();
     await_victims([this](Managed& managed) {
       world().set_supervised(managed, false);
-      if (managed.running()) std::ignore = world().stop(managed, SIGTERM, step.params.timeout);  // as in Restart
+      if (managed.running()) std::ignore = world().stop(managed, SIGTERM, step.params.timeout);  // it may be gone
       world().when_exited(managed, [this, &managed](const ExitStatus& status) {
         victim_done(fmt::format("{}: ended, {}", managed.id, status.to_string()));
       });

@@ -33,15 +33,26 @@ class Refusal final : public Fault {
     failed(refusing.error().text);
   }
 
-  // A listener that still refuses has been closed by its process, or is subject to another fault.
   void heal() override {
     tables_.clear();
-    const auto accepts = [this](const auto& listener) { return try_to_connect(*listener.first, listener.second) == 0; };
-    healed(true, fmt::format("{} of {} listeners accept connections again", std::ranges::count_if(open_, accepts),
-                             open_.size()));
+    const auto refuses = [this](const auto& listener) {
+      return must_listen(listener.first->id) && try_to_connect(*listener.first, listener.second) == ECONNREFUSED;
+    };
+    when([this, refuses] { return other_is_active_on_targets() || std::ranges::none_of(open_, refuses); }, kHealTimeout,
+         [this](bool over) {
+           healed(over, over ? "no listener refuses connections because of this fault"
+                             : "a listener still refuses connections");
+         });
   }
 
  private:
+  // A process that another fault has stopped or harmed may have closed its listeners.
+  [[nodiscard]] bool must_listen(const std::string& host) const {
+    const Managed* const managed = world().find(host);
+    return managed != nullptr && managed->running() && managed->serving && !managed->expecting_exit &&
+           !managed->harmed && managed->harmful_faults == 0;
+  }
+
   [[nodiscard]] std::vector<std::uint16_t> ports() const {
     using enum plan::ListenerClass;
     std::vector<std::uint16_t> found;
@@ -78,6 +89,7 @@ class Refusal final : public Fault {
     return fail(Errc::io, fmt::format("{} does not refuse connections to port {}", host.id, port));
   }
 
+  static constexpr Duration kHealTimeout = 2s;
   static constexpr int kConnectTimeoutMs = 200;
   static constexpr int kBeforeRedirection = -250;  // and after the rules of network partitions
 

@@ -1,13 +1,10 @@
-// partition.move, partition.elect and topic.set. A program on the harness host sends the request and reports its
-// effect.
+// The faults that consist of one administrative request, and perhaps another that reverts it.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
-
-#include "broker/base/json.h"
 #include "faults/real/evidence.h"
 #include "faults/real/injector.h"
+#include "faults/real/kinds/admin_program.h"
 #include "faults/real/kinds/kinds.h"
 
 namespace ordeal::nemesis {
@@ -16,29 +13,14 @@ namespace {
 class Request : public Fault {
  public:
   using Fault::Fault;
+  void heal() override { healed(true, "over"); }
 
  protected:
-  using Answer = std::function<void(const Result<nlohmann::json>& before)>;
-
-  // The answer is the state before the change. Errc::refused means that the cluster did not make the change.
-  void ask(nlohmann::json request, Duration within, const Answer& done) const {
-    request["within_ms"] = within / 1ms;
-    SpawnSpec spec{.argv = world().mover};
-    spec.argv.push_back(request.dump());
-    const Status started = world().run(spec, kHarness, "", within + kGrace, [done](const World::Ran& ran) {
-      const nlohmann::json response = try_json(ran.output);
-      if (response.contains("before")) return done(response["before"]);
-      if (response.contains("unmet") && response["unmet"].is_string())
-        return done(fail(Errc::refused, response["unmet"]));
-      done(fail(Errc::io, fmt::format("the admin program ended with {}: {}", ran.status.to_string(), ran.errors)));
-    });
-    if (!started) done(fail(Errc::io, started.error().text));
-  }
-
   // Capturing `this` is safe, because a fault is not destroyed before it is over.
-  void request(const nlohmann::json& wanted, const std::string& name, const std::string& description) {
+  void request(const nlohmann::json& wanted, const std::string& name, const std::string& description,
+               Duration timeout = kTimeout) {
     invoke();
-    ask(wanted, kTimeout, [=, this](const Result<nlohmann::json>& answer) {
+    send_admin_request(world(), wanted, timeout, [=, this](const Result<nlohmann::json>& answer) {
       if (answer) {
         before = *answer;
         return begun(description);
@@ -48,20 +30,15 @@ class Request : public Fault {
     });
   }
 
-  [[nodiscard]] bool other_is_active(const std::function<bool(const Fault&)>& conflicts) const {
-    return std::ranges::any_of(injector().faults(), [&](const auto& entry) {
-      const Fault& other = *entry.second;
-      return &other != this && other.step.verb == step.verb && other.state != State::over && conflicts(other);
-    });
-  }
-
   [[nodiscard]] TopicPartition partition() const { return resolution.partition.value_or(TopicPartition{}); }
+
+  // For a change that is never reverted: a step that gave up early would take effect without being recorded.
+  static constexpr Duration kLastingTimeout = 20s;
 
   nlohmann::json before;
 
  private:
   static constexpr Duration kTimeout = 5s;  // a slower cluster is under other faults, so the step is missed
-  static constexpr Duration kGrace = 8s;    // for an attempt that begins at the deadline
 };
 
 class Move final : public Request {
@@ -71,7 +48,9 @@ class Move final : public Request {
   void begin() override {
     const Result<plan::ReplicaMove> move = plan::move_of(resolution);
     if (!move) return missed(move.error().text);
-    if (other_is_active([this](const Fault& other) { return other.resolution.partition == resolution.partition; })) {
+    if (other_is_active(plan::Verb::broker_remove) || other_is_active(step.verb, [this](const Fault& other) {
+          return other.resolution.partition == resolution.partition;
+        })) {
       return missed("another fault is reassigning that partition", true);
     }
     request({{"topic", move->at.topic}, {"partition", move->at.partition}, {"from", move->from}, {"to", move->to}},
@@ -80,8 +59,9 @@ class Move final : public Request {
 
   void heal() override {
     if (!step.params.back) return healed(true, "the reassignment stays, as planned");
-    ask({{"topic", partition().topic}, {"partition", partition().partition}, {"replicas", before}}, step.params.timeout,
-        [this](const Result<nlohmann::json>& answer) {
+    send_admin_request(
+        world(), {{"topic", partition().topic}, {"partition", partition().partition}, {"replicas", before}},
+        step.params.timeout, [this](const Result<nlohmann::json>& answer) {
           healed(described(answer, [this](const nlohmann::json&) {
             return fmt::format("reassigning back to {}", fmt::join(before.get<std::vector<NodeId>>(), ", "));
           }));
@@ -99,8 +79,30 @@ class Election final : public Request {
         {{"topic", at.topic}, {"partition", at.partition}, {"elect", step.params.unclean ? "unclean" : "preferred"}},
         "election", fmt::format("a new leader for {}/{}", at.topic, at.partition));
   }
+};
 
-  void heal() override { healed(true, "over"); }
+class VoterChange final : public Request {
+ public:
+  using Request::Request;
+
+  void begin() override {
+    if (other_is_active(step.verb, [](const Fault& other) { return other.state == State::beginning; }))
+      return missed("another fault is changing the voters", true);
+    request({{"voters", node_ids(resolution.targets)}, {"remove", step.params.remove}, {"minimum", plan::kVotersMin}},
+            "change",
+            fmt::format("{} {} the voters", fmt::join(resolution.targets, ", "),
+                        step.params.remove ? "removed from" : "added to"),
+            kLastingTimeout);
+  }
+};
+
+class AddedPartitions final : public Request {
+ public:
+  using Request::Request;
+
+  void begin() override {
+    request({{"grow", world().partitions}}, "change", "one more partition per topic", kLastingTimeout);
+  }
 };
 
 class TopicSettings final : public Request {
@@ -108,16 +110,18 @@ class TopicSettings final : public Request {
   using Request::Request;
 
   void begin() override {
-    if (other_is_active([](const Fault&) { return true; })) return missed("another fault is changing settings", true);
+    if (other_is_active(step.verb)) return missed("another fault is changing settings", true);
     const std::map<std::string, std::string> set(step.params.set.begin(), step.params.set.end());
     request({{"topic", topic()}, {"set", set}}, "change",
             fmt::format("{} has the settings {}", topic(), nlohmann::json(set).dump()));
   }
 
   void heal() override {
-    ask({{"topic", topic()}, {"set", before}}, step.params.timeout, [this](const Result<nlohmann::json>& answer) {
-      healed(described(answer, [this](const nlohmann::json&) { return topic() + " has its original settings"; }));
-    });
+    send_admin_request(
+        world(), {{"topic", topic()}, {"set", before}}, step.params.timeout,
+        [this](const Result<nlohmann::json>& answer) {
+          healed(described(answer, [this](const nlohmann::json&) { return topic() + " has its original settings"; }));
+        });
   }
 
  private:
@@ -128,6 +132,8 @@ class TopicSettings final : public Request {
 
 std::unique_ptr<Fault> make_move(Injector& injector) { return std::make_unique<Move>(injector); }
 std::unique_ptr<Fault> make_election(Injector& injector) { return std::make_unique<Election>(injector); }
+std::unique_ptr<Fault> make_voter_change(Injector& injector) { return std::make_unique<VoterChange>(injector); }
+std::unique_ptr<Fault> make_added_partitions(Injector& injector) { return std::make_unique<AddedPartitions>(injector); }
 std::unique_ptr<Fault> make_topic_settings(Injector& injector) { return std::make_unique<TopicSettings>(injector); }
 
 }  // namespace ordeal::nemesis

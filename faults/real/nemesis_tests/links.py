@@ -108,5 +108,6 @@ def test_a_refusal_spares_established_connections_and_other_listeners(binary: st
     noticed = next_send_after(nemesis, lambda: faults.append(nemesis.inject("net.refuse", "n1", listeners=["client"])))
     assert noticed == ["silent", "b'hi'"]
     assert not nemesis.reaches("c1", "10.77.0.11") and nemesis.reaches("c1", "10.77.0.11", 9093, timeout=5)
-    assert nemesis.heal(faults[0]) == "1 of 1 listeners accept connections again"
+    nemesis.heal(faults[0])
+    assert nemesis.reaches("c1", "10.77.0.11", timeout=5)
     nemesis.close()

@@ -9,6 +9,7 @@ import tempfile
 import time
 from collections.abc import Sequence
 from typing import Any
+from unittest import SkipTest
 
 from nemesis_tests.driver import PYTHON, Nemesis, wait_until
 from nemesis_tests.links import next_send_after
@@ -51,7 +52,8 @@ class Machine(Nemesis):
         machines = {"n1": {"data": self.data, "clock": f"{folder}/clock", "limits": True}}
         library = f"{os.path.dirname(binary)}/libordeal-clock.so"
         prefix = (*prefix, "env", f"ORDEAL_DISKS={technique}")
-        super().__init__(binary, prefix, folder=folder, machines=machines, script_faults=verbs, clock_library=library)
+        steps = [{"do": verb, "on": "n1", "params": {"offset": "1s"} if verb == "clock.jump" else {}} for verb in verbs]
+        super().__init__(binary, prefix, folder=folder, machines=machines, plan={"steps": steps}, clock_library=library)
         self.call("spawn", id="n1", argv=argv or [PYTHON, "-c", NODE, self.data], port=0 if argv else 9092, wait=True)
 
     def start(self, expression: str) -> Any:
@@ -179,8 +181,7 @@ def loop_devices_of(folder: str) -> list[str]:
 def test_limits_take_effect_and_sigkill_leaves_no_cgroup_or_loop_device(binary: str) -> None:
     doctor = json.loads(subprocess.run([binary, "--doctor", "--json"], capture_output=True, text=True).stdout)
     if not ROOT or not any(row["name"] == "cgroups" and row["ok"] for row in doctor["capabilities"]):
-        print("skipped: limits need root and cgroups")
-        return
+        raise SkipTest("limits need root and cgroups")
     node = Machine(binary, "cpu.limit", "disk.stall")
     cpu = node.arm("cpu.limit", percent=20)
     node.eval("sum(range(5_000_000))")

@@ -103,7 +103,7 @@ def test_bad_input_is_refused_and_survived(binary):
     n.process.stdin.close()  # the end of input is a shutdown
     assert n.process.wait(10) == 0
     for arguments, text in ((["--check-plan", "-"], "does not support"), (["--check-plan", "nosuch"], "neither")):
-        done = subprocess.run([binary, *arguments], input="steps: [{do: quorum.voters, on: n1}]", capture_output=True, text=True)
+        done = subprocess.run([binary, *arguments], input="steps: [{do: net.message, params: {action: damage}}]", capture_output=True, text=True)
         assert done.returncode == 64 and text in done.stderr, done
     drawn = subprocess.run([binary, "--draw", "mixed", "--seed", "7", "--time", "60s"], capture_output=True, text=True)
     assert drawn.returncode == 0 and len(json.loads(drawn.stdout)["steps"]) > 4

@@ -34,14 +34,13 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     elif name:
         _describe(terminal, found[0])
     else:
-        listing.show_by_support(terminal, [(fault.name, fault.summary, fault.real) for fault in found])
+        listing.show(terminal, "Faults:", [(fault.name, fault.summary) for fault in found])
         terminal.line("next: ./ordeal faults NAME describes a fault, and docs/formats/plan.md describes the plan format")
     return PASS
 
 
 def _describe(terminal: Terminal, fault: catalog.Fault) -> None:
-    support = "supported" if fault.real else f"not supported: {fault.why_not_real}"
-    rows = [("effect", fault.description), ("targets", fault.targets), ("verified by", fault.verified_by), ("real processes", support)]
+    rows = [("effect", fault.description), ("targets", fault.targets), ("verified by", fault.verified_by)]
     listing.show(terminal, fault.name, rows)
     if fault.parameters:
         listing.show(terminal, "Parameters:", list(fault.parameters.items()))

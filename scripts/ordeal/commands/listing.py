@@ -17,10 +17,3 @@ def show(terminal: Terminal, heading: str, rows: list[tuple[str, str]]) -> None:
         lines = textwrap.wrap(text, width, break_on_hyphens=False) if terminal.tty else [text]
         terminal.lines(f"  {'' if index else name:<{NAME_WIDTH}} {line}" for index, line in enumerate(lines))
     terminal.line()
-
-
-def show_by_support(terminal: Terminal, rows: list[tuple[str, str, bool]]) -> None:
-    """Each row has a name, a description, and whether real processes support it."""
-    show(terminal, "Supported on real processes (ordeal run):", [(name, text) for name, text, real in rows if real])
-    if simulated := [(name, text) for name, text, real in rows if not real]:
-        show(terminal, "Only in simulation (ordeal sim):", simulated)

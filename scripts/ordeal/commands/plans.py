@@ -35,6 +35,6 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     if arguments.json:
         print(json.dumps({"exit": PASS, "plans": [asdict(plan) | {"yaml": catalog.plan_text(plan.name)} for plan in found]}))
         return PASS
-    listing.show_by_support(terminal, [(plan.name, plan.description, plan.real) for plan in found])
+    listing.show(terminal, "Built-in plans:", [(plan.name, plan.description) for plan in found])
     terminal.line("next: ./ordeal run --plan NAME runs a plan, and ./ordeal plans NAME prints it")
     return PASS

@@ -4,6 +4,8 @@
 descriptions, and a test checks that the two agree.
 """
 
+import functools
+import json
 import subprocess
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -75,6 +77,16 @@ DESCRIPTIONS = {
         "nodes",
         "Adds or removes voters of the metadata quorum, one at a time. At least three voters remain. It is instantaneous.",
     ),
+    "partition.add": (
+        "none",
+        "Adds one partition to each topic of the workload. With this fault in the plan, topics start with half of their partitions, and "
+        "any that are still missing are added after the last fault. It is instantaneous.",
+    ),
+    "broker.remove": (
+        "nodes",
+        "Removes the broker from the cluster, and adds it again when the fault is healed. Its replicas are reassigned to the other "
+        "brokers, it is stopped and unregistered, and later it gets its replicas back. The cluster needs more brokers than replicas.",
+    ),
     "clients.pause": ("none", "Stops all producers from sending new records."),
     "topic.set": ("none", "Changes topic settings until the fault is healed. It needs `set`."),
 }
@@ -115,7 +127,7 @@ PARAMETERS = {
     "set": "the topic settings, such as `{retention.ms: 800}`",
     "shape": "`isolate` (default), `brokers-not-clients`, `halves`, `link`, `bridge`, `ring` or `client-broker`",
     "skip": "the number of matching operations or messages to let through first (default 0)",
-    "timeout": "how long to wait for a clean stop, for the node to serve again, or for a reassignment to be reverted (default 30s)",
+    "timeout": "how long to wait for a clean stop, for the node to serve again, or for replicas to be reassigned (default 30s)",
     "timers": "`true` also makes the node's timeouts drift",
     "topic": "the topic (default: the topic of the step's partition)",
     "transient": "`true` corrupts the data returned by `count` reads instead of the stored data",
@@ -130,8 +142,6 @@ class Fault:
     targets: str
     parameters: dict[str, str]
     verified_by: str
-    real: bool  # whether a plan can inject it into real processes
-    why_not_real: str
 
     @property
     def summary(self) -> str:
@@ -143,7 +153,6 @@ class BuiltinPlan:
     name: str
     description: str
     faults: list[str]
-    real: bool  # whether real processes support all of its faults
 
 
 def printed_table(program: str, option: str) -> list[list[str]]:
@@ -158,12 +167,21 @@ def printed_table(program: str, option: str) -> list[list[str]]:
 def faults() -> list[Fault]:
     """Returns all faults, grouped by the prefix of their names."""
     found = {}
-    for quoted, parameters, verified_by, real in printed_table("ordeal-nemesis", "--faults"):
+    for quoted, parameters, verified_by, _ in printed_table("ordeal-nemesis", "--faults"):
         name = quoted.strip("`")
         targets, description = DESCRIPTIONS[name]
         described = {parameter: PARAMETERS[parameter] for parameter in parameters.split()}
-        found[name] = Fault(name, description, targets, described, verified_by, real == "yes", real.partition(": ")[2])
+        found[name] = Fault(name, description, targets, described, verified_by)
     return [found[name] for name in DESCRIPTIONS]
+
+
+@functools.cache
+def unsupported(hosting: str) -> dict[str, str]:
+    """Returns the faults that a kind of hosting (`Target.hosting`) rules out, each with the reason."""
+    done = subprocess.run([paths.binary("ordeal-nemesis"), "--unsupported"], capture_output=True, text=True)
+    if done.returncode != 0:
+        raise OrdealError(f"ordeal-nemesis --unsupported exited with code {done.returncode}", "./ordeal build", detail=done.stderr)
+    return dict(json.loads(done.stdout)[hosting])
 
 
 def plan_text(name: str) -> str:
@@ -171,12 +189,11 @@ def plan_text(name: str) -> str:
 
 
 def builtin_plans() -> list[BuiltinPlan]:
-    real = {fault.name for fault in faults() if fault.real}
     found = []
     for name in plans.names():
         fields = plans.parse(plan_text(name).encode(), name).fields
         used = sorted(set(_fault_names([fields.get("steps"), fields.get("random")])))
-        found.append(BuiltinPlan(name, " ".join(fields["description"].split()), used, real.issuperset(used)))
+        found.append(BuiltinPlan(name, " ".join(fields["description"].split()), used))
     return found
 
 

@@ -233,7 +233,7 @@ def nemesis(terminal: Terminal, level: str) -> list[Result]:
     result = Result("nemesis", took_s=time.monotonic() - began, output=done.stdout + done.stderr)
     result.passed = len(re.findall(r"^ok ", done.stdout, re.MULTILINE))
     result.failures = re.findall(r"^FAIL (.+)$", done.stdout, re.MULTILINE)
-    result.failed, result.skipped = len(result.failures), int(done.returncode == 77)
+    result.failed, result.skipped = len(result.failures), len(re.findall(r"^skip", done.stdout, re.MULTILINE))
     if done.returncode not in (0, 77) and not result.failed:
         result.failed, result.failures = 1, [f"ended with code {done.returncode}"]
     return [result]

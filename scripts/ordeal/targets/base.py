@@ -8,7 +8,7 @@ import json
 from pathlib import Path
 
 from ordeal import layout, paths, runs
-from ordeal.config import workloads
+from ordeal.config import catalog, workloads
 from ordeal.config.spec import PAGE_CACHE, Spec
 from ordeal.errors import HARNESS, USAGE, OrdealError, usage
 from ordeal.terminal import Terminal
@@ -16,8 +16,8 @@ from ordeal.terminal import Terminal
 WATCH_FOLDER = "watch"  # under nodes/: where the watcher's trace stands, so that whoever reads traces finds it
 STATE = "state.jsonl"
 WATCH_EVERY_MS = 100
-# Patterns, as in `Target.impossible`.
-DISK_FAULTS, CLOCK_FAULTS, LIMITS = ("node.*", "disk.*"), ("clock.*",), ("*.limit",)
+# A target's not_covered() may return this.
+DISK_FAULTS = "power failures and disk faults: the plan has none (see the plans power and disks)"
 
 
 class Target:
@@ -30,7 +30,8 @@ class Target:
     controllers = "kafka"  # what is spoken on the controllers' listener: Kafka's protocol, or our own (`ordeal`)
     traces = True  # its brokers write trace.jsonl; otherwise a watcher does
     tells_settings = False  # it serves DescribeConfigs for certain; a trial of another goes on if the answer cannot be had
-    impossible: dict[str, str] = {}  # faults that this target does not support, and why; a key may be a pattern such as disk.*
+    hosting = "local"  # or containers, external or caller; faults/plan/catalog.h states which faults each supports
+    impossible: dict[str, str] = {}  # further faults that this target does not support, and why; a key may be a pattern such as disk.*
     tells_state = False  # its brokers write state.jsonl beside their trace, when conditions are asked
     patience = 4  # a script waits so many times as long as it says: its times are those of our broker
     start_s = 30  # for a node to serve
@@ -102,9 +103,14 @@ class Target:
         flush = "1" if self.spec.durability == "fsync" else PAGE_CACHE
         return {"min.insync.replicas": str(self.spec.min_isr), "log.flush.interval.messages": flush, **self.spec.settings}
 
+    def unsupported(self) -> dict[str, str]:
+        """The faults that cannot be injected, as in `impossible`."""
+        return self.impossible if self.hosting == "local" else catalog.unsupported(self.hosting) | self.impossible
+
     def not_covered(self) -> list[str]:
         """Faults that cannot be injected here, and what the watcher cannot see, for the report."""
-        return [f"{verb}: {why}" for verb, why in self.impossible.items()]
+        reasons = self.unsupported()
+        return [f"{', '.join(verb for verb in reasons if reasons[verb] == why)}: {why}" for why in dict.fromkeys(reasons.values())]
 
     def tidy(self, run: Path) -> None:
         """After a pass without --keep: drops what only somebody who looks for a fault would want."""

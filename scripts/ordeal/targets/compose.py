@@ -5,7 +5,7 @@ import subprocess
 from pathlib import Path
 
 from ordeal import layout, paths
-from ordeal.targets.base import CLOCK_FAULTS, DISK_FAULTS, LIMITS, Target, refused
+from ordeal.targets.base import Target, refused
 from ordeal.terminal import Terminal
 from ordeal.testbed.containers import Containers
 
@@ -17,8 +17,7 @@ class ComposeBrokers(Target):
     name = "compose"
     tells_settings = True
     title = "ordeal in containers"
-    impossible = {"net.message": "the message proxy cannot intercept container traffic",
-                  **dict.fromkeys((*DISK_FAULTS, *CLOCK_FAULTS, *LIMITS), "the container engine owns the disks, clocks and cgroups")}
+    hosting = "containers"
     start_s = 90
     connect_s = 60
     converge_s = 90

@@ -15,7 +15,7 @@ import subprocess
 import time
 
 from ordeal import paths
-from ordeal.config import plans
+from ordeal.config import catalog, plans
 from ordeal.errors import usage
 from ordeal.kafka import schema
 from ordeal.kafka.admin import discover_brokers, endpoints
@@ -27,7 +27,6 @@ from ordeal.terminal import Terminal, count
 ANSWER_S = 10
 CLIENT_ROLES = re.compile(r"(client|clients|c\d+|one|same|\(|\)|\||&|-|\s)*")  # words that name client hosts only
 OF_CLIENTS = ("client", "clients")
-LINKS = ("net.partition", "net.simplex", "net.delay", "net.clog", "net.loss", "net.duplicate", "net.reorder", "net.rate", "net.corrupt")
 NEEDED_FOR_LINKS = ("network namespaces", "network partitions", "nftables translates addresses", "PID namespaces")
 BROKERS_MAX, NODE_ID_MAX = 80, 99999  # that our network has addresses and names for
 
@@ -52,6 +51,10 @@ class ExternalCluster(Target):
     @property
     def network(self) -> str:
         return "caller" if self._no_links else "own"
+
+    @property
+    def hosting(self) -> str:
+        return "caller" if self._no_links else "external"
 
     @classmethod
     def add_options(cls, p) -> None:
@@ -86,6 +89,7 @@ class ExternalCluster(Target):
     def _trim_plan(self, terminal: Terminal) -> None:
         self.spec.plan_text, left_out = possible_part(self.spec.plan_name, self.spec.plan_text, self.spec.min_faults, not self._no_links)
         self._left_out += left_out
+        self.spec.faults = [verb for verb in self.spec.faults if verb not in self.unsupported()]
         for words in left_out:
             terminal.line(f"  not supported: {words}")
 
@@ -189,10 +193,10 @@ def _split(steps: list, plan: str, links: bool) -> tuple[list, list[str]]:
 
 def _possible(step: dict, known: set, links: bool) -> bool:
     on, verb, shape = step.get("on"), step.get("do"), (step.get("params") or {}).get("shape", "isolate")
+    if verb in catalog.unsupported("external" if links else "caller"):
+        return False
     if verb == "proc.pause":
         return isinstance(on, str) and _of_clients(on, known)
-    if not links or verb not in LINKS:
-        return False
     if isinstance(on, str):  # everything that a host sends and hears
         return shape == "isolate" and _of_clients(on, known)
     return isinstance(on, dict) and (any(_of_clients(on.get(end, ""), known) for end in ("from", "to")) or (shape == "client-broker" and "from" not in on))

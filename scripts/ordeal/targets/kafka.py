@@ -42,6 +42,7 @@ class KafkaBroker(Target):
         super().__init__(spec)
         self.kafka: kafka_files.Kafka | None = None
         self._java_version = ""
+        self.dynamic_quorum = "quorum.voters" in spec.all_faults  # KIP-853
         self._unread = ""  # why the metadata log could not be read
 
     @classmethod
@@ -66,8 +67,11 @@ class KafkaBroker(Target):
         kafka_files.ensure_archive(self.kafka, terminal)
 
     def prepare(self, run: Path) -> None:
-        files = [write_properties(self.spec, node, run) for node in self.nodes()]
-        kafka_files.format_all(self.kafka, files, cluster_id(run.name))
+        files = [write_properties(self.spec, node, run, self.dynamic_quorum) for node in self.nodes()]
+        initial = ",".join(f"{voter}:{cluster_id(voter)}" for voter in voters_of(self.spec))  # with their directory ids
+        voting = layout.VOTERS_MAX if self.dynamic_quorum else 0
+        kafka_files.format_all(self.kafka, files[:voting], cluster_id(run.name), "--initial-controllers", initial)
+        kafka_files.format_all(self.kafka, files[voting:], cluster_id(run.name))
 
     def node(self, run: Path, node: int) -> dict:
         folder, log, archive = self.folder(run, node), str(self.log(run, node)), self.kafka.archive
@@ -105,17 +109,22 @@ def cluster_id(name: str) -> str:
     return "o" + of_id(hashlib.sha256(name.encode()).digest()[:16])[1:]
 
 
-def properties(spec, node: int, folder: Path) -> dict:
-    address, voters = layout.node_address(node), min(spec.nodes, layout.VOTERS_MAX)
+def voters_of(spec) -> list[str]:
+    return [f"{n}@{layout.node_address(n)}:{layout.CONTROLLER_PORT}" for n in range(1, min(spec.nodes, layout.VOTERS_MAX) + 1)]
+
+
+def properties(spec, node: int, folder: Path, dynamic_quorum: bool = False) -> dict:
+    address, voters = layout.node_address(node), voters_of(spec)
+    servers = ",".join(voter.partition("@")[2] for voter in voters)
     listeners = f"CLIENT://{address}:{layout.CLIENT_PORT},REPLICATION://{address}:{layout.REPLICATION_PORT}"
-    controller = node <= voters
+    controller = node <= len(voters)
     few = str(min(3, spec.nodes))
     found = {
         "node.id": node, "process.roles": "broker,controller" if controller else "broker", "broker.rack": f"r{node}",
         "listeners": listeners + (f",CONTROLLER://{address}:{layout.CONTROLLER_PORT}" if controller else ""),
         "listener.security.protocol.map": "CLIENT:PLAINTEXT,REPLICATION:PLAINTEXT,CONTROLLER:PLAINTEXT",
         "inter.broker.listener.name": "REPLICATION", "controller.listener.names": "CONTROLLER",
-        "controller.quorum.voters": ",".join(f"{n}@{layout.node_address(n)}:{layout.CONTROLLER_PORT}" for n in range(1, voters + 1)),
+        **({"controller.quorum.bootstrap.servers": servers} if dynamic_quorum else {"controller.quorum.voters": ",".join(voters)}),
         "log.dirs": folder / "data", "num.partitions": spec.partitions, "default.replication.factor": spec.rf,
         "min.insync.replicas": spec.min_isr, "log.flush.interval.messages": "1" if spec.durability == "fsync" else PAGE_CACHE,
         "offsets.topic.replication.factor": few, "transaction.state.log.replication.factor": few, "transaction.state.log.min.isr": min(2, spec.nodes),
@@ -125,11 +134,11 @@ def properties(spec, node: int, folder: Path) -> dict:
     return {key: str(value) for key, value in found.items()} | spec.settings
 
 
-def write_properties(spec, node: int, run: Path) -> Path:
+def write_properties(spec, node: int, run: Path, dynamic_quorum: bool = False) -> Path:
     folder = run / "nodes" / str(node)
     (folder / "data").mkdir(parents=True)
     path = folder / "server.properties"
-    path.write_text("\n".join(f"{key}={value}" for key, value in properties(spec, node, folder.resolve()).items()) + "\n")
+    path.write_text("\n".join(f"{key}={value}" for key, value in properties(spec, node, folder.resolve(), dynamic_quorum).items()) + "\n")
     return path
 
 

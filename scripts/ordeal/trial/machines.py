@@ -8,8 +8,10 @@ from ordeal import paths
 from ordeal.app.instances import Instances, host_of
 from ordeal.config.spec import Spec
 from ordeal.errors import usage
-from ordeal.targets.base import CLOCK_FAULTS, DISK_FAULTS, STATE, Target
+from ordeal.targets.base import DISK_FAULTS, STATE, Target
 from ordeal.trial.client_hosts import ORDERS, ClientHosts
+
+OF_DISKS, OF_CLOCKS = ("node.*", "disk.*"), ("clock.*",)
 
 
 def uses(spec: Spec, patterns: tuple[str, ...]) -> bool:
@@ -18,7 +20,7 @@ def uses(spec: Spec, patterns: tuple[str, ...]) -> bool:
 
 def check_data_directories(target: Target, run: Path) -> None:
     """Faults empty and replace a data directory, and its mount hides it from this process."""
-    if not uses(target.spec, DISK_FAULTS):
+    if not uses(target.spec, OF_DISKS):
         return
     for node in target.nodes():
         data = target.data(run, node).resolve()
@@ -34,21 +36,25 @@ def setup_fields(target: Target, run: Path, clients: ClientHosts, instances: Ins
     """Returns fields of the command `setup`. The nemesis prepares only what the faults need."""
     machines: dict[str, dict[str, Any]] = {}
     for node in target.nodes() if target.controlled else ():
-        # The checks of an application compare the timestamps that different brokers assign.
-        clock = {} if instances else {"clock": str(target.folder(run, node).resolve() / "clock")}
-        machines[f"n{node}"] = {"data": str(target.data(run, node).resolve()), "limits": True, **clock}
+        clock = target.folder(run, node).resolve() / "clock"
+        machines[f"n{node}"] = {"data": str(target.data(run, node).resolve()), "clock": str(clock), "limits": True}
     for number in instances.numbers if instances and not instances.app.image else ():
         assert instances
-        state = Path(instances.values(number)["state_dir"])
+        state = _state(instances, number)
         machines[host_of(number)] = {"data": str(state), "clock": str(state.with_name("clock")), "limits": True}
     for host in clients.workload_hosts:
         machines[host] = {"channel": {"orders": str(clients.file(host, ORDERS)), "state": str(clients.file(host, STATE))}}
-    library = {"clock_library": str(paths.binary(paths.CLOCK_LIBRARY))} if uses(target.spec, CLOCK_FAULTS) else {}
-    return {"machines": machines, "script_faults": list(target.spec.script.get("faults", ())), **library}
+    library = {"clock_library": str(paths.binary(paths.CLOCK_LIBRARY))} if uses(target.spec, OF_CLOCKS) else {}
+    return {"machines": machines, **library}
 
 
-def not_covered(spec: Spec) -> list[str]:
-    missing = [] if uses(spec, DISK_FAULTS) else ["power failures and disk faults: the plan has none (see the plans power and disks)"]
-    if spec.app and uses(spec, CLOCK_FAULTS):
-        missing.append("clock faults of brokers: the checks of an application compare broker timestamps")
-    return missing
+def not_covered(spec: Spec, instances: Instances | None) -> list[str]:
+    if not uses(spec, OF_DISKS):
+        return [DISK_FAULTS]
+    if instances and not instances.app.image and not any(any(_state(instances, n).glob("*")) for n in instances.numbers):
+        return ["power failures and disk faults of the application's state: it stored nothing in ORDEAL_STATE_DIR"]
+    return []
+
+
+def _state(instances: Instances, number: int) -> Path:
+    return Path(instances.values(number)["state_dir"])

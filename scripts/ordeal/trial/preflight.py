@@ -23,7 +23,7 @@ def check_plan(spec: Spec, file: Path, watched: bool) -> None:
 
 def check_target(spec: Spec, target: Target) -> None:
     """Rejects faults that the nemesis supports, but not with this target."""
-    for pattern, reason in target.impossible.items():
+    for pattern, reason in target.unsupported().items():
         for verb in fnmatch.filter(spec.all_faults, pattern):
             cause = f"{verb} is not supported with {target.title}: {reason}"
             raise usage(f"plan {spec.plan_name}: {cause}", "use another plan or another --target")

@@ -26,6 +26,7 @@ from ordeal.trial.monitor import Monitor
 
 TICK_S = 0.2
 UNMOUNT_S = 600
+TOPIC_PARTITIONS = 4  # the default of workload.json
 WATCHER_ROUND_S = 0.5  # the watcher queries every broker within this time
 AFTER_HEAL_S = 2  # writes continue this long after the cluster has recovered, but at most for a fifth of the trial's time
 
@@ -122,11 +123,14 @@ class Trial:
         s, target = self.spec, self.target
         self.terminal.live("start", "network")
         self.monitor.start_nemesis()
+        topics = json.loads(self.clients.file("c1", "workload.json").read_text())["topics"]
         setup = {
             "faults": str(self.folder / "faults.jsonl"),
             "network": target.network,
             "quorum": target.quorum,
             "plan": s.plan_text,
+            **({"scenario": s.script["text"]} if s.script else {}),
+            "partitions": {topic["name"]: topic.get("partitions", TOPIC_PARTITIONS) for topic in topics},
             **machines.setup_fields(target, self.folder, self.clients, self.app.instances if self.app else None),
             "controllers": target.controllers,
             "mover": [str(paths.binary("ordeal-workload")), "move", target.bootstrap()],
@@ -134,8 +138,7 @@ class Trial:
         try:
             reply = self.monitor.nemesis.call("setup", 120, **setup, **self._topology())
         except Refused as refused:
-            what = f"plan {s.plan_name}" if " is not available: " in str(refused) else "the trial's network could not be set up"
-            raise OrdealError(f"{what}: {refused}", "./ordeal doctor") from refused
+            raise OrdealError(f"the hosts for plan {s.plan_name} could not be set up: {refused}", "./ordeal doctor") from refused
         self.disks = " and ".join(sorted(set(reply.get("env", {}).get("disks", {}).values())))
         if self.disks:
             self.terminal.phase("disks", f"{self.disks} · a test power cut kept synced data and dropped unsynced data")

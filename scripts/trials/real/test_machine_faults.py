@@ -82,3 +82,40 @@ def test_an_application_gets_power_link_and_clock_faults(tmp_path):
         for n, (verb, params) in enumerate(faults.items())
     ]
     apps.passes(tmp_path, apps.python("transactional.py"), "exactly-once", steps=steps, time="20s")
+    assert "stored nothing in ORDEAL_STATE_DIR" in (tmp_path / "latest" / "trial.json").read_text()
+
+
+@pytest.mark.long
+def test_an_application_is_checked_while_the_clocks_of_brokers_differ(tmp_path):
+    jumps = [
+        {"when": "0s", "do": "clock.jump", "on": node, "params": {"offset": offset}, "hold": "23s", "required": True}
+        for node, offset in (("n1", "-3s"), ("n2", "3s"))
+    ]
+    steps = [*jumps, *apps.HALFWAY]
+    apps.passes(tmp_path, apps.python("transactional.py"), "exactly-once", steps=steps)
+    apps.fails(tmp_path, apps.python("loop.py", "--commit-first"), "at-least-once", "app-lost-input", "", steps=steps, settle_s=2)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("steps", "why"),
+    [
+        ("{do: proc.pause, on: clients, hold: 5s}, {when: 1s, do: clients.pause, hold: 1s, required: true}", "no producer is sending"),
+        (
+            "{do: proc.pause, on: n2, hold: 5s}, {when: 1s, do: disk.slow, on: all, params: {by: 1ms}, hold: 2s, required: true}",
+            "seen on n2",
+        ),
+    ],
+)
+def test_a_fault_does_not_count_unless_it_affects_every_target(tmp_path, steps, why):
+    done = run_plan(tmp_path, f"{{time: 7s, workload: {{name: log, rate: 500}}, steps: [{steps}]}}")
+    assert done.returncode == 2, told(done)
+    assert any(why in event.get("why", "") for event in events(tmp_path))
+
+
+@pytest.mark.long
+def test_the_benchmark_of_faults_measures_each_facility(tmp_path):
+    done = ordeal(tmp_path, "bench", "faults", "--quick", "--preset", "dev", "--out", str(tmp_path / "found.json"))
+    assert done.returncode == 0, told(done)
+    found = json.loads((tmp_path / "found.json").read_text())["figures"]
+    assert set(found) == {"plain", "links", "mount", "fuse"} and all(one["mb_per_s"]["median"] > 0 for one in found.values())

@@ -44,6 +44,17 @@ def test_a_cluster_that_runs_already_is_tried_with_pauses_and_cuts_of_clients(ru
     assert all(running.alive(n) for n in (1, 2, 3))
 
 
+@pytest.mark.long
+def test_the_links_of_clients_to_an_external_cluster_can_be_impaired(running, tmp_path):
+    share = {"percent": 5}
+    faults = {"net.delay": {"by": "50ms"}, "net.clog": {}, "net.loss": share, "net.duplicate": share, "net.reorder": share,
+              "net.rate": {"bytes_per_s": 100_000}, "net.corrupt": share}
+    steps = [{"when": f"{1 + 2 * n}s", "do": verb, "on": "clients", "params": params, "hold": "1s", "required": True} for n, (verb, params) in enumerate(faults.items())]
+    (tmp_path / "plan.yaml").write_text(json.dumps({"steps": steps}))
+    done = ordeal(tmp_path, "run", "--target", "external", "--bootstrap", running.bootstrap, "--plan", str(tmp_path / "plan.yaml"), "--time", "18s", "--rate", "500")
+    assert done.returncode == 0, told(done)
+
+
 def test_the_documented_example_tries_a_broker_by_its_command_line(tmp_path):
     done = ordeal(tmp_path, "run", "--target", str(EXAMPLE), "--seed", "5", "--time", "25s", "--rate", "1000",
                   ORDEAL_BROKER=FOREIGN.format(program=paths.binary("ordeal-broker")))

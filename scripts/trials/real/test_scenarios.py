@@ -55,14 +55,14 @@ def test_a_script_that_does_not_end_is_unknown_also_when_checked_or_replayed(tmp
 @pytest.mark.parametrize(
     ("text", "more", "code", "message"),
     [
-        ("script: [voters: {add: n1}, wait: ran() > 0]", [], 64, "needs quorum.voters, ran()"),
+        ("script: [voters: {add: n1}, wait: ran() > 0]", [], 64, "needs ran()"),
         (
             "script: [wait: raft_term(n1) > 1]",
             ["--target", "kafka"],
             64,
             "mine.yaml:1:10: raft_term(): only Ordeal's own broker reports this",
         ),
-        ("plan: {steps: [{do: quorum.voters, on: n1}]}", [], 64, "quorum.voters: the voters of a trial on real processes"),
+        ("plan: {steps: [{do: net.message, params: {action: damage}}]}", [], 64, "messages cannot be corrupted on real processes"),
         (
             "plan: {steps: [{do: proc.kill, on: n1, when: {condition: ran() > 0}}]}",
             [],

@@ -84,8 +84,8 @@ def test_a_bad_plan_is_refused(tmp_path, text):
 
 
 def test_a_plan_that_needs_what_this_world_cannot_do_is_refused(tmp_path):
-    (tmp_path / "voters.yaml").write_text("steps: [{do: quorum.voters, on: n1}]")
-    assert ordeal(tmp_path, "run", "--plan", str(tmp_path / "voters.yaml"), "--time", "5s").returncode == 64
+    (tmp_path / "damage.yaml").write_text("steps: [{do: net.message, params: {action: damage}}]")
+    assert ordeal(tmp_path, "run", "--plan", str(tmp_path / "damage.yaml"), "--time", "5s").returncode == 64
 
 
 @pytest.mark.parametrize("setting", ["log.flush.interval.mesages=1", "min.insync.replicas=many"])

@@ -3,6 +3,7 @@
 import json
 import subprocess
 
+import administration
 import pytest
 from harness import ordeal, told
 
@@ -31,6 +32,17 @@ def test_the_settings_of_a_plan_are_applied_and_the_command_line_overrides_them(
     assert {(topic["partitions"], topic["replication"]) for topic in load["topics"]} == {(3, 4)}
     world = json.loads(simulator(tmp_path, text, "--show-world", "--seed", "2", "--nodes", "4", "--set", "num.partitions=8").stdout)
     assert (world["seed"], world["cluster"]["nodes"], world["cluster"]["set"]["num.partitions"]) == (2, 4, "8")
+
+
+def test_a_simulation_adds_partitions_and_removes_a_broker(tmp_path):
+    (tmp_path / "p.yaml").write_text(administration.PLAN)
+    done = ordeal(
+        tmp_path, "sim", "5", "--plan", str(tmp_path / "p.yaml"), "--plain", "--time", "8s", "--keep", "--out", str(tmp_path / "o")
+    )
+    assert done.returncode == 0, told(done)
+    run = next((tmp_path / "o").rglob("faults.jsonl")).parent
+    administration.check_removal(run)
+    assert json.loads((run / "verdict.json").read_text())["counts"]["partitions_drained"] == 4
 
 
 def test_every_built_in_plan_but_that_of_programs_can_be_simulated():

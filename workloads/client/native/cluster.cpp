@@ -152,6 +152,30 @@ Task<Result<std::shared_ptr<KafkaChannel>>> NativeCluster::any_broker(NodeId* us
   co_return fail(last);
 }
 
+Task<Result<ListedOffset>> NativeCluster::end_of_epoch(TopicPartition tp, LeaderInfo leader, LeaderEpoch epoch,
+                                                       Instant deadline) {
+  wire::OffsetForLeaderEpochRequest request;
+  request.replica_id = -1;
+  auto& topic = request.topics.emplace_back();
+  topic.topic = tp.topic;
+  auto& asked = topic.partitions.emplace_back();
+  asked.partition = tp.partition;
+  asked.current_leader_epoch = leader.epoch;
+  asked.leader_epoch = epoch;
+  const auto reply = co_await call(leader.node, std::move(request), deadline);
+  if (const auto link = links_.find({leader.node, Lane::data}); !reply && link != links_.end()) {
+    const auto& offered = link->second.versions;
+    if (!offered.empty() && !offered.contains(std::to_underlying(wire::ApiKey::offset_for_leader_epoch)))
+      co_return fail(Errc::unsupported, "the broker does not support OffsetForLeaderEpoch");
+  }
+  if (!reply) co_return fail(reply.error());
+  if (reply->topics.size() != 1 || reply->topics[0].partitions.size() != 1)
+    co_return fail(Errc::corrupt, "the response to OffsetForLeaderEpoch does not match the request");
+  const auto& found = reply->topics[0].partitions[0];
+  if (found.error_code != wire::ErrorCode::none) co_return fail(Errc::refused, std::string(wire::error_name(found.error_code)));
+  co_return ListedOffset{found.end_offset, found.leader_epoch};
+}
+
 Task<Status> NativeCluster::refresh(Instant deadline) {
   if (refreshing_) {
     bool in_time = co_await refreshed_.wait(deadline);

@@ -124,6 +124,10 @@ class NativeCluster {
   env::Task<Result<ListedOffset>> list_offset(TopicPartition tp, std::int64_t timestamp, Instant deadline,
                                               std::int8_t isolation = 0);
 
+  // OffsetForLeaderEpoch: where that epoch, or the latest one before it, ends in the leader's log. One attempt.
+  // Errc::unsupported if the broker lacks the API.
+  env::Task<Result<ListedOffset>> end_of_epoch(TopicPartition tp, LeaderInfo leader, LeaderEpoch epoch, Instant deadline);
+
   void disconnect(NodeId node, Lane lane);  // calls in progress there end with Errc::closed
   void close();                             // every connection; calls in progress end with Errc::closed
 

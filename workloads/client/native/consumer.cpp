@@ -168,31 +168,20 @@ void NativeConsumer::begin_anew_if_recreated(const TopicPartition& tp, Assigned&
 // KIP-320: under a new leader epoch, ask where the epoch we last read ends there; beyond it our position is fiction.
 Task<> NativeConsumer::validate(TopicPartition tp, Assigned* assigned, std::uint64_t generation) {
   const LeaderInfo leader = *assigned->leader;
-  wire::OffsetForLeaderEpochRequest request;
-  request.replica_id = -1;
-  auto& topic = request.topics.emplace_back();
-  topic.topic = tp.topic;
-  auto& asked = topic.partitions.emplace_back();
-  asked.partition = tp.partition;
-  asked.current_leader_epoch = leader.epoch;
-  asked.leader_epoch = assigned->last_epoch;
-  auto reply = co_await cluster_.call(leader.node, std::move(request), now() + cluster_.options().request_timeout);
+  const auto end = co_await cluster_.end_of_epoch(tp, leader, assigned->last_epoch, now() + cluster_.options().request_timeout);
   if (!current(tp, generation)) co_return;
   Assigned& mine = assigned_[tp];
   mine.busy = false;
-  const bool answered = reply && reply->topics.size() == 1 && reply->topics[0].partitions.size() == 1 &&
-                        reply->topics[0].partitions[0].error_code == ErrorCode::none;
-  if (!answered) {
+  if (!end) {
     cluster_.mark_stale(tp, leader.node);
     mine.leader.reset();
     mine.not_before = now() + options_.retry_backoff;
     work_.notify_all();
     co_return;
   }
-  const auto& answer = reply->topics[0].partitions[0];
-  if (answer.end_offset >= 0 && answer.end_offset < mine.position) {
-    cut_back(tp, mine, answer.leader_epoch, answer.end_offset,
-             fmt::format("epoch {} ends at {} under leader {} epoch {}", answer.leader_epoch, answer.end_offset,
+  if (end->offset >= 0 && end->offset < mine.position) {
+    cut_back(tp, mine, end->leader_epoch, end->offset,
+             fmt::format("epoch {} ends at {} under leader {} epoch {}", end->leader_epoch, end->offset,
                          leader.node, leader.epoch));
   }
   mine.checked_epoch = leader.epoch;

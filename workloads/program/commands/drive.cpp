@@ -8,6 +8,7 @@
 #include "workloads/config/client_settings.h"
 #include "workloads/host/side_by_side.h"
 #include "workloads/log/env_clients.h"
+#include "workloads/log/growth.h"
 #include "workloads/program/commands/commands.h"
 #include "workloads/program/commands/env_thread.h"
 #include "workloads/program/commands/native_drive.h"
@@ -37,7 +38,7 @@ void print_status(const workload::Progress& progress, const char* phase) {
 Status create_by_librdkafka(const workload::LogConfig& config, Duration timeout) {
   std::vector<client::NewTopicSpec> topics;
   for (const auto& topic : config.topics)
-    topics.push_back({topic.name, topic.partitions, topic.replication, topic.configs});
+    topics.push_back({topic.name, config.initial_partitions(topic), topic.replication, topic.configs});
   const client::ClientSettings settings = workload::settings_for(config, "ordeal-admin");
   return client::create_topics(client::rdkafka_properties(settings), topics, timeout / 1ms);
 }
@@ -119,6 +120,7 @@ int run_clients(const Arguments& arguments, workload::LogConfig config, int sign
   const Status created = create_topics(config, env_driver, world);
   if (!created) return harness_failure(created.error().at("no usable cluster"));
   say({{"event", "topics_ready"}});
+  env_driver.watch_growth();
 
   std::vector<std::unique_ptr<workload::Drive>> drives;
   const auto add = [&](const workload::Chosen& one, const std::string& host) {
@@ -148,6 +150,10 @@ int run_clients(const Arguments& arguments, workload::LogConfig config, int sign
   }
   say({{"event", "stopping"}});
   const Status obeyed = world.await([&] { return orders.stop(); });
+  if (config.grow_topics) {  // after a failure, the final read reports the partitions that are missing
+    const auto complete = [&] { return workload::complete_topics(&world.env(), &config, world.env().scheduler.now() + 10s); };
+    if (const Status grown = world.await(complete); !grown) fmt::print(stderr, "ordeal-workload: {}\n", grown.error().text);
+  }
   const Status ended = driver.finish();
   const Status env_ended = world.await([&] { return env_driver.stop(); }, [&] { print_status(progress, "stop"); });
   print_status(progress, "done");

@@ -9,9 +9,11 @@
 
 #include "broker/balance/balance.h"
 #include "broker/base/json.h"
+#include "workloads/log/growth.h"
 #include "workloads/program/commands/commands.h"
 #include "workloads/program/commands/env_thread.h"
 #include "workloads/script/changes.h"
+#include "workloads/script/membership.h"
 
 namespace ordeal::program {
 namespace {
@@ -19,6 +21,21 @@ namespace {
 TopicPartition partition_in(const nlohmann::json& row) {
   return {row.at("topic").get<std::string>(), row.at("partition").get<PartitionId>()};
 }
+
+balance::Replicas replicas_in(const nlohmann::json& rows) {
+  balance::Replicas replicas;
+  for (const auto& row : rows) replicas[partition_in(row)] = row.at("replicas").get<std::vector<NodeId>>();
+  return replicas;
+}
+
+nlohmann::json rows_of(const balance::Replicas& assignment) {
+  nlohmann::json rows = nlohmann::json::array();
+  for (const auto& [at, replicas] : assignment)
+    rows.push_back({{"topic", at.topic}, {"partition", at.partition}, {"replicas", replicas}});
+  return rows;
+}
+
+std::string standard_input() { return {std::istreambuf_iterator<char>(std::cin), {}}; }
 
 int bad_usage(std::string_view why) {
   fmt::print(stderr, "{}\n", why);
@@ -31,10 +48,32 @@ Result<nlohmann::json> as_json(const Result<T>& result) {
   return nlohmann::json(*result);
 }
 
+env::Task<Result<nlohmann::json>> change_cluster(client::NativeCluster* cluster, const nlohmann::json* given,
+                                                 Instant deadline) {
+  if (given->contains("grow")) co_return as_json(co_await workload::grow_by_one(cluster, given->at("grow"), deadline));
+  if (given->contains("voters")) {
+    co_return as_json(co_await workload::change_voters(cluster, given->at("voters"), given->at("remove"),
+                                                       given->at("minimum"), deadline));
+  }
+  if (given->contains("drain")) {
+    const auto before = co_await workload::drain_brokers(cluster, given->at("drain"), deadline);
+    if (!before) co_return fail(before.error());
+    co_return rows_of(*before);
+  }
+  if (given->contains("assignment")) {
+    ORDEAL_CO_TRY(co_await workload::move_back(cluster, replicas_in(given->at("assignment")), deadline));
+  } else {
+    for (const NodeId node : given->at("unregister"))
+      ORDEAL_CO_TRY(co_await workload::unregister_broker(cluster, node, deadline));
+  }
+  co_return nlohmann::json::array();
+}
+
 // Each request returns the state that it has replaced.
 env::Task<Result<nlohmann::json>> send_request(client::NativeCluster* cluster, const nlohmann::json* given) {
   const Instant deadline =
       cluster->env().scheduler.now() + std::chrono::milliseconds(given->at("within_ms").get<std::int64_t>());
+  if (!given->contains("topic")) co_return co_await change_cluster(cluster, given, deadline);
   if (given->contains("set")) {
     workload::TopicOverrides wanted;
     for (const auto& item : given->at("set").items()) {
@@ -51,7 +90,7 @@ env::Task<Result<nlohmann::json>> send_request(client::NativeCluster* cluster, c
     co_return as_json(co_await workload::elect_leader(cluster, at, given->at("elect") == "unclean", deadline));
   }
   if (given->contains("replicas")) {
-    ORDEAL_CO_TRY(co_await workload::move_back(cluster, at, given->at("replicas"), deadline));
+    ORDEAL_CO_TRY(co_await workload::move_back(cluster, replicas_in(nlohmann::json::array({*given})), deadline));
     co_return nlohmann::json::array();
   }
   co_return as_json(co_await workload::move_replica(cluster, at, given->value("from", kNoNode),
@@ -75,26 +114,22 @@ env::Task<Result<nlohmann::json>> connect_and_send(env::Env* env, std::vector<En
 }  // namespace
 
 int run_balance() try {
-  const nlohmann::json given = parse_json(std::string(std::istreambuf_iterator<char>(std::cin), {}));
+  const nlohmann::json given = parse_json(standard_input());
   balance::Layout layout;
   for (const auto& broker : given.at("brokers")) layout.racks[broker.at("id").get<NodeId>()] = broker.value("rack", "");
-  for (const auto& row : given.at("partitions"))
-    layout.replicas[partition_in(row)] = row.at("replicas").get<std::vector<NodeId>>();
+  layout.replicas = replicas_in(given.at("partitions"));
   const Result<balance::Replicas> moves = balance::plan_moves(layout);
   if (!moves) return bad_usage(moves.error().text);
-  nlohmann::json rows = nlohmann::json::array();
-  for (const auto& [at, replicas] : *moves)
-    rows.push_back({{"topic", at.topic}, {"partition", at.partition}, {"replicas", replicas}});
-  say({{"partitions", rows}});
+  say({{"partitions", rows_of(*moves)}});
   return 0;
 } catch (const nlohmann::json::exception& error) {
   return bad_usage(error.what());
 }
 
 int run_move(const std::string& bootstrap, const std::string& wanted) try {
-  const nlohmann::json given = parse_json(wanted);
+  const nlohmann::json given = parse_json(wanted == "-" ? standard_input() : wanted);
   const nlohmann::json cluster_file{
-      {"run_id", "move"}, {"bootstrap", bootstrap}, {"topics", {{{"name", given.at("topic")}}}}};
+      {"run_id", "move"}, {"bootstrap", bootstrap}, {"topics", {{{"name", given.value("topic", "any")}}}}};
   const Result<workload::LogConfig> config = workload::parse_config(cluster_file.dump(), "move");
   if (!config) return bad_usage(config.error().text);
   EnvThread world;
