@@ -245,6 +245,9 @@ void Raft::on_append_response(const Message& message, const AppendResponse& resp
     ORDEAL_MARK("raft.blank_again");
     progress.match = 0;
   }
+  // A follower whose disk was rolled back lacks entries that it acknowledged. If this rejection was only delayed,
+  // forgetting the match costs one probe.
+  if (response.rejected_prev >= progress.match && response.hint_index < progress.match) progress.match = 0;
   if (progress.flow == Flow::snapshot) return;
   const bool stale = progress.flow == Flow::replicate ? response.rejected_prev <= progress.match
                                                       : response.rejected_prev != progress.next - 1;

@@ -203,6 +203,22 @@ TEST_CASE("a wiped voter is brought back under the same leader, and votes again"
   }
 }
 
+TEST_CASE("a voter whose disk was rolled back catches up under the same leader") {
+  Cluster cluster(3);
+  cluster.pass(1s);
+  const NodeId leader = cluster.leader();
+  const NodeId follower = leader == 3 ? 2 : 3;
+  const auto copy = cluster.member(follower).disk;
+  for (int i = 0; i < 5; ++i) (void)commit_one(cluster, "v" + std::to_string(i));
+  cluster.pass(1s);
+  cluster.crash(follower);
+  cluster.member(follower).disk = copy;
+  cluster.start(follower);
+  cluster.pass(3s);
+  CHECK(cluster.leader() == leader);
+  CHECK(cluster.at(follower).last_index() == cluster.at(leader).last_index());
+}
+
 TEST_CASE("a voter that is wiped again before it counts follows all the same") {
   Cluster cluster(3);
   cluster.pass(1s);
