@@ -130,6 +130,10 @@ class Controller {
   std::int32_t elect_one(const TopicImage& topic, PartitionId number, bool unclean, MetadataBatch& records) const;
   void rebalance(MetadataBatch& records) const;
 
+  // controller_withdrawal.cpp; returns an error code
+  std::int32_t withdraw(NodeId replica, const TopicImage& topic, const AlterPartitionRequest::Partition& request,
+                        MetadataBatch& records) const;
+
   // controller_elections.cpp
   bool relieve_suspects(Instant now, MetadataBatch& records);  // false: nothing to be done
   void relieve(NodeId suspect, bool as_follower, MetadataBatch& records) const;

@@ -23,6 +23,11 @@ void Controller::on_alter_partition(const AlterPartitionRequest& request, Decisi
     }
     const PartitionImage* partition = topic->partition(proposal.partition());
     const bool repeated = !seen.emplace(proposal.topic_id(), proposal.partition()).second;
+    if (!repeated && partition != nullptr && proposal.new_isr().empty()) {
+      result.set_error_code(withdraw(request.broker_id(), *topic, proposal, decision.records));
+      if (result.error_code() == error_code::kNone) result.set_leader_epoch(partition->leader_epoch + 1);
+      continue;
+    }
     const std::int32_t error =
         repeated ? error_code::kInvalidRequest : validate_alter(request.broker_id(), proposal, partition);
     result.set_error_code(error);

@@ -227,7 +227,6 @@ TEST_CASE("AlterPartition refuses what is stale, foreign or ineligible, and chan
   CHECK(fixture.alter_error("t", {1, {{1, kNow}, {3, kNow}}, 0, 0}) == error_code::kInvalidUpdateVersion);
   CHECK(fixture.alter_error("t", {3, {{1, kNow}, {3, kNow}}}) == error_code::kInvalidRequest);  // not the leader
   CHECK(fixture.alter_error("t", {1, {{3, kNow}}}) == error_code::kInvalidRequest);             // without the leader
-  CHECK(fixture.alter_error("t", {1, {}}) == error_code::kInvalidRequest);
   CHECK(fixture.alter_error("t", {1, {{1, kNow}, {4, kNow}}}) == error_code::kInvalidRequest);  // no replica
   CHECK(fixture.alter_error("t", {1, {{1, kNow}, {3, kNow}, {3, kNow}}}) == error_code::kInvalidRequest);
   CHECK(fixture.alter_error("t", {1, {{1, kNow}, {2, kNow}}}) == error_code::kIneligibleReplica);  // fenced
