@@ -42,8 +42,14 @@ Status CleanTicket::run() {
 Status CleanTicket::scan(const Source& source,
                          const std::function<Status(const wire::BatchView&, std::uint64_t)>& visit) const {
   Status bad;
+  Offset next = source.base;
   const auto each = [&](const wire::BatchView& batch, std::uint64_t position) -> std::optional<std::string> {
     if (*stopped_) return std::string("stopped");
+    // Rewriting a corrupt batch would give it a valid CRC, and a corrupt key could delete another key's records.
+    if (batch.base_offset() < next || batch.last_offset() >= source.end || !checksum_good(batch, *switches_)) {
+      return fmt::format("the batch at byte {} is corrupt", position);
+    }
+    next = batch.next_offset();
     bad = visit(batch, position);
     return bad ? std::nullopt : std::optional(bad.error().text);
   };

@@ -340,4 +340,15 @@ TEST_CASE("damage in a sealed segment ends compaction of the log, not the log") 
 }
 
 }  // namespace
+TEST_CASE("compaction does not rewrite a segment with a corrupt batch") {
+  CompactLog t;
+  t.put("a", "the first value");
+  t.put("a", "the second value");
+  t.roll_over();
+  t.disk->content(path_for_test(0, ".log"))->at(wire::kBatchHeaderSize + 10) ^= 1;
+  CleanTicket ticket = t.log->prepare_cleaning(kTestNow, t.log->log_end());
+  CHECK_FALSE(ticket.run());
+  CHECK_FALSE(t.log->complete_cleaning(ticket).value());
+}
+
 }  // namespace ordeal::log

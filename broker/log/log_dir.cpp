@@ -257,6 +257,7 @@ Status LogDirectory::list_partitions() {
   const auto entries = disk_.list(path_);
   if (!entries) return fail(entries.error());
   for (const env::DirectoryEntry& entry : *entries) {
+    if (entry.is_directory) note_if_quarantined(entry.name);
     const auto partition = entry.is_directory ? parse_directory(entry.name) : std::nullopt;
     if (!partition) continue;
     Found found{*partition, {}};
@@ -298,7 +299,7 @@ Status LogDirectory::write_metadata(const std::string& dir, const Uuid& topic_id
 }
 
 Result<PartitionLog*> LogDirectory::open_log(const TopicPartition& partition, const Uuid& topic_id, LogConfig config,
-                                             WallMs now) {
+                                             WallMs now, OnCorruption on_corruption, bool fsync) {
   const auto known = ids_.find(partition);
   if (known != ids_.end() && known->second != topic_id && !known->second.is_zero()) {
     ORDEAL_TRY(remove(partition));
@@ -320,6 +321,11 @@ Result<PartitionLog*> LogDirectory::open_log(const TopicPartition& partition, co
   if (const auto at = recovery_points_.find(partition); at != recovery_points_.end()) hints.recovery_point = at->second;
   if (const auto at = log_starts_.find(partition); at != log_starts_.end()) hints.log_start = at->second;
   if (const auto at = cleaned_ends_.find(partition); at != cleaned_ends_.end()) hints.cleaned = at->second;
+  // That mutation appends after torn batches, which a later recovery truncates as Kafka's does.
+  if (!switches_.is_on(mutation::Bug::disk_keep_clean_marker)) hints.on_corruption = on_corruption;
+  // After a crash the recovery point alone proves nothing, because the log may have been truncated since.
+  hints.committed = hints.clean_shutdown ? hints.recovery_point : checkpointed_high_watermark(partition);
+  if (!fsync) hints.committed = std::min(hints.committed, hints.recovery_point);
   auto log = PartitionLog::open(disk_, dir, partition, std::move(config), hints, switches_, trace_, now, buggify_);
   if (!log) return fail(log.error());
   PartitionLog* opened = logs_.emplace(partition, std::move(*log)).first->second.get();
@@ -342,10 +348,14 @@ Status LogDirectory::remove(const TopicPartition& partition) {
   if (!ids_.contains(partition)) return fail(Errc::not_found, partition.to_string() + " is not in " + path_);
   logs_.erase(partition);
   ORDEAL_TRY(move_aside(partition));
+  forget(partition);
+  return {};
+}
+
+void LogDirectory::forget(const TopicPartition& partition) {
   ids_.erase(partition);
   for (auto* offsets : {&recovery_points_, &log_starts_, &high_watermarks_, &cleaned_ends_})
     checkpoints_name_absent_ = offsets->erase(partition) > 0 || checkpoints_name_absent_;
-  return {};
 }
 
 void LogDirectory::forget_absent() {

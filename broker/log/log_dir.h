@@ -9,6 +9,7 @@
 //   <dir>/cleaner-offset-checkpoint           how far compaction has come
 //   <dir>/<topic>-<partition>/partition.metadata and the log's own files
 //   <dir>/<topic>-<partition>.<hex>-delete    a deleted partition, swept later
+//   <dir>/corrupt.<topic id>.<partition>      a corrupt log, retained until the replica is in sync again
 //
 // What is believed at the next start, and cannot be made again from the logs, carries a checksum: a flipped bit would
 // otherwise delete a topic or move a log's start. One that does not fit is refused by name. Files without one are of an
@@ -23,6 +24,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -82,7 +84,9 @@ class LogDirectory {
   // [slow] Opens the partition's log, creating it if need be. A directory of the same name with another topic id is a
   // deleted and re-created topic: it is moved aside as -delete and the log starts empty. The pointer stays good until
   // remove() or close. An already open log is returned as it is.
-  Result<PartitionLog*> open_log(const TopicPartition& partition, const Uuid& topic_id, LogConfig config, WallMs now);
+  // With `fsync`, everything below the checkpointed high watermark was flushed.
+  Result<PartitionLog*> open_log(const TopicPartition& partition, const Uuid& topic_id, LogConfig config, WallMs now,
+                                 OnCorruption on_corruption = OnCorruption::truncate, bool fsync = false);
   PartitionLog* find(const TopicPartition& partition);
   std::optional<Uuid> topic_id(const TopicPartition& partition) const;
 
@@ -90,6 +94,12 @@ class LogDirectory {
   Status remove(const TopicPartition& partition);
   // [slow] Removes every -delete directory.
   Status sweep();
+
+  using Quarantined = std::pair<Uuid, PartitionId>;
+  // [slow] Like remove(), but the files stay until delete_quarantined(), also across restarts.
+  Status quarantine(const TopicPartition& partition);
+  Status delete_quarantined(const Quarantined& log);  // [slow]
+  const std::set<Quarantined>& quarantined() const { return quarantined_; }
 
   // High watermark as of the last checkpoint; 0 if unknown.
   Offset checkpointed_high_watermark(const TopicPartition& partition) const;
@@ -111,6 +121,9 @@ class LogDirectory {
   Status drop_left_marker();
   Status list_partitions();
   void forget_absent();
+  void forget(const TopicPartition& partition);
+  void note_if_quarantined(std::string_view name);
+  std::string quarantine_path(const Quarantined& log) const;
   Status rewrite_checkpoints();
   Status move_aside(const TopicPartition& partition);
   Status write_metadata(const std::string& dir, const Uuid& topic_id);
@@ -126,6 +139,7 @@ class LogDirectory {
   bool marker_left_ = false;  // only by the bug that leaves it
   BrokerEpoch previous_broker_epoch_ = -1;
   std::vector<Found> found_;
+  std::set<Quarantined> quarantined_;
   std::map<TopicPartition, Uuid> ids_;  // of every partition directory that stands
   std::map<TopicPartition, std::unique_ptr<PartitionLog>> logs_;
   std::map<TopicPartition, Offset> recovery_points_;

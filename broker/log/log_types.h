@@ -14,6 +14,7 @@
 #include "broker/base/result.h"
 #include "broker/base/types.h"
 #include "broker/env/disk.h"
+#include "broker/log/epoch_history.h"
 #include "broker/log/tail.h"
 #include "broker/mutation/mutation.h"
 #include "broker/wire/error_codes.h"
@@ -22,12 +23,21 @@ namespace ordeal::log {
 
 class PartitionLog;
 
+// What recovery does with a log that a crash alone cannot explain.
+enum class OnCorruption : std::uint8_t {
+  truncate,  // treats any invalid batch in the segments from the recovery point on as a torn tail
+  refuse,    // fails with Errc::corrupt, because another replica may have the records
+  salvage,   // accepts that records are missing, but fails rather than discard intact batches
+};
+
 // What the log directory knows about a partition before its files are opened.
 struct OpenHints {
   bool clean_shutdown = false;  // .kafka_cleanshutdown stood there: no recovery walk
   Offset recovery_point = 0;    // everything below was flushed (recovery-point-offset-checkpoint); 0 if unknown
   Offset log_start = 0;         // log-start-offset-checkpoint; 0 if unknown
   Offset cleaned = 0;           // cleaner-offset-checkpoint; 0 if unknown
+  Offset committed = 0;         // no crash can leave a log that ends below this offset
+  OnCorruption on_corruption = OnCorruption::truncate;
 };
 
 struct RecoveryReport {
@@ -60,14 +70,14 @@ struct AppendError {
   bool framing = false;  // the bytes are not one whole batch of today's format
 };
 
-// A read worked out on the run queue and carried out anywhere: one pread, then trimming to whole batches.
+// A read worked out on the run queue and carried out anywhere: one pread, then verification (batch_reader.h).
 // The bytes may be stale if the log was truncated in between: check PartitionLog::still_valid(plan) before use.
 class ReadPlan {
  public:
   Result<Slice> run();
   // On the run queue: nullopt if a disk would have to be waited for.
   Result<std::optional<Slice>> run_cached() { return read(false); }
-  // The same for records that are only sent on: nobody looks at their bytes (File::lend_cached).
+  // The same for records that are only sent on. Recent ones are not copied, and only their headers are verified.
   Result<std::optional<Slice>> lend_cached();
   // Set by run() if the index had led past the wanted offset, to this one (kNoOffset: to no batch at all).
   std::optional<Offset> past_target() const { return past_target_; }
@@ -81,6 +91,7 @@ class ReadPlan {
 
  private:
   friend class PartitionLog;
+  friend class BatchReader;
   Result<std::optional<Slice>> read(bool may_wait);
   void note(std::uint64_t begin, std::size_t size, Offset reached);
 
@@ -91,6 +102,11 @@ class ReadPlan {
   std::uint64_t position_ = 0;
   std::uint64_t end_position_ = 0;
   Offset segment_end_ = 0;
+  Offset segment_base_ = 0;
+  Offset indexed_last_ = kNoOffset;  // of the batch at position_, according to the index
+  EpochHistory epochs_;              // from from_ on
+  const mutation::Switches* switches_ = nullptr;
+  bool recent_ = false;
   std::size_t bytes_max_ = 0;
   std::size_t slack_ = 0;  // what the index may be off by
   bool at_least_one_ = false;

@@ -45,6 +45,10 @@ Result<std::optional<TimestampOffset>> TimeLookup::run() {
     const auto end =
         Segment::scan_file(*part.file, part.name, *begin, part.size,
                            [&](const wire::BatchView& batch, std::uint64_t) -> std::optional<std::string> {
+                             if (!batch.crc_ok()) {
+                               bad = fail(Errc::corrupt, part.name + ": a batch fails its checksum");
+                               return bad.error().text;
+                             }
                              if (batch.base_offset() >= limit_) return std::string("limit");
                              if (batch.max_timestamp() < timestamp_) return std::nullopt;
                              if (batch.last_offset() < log_start_) return std::nullopt;

@@ -113,6 +113,15 @@ class PartitionLog {
   Result<std::optional<Slice>> lend_cached(ReadPlan& plan) const;  // for records that are only sent on
   Result<Slice> told(const ReadPlan& plan, Result<Slice> records) const;  // traces what was wrong with it
   bool still_valid(const ReadPlan& plan) const { return plan.generation_ == generation_; }
+  // Describes the first corruption that was detected; empty if there was none. The intact batches remain readable.
+  const std::string& corruption() const { return corruption_; }
+  void mark_corrupt(std::string_view reason) const {
+    if (corruption_.empty()) corruption_ = reason;
+  }
+  // A record counts as recent, and may be sent without a copy, until the second call after its append.
+  void age_records() { recent_from_ = std::exchange(next_recent_from_, log_end_); }
+  // [slow] Verifies the batches from which truncate_to(offset) would derive the new end.
+  Status verify_around(Offset offset) const;
 
   Offset log_start() const { return log_start_; }
   Offset log_end() const { return log_end_; }          // the next offset to be written
@@ -307,6 +316,9 @@ class PartitionLog {
   bool files_outstanding_ = false;
   std::uint64_t generation_ = 0;  // rises with every truncation
   std::optional<Error> failure_;
+  mutable std::string corruption_;
+  Offset recent_from_ = 0;
+  Offset next_recent_from_ = 0;
   RecoveryReport recovery_;
 };
 

@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 
 #include "broker/base/mark.h"
+#include "broker/log/batch_reader.h"
 #include "broker/log/partition_log.h"
 #include "broker/log/segment.h"
 
@@ -14,7 +14,12 @@ namespace ordeal::log {
 
 namespace {
 constexpr std::size_t kLendMin = 64 << 10;
-constexpr std::size_t kSmallBatch = 8 << 10;
+
+// Returns the first index entry at or after `position`.
+auto index_entry_at(const Segment& segment, std::uint64_t position) {
+  return std::ranges::lower_bound(segment.offsets().entries(), static_cast<std::int32_t>(position), {},
+                                  &OffsetIndex::Entry::position);
+}
 }  // namespace
 
 Result<ReadPlan> PartitionLog::plan_read(Offset from, std::size_t max_bytes, Offset limit, bool at_least_one) const {
@@ -30,13 +35,27 @@ Result<ReadPlan> PartitionLog::plan_read(Offset from, std::size_t max_bytes, Off
   if (from >= plan.limit_) return plan;
   auto segment = segment_of(from);
   // Compaction may leave nothing between the last batch of a segment and the next one's base.
-  while (segment != segments_.end() && segment->second->next_offset() <= from) ++segment;
+  while (segment != segments_.end() && (segment->second->next_offset() <= from || segment->second->empty())) ++segment;
   if (segment == segments_.end()) return plan;
   plan.file_ = segment->second->readable();
   plan.name_ = segment->second->name();
   plan.position_ = segment->second->position_before(from);
   plan.end_position_ = segment->second->size();
   plan.segment_end_ = segment->second->next_offset();
+  plan.segment_base_ = segment->first;
+  const auto indexed = index_entry_at(*segment->second, plan.position_);
+  if (indexed != segment->second->offsets().entries().end()) plan.indexed_last_ = segment->first + indexed->last;
+  // That mutation never compares the epoch history with the batches.
+  if (!switches_.is_on(mutation::Bug::disk_epoch_ckpt_unsynced)) {
+    plan.epochs_.assign(epochs_.epoch_of(from), from);
+    const auto& epochs = epochs_.entries();
+    for (auto it = std::ranges::upper_bound(epochs, from, {}, &EpochEntry::start);
+         it != epochs.end() && it->start < plan.segment_end_; ++it) {
+      plan.epochs_.assign(it->epoch, it->start);
+    }
+  }
+  plan.switches_ = &switches_;
+  plan.recent_ = from >= recent_from_;
   plan.bytes_max_ = at_least_one && rare("log.read_one_batch") ? 1 : max_bytes;
   plan.slack_ = static_cast<std::size_t>(config_.index_interval_bytes) * 2;
   plan.at_least_one_ = at_least_one;
@@ -71,6 +90,7 @@ Result<Slice> PartitionLog::told(const ReadPlan& plan, Result<Slice> records) co
   if (const auto found = plan.past_target()) trace_past_target(*segment_of(plan.from_)->second, plan.from_, *found);
   if (!records) {
     ORDEAL_MARK("log.read_failed");
+    if (records.error().code == Errc::corrupt) mark_corrupt(records.error().text);
     trace_.warn("log.read_failed", {{"topic", partition_.topic},
                                     {"partition", partition_.partition},
                                     {"offset", plan.from_},
@@ -100,55 +120,25 @@ Result<std::uint64_t> PartitionLog::start_in(const Segment& segment, Offset offs
   return std::uint64_t{0};
 }
 
-namespace {
-
-bool begins_batch(ByteView bytes) {
-  return bytes.size() >= wire::kBatchHeaderSize && static_cast<std::int8_t>(bytes[16]) == wire::kBatchMagic &&
-         load_be<std::int32_t>(bytes.data() + 8) >=
-             static_cast<std::int32_t>(wire::kBatchHeaderSize - wire::kBatchLengthOverhead);
-}
-
-struct Cut {
-  std::size_t begin = 0;  // of the first batch that reaches `from`
-  std::size_t end = 0;    // after the last batch that may be given
-  bool found = false;     // a wanted batch begins in the range (it may not be whole)
-  Offset reached = kNoOffset;
-};
-
-// Headers only: the batch that the range ends in is looked at too, as far as it is there. `header_at` gives nullptr where
-// the range or what makes sense of it ends.
-template <class HeaderAt>
-Cut cut_batches(HeaderAt&& header_at, std::size_t size_all, Offset from, Offset limit, std::size_t bytes_max,
-                bool at_least_one) {
-  Cut cut;
-  std::size_t at = 0;
-  while (const std::uint8_t* header = header_at(at)) {
-    const std::size_t size = wire::kBatchLengthOverhead + static_cast<std::size_t>(load_be<std::int32_t>(header + 8));
-    const Offset last = load_be<std::int64_t>(header) + load_be<std::int32_t>(header + 23);
-    if (last < from) {
-      if (size > size_all - at) break;
-      at += size;
-      continue;
-    }
-    if (!cut.found) {
-      cut.found = true;
-      cut.begin = cut.end = at;
-    }
-    const bool first = cut.end == cut.begin;
-    const bool too_much = at + size - cut.begin > bytes_max && !(first && at_least_one);
-    if (last >= limit || too_much || size > size_all - at) break;
-    at += size;
-    cut.end = at;
-    cut.reached = last + 1;
+Status PartitionLog::verify_around(Offset offset) const {
+  if (offset >= log_end_) return {};
+  const Segment& segment = *segment_of(offset)->second;
+  const auto entry = index_entry_at(segment, segment.position_before(offset));
+  const Offset first = segment.base() + (entry == segment.offsets().entries().begin() ? 0 : std::prev(entry)->last);
+  for (Offset next = std::max(first, log_start_); next <= offset;) {
+    auto plan = plan_read(next, static_cast<std::size_t>(config_.index_interval_bytes), log_end_);
+    if (!plan) return fail(plan.error());
+    const auto records = told(*plan, plan->run());
+    if (!records) return fail(records.error());
+    if (records->empty()) break;
+    next = plan->reached();
   }
-  if (!cut.found) cut.begin = cut.end = at;
-  return cut;
+  return {};
 }
-
-}  // namespace
 
 Result<Slice> ReadPlan::run() {
   auto records = read(true);
+  if (!records && records.error().code == Errc::corrupt) records = read(true);  // the error may be transient
   if (!records) return fail(records.error());
   return std::move(**records);
 }
@@ -160,86 +150,31 @@ void ReadPlan::note(std::uint64_t begin, std::size_t size, Offset reached) {
 }
 
 Result<std::optional<Slice>> ReadPlan::lend_cached() {
-  if (!file_ || position_ + lend_min_ > end_position_) return run_cached();
-  const std::size_t there = end_position_ - position_;
-  std::array<std::uint8_t, wire::kBatchHeaderSize> header{};
-  std::size_t left = 8 + std::min(bytes_max_, there) / kSmallBatch;  // many small batches are copied sooner
-  bool sound = true;
-  const auto header_at = [&](std::size_t at) -> const std::uint8_t* {
-    if (there - at < header.size()) return nullptr;
-    const auto got = left-- > 0 ? file_->read_cached(position_ + at, header) : std::optional<std::size_t>();
-    sound = got && got->value_or(0) == header.size() && begins_batch(header);
-    if (at == 0 && position_ > 0 && load_be<std::int64_t>(header.data()) > from_) sound = false;
-    return sound ? header.data() : nullptr;
-  };
-  const Cut cut = cut_batches(header_at, there, from_, limit_, bytes_max_, at_least_one_);
-  if (!sound || cut.end < cut.begin + lend_min_) return run_cached();  // which also says what is wrong
-  auto lent = file_->lend_cached(position_ + cut.begin, cut.end - cut.begin);
-  if (!lent) return fail(lent.error().at(name_));
-  if (*lent) note(position_ + cut.begin, cut.end - cut.begin, cut.reached);
+  if (!file_ || !recent_ || position_ + lend_min_ > end_position_) return run_cached();
+  const auto selected = BatchReader(*this, BatchReader::Mode::headers_only).select(position_);
+  if (!selected || selected->size < lend_min_) return run_cached();  // which also says what is wrong
+  auto lent = file_->lend_cached(*selected->begin, selected->size);
+  if (!lent) return run_cached();
+  if (*lent) note(*selected->begin, selected->size, selected->reached);
   return lent;
 }
 
 Result<std::optional<Slice>> ReadPlan::read(bool may_wait) {
   if (!file_) return Slice{};
-  std::uint64_t position = position_;
-  std::uint64_t want = std::uint64_t{bytes_max_} + slack_;
-  if (position >= end_position_) {
-    past_target_ = kNoOffset;
-    position = 0;
+  const auto mode = may_wait ? BatchReader::Mode::blocking : BatchReader::Mode::cached;
+  std::optional<BatchReader> reader(std::in_place, *this, mode);
+  auto selected = reader->select(position_);
+  const bool corrupt = !selected && selected.error().code == Errc::corrupt;
+  if (!may_wait && !selected && (corrupt || selected.error().code == Errc::timed_out)) return std::nullopt;
+  if (corrupt && position_ > 0 && !reader->start_verified()) {
+    // Either the index entry or the batch is wrong. A scan from the start of the segment shows which.
+    const Offset found = reader->first_offset();
+    selected = reader.emplace(*this, mode).select(0);
+    if (selected && (found == kNoOffset || found > from_)) past_target_ = found;
   }
-  // Once as a rule; again if the index led to a big batch before the wanted one, or the wanted one is big itself.
-  while (position < end_position_) {
-    Buffer buffer(
-        std::min<std::uint64_t>(std::max<std::uint64_t>(want, wire::kBatchHeaderSize), end_position_ - position));
-    std::optional<std::size_t> got;
-    if (may_wait) {
-      const auto read = file_->read_at(position, buffer);
-      if (!read) return fail(read.error().at(name_));
-      got = *read;
-    } else {
-      const auto read = file_->read_cached(position, buffer);
-      if (!read) return fail(read.error().at(name_));
-      if (!*read) return std::nullopt;
-      got = *read;
-    }
-    if (*got != buffer.size()) return fail(Errc::io, fmt::format("{}: short read at byte {}", name_, position));
-    const bool batch = begins_batch(buffer);
-    const Offset first = batch ? load_be<std::int64_t>(buffer.data()) : kNoOffset;
-    if (position != 0 && position == position_ && !past_target_ && (!batch || first > from_)) {
-      past_target_ = first;  // the index led astray: the segment's start never does
-      position = 0;
-      continue;
-    }
-    if (!batch) return fail(Errc::corrupt, fmt::format("{}: no batch at byte {}", name_, position));
-    const auto header_at = [&](std::size_t at) -> const std::uint8_t* {
-      const bool there = buffer.size() - at >= wire::kBatchHeaderSize && begins_batch(ByteView(buffer).subspan(at));
-      return there ? buffer.data() + at : nullptr;
-    };
-    const Cut cut = cut_batches(header_at, buffer.size(), from_, limit_, bytes_max_, at_least_one_);
-    if (cut.end > cut.begin) {
-      note(position + cut.begin, cut.end - cut.begin, cut.reached);
-      return Slice::own(std::move(buffer)).sub(cut.begin, cut.end - cut.begin);
-    }
-    const std::uint8_t* header = buffer.data() + cut.begin;
-    if (!begins_batch(ByteView(buffer).subspan(cut.begin))) {
-      position += cut.begin;  // the range ends inside a header, or there is damage, which the next round reports
-      continue;
-    }
-    const std::uint64_t size =
-        wire::kBatchLengthOverhead + static_cast<std::uint64_t>(load_be<std::int32_t>(header + 8));
-    if (!cut.found) {
-      position += cut.begin + size;  // a big batch that ends before the wanted one
-      continue;
-    }
-    const Offset last = load_be<std::int64_t>(header) + load_be<std::int32_t>(header + 23);
-    const bool wanted = last < limit_ && (at_least_one_ || size <= bytes_max_);
-    if (last < limit_) note(position + cut.begin, 0, from_);
-    if (!wanted || (size <= buffer.size() - cut.begin)) return Slice{};
-    position += cut.begin;
-    want = std::max<std::uint64_t>(size, bytes_max_);
-  }
-  return Slice{};
+  if (!selected) return fail(selected.error());
+  if (selected->begin) note(*selected->begin, selected->size, selected->reached);
+  return reader->records();
 }
 
 }  // namespace ordeal::log

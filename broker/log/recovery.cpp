@@ -4,6 +4,7 @@
 // fit, and damage is an error, never a cut. From the segment that holds the recovery point on, every batch is verified;
 // at the first that is not whole, sound and next in line the log ends, and all later segments go. So the result is
 // always a prefix of what was written and holds everything that was flushed.
+// OpenHints::on_corruption restricts this truncation to what a crash can explain (recovery_corruption.cpp).
 //
 // Bytes that can be read are not bytes that are stored: after a failed sync the cache of the kernel may keep, and call
 // clean, what the disk never took. So what a walk accepts above the recovery point is written again before it is
@@ -35,9 +36,12 @@ Status PartitionLog::Recovery::run() {
   if (!hints_.clean_shutdown) ORDEAL_TRY(log_.disk_.sync_directory(log_.dir_));
   ORDEAL_TRY(list_files());
   ORDEAL_TRY(load_epochs());
+  stored_epochs_ = log_.epochs_;
   ORDEAL_TRY(open_segments());
   log_.log_end_ = log_.active().next_offset();
   log_.log_start_ = std::max(hints_.log_start, log_.segments_.begin()->first);
+  ORDEAL_TRY(check_end());
+  log_.recent_from_ = log_.next_recent_from_ = log_.log_end_;
   if (log_.log_end_ < log_.log_start_) {
     ORDEAL_MARK("log.recovered_below_start");
     ORDEAL_TRY(start_afresh(log_.log_start_));
@@ -60,6 +64,11 @@ Status PartitionLog::Recovery::open_segments() {
     const bool trusted = hints_.clean_shutdown || base < floor_;
     if (trusted && base < expected) {
       return fail(Errc::corrupt, fmt::format("{}: the segment before it reaches {}", segment.name(), expected));
+    }
+    if (base < expected || (base > expected && (trusted || base == floor_ || expected < hints_.committed))) {
+      const std::string reason = fmt::format("{}: the segment before it ends at offset {}", segment.name(), expected);
+      ORDEAL_TRY(suspect(reason));
+      if (!trusted && hints_.on_corruption == OnCorruption::salvage) return fail(Errc::corrupt, reason);
     }
     if (trusted) {
       ORDEAL_TRY(load_trusted(segment));
@@ -89,11 +98,7 @@ Status PartitionLog::Recovery::load_trusted(Segment& segment) {
     if (code != Errc::corrupt && code != Errc::not_found) return loaded;
     ORDEAL_MARK("log.index_rebuilt");
     ORDEAL_TRY(walk(segment, segment.base()));
-    if (damaged_) {
-      return fail(Errc::corrupt, fmt::format("{}, in a segment that was flushed; put it back from a copy, or remove the "
-                                             "partition's folder while another broker leads it: it is copied anew",
-                                             report_.reason));
-    }
+    if (damaged_) return fail(Errc::corrupt, report_.reason + ", in a segment that was flushed");
     ++report_.indexes_rebuilt;
   }
   ORDEAL_TRY(check_epochs(segment));

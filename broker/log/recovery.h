@@ -43,10 +43,18 @@ class PartitionLog::Recovery {
   Status collect_aborted();
   Status settle();
 
+  // recovery_corruption.cpp
+  Status suspect(std::string reason) const;  // fails only under OnCorruption::refuse
+  Status compare_epoch(Offset offset, LeaderEpoch epoch) const;
+  Status check_torn(const Segment& segment, std::uint64_t file_size) const;
+  Status check_end() const;
+
   PartitionLog& log_;
   const OpenHints hints_;
   const WallMs now_;
   RecoveryReport report_;
+  EpochHistory stored_epochs_;   // as the checkpoint has them
+  bool ends_after_gap_ = false;  // the last batch does not continue its predecessor
   std::set<Offset> bases_;
   std::set<Offset> swaps_;        // bases of .log.swap files
   std::set<Offset> indexes_;      // bases of .index, .timeindex and .txnindex files

@@ -24,6 +24,7 @@ bool PartitionLog::Recovery::epochs_doubted() const {
 Status PartitionLog::Recovery::check_epochs(const Segment& segment) {
   if (segment.empty() || log_.epochs_.epoch_of(segment.next_offset() - 1) == segment.last_epoch()) return {};
   if (!epochs_doubted()) return {};
+  ORDEAL_TRY(compare_epoch(segment.next_offset() - 1, segment.last_epoch()));
   ORDEAL_MARK("log.epochs_rebuilt");
   log_.epochs_.truncate_from_end(segment.base());
   log_.epochs_dirty_ = true;
@@ -55,15 +56,22 @@ Status PartitionLog::Recovery::walk(Segment& segment, Offset expected) {
   const auto file_size = segment.file_size();
   if (!file_size) return fail(file_size.error());
   segment.forget();
+  Status epochs;
   const auto end =
       segment.scan(0, *file_size, [&](const wire::BatchView& batch, std::uint64_t) -> std::optional<std::string> {
         if (auto refused = why_not_next(batch, segment, expected)) return refused;
+        epochs = batch.partition_leader_epoch() < log_.epochs_.epoch_of(batch.last_offset())
+                     ? suspect(fmt::format("the leader epoch decreases at offset {}", batch.base_offset()))
+                     : compare_epoch(batch.last_offset(), batch.partition_leader_epoch());
+        if (!epochs) return epochs.error().text;
+        ends_after_gap_ = batch.base_offset() > expected && segment.base() == *bases_.rbegin();
         segment.note(facts_of(batch), log_.config_.index_interval_bytes);
         expected = batch.next_offset();
         if (note_rebuilt_epoch(log_.epochs_, batch, batch.base_offset(), log_.switches_)) log_.epochs_dirty_ = true;
         return std::nullopt;
       });
   if (!end) return fail(end.error());
+  if (!epochs) return epochs;
   if (!end->bad.empty()) {
     report_.reason = fmt::format("{} at byte {}: {}", segment.name(), end->position, end->bad);
     ORDEAL_TRY(count_tail(segment, *file_size));
@@ -73,6 +81,7 @@ Status PartitionLog::Recovery::walk(Segment& segment, Offset expected) {
     // of a clean stop it can, and nobody knows.
     damaged_ = trusted && !zeros && !log_.switches_.is_on(mutation::Bug::disk_keep_clean_marker);
     if (damaged_) return {};
+    ORDEAL_TRY(check_torn(segment, *file_size));
     ORDEAL_MARK("log.torn_tail_cut");
     ORDEAL_TRY(segment.cut_tail());
   }
@@ -131,17 +140,20 @@ Result<bool> PartitionLog::Recovery::epochs_fit() const {
     if (entry.start >= log_.log_end_) continue;
     const Segment& segment = *log_.segment_of(std::max(entry.start, log_.log_start_))->second;
     bool fits = true;
+    Status compared;
     const std::uint64_t from = segment.position_before(std::max(entry.start - 1, segment.base()));
     const auto end = segment.scan(
         from, segment.size(), [&](const wire::BatchView& batch, std::uint64_t) -> std::optional<std::string> {
           if (batch.last_offset() < log_.log_start_) return std::nullopt;
           const LeaderEpoch epoch = batch.partition_leader_epoch();
+          compared = compare_epoch(batch.last_offset(), epoch);
           fits = log_.epochs_.epoch_of(std::max(batch.base_offset(), log_.log_start_)) == epoch &&
                  log_.epochs_.epoch_of(batch.last_offset()) == epoch;
           if (fits && batch.base_offset() < entry.start) return std::nullopt;
           return std::string("one beyond the border is enough");
         });
     if (!end) return fail(end.error());
+    if (!compared) return fail(compared.error());
     if (!fits) return false;
   }
   return true;

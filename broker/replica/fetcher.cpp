@@ -18,6 +18,12 @@ std::int32_t to_ms(Duration duration) {
   return static_cast<std::int32_t>(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
 }
 
+// The leader's log start may lie inside a batch. An empty log must then begin where that batch begins.
+env::Task<Status> start_with_batch(ReplicaPtr replica, Slice records, Offset base, LeaderEpoch epoch, Offset offset) {
+  ORDEAL_CO_TRY(co_await replica->start_over_at(base, epoch, offset));
+  co_return replica->append_fetched(records, epoch, base);
+}
+
 }  // namespace
 
 ReplicaFetcher::ReplicaFetcher(ReplicaContext& context, Wiring wiring)
@@ -115,6 +121,7 @@ ReplicaFetcher::Round ReplicaFetcher::prepare() {
     const Partition& partition = replica.partition();
     if (replica.retired() || replica.failed() || !partition.following() || partition.leader_epoch() != entry.epoch)
       continue;
+    if (replica.corrupt()) continue;  // a fetch could bring it back into the ISR (manager_repair.cpp)
     if (replica.busy() || entry.not_before > now) {
       round.next_ready = std::min(round.next_ready, replica.busy() ? now + kFirstPause : entry.not_before);
       continue;
@@ -250,6 +257,14 @@ bool ReplicaFetcher::take(const Asked& asked, const wire::FetchResponse::Partiti
   bool grown = false;
   if (data.records && !data.records->empty()) {
     const Offset before = replica.ends().end;
+    if (replica.ends().start == before) {
+      const auto first = wire::BatchView::parse(data.records->view);
+      if (first && first->base_offset() >= 0 && first->base_offset() < before && before <= first->last_offset()) {
+        repair(repairs, asked.replica,
+               start_with_batch(asked.replica, *data.records, first->base_offset(), asked.epoch, asked.offset));
+        return false;
+      }
+    }
     const Status appended = replica.append_fetched(*data.records, asked.epoch, asked.offset);
     grown = replica.ends().end > before;
     if (!appended) {

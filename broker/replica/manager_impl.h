@@ -28,6 +28,7 @@ class AsyncLock {
     }
     held_ = true;
   }
+  bool try_lock() { return !std::exchange(held_, true); }
   void unlock() {
     held_ = false;
     freed_.notify_all();
@@ -58,12 +59,20 @@ struct Resolved {
   CurrentLeader leader;
 };
 
+// A log that awaits repair. If recovery refused to open it, it has no Replica.
+struct CorruptLog {
+  Uuid topic_id;
+  LeaderEpoch withdrawn_in = kNoEpoch;  // the leader epoch that began with this replica's withdrawal
+  bool salvage_failed = false;
+};
+
 struct ReplicaManager::Impl {
   Impl(env::Env& env_in, const mutation::Switches& switches_in, ControllerLink controller_in, Options options_in);
 
   // manager_roles.cpp
   env::Task<> apply(meta::ImagePtr next, bool first);
   env::Task<> assign_all(std::vector<ReplicaPtr> some);
+  env::Task<> retire(ReplicaPtr replica);
   env::Task<> remove_all(std::vector<ReplicaPtr> some);
   env::Task<> create_all(std::vector<std::pair<TopicPartition, Uuid>> some);
   env::Task<> remove_strays();
@@ -97,6 +106,21 @@ struct ReplicaManager::Impl {
   env::Task<> flush_for_cleaning();
   ReplicaPtr dirtiest_log() const;
 
+  // manager_repair.cpp
+  void note_corrupt(const TopicPartition& at, const Uuid& topic_id, std::string_view reason);
+  env::Task<> review_corrupt_logs();  // applies a new image to the logs that are not open
+  env::Task<> salvage(TopicPartition at, Uuid topic_id);
+  env::Task<> repair_logs();
+  env::Task<> repair(TopicPartition at, CorruptLog corrupt);
+  env::Task<> withdraw(TopicPartition at, Uuid topic_id, LeaderEpoch leader_epoch);
+  env::Task<> replace_log(TopicPartition at);
+  env::Task<> delete_replaced_logs();
+  env::Task<Status> change_directory(std::function<Status()> work);
+
+  // manager_scrub.cpp
+  env::Task<> scrub_logs();
+  env::Task<> scrub(ReplicaPtr replica);
+
   // manager_tasks.cpp
   void start_tasks();
   env::Task<> isr_ticks();
@@ -119,6 +143,7 @@ struct ReplicaManager::Impl {
   std::map<TopicPartition, ReplicaPtr> replicas;
   std::map<std::pair<Uuid, PartitionId>, ReplicaPtr> by_id;
   std::map<NodeId, std::shared_ptr<ReplicaFetcher>> fetchers;
+  std::map<TopicPartition, CorruptLog> corrupt_logs;
   meta::ImagePtr image;
   std::map<TopicPartition, ReplicaPtr> proposals;  // to be sent
   env::Signal proposals_changed;

@@ -89,6 +89,8 @@ env::Task<> ReplicaManager::Impl::apply(meta::ImagePtr next, bool first) {
   refresh_fetchers();
   co_await remove_all(std::move(gone));
   if (first) co_await remove_strays();
+  if (!corrupt_logs.empty()) co_await review_corrupt_logs();
+  std::erase_if(missing, [this](const auto& log) { return corrupt_logs.contains(log.first); });
   if (!missing.empty()) {
     co_await create_all(missing);
     std::vector<ReplicaPtr> created;
@@ -99,6 +101,9 @@ env::Task<> ReplicaManager::Impl::apply(meta::ImagePtr next, bool first) {
       // An epoch given to this node before it was unfenced was given to an earlier incarnation of it.
       if (first && partition != nullptr && partition->leader == options.node_id) {
         found->second->partition().refuse_to_lead(partition->leader_epoch);
+      }
+      if (first && partition != nullptr && found->second->log().latest_epoch() > partition->leader_epoch) {
+        found->second->log().mark_corrupt("the log has a leader epoch that the controller has not assigned");
       }
       created.push_back(found->second);
     }
@@ -123,14 +128,16 @@ env::Task<> ReplicaManager::Impl::assign_all(std::vector<ReplicaPtr> some) {
   }
 }
 
+env::Task<> ReplicaManager::Impl::retire(ReplicaPtr replica) {
+  co_await replica->retire();
+  replicas.erase(replica->at());
+  by_id.erase({replica->topic_id(), replica->at().partition});
+  proposals.erase(replica->at());
+}
+
 env::Task<> ReplicaManager::Impl::remove_all(std::vector<ReplicaPtr> some) {
   if (some.empty()) co_return;
-  for (const ReplicaPtr& replica : some) {
-    co_await replica->retire();
-    replicas.erase(replica->at());
-    by_id.erase({replica->topic_id(), replica->at().partition});
-    proposals.erase(replica->at());
-  }
+  for (const ReplicaPtr& replica : some) co_await retire(replica);
   refresh_fetchers();
   std::vector<TopicPartition> names;
   for (const ReplicaPtr& replica : some) names.push_back(replica->at());

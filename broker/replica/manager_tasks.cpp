@@ -14,6 +14,8 @@ void ReplicaManager::Impl::start_tasks() {
   context.gate.spawn(checkpoint_recovery_points(), "replica.recovery_points");
   context.gate.spawn(enforce_retention(), "replica.retention");
   context.gate.spawn(clean_logs(), "replica.cleaner");
+  context.gate.spawn(repair_logs(), "replica.log_repair");
+  context.gate.spawn(scrub_logs(), "replica.scrub");
 }
 
 env::Task<> ReplicaManager::Impl::isr_ticks() {
@@ -32,7 +34,8 @@ env::Task<> ReplicaManager::Impl::isr_ticks() {
 
 std::map<TopicPartition, Offset> ReplicaManager::Impl::high_watermarks() const {
   std::map<TopicPartition, Offset> all;
-  for (const auto& [at, replica] : replicas) all[at] = replica->partition().high_watermark();
+  // Recovery treats a log that ends below its checkpoint as corrupt, and a follower may not have stored that much yet.
+  for (const auto& [at, replica] : replicas) all[at] = std::min(replica->partition().high_watermark(), replica->kept());
   return all;
 }
 

@@ -94,6 +94,8 @@ env::Task<> Replica::assign(Assignment to, log::LogConfig config, ProducerId nex
   co_await wait_free();
   if (retired_) co_return;
   log_->set_config(std::move(config));
+  // A leader that stays for the next epoch has already recovered from its election.
+  if (partition_.leading() && to.leader_epoch == partition_.leader_epoch() + 1) to.recovering = false;
   const RoleChange change = partition_.assign(to, ends_, context_.env.scheduler.now());
   const bool thawed = partition_.set_min_isr(to.min_isr, to.leader_epoch, to.partition_epoch);
   if (change.epoch_start) {
@@ -293,6 +295,7 @@ env::Task<ErrorCode> Replica::delete_before(Offset offset) {
 bool Replica::may_propose_now() const { return context_.env.scheduler.now() >= propose_after_; }
 
 void Replica::on_isr_tick(const std::vector<NodeId>& active) {
+  if (!busy_ && !retired_) log_->age_records();
   if (!partition_.leading()) return;
   const Instant now = context_.env.scheduler.now();
   if (partition_.on_time(now, active)) on_high_watermark();

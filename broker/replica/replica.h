@@ -76,6 +76,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   bool busy() const { return busy_; }
   bool retired() const { return retired_; }
   bool failed() const { return !busy_ && !retired_ && log_->failed(); }
+  bool corrupt() const { return !busy_ && !retired_ && !log_->corruption().empty(); }
   // Only while not busy and not retired.
   log::PartitionLog& log() { return *log_; }
   Offset last_stable() const { return last_stable(partition_.high_watermark()); }

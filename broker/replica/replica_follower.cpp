@@ -36,7 +36,9 @@ env::Task<Status> Replica::cut(Offset to) {
   ORDEAL_CHECK(busy_);
   const Offset from = ends_.end;
   const WallMs now = context_.env.scheduler.wall_ms();
-  std::function<Status()> work = [log = log_, to, now] {
+  std::function<Status()> work = [log = log_, to, now]() -> Status {
+    // A corrupt header could make the truncation remove committed records. Such a log is replaced instead.
+    if (Status verified = log->verify_around(to); !verified) return log->corruption().empty() ? verified : Status{};
     return log->truncate_to(std::max(to, log->log_start()), now);
   };
   const Status done = co_await env::blocking(context_.env.scheduler, std::move(work));

@@ -49,7 +49,8 @@ env::Task<Status> ReplicaManager::open() {
   Impl& impl = *impl_;
   using Opened = Result<std::unique_ptr<log::LogDirectory>>;
   const WallMs now = impl.env.scheduler.wall_ms();
-  std::function<Opened()> work = [&impl, now]() -> Opened {
+  const auto refused = std::make_shared<std::vector<std::pair<log::LogDirectory::Found, Error>>>();
+  std::function<Opened()> work = [&impl, now, refused]() -> Opened {
     log::LogDirIdentity identity;
     identity.cluster_id = impl.options.cluster_id;
     identity.node_id = impl.options.node_id;
@@ -58,14 +59,18 @@ env::Task<Status> ReplicaManager::open() {
                                             impl.env.trace, impl.env.buggify);
     if (!opened) return opened;
     for (const auto& found : (*opened)->found()) {
-      const auto log = (*opened)->open_log(found.partition, found.topic_id, impl.options.log, now);
-      if (!log) return ordeal::fail(log.error().at(found.partition.to_string()));
+      const auto log = (*opened)->open_log(found.partition, found.topic_id, impl.options.log, now,
+                                           log::OnCorruption::refuse, impl.options.fsync);
+      if (log) continue;
+      if (log.error().code != Errc::corrupt) return ordeal::fail(log.error().at(found.partition.to_string()));
+      refused->emplace_back(found, log.error());
     }
     return opened;
   };
   Opened opened = co_await env::blocking(impl.env.scheduler, std::move(work));
   if (!opened) co_return fail(opened.error());
   impl.directory = std::move(*opened);
+  for (const auto& [found, error] : *refused) impl.note_corrupt(found.partition, found.topic_id, error.text);
   co_return Status{};
 }
 

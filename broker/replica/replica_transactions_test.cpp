@@ -204,3 +204,17 @@ TEST_CASE("records are deleted on every live replica before the answer comes") {
   CHECK(all.low_watermark == 10);
   CHECK(c.status(3).log_start == 10);
 }
+
+TEST_CASE("a corrupt leader copies its log again although the log start lies inside a batch") {
+  Cluster c({.seed = 72});
+  c.start_all();
+  c.create_topic("t", {1, 2, 3});
+  wire::BatchBuilder builder(wire::BatchOptions{});
+  for (int i = 0; i < 5; ++i) builder.append(c.world.env(1).scheduler.wall_ms(), std::nullopt, as_bytes("x"));
+  REQUIRE(c.append(1, builder.build()).error == ErrorCode::none);
+  REQUIRE(delete_records(c, 1, 2).low_watermark == 2);
+  REQUIRE(c.world.disk(1).flip_bit(kDataDir + "/t-0/00000000000000000000.log", 70, 3));
+  CHECK(c.fetch(1, 2).error == ErrorCode::kafka_storage_error);
+  REQUIRE(c.run_until([&] { return c.leader() == 2 && c.isr().size() == 3; }));
+  CHECK(c.log_bytes(1) == c.log_bytes(2));
+}

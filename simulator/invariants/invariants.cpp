@@ -45,7 +45,7 @@ void Invariants::observe(const TraceEvent& event) {
 
 void Invariants::observe_stable(const TraceEvent& event) {
   const TopicPartition at{event.text("topic").value_or(""), static_cast<PartitionId>(event.number("partition").value_or(-1))};
-  if (!transactions_.has(at)) return;
+  if (!transactions_.has(at) || models_.corrupt(event.node, at)) return;
   const std::optional<Offset> last_stable = stable_of_(event.node, at);
   if (last_stable)
     transactions_.stable(at, event.node, static_cast<LeaderEpoch>(event.number("leader_epoch").value_or(kNoEpoch)),

@@ -41,7 +41,7 @@ void PartitionInvariants::observe(const TraceEvent& event) {
   if (event.kind == "partition.truncate") committed_stays(event, at);
   if (event.kind == "controller.partition") observe_controller(event, at);
   if (event.kind == "partition.reader_sent") readers_in_sync(event, at);
-  if (event.kind == "partition.left") {
+  if (event.kind == "partition.left" || event.kind == "partition.quarantined") {
     partitions_[at].left_in = std::max(partitions_[at].left_in, epoch);
     nodes_[event.node].own_high_watermark.erase(at);
   }

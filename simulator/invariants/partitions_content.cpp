@@ -61,7 +61,7 @@ void PartitionInvariants::restart_truth(PartitionView& view, NodeId node, const 
 
 // Committed is what a leader announces below its HW, as long as it holds everything committed before.
 void PartitionInvariants::extend_truth(PartitionView& view, const TopicPartition& at, NodeId node, Offset hw) {
-  if (hw <= view.truth_end()) return;
+  if (hw <= view.truth_end() || models_.corrupt(node, at)) return;
   leader_complete(at, node);
   const ReplicaModel* model = models_.find(node, at);
   if (model == nullptr) return;
@@ -75,6 +75,7 @@ void PartitionInvariants::extend_truth(PartitionView& view, const TopicPartition
 // LeaderCompleteness, UncleanExclusion: a leader holds all that was committed.
 void PartitionInvariants::leader_complete(const TopicPartition& at, NodeId node) {
   PartitionView& view = partitions_[at];
+  if (models_.corrupt(node, at)) return;  // it may not have noticed yet; the history shows what it serves
   const bool was_behind = view.behind.contains(node);
   if (compare(view, at, node) == Agreement::holds) return;
   if (!forgiven(view))
@@ -89,7 +90,7 @@ void PartitionInvariants::isr_complete(const TopicPartition& at, const std::set<
   PartitionView& view = partitions_[at];
   if (forgiven(view)) return;
   for (const NodeId id : isr) {
-    if (view.behind.contains(id)) continue;
+    if (view.behind.contains(id) || models_.corrupt(id, at)) continue;
     const Agreement agreement = compare(view, at, id);
     const char* view_of = whose == Whose::leaders ? "its leader's" : "the controller's";
     if (agreement == Agreement::differs)
@@ -119,7 +120,7 @@ void PartitionInvariants::joiners_complete(const TopicPartition& at, const std::
   if (before.empty() || forgiven(view)) return;
   for (const NodeId id : now) {
     if (before.contains(id) || !view.behind.contains(id) || lost_since_.contains(id)) continue;
-    if (compare(view, at, id) != Agreement::holds)
+    if (!models_.corrupt(id, at) && compare(view, at, id) != Agreement::holds)
       breaches_.report("UncleanExclusion", fmt::format("{}: {} admitted node {} to the ISR, which {}", at.to_string(),
                                                        who, id, first_difference(view, at, id)));
   }
@@ -147,6 +148,7 @@ void PartitionInvariants::move_keeps_committed(const TopicPartition& at, const s
 void PartitionInvariants::log_matching(const TopicPartition& at) {
   std::map<std::pair<LeaderEpoch, Offset>, std::pair<NodeId, BatchId>> seen;
   for (const auto& [id, batches] : models_.read(at)) {
+    if (models_.corrupt(id, at)) continue;
     const BatchId* before = nullptr;
     for (const BatchId& batch : batches) {
       if (!batch.crc_good) break;  // a torn tail: recovery's business, not a claim of the replica
@@ -172,7 +174,7 @@ void PartitionInvariants::all_replicas_complete(const TopicPartition& at) {
   if (!leads || models_.find(*leads, at) == nullptr) return;
   leader_complete(at, *leads);
   for (const auto& [id, model] : models_.of(at))
-    if (compare(view, at, id) == Agreement::differs)
+    if (!model->corrupt() && compare(view, at, id) == Agreement::differs)
       breaches_.report("StrongIsr", fmt::format("{}: node {} {}", at.to_string(), id, first_difference(view, at, id)));
 }
 

@@ -112,6 +112,7 @@ void ReplicaModels::observe(NodeId node, DiskChange change, const std::string& p
   }
   if (!is_segment(path)) return;
   ReplicaModel& model = nodes_[node][*at];
+  if (change == DiskChange::rot) model.corrupt_segments_.insert(path);
   if (change == DiskChange::sync)
     mark_synced(model, path);
   else
@@ -165,6 +166,7 @@ void ReplicaModels::rescan(NodeId node, const TopicPartition& at, ReplicaModel& 
   model.empty_at_ = 0;
   std::optional<std::string> first;
   const SimDisk& disk = world_.disk(node);
+  std::erase_if(model.corrupt_segments_, [&](const std::string& path) { return disk.peek(path) == nullptr; });
   for (const std::string& path : disk.files_under(log_dir_ + "/" + at.to_string())) {
     if (!is_segment(path)) continue;
     if (!first) first = path;

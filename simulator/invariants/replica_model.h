@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,8 @@ class ReplicaModel {
   Offset synced_end() const;
   // Batches were cut away, and a power cut may undo that: nothing was synced since.
   bool cut_unsynced() const { return cut_unsynced_; }
+  // A fault changed a segment, and the replica has not removed that segment since.
+  bool corrupt() const { return !corrupt_segments_.empty(); }
   std::size_t size() const { return batches_.size(); }
   const BatchId& batch(std::size_t index) const { return batches_[index].id; }
   // The first batch that holds or follows `offset`; size() if none does.
@@ -52,6 +55,7 @@ class ReplicaModel {
   Offset valid_below_ = kUntouched;
   Offset deleted_to_ = 0;
   bool cut_unsynced_ = false;
+  std::set<std::string> corrupt_segments_;
 };
 
 class ReplicaModels {
@@ -66,6 +70,10 @@ class ReplicaModels {
   const ReplicaModel* find(NodeId node, const TopicPartition& at) const;
   ReplicaModel* find(NodeId node, const TopicPartition& at);
   std::map<NodeId, const ReplicaModel*> of(const TopicPartition& at) const;
+  bool corrupt(NodeId node, const TopicPartition& at) const {
+    const ReplicaModel* model = find(node, at);
+    return model != nullptr && model->corrupt();
+  }
   std::vector<TopicPartition> on(NodeId node) const;
   std::map<NodeId, std::vector<BatchId>> read(const TopicPartition& at) const;  // the files themselves
 

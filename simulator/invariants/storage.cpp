@@ -29,7 +29,7 @@ void StorageInvariants::observe(const TraceEvent& event) {
     std::erase_if(written_, [&](const auto& entry) { return entry.first.first == event.node; });
   const auto topic = event.text("topic");
   const auto partition = event.number("partition");
-  if (event.kind == "log.recovered" && topic && partition)
+  if ((event.kind == "log.recovered" || event.kind == "partition.corrupt") && topic && partition)
     crash_prefix(event, {*topic, static_cast<PartitionId>(*partition)});
 }
 
@@ -45,6 +45,7 @@ void StorageInvariants::crash_prefix(const TraceEvent& event, const TopicPartiti
     breaches_.report("CrashPrefix",
                      fmt::format("{}: node {} recovered its log up to {}, but had synced it up to {}", at.to_string(),
                                  event.node, event.number("end").value_or(model->end()), written.synced_end));
+  if (event.kind == "partition.corrupt") return;  // recovery refused the log, so a torn tail is still there
   std::size_t before = 0;
   // What retention had deleted may be there again: the names need no sync for that to be legal.
   for (std::size_t i = model->find(written.batches.front().base_offset); i < model->size(); ++i, ++before) {
