@@ -2,6 +2,7 @@
 name: share.leaked_timer
 title: records are released and reacquired shortly before their locks expire
 bug: share.leaked_timer
+seed: 2
 cluster:
   nodes: 3
   set: {offsets.topic.num.partitions: 1}

@@ -2,6 +2,7 @@
 name: share.no_limit_on_expiry
 title: the lock of a record's last delivery expires
 bug: share.no_limit_on_expiry
+seed: 2
 cluster:
   nodes: 3
   set: {offsets.topic.num.partitions: 1}
