@@ -116,9 +116,10 @@ class LinkImpairment final : public LinkFault {
         return sample.link_works && sample.arrived.size() == sample.sent;
       });
     };
-    when(complete, longest_delay() + 30ms, [=, this](bool) {
+    when(complete, longest_delay() + slack_, [=, this](bool) {
       for (auto entry = probes_.begin(); entry != probes_.end();) {
         const ProbeSample& sample = entry->second.sample();
+        if (!sample.link_works) slack_ = std::min<Duration>(2 * slack_, 300ms);
         const bool verified = sample.link_works && expected(sample);
         if (verified) latencies_.insert(latencies_.end(), sample.latencies.begin(), sample.latencies.end());
         links_probed_ += verified ? 1 : 0;
@@ -136,6 +137,8 @@ class LinkImpairment final : public LinkFault {
   }
 
   std::uint32_t rule_ = 0;
+  // How long the link engine may take to forward a round. It grows if the machine is too busy for that.
+  Duration slack_ = 30ms;
   std::map<plan::Cut, LinkProbe> probes_;  // of the links that are not yet verified
   std::vector<Duration> latencies_;
   std::size_t links_probed_ = 0;
