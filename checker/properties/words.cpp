@@ -35,6 +35,7 @@ std::string_view family(std::string_view kind) {
   if (kind == "partition.add") return "topic expansion";
   if (kind == "quorum.voters") return "voter change";
   if (kind == "broker.remove") return "broker removal";
+  if (kind == "clients.pause") return "producer pause";
   if (kind == "topic.set") return "settings change";
   if (kind.starts_with("disk.") || kind == "node.amnesia" || kind == "node.rollback") return "disk fault";
   if (kind.starts_with("clock.")) return "clock fault";

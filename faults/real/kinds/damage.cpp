@@ -90,16 +90,15 @@ class Damage final : public Outage {
   }
 };
 
-class Wipe final : public Outage {
+class Wipe final : public Fault {
  public:
-  using Outage::Outage;
+  using Fault::Fault;
 
   void begin() override {
-    if (!choose_volumes()) return;
-    for (const Managed* managed : victim_processes()) {
-      if (managed->running()) return missed(managed->id + " is running, so its disk cannot be wiped");
+    if (!targets_have(world().equipment.volumes, "has no data directory")) return;
+    for (const std::string& host : resolution.targets) {
+      if (world().find(host)->running()) return missed(host + " is running, so its disk cannot be wiped");
     }
-    victims.clear();  // whoever stopped them starts them again
     invoke();
     for (const std::string& host : resolution.targets) {
       if (const Status wiped = world().equipment.volumes.at(host)->wipe(); !wiped) return failed(wiped.error().text);
