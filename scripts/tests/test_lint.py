@@ -262,4 +262,4 @@ def test_ci_runs_the_tests_regardless_of_lint_and_fails_if_either_fails(tmp_path
     (tmp_path / "ordeal").write_text(f'#!/bin/sh\necho "$@"\ncase $1 in lint) exit {lint} ;; test) exit {tests} ;; esac\n')
     (tmp_path / "ordeal").chmod(0o755)
     done = subprocess.run([tmp_path / ".ci" / "run", "--quick"], capture_output=True, text=True)
-    assert (done.returncode, done.stdout) == (code, "lint\ntest --quick\n")
+    assert (done.returncode, done.stdout) == (code, "test --quick\nlint\n")
