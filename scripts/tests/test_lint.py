@@ -263,3 +263,23 @@ def test_ci_runs_the_tests_regardless_of_lint_and_fails_if_either_fails(tmp_path
     (tmp_path / "ordeal").chmod(0o755)
     done = subprocess.run([tmp_path / ".ci" / "run", "--quick"], capture_output=True, text=True)
     assert (done.returncode, done.stdout) == (code, "test --quick\nlint\n")
+
+
+@needs_clang_tools
+@pytest.mark.parametrize(
+    ("name", "text", "code"),
+    [
+        ("second.cpp", "namespace {\nint twin;\n}\n", 0),  # it clashes only in the batch
+        ("second.cpp", "int undeclared() { return 1; }\n", 1),
+        ("second.cpp", "static_assert(sizeof(Known) > 0);\n", 1),  # only its neighbor includes the header
+        ("unused.h", "int Bad();\n", 1),
+    ],
+)
+def test_a_batch_has_the_findings_of_its_single_files(tree, name, text, code):
+    tree.write("CMakeLists.txt", CMAKE)
+    tree.write("CMakePresets.json", json.dumps(PRESETS))
+    tree.write("broker/new.cpp", '#include "broker/new.h"\n\nnamespace {\nint twin;\n}\n')
+    tree.write("broker/new.h", "#pragma once\n\nstruct Known {};\n")
+    tree.write(f"broker/{name}", text)
+    found, output = tree.lint()
+    assert found == code and (f"broker/{name}:1:" in output) == bool(code), output

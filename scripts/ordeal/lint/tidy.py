@@ -1,8 +1,9 @@
 """Runs clang-tidy in a separate build directory, because it needs per-file compiler flags and the generated headers.
 
-A header is checked on its own. clang-tidy takes its flags from the source file with the most similar name.
+For a header that is checked on its own, clang-tidy takes the flags from the source file with the most similar name.
 """
 
+import itertools
 import re
 import subprocess
 import time
@@ -11,12 +12,14 @@ from pathlib import Path
 
 from ordeal import capacity, paths
 from ordeal.errors import OrdealError
-from ordeal.lint import tools
+from ordeal.lint import batches, tools
 from ordeal.lint.cleared import Cleared
 from ordeal.locks import locked
 from ordeal.terminal import Terminal
 
-CLANG_TIDY = ("clang-tidy-19", "--quiet", "--header-filter=^$")  # ignore findings in included files
+CLANG_TIDY = ("clang-tidy-19", "--quiet")
+ALONE = "--header-filter=^$"  # ignore findings in included files
+COMPILE_ONLY = "--checks=-*,bugprone-macro-parentheses"  # one check is required, and this one needs no syntax tree
 CONFIGURE = ("cmake", "--preset", "lint")  # this preset compiles each file separately
 CONCURRENCY = 2  # each process needs up to a gigabyte
 
@@ -35,8 +38,9 @@ def check(terminal: Terminal, names: list[str]) -> tools.Outcome:
     keys = {name: cleared.key(name) for name in names}
     names = [name for name in names if not cleared.knows(keys[name])]
     with ThreadPoolExecutor(min(CONCURRENCY, capacity.cpus())) as pool:
-        outcomes = pool.map(lambda name: tools.run("clang-tidy", command, [name]), names)
-        for number, name in enumerate(names, 1):
+        grouped = batches.of(names)
+        outcomes = itertools.chain.from_iterable(pool.map(lambda batch: _check_batch(command, batch), grouped))
+        for number, name in enumerate(itertools.chain.from_iterable(grouped), 1):
             terminal.live("lint", f"clang-tidy {number}/{len(names)}", name)
             one = next(outcomes)
             if one.ok:
@@ -48,6 +52,12 @@ def check(terminal: Terminal, names: list[str]) -> tools.Outcome:
     terminal.clear()
     total.took_s = time.monotonic() - began
     return total
+
+
+def _check_batch(command: tuple[str, ...], batch: list[str]) -> list[tools.Outcome]:
+    """Each file of a clean batch must still compile alone, because its neighbors can hide a missing include."""
+    rest = (ALONE, COMPILE_ONLY) if len(batch) > 1 and batches.is_clean(command, batch) else (ALONE,)
+    return [tools.run("clang-tidy", (*command, *rest), [name]) for name in batch]
 
 
 def _prepare(directory: Path) -> None:
