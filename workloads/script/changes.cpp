@@ -83,7 +83,7 @@ env::Task<Result<NodeId>> elect_leader(client::NativeCluster* cluster, TopicPart
 
 env::Task<Result<TopicOverrides>> change_settings(client::NativeCluster* cluster, std::string topic,
                                                   TopicOverrides wanted, Instant deadline) {
-  env::Scheduler& scheduler = cluster->env().scheduler;
+  const env::Scheduler& scheduler = cluster->env().scheduler;
   const auto read = [&](Instant until) { return read_overrides(cluster, topic, wanted, until); };
   const Result<TopicOverrides> before = co_await client::retry_until(&cluster->env(), deadline, read);
   if (!before) co_return before;
