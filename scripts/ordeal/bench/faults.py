@@ -1,7 +1,6 @@
 """Measures what the disk and link facilities cost while no fault is active, and how exact an injected delay is."""
 
 import shutil
-import statistics
 from pathlib import Path
 from typing import Any
 
@@ -52,8 +51,9 @@ def _sample(directory: Path, name: str, preset: str, seconds: int) -> dict[str, 
 
 
 def _round_trip_ms(cluster: Cluster, seconds: int) -> float:
-    probe = cluster.load("probe", "--topic", "t", "--partition", 0, "--size", 100, "--seconds", seconds, "--interval-us", 25_000)
-    return float(statistics.median(acknowledged - sent for sent, acknowledged in probe["acks"])) / 1e6
+    """The rate is so low that a request does not wait for the previous one."""
+    found = cluster.load("latency", *TOPIC, "--size", 100, "--seconds", seconds, "--rate", 40, "--linger-ms", 0)
+    return float(found["ack_us"]["p50"]) / 1000
 
 
 def _added_delay_ms(cluster: Cluster, seconds: int) -> float:
