@@ -2,6 +2,7 @@
 
 from app_recording import Recording, violated
 
+from ordeal.app import atomicity
 from ordeal.app.clocks import BrokerClocks
 from ordeal.app.logs import OFFSETS, TRANSACTIONS
 
@@ -46,6 +47,19 @@ def test_transactions_are_still_checked():
     recording.end(1)
     recording.transaction([], 4)
     assert violated(recording.assess("exactly-once")) == {"app-output-without-commit": 2}
+
+
+def test_two_stages_whose_commits_cannot_be_ordered_are_not_reported_as_atomic():
+    for skewed in (False, True):
+        recording = Skewed(1)
+        if skewed:
+            recording.jump()
+        for producer, source, sink in ((1, "app-in", "middle"), (2, "middle", "app-out")):
+            recording.output(0, topic=sink, producer=producer, transactional=True)
+            recording.commit(1, topic=source, producer=producer, transactional=True)
+            recording.end(producer)
+        assert violated(recording.assess("exactly-once")) == {}
+        assert atomicity.doubts(recording.evidence()) == [f"1 outputs {atomicity.Link.UNORDERED.value}"] * skewed
 
 
 def test_a_batch_is_dated_by_its_first_read():

@@ -17,6 +17,7 @@ class Link(Enum):
     SEPARATE = 2
     UNIDENTIFIED = "belong to transactions that __transaction_state does not describe"
     PENDING = "belong to transactions that are still open in some partition"
+    UNORDERED = "were written by a later stage after a clock fault of a broker, so the order of the stages' commits is unknown"
     IN_STATE = "were written after their offsets were committed; the application may keep inputs in a state store, which is not checked"
 
 
@@ -79,12 +80,13 @@ def _link(evidence: Evidence, one: Input, output: Output, downstream: dict[str, 
         return Link.ATOMIC
     first, last = evidence.transactions[passing.transaction], evidence.transactions[output.transaction]
     in_one_log = first.producer == last.producer  # the decisions of one producer are numbered in log order
-    by_time = evidence.comparable(first.time_ms, last.time_ms) and last.time_ms < first.time_ms
-    if output.transaction < passing.transaction if in_one_log else by_time:
+    ordered = in_one_log or evidence.comparable(first.time_ms, last.time_ms)
+    output_first = output.transaction < passing.transaction if in_one_log else last.time_ms < first.time_ms
+    if ordered and output_first:
         return Link.SEPARATE
     # An application with several stages commits the offset with a write to an intermediate topic, and the output with that topic's offset.
     if any(downstream.get(topic, {topic}).intersection(last.reads) for topic in first.writes):
-        return Link.ATOMIC
+        return Link.ATOMIC if ordered else Link.UNORDERED
     return Link.IN_STATE if set(first.writes) - set(evidence.destinations) else Link.SEPARATE
 
 
