@@ -88,6 +88,7 @@ def _sum(arguments: argparse.Namespace, terminal: Terminal, outcomes: list[suite
         terminal.line("slowest tests:")
         for took, name in slowest:
             terminal.line(f"  {seconds(took):>9}  {name}")
+    suite_runner.repeat_failures(terminal, outcomes)
     terminal.line(f"tests took {seconds(took_s)}{f'; {skipped} skipped' if skipped else ''}" + ("; next: fix the failures above" if failed else ""))
     terminal.line(f"{passed} passed, {failed} failed")
     return 1 if failed else 0

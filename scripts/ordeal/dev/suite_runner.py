@@ -111,9 +111,19 @@ def show(terminal: Terminal, outcome: Outcome) -> None:
     status = terminal.paint("FAIL", "red", "bold") if failed else terminal.paint("ok", "green")
     what = f"{passed:>5} passed, {failed} failed{f', {skipped} skipped' if skipped else ''}"
     terminal.line(f"  {outcome.suite.name:<9} {status:<5} {what}  {seconds(outcome.took_s):>9}  {outcome.suite.what}")
+    _show_failures(terminal, outcome, OUTPUT_SHOWN)
+
+
+def repeat_failures(terminal: Terminal, outcomes: list[Outcome]) -> None:
+    """Repeats the failures of earlier suites, because a CI system may show only the end of the output."""
+    for outcome in outcomes[:-1]:
+        _show_failures(terminal, outcome, OUTPUT_SHOWN // 2)
+
+
+def _show_failures(terminal: Terminal, outcome: Outcome, lines: int) -> None:
     for result in outcome.results:
         if result.failed:
-            terminal.lines(result.output.splitlines()[-OUTPUT_SHOWN:])
+            terminal.lines(result.output.splitlines()[-lines:])
             for name in result.failures:
                 terminal.line(f"            {terminal.paint('failed', 'red')}: {outcome.suite.name}: {result.name}: {name}")
 
