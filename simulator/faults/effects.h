@@ -53,6 +53,7 @@ class Effects {
   Result<std::string> begin(const plan::Step& step) { return apply(step, true); }
   Result<std::string> heal(const plan::Step& step) { return apply(step, false); }
 
+  [[nodiscard]] bool unregistered() const { return unregistered_; }  // the targets of the latest broker.remove
   void stop() { stopped_ = true; }  // the plan has ended, so a removal must not go on to stop its broker
 
   [[nodiscard]] std::vector<NodeId> nodes_of(const plan::Step& step) const;
@@ -100,6 +101,7 @@ class Effects {
   std::map<std::string, std::map<NodeId, bool>> timed_;  // active steps that have timers; true: the clock is shifted
   std::string removal_;                                  // the active step of broker.remove
   balance::Replicas before_removal_;
+  bool unregistered_ = false;
   bool stopped_ = false;
   int pauses_ = 0;  // active client pauses
 };

@@ -51,9 +51,10 @@ Result<std::string> Effects::begin_removal(const plan::Step& step) {
     return fail(Errc::not_found, "another fault is reassigning partitions");
   ORDEAL_TRY(drain(nodes));
   removal_ = step.id;
+  unregistered_ = false;
   const auto advance = [this, nodes, id = step.id, stopping = false]() mutable {
     if (removal_ != id) return true;
-    if (stopping) return unregister(nodes);
+    if (stopping) return unregistered_ = unregister(nodes);
     stopping = drain(nodes).value_or(false);  // other faults can make an attempt fail
     if (stopping) std::ranges::for_each(nodes, stop_);
     return false;

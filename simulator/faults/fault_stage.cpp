@@ -117,19 +117,22 @@ void FaultStage::await_node_state(const Cue& cue) {
   const plan::Step& step = cue.step;
   const std::vector<NodeId> nodes = effects_.nodes_of(step);
   const NodeState wanted = step.verb == plan::Verb::proc_pause ? NodeState::paused : NodeState::down;
-  const auto struck = [this, nodes, wanted] {
+  const bool removal = step.verb == plan::Verb::broker_remove;
+  const auto struck = [this, nodes, wanted, removal] {
+    if (removal) return effects_.unregistered();
     return std::ranges::all_of(nodes, [&](NodeId id) { return world_.state(id) == wanted; });
   };
   const bool crash = step.verb == plan::Verb::node_crash;
   const bool power = crash && !step.params.process;
   const Duration copied = step.verb == plan::Verb::node_rollback ? plan::rollback_age(step.params) : Duration::zero();
-  when(struck, crash ? Duration(1s) : copied + step.params.timeout, [this, cue, nodes, power](bool done) {
+  when(struck, crash ? Duration(1s) : copied + step.params.timeout, [this, cue, nodes, power, removal](bool done) {
     if (!done && revived_) return;   // the plan has ended, so nothing would restart the nodes
     for (const NodeId id : nodes) {  // after a timeout, the nodes are taken down by force
       if (!done && power) world_.power_cut(id);
       if (!done && !power) world_.kill(id);
     }
     began(cue, done ? "observed down or stopped" : "killed after the timeout");
+    if (removal && !done) note("fault.missed", cue.step, false, "the broker was killed before it was removed");
   });
 }
 

@@ -30,7 +30,7 @@ class BrokerRemoval final : public Outage {
   }
 
   void heal() override {
-    if (!unregistered_) discount(unregistered_.error().text);
+    if (!removed_) discount(removed_.error().text);
     restart_victims();
   }
 
@@ -41,10 +41,10 @@ class BrokerRemoval final : public Outage {
 
   // The replicas have moved by now, so the fault has to be healed whether or not this succeeds.
   void unregister(const Status& stopped) {
-    if (!stopped) add(observed, stopped.error().text);
+    removed_ = stopped;
     request({{"unregister", node_ids(resolution.targets)}}, [this](const Result<nlohmann::json>& response) {
-      if (!response) unregistered_ = fail(response.error().at("the broker was not unregistered"));
-      add(observed, response ? "unregistered" : unregistered_.error().text);
+      if (!response) removed_ = fail(response.error().at("the broker was not unregistered"));
+      add(observed, removed_ ? "unregistered" : removed_.error().text);
       begun(observed, invoked);
     });
   }
@@ -58,7 +58,7 @@ class BrokerRemoval final : public Outage {
   }
 
   nlohmann::json assignment_;  // of the partitions that the drain has changed
-  Status unregistered_;
+  Status removed_;
 };
 
 }  // namespace
