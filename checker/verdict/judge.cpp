@@ -197,7 +197,8 @@ class Judge {
   // The reason for the strongest promise, and where it is weaker.
   std::string why(Prop prop) const {
     const Promise best = strongest(prop);
-    std::string text;
+    const auto& violations = findings_.of(prop).kept_violated;
+    std::string text = violations.empty() ? "" : reason_for(violations.front());
     std::string weaker_text;
     std::size_t weaker = 0;
     for (std::size_t object = 0; object < book_.promise.at(prop).size(); ++object) {
