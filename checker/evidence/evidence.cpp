@@ -1,6 +1,7 @@
 #include "checker/evidence/evidence.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <limits>
 #include <tuple>
@@ -63,6 +64,16 @@ void apply(const FaultEvent& event, FaultSpan& span) {
   } else if (event.event == "fault.converged") {
     span.converged_ns = event.t_ns;
   }
+}
+
+// Adds the nodes that may have shut down uncleanly. Without fsync, they lose their eligibility to lead (KIP-966).
+std::set<std::int32_t> with_stopped(std::set<std::int32_t> nodes, const std::vector<FaultSpan>& faults) {
+  for (const FaultSpan& fault : faults) {
+    const bool stops = std::ranges::any_of(std::array{"proc.kill", "proc.restart", "node.", "disk.", "memory.", "broker."},
+                                           [&](const char* prefix) { return fault.kind.starts_with(prefix); });
+    if (stops && fault.acted()) nodes.insert(fault.nodes.begin(), fault.nodes.end());
+  }
+  return nodes;
 }
 
 }  // namespace
@@ -279,7 +290,10 @@ Facts Evidence::facts(const TopicPartition& partition) const {
   facts["power_cut"] = yes(lost_power_);
   facts["safe_set_lost_power"] = yes(!power_losses(partition).empty());
   facts["storage_damaged"] = yes(!damaged_.empty());
-  facts["safe_set_damaged"] = yes(whole_isr_within(partition, damaged_));
+  // A committed record is on at least min.insync.replicas disks, however far the ISR shrinks afterwards.
+  const std::size_t unreliable = (facts.at("durability") == "fsync" ? damaged_ : with_stopped(damaged_, faults_)).size();
+  const bool copy_is_left = facts.at("acks") == "all" && !partition.topic.starts_with("__") && unreliable < min_isr_;
+  facts["safe_set_damaged"] = yes(!copy_is_left && whole_isr_within(partition, damaged_));
   return facts;
 }
 

@@ -168,6 +168,20 @@ TEST_CASE("evidence: power and disks of the whole in-sync set") {
   CHECK(facts_of(context)["safe_set_damaged"] == "no");
 }
 
+TEST_CASE("evidence: a corrupt last replica does not explain a loss while another disk has the committed records") {
+  Context context;
+  context.settings.replication = 3;
+  context.settings.min_isr = 2;
+  context.settings.fsync = true;
+  context.traces = {leader(11, 1, 1, "1,2,3"), leader(30, 1, 2, "1")};
+  context.faults = {begin(20, "f1", "proc.kill", {"n2", "n3"}), begin(40, "f2", "node.rollback", {"n1"})};
+  CHECK(facts_of(context)["safe_set_damaged"] == "no");
+  SUBCASE("one replica suffices to commit") { context.settings.min_isr = 1; }
+  SUBCASE("the others shut down uncleanly without fsync") { context.settings.fsync = false; }
+  SUBCASE("a second disk is corrupt") { context.faults.push_back(begin(50, "f3", "disk.wipe", {"n2"})); }
+  CHECK(facts_of(context)["safe_set_damaged"] == "yes");
+}
+
 TEST_CASE("broker lanes: down, paused, cut, controller") {
   Context context;
   context.nodes = {1, 2};

@@ -1,7 +1,7 @@
 """Corrupts the logs of one broker, which must repair them from the other replicas."""
 
 import pytest
-from harness import ordeal, told
+from harness import ROOT, ordeal, row, told, verdict
 
 
 @pytest.mark.long
@@ -12,3 +12,9 @@ def test_a_broker_repairs_its_corrupt_logs_and_no_record_is_lost(tmp_path):
     corrupted = [trace for trace in traces if '"partition.corrupt"' in trace]
     assert len(corrupted) == 1, told(done)
     assert '"partition.repaired"' in corrupted[0], told(done)
+
+
+@pytest.mark.long
+def test_a_loss_is_a_violation_if_only_the_last_in_sync_replica_was_corrupt(tmp_path):
+    done = ordeal(tmp_path, "run", "--plan", str(ROOT / "docs/examples/rolled-back-leader.yaml"))
+    assert done.returncode == 1 and row(verdict(tmp_path), "lost-write")["status"] == "violated", told(done)

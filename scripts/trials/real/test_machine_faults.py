@@ -69,7 +69,7 @@ def test_power_cuts_of_a_directory_that_the_broker_does_not_use_do_not_count(tmp
 @pytest.mark.long
 @pytest.mark.parametrize("plan", ["power", "disks", "links", "gray-links", "clocks", "resources", "admin", "everything"])
 def test_a_built_in_plan_passes(tmp_path, plan):
-    done = ordeal(tmp_path, "run", "--plan", plan, "--time", "40s", "--rate", "1000", "--seed", "41")
+    done = ordeal(tmp_path, "run", "--plan", plan, "--time", "90s", "--rate", "1000", "--seed", "41")
     assert done.returncode == 0, told(done)
     assert not [event for event in events(tmp_path) if event["event"] == "fault.failed"]
 
