@@ -236,14 +236,22 @@ class Trial:
     def _wait_for_recovery(self, left_down: bool) -> None:
         monitor, limit, began = self.monitor, self.target.converge_s, time.monotonic()
         if not left_down and not self.target.traces:  # a dead broker stays in the ISR until its session ends, so it must also respond
-            nodes = set(self.target.nodes())
-            monitor.wait_for(lambda: monitor.live.answering >= nodes, limit, "heal", "waiting for every broker to respond")
-            monitor.sleep(WATCHER_ROUND_S)
-            if silent := sorted(nodes - monitor.live.answering):
-                raise Refused("no response from " + ", ".join(f"n{n}" for n in silent))
+            self._wait_for_responses(began + limit)
         monitor.wait_while(monitor.nemesis.send("converge", timeout_ms=limit * 1000), "heal", "waiting for full ISRs", limit + 10)
         healed = "all links open" if self.target.controlled else "all clients resumed"
         self.terminal.phase("heal", f"{healed}, verified · ISR full after {seconds(time.monotonic() - began)}")
+
+    def _wait_for_responses(self, deadline: float) -> None:
+        """Waits until every broker responds twice, one round of the watcher apart, because the first observation may be stale."""
+        monitor, nodes = self.monitor, set(self.target.nodes())
+        while True:
+            remaining = deadline - time.monotonic()
+            monitor.wait_for(lambda: monitor.live.answering >= nodes, remaining, "heal", "waiting for every broker to respond")
+            monitor.sleep(WATCHER_ROUND_S)
+            if not (silent := sorted(nodes - monitor.live.answering)):
+                return
+            if time.monotonic() >= deadline:
+                raise Refused("no response from " + ", ".join(f"n{n}" for n in silent))
 
     def _drain(self) -> None:
         s = self.spec
