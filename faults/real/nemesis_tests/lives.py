@@ -16,9 +16,9 @@ def nemesis_pid(n):
     return n.event("nemesis.start")["pid"]
 
 
-def in_family(pid, before):
+def in_family(pid, namespaces):
     try:
-        return os.readlink(f"/proc/{pid}/ns/net") not in before
+        return os.readlink(f"/proc/{pid}/ns/net") in namespaces
     except OSError:
         return False
 
@@ -30,16 +30,17 @@ def check_sigkill_leaves_nothing(binary, prefix=()):
     pids = [n.node(i)["pid"] for i in (1, 2, 3)]
     # A grandchild in its own session, which no signal to a group would reach.
     orphan = os.path.join(n.folder, "orphan")
-    n.call("spawn", id="c1", argv=["/bin/sh", "-c", f"setsid sleep 98765 & echo $! > {orphan}; exec sleep 98765"])
+    client = n.call("spawn", id="c1", argv=["/bin/sh", "-c", f"setsid sleep 98765 & echo $! > {orphan}; exec sleep 98765"])
     wait_until(lambda: os.path.exists(orphan) and open(orphan).read().strip(), "the orphan")
     n.call("fault.begin", do="net.partition", on="n2")
     n.call("fault.begin", do="proc.pause", on="n3")
-    family = [p for p in map(int, filter(str.isdigit, os.listdir("/proc"))) if in_family(p, before)]
+    ours = {os.readlink(f"/proc/{pid}/ns/net") for pid in (*pids, client["pid"], nemesis_pid(n))} - before  # other programs make some too
+    family = [p for p in map(int, filter(str.isdigit, os.listdir("/proc"))) if in_family(p, ours)]
     assert set(pids) <= set(family) and len(family) >= 6, (pids, family)
     os.kill(n.call("ping") and nemesis_pid(n), signal.SIGKILL)
     n.process.wait(5)
     wait_until(lambda: not any(alive(p) for p in family), "every process of the trial to be gone")
-    wait_until(lambda: network_namespaces() <= before, "every namespace of the trial to be gone")
+    wait_until(lambda: not network_namespaces() & ours, "every namespace of the trial to be gone")
     assert subprocess.run(["ip", "-o", "link"], capture_output=True, text=True).stdout == links
     shutil.rmtree(n.folder, ignore_errors=True)
 
