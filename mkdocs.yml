@@ -41,6 +41,7 @@ nav:
       - guides/client.md
       - guides/fault-plan.md
       - guides/power-and-disks.md
+      - guides/compare.md
       - guides/simulation.md
       - guides/history.md
       - guides/ci.md

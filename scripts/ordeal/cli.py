@@ -18,6 +18,8 @@ from ordeal.terminal import Terminal
 
 COMMANDS = {
     "run": "run a fault-injection trial on real processes",
+    "compare": "find out whether one build, setting or program fails more often than another",
+    "bisect": "find the first Kafka release or build that changes the verdict",
     "broker": "start a disposable broker for your tests",
     "balance": "balance the replicas and leaders of a running cluster, or drain a broker",
     "sim": "run deterministic simulations of a cluster",

@@ -22,7 +22,7 @@ LAYERS = (
     "layout api package",
     "targets app fixtures",
     "trial conform bench",
-    "simulation",
+    "simulation compare",
     "validation dev",
     "commands __init__",
 )

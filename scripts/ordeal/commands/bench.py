@@ -21,7 +21,7 @@ TARGETS = {"broker": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "versus
            "faults": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "moves": ("ordeal-broker", "ordeal-nemesis", "ordeal-load")}
 BESIDE_ANOTHER = ("versus", "moves")
 FULL_LOAD = "full-load"  # the section of `bench broker` that can be had alone
-VERSUS_ONLY = ("target", "full", "kafka_version", "kafka_home")
+VERSUS_ONLY = ("broker_binary", "target", "full", "kafka_version", "kafka_home")
 CHECK_SIZES = (1_000_000, 10_000_000)
 SIM_SEEDS = 10
 SIM_TURNS = 3

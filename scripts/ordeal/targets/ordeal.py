@@ -1,9 +1,11 @@
 """Our own broker: writes its roles into a trace itself, and has named bugs that can be switched on."""
 
+import os
 import subprocess
 from pathlib import Path
 
 from ordeal import layout, paths
+from ordeal.errors import usage
 from ordeal.targets.base import Target, refused
 
 
@@ -14,17 +16,33 @@ class OrdealBroker(Target):
     patience = 1
     title = "ordeal"
     controllers = "ordeal"
+    OPTIONS = ("broker_binary",)
+
+    @classmethod
+    def add_options(cls, p) -> None:
+        p.add_argument("--broker-binary", metavar="FILE", type=os.path.abspath, help="with --target ordeal: another build of ordeal-broker")
+
+    def _program(self) -> str:
+        return self.spec.target_options.get("broker_binary") or str(paths.binary("ordeal-broker"))
+
+    def make_ready(self, terminal) -> None:
+        given = self.spec.target_options.get("broker_binary")
+        if given and not (os.path.isfile(given) and os.access(given, os.X_OK)):
+            raise usage(f"{given} is not an executable file", "name a build of ordeal-broker")
+
+    def versions(self) -> dict:
+        return {"broker binary": self._program()} if "broker_binary" in self.spec.target_options else {}
 
     def prepare(self, run: Path) -> None:
         for node in self.nodes():
             config = layout.write_node(self.spec, node, run)
-            done = subprocess.run([str(paths.binary("ordeal-broker")), "--config", str(config), "--check-config"], capture_output=True, text=True)
+            done = subprocess.run([self._program(), "--config", str(config), "--check-config"], capture_output=True, text=True)
             if done.returncode != 0:
                 raise refused("broker settings", done.returncode, done.stdout + done.stderr)
 
     def node(self, run: Path, node: int) -> dict:
         folder, log = self.folder(run, node), str(self.log(run, node))
-        return {"id": f"n{node}", "kind": "node", "argv": [str(paths.binary("ordeal-broker")), "--config", str(folder / "server.properties"), *self.state_words(folder)],
+        return {"id": f"n{node}", "kind": "node", "argv": [self._program(), "--config", str(folder / "server.properties"), *self.state_words(folder)],
                 "cwd": str(folder), "stdout": log, "stderr": log, "port": layout.CLIENT_PORT, "ready_timeout_ms": self.start_s * 1000,
                 "trace": str(folder / "trace.jsonl"), "wait": True}
 

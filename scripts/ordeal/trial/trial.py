@@ -45,6 +45,7 @@ class Trial:
         self.read_back: dict[str, Any] | None = None
         self.disks = ""  # the technique of the data directories, if the plan has disk faults
         self.unmet: list[str] = []  # reasons against a pass that no other file of the run records
+        self.script_unmet = ""  # why a scenario did not reach its last step
         workload_hosts = [f"c{i}" for i in range(1, spec.clients + 1)]
         script_hosts = [f"c{2 + i}" for i in range(len(spec.script.get("clients", ())))]
         self.monitor = Monitor(self.target, self.folder, terminal, workload_hosts, script_hosts)
@@ -207,6 +208,7 @@ class Trial:
         if "mistake" in ended:
             raise OrdealError(ended["mistake"], "docs/formats/scenario.md describes the arguments of each step")
         if "unmet" in ended:
+            self.script_unmet = ended["unmet"]
             self.unmet.append(ended["unmet"])
             self.terminal.phase("script", ended["unmet"])
 

@@ -1,0 +1,1 @@
+"""Compares builds, settings, clients or applications by repeated trials."""

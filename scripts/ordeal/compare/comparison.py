@@ -1,0 +1,111 @@
+"""Decides from pairs of trials whether two sides differ, and when enough trials have run."""
+
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass, field
+
+from ordeal.compare import sequential
+from ordeal.compare.availability import Impact
+from ordeal.errors import PASS, VIOLATION
+
+UNTESTABLE = 125  # `git bisect run` skips a commit with this exit code
+ANY = "any violation"
+ANY_SHARE = 0.8  # of the error probability; the properties share the rest
+MOSTLY_EXCLUDED_AFTER = 10  # pairs
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """The result of one trial."""
+
+    seed: int
+    violated: frozenset[str] = frozenset()
+    checked: frozenset[str] = frozenset()  # the properties that could have been violated
+    excluded: str = ""  # why the trial does not count
+    crashed: bool = False
+    impacts: tuple[Impact, ...] = ()
+    allowed: frozenset[str] = frozenset()  # anomalies that the configuration allows
+    directory: str = ""
+
+    def shows(self, name: str) -> bool:
+        return bool(self.violated) if name == ANY else name in self.violated
+
+
+Pair = tuple[Outcome, Outcome]
+Side = Callable[[int], Outcome]  # returns the outcome for a seed
+
+
+@dataclass(frozen=True)
+class Finding:
+    name: str
+    a: int  # the trials of A that violated it
+    b: int
+    p: float  # corrected for the number of properties
+
+    @property
+    def clear(self) -> bool:
+        return self.p <= sequential.ALPHA
+
+
+def why_excluded(pair: Pair) -> str:
+    for label, one, other in zip("AB", pair, reversed(pair), strict=True):
+        if one.excluded:
+            return f"{label}: {one.excluded}"
+        if other.violated and not one.violated and not other.violated & one.checked:
+            return f"{label} does not guarantee or did not check {min(other.violated)}"
+    return ""
+
+
+@dataclass
+class Comparison:
+    resolution: float  # the lowest failure rate that must not go unnoticed
+    pairs: list[Pair] = field(default_factory=list)
+
+    @property
+    def counted(self) -> list[Pair]:
+        return [pair for pair in self.pairs if not why_excluded(pair)]
+
+    @property
+    def mostly_excluded(self) -> bool:
+        return 2 * len(self.counted) < len(self.pairs)
+
+    def findings(self) -> list[Finding]:
+        """Returns the finding about any violation, followed by one per violated property."""
+        outcomes = [one for pair in self.counted for one in pair]
+        tested = {name for one in outcomes for name in one.checked}
+        violated = sorted({name for one in outcomes for name in one.violated})
+        return [self._finding(ANY, ANY_SHARE), *(self._finding(name, (1 - ANY_SHARE) / len(tested)) for name in violated)]
+
+    def _finding(self, name: str, share: float) -> Finding:
+        counted = self.counted
+        comparable = [(a.shows(name), b.shows(name)) for a, b in counted if name == ANY or name in a.checked & b.checked]
+        p = min(1.0, sequential.p_value(comparable) / share)
+        return Finding(name, sum(a.shows(name) for a, _ in counted), sum(b.shows(name) for _, b in counted), p)
+
+    def difference(self) -> Finding | None:
+        """A regression takes precedence over an improvement."""
+        return min((one for one in self.findings() if one.clear), key=lambda one: (one.b < one.a, one.p), default=None)
+
+    @property
+    def result(self) -> str:
+        if found := self.difference():
+            return "worse" if found.b > found.a else "better"
+        return "unknown" if self.mostly_excluded else "same"
+
+    @property
+    def finished(self) -> bool:
+        if self.difference() or (self.mostly_excluded and len(self.pairs) >= MOSTLY_EXCLUDED_AFTER):
+            return True
+        return sequential.rules_out(self.resolution, sum(a.violated != b.violated for a, b in self.counted), len(self.counted))
+
+    @property
+    def exit_code(self) -> int:
+        """The code describes B. A violation is real even in a pair that the statistics exclude."""
+        if any(b.violated for _, b in self.pairs):
+            return VIOLATION
+        return UNTESTABLE if self.result == "unknown" or any(b.crashed for _, b in self.pairs) else PASS
+
+
+def alternate(a: Side, b: Side, seeds: Iterable[int]) -> Iterator[Pair]:
+    """Each side goes first in every other pair, so that neither always inherits the state of the machine from the other."""
+    for number, seed in enumerate(seeds):
+        yield (b(seed), a(seed))[::-1] if number % 2 else (a(seed), b(seed))

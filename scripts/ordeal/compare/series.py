@@ -1,0 +1,61 @@
+"""Runs the trials of one side, once per seed, and reads their outcomes."""
+
+import dataclasses
+import json
+import shutil
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+from ordeal import runs
+from ordeal.compare import availability
+from ordeal.compare.comparison import Outcome
+from ordeal.errors import PASS, meant, usage
+from ordeal.terminal import Terminal
+from ordeal.trial import options, verdict
+from ordeal.trial.trial import Trial
+
+
+class Series:
+    def __init__(self, title: str, command: str, directory_of: Callable[[int], Path], properties: list[str], terminal: Terminal):
+        self.title, self.command = title, command
+        self._directory_of, self._properties, self._terminal = directory_of, properties, terminal
+        self._outcomes: dict[int, Outcome] = {}
+
+    def __call__(self, seed: int) -> Outcome:
+        if seed not in self._outcomes:
+            self._terminal.lines(["", f"{self.title}:"])
+            run = self._directory_of(seed)
+            found, error = runs.attempt(lambda: self._run(run, seed))
+            if error:
+                self._terminal.phase("error", error)
+            self._outcomes[seed] = dataclasses.replace(found or Outcome(seed, excluded=error), directory=str(run))
+        return self._outcomes[seed]
+
+    def _run(self, run: Path, seed: int) -> Outcome:
+        spec = options.of_command(f"{self.command} --seed {seed}", run)
+        trial = Trial(spec, self._terminal)
+        if trial.run() == PASS and not spec.keep:
+            shutil.rmtree(run / "history")
+        found, aggregates = verdict.load(run), json.loads((run / "aggregates.json").read_text())
+        rows = self._selected(found["properties"])
+        violated = frozenset(row["name"] for row in rows if row["status"] == "violated")
+        checked = violated | {row["name"] for row in rows if row["status"] in ("held", "allowed") and row["promised"] == "promised"}
+        allowed = frozenset(row["name"] for row in rows if row["status"] == "allowed")
+        acted = {fault["id"] for fault in aggregates["faults"] if fault["status"] == "acted"}
+        reasons = [
+            trial.script_unmet,
+            *(f"the required fault {step} did not take effect" for step in spec.required if step not in acted),
+            found["sentence"] if found["verdict"] == "unknown" else "",
+            *(f"{name} is not guaranteed or was not checked" for name in self._properties if name not in checked),
+        ]
+        impacts = availability.impacts(aggregates, None if spec.script else trial.phases["drain"])
+        crashed = bool(json.loads((run / "trial.json").read_text())["crashes"])
+        return Outcome(seed, violated, checked, next(filter(None, reasons), ""), crashed, tuple(impacts), allowed)
+
+    def _selected(self, rows: list[dict[str, Any]]) -> list[dict[str, Any]]:
+        known = [row["name"] for row in rows]
+        for name in self._properties:
+            if name not in known:
+                raise usage(f"--property {name}: this workload has no such property{meant(name, known)}", f"one of: {', '.join(known)}")
+        return [row for row in rows if not self._properties or row["name"] in self._properties]

@@ -1,0 +1,157 @@
+"""The statistics, exit codes and reports of comparisons, on generated outcomes."""
+
+import functools
+import math
+import random
+from types import SimpleNamespace
+from xml.etree import ElementTree
+
+import pytest
+
+from ordeal.compare import availability, bisection, document, sequential, sides
+from ordeal.compare.comparison import Comparison, Outcome, alternate
+from ordeal.errors import OrdealError
+from ordeal.reports import compare as reports
+from ordeal.targets import kafka_releases
+
+PROPERTIES = frozenset({"lost-write", "duplicate"})
+
+
+def always(*violated, checked=PROPERTIES, **fields):
+    return lambda seed: Outcome(seed, frozenset(violated), checked, **fields)
+
+
+def failing(rate, generator):
+    return functools.cache(lambda seed: (always("lost-write") if generator.random() < rate else always())(seed))
+
+
+def compare(a, b, trials=100):
+    comparison = Comparison(0.2)
+    for pair in alternate(a, b, range(trials)):
+        comparison.pairs.append(pair)
+        if comparison.finished:
+            break
+    return comparison
+
+
+def results(rate_a, rate_b, repetitions):
+    generator = random.Random(1798461000000)
+    return [compare(failing(rate_a, generator), failing(rate_b, generator)).result for _ in range(repetitions)]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("rate", [0.05, 0.2, 0.5])
+def test_a_build_differs_from_itself_in_at_most_one_percent_of_comparisons(rate):
+    assert results(rate, rate, 500).count("same") >= 495
+
+
+def test_a_bug_that_fails_one_trial_in_five_is_found():
+    found = results(0, 0.2, 100)
+    assert found.count("worse") >= 95 and "better" not in found
+
+
+@pytest.mark.parametrize("rates", [[0.5] * 6, [0.1] * 6, [0.9, 0.1, 0.5] * 2])
+def test_the_p_value_is_valid_at_any_stopping_time(rates):
+    def false_alarm(pairs):
+        if sequential.p_value(pairs) <= 0.2:
+            return 1
+        if len(pairs) == len(rates):
+            return 0
+        chance = {True: rates[len(pairs)], False: 1 - rates[len(pairs)]}
+        return sum(chance[a] * chance[b] * false_alarm([*pairs, (a, b)]) for a in chance for b in chance)
+
+    assert 0 < false_alarm([]) <= 0.2
+
+
+def test_passing_sides_state_the_rate_that_is_ruled_out():
+    comparison = compare(always(), always())
+    assert (comparison.result, comparison.exit_code, len(comparison.pairs)) == ("same", 0, 24)
+    assert "less than 20%" in document.sentence(comparison)
+    assert math.isclose(sequential.upper_bound(0, 24), 1 - 0.005 ** (1 / 24), abs_tol=1e-3)
+
+
+@pytest.mark.parametrize(
+    ("a", "b", "result", "code"),
+    [
+        (always("lost-write"), always(), "better", 0),
+        (always(), always("lost-write"), "worse", 1),
+        (always("lost-write"), always("lost-write"), "same", 1),
+        (always("duplicate"), always("duplicate", "lost-write"), "worse", 1),
+        (always("duplicate"), always("lost-write"), "worse", 1),
+        (always("lost-write"), always(excluded="the script timed out"), "unknown", 125),
+        (always("lost-write"), always(checked=frozenset({"duplicate"})), "unknown", 125),
+        (always(excluded="the script timed out"), always("lost-write"), "unknown", 1),
+        (always(), lambda seed: (always() if seed else always(excluded="n1 crashed", crashed=True))(seed), "same", 125),
+    ],
+)
+def test_results_and_exit_codes(tmp_path, a, b, result, code):
+    side = SimpleNamespace(title="<b>|", command="ordeal run")
+    found = document.describe(compare(a, b), side, side) | {"command": "ordeal compare"}
+    assert (found["result"], found["exit"]) == (result, code)
+    reports.write_all(tmp_path, found)
+    suite = ElementTree.parse(tmp_path / "junit.xml").find("testsuite")
+    assert (int(suite.get("failures")), int(suite.get("errors"))) == (code == 1, code == 125)
+    for page in ("compare.html", "summary.md"):
+        text = (tmp_path / page).read_text()
+        assert reports.WORDS[result] in text and side.title not in text
+
+
+def test_allowed_anomalies_are_mentioned():
+    (note,) = document.notes(compare(always(), always(allowed=frozenset({"lost-write"}))))
+    assert "B allows it: lost-write" in note
+
+
+@pytest.mark.parametrize("first", range(1, 6))
+@pytest.mark.parametrize(("old", "new"), [(0, 0.6), (0.6, 0)])
+def test_bisection_finds_a_regression_or_a_fix(first, old, new):
+    generator = random.Random(first)
+    builds = {name: failing(new if number >= first else old, generator) for number, name in enumerate("abcdef")}
+    ends = bisection.Ends(builds["a"], builds["f"], compare(builds["a"], builds["f"]))
+    assert bisection.narrow(list(builds), lambda name: ends.is_new(builds[name], range(100))) == tuple("abcdef"[first - 1 : first + 1])
+
+
+def test_bisection_skips_a_release_that_cannot_be_tested():
+    assert bisection.narrow(list("abcde"), {"b": False, "c": None, "d": True}.get) == ("b", "d")
+
+
+def test_a_range_omits_the_patch_releases_of_older_lines():
+    assert kafka_releases.between("4.0.1", "4.2.2") == ["4.0.1", "4.1.0", "4.2.0", "4.2.1", "4.2.2"]
+
+
+def test_a_gap_is_charged_to_the_fault_before_it():
+    tenth = 10**8
+    faults = [
+        {"kind": "proc.kill", "status": "acted", "begin_ns": tenth, "heal_ns": 4 * tenth, "converged_ns": 6 * tenth},
+        {"kind": "proc.pause", "status": "missed", "begin_ns": None},
+        {"kind": "net.delay", "status": "acted", "begin_ns": 7 * tenth, "heal_ns": 8 * tenth},
+    ]
+    aggregates = {"t0_ns": 0, "bucket_ns": tenth, "faults": faults, "series": {"send_ok": [1, 1, 0, 0, 0, 0, 1, 0, 1, 1, 0, 0, 0]}}
+    expected = [availability.Impact("proc.kill", 0.4, 0.2), availability.Impact("net.delay", 0, None)]
+    assert availability.impacts(aggregates, 10 * tenth) == expected
+
+
+@pytest.mark.parametrize(
+    ("side", "options"),
+    [
+        ("4.3.1 a.b=1,2 --acks 1", "--target|kafka|--kafka-version|4.3.1|--set|a.b=1,2|--acks|1"),
+        ("java@4.1.0", "--client|java|--client-version|4.1.0"),
+        ("app:python 'a b.py' --seed 1", "--app|python 'a b.py' --seed 1"),
+        ("my kafka", "--target|kafka|--kafka-home|{}/my kafka"),
+        ("ordeal", "--target|ordeal"),
+        ("./ordeal", "--target|ordeal|--broker-binary|{}/ordeal"),
+        ("librdkafka.so.1", "--client|librdkafka|--librdkafka|{}/librdkafka.so.1"),
+        ("default", ""),
+    ],
+)
+def test_a_side_becomes_options(tmp_path, monkeypatch, side, options):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "my kafka").mkdir()
+    for name in ("ordeal", "librdkafka.so.1"):
+        (tmp_path / name).touch()
+    assert "|".join(sides.options_of(side)) == options.format(tmp_path)
+
+
+@pytest.mark.parametrize(("side", "cause"), [("", "empty"), ("'a", "quotation"), ("4.3", "not a file"), ("kafka --seed=1", "whole")])
+def test_an_invalid_side_is_rejected(side, cause):
+    with pytest.raises(OrdealError, match=cause):
+        sides.options_of(side)
