@@ -17,6 +17,21 @@ class Changed(OrdealBroker):
 
 TARGET = Changed
 """
+# Only the topic's segments lose their fsync, because a broker with a corrupt metadata store would refuse to start.
+NO_FSYNC = """
+#include <fnmatch.h>
+#include <stdio.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+int fsync(int fd) {
+  char link[64], path[4096] = "";
+  snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+  if (readlink(link, path, sizeof path - 1) > 0 && fnmatch("*/t-*/*.log", path, 0) == 0) return 0;
+  return syscall(SYS_fsync, fd);
+}
+int fdatasync(int fd) { return fsync(fd); }
+"""
 
 
 def run_plan(runs, text, *words, **environment):
@@ -44,8 +59,7 @@ def test_the_verdict_counts_what_a_power_failure_loses_from_the_page_cache(tmp_p
 @pytest.mark.long
 def test_a_broker_whose_fsync_does_nothing_fails_with_default_settings(tmp_path):
     library = tmp_path / "nosync.so"
-    source = "int fsync(int fd) { return 0; } int fdatasync(int fd) { return 0; }"
-    subprocess.run(["clang-19", "-shared", "-fPIC", "-x", "c", "-", "-o", library], input=source, text=True, check=True)
+    subprocess.run(["clang-19", "-shared", "-fPIC", "-x", "c", "-", "-o", library], input=NO_FSYNC, text=True, check=True)
     method = f"def node(self, run, n): return super().node(run, n) | {{'env': {{'LD_PRELOAD': '{library}'}}}}"
     done = run_plan(tmp_path, ALL_LOSE_POWER, *changed_target(tmp_path, method))
     assert done.returncode == 1 and row(verdict(tmp_path), "lost-write")["status"] == "violated", told(done)
