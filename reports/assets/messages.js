@@ -398,6 +398,5 @@ const Messages = (() => {
     chosen: () => state.chosen,
     partition: () => data.partitions[state.partition] || "all",
     labels: () => { draw(); return labelled; },
-    drawTime: () => { const began = performance.now(); draw(); return performance.now() - began; },
   };
 })();

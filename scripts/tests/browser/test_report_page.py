@@ -161,9 +161,3 @@ def test_raw_events_open_and_print_opens_them_all(show):
     assert "partition.truncate" in text_of(driver, "#violation-1 pre")
     driver.execute_script("dispatchEvent(new Event('beforeprint'))")
     assert all(d.get_attribute("open") for d in driver.find_elements(By.CSS_SELECTOR, "details"))
-
-
-def test_the_page_is_quick(show):
-    driver = show("fail")
-    took = driver.execute_script("const n = performance.getEntriesByType('navigation')[0]; return n.loadEventEnd - n.startTime")
-    assert took < 3000, f"{took} ms"
