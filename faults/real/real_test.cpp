@@ -56,9 +56,11 @@ TEST_CASE("the loop runs timers in order of time and lets a callback unwatch its
   loop.call_at(start + 2ms, [&] { order += 'b'; });
   loop.call_at(start + 1ms, [&] {
     order += 'a';
-    loop.call_at(now(), [&] { order += 'x'; });
+    loop.call_at(start + 3ms, [&] {
+      order += 'x';
+      loop.call_at(now() + 1ms, [&] { loop.stop(); });
+    });
   });
-  loop.call_at(start + 4ms, [&] { loop.stop(); });
   int ends[2];
   REQUIRE(::pipe(ends) == 0);
   const Fd reader(ends[0]);
@@ -70,7 +72,7 @@ TEST_CASE("the loop runs timers in order of time and lets a callback unwatch its
     loop.unwatch(reader.get());
   });
   loop.run();
-  CHECK(order == "axb");
+  CHECK(order == "abx");
   CHECK(seen == 1);
 }
 

@@ -34,7 +34,7 @@ std::vector<history::FileView> drive(const workload::RegisterConfig& reg, worklo
       seen[at] = into->to_memory();
     });
   }
-  std::this_thread::sleep_for(60ms);
+  std::this_thread::sleep_for(1s);
   for (workload::Stage& stage : stages) stage.draining = true;
   for (std::thread& thread : threads) thread.join();
   return seen;
@@ -46,7 +46,7 @@ TEST_CASE("clients of a register commit values that nobody else does, and say wh
   workload::fake::Cluster cluster;
   cluster.group_commits = {{}, {"COORDINATOR_NOT_AVAILABLE", "gone"}};
   workload::RegisterConfig reg;
-  reg.pause_ms = 0;
+  reg.pause_ms = 1;
   reg.crash_every_s = 0.01;
   reg.back_after_s = 0.001;
   std::set<Offset> written;

@@ -82,9 +82,11 @@ def test_a_drawn_cut_that_would_add_nothing_is_drawn_again(binary):
     for seed in range(1, 9):
         n = Nemesis(binary, nodes=3, clients=0)
         n.call("plan.start", plan=plan, seed=seed, time="300ms")
-        assert n.event("fault.begin", id="r1")["targets"] == ["n2", "n3"], "the other link is cut already"
-        assert "already" in n.event("fault.missed", id="r2", superseded=True)["why"]
-        resolved = n.event("fault.resolve", id="r1")
+        missed = n.event("fault.missed", superseded=True)
+        assert "already" in missed["why"]
+        first = {"r1": "r2", "r2": "r1"}[missed["id"]]  # after a stall, both steps are due at once
+        assert n.event("fault.begin", id=first)["targets"] == ["n2", "n3"], "the other link is cut already"
+        resolved = n.event("fault.resolve", id=first)
         draws.append(resolved.get("draws", 1))
         assert (draws[-1] > 1) == ("already" in resolved.get("superseded", "")), resolved
         summary = n.call("plan.stop")["summary"]

@@ -21,6 +21,7 @@ def serve(s):
         threading.Thread(target=lambda c=c: [c.send(d) for d in iter(lambda: c.recv(99), b"")], daemon=True).start()
 def start():
     if "slow" in sys.argv: time.sleep(1)
+    while "--unless" in sys.argv and os.path.exists(sys.argv[-1]): time.sleep(0.01)
     for p in (9093, 9094, 9092): threading.Thread(target=serve, args=(socket.create_server(("0.0.0.0", p), backlog=50),), daemon=True).start()
 threading.Thread(target=start, daemon=True).start()
 # No handler: Python would not run one for a signal that comes just before a call that blocks.

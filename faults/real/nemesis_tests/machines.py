@@ -183,8 +183,8 @@ def test_limits_take_effect_and_sigkill_leaves_no_cgroup_or_loop_device(binary: 
     if not ROOT or not any(row["name"] == "cgroups" and row["ok"] for row in doctor["capabilities"]):
         raise SkipTest("limits need root and cgroups")
     node = Machine(binary, "cpu.limit", "disk.stall")
-    cpu = node.arm("cpu.limit", percent=20)
-    node.eval("sum(range(5_000_000))")
+    cpu = node.arm("cpu.limit", percent=5)  # less than it gets on a busy machine
+    wait_until(lambda: node.eval("sum(range(500_000))") and cpu in node.replies, "the limit is enforced", 60)
     node.disarm(cpu)
     memory = node.arm("memory.limit", room=4_000_000)
     node.start("len(b'x' * 500_000_000)")

@@ -4,6 +4,7 @@ import os
 import shutil
 import signal
 import subprocess
+from pathlib import Path
 
 from nemesis_tests.driver import ECHO, PYTHON, Nemesis, alive, wait_until
 
@@ -64,8 +65,10 @@ def test_a_program_is_started_again_until_it_is_stopped_and_a_spare_one_only_by_
 
 def test_a_node_that_is_still_starting_is_not_drawn_and_a_second_hit_brings_back_what_the_first_one_took(binary):
     n = Nemesis(binary)
+    blocker = Path(n.folder, "blocker")
     for i in (1, 2, 3):
-        n.node(i, *(["slow"] if i == 1 else []))
+        n.node(i, *(["--unless", str(blocker)] if i == 1 else []))
+    blocker.touch()
     assert n.call("fault.begin", id="first", do="proc.kill", on="n1")["verified"]
     n.send("fault.heal", id="first")
     n.event("node.start", id="n1", incarnation=2)
@@ -73,14 +76,17 @@ def test_a_node_that_is_still_starting_is_not_drawn_and_a_second_hit_brings_back
         drawn = n.call("fault.begin", id=verb, do=verb, on="random(3)")
         assert drawn["targets"] == ["n2", "n3"], "n1 does not serve yet"
         assert n.answer(n.send("fault.heal", id=verb))["verified"]
+    blocker.unlink()
     n.event("fault.heal", id="first", verified=True)
     assert n.call("fault.begin", id="all", do="proc.pause", on="random(3)")["targets"] == ["n1", "n2", "n3"]
     assert n.call("fault.heal", id="all")["verified"]
 
+    blocker.touch()
     assert n.call("fault.begin", id="again", do="proc.kill", on="n1")["verified"]
     healed = n.send("fault.heal", id="again")
     n.event("node.start", id="n1", incarnation=3)
     assert n.call("fault.begin", id="named", do="proc.kill", on="n1")["verified"], "whoever names it may have it"
+    blocker.unlink()
     assert n.call("fault.heal", id="named")["verified"]
     reply = n.answer(healed)
     assert reply["verified"] and "fault named hit it again before it was serving, and brought it back" in reply["evidence"], reply
