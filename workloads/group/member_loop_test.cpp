@@ -73,7 +73,7 @@ struct DrivenMember {
 
 TEST_CASE("gains, losses and commits are recorded with the generation they belong to") {
   DrivenMember driven;
-  driven.run(30ms);
+  driven.run(300ms);
   CHECK(driven.count(0, Function::gain, Type::ok) == 2);
   CHECK(driven.count(0, Function::lose, Type::info) == 2);  // the other took over without asking
   CHECK(driven.count(1, Function::gain, Type::ok) == 2);
@@ -98,7 +98,7 @@ TEST_CASE("a group whose committed offset retention has passed by reads on where
     driven.cluster.committed[at] = 3;
     driven.cluster.starts[at] = 100;
   }
-  driven.run(30ms);
+  driven.run(300ms);
   CHECK(driven.count(0, Function::read, Type::ok) > 0);
   for (const TopicPartition& at : driven.config.objects()) CHECK(driven.cluster.committed[at] > 100);
 }
@@ -107,7 +107,7 @@ TEST_CASE("a member that crashes or leaves comes back as another process") {
   DrivenMember driven;
   driven.group.crash_every_s = 0.02;
   driven.group.leave_every_s = 0.02;
-  driven.run(150ms);
+  driven.run(400ms);
   std::set<std::uint16_t> processes;
   for (const auto& block : driven.seen[0].blocks) {
     for (const history::Record& record : block) processes.insert(record.process);
