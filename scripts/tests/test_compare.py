@@ -12,7 +12,7 @@ from ordeal.compare import availability, bisection, document, sequential, sides
 from ordeal.compare.comparison import Comparison, Outcome, alternate
 from ordeal.errors import OrdealError
 from ordeal.reports import compare as reports
-from ordeal.targets import kafka_releases
+from ordeal.targets import kafka_files, kafka_releases
 
 PROPERTIES = frozenset({"lost-write", "duplicate"})
 
@@ -116,6 +116,13 @@ def test_bisection_skips_a_release_that_cannot_be_tested():
 
 def test_a_range_omits_the_patch_releases_of_older_lines():
     assert kafka_releases.between("4.0.1", "4.2.2") == ["4.0.1", "4.1.0", "4.2.0", "4.2.1", "4.2.2"]
+
+
+def test_a_build_from_a_kafka_checkout_is_recognized(tmp_path, monkeypatch):
+    monkeypatch.setenv("ORDEAL_CACHE", str(tmp_path / "cache"))
+    (tmp_path / "libs").mkdir()
+    (tmp_path / "libs" / "kafka_2.13-4.5.0-SNAPSHOT.jar").touch()
+    assert kafka_files.from_home(str(tmp_path)).version == "4.5.0-SNAPSHOT"
 
 
 def test_a_gap_is_charged_to_the_fault_before_it():

@@ -21,7 +21,7 @@ TARGETS = {"broker": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "versus
            "faults": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "moves": ("ordeal-broker", "ordeal-nemesis", "ordeal-load")}
 BESIDE_ANOTHER = ("versus", "moves")
 FULL_LOAD = "full-load"  # the section of `bench broker` that can be had alone
-VERSUS_ONLY = ("broker_binary", "target", "full", "kafka_version", "kafka_home")
+VERSUS_ONLY = ("target", "full", "kafka_version", "kafka_home")
 CHECK_SIZES = (1_000_000, 10_000_000)
 SIM_SEEDS = 10
 SIM_TURNS = 3
@@ -35,7 +35,7 @@ def parser() -> Parser:
     p.add_argument("--quick", action="store_true", help="run fewer and shorter repetitions, for a rough result")
     versus = p.add_argument_group("versus and moves", "Compare Ordeal's broker with another in alternating rounds, under the same load and faults or with the same "
                         "reassignments. This takes about 20 minutes.")
-    targets.add_options(versus)
+    targets.add_options(versus, without=targets.DEFAULT)
     versus.add_argument("--full", action="store_true", help="run every combination, with longer and more rounds (over an hour)")
     versus.add_argument("--rounds", type=int, metavar="N", help="rounds per broker (default 3, or 5 with --full); with `bench broker`, repetitions of the full-load section (default 1)")
     p.add_argument("--only", choices=(FULL_LOAD,), help="with `bench broker`: run only this section, which tests whether leadership is stable under full load")

@@ -50,10 +50,11 @@ def from_file(path: Path) -> type[Target]:
     return target
 
 
-def add_options(p) -> None:
+def add_options(p, without: str = "") -> None:
     p.add_argument("--target", metavar="NAME", help=f"the broker under test: {', '.join(all_targets())} (default {DEFAULT})")
     for target in all_targets().values():
-        target.add_options(p)
+        if target.name != without:
+            target.add_options(p)
 
 
 def options_of(name: str, arguments) -> dict:

@@ -75,7 +75,7 @@ def find_java() -> tuple[str, str]:
 def from_home(folder: str) -> Kafka:
     home = Path(folder).resolve()
     jars = sorted((home / "libs").glob("*.jar"))
-    core = next((found for jar in jars if (found := re.fullmatch(r"kafka_2\.\d+-(\d[\w.]*)\.jar", jar.name))), None)
+    core = next((found for jar in jars if (found := re.fullmatch(r"kafka_2\.\d+-(\d[\w.]*(?:-SNAPSHOT)?)\.jar", jar.name))), None)
     if not core:
         raise usage(f"--kafka-home {folder}: there is no libs/kafka_2.13-*.jar", "name the directory of an unpacked Kafka distribution")
     key = hashlib.sha256("\n".join(f"{j} {j.stat().st_mtime_ns}" for j in jars).encode()).hexdigest()[:12]
