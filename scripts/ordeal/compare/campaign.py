@@ -18,7 +18,7 @@ from ordeal.compare import document, sides
 from ordeal.compare.comparison import Comparison, alternate
 from ordeal.compare.series import Series
 from ordeal.errors import INTERRUPTED, usage
-from ordeal.reports import compare as reports
+from ordeal.reports.compare import WORDS, tables, titles, write_all
 from ordeal.terminal import Terminal
 from ordeal.toolchain import build
 from ordeal.trial import options
@@ -85,7 +85,7 @@ class Campaign:
             comparison.pairs.append(pair)
             self._terminal.phase("compare", document.sentence(comparison))
             interim = self.describe(comparison, a, b)
-            reports.write_all(self.directory, interim | {"exit": INTERRUPTED, "sentence": f"unfinished: {interim['sentence']}"})
+            write_all(self.directory, interim | {"exit": INTERRUPTED, "sentence": f"unfinished: {interim['sentence']}"})
             if comparison.finished:
                 break
         return comparison
@@ -100,12 +100,12 @@ class Campaign:
 
     def conclude(self, found: dict[str, Any]) -> int:
         terminal = self._terminal
-        reports.write_all(self.directory, found)
-        for table in reports.tables(found).values():
+        write_all(self.directory, found)
+        for table in tables(found).values():
             widths = [max(map(len, column)) + 2 for column in zip(*table, strict=True)]
             terminal.lines(["", *("  " + "".join(map(str.ljust, row, widths)).rstrip() for row in table)])
-        terminal.lines(["", f"{reports.WORDS[found['result']]}  {found['sentence']}"])
-        terminal.lines(f"  {line}" for line in (*reports.titles(found), *found["notes"]))
+        terminal.lines(["", f"{WORDS[found['result']]}  {found['sentence']}"])
+        terminal.lines(f"  {line}" for line in (*titles(found), *found["notes"]))
         terminal.line(f"  report  {paths.shown(self.directory / 'compare.html')}")
         if self._arguments.json:
             print(json.dumps(found))
