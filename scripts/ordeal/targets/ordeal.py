@@ -20,7 +20,7 @@ class OrdealBroker(Target):
 
     @classmethod
     def add_options(cls, p) -> None:
-        p.add_argument("--broker-binary", metavar="FILE", type=os.path.abspath, help="with --target ordeal: another build of ordeal-broker")
+        p.add_argument("--broker-binary", metavar="FILE", type=os.path.abspath, help="with --target ordeal: another build of Ordeal's broker")
 
     def _program(self) -> str:
         return self.spec.target_options.get("broker_binary") or str(paths.binary("ordeal-broker"))
