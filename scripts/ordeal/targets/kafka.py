@@ -5,6 +5,7 @@ no setting for is refused, and so is what its storage tool does not take.
 """
 
 import hashlib
+import shlex
 from pathlib import Path
 
 from ordeal import layout
@@ -77,8 +78,16 @@ class KafkaBroker(Target):
         folder, log, archive = self.folder(run, node), str(self.log(run, node)), self.kafka.archive
         shared = [f"-XX:SharedArchiveFile={archive}"] if archive.is_file() else []
         argv = [self.kafka.java, f"-Xmx{self.heap}", *JVM, *shared, kafka_files.logging(), "-cp", self.kafka.classpath, "kafka.Kafka", str(folder / "server.properties")]
+        if {"node.amnesia", "disk.wipe"} & set(self.spec.all_faults):
+            argv = [*self._format_if_wiped(run, node), *argv]
         return {"id": f"n{node}", "kind": "node", "argv": argv, "cwd": str(folder), "stdout": log, "stderr": log, "port": layout.CLIENT_PORT,
                 "ready_timeout_ms": self.start_s * 1000, "clean_codes": [0, SIGTERM_EXIT], "wait": True}
+
+    def _format_if_wiped(self, run: Path, node: int) -> list[str]:
+        """Kafka refuses to start on an empty disk, so this launcher first formats it, as an operator would."""
+        options = ["--no-initial-controllers"] if self.dynamic_quorum else []
+        command = kafka_files.format_command(self.kafka, self.folder(run, node) / "server.properties", cluster_id(run.name), *options)
+        return ["sh", "-ec", f'[ -e "$0/meta.properties" ] || {shlex.join(command)}; exec "$@"', str(self.data(run, node))]
 
     def versions(self) -> dict:
         return {"kafka": self.kafka.version, "java": self._java_version} if self.kafka else {}

@@ -204,12 +204,15 @@ def logging() -> str:
     return f"-Dlog4j2.configurationFile={FILES / 'log4j2.properties'}"
 
 
+def format_command(kafka: Kafka, properties: Path, cluster: str, *options: str) -> list[str]:
+    archive = [f"-XX:SharedArchiveFile={kafka.archive}"] if kafka.archive.is_file() else []
+    return [kafka.java, "-Xmx128m", "-XX:TieredStopAtLevel=1", *archive, "-cp", kafka.classpath, "kafka.tools.StorageTool", "format",
+            "--cluster-id", cluster, "--config", str(properties), *options]
+
+
 def storage_format(kafka: Kafka, properties: Path, cluster: str, *options: str) -> subprocess.CompletedProcess:
     """Kafka's own storage tool. It reads the settings as a node would, so it is also what refuses their values."""
-    archive = [f"-XX:SharedArchiveFile={kafka.archive}"] if kafka.archive.is_file() else []
-    command = [kafka.java, "-Xmx128m", "-XX:TieredStopAtLevel=1", *archive, "-cp", kafka.classpath, "kafka.tools.StorageTool", "format",
-               "--cluster-id", cluster, "--config", str(properties), *options]
-    return subprocess.run(command, capture_output=True, text=True, timeout=ARCHIVE_S)
+    return subprocess.run(format_command(kafka, properties, cluster, *options), capture_output=True, text=True, timeout=ARCHIVE_S)
 
 
 def format_all(kafka: Kafka, files: list[Path], cluster: str, *options: str) -> None:
