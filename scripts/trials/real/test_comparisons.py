@@ -38,7 +38,7 @@ def test_a_planted_bug_fails_a_comparison_with_default_settings(tmp_path):
 
 @pytest.mark.long
 def test_a_scenario_that_never_reaches_its_situation_counts_for_neither_side(tmp_path):
-    (tmp_path / "never.yaml").write_text("script: [send: {count: 1}, {wait: down(n2), within: 300ms, message: n2 dies}]")
+    (tmp_path / "never.yaml").write_text("script: [send: {topic: t}, {wait: down(n2), within: 300ms, message: n2 dies}]")
     found = run(tmp_path, "compare", "default", "default", "--scenario", str(tmp_path / "never.yaml"), "--trials", "1")
     assert (found["exit"], found["counted"]) == (125, 0) and "n2 dies" in found["notes"][0], found
 
