@@ -52,7 +52,8 @@ class Machine(Nemesis):
         machines = {"n1": {"data": self.data, "clock": f"{folder}/clock", "limits": True}}
         library = f"{os.path.dirname(binary)}/libordeal-clock.so"
         prefix = (*prefix, "env", f"ORDEAL_DISKS={technique}")
-        steps = [{"do": verb, "on": "n1", "params": {"offset": "1s"} if verb == "clock.jump" else {}} for verb in verbs]
+        required = {"clock.jump": {"offset": "1s"}, "net.delay": {"by": "1ms"}}
+        steps = [{"do": verb, "on": "n1", "params": required.get(verb, {})} for verb in verbs]
         super().__init__(binary, prefix, folder=folder, machines=machines, plan={"steps": steps}, clock_library=library)
         self.call("spawn", id="n1", argv=argv or [PYTHON, "-c", NODE, self.data], port=0 if argv else 9092, wait=True)
 
