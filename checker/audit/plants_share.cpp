@@ -4,6 +4,7 @@
 
 #include "broker/base/check.h"
 #include "checker/audit/plants.h"
+#include "checker/evidence/evidence.h"
 #include "workloads/history/shares.h"
 
 namespace ordeal::checker::audit {
@@ -84,11 +85,21 @@ bool polled_afterwards(const Acquisition& first, const Acquisition& other) {
 }
 
 // Another member is waiting in a poll while the first holds the lock, and receives the record at once.
+// Only locks that provably last are used. If the client does not report the broker, a fault can end a lock unnoticed.
 Plants lock_twice(const Recorded& run) {
-  const auto held = deliveries(run, [](const Acquisition& one, const ShareHistory&) { return confirmed(one); });
-  const auto waits = [](const Acquisition& first, const Acquisition& other) {
-    return other.process != first.process && confirmed(other) && other.polled_ns < first.ack_sent_ns &&
-           other.received_ns > first.received_ns;
+  const Evidence evidence(run.context, run.index.t0_ns);
+  const auto calm = [&](const Acquisition& one) {
+    return confirmed(one) && (one.node != kNoNode || !evidence.troubled_between(one.requested_ns, one.ack_done_ns));
+  };
+  const auto held = deliveries(run, [&](const Acquisition& one, const ShareHistory& queue) {
+    const Acquisition* before = &one == queue.acquisitions.data() ? nullptr : std::prev(&one);
+    const bool released = before != nullptr && before->offset == one.offset && calm(*before);
+    return calm(one) &&
+           one.received_ns < std::max(one.requested_ns, released ? before->ack_sent_ns : 0) + queue.lock_ns;
+  });
+  const auto waits = [&](const Acquisition& first, const Acquisition& other) {
+    return other.process != first.process && other.polled_ns < first.ack_sent_ns &&
+           other.received_ns > first.received_ns && calm(other);
   };
   return at_sites(paired(held, waits), [&run](Draft& draft, const Deliveries& site) {
     deliver_again(run, draft, site);
@@ -99,8 +110,13 @@ Plants lock_twice(const Recorded& run) {
 Plants deliver_settled(const Recorded& run) {
   const auto settled =
       deliveries(run, [](const Acquisition& one, const ShareHistory&) { return confirmed(one) && one.settles(); });
-  return at_sites(paired(settled, polled_afterwards),
-                  [&run](Draft& draft, const Deliveries& site) { deliver_again(run, draft, site); });
+  // During a fault, only a delivery that cannot have been prefetched proves the violation.
+  const auto fetched_afterwards = [](const Acquisition& first, const Acquisition& other) {
+    return other.requested_ns > first.ack_done_ns;
+  };
+  std::vector<Deliveries> sites = paired(settled, polled_afterwards);
+  std::ranges::copy(paired(settled, fetched_afterwards), std::back_inserter(sites));
+  return at_sites(sites, [&run](Draft& draft, const Deliveries& site) { deliver_again(run, draft, site); });
 }
 
 Plants exceed_limit(const Recorded& run) {

@@ -222,6 +222,12 @@ TEST_CASE("double-lock: a prefetching client cannot have acquired a record befor
   CHECK(both(adapter_queue().produce().prefetched(7, 0, 1).elect(2), 1) == Standing::unknown);
 }
 
+TEST_CASE("double-lock: not checked if no other prefetching member polled while a lock was held") {
+  Queue queue = adapter_queue();
+  queue.produce().produce().prefetched(7, 0, 1).ack(7, 0, accept).prefetched(8, 1, 1).ack(8, 1, accept);
+  CHECK(queue.of("double-lock") == Standing::unknown);
+}
+
 TEST_CASE("double-lock: the lock that follows a release lasts from that release on") {
   const auto third = [](const std::string& error) {
     Queue queue = adapter_queue();

@@ -34,4 +34,5 @@ def audit_trial(runs: Path, workload: str, client: str, *options: str) -> None:
     """Runs a short trial with the default plan and settings, and audits its verdict."""
     done = ordeal(runs, "run", "--workload", workload, "--client", client, "--time", "20s", "--rate", "1000", *options)
     assert done.returncode == 0, told(done)
-    assert CHECKED[workload] <= detected_in(runs / "latest")
+    # Kafka's share groups start slowly, which can leave no time without faults in which two members compete for records.
+    assert CHECKED[workload] - ({"double-lock"} if "kafka" in options else set()) <= detected_in(runs / "latest")

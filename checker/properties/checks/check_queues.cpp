@@ -178,15 +178,24 @@ class ShareGroupCheck {
   }
 
   // A double lock could have been seen only where another member consumed the partition at about the same time.
+  // With a prefetching client, that member must have been undisturbed too, and in a poll while the lock was held.
   void count_contended() {
-    for (const Acquisition* one : exclusive_) {
-      const auto from = std::ranges::lower_bound(
-          by_time_, one->received_ns - std::min(one->received_ns, queue_->lock_ns), {}, &Acquisition::received_ns);
-      const auto to =
-          std::ranges::upper_bound(by_time_, one->ack_done_ns + queue_->lock_ns, {}, &Acquisition::received_ns);
-      if (std::any_of(from, to, [&](const Acquisition* other) { return other->process != one->process; }))
-        scope_->findings.looked(&kDoubleLock);
-    }
+    std::vector<const Acquisition*> calm = by_time_;
+    std::erase_if(calm, [this](const Acquisition* one) { return one->node == kNoNode && !in_calm_session(*one); });
+    const auto contended = [&](const Acquisition* one) {
+      const auto from = std::ranges::lower_bound(calm, one->received_ns - std::min(one->received_ns, queue_->lock_ns),
+                                                 {}, &Acquisition::received_ns);
+      const auto to = std::ranges::upper_bound(calm, one->ack_done_ns + queue_->lock_ns, {}, &Acquisition::received_ns);
+      return std::any_of(from, to, [&](const Acquisition* other) {
+        const bool polling = other->polled_ns < one->ack_sent_ns && other->received_ns > one->received_ns;
+        return other->process != one->process && (polling || other->node != kNoNode);
+      });
+    };
+    if (std::ranges::any_of(exclusive_, contended)) scope_->findings.looked(&kDoubleLock);
+  }
+
+  [[nodiscard]] bool in_calm_session(const Acquisition& one) const {
+    return one.session_open && undisturbed(one, one, one.ack_done_ns);
   }
 
   // Whether `later` cannot be a delivery that was prefetched before the confirmed acknowledgement of `lock` took
@@ -256,8 +265,7 @@ class ShareGroupCheck {
     const Acquisition& one = *lock.of;
     Findings& findings = scope_->findings;
     findings.looked(&kRedelivery);
-    if (one.session_open && one.received_ns < lock.held_until() && undisturbed(one, one, one.ack_done_ns))
-      exclusive_.push_back(&one);
+    if (one.received_ns < lock.held_until() && in_calm_session(one)) exclusive_.push_back(&one);
     if (one.ack_state == Sent::ok && !may_be_deposed(one, one)) {
       if (one.settles())
         findings.looked(&kDeliveredAfterAck);
