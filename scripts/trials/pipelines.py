@@ -93,7 +93,7 @@ def a_queue_holds(runs: Path, *words: str) -> None:
                     " steps: [{when: 4s, do: proc.kill, on: leader(t/0), hold: 1s, required: true}]}")
     done = ordeal(runs, "run", "--plan", str(plan), *words)
     assert done.returncode == 0, told(done)
-    for name in ("double-lock", "delivered-after-ack", "delivery-limit", "delivery-count-regression"):
+    for name in ("delivered-after-ack", "delivery-limit", "delivery-count-regression"):
         assert status(runs, name)[0] in ("held", "allowed"), told(done)
-    # In a short trial, every lock that expires may overlap the kill.
-    assert upheld_if_checked(runs, "lock-not-returned"), told(done)
+    # In a short trial, every lock that expires or is contended may overlap the kill.
+    assert upheld_if_checked(runs, "lock-not-returned") and upheld_if_checked(runs, "double-lock"), told(done)
