@@ -5,6 +5,7 @@
 #include "broker/base/check.h"
 #include "checker/audit/plants.h"
 #include "checker/evidence/evidence.h"
+#include "checker/properties/checks/unseen_deliveries.h"
 #include "workloads/history/shares.h"
 
 namespace ordeal::checker::audit {
@@ -138,10 +139,25 @@ Plants repeat_count(const Recorded& run) {
   });
 }
 
+// Under dense faults, lost fetches can explain the absence of almost any record, so only the others are withheld.
 Plants skip_record(const Recorded& run) {
-  auto fresh = deliveries(run, [](const Acquisition& one, const ShareHistory&) { return one.count == 1; });
-  // The sample then includes the earliest delivery, which is the most likely to precede every fault.
-  std::ranges::stable_sort(fresh, {}, [](const Deliveries& site) { return site.first->received_ns; });
+  const Evidence evidence(run.context, run.index.t0_ns);
+  std::vector<Deliveries> fresh;
+  for (std::size_t object = 0; object < run.journal.queues.size(); ++object) {
+    const Partition& partition = run.index.partitions[object];
+    for (const ShareHistory& queue : run.journal.queues[object]) {
+      const std::vector<const Acquisition*> ordered = by_time(queue);
+      const UnseenDeliveries unseen(queue, ordered, evidence, evidence.reigns(partition.name));
+      for (const Acquisition* one : ordered) {
+        const std::uint64_t value = partition.value_at(one->offset);
+        if (one->count != 1 || queue.limit <= 0 || value >= run.index.sends.size()) continue;
+        const Unsettled skipped{
+            .offset = one->offset, .limit = queue.limit, .since_ns = run.index.sends[value].invoke_ns};
+        if (unseen.explain(skipped).cause == Cause::matrix)
+          fresh.push_back({static_cast<std::uint16_t>(object), &queue, one});
+      }
+    }
+  }
   return at_sites(fresh, [](Draft& draft, const Deliveries& site) { withhold(draft, site, 0); });
 }
 

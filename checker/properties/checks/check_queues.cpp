@@ -18,14 +18,6 @@ constexpr std::uint64_t kIdleFor = 15'000'000'000;     // a healed cluster deliv
 static_assert(Duration(kIdleFor) < history::kShareDrainWait,
               "the drain must outlast the wait that proves a stuck lock");
 
-std::vector<const Acquisition*> by_time(const ShareHistory& queue) {
-  std::vector<const Acquisition*> all;
-  all.reserve(queue.acquisitions.size());
-  for (const Acquisition& one : queue.acquisitions) all.push_back(&one);
-  std::ranges::stable_sort(all, {}, [](const Acquisition* one) { return one->received_ns; });
-  return all;
-}
-
 // A delivery, and the earliest time at which its lock can have expired.
 struct Lock {
   const Acquisition* of = nullptr;

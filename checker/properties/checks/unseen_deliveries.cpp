@@ -16,6 +16,14 @@ bool is_kill(const FaultSpan& fault) { return fault.kind == "proc.kill"; }
 
 }  // namespace
 
+std::vector<const Acquisition*> by_time(const ShareHistory& queue) {
+  std::vector<const Acquisition*> all;
+  all.reserve(queue.acquisitions.size());
+  for (const Acquisition& one : queue.acquisitions) all.push_back(&one);
+  std::ranges::stable_sort(all, {}, [](const Acquisition* one) { return one->received_ns; });
+  return all;
+}
+
 UnseenDeliveries::UnseenDeliveries(const ShareHistory& queue, std::span<const Acquisition* const> by_time,
                                    const Evidence& evidence, std::span<const Reign> epochs)
     : queue_(&queue), by_time_(by_time), evidence_(&evidence), epochs_(epochs), lost_(queue.lost) {

@@ -13,6 +13,8 @@
 
 namespace ordeal::checker {
 
+std::vector<const Acquisition*> by_time(const ShareHistory& queue);  // in the order of their receipt
+
 inline constexpr std::uint64_t kTimerLate = 3'000'000'000;  // a busy broker ends a lock this much later at most
 
 // A record of the log that no member settled.
