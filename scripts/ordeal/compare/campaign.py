@@ -18,7 +18,6 @@ from ordeal.compare import document, sides
 from ordeal.compare.comparison import Comparison, alternate
 from ordeal.compare.series import Series
 from ordeal.errors import INTERRUPTED, usage
-from ordeal.reports.compare import WORDS, tables, titles, write_all
 from ordeal.terminal import Terminal
 from ordeal.toolchain import build
 from ordeal.trial import options
@@ -80,6 +79,8 @@ class Campaign:
                 return
 
     def compare(self, a: Series, b: Series) -> Comparison:
+        from ordeal.reports.compare import write_all  # --help must work before Jinja is installed
+
         comparison = Comparison(self._arguments.resolution / 100)
         for pair in alternate(a, b, self.seeds()):
             comparison.pairs.append(pair)
@@ -99,6 +100,8 @@ class Campaign:
         }
 
     def conclude(self, found: dict[str, Any]) -> int:
+        from ordeal.reports.compare import WORDS, tables, titles, write_all
+
         terminal = self._terminal
         write_all(self.directory, found)
         for table in tables(found).values():
