@@ -317,3 +317,10 @@ def test_the_tally_of_an_application_shows_a_zero_only_for_what_was_checked():
     rows = [{"name": "app-lost-input", "checked": False}, {"name": "app-doubled-output", "status": "held"}, {"name": "app-key-order", "checked": False}]
     verdict = {"properties": rows, "counts": {"app": {"lost": 0, "doubled": 0, "reordered": 3}}}
     assert model.app_tally(verdict) == ["not checked", "0", "3"]
+
+
+def test_the_tally_counts_pipelined_writes_as_reordered():
+    from ordeal.trial import verdict
+
+    rows = [{"name": "nonmonotonic-send", "count": 0}, {"name": "int-nonmonotonic-send", "count": 3}]
+    assert verdict._tally({"properties": rows}).startswith("reordered 3 ")

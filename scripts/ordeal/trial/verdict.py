@@ -177,6 +177,8 @@ def _counted(word: str, row: dict) -> str:
 def _tally(verdict: dict) -> str:
     rows = {p.get("name"): p for p in verdict.get("properties", [])}
     counts = verdict.get("counts") or {}
+    if pipelined := rows.get("int-nonmonotonic-send", {}).get("count"):
+        rows["nonmonotonic-send"] = {"count": pipelined + rows.get("nonmonotonic-send", {}).get("count", 0)}
     words = [_counted(word, rows[name]) for name, word in TALLY if name in rows]
     unknown = counts.get("sends_info") or 0
     words.append(f"{unknown:,} unknown writes: {counts.get('info_landed') or 0:,} landed, {counts.get('info_absent') or 0:,} did not"
