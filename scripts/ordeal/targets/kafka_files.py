@@ -19,7 +19,7 @@ from ordeal.locks import locked
 from ordeal.terminal import Terminal, seconds
 from ordeal.toolchain import java as java_runtime
 
-DEFAULT_VERSION = "4.3.1"  # the newest whose artifacts can all be resolved; scripts/kafka/pom.xml names it too
+DEFAULT_VERSION = "4.4.0"  # the newest whose artifacts can all be resolved; scripts/kafka/pom.xml names it too
 FILES = paths.ROOT / "scripts" / "kafka"
 PLUGIN = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1"
 JAVA_AT_LEAST = 17
