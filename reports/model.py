@@ -30,7 +30,7 @@ KIND_WORDS = {
     "partition.move": "replica reassigned", "partition.elect": "leader election", "node.power_cut": "power loss", "node.crash": "crashed",
     "clients.pause": "paused", "net.damage": "network corruption", "net.corrupt": "network corruption", "net.loss": "packet loss",
     "net.duplicate": "duplicated packets", "net.reorder": "reordered packets", "net.rate": "limited bandwidth",
-    "node.rollback": "disk rolled back", "node.amnesia": "disk lost", "cpu.limit": "CPU limit", "memory.limit": "memory limit",
+    "node.rollback": "disk rolled back", "node.upgrade": "upgraded", "node.amnesia": "disk lost", "cpu.limit": "CPU limit", "memory.limit": "memory limit",
     "topic.set": "topic settings changed", "partition.add": "partitions added", "quorum.voters": "voters changed", "broker.remove": "removed",
 }
 FAULT_FAMILIES = {"net": "network ", "disk": "disk ", "clock": "clock "}

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <string_view>
 
@@ -72,7 +73,13 @@ void scan_envelope(ByteView bytes, MessageId& into) {
 
 void name_kafka(std::int16_t key, MessageId& message) {
   const wire::ApiVersionRange* api = wire::find_api(key);
-  message.api = api != nullptr ? std::string(api->name) : fmt::format("api {}", key);
+  // Apache Kafka's nodes send these to each other, and our broker serves none of them.
+  static const std::map<std::int16_t, std::string> internal{
+      {4, "LeaderAndIsr"},      {5, "StopReplica"},     {6, "UpdateMetadata"},      {7, "ControlledShutdown"},
+      {52, "Vote"},             {53, "BeginQuorumEpoch"}, {54, "EndQuorumEpoch"},   {56, "AlterPartition"},
+      {58, "Envelope"},         {59, "FetchSnapshot"},  {62, "BrokerRegistration"}, {63, "BrokerHeartbeat"},
+      {67, "AllocateProducerIds"}};
+  message.api = api != nullptr ? std::string(api->name) : internal.contains(key) ? internal.at(key) : fmt::format("api {}", key);
   message.name = message.api;
 }
 

@@ -36,7 +36,7 @@ Status apply_harness_events(Context& context, const std::string& file) {
   for (const FaultEvent& event : context.faults) {
     try {
       if (event.event == "node.exit") add_crash(event, context);
-      if (event.event == "client.exit" && event.id == "watch" && !event.body.value("expected", false)) {
+      if (event.event == "client.exit" && event.id.starts_with("watch") && !event.body.value("expected", false)) {
         context.harness_gaps.emplace_back(
             "the watcher ended early, so leaders and in-sync replicas are not known from then on");
       }

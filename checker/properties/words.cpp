@@ -35,6 +35,7 @@ std::string_view family(std::string_view kind) {
   if (kind == "partition.add") return "topic expansion";
   if (kind == "quorum.voters") return "voter change";
   if (kind == "broker.remove") return "broker removal";
+  if (kind == "node.upgrade") return "upgrade";
   if (kind == "clients.pause") return "producer pause";
   if (kind == "topic.set") return "settings change";
   if (kind.starts_with("disk.") || kind == "node.amnesia" || kind == "node.rollback") return "disk fault";
@@ -47,6 +48,7 @@ std::string_view did(std::string_view kind) {
   if (of == "kill") return "killed";
   if (of == "pause") return "paused";
   if (of == "restart") return "restarted";
+  if (of == "upgrade") return "upgraded";
   if (of == "message fault") return "had message faults";
   if (of == "network partition") return "in a network partition";
   if (of == "reassignment") return "had a replica reassigned";

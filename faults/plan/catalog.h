@@ -55,6 +55,7 @@ enum class Verb : std::uint8_t {
   memory_limit,
   partition_add,  // each topic of the workload gets one more partition
   broker_remove,  // a broker is drained, stopped and unregistered, and added again when healed
+  node_upgrade,   // brokers restart with another build, one at a time, and with the first one when healed
 };
 
 // What a fault acts on, which decides the form of its targets.
@@ -382,6 +383,11 @@ inline constexpr auto kFaultKinds = std::to_array<FaultKind>({
      .facility = Facility::admin,
      .params = "timeout restart restart_after",
      .verification = "the broker has no replicas, has exited and is unregistered"},
+    {.verb = Verb::node_upgrade,
+     .name = "node.upgrade",
+     .subject = Subject::host,
+     .params = "back timeout",
+     .verification = "a process with the other build's command line accepts connections"},
 });
 
 const FaultKind& kind_of(Verb verb);

@@ -140,7 +140,8 @@ Result<Set> Evaluator::bound(const std::string& word, const std::string& step) {
 }
 
 Result<Set> Evaluator::host(const std::string& name) {
-  const bool known = name == "harness" || to_set(view_.nodes).contains(name) || to_set(view_.clients).contains(name);
+  const bool known = name == "harness" || to_set(view_.nodes).contains(name) || view_.metadata.contains(name) ||
+                     to_set(view_.clients).contains(name);
   if (!known) return fail(Errc::not_found, "there is no host " + name);
   return Set{name};
 }
@@ -161,6 +162,7 @@ Result<Set> Evaluator::set(const std::string& word, std::int64_t count) {
   if (word == "app") return view_.app;
   if (word == "spare") return view_.spare;
   if (word == "services") return view_.services;
+  if (word == "zookeeper") return view_.zookeeper ? view_.metadata : Set{};
   if (word == "killed") return view_.killed;
   if (word == "paused") return view_.paused;
   if (word == "up") return running();

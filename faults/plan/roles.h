@@ -38,6 +38,8 @@ struct WorldView {
   std::set<std::string> app;         // client hosts on which an instance of a user's program runs, and is not paused
   std::set<std::string> spare;       // those on which one more could
   std::set<std::string> services;    // hosts that stand for what it needs besides; they are no clients, so faults spare them
+  std::set<std::string> metadata;    // nodes that run ZooKeeper or a dedicated controller; they are not in `nodes`
+  bool zookeeper = false;            // they run ZooKeeper
   std::set<std::string> killed;      // down on purpose or by themselves
   std::set<std::string> paused;
   std::set<std::string> starting;  // run, but do not serve yet

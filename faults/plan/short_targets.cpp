@@ -11,10 +11,10 @@ namespace ordeal::plan {
 namespace {
 
 constexpr std::array<std::string_view, 5> kPartitionRoles = {"leader", "follower", "followers", "isr", "outsiders"};
-constexpr std::array<std::string_view, 16> kSets = {"voters", "observers", "all",      "clients",    "client",
+constexpr std::array<std::string_view, 17> kSets = {"voters", "observers", "all",      "clients",    "client",
                                                     "random", "minority",  "majority", "controller", "killed",
                                                     "paused", "up",        "one",      "app",        "spare",
-                                                    "services"};
+                                                    "services", "zookeeper"};
 constexpr std::array<std::string_view, 2> kCoordinators = {"group_coordinator", "txn_coordinator"};
 constexpr std::array<std::string_view, 3> kBound = {"same", "from", "to"};
 constexpr int kShortTargetDepthMax = 50;

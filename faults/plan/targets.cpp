@@ -31,6 +31,12 @@ class Cuts {
   std::set<Cut> cuts_;
 };
 
+Set servers_of(const WorldView& view) {
+  Set servers = view.metadata;
+  servers.insert(view.nodes.begin(), view.nodes.end());
+  return servers;
+}
+
 Status need_four(const WorldView& view, std::string_view shape) {
   if (view.nodes.size() >= 4) return {};
   return fail(Errc::invalid_argument,
@@ -38,7 +44,7 @@ Status need_four(const WorldView& view, std::string_view shape) {
 }
 
 Status cut_partition(const Step& step, const WorldView& view, Evaluator& evaluator, const Set& targets, Cuts& cuts) {
-  const Set nodes = to_set(view.nodes);
+  const Set nodes = servers_of(view);
   const Set clients = to_set(view.clients);
   const Set others = minus(nodes, targets);
   const Clients wanted = step.params.clients;
@@ -57,8 +63,9 @@ Status cut_partition(const Step& step, const WorldView& view, Evaluator& evaluat
       return {};
     case Shape::bridge: {
       ORDEAL_TRY(need_four(view, "bridge"));
-      const Set half = evaluator.sample(others, others.size() / 2);
-      cuts.both_ways(half, minus(others, half));
+      const Set brokers = minus(others, view.metadata);
+      const Set half = evaluator.sample(brokers, brokers.size() / 2);
+      cuts.both_ways(half, minus(brokers, half));
       return {};
     }
     case Shape::ring: {
@@ -212,13 +219,13 @@ Result<Resolution> resolve(const Step& step, const WorldView& view, const std::v
   Cuts cuts;
   if (step.verb == Verb::net_partition) ORDEAL_TRY(cut_partition(step, view, evaluator, *targets, cuts));
   if (step.verb == Verb::net_simplex) {
-    Set others = to_set(view.nodes);
+    Set others = servers_of(view);
     others.insert(view.clients.begin(), view.clients.end());
     others = minus(others, *targets);
     step.params.direction == Direction::out ? cuts.one_way(*targets, others) : cuts.one_way(others, *targets);
   }
   if (is_link_fault(step.verb)) {  // from and to everyone
-    Set others = to_set(view.nodes);
+    Set others = servers_of(view);
     others.insert(view.clients.begin(), view.clients.end());
     cuts.both_ways(*targets, others);
   }

@@ -12,6 +12,7 @@
 //   voters, observers          of the metadata quorum; those who do not vote
 //   controller                 the active controller;  killed, paused, up: by process state
 //   app, spare, services       hosts of a user's program: where it runs; where one more could; what it needs besides
+//   zookeeper                  the ZooKeeper servers; like dedicated controllers, they are not among `all`
 //   same(STEP)                 the hosts that an earlier step meant;  from(STEP), to(STEP): those of one of its ends
 //   one(X)                     one member of X;  A | B, A - B, A & B, (A): sets; & binds tighter than | and -
 //

@@ -54,7 +54,7 @@ void Nemesis::spawn(const json& command, const json& re) {
   if (!managed.node && !managed.app && kind != "client") {
     return journal_.refuse(re, "`kind` must be node, client, app or spare, not '" + kind + "'");
   }
-  if (managed.node &&
+  if (managed.node && !world_.view.metadata.contains(managed.host) &&
       std::find(world_.view.nodes.begin(), world_.view.nodes.end(), managed.host) == world_.view.nodes.end()) {
     return journal_.refuse(re, fmt::format("a node must run on a node host, not on '{}'", managed.host));
   }
@@ -63,9 +63,10 @@ void Nemesis::spawn(const json& command, const json& re) {
   managed.ready_timeout = std::chrono::milliseconds(command.value("ready_timeout_ms", 30'000));
   managed.clean_codes = command.value("clean_codes", managed.clean_codes);
   managed.spec = spec_of(command);
+  managed.other_argv = command.value("other_argv", managed.other_argv);
   // Clients are Ordeal's own programs, and a launcher lives as long as its container.
   if ((managed.node || managed.app) && !managed.launcher) managed.spec.lifetime = Lifetime::all_processes;
-  if (const std::string trace = command.value("trace", ""); !trace.empty()) follow({{managed.host, trace}});
+  if (const std::string trace = command.value("trace", ""); !trace.empty()) follow({{managed.id, trace}});
   auto added = world_.add(std::move(managed));
   if (!added) return journal_.refuse(re, added.error().text);
   Managed& process = **added;

@@ -169,6 +169,10 @@ void Nemesis::setup(const json& command, const json& re) {
       "`congestion_control` requires a network that the nemesis creates");
   congestion_control_ = command.value("congestion_control", read_sysctl("net.ipv4.tcp_congestion_control"));
   world_.quorum = command.value("quorum", true);
+  for (const json& node : command.value("nodes", json::array())) {
+    if (!node.value("broker", true)) world_.view.metadata.insert(node.at("id").get<std::string>());
+  }
+  world_.view.zookeeper = command.value("controllers", "") == "zookeeper";
   world_.mover = command.value("mover", std::vector<std::string>());
   world_.partitions = command.value("partitions", world_.partitions);
   tcp_profile_ = command.value("tcp", "fast-heal");
@@ -219,8 +223,9 @@ Status Nemesis::equip(const json& command) {
 
 Status Nemesis::start_message_proxy(const json& command) {
   const std::string controllers = command.value("controllers", "ordeal");
+  if (world_.view.zookeeper) return world_.carry_messages(sim::Protocol::none);
   if (controllers != "ordeal" && controllers != "kafka") {
-    return fail(Errc::invalid_argument, "`controllers` must be ordeal or kafka, not '" + controllers + "'");
+    return fail(Errc::invalid_argument, "`controllers` must be ordeal, kafka or zookeeper, not '" + controllers + "'");
   }
   return world_.carry_messages(controllers == "kafka" ? sim::Protocol::kafka : sim::Protocol::control);
 }

@@ -33,6 +33,7 @@ class RealStage final : private scenario::Stage {
   [[nodiscard]] Instant now() const override;
   void at(Instant time, std::function<void()> act) override { due_.emplace(time, std::move(act)); }
   const plan::WorldView& view() override { return world_.view; }
+  [[nodiscard]] std::set<std::string> metadata_nodes() const override { return world_.view.metadata; }
   void begin_and_verify(const scenario::Cue& cue) override { injector_.begin(cue.step, cue.events, cue.drawn); }
   void heal_and_verify(const scenario::Cue& cue) override { injector_.heal(cue.step.id); }
   Status pass(Duration time) override;

@@ -36,19 +36,26 @@ const nlohmann::json& RealStateView::reported(const std::string& host, const std
 }
 
 // Returns the report of the broker with the newest metadata. If brokers do not report a metadata offset, the highest
-// leader epoch wins, then the controller, then the partition's leader.
+// leader epoch wins, then the controller, then the partition's leader. ZooKeeper, if there is one, is always right.
 const nlohmann::json& RealStateView::newest(const std::string& key) const {
   const auto rank = [&](const std::string& host) {
     const nlohmann::json& row = reported(host, key);
     return std::tuple(reported(host, "node").value("image", std::int64_t{-1}), !row.empty(), row.value("epoch", -1),
                       host == view_.controller, row.value("leads", false));
   };
+  if (view_.zookeeper) return reported("zookeeper", key);
   return reported(*std::ranges::max_element(view_.nodes, {}, rank), key);
+}
+
+// A node that is not a broker reports no state, so it serves once its port is open.
+bool RealStateView::serves(const std::string& host) const {
+  if (!view_.metadata.contains(host)) return reported(host, "node").value("serving", false);
+  return !view_.killed.contains(host) && !view_.starting.contains(host) && !view_.paused.contains(host);
 }
 
 bool RealStateView::is_healthy() const {
   for (const std::string& node : view_.nodes) {
-    if (!reported(node, "node").contains("serving")) return false;
+    if (!serves(node)) return false;
     for (const auto& [key, own] : hosts_.at(node).state) {
       const nlohmann::json& known = newest(key);
       if (!known.contains("replicas")) continue;
@@ -65,8 +72,7 @@ plan::Value RealStateView::of_cluster(std::string_view function) const {
   if (function == "whole") return Value::truth(is_healthy());
   if (function == "voters") return scenario::value_in(newest("node"), function);
   if (function == "controller")
-    return Value::number(reported(view_.controller, "node").contains("serving") ? number_of(view_.controller)
-                                                                                : plan::kNobody);
+    return Value::number(serves(view_.controller) ? number_of(view_.controller) : plan::kNobody);
   if (function == "nodes") {
     plan::Nodes nodes;
     std::ranges::transform(view_.nodes, std::back_inserter(nodes), number_of);
@@ -83,7 +89,9 @@ Result<plan::Value> RealStateView::ask(std::string_view function, std::span<cons
   if (const auto* node = std::get_if<std::int64_t>(&arguments[0].is)) {
     const std::string host = host_of(*node);
     if (function == "down")
-      return Value::truth(view_.killed.contains(host) || std::ranges::count(view_.nodes, host) == 0);
+      return Value::truth(view_.killed.contains(host) ||
+                          (std::ranges::count(view_.nodes, host) == 0 && !view_.metadata.contains(host)));
+    if (function == "serving") return Value::truth(serves(host));
     if (function == "fenced")
       return Value::truth(std::ranges::count(newest("node").value("unfenced", plan::Nodes{}), *node) == 0);
     return scenario::value_in(reported(host, arguments.size() == 2 ? key_of(arguments[1]) : "node"), function);

@@ -25,6 +25,7 @@ class RealStateView {
     Instant started;
   };
   [[nodiscard]] const nlohmann::json& newest(const std::string& key) const;
+  [[nodiscard]] bool serves(const std::string& host) const;
   [[nodiscard]] bool is_healthy() const;
   [[nodiscard]] plan::Value of_cluster(std::string_view function) const;
 

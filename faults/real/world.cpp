@@ -139,12 +139,14 @@ Status World::build(const Hosts& nodes, const Hosts& clients, TcpProfile profile
   if (!prober) return fail(prober.error());
   firewall_ = std::move(*firewall);
   prober_ = std::make_unique<Prober>(std::move(*prober));
-  for (const HostSpec& node : nodes) view.nodes.push_back(node.id);
+  for (const HostSpec& node : nodes) {
+    if (!view.metadata.contains(node.id)) view.nodes.push_back(node.id);
+    if (owns_brokers()) view.killed.insert(node.id);  // until it is started
+  }
   for (const HostSpec& client : clients) {
     if (client.stands_for) view.services.insert(client.id);
     if (!client.stands_for) view.clients.push_back(client.id);
   }
-  if (owns_brokers()) view.killed.insert(view.nodes.begin(), view.nodes.end());  // until they are started
   const ProbeReport report = probe(2s);
   if (!report.as_expected) return fail(Errc::io, "the new network does not work: " + report.evidence);
   if (relay_ || !aliases.empty()) ORDEAL_TRY(lead_outside(std::move(aliases)));

@@ -32,6 +32,7 @@ struct Managed {
   bool spare = false;       // ... that runs only while a fault says so
   bool supervised = false;  // started again when it ends by itself
   SpawnSpec spec;
+  std::vector<std::string> other_argv;  // node.upgrade swaps it with spec.argv
   bool launcher = false;   // its program is started by another one's daemon, in the host's namespace (residents.h)
   std::uint16_t port = 0;  // accepts connections when it serves; 0: serves as soon as it runs
   Duration ready_timeout = 30s;

@@ -33,7 +33,7 @@ bool Player::inject_or_heal(const Step& step, const Given& given) {
     for (const NodeId id : nodes(given)) heal([&](const Fault& fault) { return of_disk(fault) && is_on(fault, id); });
   } else if (step.verb == "release") {
     const auto named = [&](const Fault& fault) { return given == fault.name; };
-    for (NodeId id = 1; id <= scope_.nodes; ++id) {
+    for (NodeId id = 1; id < kClients; ++id) {
       if (std::ranges::any_of(open_,
                               [&](auto& fault) { return named(fault) && takes_down(fault) && is_on(fault, id); })) {
         reach(fmt::format("down({})", id), 60s, false, fmt::format("n{} is down", id));
@@ -117,7 +117,7 @@ void Player::begin_anywhere(Fault fault, const Given& beside) {
     if (meant.empty()) stop(Errc::timed_out, *side + " currently matches no host");
     *side = fmt::format("{}", fmt::join(meant, "|"));
   }
-  plan::WorldView view{.nodes = hosts("nodes()")};
+  plan::WorldView view{.nodes = hosts("nodes()"), .metadata = stage_.metadata_nodes()};
   for (std::size_t i = 0; i <= clients_.size(); ++i) view.clients.push_back(fmt::format("c{}", i + 1));
   begin(std::move(fault), must(plan::resolve(named, view)));
 }
@@ -129,6 +129,7 @@ plan::Resolution Player::links_of(plan::Step& fault, const Given& given) {
   const auto end = [&](const std::string& text) { return text.empty() ? Hosts{"*"} : hosts(text); };
   plan::Resolution links{.from = end(around ? fault.on.nodes : fault.on.from),
                          .to = end(around ? "nodes()" : fault.on.to)};
+  if (around) std::ranges::copy(stage_.metadata_nodes(), std::back_inserter(links.to));
   if (given.value("clients", false)) links.to.emplace_back("c1");
   for (const std::string& from : links.from) {
     for (const std::string& to : links.to) {

@@ -37,6 +37,7 @@ class Stage : public Sight {
   // Returns false on timeout. With `closely`, `done` is tested after every event, if the stage has discrete events.
   virtual bool wait(const std::function<bool()>& done, Duration within, bool closely) = 0;
   virtual const plan::WorldView& view() = 0;  // the current roles and process states
+  [[nodiscard]] virtual std::set<std::string> metadata_nodes() const { return {}; }  // as WorldView::metadata
 
   // These methods resolve the step's targets and wait until its effect is verified. Healing restarts the nodes that the
   // step took down.

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- Apache Kafka's server with all it needs, by coordinates. scripts/ordeal/targets/kafka_files.py copies the jars into the cache;
-     nothing is compiled. kafka.version is given on the command line, this is the default. -->
+     nothing is compiled. The properties are given on the command line for other releases; these are the defaults. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>ordeal</groupId>
@@ -9,18 +9,21 @@
   <packaging>pom</packaging>
   <properties>
     <kafka.version>4.4.0</kafka.version>
-    <log4j.version>2.25.4</log4j.version>
+    <kafka.scala>2.13</kafka.scala>
+    <logging.group>org.apache.logging.log4j</logging.group>
+    <logging.artifact>log4j-slf4j-impl</logging.artifact>
+    <logging.version>2.25.4</logging.version>
   </properties>
   <dependencies>
     <!-- Kafka's jars name the logging interface only; its distribution adds this, and so do we. First, so that its version of log4j counts. -->
     <dependency>
-      <groupId>org.apache.logging.log4j</groupId>
-      <artifactId>log4j-slf4j-impl</artifactId>
-      <version>${log4j.version}</version>
+      <groupId>${logging.group}</groupId>
+      <artifactId>${logging.artifact}</artifactId>
+      <version>${logging.version}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
-      <artifactId>kafka_2.13</artifactId>
+      <artifactId>kafka_${kafka.scala}</artifactId>
       <version>${kafka.version}</version>
     </dependency>
   </dependencies>

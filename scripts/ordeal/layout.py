@@ -1,6 +1,6 @@
 """The files of a trial before it starts: addresses, one server.properties a broker, one workload.json a client host.
 
-Node i is 10.77.0.(10+i), client host j is 10.77.0.(100+j), the harness is 10.77.0.1, all inside the trial's own network
+Node i is 10.77.0.(10+i), metadata node i (91 and up) is 10.77.0.i, client host j is 10.77.0.(100+j), the harness is 10.77.0.1, all inside the trial's own network
 namespaces, so any number of trials share these addresses.
 """
 
@@ -13,12 +13,13 @@ from ordeal.config.spec import PAGE_CACHE, Spec
 CLIENT_PORT, REPLICATION_PORT, CONTROLLER_PORT = 9092, 9093, 9094
 SLACK_S = 600  # clients stop when they are told to; this is for a harness that died
 VOTERS_MAX = 5  # of the metadata quorum; further nodes follow it as observers
+FIRST_METADATA_NODE = 91  # the id of the first ZooKeeper server or dedicated controller
 PROCESSES_PER_HOST = 1000  # process numbers of client host j start at j * 1000
 PROCESSES_PER_PART = 50  # ... and of the n-th workload beside others so much later
 
 
 def node_address(node: int) -> str:
-    return f"10.77.0.{10 + node}"
+    return f"10.77.0.{node if node >= FIRST_METADATA_NODE else 10 + node}"
 
 
 def client_address(host: int) -> str:

@@ -230,6 +230,8 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
       return pause_clients(begins);
     case proc_start:
       return fail(Errc::unsupported, "applications cannot run in a simulation");
+    case node_upgrade:
+      return fail(Errc::unsupported, "a simulation has only one build of the broker");
     case cpu_limit:
     case memory_limit:
       return fail(Errc::unsupported, "a simulation has no model of CPU time or memory");

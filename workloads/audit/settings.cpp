@@ -7,6 +7,7 @@
 #include "broker/wire/error_codes.h"
 #include "broker/wire/messages/configs.h"
 #include "broker/wire/messages/metadata.h"
+#include "workloads/client/native/describe_configs.h"
 #include "workloads/recording/native.h"
 
 namespace ordeal::workload {
@@ -31,7 +32,7 @@ wire::DescribeConfigsRequest::DescribeConfigsResource resource(wire::ConfigResou
 
 Task<Result<wire::DescribeConfigsResponse>> describe(client::NativeCluster* cluster, NodeId node,
                                                      wire::DescribeConfigsRequest request, Instant deadline) {
-  auto reply = co_await cluster->call(node, std::move(request), deadline);
+  auto reply = co_await client::describe_configs(cluster, node, std::move(request), deadline);
   if (!reply) co_return fail(reply.error());
   for (const auto& result : reply->results) {
     if (result.error_code == wire::ErrorCode::none) continue;

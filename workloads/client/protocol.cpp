@@ -4,9 +4,8 @@
 #include <array>
 #include <optional>
 
-#include "broker/channel/kafka_channel.h"
+#include "broker/channel/api_versions.h"
 #include "broker/wire/error_codes.h"
-#include "broker/wire/messages/api_versions.h"
 
 namespace ordeal::client {
 
@@ -75,10 +74,7 @@ Task<std::optional<ApiRanges>> ask_broker(env::Env& env, Endpoint broker, Instan
   options.client_id = "ordeal-versions";
   auto opened = co_await channel::KafkaChannel::open(env, std::move(broker), std::move(options), deadline);
   if (!opened) co_return std::nullopt;
-  wire::ApiVersionsRequest request;
-  request.client_software_name = "ordeal-native";
-  request.client_software_version = ORDEAL_VERSION;
-  auto reply = co_await (*opened)->call(std::move(request), 3, deadline);
+  auto reply = co_await channel::request_api_versions(opened->get(), "ordeal-native", deadline);
   if (!reply || reply->error_code != wire::ErrorCode::none) co_return std::nullopt;
   ApiRanges ranges;
   for (const auto& api : reply->api_keys) {

@@ -4,9 +4,6 @@
 #include <algorithm>
 
 namespace ordeal::watch {
-namespace {
-constexpr std::int32_t kDebuggingReplica = -2;
-}
 
 nlohmann::json& NodeState::row(const std::string& topic, PartitionId partition) {
   return state_[topic + "/" + std::to_string(partition)];

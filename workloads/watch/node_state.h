@@ -12,6 +12,8 @@
 
 namespace ordeal::watch {
 
+inline constexpr std::int32_t kDebuggingReplica = -2;
+
 class NodeState {
  public:
   explicit NodeState(NodeId node) : node_(node) {}

@@ -40,6 +40,18 @@ Instant Roles::not_before(const Partition& partition, const PartitionSeen& row) 
   return earliest == Instant::max() ? Instant{} : earliest;
 }
 
+// Kafka before 2.1 reports no leader epochs, so the leader changes that the controller reports are numbered instead.
+// Each skips a number, because elections may have been missed.
+PartitionSeen Roles::with_epoch(const ClusterSeen& seen, PartitionSeen row) const {
+  if (row.leader_epoch != kNoEpoch) return row;
+  row.leader_epoch = 0;
+  const auto known = partitions_.find(row.name);
+  if (known == partitions_.end()) return row;
+  const bool of_controller = seen.controller == seen.from || seen.controller == kNoNode;
+  row.leader_epoch = known->second.leader_epoch + (of_controller && row.leader != known->second.leader ? 2 : 0);
+  return row;
+}
+
 void Roles::observe(const ClusterSeen& seen, const PartitionSeen& row, Instant now, std::vector<RoleEvent>& events) {
   Partition& known = partitions_[row.name];
   const auto place = [&](RoleEvent event) {
@@ -87,7 +99,7 @@ std::vector<RoleEvent> Roles::observe(const ClusterSeen& seen, Instant now) {
   for (const NodeId broker : seen.brokers) {
     if (ready_.insert(broker).second) events.push_back({"broker.ready", broker, {}, {}});
   }
-  for (const PartitionSeen& row : seen.partitions) observe(seen, row, now, events);
+  for (const PartitionSeen& row : seen.partitions) observe(seen, with_epoch(seen, row), now, events);
   return events;
 }
 

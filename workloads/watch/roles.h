@@ -30,6 +30,7 @@ struct PartitionSeen {
 struct ClusterSeen {  // one Metadata answer
   NodeId from = kNoNode;
   Instant asked{};  // when the question left
+  NodeId controller = kNoNode;
   std::set<NodeId> brokers;
   std::vector<PartitionSeen> partitions;
 };
@@ -67,6 +68,7 @@ class Roles {
   };
   bool believed(NodeId from, const Partition& partition, Instant now) const;
   void observe(const ClusterSeen& seen, const PartitionSeen& row, Instant now, std::vector<RoleEvent>& events);
+  PartitionSeen with_epoch(const ClusterSeen& seen, PartitionSeen row) const;
   Instant not_before(const Partition& partition, const PartitionSeen& row) const;
 
   std::map<TopicPartition, Partition> partitions_;

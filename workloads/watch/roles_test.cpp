@@ -174,3 +174,17 @@ TEST_CASE("a watcher's file is refused by the field that is wrong") {
   CHECK_FALSE(parse_watch_config(R"({"nodes":[{"id":1,"client":"x:1"}],"interval_ms":1})", "w").has_value());
   CHECK_FALSE(parse_watch_config("[", "w").has_value());
 }
+
+TEST_CASE("without leader epochs, only the controller changes the leader, and the list of leaders is incomplete") {
+  Roles roles;
+  const auto observe = [&roles](NodeId from, NodeId leader) {
+    ClusterSeen response = seen(from, 0, leader, kNoEpoch, {1, 2, 3});
+    response.controller = 3;
+    return roles.observe(response, at(1));
+  };
+  CHECK(kinds(observe(1, 1)) == Kinds{"broker.answers", "partition.leader", "partition.follower", "partition.follower"});
+  const auto events = observe(3, 2);
+  CHECK(kinds(events) == Kinds{"broker.answers", "trace.dropped", "partition.leader", "partition.follower", "partition.follower"});
+  CHECK(events[2].node == 2);
+  CHECK(observe(1, 1).empty());
+}

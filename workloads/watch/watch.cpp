@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "broker/channel/api_versions.h"
 #include "broker/wire/error_codes.h"
-#include "broker/wire/messages/api_versions.h"
 #include "broker/wire/messages/metadata.h"
 #include "broker/wire/messages/quorum.h"
 #include "workloads/watch/node_state.h"
@@ -22,6 +22,7 @@ ClusterSeen seen_of(const wire::MetadataResponse& reply, NodeId from, Instant as
   ClusterSeen seen;
   seen.from = from;
   seen.asked = asked;
+  seen.controller = reply.controller_id;
   for (const auto& broker : reply.brokers) seen.brokers.insert(broker.node_id);
   for (const auto& topic : reply.topics) {
     if (!topic.name || topic.error_code != wire::ErrorCode::none) continue;
@@ -69,7 +70,7 @@ Watch::Watch(env::Env& env, WatchConfig config, Write write)
 
 void Watch::start() {
   for (const WatchedNode& node : config_.nodes) {
-    gate_->spawn(watch_cluster(&node), "watch-cluster");
+    if (node.client.port != 0) gate_->spawn(watch_cluster(&node), "watch-cluster");
     if (node.control) gate_->spawn(watch_quorum(&node), "watch-quorum");
   }
 }
@@ -90,10 +91,7 @@ Task<Status> Watch::ready(Line* line, Instant deadline) {
   auto opened = co_await channel::KafkaChannel::open(env_, std::move(to), std::move(options), deadline);
   if (!opened) co_return fail(opened.error());
   line->channel = std::move(*opened);
-  wire::ApiVersionsRequest request;
-  request.client_software_name = "ordeal-watch";
-  request.client_software_version = ORDEAL_VERSION;
-  auto reply = co_await line->channel->call(std::move(request), 3, deadline);
+  auto reply = co_await channel::request_api_versions(line->channel.get(), "ordeal-watch", deadline);
   if (!reply) co_return fail(reply.error());
   for (const auto& api : reply->api_keys) line->highest[api.api_key] = api.max_version;
   co_return Status{};
@@ -119,8 +117,10 @@ Task<> Watch::watch_cluster(const WatchedNode* node) {
     const Instant asked = env_.scheduler.now();
     wire::MetadataRequest request;
     request.allow_auto_topic_creation = false;
-    if (!config_.topics.empty()) request.topics.emplace();
-    for (const std::string& topic : config_.topics) request.topics->emplace_back().name = topic;
+    if (!config_.topics.empty() || !config_.partitions) request.topics.emplace();
+    if (config_.partitions) {
+      for (const std::string& topic : config_.topics) request.topics->emplace_back().name = topic;
+    }
     auto reply = co_await ask(&line, std::move(request), asked + kPatience);
     const Instant now = env_.scheduler.now();
     tell(reply ? roles_.observe(seen_of(*reply, node->id, asked), now) : roles_.unanswered(node->id, now));
@@ -132,7 +132,9 @@ Task<> Watch::watch_cluster(const WatchedNode* node) {
 }
 
 void Watch::watch_states(const TellState& tell) {
-  for (const WatchedNode& node : config_.nodes) gate_->spawn(watch_state(&node, tell), "watch-state");
+  for (const WatchedNode& node : config_.nodes) {
+    if (node.client.port != 0) gate_->spawn(watch_state(&node, tell), "watch-state");
+  }
 }
 
 Task<> Watch::watch_state(const WatchedNode* node, TellState tell) {
@@ -143,7 +145,10 @@ Task<> Watch::watch_state(const WatchedNode* node, TellState tell) {
     NodeState state(node->id);
     if (const auto cluster = co_await ask(&line, wire::MetadataRequest{}, asked + kPatience)) {
       if (const auto ends = co_await ask(&line, state.take(*cluster), asked + kPatience)) {
-        if (const auto marks = co_await ask(&line, state.take(*ends), asked + kPatience)) state.take(*marks);
+        wire::FetchRequest fetch = state.take(*ends);
+        // Followers serve consumers only from version 11 (KIP-392).
+        if (line.highest[std::to_underlying(wire::ApiKey::fetch)] < 11) fetch.replica_id = kDebuggingReplica;
+        if (const auto marks = co_await ask(&line, std::move(fetch), asked + kPatience)) state.take(*marks);
       }
     }
     tell(asked, node->id, state.state());

@@ -22,7 +22,7 @@ namespace ordeal::watch {
 
 struct WatchedNode {
   NodeId id = kNoNode;
-  Endpoint client;
+  Endpoint client;                  // port 0: a dedicated controller
   std::optional<Endpoint> control;  // where DescribeQuorum is asked; none: this node's quorum is not looked at
 };
 
@@ -30,6 +30,7 @@ struct WatchConfig {
   std::vector<WatchedNode> nodes;
   std::vector<std::string> topics;  // empty: all there are
   Duration interval = 100ms;
+  bool partitions = true;  // false: another source reports the leaders and in-sync replicas
 };
 
 // Errors name the file and the field; unknown fields are refused.

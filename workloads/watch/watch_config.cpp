@@ -41,7 +41,8 @@ Result<WatchedNode> node_of(const json& row) {
       return fail(Errc::invalid_argument, fmt::format("unknown field '{}'", key));
     }
   }
-  if (node.id < 0 || node.client.port == 0) return fail(Errc::invalid_argument, "a node needs id and client");
+  if (node.id < 0 || (node.client.port == 0 && !node.control))
+    return fail(Errc::invalid_argument, "a node needs id and client, or id and control");
   return node;
 }
 
@@ -65,6 +66,8 @@ Result<WatchConfig> parse_watch_config(const std::string& text, const std::strin
         if (const Status read = read_nodes(value, config); !read) return fail(read.error().at(where));
       } else if (key == "topics") {
         config.topics = value.get<std::vector<std::string>>();
+      } else if (key == "partitions") {
+        config.partitions = value.get<bool>();
       } else if (key == "interval_ms") {
         config.interval = std::chrono::milliseconds(value.get<int>());
       } else {

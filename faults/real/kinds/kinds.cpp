@@ -20,6 +20,7 @@ std::unique_ptr<Fault> make_fault(const plan::Step& step, Injector& injector) {
                                                       {node_amnesia, make_power_cut},
                                                       {node_crash, make_crash},
                                                       {node_rollback, make_rollback},
+                                                      {node_upgrade, make_upgrade},
                                                       {disk_bitflip, make_damage},
                                                       {disk_truncate, make_damage},
                                                       {disk_wipe, make_wipe},

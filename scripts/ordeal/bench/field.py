@@ -62,7 +62,7 @@ class Field(Loads):
         """The load generator is there first and knocks; the clock starts with the order to start the nodes."""
         waiting = self.start_load("ready", "--topic", "ready", "--partitions", 1, "--replication", NODES, "--seconds", READY_S)
         began = time.monotonic_ns()
-        for pending, node in [(self.nemesis.send("spawn", **self.target.node(self.folder, n)), n) for n in self.target.nodes()]:
+        for pending, node in [(self.nemesis.send("spawn", **self.target.node(self.folder, n)), n) for n in self.target.servers()]:
             self.pids[node] = pending.wait(self.target.start_s + 10)["pid"]
         ready = self.wait_load(*waiting, READY_S)
         self.ports_ms = (ready["ports_ns"] - began) / 1e6

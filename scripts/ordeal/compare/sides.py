@@ -9,6 +9,7 @@ from pathlib import Path
 from ordeal import targets
 from ordeal.config import clients
 from ordeal.errors import usage
+from ordeal.targets import kafka_releases
 
 HELP = "docs/guides/compare.md lists what can be compared"
 SHARED = ("--seed", "--out", "--json")
@@ -38,7 +39,7 @@ def _expand(word: str) -> list[str]:
         return ["--target", word]
     if client in clients.CHOICES:
         return ["--client", client, *(["--client-version", version] if version else [])]
-    if re.fullmatch(r"\d+(\.\d+){2,3}", word):
+    if kafka_releases.VERSION.fullmatch(word):
         return ["--target", "kafka", "--kafka-version", word]
     if re.match(r"\w[\w.-]*=", word):
         return ["--set", word]

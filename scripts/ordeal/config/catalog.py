@@ -87,6 +87,11 @@ DESCRIPTIONS = {
         "Removes the broker from the cluster, and adds it again when the fault is healed. Its replicas are reassigned to the other "
         "brokers, it is stopped and unregistered, and later it gets its replicas back. The cluster needs more brokers than replicas.",
     ),
+    "node.upgrade": (
+        "nodes",
+        "Restarts the brokers with the build of `--upgrade-to`, one at a time. Before each, it waits up to `timeout` for full ISRs. "
+        "Healing restarts them with the first build in the same way. Simulations do not support it.",
+    ),
     "clients.pause": ("none", "Stops all producers from sending new records."),
     "topic.set": ("none", "Changes topic settings until the fault is healed. It needs `set`."),
 }
@@ -95,7 +100,7 @@ PARAMETERS = {
     "action": "`delay` (default), `drop`, `duplicate`, or `hold` until the step ends; simulations also support `damage`, which corrupts it",
     "api": "the API to match, such as `Fetch`, `raft_append` or `alter_partition` (default: any)",
     "at": "`byte` flips at position `byte`, and `value` inside a record value, in the first matching file (default: a random position)",
-    "back": "`false` leaves the new assignment in place when the fault is healed",
+    "back": "`false` leaves the new assignment or build in place when the fault is healed",
     "bit": "the bit to flip when `at` is given, 0 to 7 (default 3)",
     "by": "the added delay, or the age of the copy for `node.rollback`",
     "byte": "the position in the file for `at: byte`; a negative position counts from the end",

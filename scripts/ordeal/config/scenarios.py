@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import subprocess
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -15,6 +16,8 @@ from ordeal.errors import HARNESS, USAGE, OrdealError, meant, usage
 DIRECTORY = paths.ROOT / "faults" / "scenario"
 HELP = "docs/formats/scenario.md describes the format"
 LONGEST_S = 600.0  # the time limit of a script, unless --time is given
+TARGET_KEYS = ("on", "from", "to", "node", "kill", "start", "stop", "pause", "resume")
+ZOOKEEPER = re.compile(r"(^|[ |&-]|(?<!\w)\(|\bone\()zookeeper(?![\w./])")  # not the name of a topic, group or step
 ONLY_OURS = ("log.segment.bytes",)  # defaults that Apache Kafka rejects: it does not allow segments this small
 
 
@@ -101,6 +104,12 @@ def has_conditions(plan: dict[str, Any]) -> bool:
     """Returns whether any step waits for a condition, including the steps of random sequences."""
     steps = (step for part in (plan, *plan.get("random", {}).get("choose", [])) for step in part.get("steps", []))
     return any("condition" in step.get(key, {}) for step in steps for key in ("when", "until"))
+
+
+def names_zookeeper(steps: object) -> bool:
+    """Returns whether a step of a plan or a script has the role `zookeeper` among its targets."""
+    targets = (part.get(key) for part in _mappings(steps) for key in TARGET_KEYS)
+    return any(isinstance(text, str) and ZOOKEEPER.search(text) for text in targets)
 
 
 def fault_kinds(plan: dict[str, Any]) -> list[str]:

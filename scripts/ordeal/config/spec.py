@@ -41,6 +41,7 @@ class Spec:
     client_version: str = ""
     librdkafka: str = ""  # the path of a library that replaces the default one
     target_options: dict[str, Any] = field(default_factory=dict)  # the target's options, by their names in OPTIONS
+    upgrade_to: str = ""  # the build that node.upgrade switches to: a Kafka version or an absolute path
     mutations: list[str] = field(default_factory=list)
     settings: dict[str, Any] = field(default_factory=dict)  # the broker settings given with --set
     workload_extra: dict[str, Any] = field(default_factory=dict)  # fields of the plan's workload that have no option
@@ -50,6 +51,7 @@ class Spec:
     topic_changes: list[dict] = field(default_factory=list)  # settings that steps of the plan give to topics
     faults: list[str] = field(default_factory=list)  # the kinds of fault that the plan can inject
     conditions: bool = False  # whether a step of the plan waits for a condition
+    needs_zookeeper: bool = False  # whether a step names that role
     keep: bool = False
     fail_fast: bool = False  # stop the workload at the first definite violation
     out: str | None = None

@@ -91,7 +91,7 @@ class Started(Cluster):
                 "setup", 60, nodes=target.hosts(), clients=[], quorum=target.quorum, controllers=target.controllers, faults=faults
             )
             self.dialer = self._opened.enter_context(dialer_process.opened(self.nemesis, self.directory))
-            for pending in [self.nemesis.send("spawn", **self.target.node(self.directory, n)) for n in self.target.nodes()]:
+            for pending in [self.nemesis.send("spawn", **self.target.node(self.directory, n)) for n in self.target.servers()]:
                 pending.wait(self.target.start_s + 10)
         except Refused as refused:
             self._close()

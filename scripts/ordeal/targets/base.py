@@ -27,7 +27,7 @@ class Target:
     defaults: dict = {}  # trial options that have another default with this broker (config/settings.py)
     controlled = True  # its nodes are ours to start, stop, kill, pause and cut; otherwise they run already, in the caller's network
     quorum = True  # the active controller can be seen: the cluster is whole only with one
-    controllers = "kafka"  # what is spoken on the controllers' listener: Kafka's protocol, or our own (`ordeal`)
+    controllers = "kafka"  # what is spoken on the controllers' listener: Kafka's protocol, our own (`ordeal`) or `zookeeper`
     traces = True  # its brokers write trace.jsonl; otherwise a watcher does
     tells_settings = False  # it serves DescribeConfigs for certain; a trial of another goes on if the answer cannot be had
     hosting = "local"  # or containers, external or caller; faults/plan/catalog.h states which faults each supports
@@ -75,12 +75,23 @@ class Target:
     def nodes(self) -> list[int]:
         return list(range(1, self.spec.nodes + 1))
 
+    def metadata_nodes(self) -> list[int]:
+        """The ZooKeeper servers or dedicated controllers, numbered from layout.FIRST_METADATA_NODE. node() starts them too."""
+        return []
+
+    def servers(self) -> list[int]:
+        return [*self.metadata_nodes(), *self.nodes()]
+
+    def upgraded_argv(self, run: Path, node: int) -> list[str]:
+        """The command line of a broker with the build of --upgrade-to."""
+        raise usage(f"--upgrade-to is not supported with {self.title}", "use --target ordeal or kafka")
+
     def address(self, node: int) -> str:
         return layout.node_address(node)
 
     def hosts(self) -> list[dict]:
         """The nodes of the nemesis's `setup`."""
-        return [{"id": f"n{n}", "ip": self.address(n)} for n in self.nodes()]
+        return [{"id": f"n{n}", "ip": self.address(n)} for n in self.nodes()] + [{"id": f"n{n}", "ip": self.address(n), "broker": False} for n in self.metadata_nodes()]
 
     def bootstrap(self) -> str:
         return layout.bootstrap(self.spec)
@@ -128,6 +139,13 @@ class Target:
         control = {"control": f"{address}:{layout.CONTROLLER_PORT}"} if node <= layout.VOTERS_MAX else {}
         return {"id": node, "client": f"{address}:{layout.CLIENT_PORT}"} | control
 
+    def watch_config(self) -> dict:
+        return {"nodes": [self.watched(n) for n in self.nodes()], "topics": workloads.find(self.spec.workload).topics(self.spec), "interval_ms": WATCH_EVERY_MS}
+
+    def watchers(self, run: Path) -> list[dict]:
+        """The arguments of `spawn` for every process that writes a trace in place of the brokers. Each id begins with `watch`."""
+        return [watcher] if (watcher := self.watcher(run)) else []
+
     def watcher(self, run: Path) -> dict | None:
         """The words of `spawn` for the process that writes the roles of brokers without a trace; writes its configuration."""
         if self.traces:
@@ -135,7 +153,7 @@ class Target:
         folder = run / "nodes" / WATCH_FOLDER
         folder.mkdir(parents=True)
         config = folder / "watch.json"
-        config.write_text(json.dumps({"nodes": [self.watched(n) for n in self.nodes()], "topics": workloads.find(self.spec.workload).topics(self.spec), "interval_ms": WATCH_EVERY_MS}, indent=2) + "\n")
+        config.write_text(json.dumps(self.watch_config(), indent=2) + "\n")
         trace = folder / "trace.jsonl"
         return {"id": "watch", "kind": "client", "host": "harness", "cwd": str(folder), "stdout": str(folder / "out.log"),
                 "stderr": str(folder / "err.log"), "trace": str(trace),

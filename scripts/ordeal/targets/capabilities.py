@@ -23,6 +23,7 @@ SHARES = ("FindCoordinator", "ShareGroupHeartbeat", "ShareFetch", "ShareAcknowle
 ALIASES = {"delivery": "order", "guarantee": "promise"}  # other spellings of the options that fit() looks for
 # The APIs that each kind of workload needs in addition to RECORDS.
 NEEDS = {"records": (), "offsets": OFFSETS, "groups": GROUPS, "transactions": TRANSACTIONS, "shares": SHARES}
+ALL = frozenset({*RECORDS, *TRANSACTIONS, *SHARES, "ConsumerGroupHeartbeat"})
 
 
 def librdkafka_trouble(bootstrap: str, file: str = "") -> str:
@@ -38,8 +39,11 @@ def librdkafka_trouble(bootstrap: str, file: str = "") -> str:
     return str(json.loads(done.stdout)["text"]) if done.returncode else ""
 
 
-def fit(spec: Spec, served: Collection[str], client_trouble: str) -> list[str]:
-    """Reduces `spec` to what the cluster supports. Returns what is no longer tested, with the reasons."""
+def fit(spec: Spec, served: Collection[str], client_trouble: str, no_exactly_once: str = "") -> list[str]:
+    """Reduces `spec` to what the cluster supports. Returns what is no longer tested, with the reasons.
+
+    `no_exactly_once` says why transactions that commit a group's offsets are not safe, although the cluster serves their APIs.
+    """
     left_out = []
 
     def lacking(apis: Iterable[str]) -> str:
@@ -55,7 +59,8 @@ def fit(spec: Spec, served: Collection[str], client_trouble: str) -> list[str]:
         raise OrdealError(f"no trial can run: {why}", "./ordeal conform with the same --target shows which APIs it supports", HARNESS)
     if group_protocol.of(spec) != "classic" and (why := lacking(["ConsumerGroupHeartbeat"])):
         raise OrdealError(f"the consumer protocol cannot be tested: {why}", "--group-protocol classic", HARNESS)
-    why = lacking(NEEDS[workloads.find(spec.workload).needs] if spec.order in ("", "exactly-once") else GROUPS)
+    needs = workloads.find(spec.workload).needs if spec.order in ("", "exactly-once") else "groups"
+    why = lacking(NEEDS[needs]) or (no_exactly_once if needs == "transactions" else "")
     if client_trouble:
         give_up("the client librdkafka", client_trouble, {"client", "librdkafka"}, "--client native, java or python")
         spec.client = "native"

@@ -16,18 +16,21 @@ from pathlib import Path
 from ordeal import confinement, paths
 from ordeal.errors import HARNESS, USAGE, OrdealError, usage
 from ordeal.locks import locked
+from ordeal.targets.kafka_releases import KRAFT, Release
 from ordeal.terminal import Terminal, seconds
-from ordeal.toolchain import java as java_runtime
+from ordeal.toolchain import java_runtimes
 
 DEFAULT_VERSION = "4.4.0"  # the newest whose artifacts can all be resolved; scripts/kafka/pom.xml names it too
 FILES = paths.ROOT / "scripts" / "kafka"
 PLUGIN = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1"
-JAVA_AT_LEAST = 17
+ARCHIVE_JAVA = 17  # the first long-term release that can create a class archive at exit
+OLD_LOGGING = {"logging.group": "org.slf4j", "logging.artifact": "slf4j-reload4j", "logging.version": "1.7.36"}  # before Kafka 4.0
 DOWNLOAD_S = 1800
 ARCHIVE_S = 120  # for one node to serve and stop, when the class archive is made
 
 _DOWNLOADED = re.compile(r"Downloaded from \S+: \S+?([^/\s]+) \(([\d.]+) ([kM]?B)")
-_NAME = re.compile(r'id="brokerconfigs_([a-z0-9.]+)"')
+_NOT_CODE = re.compile(r"-(test|sources|javadoc|scaladoc)\.jar$")  # old distributions have these in libs too
+_NAME = re.compile(r'(?:id="(?:brokerconfigs_)?|<tr>\s*<td>|<li>\s*<b>)([a-z][a-z0-9]*\.[a-z0-9.]+|listeners|port)["<]')  # the markup differs by release
 
 
 @dataclass
@@ -36,6 +39,22 @@ class Kafka:
     jars: list[Path]
     cache: Path  # what is derived from the jars stands here
     java: str = "java"
+    java_version: str = str(ARCHIVE_JAVA)
+
+    @property
+    def release(self) -> Release:
+        return Release.of(self.version)
+
+    @property
+    def can_archive(self) -> bool:
+        return java_runtimes.Runtime(self.java, self.java_version).major >= ARCHIVE_JAVA and self.release.modes[0] == KRAFT
+
+    @property
+    def jvm_options(self) -> list[str]:
+        """The class archive, the logging configuration and the class path."""
+        archive = [f"-XX:SharedArchiveFile={self.archive}"] if self.can_archive and self.archive.is_file() else []
+        logs = logging() if self.release.since("4.0") else f"-Dlog4j.configuration={(FILES / 'log4j.properties').as_uri()}"
+        return [*archive, logs, "-cp", self.classpath]
 
     @property
     def classpath(self) -> str:
@@ -61,23 +80,29 @@ def cache_root() -> Path:
     return paths.cache_dir() / "kafka"
 
 
-def find_java() -> tuple[str, str]:
-    """(program, version) of a Java that Kafka 4 runs on."""
-    java = java_runtime.find("Apache Kafka", "apt-get install -y openjdk-17-jre-headless")
-    done = subprocess.run([java, "-version"], capture_output=True, text=True)
-    found = re.search(r'version "(\d+)([^"]*)"', done.stderr + done.stdout)
-    if not found or int(found[1]) < JAVA_AT_LEAST:
-        raise OrdealError(f"Apache Kafka 4 needs Java {JAVA_AT_LEAST} or later, {java} is {found[0] if found else 'of an unknown version'}",
-                          "apt-get install -y openjdk-17-jre-headless, and check that JAVA_HOME does not point to an older version")
-    return java, found[1] + found[2]
+def find_java(version: str = DEFAULT_VERSION, given: str | None = None) -> tuple[str, str]:
+    """(program, version) of a Java that this Kafka release runs on."""
+    runtime = java_runtimes.find(f"Apache Kafka {version}", Release.of(version).java, given)
+    return runtime.program, runtime.version
+
+
+def load(home: str | None, version: str | None, java: str | None, terminal: Terminal) -> Kafka:
+    """The build in `home`, or else that release, with its Java. A missing Java is reported before the download."""
+    kafka = from_home(home) if home else None
+    version = kafka.version if kafka else confinement.version(version or DEFAULT_VERSION, "the Kafka version")
+    runtime = find_java(version, java)
+    kafka = kafka or from_maven(version, terminal)
+    kafka.java, kafka.java_version = runtime
+    return kafka
 
 
 def from_home(folder: str) -> Kafka:
     home = Path(folder).resolve()
-    jars = sorted((home / "libs").glob("*.jar"))
+    jars = sorted(jar for jar in (home / "libs" if (home / "libs").is_dir() else home).glob("*.jar") if not _NOT_CODE.search(jar.name))
     core = next((found for jar in jars if (found := re.fullmatch(r"kafka_2\.\d+-(\d[\w.]*(?:-SNAPSHOT)?)\.jar", jar.name))), None)
     if not core:
-        raise usage(f"--kafka-home {folder}: there is no libs/kafka_2.13-*.jar", "name the directory of an unpacked Kafka distribution")
+        raise usage(f"--kafka-home {folder}: there is no libs/kafka_2.13-*.jar or its equivalent for another Scala version",
+                    "name an unpacked Kafka distribution, or a directory with the jars of a build")
     key = hashlib.sha256("\n".join(f"{j} {j.stat().st_mtime_ns}" for j in jars).encode()).hexdigest()[:12]
     cache = cache_root() / f"home-{core[1]}-{key}"
     cache.mkdir(parents=True, exist_ok=True)
@@ -93,6 +118,7 @@ def from_maven(version: str, terminal: Terminal) -> Kafka:
 
 
 def _download(version: str, cache: Path, terminal: Terminal) -> None:
+    release = Release.of(version)
     if not shutil.which("mvn"):
         raise OrdealError(f"Apache Kafka {version} is downloaded with Maven, but mvn is not installed",
                           "apt-get install -y maven, or give an unpacked distribution with --kafka-home")
@@ -100,10 +126,11 @@ def _download(version: str, cache: Path, terminal: Terminal) -> None:
     fresh, began = cache / "libs.new", time.monotonic()
     shutil.rmtree(fresh, ignore_errors=True)
     command = ["mvn", "-B", "-f", str(FILES / "pom.xml"), f"{PLUGIN}:copy-dependencies", f"-Dkafka.version={version}",
-               f"-DoutputDirectory={fresh}", "-DincludeScope=runtime"]
+               f"-Dkafka.scala={release.scala}", f"-DoutputDirectory={fresh}", "-DincludeScope=runtime"]
+    command += [f"-D{key}={value}" for key, value in OLD_LOGGING.items() if not release.since("4.0")]
     said = _followed(command, terminal)
     jars = list(fresh.glob("*.jar"))
-    if not any(jar.name == f"kafka_2.13-{version}.jar" for jar in jars):
+    if not any(jar.name == f"kafka_{release.scala}-{version}.jar" for jar in jars):
         raise OrdealError(f"Maven could not fetch Apache Kafka {version}", "check --kafka-version and the network; --kafka-home DIR needs neither",
                           HARNESS, _told_by_maven(said))
     shutil.rmtree(cache / "libs", ignore_errors=True)
@@ -144,6 +171,8 @@ def _followed(command: list[str], terminal: Terminal) -> list[str]:
 
 def ensure_archive(kafka: Kafka, terminal: Terminal) -> bool:
     """Makes the archive from one node's start and stop. Without one Kafka runs as well, and starts slower."""
+    if not kafka.can_archive:
+        return False
     with locked(kafka.cache):
         if kafka.archive.is_file():
             return True
@@ -174,8 +203,7 @@ def _record_classes(kafka: Kafka, scratch: Path) -> None:
         return
     fresh = kafka.archive.with_suffix(".new")
     with open(scratch / "log", "wb") as log:
-        child = subprocess.Popen([kafka.java, "-Xmx384m", f"-XX:ArchiveClassesAtExit={fresh}", logging(), "-cp", kafka.classpath, "kafka.Kafka",
-                                  str(properties)], stdout=log, stderr=log)
+        child = subprocess.Popen([kafka.java, "-Xmx384m", f"-XX:ArchiveClassesAtExit={fresh}", *kafka.jvm_options, "kafka.Kafka", str(properties)], stdout=log, stderr=log)
     until = time.monotonic() + ARCHIVE_S
     try:
         while child.poll() is None and time.monotonic() < until and b"Kafka Server started" not in (scratch / "log").read_bytes():
@@ -205,8 +233,7 @@ def logging() -> str:
 
 
 def format_command(kafka: Kafka, properties: Path, cluster: str, *options: str) -> list[str]:
-    archive = [f"-XX:SharedArchiveFile={kafka.archive}"] if kafka.archive.is_file() else []
-    return [kafka.java, "-Xmx128m", "-XX:TieredStopAtLevel=1", *archive, "-cp", kafka.classpath, "kafka.tools.StorageTool", "format",
+    return [kafka.java, "-Xmx128m", "-XX:TieredStopAtLevel=1", *kafka.jvm_options, "kafka.tools.StorageTool", "format",
             "--cluster-id", cluster, "--config", str(properties), *options]
 
 

@@ -71,6 +71,16 @@ class Image:
         elif key == PARTITION_CHANGE:
             self._committed(self._change(body, wall_ms), wall_ms, offset)
 
+    def put(self, p: Partition, wall_ms: int, offset: int) -> None:
+        """Takes the complete state of a partition, as ZooKeeper stores it."""
+        before = self.partitions.get((p.topic, p.number))
+        self.partitions[p.topic, p.number] = p
+        if before is None or before.leader_epoch != p.leader_epoch:
+            self._led(p, wall_ms)
+        elif p.leader != NO_LEADER:
+            self._row(wall_ms, p.leader, "partition.isr", p, isr=_joined(p.isr), replicas=_joined(p.replicas))
+        self._committed(p, wall_ms, offset)
+
     def _committed(self, p: Partition, wall_ms: int, offset: int) -> None:
         """As our controller tells it. The record does not name its controller: the row stands with the partition's first replica."""
         self._row(wall_ms, p.replicas[0] if p.replicas else NO_LEADER, "controller.partition", p, leader=p.leader, isr=_joined(p.isr),

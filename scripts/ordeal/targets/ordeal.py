@@ -26,12 +26,16 @@ class OrdealBroker(Target):
         return self.spec.target_options.get("broker_binary") or str(paths.binary("ordeal-broker"))
 
     def make_ready(self, terminal) -> None:
-        given = self.spec.target_options.get("broker_binary")
-        if given and not (os.path.isfile(given) and os.access(given, os.X_OK)):
-            raise usage(f"{given} is not an executable file", "name a build of ordeal-broker")
+        for given in (self.spec.target_options.get("broker_binary"), self.spec.upgrade_to):
+            if given and not (os.path.isfile(given) and os.access(given, os.X_OK)):
+                raise usage(f"{given} is not an executable file", "name a build of ordeal-broker")
+
+    def upgraded_argv(self, run: Path, node: int) -> list[str]:
+        return [self.spec.upgrade_to, *self.node(run, node)["argv"][1:]]
 
     def versions(self) -> dict:
-        return {"broker binary": self._program()} if "broker_binary" in self.spec.target_options else {}
+        builds = {"broker binary": self.spec.target_options.get("broker_binary"), "upgraded to": self.spec.upgrade_to}
+        return {name: build for name, build in builds.items() if build}
 
     def prepare(self, run: Path) -> None:
         for node in self.nodes():

@@ -11,7 +11,7 @@ from ordeal.errors import usage
 from ordeal.targets.base import DISK_FAULTS, STATE, Target
 from ordeal.trial.client_hosts import ORDERS, ClientHosts
 
-OF_DISKS, OF_CLOCKS = ("node.*", "disk.*"), ("clock.*",)
+OF_DISKS, OF_CLOCKS = ("node.power_cut", "node.crash", "node.amnesia", "node.rollback", "disk.*"), ("clock.*",)
 
 
 def uses(spec: Spec, patterns: tuple[str, ...]) -> bool:

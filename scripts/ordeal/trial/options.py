@@ -2,6 +2,7 @@
 
 import argparse
 import dataclasses
+import os
 import random
 import shlex
 import sys
@@ -26,6 +27,8 @@ PLAN_WORKLOAD, PLAN_CLUSTER = plan_keys("workload"), plan_keys("cluster")
 def add_trial_options(p) -> None:
     """Options without a default here have one in DEFAULTS; None means `not given`, so that a plan may decide."""
     targets.add_options(p)
+    p.add_argument("--upgrade-to", metavar="BUILD", help="the build that the fault node.upgrade switches a broker to, which may be older: a Kafka version or "
+                        "directory, or a binary of Ordeal's broker (default plan: upgrade)")
     p.add_argument("--seed", type=int, metavar="N", help="the seed that generates the faults and the workload (default: random, and printed)")
     p.add_argument("--time", metavar="T", help=f"how long the workload and the faults run, such as 90s or 2m (default {DEFAULTS['time']})")
     p.add_argument("--plan", metavar="FILE|NAME", help="the fault plan: a file, or a name from `./ordeal plans` (default mixed, or app with --app)")
@@ -67,7 +70,7 @@ def add_trial_options(p) -> None:
 def _plan(arguments, target) -> plans.Plan:
     """The plan that the user named, with the default faults if it names none and does not ask for a run without them."""
     def default(with_app: bool) -> plans.Plan:
-        return plans.read("app" if with_app else target.defaults.get("plan", DEFAULTS["plan"]))
+        return plans.read("upgrade" if arguments.upgrade_to else "app" if with_app else target.defaults.get("plan", DEFAULTS["plan"]))
 
     plan = default(declaration.named(arguments)) if arguments.plan is None else plans.read(arguments.plan)
     return plan.with_faults_of(default(declaration.wanted(arguments, plan.fields))) if plan.needs_default_faults else plan
@@ -120,9 +123,12 @@ def resolve(arguments) -> Spec:
         workload_extra={k: v for k, v in workload.items() if k not in PLAN_WORKLOAD},
         keep=arguments.keep, fail_fast=arguments.fail_fast, out=arguments.out, workload=work.name, order=str(chosen["order"]), workers=int(chosen["workers"]))
     spec.conditions = scenarios.has_conditions(plan)
+    spec.needs_zookeeper = scenarios.names_zookeeper([plan.get("steps"), plan.get("random"), scenario and scenario.read.get("script")])
     if spec.conditions and not targets.find(target).plays_scenarios():
         raise usage(f"plan {plan_name}: conditions are not supported with --target {target}: they need brokers that the trial starts and can inspect",
                     "wait for an event instead, or use --target ordeal or kafka")
+    if arguments.upgrade_to:
+        spec.upgrade_to = os.path.abspath(arguments.upgrade_to) if os.path.exists(arguments.upgrade_to) else arguments.upgrade_to
     if arguments.librdkafka:
         spec.librdkafka = str(Path(arguments.librdkafka).resolve())
     if scenario:
@@ -249,6 +255,8 @@ def _check(spec: Spec, arguments) -> None:
              ("order", not spec.order or spec.workload in PIPELINES, f"--order is for --workload {' and '.join(PIPELINES)}, not {spec.workload}"),
              ("order", spec.order in ("", *workloads.ORDERS), f"there is no order '{spec.order}': one of {', '.join(workloads.ORDERS)}"),
              range_rule("workers", spec.workers, zero_allowed=True),
+             ("", bool(spec.upgrade_to) or "node.upgrade" not in spec.all_faults, f"plan {spec.plan_name}: node.upgrade needs a second build; add --upgrade-to"),
+             ("", not spec.upgrade_to or "node.upgrade" in spec.all_faults, f"--upgrade-to: plan {spec.plan_name} has no node.upgrade; leave out --plan, or add that fault"),
              ("time", 1 <= spec.time_s <= 86400, "--time must be 1s to 24h"),
              ("seed", 0 <= spec.seed < 18 * 10**15, "--seed must be at least 0 and less than 18,000,000,000,000,000"),  # workloads get seed * 1000 + host
              ("", not any("\n" in key + value for key, value in spec.settings.items()), "--set: a setting cannot contain a line break"),

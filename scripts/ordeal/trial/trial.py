@@ -16,7 +16,7 @@ from ordeal.config import clients, group_protocol, librdkafka
 from ordeal.config.spec import Spec
 from ordeal.errors import PASS, OrdealError, usage
 from ordeal.tail import last_lines
-from ordeal.targets.base import STATE
+from ordeal.targets.base import STATE, WATCH_FOLDER
 from ordeal.terminal import Terminal, clock, count, seconds
 from ordeal.testbed.nemesis import Pending, Refused
 from ordeal.trial import document, effective, failfast, machines, preflight, verdict
@@ -52,6 +52,8 @@ class Trial:
         self.clients = ClientHosts(self.target, self.folder, self.monitor, workload_hosts, script_hosts, client_env)
         self.app = AppPhases(self.target, self.folder, self.run_id, self.monitor, terminal) if spec.app else None
         self._live_check: failfast.Watch | None = None
+        self._upgraded: dict[int, list[str]] = {}  # the command lines of the second build
+        self._watchers: list[dict[str, Any]] = []
 
     def run(self) -> int:
         self._headline()
@@ -89,6 +91,8 @@ class Trial:
         preflight.check_plan(s, self.folder / "plan.yaml", watched=not self.target.traces)
         preflight.check_target(s, self.target)
         preflight.prepare_brokers(s, self.target, self.folder)
+        if s.upgrade_to:
+            self._upgraded = {node: self.target.upgraded_argv(self.folder, node) for node in self.target.nodes()}
         machines.check_data_directories(self.target, self.folder)
         for number in range(1, len(self.clients.all) + 1):
             layout.write_workload(s, self.run_id, number, self.folder, self.target.bootstrap())
@@ -107,7 +111,7 @@ class Trial:
         s, target, monitor, began = self.spec, self.target, self.monitor, time.monotonic()
         self._set_up_network()
         began_nodes = time.monotonic()
-        waiting = {n: monitor.nemesis.send("spawn", **target.node(self.folder, n)) for n in target.nodes()} if target.controlled else {}
+        waiting = {n: monitor.nemesis.send("spawn", **self._spawn_of(n)) for n in target.servers()} if target.controlled else {}
         for node, pending in waiting.items():
             try:
                 monitor.wait_while(pending, "start", f"waiting for broker n{node}", target.start_s + 10)
@@ -119,6 +123,9 @@ class Trial:
         controller = f" · controller n{monitor.live.controller[0]}" if monitor.live.controller[0] else ""
         state = up if target.controlled else "are responding (external cluster)"
         self.terminal.phase("start", f"{s.nodes}/{s.nodes} brokers {state}{controller}")
+
+    def _spawn_of(self, node: int) -> dict[str, Any]:
+        return self.target.node(self.folder, node) | ({"other_argv": self._upgraded[node]} if node in self._upgraded else {})
 
     def _set_up_network(self) -> None:
         s, target = self.spec, self.target
@@ -146,17 +153,20 @@ class Trial:
 
     def _start_watcher(self) -> None:
         """A broker without a trace opens its port before it serves, so the watcher reports when all brokers are registered."""
-        if (watcher := self.target.watcher(self.folder)) is None:
+        self._watchers = self.target.watchers(self.folder)
+        if not self._watchers:
             return
-        self.monitor.nemesis.call("spawn", **watcher)
+        for watcher in self._watchers:
+            self.monitor.nemesis.call("spawn", **watcher)
         nodes, live = set(self.target.nodes()), self.monitor.live
         self.monitor.wait_for(lambda: live.ready >= nodes, self.target.start_s, "start", "waiting until every broker is registered")
         if missing := sorted(nodes - live.ready):
             raise self._broker_error(missing[0], f"was not registered within {self.target.start_s} s")
 
     def _broker_error(self, node: int, problem: str) -> OrdealError:
-        log = self.target.log(self.folder, node)
-        return OrdealError(f"broker n{node} {problem}", f"its log: {paths.shown(log)}", detail=last_lines(log))
+        log = self.target.log(self.folder, node) if self.target.controlled else self.folder / "nodes" / WATCH_FOLDER / "err.log"
+        whose = "its" if self.target.controlled else "the watcher's"
+        return OrdealError(f"broker n{node} {problem}", f"{whose} log: {paths.shown(log)}", detail=last_lines(log))
 
     def _drive(self) -> None:
         s, live = self.spec, self.monitor.live
@@ -267,12 +277,12 @@ class Trial:
 
     def _stop(self) -> None:
         monitor, limit = self.monitor, self.target.stop_s
-        if not self.target.traces:  # leader changes during the shutdown are not part of the trial
-            monitor.wait_while(monitor.nemesis.send("stop", id="watch", timeout_ms=5000), "stop", "stopping the watcher", 10)
-        nodes = self.target.nodes() if self.target.controlled else []
-        waiting = [monitor.nemesis.send("stop", id=f"n{n}", timeout_ms=limit * 1000) for n in nodes]
-        if slow := [one for one in waiting if monitor.wait_while(one, "stop", "controlled shutdown", limit + 10).get("killed")]:
-            self.terminal.phase("stop", f"{count(len(slow), 'broker')} ignored SIGTERM for {limit} s and had to be killed")
+        for watcher in self._watchers:  # leader changes during the shutdown are not part of the trial
+            monitor.wait_while(monitor.nemesis.send("stop", id=watcher["id"], timeout_ms=5000), "stop", "stopping the watcher", 10)
+        for nodes in (self.target.nodes(), self.target.metadata_nodes()) if self.target.controlled else ():
+            waiting = [monitor.nemesis.send("stop", id=f"n{n}", timeout_ms=limit * 1000) for n in nodes]
+            if slow := [one for one in waiting if monitor.wait_while(one, "stop", "controlled shutdown", limit + 10).get("killed")]:
+                self.terminal.phase("stop", f"{count(len(slow), 'broker')} ignored SIGTERM for {limit} s and had to be killed")
         if self.disks:
             monitor.wait_while(monitor.nemesis.send("unmount"), "stop", "saving the data directories", UNMOUNT_S)
         monitor.tick()

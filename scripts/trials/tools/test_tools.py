@@ -119,7 +119,7 @@ def test_a_topic_grows(tools, at, needs):
 # ---- settings
 
 def configs(tools, at, *words: object) -> str:
-    return tools.says("kafka.admin.ConfigCommand", *at, "--describe", *words)
+    return tools.says("ConfigCommand", *at, "--describe", *words)
 
 
 def test_settings_of_a_topic_are_altered_and_described(tools, at):
@@ -127,7 +127,7 @@ def test_settings_of_a_topic_are_altered_and_described(tools, at):
     topic = ("--entity-type", "topics", "--entity-name", "set")
 
     def alter(*words: object) -> tuple:
-        return ("kafka.admin.ConfigCommand", *at, "--alter", *topic, *words)
+        return ("ConfigCommand", *at, "--alter", *topic, *words)
 
     assert "Completed updating config for topic set." in tools.says(*alter("--add-config", "retention.ms=7200000,cleanup.policy=[delete,compact]"))
     said = until(lambda: "retention.ms=7200000" in (text := configs(tools, at, *topic)) and text, 120, "the change seen by every broker")
@@ -140,7 +140,7 @@ def test_settings_of_a_topic_are_altered_and_described(tools, at):
     assert "InvalidConfigurationException" in refused and "Unknown topic config name: no.such.setting" in refused
     refused = tools.refuses(*alter("--add-config", "retention.ms=soon"))
     assert "InvalidConfigurationException" in refused and "Invalid value soon for configuration retention.ms" in refused
-    assert "not exist" in tools.run("kafka.admin.ConfigCommand", *at, "--alter", "--entity-type", "topics", "--entity-name", "never", "--add-config",
+    assert "not exist" in tools.run("ConfigCommand", *at, "--alter", "--entity-type", "topics", "--entity-name", "never", "--add-config",
                                     "retention.ms=1").stderr
 
 
@@ -149,18 +149,18 @@ def test_settings_of_a_broker_are_described_and_change_where_they_may(tools, at)
     said = configs(tools, at, *broker, "--all")
     assert re.search(r"node\.id=1 sensitive=false synonyms=\{STATIC_BROKER_CONFIG:node\.id=1", said), said
     assert re.search(r"min\.insync\.replicas=2 sensitive=false synonyms=\{STATIC_BROKER_CONFIG:min\.insync\.replicas=2, DEFAULT_CONFIG:", said), said
-    refused = tools.refuses("kafka.admin.ConfigCommand", *at, "--alter", *broker, "--add-config", "log.dirs=/elsewhere")
+    refused = tools.refuses("ConfigCommand", *at, "--alter", *broker, "--add-config", "log.dirs=/elsewhere")
     assert "InvalidRequestException" in refused and "Cannot update these configs dynamically" in refused
     for entity, source in ((("--entity-default",), "DYNAMIC_DEFAULT_BROKER_CONFIG"), (("--entity-name", 1), "DYNAMIC_BROKER_CONFIG")):
         words = ("--entity-type", "brokers", *entity)
-        assert "Completed updating" in tools.says("kafka.admin.ConfigCommand", *at, "--alter", *words, "--add-config", "log.cleaner.threads=3")
+        assert "Completed updating" in tools.says("ConfigCommand", *at, "--alter", *words, "--add-config", "log.cleaner.threads=3")
         until(lambda w=words, s=source: f"{s}:log.cleaner.threads=3" in configs(tools, at, *w), 120, "the change seen")
-        tools.says("kafka.admin.ConfigCommand", *at, "--alter", *words, "--delete-config", "log.cleaner.threads")
+        tools.says("ConfigCommand", *at, "--alter", *words, "--delete-config", "log.cleaner.threads")
 
 
 def test_a_group_has_settings(tools, at):
     group = ("--entity-type", "groups", "--entity-name", "configured")
-    tools.says("kafka.admin.ConfigCommand", *at, "--alter", *group, "--add-config", "consumer.session.timeout.ms=50000")
+    tools.says("ConfigCommand", *at, "--alter", *group, "--add-config", "consumer.session.timeout.ms=50000")
     until(lambda: "consumer.session.timeout.ms=50000" in configs(tools, at, *group), 120, "the change seen")
 
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "broker/channel/api_versions.h"
 #include "broker/wire/error_codes.h"
 #include "broker/wire/messages/api_versions.h"
 #include "broker/wire/messages/metadata.h"
@@ -48,6 +49,12 @@ std::int16_t NativeCluster::version_for(NodeId node, wire::ApiKey key, std::int1
   return link == links_.end() ? negotiated(Link{}, key, ceiling) : negotiated(link->second, key, ceiling);
 }
 
+std::optional<std::int16_t> NativeCluster::highest_version_of(NodeId node, wire::ApiKey key) const {
+  const auto link = links_.find({node, Lane::data});
+  if (link == links_.end() || !link->second.versions.contains(std::to_underlying(key))) return std::nullopt;
+  return link->second.versions.at(std::to_underlying(key)).second;
+}
+
 std::int16_t NativeCluster::version_at(NodeId used, wire::ApiKey key, std::int16_t ceiling) const {
   if (used >= 0) return version_for(used, key, ceiling);
   return negotiated(bootstrap_links_.at(static_cast<std::size_t>(-used - 2)), key, ceiling);
@@ -87,10 +94,7 @@ Task<Result<std::shared_ptr<KafkaChannel>>> NativeCluster::open_link(Endpoint to
   std::shared_ptr<KafkaChannel> made;
   if (opened) {
     made = std::move(*opened);
-    wire::ApiVersionsRequest request;
-    request.client_software_name = "ordeal-native";
-    request.client_software_version = ORDEAL_VERSION;
-    auto reply = co_await made->call(std::move(request), 3, until);
+    auto reply = co_await channel::request_api_versions(made.get(), "ordeal-native", until);
     if (!reply) {
       ready = fail(reply.error());
     } else if (reply->error_code != wire::ErrorCode::none) {
@@ -221,9 +225,12 @@ Task<Status> NativeCluster::ask_metadata(Instant deadline) {
     for (const auto& partition : topic.partitions) {
       const TopicPartition tp{*topic.name, partition.partition_index};
       LeaderInfo& known = leaders_[tp];
-      if (partition.leader_epoch < known.epoch) continue;  // an answer from the past
-      const bool moved = partition.leader_epoch > known.epoch || partition.leader_id != known.node;
-      known = {partition.leader_id, partition.leader_epoch};
+      // Before version 9, the epoch is missing or can be stale during a reassignment (KAFKA-9212).
+      const bool has_epoch = version >= 9;
+      const LeaderEpoch epoch = has_epoch ? partition.leader_epoch : kNoEpoch;
+      if (has_epoch && epoch < known.epoch) continue;  // an answer from the past
+      const bool moved = epoch > known.epoch || partition.leader_id != known.node;
+      known = {partition.leader_id, epoch};
       if (moved) stale_.erase(tp);
     }
   }
@@ -345,7 +352,7 @@ Task<Status> NativeCluster::create_topics(std::vector<TopicToCreate> topics, Ins
       }
     }
     const Instant until = std::min(deadline, env_.scheduler.now() + options_.request_timeout + 1s);
-    auto reply = co_await link->call(std::move(request), 7, until);
+    auto reply = co_await link->call(std::move(request), version_at(used, wire::ApiKey::create_topics, 7), until);
     if (!reply) {
       last = reply.error();
       continue;

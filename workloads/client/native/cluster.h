@@ -91,6 +91,8 @@ class NativeCluster {
                                                                     Lane lane = Lane::data);
   // The highest version that the broker and we both speak, not above `ceiling`.
   std::int16_t version_for(NodeId node, wire::ApiKey key, std::int16_t ceiling = 32767, Lane lane = Lane::data) const;
+  // The highest version that a connected broker supports, whether or not we do.
+  std::optional<std::int16_t> highest_version_of(NodeId node, wire::ApiKey key) const;
 
   // One request to a node. On a connection error the connection is forgotten.
   template <class Request>

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "broker/wire/error_codes.h"
+#include "workloads/client/native/legacy_messages.h"
 
 namespace ordeal::client {
 
@@ -129,7 +130,8 @@ Task<> NativeConsumer::run_leaders() {
       assigned.position = assigned.asked;
     }
     assigned.moved = false;
-    const bool unchecked = assigned.last_epoch != kNoEpoch && assigned.checked_epoch != leader->epoch;
+    const bool unchecked =
+        assigned.last_epoch != kNoEpoch && leader->epoch != kNoEpoch && assigned.checked_epoch != leader->epoch;
     if (unchecked && !cluster_.switches().active(mutation::Bug::cli_skip_offset_validation)) {
       assigned.busy = true;
       assigned.leader = leader;
@@ -311,7 +313,8 @@ void NativeConsumer::take_partition(NodeId node, const TopicPartition& tp,
   }
   chunk.epoch_before = chunk.last_epoch = assigned.last_epoch;
   if (data.records && !data.records->empty()) {
-    wire::BatchIterator batches(data.records->view);
+    const Slice records = convert_legacy_messages(*data.records);
+    wire::BatchIterator batches(records.view);
     std::size_t taken = 0;  // bytes
     std::string trouble;
     while (auto batch = batches.next()) {
@@ -326,7 +329,7 @@ void NativeConsumer::take_partition(NodeId node, const TopicPartition& tp,
       assigned.last_epoch = batch->partition_leader_epoch();
       chunk.last_epoch = assigned.last_epoch;
     }
-    chunk.batches = data.records->sub(0, taken);
+    chunk.batches = records.sub(0, taken);
     if (batches.error()) trouble = batches.error()->text;
     if (!trouble.empty()) {
       add_event({ConsumerEvent::Kind::error, tp, assigned.position, assigned.position, "CORRUPT_MESSAGE: " + trouble});
