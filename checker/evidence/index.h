@@ -92,6 +92,7 @@ struct Partition {
   std::vector<EndAnswer> ends;
   std::vector<history::AuditBatch> batches;  // by base offset
   std::unordered_map<std::uint64_t, std::int64_t> newest_of_key;  // of a compacted log: where each was found last
+  std::unordered_map<std::uint64_t, std::int64_t> resent;  // the first offset of each value that its client duplicated
   bool own_keys = false;                                          // every value has one of its own
   RecordRef audit_end;
 

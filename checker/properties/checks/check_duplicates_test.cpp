@@ -140,3 +140,19 @@ TEST_CASE("duplicate: retries without idempotence may append twice") {
   context.settings.retries = false;
   CHECK(Script().send(0, 0).audit({{0, 0}, {1, 0}}, 2).judge(context).outcome == Outcome::fail);
 }
+
+TEST_CASE("a record that its client wrote twice is ordered by its first copy") {
+  const auto checked = [](ProducerEpoch epoch_of_copy) {
+    Script s;
+    s.invoke(0).invoke(1).ok(1, 1).ok(0, 2).audit({{0, 0}, {1, 1}, {2, 0}}, 3);
+    return s.batch(0, 0, 7, 0, 0).batch(1, 1, 7, 0, 1).batch(2, 2, 7, epoch_of_copy, 0).judge();
+  };
+  CHECK(checked(1).outcome == Outcome::pass);
+  CHECK(checked(1).find("duplicate")->by_client == 1);
+  expect_violated(checked(0), {"duplicate", "int-nonmonotonic-send", "broken-sequence"});  // the broker's copy
+
+  Script reordered;
+  reordered.invoke(0).invoke(1).ok(1, 0).ok(0, 2).audit({{0, 1}, {1, 0}, {2, 0}}, 3);
+  reordered.batch(0, 0, 7, 0, 0).batch(1, 1, 7, 0, 1).batch(2, 2, 7, 1, 0);
+  expect_violated(reordered.judge(), {"int-nonmonotonic-send"});
+}

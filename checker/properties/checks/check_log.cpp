@@ -85,6 +85,8 @@ void check_log(Index& index, std::uint16_t object, Findings& findings) {
     const std::int64_t first = first_copy.at(value);
     Finding finding{&kDuplicate, who_copied(index, object, value, first, offset), object, first, offset, value, value};
     findings.add(finding);
+    if (finding.because == Cause::client_epoch || finding.because == Cause::client_sequence)
+      partition.resent.emplace(value, first);
   }
 }
 

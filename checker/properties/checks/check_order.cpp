@@ -5,6 +5,8 @@
 // is the violation, and the pair is the witness. Equal times are concurrent.
 // nonmonotonic-send: one process' sends to one partition have rising offsets in the order it invoked them; `int-` when
 // the two were in flight together. Unknown sends (info) are left out: a late attempt of theirs may land anywhere.
+// If the client itself wrote a record twice, the acknowledgement names the later copy. The order is upheld if it holds
+// for the first copy, and `duplicate` reports the other.
 #include <algorithm>
 #include <unordered_map>
 
@@ -59,7 +61,8 @@ class Order {
     const bool together = highest.end_ns >= send.invoke_ns;
     if (highest.offset >= 0) (together ? pipelined_ : sequential_) = true;
     if (send.offset > highest.offset) {
-      highest = {send.offset, value, send.end_ns};
+      const std::int64_t first = first_offset(value, send);
+      highest = {first > highest.offset ? first : send.offset, value, send.end_ns};
       return;
     }
     const Send& before = index_.sends[highest.value];
@@ -81,6 +84,12 @@ class Order {
   }
 
  private:
+  [[nodiscard]] std::int64_t first_offset(std::uint64_t value, const Send& send) const {
+    const auto& resent = index_.partitions[send.object].resent;
+    const auto found = resent.empty() ? resent.end() : resent.find(value);
+    return found == resent.end() ? send.offset : found->second;
+  }
+
   Highest& row(const Send& send) {
     if (send.process >= rows_.size()) rows_.resize(send.process + 1U);
     auto& of_process = rows_[send.process];
