@@ -81,7 +81,7 @@ def test_passing_sides_state_the_rate_that_is_ruled_out():
         (always("lost-write"), always(excluded="the script timed out"), "unknown", 125),
         (always("lost-write"), always(checked=frozenset({"duplicate"})), "unknown", 125),
         (always(excluded="the script timed out"), always("lost-write"), "unknown", 1),
-        (always(), lambda seed: (always() if seed else always(excluded="n1 crashed", crashed=True))(seed), "same", 125),
+        (always(), lambda seed: (always() if seed else always(excluded="n1 crashed", undecided=True))(seed), "same", 125),
     ],
 )
 def test_results_and_exit_codes(tmp_path, a, b, result, code):

@@ -26,6 +26,7 @@ def parser() -> Parser:
     return p
 
 
+@campaign.failures_as_untestable()
 def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     sides = _sides(arguments.range)
     trials = campaign.Campaign("bisect", arguments, terminal)
@@ -35,7 +36,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
         return trials.series(side, str(sides.index(side) + 1))
 
     def is_new(side: str) -> bool | None:
-        decided, error = attempt(lambda: ends.is_new(series(side), trials.seeds()))
+        decided, error = attempt(lambda: ends.is_new(series(side), trials.seeds(old, series(side), new)))
         if decided is None:
             terminal.phase("bisect", f"{side} is skipped: {error or 'its trials did not decide'}")
         else:

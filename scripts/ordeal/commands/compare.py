@@ -4,8 +4,6 @@ import argparse
 
 from ordeal.cli import Parser
 from ordeal.compare import campaign
-from ordeal.compare.comparison import UNTESTABLE
-from ordeal.errors import HARNESS, OrdealError
 from ordeal.terminal import Terminal
 
 
@@ -31,12 +29,8 @@ def parser() -> Parser:
     return p
 
 
+@campaign.failures_as_untestable()
 def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
-    try:
-        trials = campaign.Campaign("compare", arguments, terminal)
-        a, b = trials.series(arguments.a, "a"), trials.series(arguments.b, "b")
-        return trials.conclude(trials.describe(trials.compare(a, b), a, b))
-    except OrdealError as error:
-        if error.code == HARNESS:  # `git bisect run` would take that code for a bad commit
-            error.code = UNTESTABLE
-        raise
+    trials = campaign.Campaign("compare", arguments, terminal)
+    a, b = trials.series(arguments.a, "a"), trials.series(arguments.b, "b")
+    return trials.conclude(trials.describe(trials.compare(a, b), a, b))

@@ -1,6 +1,7 @@
 """Runs and reports comparisons within one budget and one directory, for `ordeal compare` and `ordeal bisect`."""
 
 import argparse
+import contextlib
 import json
 import math
 import shlex
@@ -15,9 +16,9 @@ from ordeal import facts, paths, runs, targets
 from ordeal.arguments import seconds_of
 from ordeal.cli import Parser
 from ordeal.compare import document, sides
-from ordeal.compare.comparison import Comparison, alternate
+from ordeal.compare.comparison import UNTESTABLE, Comparison, alternate
 from ordeal.compare.series import Series
-from ordeal.errors import INTERRUPTED, usage
+from ordeal.errors import HARNESS, INTERRUPTED, OrdealError, usage
 from ordeal.terminal import Terminal
 from ordeal.toolchain import build
 from ordeal.trial import options
@@ -38,12 +39,18 @@ def add_options(p: argparse.ArgumentParser) -> None:
     p.add_argument(
         "--property", action="append", default=[], metavar="NAME", help="count only violations of this property; can be repeated"
     )
-    _add_run_options(p)
+    options.add_run_options(p)
 
 
-def _add_run_options(p: argparse.ArgumentParser) -> None:
-    options.add_trial_options(p)
-    options.add_scenario_option(p)
+@contextlib.contextmanager
+def failures_as_untestable() -> Iterator[None]:
+    """`git bisect run` would take the exit code of a harness failure for a bad commit."""
+    try:
+        yield
+    except OrdealError as error:
+        if error.code == HARNESS:
+            error.code = UNTESTABLE
+        raise
 
 
 class Campaign:
@@ -56,7 +63,7 @@ class Campaign:
         self._deadline = time.monotonic() + (seconds_of(arguments.budget, "--budget") if arguments.budget else math.inf)
         self._first_seed = int(time.time()) * 1000 if arguments.seed is None else arguments.seed
         self._parser = Parser(name, "", "")
-        _add_run_options(self._parser)
+        options.add_run_options(self._parser)
         build.ensure(terminal)
 
     @cached_property
@@ -72,27 +79,32 @@ class Campaign:
         command = shlex.join([paths.COMMAND, "run", *words])
         return Series(side, command, lambda seed: self.directory / f"{label}-{seed}", self._arguments.property, self._terminal)
 
-    def seeds(self) -> Iterator[int]:
+    def seeds(self, *sides: Series) -> Iterator[int]:
+        """Once the budget is spent, only seeds that all these sides have already run follow the first."""
         for seed in range(self._first_seed, self._first_seed + self._arguments.trials):
-            yield seed
-            if time.monotonic() > self._deadline:
+            if seed > self._first_seed and time.monotonic() > self._deadline and not all(side.has_run(seed) for side in sides):
                 return
+            yield seed
 
     def compare(self, a: Series, b: Series) -> Comparison:
         from ordeal.reports.compare import write_all  # --help must work before Jinja is installed
 
         comparison = Comparison(self._arguments.resolution / 100)
-        for pair in alternate(a, b, self.seeds()):
+        for pair in alternate(a, b, self.seeds(a, b)):
             comparison.pairs.append(pair)
-            self._terminal.phase("compare", document.sentence(comparison))
             interim = self.describe(comparison, a, b)
+            self._terminal.phase("compare", interim["sentence"])
             write_all(self.directory, interim | {"exit": INTERRUPTED, "sentence": f"unfinished: {interim['sentence']}"})
             if comparison.finished:
                 break
         return comparison
 
     def describe(self, comparison: Comparison, a: Series, b: Series) -> dict[str, Any]:
-        return document.describe(comparison, a, b) | {
+        return document.describe(comparison, a, b) | self._facts
+
+    @cached_property
+    def _facts(self) -> dict[str, Any]:
+        return {
             "directory": str(self.directory),
             "command": options.command_line(sys.argv[1:], self._first_seed),
             "versions": facts.versions(),

@@ -21,7 +21,7 @@ class Outcome:
     violated: frozenset[str] = frozenset()
     checked: frozenset[str] = frozenset()  # the properties that could have been violated
     excluded: str = ""  # why the trial does not count
-    crashed: bool = False
+    undecided: bool = False  # the verdict is UNKNOWN, and not merely because the schedule missed its situation
     impacts: tuple[Impact, ...] = ()
     allowed: frozenset[str] = frozenset()  # anomalies that the configuration allows
     directory: str = ""
@@ -102,7 +102,7 @@ class Comparison:
         """The code describes B. A violation is real even in a pair that the statistics exclude."""
         if any(b.violated for _, b in self.pairs):
             return VIOLATION
-        return UNTESTABLE if self.result == "unknown" or any(b.crashed for _, b in self.pairs) else PASS
+        return UNTESTABLE if self.result == "unknown" or any(b.undecided for _, b in self.pairs) else PASS
 
 
 def alternate(a: Side, b: Side, seeds: Iterable[int]) -> Iterator[Pair]:

@@ -47,8 +47,8 @@ def notes(comparison: Comparison) -> list[str]:
     if (failed := sum(bool(b.violated) for _, b in pairs)) and comparison.result != "worse":
         found.append(f"B violated a guarantee in {failed} of {count(len(pairs), 'trial')}.")
     for label, outcomes in zip("AB", zip(*pairs, strict=True), strict=True):
-        if crashed := sum(one.crashed for one in outcomes):
-            found.append(f"A process crashed in {count(crashed, 'trial')} of {label}.")
+        if undecided := [one for one in outcomes if one.undecided]:
+            found.append(f"{count(len(undecided), 'trial')} of {label} had no verdict, first because {undecided[0].excluded}")
         if allowed := sorted({name for one in outcomes for name in one.allowed}):
             found.append(f"Not counted, because the configuration of {label} allows it: {', '.join(allowed)}. See --promise.")
     return found

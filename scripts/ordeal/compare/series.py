@@ -22,6 +22,9 @@ class Series:
         self._directory_of, self._properties, self._terminal = directory_of, properties, terminal
         self._outcomes: dict[int, Outcome] = {}
 
+    def has_run(self, seed: int) -> bool:
+        return seed in self._outcomes
+
     def __call__(self, seed: int) -> Outcome:
         if seed not in self._outcomes:
             self._terminal.lines(["", f"{self.title}:"])
@@ -29,7 +32,7 @@ class Series:
             found, error = runs.attempt(lambda: self._run(run, seed))
             if error:
                 self._terminal.phase("error", error)
-            self._outcomes[seed] = dataclasses.replace(found or Outcome(seed, excluded=error), directory=str(run))
+            self._outcomes[seed] = dataclasses.replace(found or Outcome(seed, excluded=error, undecided=True), directory=str(run))
         return self._outcomes[seed]
 
     def _run(self, run: Path, seed: int) -> Outcome:
@@ -43,15 +46,18 @@ class Series:
         checked = violated | {row["name"] for row in rows if row["status"] in ("held", "allowed") and row["promised"] == "promised"}
         allowed = frozenset(row["name"] for row in rows if row["status"] == "allowed")
         acted = {fault["id"] for fault in aggregates["faults"] if fault["status"] == "acted"}
-        reasons = [
+        unreached = [
             trial.script_unmet,
             *(f"the required fault {step} did not take effect" for step in spec.required if step not in acted),
-            found["sentence"] if found["verdict"] == "unknown" else "",
-            *(f"{name} is not guaranteed or was not checked" for name in self._properties if name not in checked),
+            "too few faults took effect" if len(acted) < spec.min_faults else "",
         ]
+        # A crash or a cluster that does not recover can be the very reason that the situation was not reached.
+        broken = [*trial.monitor.crashes, *(reason for reason in trial.unmet if reason != trial.script_unmet)]
+        unknown = broken or ([found["sentence"]] if found["verdict"] == "unknown" and not any(unreached) else [])
+        unchecked = (f"{name} is not guaranteed or was not checked" for name in self._properties if name not in checked)
+        excluded = next(filter(None, (*(() if violated else unknown), *unreached, *unchecked)), "")
         impacts = availability.impacts(aggregates, None if spec.script else trial.phases["drain"])
-        crashed = bool(json.loads((run / "trial.json").read_text())["crashes"])
-        return Outcome(seed, violated, checked, next(filter(None, reasons), ""), crashed, tuple(impacts), allowed)
+        return Outcome(seed, violated, checked, excluded, bool(unknown) and not violated, tuple(impacts), allowed)
 
     def _selected(self, rows: list[dict[str, Any]]) -> list[dict[str, Any]]:
         known = [row["name"] for row in rows]

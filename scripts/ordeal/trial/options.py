@@ -218,6 +218,11 @@ def add_scenario_option(p) -> None:
                         "(default 10m)")
 
 
+def add_run_options(p) -> None:
+    add_trial_options(p)
+    add_scenario_option(p)
+
+
 def _usual_workload(arguments, workload: dict) -> str:
     """The full picture, unless this is about plain records: the plan has a load of its own, the producers are to be weak, or the client
     is the native one."""
@@ -231,8 +236,7 @@ def _usual_workload(arguments, workload: dict) -> str:
 def of_command(command: str, out: Path) -> Spec:
     """The spec of `./ordeal run ...`, with a folder of its own; a campaign shows the command to whoever wants that trial alone."""
     parser = argparse.ArgumentParser()
-    add_trial_options(parser)
-    add_scenario_option(parser)
+    add_run_options(parser)
     spec = resolve(parser.parse_args([*shlex.split(command)[2:], "--out", str(out)]))
     spec.command = command
     return spec
