@@ -54,7 +54,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
         terminal.lines(schema.shown(schema.find(arguments.fields)).split("\n"))
         return PASS
     if arguments.describe:
-        jar = next(j for j in kafka_files.from_maven(kafka_files.DEFAULT_VERSION, terminal).jars if j.name.startswith("kafka-clients"))
+        jar = next(j for j in kafka_files.from_maven(stored.KAFKA_VERSION, terminal).jars if j.name.startswith("kafka-clients"))
         terminal.line(f"{count(describe.write(jar), 'message')} described in {paths.shown(schema.FILE)}")
         return PASS
     if arguments.document:
@@ -119,8 +119,8 @@ def compare_brokers(arguments: argparse.Namespace, terminal: Terminal, everythin
 
     def one_round(some: list[Case], concurrency: int) -> tuple[rounds.Round, dict[str, report.Result]]:
         if fresh:
-            kafka = run_on("kafka", {}, some, terminal, concurrency).responses
-            responses.take(kafka_files.DEFAULT_VERSION, {c.name: (c.digest, kafka[c.name]) for c in some if c.name in kafka})
+            kafka = run_on("kafka", {"kafka_version": stored.KAFKA_VERSION}, some, terminal, concurrency).responses
+            responses.take(stored.KAFKA_VERSION, {c.name: (c.digest, kafka[c.name]) for c in some if c.name in kafka})
         other = run_on(name, options, some, terminal, concurrency)
         if some is chosen:  # a second round lacks the versions that were served
             other.lacking |= rejected_apis(some, responses, other)

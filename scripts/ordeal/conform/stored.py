@@ -9,6 +9,7 @@ from ordeal.conform.cases import Case
 from ordeal.errors import OrdealError
 
 FILE = Path(__file__).with_name("kafka.jsonl.xz")
+KAFKA_VERSION = "4.3.1"  # the reference; after a change, every test case must be recorded again
 
 
 class Stored:
