@@ -91,6 +91,13 @@ NetworkSpec Parser::network(const Node& node, const std::string& path) {
   return out;
 }
 
+// Kafka 4.0 removed these settings. The broker under test rejects those that it does not have.
+bool is_of_old_kafka(std::string_view key) {
+  constexpr std::array kPrefixes{"zookeeper.",           "inter.broker.protocol.",       "log.message.",
+                                 "controlled.shutdown.", "leader.imbalance.per.broker.", "offsets.commit.required."};
+  return std::ranges::any_of(kPrefixes, [key](const char* prefix) { return key.starts_with(prefix); });
+}
+
 ClusterSpec Parser::cluster(const Node& node, const std::string& path) {
   ClusterSpec out;
   Fields fields(reader_, node, path);
@@ -99,7 +106,7 @@ ClusterSpec Parser::cluster(const Node& node, const std::string& path) {
   if (const auto value = fields.get("set")) {
     out.set = config(*value, fields.path("set"));
     for (const auto& [key, text] : out.set) {
-      if (find_broker_key(key) != nullptr) continue;
+      if (find_broker_key(key) != nullptr || is_of_old_kafka(key)) continue;
       std::vector<std::string> known;
       for (const ConfigKey& entry : broker_config_keys()) known.emplace_back(entry.name);
       const std::string near = plan::nearest(key, known);

@@ -9,38 +9,46 @@ from pathlib import Path
 from ordeal import facts, paths, runs
 from ordeal.arguments import seconds_of
 from ordeal.cli import Parser
-from ordeal.errors import HARNESS, usage, worst
+from ordeal.errors import HARNESS, PASS, VIOLATION, usage, worst
 from ordeal.terminal import count, seconds
 from ordeal.toolchain import build
 from ordeal.trial import verdict
-from ordeal.validation import corpus, corpus_real
+from ordeal.validation import corpus, corpus_real, kafka_corpus
 
 COLOURS = {corpus.CAUGHT: "green", corpus.MISSED: "red"}
 RECORD = paths.ROOT / "docs" / "corpus.json"
+KAFKA_TRIALS = 5
 
 
 def parser() -> Parser:
     p = Parser("corpus", "Test the checker against known bugs. Each bug is a mutation with a scenario in faults/scenario/corpus. The "
                         "scenario must pass without the mutation. With the mutation, the mutated code must run and the checker must "
                         "report the expected property.",
-               "  ./ordeal corpus\n  ./ordeal corpus --bug A1\n  ./ordeal corpus --group F --search --cap 60s\n  ./ordeal corpus --real --bug B1")
+               "  ./ordeal corpus\n  ./ordeal corpus --bug A1\n  ./ordeal corpus --group F --search --cap 60s\n  ./ordeal corpus --real --bug B1\n"
+               "  ./ordeal corpus --kafka --bug KAFKA-7164")
     p.add_argument("--group", metavar="LETTER", help="run only the bugs of this group: A (replication), B (idempotence), C (transactions), D (groups), E (disk), F "
                         "(metadata), G (clients), H (consumer groups), I (share groups)")
-    p.add_argument("--bug", metavar="NAME", help="run only this bug, given by id (A1) or name (repl.truncate_to_hw)")
+    p.add_argument("--bug", metavar="NAME", help="run only this bug, given by id (A1, or KAFKA-7164 with --kafka) or name (repl.truncate_to_hw)")
     p.add_argument("--search", action="store_true", help=f"also search for each bug with random seeds instead of its scenario, {corpus.SEARCHES} times; an interrupted "
                         "search resumes where it stopped")
     p.add_argument("--cap", "--cpu-time", default="120s", metavar="T", help="the CPU time limit of each search (default 120s)")
     p.add_argument("--budget", metavar="T", help="the wall-clock limit for all searches; the next invocation runs the remaining ones (default: no limit)")
     p.add_argument("--time", metavar="T", help="the simulated duration of each run in a search (default: chosen by the simulator)")
     p.add_argument("--real", action="store_true", help="also run trials on real processes, for the bugs that real faults can trigger")
+    p.add_argument("--kafka", action="store_true", help="instead, run published bugs of Apache Kafka on the last release that had each and on the first without it")
+    p.add_argument("--trials", type=int, metavar="N", help=f"with --kafka: the number of trials per release (default {KAFKA_TRIALS})")
     p.add_argument("--jobs", type=int, metavar="N", help="the number of bugs to run in parallel (default: one per CPU)")
-    p.add_argument("--record", action="store_true", help="record the results in docs/corpus.json and regenerate docs/evidence/known-bugs.md")
+    p.add_argument("--record", action="store_true", help="record the results in docs/corpus.json and regenerate docs/evidence/known-bugs.md; with --kafka, in docs/evidence/kafka-bugs.md")
     p.add_argument("--out", metavar="DIR", help="the directory for corpus.json, junit.xml and corpus.html (default runs/<time>-corpus)")
     p.add_argument("--json", action="store_true", help="print one JSON object per bug")
     return p
 
 
 def main(arguments, terminal) -> int:
+    if arguments.kafka:
+        return published(arguments, terminal)
+    if arguments.trials is not None:
+        raise usage("--trials needs --kafka")
     cap_s, budget_s = seconds_of(arguments.cap, "--cap"), seconds_of(arguments.budget, "--budget") if arguments.budget else None
     if arguments.budget and not arguments.search:
         raise usage("--budget needs --search")
@@ -67,6 +75,32 @@ def main(arguments, terminal) -> int:
     missed = [row["id"] for row in rows if row["code"] == corpus.MISSED]
     terminal.line((f"missed: {', '.join(missed)}; " if missed else "") + f"next: open {paths.shown(page)}")
     return worst([corpus.outcome(rows), *[HARNESS for row in rows if (row.get("real") or {}).get("tried") and not row["real"]["caught"]]])
+
+
+def published(arguments, terminal) -> int:
+    for option in ("group", "search", "budget", "time", "real", "jobs"):
+        if getattr(arguments, option) not in (None, False):
+            raise usage(f"--{option} cannot be combined with --kafka")
+    trials = KAFKA_TRIALS if arguments.trials is None else arguments.trials
+    if trials < 1:
+        raise usage("--trials must be at least 1")
+    bugs, first = kafka_corpus.select(arguments.bug), int(time.time()) * 1000
+    build.ensure(terminal)
+    directory, rows = runs.create("corpus-kafka", arguments.out), []
+    for bug in bugs:
+        rows.append(kafka_corpus.reproduce(bug, range(first, first + trials), directory, terminal))
+        (directory / "kafka-bugs.json").write_text(json.dumps(rows, indent=1) + "\n")
+        if arguments.record:
+            kafka_corpus.record(rows)
+    terminal.line("")
+    for bug, row in zip(bugs, rows):
+        if arguments.json:
+            print(json.dumps(row), flush=True)
+        word = terminal.paint(f"{'reproduced' if row['reproduced'] else 'NOT REPRODUCED':<14}", "green" if row["reproduced"] else "red")
+        terminal.line(f"  {bug.id:<12} {word} {bug.violates} in {kafka_corpus.ratio(row['faulty'])} trials of {bug.faulty}; "
+                      f"violations in {kafka_corpus.ratio(row['fixed'])} of {bug.fixed}")
+    terminal.line(f"{sum(row['reproduced'] for row in rows)} of {count(len(rows), 'bug')} reproduced; the trials are in {paths.shown(directory)}")
+    return worst([VIOLATION if row["fixed"]["failed"] else PASS if row["reproduced"] else HARNESS for row in rows])
 
 
 def wanted(arguments, bugs: list[dict]) -> list[dict]:

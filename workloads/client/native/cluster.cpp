@@ -225,12 +225,10 @@ Task<Status> NativeCluster::ask_metadata(Instant deadline) {
     for (const auto& partition : topic.partitions) {
       const TopicPartition tp{*topic.name, partition.partition_index};
       LeaderInfo& known = leaders_[tp];
-      // Before version 9, the epoch is missing or can be stale during a reassignment (KAFKA-9212).
-      const bool has_epoch = version >= 9;
-      const LeaderEpoch epoch = has_epoch ? partition.leader_epoch : kNoEpoch;
-      if (has_epoch && epoch < known.epoch) continue;  // an answer from the past
-      const bool moved = epoch > known.epoch || partition.leader_id != known.node;
-      known = {partition.leader_id, epoch};
+      // An answer from the past. Before version 7, there is no epoch to show that.
+      if (version >= 7 && partition.leader_epoch < known.epoch) continue;
+      const bool moved = partition.leader_epoch > known.epoch || partition.leader_id != known.node;
+      known = {partition.leader_id, partition.leader_epoch};
       if (moved) stale_.erase(tp);
     }
   }
@@ -323,7 +321,10 @@ Task<Result<ListedOffset>> NativeCluster::list_offset(TopicPartition tp, std::in
     mark_stale(tp, leader->node);
     co_return fail(Errc::not_leader, fmt::format("{}: {}", wire::error_name(answer.error_code), tp.to_string()));
   }
-  co_return ListedOffset{answer.offset, answer.leader_epoch, answer.timestamp};
+  // Kafka 2.1 returns the end offset without an epoch, but from version 4 it has verified the one in the request.
+  const bool verified = timestamp == wire::kLatestTimestamp && version_for(leader->node, wire::ApiKey::list_offsets) >= 4;
+  const LeaderEpoch epoch = answer.leader_epoch == kNoEpoch && verified ? leader->epoch : answer.leader_epoch;
+  co_return ListedOffset{answer.offset, epoch, answer.timestamp};
 }
 
 Task<Status> NativeCluster::create_topics(std::vector<TopicToCreate> topics, Instant deadline) {

@@ -1,0 +1,33 @@
+# KAFKA-7164. A follower skips truncation if the leader is the same as before, although it has missed leader epochs.
+name: kafka.missed_leader_epoch
+title: leadership moves away and back while a follower is disconnected from ZooKeeper
+cluster:
+  nodes: 3
+  set:
+    zookeeper.session.timeout.ms: 3000
+    auto.leader.rebalance.enable: false
+    replica.lag.time.max.ms: 60000
+workload: {rate: 20, idempotence: false, topics: [{name: t, partitions: 1, replication: 3}]}
+script:
+  - clients: off
+  - let: {first: "replicas(t/0)[0]", second: "replicas(t/0)[1]", zombie: "replicas(t/0)[2]"}
+  - send: {topic: t, count: 3}
+  - hold: {as: short, api: Fetch, reply: true, from: first, to: second, count: 1000}
+  - send: {topic: t, within: 500ms}
+  - {wait: "end(zombie, t/0) > end(second, t/0) and end(zombie, t/0) == end(first, t/0)", message: one follower has an uncommitted record}
+  - hold: {as: stale, api: Fetch, from: zombie, to: first, count: 1000}
+  - cut: {from: "{first, zombie}", to: zookeeper}
+  - {wait: "isr(t/0) == {second} and leads(second, t/0)", message: the second replica leads alone}
+  - release: short
+  - heal: {from: first, to: zookeeper}
+  - {wait: "first in isr(t/0)", message: the first leader has truncated and rejoined}
+  - repeat: {times: 4, do: [{send: {topic: t}}]}
+  - cut: {from: second, to: zookeeper}
+  - {wait: "leader(t/0) == first and leads(first, t/0)", message: the first replica leads again}
+  - heal: {from: zombie, to: zookeeper}
+  - {wait: "not fenced(zombie)", message: the follower has registered again}
+  - run: 2s  # the controller sends it the current epoch
+  - release: stale
+  - {wait: "zombie in isr(t/0)", message: the follower has rejoined}
+  - cut: {from: first, to: zookeeper}
+  - {wait: "leads(zombie, t/0)", message: the follower leads}
