@@ -78,6 +78,7 @@ nav:
   - Evidence:
       - evidence/benchmarks.md
       - evidence/known-bugs.md
+      - evidence/kafka-bugs.md
       - evidence/ground-truth.md
       - evidence/simulation.md
   - Internals:

@@ -14,7 +14,7 @@ from concurrent.futures import ProcessPoolExecutor
 from functools import partial
 from unittest import SkipTest
 
-from nemesis_tests import cuts, firewalls, links, lives, machines, messages, outside, plans, processes, wrappers
+from nemesis_tests import builds, cuts, firewalls, links, lives, machines, messages, outside, plans, processes, wrappers
 
 
 def passes(test, binary):
@@ -44,7 +44,7 @@ def main():
 
     passed = [passes(test, binary) for test in tests(lives)]  # these look at all processes and namespaces of the machine
     with ProcessPoolExecutor(3) as pool:  # the others mostly wait
-        passed += pool.map(partial(passes, binary=binary), tests(outside, processes, plans, messages, cuts, wrappers, firewalls, links, machines))
+        passed += pool.map(partial(passes, binary=binary), tests(outside, processes, plans, messages, cuts, wrappers, firewalls, links, machines, builds))
     return 0 if all(passed) else 1
 
 

@@ -17,6 +17,7 @@ from ordeal.errors import UNKNOWN, OrdealError
 from ordeal.targets import kafka, kafka_files
 from ordeal.targets.base import Target
 from ordeal.terminal import Terminal
+from ordeal.toolchain import java_runtimes
 from ordeal.trial.options import PAGE_CACHE
 
 FAKES = ROOT / "scripts" / "tests" / "fakes"
@@ -125,6 +126,8 @@ def test_the_default_version_is_the_poms():
 # ---- what must be there ----
 
 def test_without_java_the_package_is_named(tmp_path, monkeypatch):
+    monkeypatch.setattr(java_runtimes, "SYSTEM_DIRECTORY", tmp_path)
+    monkeypatch.setenv("ORDEAL_CACHE", str(tmp_path))
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.delenv("JAVA_HOME", raising=False)
     with pytest.raises(OrdealError) as caught:
@@ -133,6 +136,8 @@ def test_without_java_the_package_is_named(tmp_path, monkeypatch):
 
 
 def test_an_old_java_is_refused(tmp_path, monkeypatch):
+    monkeypatch.setattr(java_runtimes, "SYSTEM_DIRECTORY", tmp_path)
+    monkeypatch.setenv("ORDEAL_CACHE", str(tmp_path))
     program = tmp_path / "java"
     program.write_text("#!/bin/sh\necho 'openjdk version \"11.0.2\"' >&2\n")
     program.chmod(0o755)

@@ -68,10 +68,11 @@ class Upgrade final : public Fault {
       if (!broker.expecting_exit) std::ignore = world().stop(broker, SIGTERM, step.params.timeout);
       world().when_exited(broker, [this, &broker](const ExitStatus&) { after(0ms, [this, &broker] { start(broker); }); });
     }
-    const auto serves = [&broker, before = broker.incarnation] {
-      return broker.incarnation > before && broker.running() && broker.serving;
+    const auto serves_or_crashed = [&broker, before = broker.incarnation] {
+      return broker.incarnation > before && (broker.running() ? broker.serving : !broker.expecting_exit);
     };
-    when(serves, 2 * step.params.timeout + broker.ready_timeout, [this, &broker](bool did) { verify(broker, did); });
+    when(serves_or_crashed, (2 * step.params.timeout) + broker.ready_timeout,
+         [this, &broker](bool in_time) { verify(broker, in_time && broker.running()); });
   }
 
   // If another fault has taken the broker down meanwhile, its heal starts the broker.

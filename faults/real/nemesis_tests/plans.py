@@ -24,7 +24,7 @@ def test_roles_follow_the_traces(binary):
     trace(3, "controller.active", term=4)
     trace(2, "partition.leader", topic="t", partition=0, leader_epoch=5, partition_epoch=1, isr="1,2,3", start_offset=0)
     n.event("role.change", role="leader(t/0)", to="n2", epoch=5)
-    assert n.call("converge")["after_ms"] >= 0
+    n.call("converge", timeout_ms=0)
     begun = n.call("fault.begin", id="k", do="proc.kill", on="leader(t/0)")
     assert begun["targets"] == ["n2"] and n.event("fault.resolve", id="k")["epoch"] == 5
     assert n.event("fault.begin", id="k")["planned"] == "proc.kill, leader(t/0)"

@@ -23,6 +23,7 @@ from ordeal.terminal import Terminal
 # Kafka's own recommended flags but for the heap: three nodes have to live beside the clients.
 JVM = ("-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35",
        "-XX:+ExplicitGCInvokesConcurrent", "-XX:MaxInlineLevel=15", "-XX:+ExitOnOutOfMemoryError", "-Djava.awt.headless=true")
+LIGHT_LOAD = ("-XX:TieredStopAtLevel=1",)  # a script has little load, and the optimizing compiler would only delay its steps
 SIGTERM_EXIT = 143  # how a JVM leaves that was asked to: an orderly stop
 
 # Defaults of Kafka's that we change on every trial, and why. None of them takes part in a guarantee.
@@ -109,6 +110,9 @@ class KafkaBroker(Target):
         if self.spec.compression == "zstd" and not release.since("2.1"):
             raise usage("--compression zstd: Kafka before 2.1 does not support it")
         self._left_out = capabilities.fit(self.spec, capabilities.ALL - release.missing_apis(), "", release.why_no_exactly_once())
+        if self.spec.idempotence and not release.since("1.0") and "max_in_flight" not in self.spec.workload_extra:
+            self.spec.workload_extra["max_in_flight"] = 1
+            self._left_out.append("pipelined writes: Kafka before 1.0 deduplicates only the last batch of a producer (KAFKA-5494)")
         for reason in self._left_out:
             terminal.line(f"  not tested: {reason}")
 
@@ -156,7 +160,7 @@ class KafkaBroker(Target):
         folder = self.folder(run, node)
         if self.mode == ZOOKEEPER and node in self.metadata_nodes():
             return [build.java, *zookeeper.JVM, *build.jvm_options, zookeeper.MAIN_CLASS, str(folder / "zoo.cfg")]
-        argv = [build.java, f"-Xmx{self.heap}", *JVM, *build.jvm_options, "kafka.Kafka", str(folder / "server.properties")]
+        argv = [build.java, f"-Xmx{self.heap}", *JVM, *(LIGHT_LOAD if self.spec.script else ()), *build.jvm_options, "kafka.Kafka", str(folder / "server.properties")]
         first = zookeeper.await_session_expiry(run, node) if self.mode == ZOOKEEPER else self._format_if_wiped(run, node)
         return ["sh", "-ec", f'{first}; exec "$@"', "sh", *argv] if first else argv
 

@@ -10,7 +10,12 @@ from ordeal import layout
 from ordeal.targets.base import STATE
 
 MAIN_CLASS = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
-JVM = ("-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:+ExitOnOutOfMemoryError", "-Dzookeeper.preAllocSize=64")
+JVM = (
+    "-Xmx128m",
+    "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:+ExitOnOutOfMemoryError",
+    "-Dzookeeper.preAllocSize=64",  # in KB; the default is 64 MB per log file
+    "-Dzookeeper.jmx.log4j.disable=true",  # reload4j has no JMX classes
+)
 QUORUM_PORTS = "2888:3888"
 SETTINGS = {
     "clientPort": layout.CONTROLLER_PORT,  # so that the listener class `control` means a broker's link to ZooKeeper
@@ -28,6 +33,7 @@ def broker_properties(servers: list[int]) -> dict[str, str]:
     return {
         "zookeeper.connect": ",".join(f"{layout.node_address(server)}:{layout.CONTROLLER_PORT}" for server in servers),
         "zookeeper.connection.timeout.ms": "600000",  # a broker that starts during a network partition would otherwise exit
+        "controlled.shutdown.retry.backoff.ms": "500",  # the last broker to stop would otherwise wait 15 s for a successor
     }
 
 
