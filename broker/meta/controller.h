@@ -124,7 +124,7 @@ class Controller {
   // controller_partitions.cpp
   void on_alter_partition(const AlterPartitionRequest& request, Decision& decision);
   std::int32_t validate_alter(NodeId from, const AlterPartitionRequest::Partition& proposal,
-                              const PartitionImage* partition) const;
+                              const PartitionImage* partition, bool transfer) const;
   bool may_be_member(const AlterPartitionRequest::IsrMember& member, const PartitionImage& partition) const;
   void on_elect_leaders(const ElectLeadersRequest& request, Decision& decision);
   std::int32_t elect_one(const TopicImage& topic, PartitionId number, bool unclean, MetadataBatch& records) const;

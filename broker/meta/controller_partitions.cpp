@@ -6,6 +6,17 @@
 #include "broker/meta/error_code.h"
 
 namespace ordeal::meta {
+namespace {
+
+// A leader that cannot commit has found that this follower's log is ahead of its own. The leader moves to the ELR,
+// because an ordinary crash has the same symptom and leaves it with every committed record.
+bool is_transfer(const AlterPartitionRequest::Partition& proposal, const PartitionImage& partition,
+                 std::int32_t min_isr) {
+  return proposal.new_isr_size() == 1 && proposal.new_isr(0).broker_id() != partition.leader &&
+         std::ssize(partition.isr) < partition.min_isr(min_isr);
+}
+
+}  // namespace
 
 void Controller::on_alter_partition(const AlterPartitionRequest& request, Decision& decision) {
   AlterPartitionResponse& response = *decision.response.mutable_alter_partition();
@@ -28,16 +39,18 @@ void Controller::on_alter_partition(const AlterPartitionRequest& request, Decisi
       if (result.error_code() == error_code::kNone) result.set_leader_epoch(partition->leader_epoch + 1);
       continue;
     }
+    const std::int32_t minimum = min_isr(*topic, {});
+    const bool transfer = partition != nullptr && is_transfer(proposal, *partition, minimum);
     const std::int32_t error =
-        repeated ? error_code::kInvalidRequest : validate_alter(request.broker_id(), proposal, partition);
+        repeated ? error_code::kInvalidRequest : validate_alter(request.broker_id(), proposal, partition, transfer);
     result.set_error_code(error);
     if (error != error_code::kNone) continue;
 
     PartitionState state{request.broker_id(), {}, {}, partition->last_known_elr};
+    if (transfer) state.leader = proposal.new_isr(0).broker_id();
     for (const NodeId replica : partition->replicas)
       for (const auto& member : proposal.new_isr())
         if (member.broker_id() == replica) state.isr.push_back(replica);
-    const std::int32_t minimum = min_isr(*topic, {});
     state.elr = eligible(*partition, state.isr, minimum, kNoNode);
     if (!state.elr.empty()) ORDEAL_MARK("controller.elr_kept");
     const bool changed = record_change(*topic, proposal.partition(), state, decision.records);
@@ -50,7 +63,7 @@ void Controller::on_alter_partition(const AlterPartitionRequest& request, Decisi
 }
 
 std::int32_t Controller::validate_alter(NodeId from, const AlterPartitionRequest::Partition& proposal,
-                                        const PartitionImage* partition) const {
+                                        const PartitionImage* partition, bool transfer) const {
   if (partition == nullptr) return error_code::kUnknownTopicOrPartition;
   // Who knows more than we do has heard of a newer controller.
   if (proposal.leader_epoch() > partition->leader_epoch || proposal.partition_epoch() > partition->partition_epoch)
@@ -73,7 +86,7 @@ std::int32_t Controller::validate_alter(NodeId from, const AlterPartitionRequest
     if (!partition->has_replica(member.broker_id()) || !members.insert(member.broker_id()).second)
       return error_code::kInvalidRequest;
   }
-  if (!members.contains(from)) return error_code::kInvalidRequest;
+  if (!members.contains(from) && !transfer) return error_code::kInvalidRequest;
   if (stale != error_code::kNone) return error_code::kNone;
   for (const auto& member : proposal.new_isr()) {
     if (!may_be_member(member, *partition)) return error_code::kIneligibleReplica;
