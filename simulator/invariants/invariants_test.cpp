@@ -216,6 +216,34 @@ TEST_CASE("a replica that lost its disk may neither lead nor join before it has 
   }
 }
 
+TEST_CASE("a rolled-back replica may lead only while it cannot commit, and a wiped one not at all") {
+  Fixture test;
+  test.lead(1, 4, "1,2", 9);
+  test.append(2, {{0, 4}}, 0, true);
+  const auto copy = test.world.disk(2).copy();
+  test.append(2, {{1, 4}}, 0, true);
+  test.append(1, {{0, 4}, {1, 4}}, 0, true);
+  test.high_watermark(1, 4, 2);
+  test.world.disk(2).restore(copy);
+  const auto lead_alone = [&] {
+    test.say(2, "partition.leader",
+             {{"topic", "t"}, {"partition", 0}, {"leader_epoch", 5}, {"isr", "2"}, {"min_isr", 2}});
+  };
+  lead_alone();
+  CHECK(test.broken() == "");
+  SUBCASE("the ISR reaches its minimum") {
+    test.say(2, "partition.isr",
+             {{"topic", "t"}, {"partition", 0}, {"leader_epoch", 5}, {"partition_epoch", 11}, {"isr", "1,2"}});
+  }
+  SUBCASE("it is elected with a full ISR") { test.lead(2, 6, "1,2", 11); }
+  SUBCASE("the run ends") { test.invariants.check_leaders_complete(); }
+  SUBCASE("its disk is wiped") {
+    test.world.disk(2).wipe();
+    lead_alone();
+  }
+  CHECK(test.broken() == "UncleanExclusion ");
+}
+
 TEST_CASE("who begins to lead with an ISR that is out of date admits nobody") {
   Fixture test;
   test.lead(1, 4, "1,2", 9);

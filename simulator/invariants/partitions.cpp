@@ -30,6 +30,10 @@ void PartitionInvariants::observe(const TraceEvent& event) {
     const bool outdated = begins && decided < view.committed_epoch;
     if (!outdated) joiners_complete(at, begins ? view.committed_isr : nodes_[event.node].isr[at], isr, "a leader");
     nodes_[event.node].isr[at] = isr;
+    if (!begins && view.unchecked_leader == event.node && std::ssize(isr) >= view.min_isr) {
+      view.unchecked_leader = kNoNode;
+      leader_complete(at, event.node);
+    }
     // What the leader has applied is committed, though the controller may not have told it yet.
     if (view.committed_epoch >= 0 && decided > view.committed_epoch) {
       view.committed_epoch = decided;
@@ -96,7 +100,12 @@ void PartitionInvariants::observe_leader(const TraceEvent& event, const TopicPar
     view.min_isr = static_cast<int>(*min_isr);
     view.least_min_isr = std::min(view.least_min_isr, view.min_isr);
   }
-  if (view.leaders.rbegin()->first == epoch) leader_complete(at, event.node);
+  if (view.leaders.rbegin()->first != epoch) return;
+  view.unchecked_leader = kNoNode;
+  if (may_lead_incomplete(view, event.node, nodes_[event.node].isr[at]))
+    view.unchecked_leader = event.node;
+  else
+    leader_complete(at, event.node);
 }
 
 void PartitionInvariants::observe_high_watermark(const TraceEvent& event, const TopicPartition& at, LeaderEpoch epoch) {

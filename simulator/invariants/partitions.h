@@ -54,6 +54,7 @@ class PartitionInvariants {
     std::set<NodeId> behind;  // of those, the ones whose loss may still be unknown to their leader
     std::set<NodeId> committed_isr;       // the controller's
     std::set<NodeId> committed_replicas;
+    NodeId unchecked_leader = kNoNode;  // the newest leader, if it was rolled back and cannot commit yet
     LeaderEpoch left_in = kNoEpoch;  // a replica was deleted by this epoch: ISRs of earlier ones may still name it
     PartitionEpoch committed_epoch = -1;  // and as of when
     std::int64_t committed_index = -1;    // in the metadata log, as the controller told it last
@@ -92,6 +93,7 @@ class PartitionInvariants {
   void restart_truth(PartitionView& view, NodeId node, const TopicPartition& at);
   Agreement compare(PartitionView& view, const TopicPartition& at, NodeId node);
   bool forgiven(const PartitionView& view) const;
+  bool may_lead_incomplete(const PartitionView& view, NodeId node, const std::set<NodeId>& isr) const;
   std::string first_difference(const PartitionView& view, const TopicPartition& at, NodeId node) const;
 
   const WorldPromises& promises_;

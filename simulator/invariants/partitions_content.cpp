@@ -14,6 +14,13 @@ bool PartitionInvariants::forgiven(const PartitionView& view) const {
   return promises_.unclean || static_cast<int>(view.lossy.size()) >= std::min(promises_.min_isr, view.least_min_isr);
 }
 
+// No broker can detect a rollback before it has compared logs, so the replica may be elected while nothing can be
+// committed. It must be complete when its ISR reaches the minimum, and at the end of the run.
+bool PartitionInvariants::may_lead_incomplete(const PartitionView& view, NodeId node,
+                                              const std::set<NodeId>& isr) const {
+  return promises_.fsync && std::ssize(isr) < view.min_isr && view.behind.contains(node) && models_.rolled_back(node);
+}
+
 PartitionInvariants::Agreement PartitionInvariants::compare(PartitionView& view, const TopicPartition& at,
                                                             NodeId node) {
   ReplicaModel* model = models_.find(node, at);
@@ -120,6 +127,7 @@ void PartitionInvariants::joiners_complete(const TopicPartition& at, const std::
   if (before.empty() || forgiven(view)) return;
   for (const NodeId id : now) {
     if (before.contains(id) || !view.behind.contains(id) || lost_since_.contains(id)) continue;
+    if (now.size() == 1 && may_lead_incomplete(view, id, now)) continue;  // an election from the ELR
     if (!models_.corrupt(id, at) && compare(view, at, id) != Agreement::holds)
       breaches_.report("UncleanExclusion", fmt::format("{}: {} admitted node {} to the ISR, which {}", at.to_string(),
                                                        who, id, first_difference(view, at, id)));

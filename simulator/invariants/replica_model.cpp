@@ -97,8 +97,11 @@ std::optional<TopicPartition> ReplicaModels::partition_of(const std::string& pat
 void ReplicaModels::observe(NodeId node, DiskChange change, const std::string& path, std::uint64_t offset) {
   const bool whole = change == DiskChange::power_cut || change == DiskChange::wipe;
   if ((whole || change == DiskChange::rot) && disturbed_) disturbed_(node, change);
-  if (change == DiskChange::wipe)
+  if (change == DiskChange::wipe) {
     for (auto& [at, model] : nodes_[node]) model.deleted_to_ = 0;
+    rolled_back_.erase(node);
+    if (!world_.disk(node).files_under(log_dir_).empty()) rolled_back_.insert(node);
+  }
   if (whole) {
     rescan_all(node);
     return;

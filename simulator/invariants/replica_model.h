@@ -74,6 +74,8 @@ class ReplicaModels {
     const ReplicaModel* model = find(node, at);
     return model != nullptr && model->corrupt();
   }
+  // The node's disk was last replaced by an older copy of itself, and not by an empty one.
+  bool rolled_back(NodeId node) const { return rolled_back_.contains(node); }
   std::vector<TopicPartition> on(NodeId node) const;
   std::map<NodeId, std::vector<BatchId>> read(const TopicPartition& at) const;  // the files themselves
 
@@ -91,6 +93,7 @@ class ReplicaModels {
   std::string log_dir_;
   Disturbed disturbed_;
   std::map<NodeId, OfNode> nodes_;
+  std::set<NodeId> rolled_back_;
 };
 
 }  // namespace ordeal::sim
