@@ -145,6 +145,7 @@ ReplicaFetcher::Round ReplicaFetcher::prepare() {
     part.current_leader_epoch = entry.epoch;
     part.fetch_offset = ends.end;
     part.last_fetched_epoch = partition.epoch_to_check(replica.last_record_epoch());
+    if (entry.common_epoch != kNoEpoch) part.last_fetched_epoch = entry.common_epoch;
     part.log_start_offset = ends.start;
     part.partition_max_bytes = options.replica_fetch_max_bytes;
     wanted.push_back({at.topic, replica.topic_id(), std::move(part)});
@@ -253,7 +254,10 @@ bool ReplicaFetcher::take(const Asked& asked, const wire::FetchResponse::Partiti
     mend(asked, data, repairs);
     return false;
   }
-  if (const auto entry = followed_.find(replica.at()); entry != followed_.end()) entry->second.pause = {};
+  if (const auto entry = followed_.find(replica.at()); entry != followed_.end()) {
+    entry->second.pause = {};
+    entry->second.common_epoch = kNoEpoch;
+  }
   bool grown = false;
   if (data.records && !data.records->empty()) {
     const Offset before = replica.ends().end;
@@ -295,6 +299,7 @@ void ReplicaFetcher::mend(const Asked& asked, const wire::FetchResponse::Partiti
   misfit.leader_log_start = data.log_start_offset;
   const EpochEnd leader{data.diverging_epoch.epoch, data.diverging_epoch.end_offset};
   if (data.error_code == wire::ErrorCode::none) misfit.diverging = leader;
+  if (reports_common_epoch_first(asked, misfit.diverging.value_or(EpochEnd{}))) return;
   switch (replica.partition().repair_for(misfit)) {
     case Repair::cut:
       if (const auto entry = followed_.find(replica.at()); entry != followed_.end()) entry->second.pause = {};
@@ -305,6 +310,19 @@ void ReplicaFetcher::mend(const Asked& asked, const wire::FetchResponse::Partiti
       lookups_.push_back(asked);
       return postpone(replica.at());
   }
+}
+
+// A fetch names only the last record's epoch, so a leader that lacks that epoch cannot see whether this log contains
+// its own. Before it truncates, such a follower fetches once more with the epoch that both have. The leader reports
+// the same divergence again, unless it is provisional and transfers leadership instead.
+bool ReplicaFetcher::reports_common_epoch_first(const Asked& asked, const EpochEnd& leader) {
+  const auto entry = followed_.find(asked.replica->at());
+  if (entry == followed_.end() || entry->second.epoch != asked.epoch) return false;
+  if (!asked.replica->partition().accepts_reply(asked.epoch, asked.offset, asked.replica->ends().end)) return false;
+  const bool reported = std::exchange(entry->second.common_epoch, kNoEpoch) != kNoEpoch;
+  if (reported || leader.epoch == kNoEpoch || !asked.replica->continues_after(leader)) return false;
+  entry->second.common_epoch = leader.epoch;
+  return true;
 }
 
 // ---- Repairs

@@ -44,6 +44,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
     LeaderEpoch epoch = kNoEpoch;
     Instant not_before{};
     Duration pause{};  // grows while the partition keeps failing
+    LeaderEpoch common_epoch = kNoEpoch;  // if set, fetches report it instead of the last record's epoch
   };
   // What a request said about one partition: the answer is judged by it.
   struct Asked {
@@ -80,6 +81,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   // Appends, or starts a repair. True: records were appended.
   bool take(const Asked& asked, const wire::FetchResponse::PartitionData& data, const RepairsPtr& repairs);
   void mend(const Asked& asked, const wire::FetchResponse::PartitionData& data, const RepairsPtr& repairs);
+  bool reports_common_epoch_first(const Asked& asked, const EpochEnd& leader);
   void repair(const RepairsPtr& repairs, const ReplicaPtr& replica, env::Task<Status> work);  // `work` is the replica's
   static env::Task<> count_down(RepairsPtr repairs, ReplicaPtr replica, env::Task<Status> work);
   static env::Task<> finish(RepairsPtr repairs);

@@ -64,9 +64,17 @@ void describe(Slot& slot, const FetchParams& params) {
   if (!is_follower(params) && params.isolation == Isolation::read_committed) slot.result.aborted.emplace();
 }
 
+bool has_active_elr_member(const meta::ClusterImage& image, const Replica& replica) {
+  const meta::PartitionImage* partition = image.partition(replica.topic_id(), replica.at().partition);
+  return partition != nullptr && std::ranges::any_of(partition->elr, [&](NodeId id) {
+           const meta::BrokerImage* broker = image.broker(id);
+           return broker != nullptr && broker->active();
+         });
+}
+
 // First look at a follower's partition: counts its position.
 void admit_follower(Slot& slot, const FetchPartition& asked, const FetchParams& params, bool may_join,
-                    const CurrentLeader& leader) {
+                    const CurrentLeader& leader, const meta::ClusterImage& image) {
   FollowerFetch fetch;
   fetch.replica = params.replica_id;
   fetch.fetch_offset = asked.fetch_offset;
@@ -76,6 +84,7 @@ void admit_follower(Slot& slot, const FetchPartition& asked, const FetchParams& 
   fetch.log_start = asked.log_start_offset;
   fetch.in_session = params.in_session;
   fetch.may_join = may_join && slot.replica->may_propose_now();
+  fetch.elr_active = slot.replica->partition().provisional() && has_active_elr_member(image, *slot.replica);
   const FetchVerdict verdict = slot.replica->on_follower_fetch(fetch);
   if (verdict.error == ErrorCode::offset_out_of_range) return out_of_range(slot);
   if (verdict.error != ErrorCode::none) return refuse(slot, verdict.error, leader);
@@ -113,12 +122,16 @@ void admit_consumer(Slot& slot, const FetchPartition& asked, const FetchParams& 
     const EpochEnd end = replica.log().end_offset_for_epoch(asked.last_fetched_epoch);
     if (end.epoch == kNoEpoch) return out_of_range(slot);
     if (end.epoch < asked.last_fetched_epoch || end.end < asked.fetch_offset) {
+      if (replica.partition().log_may_continue(end.end)) return refuse(slot, ErrorCode::not_leader_or_follower, {});
       describe(slot, params);
       slot.settled = true;
       slot.result.diverging = end;
       return;
     }
   }
+  // The consumer must not reset a position that a follower's log may still contain.
+  if (asked.fetch_offset > replica.ends().end && replica.partition().provisional())
+    return refuse(slot, ErrorCode::not_leader_or_follower, {});
   if (asked.fetch_offset < replica.ends().start || asked.fetch_offset > replica.ends().end) return out_of_range(slot);
   if (asked.max_bytes < 0 || params.max_bytes < 0) return refuse(slot, ErrorCode::unknown_server_error, leader);
   describe(slot, params);
@@ -260,7 +273,7 @@ env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
     }
     slots[i].replica = std::move(found.replica);
     if (is_follower(params)) {
-      admit_follower(slots[i], asked, params, may_join, found.leader);
+      admit_follower(slots[i], asked, params, may_join, found.leader, *impl.image);
       const Replica& replica = *slots[i].replica;
       slots[i].throttled = throttle.limits() && replica.standing().throttled_as_leader &&
                            !contains(replica.partition().isr(), params.replica_id);

@@ -29,6 +29,7 @@ AlterResult result_of(const meta::AlterPartitionResponse::Partition& answer, Nod
     case code::kInvalidRequest:
       ORDEAL_MARK("replica.isr_proposal_rejected");
       result.outcome = AlterOutcome::rejected;
+      result.invalid = answer.error_code() == code::kInvalidRequest;
       break;
     case code::kInvalidUpdateVersion:
     case code::kFencedLeaderEpoch:

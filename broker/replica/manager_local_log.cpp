@@ -15,7 +15,8 @@ class ReplicaManager::Local final : public LocalLog {
 
   std::optional<LeaderEpoch> leading(const TopicPartition& at) const override {
     const ReplicaPtr replica = find(at);
-    if (!replica || !replica->partition().leading()) return std::nullopt;
+    // A coordinator must not act on a log that may lack committed records.
+    if (!replica || !replica->partition().leading() || replica->partition().provisional()) return std::nullopt;
     return replica->partition().leader_epoch();
   }
 

@@ -237,8 +237,13 @@ env::Task<std::vector<EpochAnswer>> ReplicaManager::offset_for_leader_epoch(std:
     }
     if (result.error == ErrorCode::none) {
       const EpochEnd end = found.replica->log().end_offset_for_epoch(query.leader_epoch);
-      result.leader_epoch = end.epoch;
-      result.end_offset = end.end;
+      const Partition& partition = found.replica->partition();
+      if (partition.delays_clients() && partition.log_may_continue(end.end)) {
+        result.error = ErrorCode::not_leader_or_follower;
+      } else {
+        result.leader_epoch = end.epoch;
+        result.end_offset = end.end;
+      }
     }
     results.push_back(result);
   }

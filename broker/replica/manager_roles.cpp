@@ -15,6 +15,7 @@ Assignment assignment_of(const meta::PartitionImage& partition, std::int32_t min
   to.partition_epoch = partition.partition_epoch;
   to.replicas = partition.replicas;
   to.isr = partition.isr;
+  to.elr = partition.elr;
   to.min_isr = partition.moving() ? partition.min_isr(min_isr) : min_isr;
   to.recovering = partition.recovering;
   return to;

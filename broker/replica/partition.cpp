@@ -38,6 +38,7 @@ RoleChange Partition::assign(const Assignment& to, const LogEnds& ends, Instant 
   replicas_ = sorted(to.replicas);
   min_isr_ = to.min_isr;
   in_sync_ = contains(to.isr, self_);
+  update_completeness(to);
   if (to.leader_epoch > leader_epoch_) return to.leader == self_ ? lead(to, ends, now) : follow(to, ends);
   if (role_ == Role::leader) return commit_isr(to.partition_epoch, to.isr);
   partition_epoch_ = to.partition_epoch;
@@ -64,6 +65,7 @@ RoleChange Partition::lead(const Assignment& to, const LogEnds& ends, Instant no
   own_position_ = position_of(ends);
   epoch_start_ = ends.end;
   high_watermark_ = std::clamp(high_watermark_, ends.start, ends.end);
+  update_provisional();
   RoleChange change;
   for (const auto& [id, progress] : progress_) {
     if (!assigned(id) && switches_.active(Bug::repl_keep_follower_leo_across_epochs)) remembered_[id] = progress.position;
@@ -109,7 +111,8 @@ RoleChange Partition::follow(const Assignment& to, const LogEnds& ends) {
 
   RoleChange change;
   change.new_epoch = true;
-  // Nothing is cut on becoming a follower: the leader's epochs say where the logs part (KIP-101).
+  change.truncate_to = end_provisional_leadership();
+  // Nothing else is cut on becoming a follower: the leader's epochs say where the logs part (KIP-101).
   if (high_watermark_ < ends.end && switches_.active(Bug::repl_truncate_to_hw)) change.truncate_to = high_watermark_;
   return change;
 }
@@ -145,6 +148,7 @@ FetchVerdict Partition::on_follower_fetch(const FollowerFetch& fetch, const Epoc
     verdict.error = ErrorCode::not_leader_or_follower;  // delayed on the way
     return verdict;
   }
+  if (const auto compared = compare_logs(fetch, asked)) return *compared;
   // What a switch let in from another epoch knows no check of divergence: those who lacked the one lacked the other.
   const bool epochs_agree = fetch.current_leader_epoch == kNoEpoch || fetch.current_leader_epoch == leader_epoch_;
   if (const auto parted = epochs_agree ? divergence_of(fetch, asked) : std::nullopt) {
@@ -324,7 +328,7 @@ ErrorCode Partition::check_leader(LeaderEpoch current_leader_epoch, bool in_sess
 
 ErrorCode Partition::check_append(std::int16_t acks) const {
   if (role_ != Role::leader) return ErrorCode::not_leader_or_follower;
-  if (acks == -1 && below_min_isr()) return ErrorCode::not_enough_replicas;
+  if ((acks == -1 && below_min_isr()) || delays_clients()) return ErrorCode::not_enough_replicas;
   return ErrorCode::none;
 }
 
@@ -342,7 +346,7 @@ Ack Partition::ack_local(LeaderEpoch epoch, Offset end) const {
 
 LatestOffset Partition::latest(Offset visible) const {
   // The predecessor may have told a consumer an end beyond what this leader knows to be committed (KIP-207).
-  if (high_watermark_ < epoch_start_ && !switches_.active(Bug::repl_list_offsets_before_leso)) {
+  if ((high_watermark_ < epoch_start_ || delays_clients()) && !switches_.active(Bug::repl_list_offsets_before_leso)) {
     return {ErrorCode::offset_not_available, kNoOffset};
   }
   return {ErrorCode::none, visible};

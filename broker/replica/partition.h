@@ -15,6 +15,8 @@
 //     new epoch has it placed again, whoever leads (A6). What parts from the leader is cut, never more (A4, A17).
 //   - A follower answers consumers only while it is in sync and its log is known to fit this leader's; whatever it
 //     cannot answer from what is committed is the leader's to decide (KIP-392).
+//   - A restarted replica that leads below the minimum ISR is provisional: it transfers leadership to a follower whose
+//     log is ahead, instead of making that follower truncate (partition_comparison.h).
 //   - "Position" is the flushed end of a replica in fsync mode and its written end in page-cache mode.
 #pragma once
 
@@ -26,6 +28,7 @@
 
 #include "broker/base/types.h"
 #include "broker/mutation/mutation.h"
+#include "broker/replica/partition_comparison.h"
 #include "broker/wire/error_codes.h"
 
 namespace ordeal::replica {
@@ -43,6 +46,7 @@ struct Assignment {
   std::vector<NodeId> isr;
   std::int32_t min_isr = 1;
   bool recovering = false;  // KIP-704: the leader was elected uncleanly, and has nobody with it yet
+  std::vector<NodeId> elr = {};
 };
 
 // The ends of the local log at one moment: start <= flushed <= written <= end.
@@ -82,6 +86,7 @@ struct FollowerFetch {
   Offset log_start = kNoOffset;
   bool in_session = false;  // an incremental fetch: what the session holds was true at least once
   bool may_join = true;     // the image has it unfenced, not shutting down, and in this incarnation (F11, A14)
+  bool elr_active = false;  // the image has an active broker in the partition's ELR
 };
 
 struct FetchVerdict {
@@ -89,6 +94,7 @@ struct FetchVerdict {
   std::optional<EpochEnd> diverging;  // then nothing is served and nothing was counted
   bool hw_advanced = false;
   bool isr_proposed = false;  // proposal() is to be sent
+  bool transfer_proposed = false;  // that proposal makes this follower the leader
   bool serve() const { return error == ErrorCode::none && !diverging; }
 };
 
@@ -110,7 +116,8 @@ struct ProposedReplica {
   auto operator<=>(const ProposedReplica&) const = default;
 };
 
-// One AlterPartition entry. Compare-and-set on (leader epoch, partition epoch).
+// One AlterPartition entry. Compare-and-set on (leader epoch, partition epoch). An ISR that consists of one follower
+// transfers leadership to it.
 struct IsrProposal {
   LeaderEpoch leader_epoch = kNoEpoch;
   PartitionEpoch partition_epoch = -1;
@@ -131,6 +138,7 @@ struct AlterResult {
   PartitionEpoch partition_epoch = -1;  // committed only
   std::vector<NodeId> isr;              // committed only
   std::int32_t min_isr = 0;             // committed only: the minimum the controller decided by; 0: not told
+  bool invalid = false;                 // rejected only: the controller does not accept this kind of proposal
 };
 
 enum class AckState : std::uint8_t { waiting, done };
@@ -222,6 +230,11 @@ class Partition {
   // not been heard of in this epoch.
   Offset low_watermark(Offset own_start, const std::vector<NodeId>& alive) const;
 
+  // A provisional leader may lack committed records that a follower has.
+  bool provisional() const { return role_ == Role::leader && comparison_.has_value(); }
+  bool log_may_continue(Offset end) const;  // a follower may have committed records from this offset on
+  bool delays_clients() const;              // requests that would reveal or move the log end get a retriable error
+
   bool leading() const { return role_ == Role::leader; }
   bool following() const { return role_ == Role::follower; }
   NodeId leader() const { return leader_; }
@@ -260,6 +273,11 @@ class Partition {
     return role_ == Role::leader && since >= leading_since_ && since <= leader_epoch_;
   }
   void propose(std::vector<NodeId> isr);
+  // partition_provisional.cpp
+  void update_completeness(const Assignment& to);
+  void update_provisional();
+  std::optional<Offset> end_provisional_leadership();  // returns the offset to truncate to
+  std::optional<FetchVerdict> compare_logs(const FollowerFetch& fetch, const EpochEnd& asked);
   Offset position_of(const LogEnds& ends) const { return durability_ == Durability::fsync ? ends.flushed : ends.written; }
 
   NodeId self_;
@@ -275,6 +293,7 @@ class Partition {
   PartitionEpoch partition_epoch_ = -1;
   std::vector<NodeId> replicas_;
   std::vector<NodeId> isr_;
+  std::vector<NodeId> elr_;
   std::vector<NodeId> unsettled_;  // proposed in this partition epoch and perhaps applied yet
   std::int32_t min_isr_ = 1;
   std::optional<Pending> pending_;
@@ -282,6 +301,8 @@ class Partition {
   std::map<NodeId, Offset> remembered_;  // positions of earlier epochs: never by the fixed rule
   std::optional<Instant> fitted_at_;     // of a follower, in this epoch
   bool in_sync_ = false;
+  bool known_complete_ = false;  // this incarnation was in an ISR of the minimum size, and has been eligible since
+  std::optional<LogComparison> comparison_;  // from a provisional election until another broker leads
   Instant now_{};  // the latest that it was told
   Offset own_position_ = 0;
   Offset log_end_ = 0;

@@ -13,6 +13,7 @@ using mutation::Bug;
 bool Partition::set_min_isr(std::int32_t min_isr, LeaderEpoch leader_epoch, PartitionEpoch partition_epoch) {
   if (std::pair(leader_epoch, partition_epoch) < std::pair(leader_epoch_, partition_epoch_)) return false;
   min_isr_ = min_isr;
+  update_provisional();
   return advance_high_watermark();
 }
 
@@ -27,6 +28,7 @@ RoleChange Partition::commit_isr(PartitionEpoch epoch, const std::vector<NodeId>
   isr_ = sorted(isr);
   pending_.reset();
   unsettled_.clear();
+  update_provisional();
   RoleChange change;
   change.isr_changed = true;
   change.hw_advanced = advance_high_watermark();
@@ -112,6 +114,7 @@ RoleChange Partition::on_alter_result(const IsrProposal& sent, const AlterResult
       }
       break;
     case AlterOutcome::rejected:
+      if (result.invalid && comparison_ && !contains(pending_->isr, self_)) comparison_->on_transfer_unsupported();
       if (pending_->unsettled) unsettled_ = united(std::move(unsettled_), pending_->isr);
       pending_.reset();
       break;

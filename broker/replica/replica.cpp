@@ -270,6 +270,14 @@ FetchVerdict Replica::on_follower_fetch(const FollowerFetch& fetch) {
   const EpochEnd asked = log_->end_offset_for_epoch(fetch.last_fetched_epoch);
   const FetchVerdict verdict = partition_.on_follower_fetch(fetch, asked, ends_, context_.env.scheduler.now());
   if (verdict.hw_advanced) on_high_watermark();
+  if (verdict.transfer_proposed) {
+    context_.env.trace.warn("partition.behind_follower", {{"topic", at_.topic},
+                                                          {"partition", at_.partition},
+                                                          {"leader_epoch", partition_.leader_epoch()},
+                                                          {"end", ends_.end},
+                                                          {"follower", fetch.replica},
+                                                          {"follower_end", fetch.fetch_offset}});
+  }
   if (verdict.isr_proposed) context_.isr_proposed(shared_from_this());
   if (log_start_moved_.has_waiters()) log_start_moved_.notify_all();
   return verdict;

@@ -118,6 +118,8 @@ class Replica : public std::enable_shared_from_this<Replica> {
     return standing_.throttled_as_follower && !partition_.in_sync() && context_.follower_throttle.limits();
   }
   LeaderEpoch last_record_epoch() const;
+  // True if the log has all records up to the end of the leader's epoch, and ends in a later epoch.
+  bool continues_after(const EpochEnd& leader) const;
   // A leadership of this node in which nothing was written leaves its epoch at the log's end. A follower must drop it
   // before it copies: the leader may hold records of older epochs there (KAFKA-10706).
   bool has_unwritten_epoch() const;

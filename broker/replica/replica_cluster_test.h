@@ -45,6 +45,8 @@ class TestController {
   }
   meta::ImagePtr image() const { return image_; }
 
+  bool durable_logs = false;  // brokers stay eligible after a crash
+
   BrokerEpoch register_broker(NodeId id, std::uint64_t incarnation, Instant now) {
     meta::ControllerRequest request;
     auto& body = *request.mutable_broker_registration();
@@ -57,6 +59,8 @@ class TestController {
     uuid[15] = 1;
     body.set_incarnation_id(uuid);
     body.set_rack(fmt::format("r{}", id));
+    body.set_log_kept(durable_logs);
+    body.set_log_durable(durable_logs);
     auto& listener = *body.add_listeners();
     listener.set_name("REPLICATION");
     listener.set_host(host_of(id));

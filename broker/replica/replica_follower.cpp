@@ -15,6 +15,11 @@ LeaderEpoch Replica::last_record_epoch() const {
   return ends_.end > ends_.start ? log_->epochs().epoch_of(ends_.end - 1) : kNoEpoch;
 }
 
+bool Replica::continues_after(const EpochEnd& leader) const {
+  const EpochEnd local = log_->end_offset_for_epoch(leader.epoch);
+  return leader.epoch < last_record_epoch() && local.epoch == leader.epoch && local.end >= leader.end;
+}
+
 Status Replica::append_fetched(const log::Source& records, LeaderEpoch epoch, Offset offset) {
   if (busy_ || retired_ || !partition_.accepts_reply(epoch, offset, log_->log_end())) {
     return ordeal::fail(Errc::fenced, at_.to_string() + ": the reply is of another epoch or offset");

@@ -23,12 +23,12 @@ script:
   - {wait: "end(a, t/0) > end(b, t/0) + 5", within: 5s, say: the first leader has a tail}
   - clients: off
   - let: {end_a: "end(a, t/0)"}
-  - kill: a
+  - pause: a  # after a restart, it would transfer leadership to the newer log
   - {wait: "leads(b, t/0)", say: the second one leads}
   - send: {topic: t, count: 30, acks: "1", within: 5s}
   - {expect: "end(b, t/0) > end_a", say: it has written past the end of the first}
   - kill: b
-  - start: a
+  - resume: a
   - {wait: "leads(a, t/0)", say: the first one leads again}
   - heal_all: true
   - start: b
