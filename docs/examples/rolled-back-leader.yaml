@@ -1,5 +1,7 @@
 name: rolled-back-leader
-description: Rolls back the disk of a leader while its followers are down. The leader returns first.
+description: >-
+  Rolls back the disk of a leader while its followers are down. The leader returns first, and the followers must not
+  truncate the committed records that it lacks.
 cluster: {nodes: 5}
 workload: {name: log, partitions: 1, rate: 100}
 loss: minority
