@@ -17,7 +17,7 @@ steps:
     required: true
   - id: first
     when: {after: apart, phase: begin, delay: 500ms}
-    do: proc.kill
+    do: proc.pause  # after a restart, it would transfer leadership to the newer log
     on: leader(t/0)
     hold: 3500ms
     required: true
