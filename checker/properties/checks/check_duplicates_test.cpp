@@ -156,3 +156,18 @@ TEST_CASE("a record that its client wrote twice is ordered by its first copy") {
   reordered.batch(0, 0, 7, 0, 0).batch(1, 1, 7, 0, 1).batch(2, 2, 7, 1, 0);
   expect_violated(reordered.judge(), {"int-nonmonotonic-send"});
 }
+
+TEST_CASE("a copy that an allowed loss removed is not a duplicate, but two copies in the log still are") {
+  Context context;
+  context.settings.fsync = false;
+  context.faults = {fault(2'500'000, "fault.begin", "f1", {{"kind", "node.power_cut"}, {"targets", {"n1", "n2", "n3"}}, {"verified", true}}),
+                    fault(2'600'000, "fault.heal", "f1")};
+  context.traces = {leader(1, 1, 1)};
+  const auto duplicates = [&](const std::vector<std::pair<Offset, std::uint64_t>>& log) {
+    Script s;
+    s.invoke(0).poll({{5, 0}}).ok(0, 0).audit(log, std::ssize(log));
+    return s.batch(0, 0, 7, 0, 0).batch(1, 1, 7, 0, 0).judge(context).find("duplicate")->count;
+  };
+  CHECK(duplicates({{0, 0}}) == 0);
+  CHECK(duplicates({{0, 0}, {1, 0}}) == 1);
+}

@@ -50,6 +50,13 @@ Cause who_copied(const Index& index, std::uint16_t object, std::uint64_t value, 
   return first_sequence == second_sequence ? Cause::matrix : Cause::client_sequence;
 }
 
+// After an allowed loss, a retry writes the record again. A consumer may have read both copies, but the log has one.
+bool is_allowed_loss(const Partition& partition, std::size_t at, std::uint16_t object, const Findings& findings) {
+  const std::uint8_t seen = partition.seen[at];
+  const bool absent = (seen & kSlotAudited) == 0 && partition.drained && !partition.removed(partition.map.offset_at(at));
+  return (absent || (seen & kSlotConflict) != 0) && findings.promise_of(&kVanishedRead, object) == Promise::allowed;
+}
+
 }  // namespace
 
 void check_log(Index& index, std::uint16_t object, Findings& findings) {
@@ -68,7 +75,7 @@ void check_log(Index& index, std::uint16_t object, Findings& findings) {
       Finding finding{&kVanishedRead, Cause::matrix, object, offset, -1, value, history::kNoValue};
       findings.add(finding);
     }
-    if (value >= index.sends.size()) continue;
+    if (value >= index.sends.size() || is_allowed_loss(partition, at, object, findings)) continue;
     Send& send = index.sends[value];
     if (send.object != object || send.state == Sent::never) continue;
     if ((send.flags & kPlaced) != 0) again.emplace_back(value, offset);
@@ -77,7 +84,7 @@ void check_log(Index& index, std::uint16_t object, Findings& findings) {
   if (again.empty()) return;
   for (const auto& [value, offset] : again) first_copy.emplace(value, -1);
   for (std::size_t at = 0; at < partition.slot.size(); ++at) {
-    if (partition.slot[at] == kEmptySlot) continue;
+    if (partition.slot[at] == kEmptySlot || is_allowed_loss(partition, at, object, findings)) continue;
     const auto copy = first_copy.find(partition.slot[at] & history::kNoValue);
     if (copy != first_copy.end() && copy->second < 0) copy->second = partition.map.offset_at(at);
   }
