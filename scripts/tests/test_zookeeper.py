@@ -19,7 +19,9 @@ def buffer(content):
 
 
 def create(path, data, ephemeral=False):
-    return 1, buffer(path) + buffer(data) + struct.pack(">ii", 1, 31) + buffer("world") + buffer("anyone") + struct.pack(">?i", ephemeral, 1)
+    return 1, buffer(path) + buffer(data) + struct.pack(">ii", 1, 31) + buffer("world") + buffer("anyone") + struct.pack(
+        ">?i", ephemeral, 1
+    )
 
 
 def set_data(path, data, version):

@@ -12,7 +12,9 @@ from ordeal.targets.base import STATE
 MAIN_CLASS = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
 JVM = (
     "-Xmx128m",
-    "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:+ExitOnOutOfMemoryError",
+    "-XX:+UseSerialGC",
+    "-XX:TieredStopAtLevel=1",
+    "-XX:+ExitOnOutOfMemoryError",
     "-Dzookeeper.preAllocSize=64",  # in KB; the default is 64 MB per log file
     "-Dzookeeper.jmx.log4j.disable=true",  # reload4j has no JMX classes
 )

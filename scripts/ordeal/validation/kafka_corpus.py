@@ -28,7 +28,7 @@ def select(name: str | None) -> list[Bug]:
     chosen = [bug for bug in BUGS if name is None or name.upper() in bug.names]
     if not chosen:
         known = [bug.id for bug in BUGS]
-        raise usage(f"no published bug {name} has a scenario{meant(name, known)}", f"one of: {', '.join(known)}")
+        raise usage(f"no published bug {name} has a scenario{meant(str(name), known)}", f"one of: {', '.join(known)}")
     return chosen
 
 

@@ -106,5 +106,17 @@ def test_a_plan_a_scenario_and_a_target_of_the_second_release_run(second_release
     done = ordeal(tmp_path, "run", "--scenario", str(second_release / "scenario.yaml"), "--mutate", "move.ends_without_target")
     assert done.returncode == 1 and "unsafe-move" in done.stdout, told(done)
     broker = FOREIGN.format(program=paths.binary("ordeal-broker"))
-    done = ordeal(tmp_path, "run", "--target", str(second_release / "target.py"), "--time", "25s", "--rate", "300", "--seed", "5", ORDEAL_BROKER=broker)
+    done = ordeal(
+        tmp_path,
+        "run",
+        "--target",
+        str(second_release / "target.py"),
+        "--time",
+        "25s",
+        "--rate",
+        "300",
+        "--seed",
+        "5",
+        ORDEAL_BROKER=broker,
+    )
     assert done.returncode == 0, told(done)
