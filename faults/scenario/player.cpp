@@ -188,7 +188,8 @@ std::vector<NodeId> Player::nodes(const std::string& text, bool or_clients) {
   std::vector<NodeId> out;
   for (const std::int64_t member : one != nullptr ? Nodes{*one} : value<Nodes>(text, "nodes are expected")) {
     const bool client = or_clients && member >= kClients && member <= kClients + std::ssize(clients_);
-    if (!client && (member < 1 || member > scope_.nodes) && !stage_.metadata_nodes().contains(fmt::format("n{}", member)))
+    if (!client && (member < 1 || member > scope_.nodes) &&
+        !stage_.metadata_nodes().contains(fmt::format("n{}", member)))
       stop(Errc::invalid_argument, fmt::format("{} is {}, which is not a node", text, member));
     out.push_back(static_cast<NodeId>(member));
   }

@@ -77,6 +77,7 @@ def test_the_java_that_fits_is_found_or_named(install_java):
         ("3.9.1 --plan zookeeper", "does not use ZooKeeper"),
         ("2.0.0 --plan moves", "before 2.4 has no AlterPartitionReassignments"),
         ("2.0.0 --compression zstd", "before 2.1"),
+        ("2.0.0 --client java", "--client-version"),
         ("2.4.1 --workload eos", "KIP-447"),
         ("3.9.1 --workload share --client java", "ShareGroupHeartbeat"),
         ("2.8.2 --upgrade-to 4.0.0", "no mode in common"),

@@ -1,7 +1,6 @@
 // node.upgrade restarts brokers with their second build, one at a time, as an operator does. The heal restarts them
 // with the first build again.
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <csignal>
@@ -43,6 +42,7 @@ class Upgrade final : public Fault {
   }
 
   void heal() override {
+    if (!remaining_.empty()) discount(fmt::format("the plan ended before {} was upgraded", remaining_.front()));
     if (!step.params.back) return healed(true, "the brokers keep the build, as planned");
     observed_.clear();
     remaining_ = std::exchange(restarted_, {});
@@ -52,10 +52,7 @@ class Upgrade final : public Fault {
  private:
   void roll() {
     if (remaining_.empty()) return state == State::healing ? healed(true, observed_) : begun(observed_, invoked);
-    if (state == State::beginning && heal_wanted && !restarted_.empty()) {
-      return begun(fmt::format("{}; the plan ended before {} were upgraded", observed_, fmt::join(remaining_, ", ")),
-                   invoked);
-    }
+    if (state == State::beginning && heal_wanted && !restarted_.empty()) return begun(observed_, invoked);
     // Other faults may keep the cluster from recovering, so this wait is bounded.
     when([this] { return world().why_not_whole().empty(); }, step.params.timeout, [this](bool) { restart_next(); });
   }
@@ -66,7 +63,8 @@ class Upgrade final : public Fault {
     if (broker.running()) {
       // Stopping fails only if the process is gone, which the waiter then reports.
       if (!broker.expecting_exit) std::ignore = world().stop(broker, SIGTERM, step.params.timeout);
-      world().when_exited(broker, [this, &broker](const ExitStatus&) { after(0ms, [this, &broker] { start(broker); }); });
+      world().when_exited(broker,
+                          [this, &broker](const ExitStatus&) { after(0ms, [this, &broker] { start(broker); }); });
     }
     const auto serves_or_crashed = [&broker, before = broker.incarnation] {
       return broker.incarnation > before && (broker.running() ? broker.serving : !broker.expecting_exit);

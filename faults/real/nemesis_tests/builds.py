@@ -40,6 +40,15 @@ def test_an_upgrade_does_not_count_unless_another_build_serves(binary: str) -> N
         nemesis.close()
 
 
+def test_an_upgrade_that_is_interrupted_is_rolled_back_and_does_not_count(binary: str) -> None:
+    nemesis = with_two_builds(binary)
+    nemesis.send("fault.begin", id="rolling", do="node.upgrade", on="all", params={"timeout": "1s"})
+    nemesis.heal("rolling")
+    assert "n2" in nemesis.event("fault.missed", id="rolling", acted=True)["why"]
+    assert [build_of(nemesis, node) for node in ("n1", "n2")] == ["old", "old"]
+    nemesis.close()
+
+
 def test_zookeeper_is_no_broker_but_an_isolated_broker_loses_it(binary: str) -> None:
     nemesis = Nemesis(binary, setup=False)
     nodes = [{"id": "n1", "ip": "10.77.0.11"}, {"id": "n2", "ip": "10.77.0.12"}, {"id": "n91", "ip": "10.77.0.91", "broker": False}]

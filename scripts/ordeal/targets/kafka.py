@@ -8,15 +8,14 @@ no setting for is refused, and so is what its storage tool does not take.
 import hashlib
 import os
 import shlex
-from collections.abc import Sequence
 from pathlib import Path
 
 from ordeal import layout
-from ordeal.config.spec import PAGE_CACHE
 from ordeal.errors import meant, usage
 from ordeal.kafka.primitives import Malformed, of_id
 from ordeal.targets import capabilities, kafka_files, kafka_metadata, zookeeper
 from ordeal.targets.base import Target, no_mutations
+from ordeal.targets.kafka_properties import broker_properties, properties, voters_of, write
 from ordeal.targets.kafka_releases import KRAFT, MODES, ZOOKEEPER
 from ordeal.terminal import Terminal
 
@@ -25,11 +24,6 @@ JVM = ("-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeap
        "-XX:+ExplicitGCInvokesConcurrent", "-XX:MaxInlineLevel=15", "-XX:+ExitOnOutOfMemoryError", "-Djava.awt.headless=true")
 LIGHT_LOAD = ("-XX:TieredStopAtLevel=1",)  # a script has little load, and the optimizing compiler would only delay its steps
 SIGTERM_EXIT = 143  # how a JVM leaves that was asked to: an orderly stop
-
-# Defaults of Kafka's that we change on every trial, and why. None of them takes part in a guarantee.
-DIFFERENT = {
-    "group.initial.rebalance.delay.ms": "0",  # the first join of a group would wait 3 s for others
-}
 
 
 class KafkaBroker(Target):
@@ -109,6 +103,8 @@ class KafkaBroker(Target):
         release = self.oldest.release
         if self.spec.compression == "zstd" and not release.since("2.1"):
             raise usage("--compression zstd: Kafka before 2.1 does not support it")
+        if self.spec.client == "java" and not release.since("2.1") and not self.spec.client_version.startswith(("0.", "1.", "2.", "3.")):
+            raise usage("--client java: the client of Kafka 4 needs brokers of 2.1 or later", "add --client-version 3.9.1")
         self._left_out = capabilities.fit(self.spec, capabilities.ALL - release.missing_apis(), "", release.why_no_exactly_once())
         if self.spec.idempotence and not release.since("1.0") and "max_in_flight" not in self.spec.workload_extra:
             self.spec.workload_extra["max_in_flight"] = 1
@@ -145,7 +141,7 @@ class KafkaBroker(Target):
         pinned = dict.fromkeys(("inter.broker.protocol.version", "log.message.format.version"), self.oldest.release.line) if self.upgraded else {}
         for node in self.nodes():
             own = {"broker.id": node, **zookeeper.broker_properties(servers), **pinned}
-            _write(self.folder(run, node), own | broker_properties(self.spec, node, self.folder(run, node).resolve()) | self.spec.settings)
+            write(self.folder(run, node), own | broker_properties(self.spec, node, self.folder(run, node).resolve()) | self.spec.settings)
 
     def node(self, run: Path, node: int) -> dict:
         log = str(self.log(run, node))
@@ -224,46 +220,9 @@ def cluster_id(name: str) -> str:
     return "o" + of_id(hashlib.sha256(name.encode()).digest()[:16])[1:]
 
 
-def voters_of(spec, dedicated: Sequence[int] = ()) -> list[str]:
-    return [f"{n}@{layout.node_address(n)}:{layout.CONTROLLER_PORT}" for n in dedicated or range(1, min(spec.nodes, layout.VOTERS_MAX) + 1)]
-
-
-def broker_properties(spec, node: int, folder: Path) -> dict:
-    """Those of both modes."""
-    address, few = layout.node_address(node), str(min(3, spec.nodes))
-    return {
-        "broker.rack": f"r{node}", "listeners": f"CLIENT://{address}:{layout.CLIENT_PORT},REPLICATION://{address}:{layout.REPLICATION_PORT}",
-        "listener.security.protocol.map": "CLIENT:PLAINTEXT,REPLICATION:PLAINTEXT,CONTROLLER:PLAINTEXT", "inter.broker.listener.name": "REPLICATION",
-        "log.dirs": folder / "data", "num.partitions": spec.partitions, "default.replication.factor": spec.rf,
-        "min.insync.replicas": spec.min_isr, "log.flush.interval.messages": "1" if spec.durability == "fsync" else PAGE_CACHE,
-        "offsets.topic.replication.factor": few, "transaction.state.log.replication.factor": few, "transaction.state.log.min.isr": min(2, spec.nodes),
-        "share.coordinator.state.topic.replication.factor": few, "share.coordinator.state.topic.min.isr": min(2, spec.nodes),
-        **DIFFERENT,
-    }
-
-
-def properties(spec, node: int, folder: Path, dynamic_quorum: bool = False, dedicated: Sequence[int] = ()) -> dict:
-    """Those of a KRaft node. `dedicated` are the nodes that are only controllers."""
-    voters, found = voters_of(spec, dedicated), broker_properties(spec, node, folder)
-    roles = {} if node in dedicated else {"broker": found["listeners"]}
-    if any(voter.startswith(f"{node}@") for voter in voters):
-        roles["controller"] = f"CONTROLLER://{layout.node_address(node)}:{layout.CONTROLLER_PORT}"
-    servers = ",".join(voter.partition("@")[2] for voter in voters)
-    found |= {"node.id": node, "process.roles": ",".join(roles), "listeners": ",".join(roles.values()), "controller.listener.names": "CONTROLLER",
-              **({"controller.quorum.bootstrap.servers": servers} if dynamic_quorum else {"controller.quorum.voters": ",".join(voters)})}
-    return {key: str(value) for key, value in found.items()} | spec.settings
-
-
-def write_properties(spec, node: int, run: Path, dynamic_quorum: bool = False, dedicated: Sequence[int] = ()) -> Path:
+def write_properties(spec, node: int, run: Path, dynamic_quorum: bool = False, dedicated=()) -> Path:
     folder = run / "nodes" / str(node)
-    return _write(folder, properties(spec, node, folder.resolve(), dynamic_quorum, dedicated))
-
-
-def _write(folder: Path, settings: dict) -> Path:
-    (folder / "data").mkdir(parents=True)
-    path = folder / "server.properties"
-    path.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
-    return path
+    return write(folder, properties(spec, node, folder.resolve(), dynamic_quorum, dedicated))
 
 
 TARGET = KafkaBroker

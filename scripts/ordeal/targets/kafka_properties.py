@@ -1,0 +1,60 @@
+"""The server.properties of an Apache Kafka node."""
+
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from ordeal import layout
+from ordeal.config.spec import PAGE_CACHE, Spec
+
+
+def voters_of(spec: Spec, dedicated: Sequence[int] = ()) -> list[str]:
+    voters = dedicated or range(1, min(spec.nodes, layout.VOTERS_MAX) + 1)
+    return [f"{node}@{layout.node_address(node)}:{layout.CONTROLLER_PORT}" for node in voters]
+
+
+def broker_properties(spec: Spec, node: int, directory: Path) -> dict[str, str]:
+    """Returns the properties that KRaft and ZooKeeper have in common."""
+    address, replicas, in_sync = layout.node_address(node), str(min(3, spec.nodes)), str(min(2, spec.nodes))
+    return {
+        "broker.rack": f"r{node}",
+        "listeners": f"CLIENT://{address}:{layout.CLIENT_PORT},REPLICATION://{address}:{layout.REPLICATION_PORT}",
+        "listener.security.protocol.map": "CLIENT:PLAINTEXT,REPLICATION:PLAINTEXT,CONTROLLER:PLAINTEXT",
+        "inter.broker.listener.name": "REPLICATION",
+        "log.dirs": str(directory / "data"),
+        "num.partitions": str(spec.partitions),
+        "default.replication.factor": str(spec.rf),
+        "min.insync.replicas": str(spec.min_isr),
+        "log.flush.interval.messages": "1" if spec.durability == "fsync" else PAGE_CACHE,
+        "offsets.topic.replication.factor": replicas,
+        "transaction.state.log.replication.factor": replicas,
+        "transaction.state.log.min.isr": in_sync,
+        "share.coordinator.state.topic.replication.factor": replicas,
+        "share.coordinator.state.topic.min.isr": in_sync,
+        "group.initial.rebalance.delay.ms": "0",  # the first member of a group would wait 3 s for others
+    }
+
+
+def properties(spec: Spec, node: int, directory: Path, dynamic_quorum: bool = False, dedicated: Sequence[int] = ()) -> dict[str, str]:
+    """Returns the properties of a KRaft node. `dedicated` are the nodes that are only controllers."""
+    voters, common = voters_of(spec, dedicated), broker_properties(spec, node, directory)
+    listeners = {} if node in dedicated else {"broker": common["listeners"]}
+    if any(voter.startswith(f"{node}@") for voter in voters):
+        listeners["controller"] = f"CONTROLLER://{layout.node_address(node)}:{layout.CONTROLLER_PORT}"
+    servers = ",".join(voter.partition("@")[2] for voter in voters)
+    return {
+        **common,
+        "node.id": str(node),
+        "process.roles": ",".join(listeners),
+        "listeners": ",".join(listeners.values()),
+        "controller.listener.names": "CONTROLLER",
+        **({"controller.quorum.bootstrap.servers": servers} if dynamic_quorum else {"controller.quorum.voters": ",".join(voters)}),
+        **spec.settings,
+    }
+
+
+def write(directory: Path, settings: Mapping[str, object]) -> Path:
+    """Also creates the node's data directory."""
+    (directory / "data").mkdir(parents=True)
+    path = directory / "server.properties"
+    path.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
+    return path
