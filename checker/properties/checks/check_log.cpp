@@ -53,8 +53,11 @@ Cause who_copied(const Index& index, std::uint16_t object, std::uint64_t value, 
 // After an allowed loss, a retry writes the record again. A consumer may have read both copies, but the log has one.
 bool is_allowed_loss(const Partition& partition, std::size_t at, std::uint16_t object, const Findings& findings) {
   const std::uint8_t seen = partition.seen[at];
-  const bool absent = (seen & kSlotAudited) == 0 && partition.drained && !partition.removed(partition.map.offset_at(at));
-  return (absent || (seen & kSlotConflict) != 0) && findings.promise_of(&kVanishedRead, object) == Promise::allowed;
+  if ((seen & (kSlotAudited | kSlotConflict)) == kSlotAudited) return false;
+  const std::int64_t offset = partition.map.offset_at(at);
+  const bool deleted = partition.removed(offset) || partition.superseded(partition.slot[at] & history::kNoValue, offset);
+  const bool lost = (seen & kSlotConflict) != 0 || (partition.drained && !deleted);
+  return lost && findings.promise_of(&kVanishedRead, object) == Promise::allowed;
 }
 
 }  // namespace
