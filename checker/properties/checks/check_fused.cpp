@@ -79,17 +79,10 @@ class Fused {
     finding.cite({txn.begin, txn.commit, txn.end});
     if (one_session) scope_.excuse(txn, finding);
     // A record of an aborted transaction that came late was taken along by the next one.
-    if (first == nullptr && left_behind(txn)) finding.because = Cause::protocol_v1;
+    if (first == nullptr && scope_.left_behind(txn)) finding.because = Cause::protocol_v1;
     finding.from_ns = first == nullptr ? txn.begin_ns : first->begin_ns;
     finding.to_ns = std::max(txn.begin_ns, txn.end_ns);
     scope_.findings.add(finding);
-  }
-
-  bool left_behind(const Txn& txn) const {
-    return std::ranges::any_of(txn.sends, [&](std::uint64_t value) {
-      const Send& send = scope_.index.sends[value];
-      return scope_.left_behind(txn, send.state, send.invoke_ns);
-    });
   }
 
   Scope& scope_;

@@ -21,6 +21,12 @@ bool Scope::left_behind(const Txn& txn, Sent state, std::uint64_t invoke_ns) con
          evidence.troubled_between(invoke_ns, txn.end_ns);
 }
 
+bool Scope::left_behind(const Txn& txn) const {
+  return std::ranges::any_of(txn.sends, [&](std::uint64_t value) {
+    return left_behind(txn, index.sends[value].state, index.sends[value].invoke_ns);
+  });
+}
+
 void Scope::excuse(const Txn& txn, Finding& finding) const {
   if (!late_request_possible(txn)) return;
   finding.because = Cause::protocol_v1;

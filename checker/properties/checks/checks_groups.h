@@ -20,6 +20,7 @@ struct Scope {
   // Likewise what a client gave up in this transaction may have come when the session's next one was open, and was taken
   // along by it.
   bool left_behind(const Txn& txn, Sent state, std::uint64_t invoke_ns) const;
+  bool left_behind(const Txn& txn) const;  // whether that applies to any of its sends
   // The drain of this partition ended so late that every open transaction had to be ended before it, and nobody found
   // that they were ended behind what the auditor read.
   bool settled(std::uint16_t object, const Txn* txn) const;

@@ -44,8 +44,10 @@ bool has_adjacent_transactions(const Scope& scope, const Partition& partition) {
   std::map<ProducerId, std::uint32_t> previous;
   for (const history::AuditBatch& batch : partition.batches) {
     if (!is_transactional(batch)) continue;
-    const std::uint32_t number = scope.journal.txn_of_value(partition.value_at(batch.base_offset));
-    if (number == kNone) continue;
+    const std::uint64_t value = partition.value_at(batch.base_offset);
+    const std::uint32_t number = scope.journal.txn_of_value(value);
+    // A pipeline's output has the value of its input, so `number` is not the transaction that wrote it.
+    if (number == kNone || scope.index.sends[value].object != batch.object) continue;
     const std::uint32_t before = std::exchange(previous.try_emplace(batch.producer_id, number).first->second, number);
     const Txn& txn = scope.journal.txns[number];
     if (before != number && (scope.journal.txns[before].session != txn.session || !scope.late_request_possible(txn)))
@@ -125,10 +127,13 @@ std::string adjacent_transactions(const Scope& scope) {
   if (std::ranges::none_of(partitions, has_transactional_batch)) return kNoTransactions;
   if (std::ranges::any_of(partitions, [&](const Partition& one) { return has_adjacent_transactions(scope, one); }))
     return {};
-  const auto aborted = [&](const Txn& txn) { return txn.ended == Ended::aborted && records_in_log(scope, txn) > 0; };
+  const auto aborted = [&](const Txn& txn) {
+    return txn.ended == Ended::aborted && records_in_log(scope, txn) > 0 && !scope.left_behind(txn);
+  };
   return unless_accountable(
       scope, &kFusedTransactions, aborted,
-      "no partition has an aborted transaction, or two transactions of one producer that must stay separate");
+      "no partition has a transaction that must stay aborted, or two transactions of one producer that must stay "
+      "separate");
 }
 
 std::string drained_transactions(const Scope& scope) {

@@ -163,6 +163,26 @@ TEST_CASE("coverage: a known difference of transaction version 1 that covers eve
   }
 }
 
+TEST_CASE("coverage: an abort that a late send can undo does not show that transactions stay separate") {
+  GrowingScript script;
+  script.init(1).begin(0).put(0, 0, 0, 0).recorder().send_invoke(script.now(), 1, 0, 1, 0);
+  script.later(1).finish(0, false).begin(1).finish(1);
+  script.audit({{0, 0}}, 2).data(0, 0, 0).marker(false, 1, 0);
+  Context context = eos(1);
+  CHECK(why_not(script, "fused-transactions", context) == "checked");
+  context.faults = {fault(1, "fault.begin", "f1", {{"kind", "proc.pause"}, {"verified", true}})};
+  CHECK(why_not(script, "fused-transactions", context) == Contains("must stay aborted"));
+}
+
+TEST_CASE("coverage: copies of the records of two transactions are not two transactions") {
+  GrowingScript script;
+  script.init(1).begin(0).put(0, 0, 0, 0).finish(0);
+  script.init(2, "v").begin(1, 2).put(1, 2, 0, 1, 2).finish(1, true, Type::ok, 2);
+  script.audit({{0, 0}, {2, 1}}, 4).data(0, 0, 0).marker(true, 1, 0).data(2, 2, 0, 0, 8).marker(true, 3, 0, 0, 8);
+  script.audit({{0, 0}, {1, 1}}, 3, true, 1).data(0, 0, 1, 0, 9).data(1, 1, 1, 0, 9).marker(true, 2, 1, 0, 9);
+  CHECK(why_not(script, "fused-transactions") == Contains("two transactions of one producer"));
+}
+
 TEST_CASE("coverage: ownership needs two members, and fencing needs a commit of an old generation") {
   GrowingScript script;
   script.send(0, 0).audit({{0, 0}}, 1).committed_in_the_end(-1).gain({"g", "a", "", 1}).commit(1, {"g", "a", "", -1});
