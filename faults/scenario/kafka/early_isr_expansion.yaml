@@ -12,6 +12,12 @@ workload: {rate: 20, idempotence: false, topics: [{name: t, partitions: 1, repli
 script:
   - clients: off
   - let: {first: "replicas(t/0)[0]", second: "replicas(t/0)[1]", lacking: "replicas(t/0)[2]", slow: "replicas(t/0)[3]"}
+  - if: controller() == lacking  # a new controller leaves brokers in the ISR that were gone before its election
+    then:
+      - cut: {from: lacking, to: zookeeper}
+      - {wait: "controller() != lacking and controller() != 0", message: another broker is the controller}
+      - heal: {from: lacking, to: zookeeper}
+      - run: 5s  # it registers again
   - send: {topic: t, count: 3}
   - drop: {api: Fetch, reply: true, to: lacking, count: 1000}
   - cut: {from: lacking, to: zookeeper}
