@@ -29,6 +29,15 @@ Status write_synced(const std::filesystem::path& path, const Fd& file, const std
   return {};
 }
 
+// A FUSE mount outlives the power cut, and its cached inodes would report the failed writeback of mapped pages to the
+// next process that calls fsync. A remount evicts them.
+Status evict_inodes(const std::filesystem::path& mount) {
+  if (::mount(nullptr, mount.c_str(), nullptr, MS_REMOUNT | MS_NOSUID | MS_NODEV, nullptr) != 0) {
+    return fail_errno("remounting " + mount.string());
+  }
+  return {};
+}
+
 }  // namespace
 
 Status enter_private_mounts() {
@@ -116,6 +125,7 @@ Status Volume::cut_power() {
 
 Result<std::uint64_t> Volume::restore_power() {
   ORDEAL_TRY(calls_ ? calls_->settle() : unmount_when_idle(directory_));
+  if (calls_) ORDEAL_TRY(evict_inodes(directory_));
   if (disk_) ORDEAL_TRY(disk_->mount_again());
   ORDEAL_TRY(calls_ ? calls_->set_state(DiskState::on) : bind_mount(backing_, directory_));
   FileSizes after = regular_files(backing_);

@@ -93,6 +93,15 @@ def test_a_power_cut_is_silent_and_drops_only_unsynced_data(binary: str) -> None
         node.close()
 
 
+def test_a_power_cut_leaves_no_writeback_error_for_the_next_process(binary: str) -> None:
+    for technique in TECHNIQUES:
+        node = Machine(binary, "node.power_cut", "disk.eio", technique=technique)
+        node.eval("[append('synced', True), change_mapped()]")
+        node.cut_power()
+        assert node.eval("[append(' again', True), read()]") == [None, "synced again"], technique
+        node.close()
+
+
 def test_file_operations_fail_as_planned(binary: str) -> None:
     node = Machine(binary, "disk.eio")
     for verb, params, call, result, content in (
