@@ -72,6 +72,9 @@ constexpr auto make_broker_keys() {
       int32("ordeal.broker.suspicion.timeout.ms", "400", 0,
             "After this long without any message from a broker, leadership of its partitions moves to other in-sync "
             "replicas, even before it is fenced. With 0, only fencing moves leadership, as in Kafka."),
+      int32("ordeal.eligible.replica.wait.ms", "0", 0,
+            "How long a restarted leader below the minimum ISR waits for the eligible leader replicas, even if they are "
+            "down, before it admits another follower. They have the records that a rollback of its disk would lose."),
       flag("auto.leader.rebalance.enable", "true", "Move leadership back to preferred replicas."),
       int64("leader.imbalance.check.interval.seconds", "300", 1, "How often preferred leadership is restored."),
       int32("ordeal.auto.balance.interval.ms", "0", 0,

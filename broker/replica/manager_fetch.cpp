@@ -74,7 +74,7 @@ bool has_active_elr_member(const meta::ClusterImage& image, const Replica& repli
 
 // First look at a follower's partition: counts its position.
 void admit_follower(Slot& slot, const FetchPartition& asked, const FetchParams& params, bool may_join,
-                    const CurrentLeader& leader, const meta::ClusterImage& image) {
+                    const CurrentLeader& leader, const meta::ClusterImage& image, const Options& options) {
   FollowerFetch fetch;
   fetch.replica = params.replica_id;
   fetch.fetch_offset = asked.fetch_offset;
@@ -85,6 +85,7 @@ void admit_follower(Slot& slot, const FetchPartition& asked, const FetchParams& 
   fetch.in_session = params.in_session;
   fetch.may_join = may_join && slot.replica->may_propose_now();
   fetch.elr_active = slot.replica->partition().provisional() && has_active_elr_member(image, *slot.replica);
+  fetch.elr_wait = options.eligible_replica_wait;
   const FetchVerdict verdict = slot.replica->on_follower_fetch(fetch);
   if (verdict.error == ErrorCode::offset_out_of_range) return out_of_range(slot);
   if (verdict.error != ErrorCode::none) return refuse(slot, verdict.error, leader);
@@ -273,7 +274,7 @@ env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
     }
     slots[i].replica = std::move(found.replica);
     if (is_follower(params)) {
-      admit_follower(slots[i], asked, params, may_join, found.leader, *impl.image);
+      admit_follower(slots[i], asked, params, may_join, found.leader, *impl.image, impl.options);
       const Replica& replica = *slots[i].replica;
       slots[i].throttled = throttle.limits() && replica.standing().throttled_as_leader &&
                            !contains(replica.partition().isr(), params.replica_id);

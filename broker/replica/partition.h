@@ -87,6 +87,7 @@ struct FollowerFetch {
   bool in_session = false;  // an incremental fetch: what the session holds was true at least once
   bool may_join = true;     // the image has it unfenced, not shutting down, and in this incarnation (F11, A14)
   bool elr_active = false;  // the image has an active broker in the partition's ELR
+  Duration elr_wait{};      // ordeal.eligible.replica.wait.ms
 };
 
 struct FetchVerdict {

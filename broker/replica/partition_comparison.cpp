@@ -19,7 +19,8 @@ LogComparison::Order LogComparison::order_of(const Follower& follower) const {
   return follower.end > elected_end_ ? Order::extends : Order::not_ahead;
 }
 
-LogComparison::Action LogComparison::on_fetch(const Follower& follower, EligibleReplicas eligible, Instant now) {
+LogComparison::Action LogComparison::on_fetch(const Follower& follower, EligibleReplicas eligible, Duration min_wait,
+                                              Instant now) {
   if (!transfer_supported_) return Action::serve;
   const Order order = order_of(follower);
   follower_ahead_ = follower_ahead_ || order != Order::not_ahead;
@@ -31,6 +32,7 @@ LogComparison::Action LogComparison::on_fetch(const Follower& follower, Eligible
   if (confirmed_) return Action::serve;
 
   // If this follower joined the ISR, the members of the ELR would have to truncate whatever they have.
+  if (eligible != EligibleReplicas::none && now < elected_at_ + min_wait) return Action::delay;
   if (eligible == EligibleReplicas::some_active || (eligible == EligibleReplicas::all_down && follower_ahead_)) {
     const Instant since = delayed_since_.try_emplace({follower.id, follower.broker_epoch}, now).first->second;
     if (now < since + kEligibleTimeout) return Action::delay;

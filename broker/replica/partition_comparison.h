@@ -36,8 +36,8 @@ class LogComparison {
 
   LogComparison(Offset log_end, Offset high_watermark, Instant now);
 
-  // Decides a fetch of the current leader epoch.
-  Action on_fetch(const Follower& follower, EligibleReplicas eligible, Instant now);
+  // Decides a fetch of the current leader epoch. Until `min_wait` after the election, only the ELR is served.
+  Action on_fetch(const Follower& follower, EligibleReplicas eligible, Duration min_wait, Instant now);
   // The controller does not support the transfer, so waiting for one would keep the partition unavailable.
   void on_transfer_unsupported() { transfer_supported_ = false; }
 

@@ -52,7 +52,7 @@ std::optional<FetchVerdict> Partition::compare_logs(const FollowerFetch& fetch, 
   auto eligible = elr_.empty() ? LogComparison::EligibleReplicas::none : LogComparison::EligibleReplicas::all_down;
   if (fetch.elr_active) eligible = LogComparison::EligibleReplicas::some_active;
 
-  const LogComparison::Action action = comparison_->on_fetch(follower, eligible, now_);
+  const LogComparison::Action action = comparison_->on_fetch(follower, eligible, fetch.elr_wait, now_);
   if (action == LogComparison::Action::serve) return std::nullopt;
   if (action == LogComparison::Action::transfer && !pending_ && fetch.may_join) {
     ORDEAL_CHECK(below_min_isr(), "a leader that can commit must not transfer leadership by comparing logs");
@@ -63,12 +63,8 @@ std::optional<FetchVerdict> Partition::compare_logs(const FollowerFetch& fetch, 
   return verdict;
 }
 
-bool Partition::log_may_continue(Offset end) const {
-  return role_ == Role::leader && comparison_ && end >= comparison_->elected_end();
-}
+bool Partition::log_may_continue(Offset end) const { return provisional() && end >= comparison_->elected_end(); }
 
-bool Partition::delays_clients() const {
-  return role_ == Role::leader && comparison_ && comparison_->delays_clients(now_);
-}
+bool Partition::delays_clients() const { return provisional() && comparison_->delays_clients(now_); }
 
 }  // namespace ordeal::replica

@@ -31,7 +31,8 @@ struct RestartedLeader {
                                 .current_leader_epoch = epoch,
                                 .last_fetched_epoch = last_epoch,
                                 .broker_epoch = follower_epoch,
-                                .elr_active = elr_active};
+                                .elr_active = elr_active,
+                                .elr_wait = elr_wait};
     return partition.on_follower_fetch(request, leader_end, ends, now);
   }
   bool delays(NodeId follower, LeaderEpoch last_epoch, Offset end) {
@@ -49,6 +50,7 @@ struct RestartedLeader {
   LeaderEpoch epoch = kElectedIn - 1;
   BrokerEpoch follower_epoch = 40;
   bool elr_active = false;
+  Duration elr_wait{};
 };
 
 TEST_CASE("a provisional leader transfers leadership to an eligible follower that is ahead, and serves no follower") {
@@ -99,6 +101,23 @@ TEST_CASE("a follower outside the ELR waits a limited time for an eligible repli
     CHECK(leader.delays(3, 3, 20));
     leader.pass(LogComparison::kEligibleTimeout);
     CHECK(leader.fetch(3, 3, 20).diverging);
+  }
+}
+
+TEST_CASE("with ordeal.eligible.replica.wait.ms, a follower also waits for eligible replicas that are down") {
+  RestartedLeader leader;
+  leader.elr_wait = 10min;
+  leader.elect();
+  leader.pass(9min);
+  CHECK(leader.delays(3, 2, 10));
+  SUBCASE("until one is ahead") { CHECK(leader.fetch(2, 2, 11).transfer_proposed); }
+  SUBCASE("until one confirms the leader's log") {
+    CHECK(leader.fetch(2, 2, 4).serve());
+    CHECK(leader.fetch(3, 2, 10).serve());
+  }
+  SUBCASE("until the time is over") {
+    leader.pass(1min);
+    CHECK(leader.fetch(3, 2, 10).isr_proposed);
   }
 }
 

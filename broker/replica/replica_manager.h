@@ -224,6 +224,7 @@ struct Options {
   std::int32_t min_insync_replicas = 1;  // default of every topic
   Duration replica_lag_time_max{};  // replica.lag.time.max.ms
   bool rack_aware_reads = false;    // replica.selector.class
+  Duration eligible_replica_wait{};  // ordeal.eligible.replica.wait.ms
   Duration replica_fetch_wait_max = 500ms;
   Duration replica_fetch_backoff = 100ms;
   Duration replica_request_timeout = 30s;

@@ -117,6 +117,8 @@ replica::Options Broker::replica_options() const {
   options.log = log_config(config_);
   options.min_insync_replicas = config_.topic_defaults.min_insync_replicas;
   options.replica_lag_time_max = config_.replica_lag_time_max;
+  options.eligible_replica_wait =
+      std::chrono::milliseconds(config_text::number_in_force(config_.given, "ordeal.eligible.replica.wait.ms"));
   const auto selector = config_.given.find("replica.selector.class");
   options.rack_aware_reads = selector != config_.given.end() && selector->second.ends_with("RackAwareReplicaSelector");
   options.hw_trace_interval = config_.hw_trace_interval;

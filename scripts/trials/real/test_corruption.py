@@ -25,3 +25,11 @@ def test_a_rolled_back_leader_that_returns_first_loses_no_record(tmp_path):
 def test_a_loss_is_a_violation_if_only_the_last_in_sync_replica_was_corrupt(tmp_path):
     done = ordeal(tmp_path, "run", "--plan", str(ROOT / "docs/examples/lagging-follower.yaml"))
     assert done.returncode == 1 and row(verdict(tmp_path), "lost-write")["status"] == "violated", told(done)
+
+
+@pytest.mark.long
+def test_a_leader_that_waits_for_the_eligible_replica_prevents_that_loss(tmp_path):
+    plan = str(ROOT / "docs/examples/lagging-follower.yaml")
+    done = ordeal(tmp_path, "run", "--plan", plan, "--set", "ordeal.eligible.replica.wait.ms=60000")
+    assert done.returncode == 0, told(done)
+    assert any('"partition.behind_follower"' in trace.read_text() for trace in (tmp_path / "latest").glob("nodes/*/trace.jsonl"))
