@@ -54,8 +54,7 @@ Cause who_copied(const Index& index, std::uint16_t object, std::uint64_t value, 
 bool is_allowed_loss(const Partition& partition, std::size_t at, std::uint16_t object, const Findings& findings) {
   const std::uint8_t seen = partition.seen[at];
   if ((seen & (kSlotAudited | kSlotConflict)) == kSlotAudited) return false;
-  const std::int64_t offset = partition.map.offset_at(at);
-  const bool deleted = partition.removed(offset) || partition.superseded(partition.slot[at] & history::kNoValue, offset);
+  const bool deleted = may_be_deleted(partition, partition.slot[at] & history::kNoValue, partition.map.offset_at(at));
   const bool lost = (seen & kSlotConflict) != 0 || (partition.drained && !deleted);
   return lost && findings.promise_of(&kVanishedRead, object) == Promise::allowed;
 }

@@ -61,7 +61,7 @@ void check_missing(Index& index, const Partition& partition, std::uint64_t value
   Finding finding{&kLostWrite, Cause::matrix, send.object, send.offset, -1, value, history::kNoValue};
   finding.from_ns = send.invoke_ns;
   finding.to_ns = send.end_ns;
-  if (may_be_deleted(partition, value, send)) return;
+  if (may_be_deleted(partition, value, send.offset)) return;
   if (send.invoke_ns > partition.durable_again_ns) finding.because = Cause::after_power_loss;
   if (number_reused(index, partition, send)) {
     send.flags |= kNumberReused;

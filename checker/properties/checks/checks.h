@@ -18,9 +18,9 @@ void check_sends(Index& index, Acks acks, Findings& findings);  // lost-write, u
 void check_send_order(const Index& index, Findings& findings);  // nonmonotonic-send, int-nonmonotonic-send
 void check_polls(const Index& index, const Journal& journal, Findings& findings);  // poll-skip, int-poll-skip
 
-// Retention or compaction may have removed the record of this acknowledged send.
-inline bool may_be_deleted(const Partition& partition, std::uint64_t value, const Send& send) {
-  return partition.removed(send.offset) || partition.superseded(value, send.offset);
+// Retention or compaction may have removed this record.
+inline bool may_be_deleted(const Partition& partition, std::uint64_t value, std::int64_t offset) {
+  return partition.removed(offset) || partition.superseded(value, offset);
 }
 
 // The final read would have found the record of this acknowledged send, if the log still had it.

@@ -55,7 +55,7 @@ std::string acknowledged_writes(const Scope& scope) {
     const Send& send = index.sends[value];
     if (send.state != Sent::ok) continue;
     const Partition& partition = index.partitions[send.object];
-    if (!may_be_deleted(partition, value, send) && final_read_covers(partition, send)) return {};
+    if (!may_be_deleted(partition, value, send.offset) && final_read_covers(partition, send)) return {};
   }
   return "the final read covered no acknowledged write: it ended early, or retention had removed them";
 }
