@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <set>
 
 #include "broker/mutation/mutation.h"
 #include "faults/plan/params.h"
@@ -93,9 +94,12 @@ NetworkSpec Parser::network(const Node& node, const std::string& path) {
 
 // Kafka 4.0 removed these settings. The broker under test rejects those that it does not have.
 bool is_of_old_kafka(std::string_view key) {
-  constexpr std::array kPrefixes{"zookeeper.",           "inter.broker.protocol.",       "log.message.",
-                                 "controlled.shutdown.", "leader.imbalance.per.broker.", "offsets.commit.required."};
-  return std::ranges::any_of(kPrefixes, [key](const char* prefix) { return key.starts_with(prefix); });
+  static const std::set<std::string_view> kRemoved{
+      "controlled.shutdown.max.retries",         "controlled.shutdown.retry.backoff.ms",
+      "inter.broker.protocol.version",           "leader.imbalance.per.broker.percentage",
+      "log.message.downconversion.enable",       "log.message.format.version",
+      "log.message.timestamp.difference.max.ms", "offsets.commit.required.acks"};
+  return key.starts_with("zookeeper.") || kRemoved.contains(key);
 }
 
 ClusterSpec Parser::cluster(const Node& node, const std::string& path) {

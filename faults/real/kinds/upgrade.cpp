@@ -54,7 +54,14 @@ class Upgrade final : public Fault {
     if (remaining_.empty()) return state == State::healing ? healed(true, observed_) : begun(observed_, invoked);
     if (state == State::beginning && heal_wanted && !restarted_.empty()) return begun(observed_, invoked);
     // Other faults may keep the cluster from recovering, so this wait is bounded.
-    when([this] { return world().why_not_whole().empty(); }, step.params.timeout, [this](bool) { restart_next(); });
+    when([this] { return world().why_not_whole().empty(); }, step.params.timeout,
+         [this](bool recovered) {
+           if (!recovered) {
+             add(observed_, fmt::format("{} was restarted before the cluster had recovered ({})", remaining_.front(),
+                                        world().why_not_whole()));
+           }
+           restart_next();
+         });
   }
 
   void restart_next() {
