@@ -94,6 +94,17 @@ def test_a_transaction_counts_once_when_a_majority_has_all_of_it(tmp_path):
     assert committed() == []
 
 
+def test_a_server_counts_once_and_its_log_is_read_again_after_a_truncation(tmp_path):
+    servers = [tmp_path / name for name in "abc"]
+    logs, (first, dropped, last) = Logs(servers), (entry(create(path, "")) for path in ("/first", "/a-dropped-one", "/last"))
+    write(servers[0], first, dropped)
+    assert logs.read() == []
+    write(servers[0], first, last)
+    assert logs.read() == []
+    write(servers[1], first, last)
+    assert [change.path for transaction in logs.read() for change in transaction.changes] == ["/first", "/last"]
+
+
 def test_the_role_is_distinguished_from_names():
     roles = ("zookeeper", "one(zookeeper)", "leader | zookeeper", "(zookeeper - n91)")
     names = ("leader(zookeeper/0)", "same(zookeeper)", "group_coordinator(zookeeper)", "leader(my-zookeeper/0)")

@@ -1,7 +1,7 @@
 """Follows the transaction logs of ZooKeeper servers, which have every change of every znode in order."""
 
 import zlib
-from collections import Counter
+from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -68,33 +68,37 @@ class Logs:
 
     def __init__(self, data_directories: list[Path]):
         self._directories = data_directories
-        self._positions: dict[Path, int] = {}
-        self._copies: Counter[bytes] = Counter()
+        self._last_read: dict[Path, tuple[int, bytes]] = {}  # the position and the bytes of each file's last entry
+        self._servers: defaultdict[bytes, set[Path]] = defaultdict(set)  # those that have logged each entry
         self._zxid = -1
 
     def read(self) -> list[Transaction]:
         """Returns the transactions that were committed since the last call."""
-        committed = []
+        committed = set()
         for directory in self._directories:
             for file in directory.glob("version-2/log.*"):
                 for entry in self._new_entries(file):
-                    self._copies[entry] += 1
-                    if self._copies[entry] == len(self._directories) // 2 + 1:
-                        committed.append(parse(entry))
-        fresh = sorted((one for one in committed if one.zxid > self._zxid), key=lambda one: one.zxid)
+                    self._servers[entry].add(directory)
+                    if len(self._servers[entry]) > len(self._directories) // 2:
+                        committed.add(entry)
+        fresh = sorted((one for one in map(parse, committed) if one.zxid > self._zxid), key=lambda one: one.zxid)
         self._zxid = fresh[-1].zxid if fresh else self._zxid
         return fresh
 
     def _new_entries(self, file: Path) -> Iterator[bytes]:
-        """A file is preallocated with zeros, and its last entry may be incomplete."""
+        """A file is preallocated with zeros, and its last entry may be incomplete. A truncated file is read again."""
         try:
             with file.open("rb") as log:
-                log.seek(self._positions.setdefault(file, FILE_HEADER_SIZE))
+                position, last = self._last_read.get(file, (FILE_HEADER_SIZE, b""))
+                log.seek(position)
+                if log.read(len(last)) != last:
+                    log.seek(FILE_HEADER_SIZE)
                 while len(head := log.read(ENTRY_HEAD_SIZE)) == ENTRY_HEAD_SIZE:
                     entry = log.read(int.from_bytes(head[8:]))
                     if zlib.adler32(entry) != int.from_bytes(head[:8]) or log.read(1) != ENTRY_END:
                         return
-                    self._positions[file] = log.tell()
+                    framed = head + entry + ENTRY_END
+                    self._last_read[file] = log.tell() - len(framed), framed
                     yield entry
         except FileNotFoundError:  # a server that truncates its log deletes the later files
             return
