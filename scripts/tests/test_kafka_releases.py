@@ -59,8 +59,8 @@ def test_the_java_that_fits_is_found_or_named(install_java):
         kafka_files.find_java("0.11.0.0")
     assert "conda-forge openjdk=8" in caught.value.hint
     older = install_java("1.8.0_472")
-    assert kafka_files.find_java("0.11.0.0") == (str(older), "1.8.0_472")
-    assert kafka_files.find_java("4.4.0")[0] == kafka_files.find_java("2.8.2", str(newer.parent.parent))[0] == str(newer)
+    assert kafka_files.find_java("0.11.0.0") == java_runtimes.Runtime(str(older), "1.8.0_472")
+    assert kafka_files.find_java("4.4.0").program == kafka_files.find_java("2.8.2", str(newer.parent.parent)).program == str(newer)
     with pytest.raises(OrdealError, match=r"needs Java 8 to 11, but --java .* is Java 17"):
         kafka_files.find_java("2.4.1", str(newer))
 
@@ -90,6 +90,21 @@ def test_what_a_release_cannot_do_is_rejected_before_the_trial(target_of, argume
     with pytest.raises(OrdealError) as caught:
         target_of(arguments)
     assert cause in f"{caught.value.message} {caught.value.hint}"
+
+
+@pytest.mark.parametrize(
+    ("step", "api"),
+    [
+        ("move: {partition: t/0, to: '{1, 2}'}", "AlterPartitionReassignments"),
+        ("elect: {partition: t/0}", "ElectLeaders"),
+        ("alter: {topic: t, set: {retention.bytes: 1}}", "IncrementalAlterConfigs"),
+    ],
+)
+def test_a_script_step_that_the_release_lacks_is_rejected(target_of, tmp_path, step, api):
+    (tmp_path / "steps.yaml").write_text(f"{{name: steps, script: [{{repeat: {{times: 1, do: [{{{step}}}]}}}}]}}")
+    with pytest.raises(OrdealError, match=f"has no {api} request"):
+        target_of(f"2.0.0 --scenario {tmp_path / 'steps.yaml'}")
+    target_of(f"2.4.1 --scenario {tmp_path / 'steps.yaml'}")
 
 
 def test_defaults_yield_to_the_release_and_the_report_says_so(target_of):

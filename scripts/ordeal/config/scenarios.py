@@ -18,6 +18,7 @@ HELP = "docs/formats/scenario.md describes the format"
 LONGEST_S = 600.0  # the time limit of a script, unless --time is given
 TARGET_KEYS = ("on", "from", "to", "node", "kill", "start", "stop", "pause", "resume")
 ZOOKEEPER = re.compile(r"(^|[ |&-]|(?<!\w)\(|\bone\()zookeeper(?![\w./])")  # not the name of a topic, group or step
+REQUESTS = {"move": "partition.move", "elect": "partition.elect", "alter": "topic.set"}  # the fault that sends the same request as a step
 ONLY_OURS = ("log.segment.bytes",)  # defaults that Apache Kafka rejects: it does not allow segments this small
 
 
@@ -79,14 +80,14 @@ class Scenario:
         """Returns the script as a trial stores it, or an empty dictionary if the scenario has a plan instead."""
         if "script" not in self.read:
             return {}
-        unclean = any(
-            part.get("unclean") or part.get("unclean.leader.election.enable") == "true" for part in _mappings(self.read["script"])
-        )
+        parts = list(_mappings(self.read["script"]))
+        unclean = any(part.get("unclean") or part.get("unclean.leader.election.enable") == "true" for part in parts)
+        requests = [fault for verb, fault in REQUESTS.items() if any(isinstance(part.get(verb), dict) for part in parts)]
         return {
             "text": self.read["text"],
             "origin": self.path.name,
             "clients": self.read["clients"],
-            "faults": self.read.get("faults", []),
+            "faults": [*self.read.get("faults", []), *requests],
             "unclean": unclean,
         }
 

@@ -23,6 +23,7 @@ from ordeal.terminal import Terminal
 JVM = ("-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35",
        "-XX:+ExplicitGCInvokesConcurrent", "-XX:MaxInlineLevel=15", "-XX:+ExitOnOutOfMemoryError", "-Djava.awt.headless=true")
 LIGHT_LOAD = ("-XX:TieredStopAtLevel=1",)  # a script has little load, and the optimizing compiler would only delay its steps
+METADATA_NODES_MIN = {ZOOKEEPER: 1, KRAFT: 0}  # also the default
 SIGTERM_EXIT = 143  # how a JVM leaves that was asked to: an orderly stop
 
 
@@ -95,7 +96,7 @@ class KafkaBroker(Target):
             raise usage(f"--kafka-mode {wanted}: {self.title} can be tested only with {modes[0]}", "leave out --kafka-mode")
         self.mode = wanted or modes[0]
         self.controllers = "zookeeper" if self.mode == ZOOKEEPER else "kafka"
-        fewest = 1 if self.mode == ZOOKEEPER else 0
+        fewest = METADATA_NODES_MIN[self.mode]
         if not fewest <= self.spec.target_options.get("metadata_nodes", fewest) <= layout.VOTERS_MAX:
             raise usage(f"--metadata-nodes must be {fewest} to {layout.VOTERS_MAX} with {self.mode}")
 
@@ -121,7 +122,7 @@ class KafkaBroker(Target):
         return found | super().unsupported()
 
     def metadata_nodes(self) -> list[int]:
-        count = self.spec.target_options.get("metadata_nodes", 1 if self.mode == ZOOKEEPER else 0)
+        count = self.spec.target_options.get("metadata_nodes", METADATA_NODES_MIN[self.mode])
         return list(range(layout.FIRST_METADATA_NODE, layout.FIRST_METADATA_NODE + count))
 
     def prepare(self, run: Path) -> None:
@@ -189,8 +190,8 @@ class KafkaBroker(Target):
     def versions(self) -> dict:
         if not self.kafka:
             return {}
-        second = {"upgraded to": f"{self.upgraded.version} on Java {self.upgraded.java_version}"} if self.upgraded else {}
-        return {"kafka": self.kafka.version, "java": self.kafka.java_version} | second
+        second = {"upgraded to": f"{self.upgraded.version} on Java {self.upgraded.runtime.version}"} if self.upgraded else {}
+        return {"kafka": self.kafka.version, "java": self.kafka.runtime.version} | second
 
     def finish(self, run: Path) -> None:
         if self.mode == ZOOKEEPER:

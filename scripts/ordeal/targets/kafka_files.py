@@ -19,6 +19,7 @@ from ordeal.locks import locked
 from ordeal.targets.kafka_releases import KRAFT, Release
 from ordeal.terminal import Terminal, seconds
 from ordeal.toolchain import java_runtimes
+from ordeal.toolchain.java_runtimes import Runtime
 
 DEFAULT_VERSION = "4.4.0"  # the newest whose artifacts can all be resolved; scripts/kafka/pom.xml names it too
 FILES = paths.ROOT / "scripts" / "kafka"
@@ -38,8 +39,11 @@ class Kafka:
     version: str
     jars: list[Path]
     cache: Path  # what is derived from the jars stands here
-    java: str = "java"
-    java_version: str = str(ARCHIVE_JAVA)
+    runtime: Runtime = Runtime("java", str(ARCHIVE_JAVA))
+
+    @property
+    def java(self) -> str:
+        return self.runtime.program
 
     @property
     def release(self) -> Release:
@@ -47,7 +51,7 @@ class Kafka:
 
     @property
     def can_archive(self) -> bool:
-        return java_runtimes.Runtime(self.java, self.java_version).major >= ARCHIVE_JAVA and self.release.modes[0] == KRAFT
+        return self.runtime.major >= ARCHIVE_JAVA and self.release.modes[0] == KRAFT
 
     @property
     def jvm_options(self) -> list[str]:
@@ -80,10 +84,9 @@ def cache_root() -> Path:
     return paths.cache_dir() / "kafka"
 
 
-def find_java(version: str = DEFAULT_VERSION, given: str | None = None) -> tuple[str, str]:
-    """(program, version) of a Java that this Kafka release runs on."""
-    runtime = java_runtimes.find(f"Apache Kafka {version}", Release.of(version).java, given)
-    return runtime.program, runtime.version
+def find_java(version: str = DEFAULT_VERSION, given: str | None = None) -> Runtime:
+    """Returns a Java that this Kafka release runs on."""
+    return java_runtimes.find(f"Apache Kafka {version}", Release.of(version).java, given)
 
 
 def load(home: str | None, version: str | None, java: str | None, terminal: Terminal) -> Kafka:
@@ -92,7 +95,7 @@ def load(home: str | None, version: str | None, java: str | None, terminal: Term
     version = kafka.version if kafka else confinement.version(version or DEFAULT_VERSION, "the Kafka version")
     runtime = find_java(version, java)
     kafka = kafka or from_maven(version, terminal)
-    kafka.java, kafka.java_version = runtime
+    kafka.runtime = runtime
     return kafka
 
 

@@ -52,9 +52,9 @@ def properties(spec: Spec, node: int, directory: Path, dynamic_quorum: bool = Fa
     }
 
 
-def write(directory: Path, settings: Mapping[str, object]) -> Path:
+def write(directory: Path, settings: Mapping[str, object], name: str = "server.properties") -> Path:
     """Also creates the node's data directory."""
     (directory / "data").mkdir(parents=True)
-    path = directory / "server.properties"
+    path = directory / name
     path.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
     return path

@@ -4,12 +4,12 @@ import re
 from dataclasses import dataclass
 
 from ordeal.errors import usage
+from ordeal.toolchain import java_runtimes
 
 VERSION = re.compile(r"\d+(\.\d+){2,3}")
 LINES = ("0.11.0", "1.0", "1.1", *(f"{major}.{minor}" for major, count in ((2, 9), (3, 10), (4, 5)) for minor in range(count)))
 PATCHES_MAX = 20
 ZOOKEEPER, KRAFT = MODES = ("zookeeper", "kraft")
-NEWEST_JAVA = 999
 # The first release that has the request which a fault sends.
 FAULTS_SINCE = {
     "partition.add": ("1.0", "CreatePartitions"),
@@ -66,7 +66,7 @@ class Release:
     @property
     def java(self) -> range:
         """The major versions of Java that it runs on. The ZooKeeper client of Kafka before 2.6 cannot connect on Java 14 or later."""
-        newest = {"3.9.1": NEWEST_JAVA, "3.7": 21, "2.6": 17, "2.1": 11, "0.11": 8}
+        newest = {"3.9.1": java_runtimes.NEWEST, "3.7": 21, "2.6": 17, "2.1": 11, "0.11": 8}
         return range(17 if self.since("4.0") else 8, 1 + next(java for line, java in newest.items() if self.since(line)))
 
     @property

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from ordeal import layout
+from ordeal.targets import kafka_properties
 from ordeal.targets.base import STATE
 
 MAIN_CLASS = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
@@ -41,11 +42,9 @@ def broker_properties(servers: list[int]) -> dict[str, str]:
 
 def write_configuration(node: int, servers: list[int], directory: Path) -> None:
     data = directory.resolve() / "data"
-    data.mkdir(parents=True)
-    (data / "myid").write_text(f"{node}\n")
     ensemble = {f"server.{server}": f"{layout.node_address(server)}:{QUORUM_PORTS}" for server in servers if len(servers) > 1}
-    rows = {**SETTINGS, "dataDir": data, **ensemble}
-    (directory / "zoo.cfg").write_text("".join(f"{key}={value}\n" for key, value in rows.items()))
+    kafka_properties.write(directory, {**SETTINGS, "dataDir": data, **ensemble}, "zoo.cfg")
+    (data / "myid").write_text(f"{node}\n")
 
 
 def trace_file(run: Path) -> Path:

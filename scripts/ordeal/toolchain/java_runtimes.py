@@ -14,6 +14,7 @@ from ordeal.errors import OrdealError, usage
 
 SYSTEM_DIRECTORY = Path("/usr/lib/jvm")
 IN_DEBIAN = 17
+NEWEST = 999  # the last major version of a range without an upper limit
 VERSION_TIMEOUT_S = 60
 
 
@@ -74,7 +75,7 @@ def _inspect(program: Path) -> Runtime | None:
 
 
 def _described(majors: range) -> str:
-    if len(majors) > 100:
+    if NEWEST in majors:
         return f"{majors[0]} or later"
     return f"{majors[0]} to {majors[-1]}" if len(majors) > 1 else str(majors[0])
 

@@ -19,7 +19,7 @@ TOOL = "org.apache.kafka.tools."
 
 class Tools:
     def __init__(self, terminal: Terminal):
-        self.java, self.java_version = kafka_files.find_java()
+        self.java = kafka_files.find_java().program
         self.kafka = kafka_files.from_maven(kafka_files.DEFAULT_VERSION, terminal)
         own = _fetched(self.kafka)
         # Made when the target runs the first time; the tools share most of its classes, and start faster with it.
