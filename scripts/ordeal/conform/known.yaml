@@ -39,6 +39,57 @@
   - in: *apis
     at: 1.ApiKeys[83]; 1.ApiKeys[84]; 1.ApiKeys[85]; 1.ApiKeys[86]; 1.ApiKeys[87]
 
+"Not supported: what Kafka 4.4 added, namely ApiVersions v5, TxnOffsetCommit v6, DeleteGroups v3, StreamsGroupTopologyDescriptionUpdate, UnregisterController, `share.version` 2 and `metadata.version` 31 to 33":
+  - in: *apis
+    at: 1.ApiKeys[18].MaxVersion; 1.ApiKeys[28].MaxVersion; 1.ApiKeys[42].MaxVersion; 1.ApiKeys[93]; 1.ApiKeys[94]
+  - in: protocol/versions-of-the-future@4
+    at: 1.ApiKeys[18].MaxVersion
+  - in: *levels
+    at: 1.SupportedFeatures[metadata.version].MaxVersion;
+      1.FinalizedFeatures[metadata.version].MinVersionLevel; 1.FinalizedFeatures[metadata.version].MaxVersionLevel;
+      1.FinalizedFeatures[share.version].MinVersionLevel; 1.FinalizedFeatures[share.version].MaxVersionLevel
+  - in: *ranges
+    at: 1.SupportedFeatures[share.version].MaxVersion
+
+"Not supported: the topic settings of Kafka 4.4 (`errors.deadletterqueue.group.enable`, `max.decompressed.message.bytes`, `remote.copy.lag.*`)":
+  - in: settings/every-topic-key@1-4 generated/DescribeConfigs/Resources.ConfigurationKeys=empty@1,4
+    at: 2.Results[$me].Configs[errors.deadletterqueue.group.enable]; 2.Results[$me].Configs[max.decompressed.message.bytes];
+      2.Results[$me].Configs[remote.copy.lag.bytes]; 2.Results[$me].Configs[remote.copy.lag.ms]
+  - in: topics/create-only-to-see@5-7 topics/create-twice@5-7 topics/create-with-defaults@5-7
+      generated/CreateTopics/plain@5-7 generated/CreateTopics/more@5-7 generated/CreateTopics/tagged@5-7
+      generated/CreateTopics/Topics.Assignments=empty@7 generated/CreateTopics/Topics.Configs.Name=segment.bytes@7
+      generated/CreateTopics/Topics.Configs=empty@7 generated/CreateTopics/Topics.Configs=twice@7
+      generated/CreateTopics/Topics.NumPartitions=-1@7 generated/CreateTopics/Topics.NumPartitions=1@7
+      generated/CreateTopics/Topics.ReplicationFactor=-1@7 generated/CreateTopics/validateOnly=true@7
+    at: 1.Topics[$me].Configs[errors.deadletterqueue.group.enable]; 1.Topics[$me].Configs[max.decompressed.message.bytes];
+      1.Topics[$me].Configs[remote.copy.lag.bytes]; 1.Topics[$me].Configs[remote.copy.lag.ms]
+  - in: generated/CreateTopics/Topics.Name=unknown@7
+    at: 1.Topics[nobody-$me].Configs[errors.deadletterqueue.group.enable]; 1.Topics[nobody-$me].Configs[max.decompressed.message.bytes];
+      1.Topics[nobody-$me].Configs[remote.copy.lag.bytes]; 1.Topics[nobody-$me].Configs[remote.copy.lag.ms]
+  - in: topics/create-with-assignments@5,7
+    at: 1.Topics[$me-a].Configs[errors.deadletterqueue.group.enable]; 1.Topics[$me-a].Configs[max.decompressed.message.bytes];
+      1.Topics[$me-a].Configs[remote.copy.lag.bytes]; 1.Topics[$me-a].Configs[remote.copy.lag.ms]
+  - in: topics/create-with-loose-settings@7
+    at: 1.Topics[$me-a].Configs[errors.deadletterqueue.group.enable]; 1.Topics[$me-a].Configs[max.decompressed.message.bytes];
+      1.Topics[$me-a].Configs[remote.copy.lag.bytes]; 1.Topics[$me-a].Configs[remote.copy.lag.ms];
+      1.Topics[$me-b].Configs[errors.deadletterqueue.group.enable]; 1.Topics[$me-b].Configs[max.decompressed.message.bytes];
+      1.Topics[$me-b].Configs[remote.copy.lag.bytes]; 1.Topics[$me-b].Configs[remote.copy.lag.ms];
+      1.Topics[$me-c].Configs[errors.deadletterqueue.group.enable]; 1.Topics[$me-c].Configs[max.decompressed.message.bytes];
+      1.Topics[$me-c].Configs[remote.copy.lag.bytes]; 1.Topics[$me-c].Configs[remote.copy.lag.ms];
+      1.Topics[$me-d].Configs[errors.deadletterqueue.group.enable]; 1.Topics[$me-d].Configs[max.decompressed.message.bytes];
+      1.Topics[$me-d].Configs[remote.copy.lag.bytes]; 1.Topics[$me-d].Configs[remote.copy.lag.ms];
+      1.Topics[$me-e].Configs[errors.deadletterqueue.group.enable]; 1.Topics[$me-e].Configs[max.decompressed.message.bytes];
+      1.Topics[$me-e].Configs[remote.copy.lag.bytes]; 1.Topics[$me-e].Configs[remote.copy.lag.ms]
+  - in: topics/delete-and-make-again@1-6
+    at: 4.Topics[$me].Configs[errors.deadletterqueue.group.enable]; 4.Topics[$me].Configs[max.decompressed.message.bytes];
+      4.Topics[$me].Configs[remote.copy.lag.bytes]; 4.Topics[$me].Configs[remote.copy.lag.ms]
+
+"When the last member leaves a consumer group, its assignment epoch stays, as in Kafka 4.3; Kafka 4.4 raises it to the group epoch":
+  - in: consumers/a-member-joins-and-leaves@0-1
+    at: 9.Groups[$me].AssignmentEpoch
+  - in: consumers/a-static-member-is-succeeded@0-1
+    at: 12.Groups[$me].AssignmentEpoch
+
 "The default of `log.flush.interval.messages` is 1":
   - in: settings/every-topic-key@1-4 generated/DescribeConfigs/Resources.ConfigurationKeys=empty@1,4
     at: "2.Results[$me].Configs[flush.messages].Synonyms[log.flush.interval.messages #2].Value"
@@ -79,10 +130,6 @@
     at: 3.Responses[id 1].Partitions[0].AcquiredRecords[0].LastOffset; 3.Responses[id 1].Partitions[0].AcquiredRecords[1]
 
 "A share group request with no group, no partition or an invalid partition gets a regular response; Kafka fails with UNKNOWN_SERVER_ERROR":
-  - in: generated/ShareFetch/Topics.TopicId=zero@1,2
-    at: 3.ErrorCode; 3.AcquisitionLockTimeoutMs; 3.Responses[id 1]; 3.Responses[AAAAAAAAAAAAAAAAAAAAAA]
-  - in: generated/ShareFetch/Topics.TopicId=unknown@1,2
-    at: 3.ErrorCode; 3.AcquisitionLockTimeoutMs; 3.Responses[id 1]; 3.Responses[AAAAAAAAAAAAAAAAAAAAZw]
   - in: generated/DescribeShareGroupOffsets/Groups.GroupId=empty@0,1
     at: 2.Groups[0].Topics[$stage]; 2.Groups[0].ErrorCode; 2.Groups[0].ErrorMessage
   - in: generated/DescribeShareGroupOffsets/Groups.Topics.Partitions=empty@0,1
