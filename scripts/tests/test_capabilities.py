@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 
 from ordeal.errors import HARNESS, OrdealError
+from ordeal.kafka.schema import Range
 from ordeal.targets import capabilities
 from ordeal.trial import effective, options
 
@@ -57,3 +58,10 @@ def test_unreported_settings_guarantee_no_flush():
     spec, reported = spec_of(), {"brokers": {"1": {}}, "topics": {}, "replication": {}}
     assert effective.settings(spec, reported)["log.flush.interval.messages"] == options.PAGE_CACHE
     assert "DescribeConfigs" in effective.untold(spec, reported)[0]
+
+
+def test_the_default_pipeline_needs_offset_commits_that_are_fenced_by_generation():
+    for newest, workload in ((2, "log"), (3, "full")):
+        spec, served = spec_of(""), dict.fromkeys(EVERYTHING, Range(0, newest))
+        left_out = capabilities.fit(spec, served, "", capabilities.why_no_exactly_once(served))
+        assert (spec.workload, any("KIP-447" in reason for reason in left_out)) == (workload, workload == "log")

@@ -8,12 +8,13 @@ import json
 import os
 import shlex
 import subprocess
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Mapping
 
 from ordeal import paths
 from ordeal.config import group_protocol, librdkafka, plans, workloads
 from ordeal.config.spec import Spec
 from ordeal.errors import HARNESS, UNKNOWN, OrdealError
+from ordeal.kafka.schema import Range
 
 RECORDS = ("CreateTopics", "Produce", "Fetch", "ListOffsets")
 OFFSETS = ("FindCoordinator", "OffsetCommit", "OffsetFetch")
@@ -37,6 +38,13 @@ def librdkafka_trouble(bootstrap: str, file: str = "") -> str:
     if done.returncode not in (0, UNKNOWN):
         raise OrdealError(f"ordeal-workload probe exited with code {done.returncode}", "./ordeal doctor", HARNESS, done.stderr)
     return str(json.loads(done.stdout)["text"]) if done.returncode else ""
+
+
+def why_no_exactly_once(served: Mapping[str, Range]) -> str:
+    """Returns why a pipeline cannot be exactly-once on a cluster that serves these versions, or "" if it can."""
+    if "TxnOffsetCommit" not in served or served["TxnOffsetCommit"].last >= 3:
+        return ""
+    return "the cluster lacks TxnOffsetCommit v3, which fences transactional offset commits by group generation (KIP-447)"
 
 
 def fit(spec: Spec, served: Collection[str], client_trouble: str, no_exactly_once: str = "") -> list[str]:

@@ -82,7 +82,8 @@ class ExternalCluster(Target):
 
     def _fit(self, terminal: Terminal) -> None:
         trouble = capabilities.librdkafka_trouble(self.bootstrap(), self.spec.librdkafka) if self.spec.client == "librdkafka" else ""
-        self._beyond_reach = capabilities.fit(self.spec, served(self._brokers[min(self._brokers)]), trouble)
+        apis = served(self._brokers[min(self._brokers)])
+        self._beyond_reach = capabilities.fit(self.spec, apis, trouble, capabilities.why_no_exactly_once(apis))
         for words in self._beyond_reach:
             terminal.line(f"  not tested: {words}")
 
@@ -224,10 +225,10 @@ def numeric(host: str) -> bool:
         return False
 
 
-def served(broker: tuple[str, int]) -> set[str]:
-    """The names of the APIs that it lists."""
+def served(broker: tuple[str, int]) -> dict[str, schema.Range]:
+    """The versions of the APIs that it lists, by name."""
     offered = offered_apis(lambda: socket.create_connection(broker, ANSWER_S), "the broker at %s:%d" % broker)
-    return {name for name, api in schema.apis().items() if api.key in offered}
+    return {name: offered[api.key] for name, api in schema.apis().items() if api.key in offered}
 
 
 TARGET = ExternalCluster
