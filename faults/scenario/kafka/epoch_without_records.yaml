@@ -14,14 +14,20 @@ workload: {rate: 20, idempotence: false, request_timeout_ms: 60000, delivery_tim
 script:
   - clients: off
   - let: {first: "replicas(t/0)[0]", second: "replicas(t/0)[1]", third: "replicas(t/0)[2]", fourth: "replicas(t/0)[3]"}
+  - if: controller() == fourth  # a new controller leaves brokers in the ISR that were gone before its election
+    then:
+      - cut: {from: fourth, to: zookeeper}
+      - {wait: "controller() != fourth and controller() != 0", message: another broker is the controller}
+      - heal: {from: fourth, to: zookeeper}
+      - run: 5s  # it registers again
   - send: {topic: t, count: 3}
   - let: {before: acked()}
   - hold: {as: old_epoch, api: Fetch, reply: true, from: first, to: second}
   - send: {topic: t, within: 50s, wait: false}
   - {wait: "held(old_epoch) > 0", message: a record is on its way to the second replica}
-  - let: {pending: "end(first, t/0)"}
+  - let: {pending: "end(first, t/0)", old: epoch(t/0)}
   - kill: fourth
-  - {wait: "not (fourth in isr(t/0))", message: the leader epoch has increased}
+  - {wait: "epoch(t/0) > old", message: the leader epoch has increased}
   - run: 1s
   - clients: on
   - {wait: "end(third, t/0) > pending + 1", message: the third replica has records of the new epoch}
