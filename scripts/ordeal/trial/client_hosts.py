@@ -76,6 +76,12 @@ class ClientHosts:
             running = [host for host in hosts if host not in monitor.exited_clients]
             for host, pending in [(host, monitor.nemesis.send("stop", id=host, timeout_ms=limit * 1000)) for host in running]:
                 ended = monitor.wait_while(pending, "drain", "waiting for the outcome of the last writes", limit + 10)
+                if ended.get("killed"):
+                    raise OrdealError(
+                        f"the client on {host} did not finish its last operations within {limit} s, so the history is incomplete",
+                        f"check whether the cluster was still unavailable: the brokers' logs are in {paths.shown(self._directory / 'nodes')}",
+                        HARNESS,
+                    )
                 if ended.get("code") != 0:
                     raise client_failed("a client", ended, self.file(host, "err.log"))
                 unserved += [row["text"] for row in Tail(self.file(host, "out.log")).read() if row.get("event") == "unserved"]
