@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "workloads/audit/audit.h"
+#include "workloads/audit/current_brokers.h"
 #include "workloads/audit/settings.h"
 #include "workloads/client/rdkafka.h"
 #include "workloads/program/commands/commands.h"
@@ -46,6 +47,11 @@ int run_audit(const Arguments& arguments, workload::LogConfig config) {
     EnvThread asking;
     learn_versions(asking, config, "native", client::native_speaks());
   }
+  const auto find_brokers = [&config](env::Env& env) { return workload::find_current_brokers(&env, &config); };
+  config.bootstrap = EnvThread().run<std::vector<Endpoint>>(find_brokers, [] {});
+  json current = json::array();
+  for (const Endpoint& broker : config.bootstrap) current.push_back(broker.to_string());
+  say({{"event", "current_brokers"}, {"brokers", current}});
   auto recorder =
       history::Recorder::create(arguments.out + "/" + writer + ".ohist", workload::native_header(config, writer));
   if (!recorder) return harness_failure(recorder.error());
