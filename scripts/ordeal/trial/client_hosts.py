@@ -79,7 +79,7 @@ class ClientHosts:
                 if ended.get("killed"):
                     raise OrdealError(
                         f"the client on {host} did not finish its last operations within {limit} s, so the history is incomplete",
-                        f"check whether the cluster was still unavailable: the brokers' logs are in {paths.shown(self._directory / 'nodes')}",
+                        f"check whether the cluster was still unavailable: its logs are in {paths.shown(self._directory / 'nodes')}",
                         HARNESS,
                     )
                 if ended.get("code") != 0:
