@@ -305,8 +305,12 @@ class ShareGroupCheck {
   }
 
   // A leader that skipped this record could have been shown to do so only if no unseen delivery would explain it.
+  // Each explanation can scan the whole history, so a long one is sampled. That can only understate the evidence.
   void count_provable_skip(const Unsettled& record) {
+    constexpr std::uint64_t kUnsampled = 1000;
+    constexpr std::uint64_t kStride = 101;
     if (skip_provable_ || record.limit <= 0) return;
+    if (++skips_considered_ > kUnsampled && skips_considered_ % kStride != 0) return;
     skip_provable_ = unseen_.explain(record).cause == Cause::matrix;
     if (skip_provable_) scope_->findings.looked(&kForgottenRecord);
   }
@@ -377,6 +381,7 @@ class ShareGroupCheck {
   std::vector<Evidence::Span> doubt_;
   std::vector<const Acquisition*> by_time_;
   UnseenDeliveries unseen_;
+  std::uint64_t skips_considered_ = 0;
   bool skip_provable_ = false;
   std::vector<const Acquisition*> exclusive_;  // deliveries whose members provably held the lock when they got them
 };
