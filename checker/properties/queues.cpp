@@ -158,7 +158,7 @@ std::string unexplained_records(const Scope& scope) {
 std::string no_expiry(const Scope& scope) {
   return unless_looked(scope, &kLockNotReturned,
                        "no member let a lock expire under one leader and, except with the native client, in a period "
-                       "without faults");
+                       "without faults in which a later record was delivered");
 }
 
 constexpr PropertyKind share_group_property(PropertyKind kind) {

@@ -325,6 +325,16 @@ TEST_CASE("lock-not-returned: a prefetching client sees later records overtake a
   CHECK(queue.of("lock-not-returned", 0) == Standing::violated);
 }
 
+TEST_CASE("lock-not-returned: with a prefetching client, it is checked only if a later record would have overtaken") {
+  Queue queue = adapter_queue();
+  queue.produce().prefetched(7, 0, 1).wait(20).prefetched(8, 0, 2).ack(8, 0, accept);
+  CHECK(queue.wait(20).members_end(8, 1).of("lock-not-returned") == Standing::unknown);
+  Queue longer = adapter_queue();
+  longer.produce().prefetched(7, 0, 1).wait(20).prefetched(8, 0, 2).ack(8, 0, accept);
+  for (const Offset offset : {1, 2}) longer.wait(20).produce().prefetched(8, offset, 1).ack(8, offset, accept);
+  CHECK(longer.wait(20).members_end(8, 1).of("lock-not-returned") == Standing::held);
+}
+
 TEST_CASE("share groups: a property that no delivery tested is not checked, and the reason is given") {
   const Verdict verdict = Queue().get(7, 0, 1).get(7, 1, 1).ack(7, 0, accept).ack(7, 1, accept).verdict();
   CHECK(verdict.outcome == Outcome::pass);

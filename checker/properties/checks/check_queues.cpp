@@ -265,10 +265,24 @@ class ShareGroupCheck {
         findings.looked(&kDeliveryCountRegression);
     }
     if (one.count >= lowest_limit() && (!one.settles() || refused(one))) findings.looked(&kDeliveryLimit);
-    // A lock that never ends shows in the drain if the client reports empty fetches, otherwise only between faults.
-    if (silent(one) && !epoch_may_change(one.requested_ns, due_ns(one)) &&
-        (queue_->losses_reported || !troubled(one.received_ns, due_ns(one))) && due_ns(one) < scope_->index.t1_ns)
+    if (silent(one) && !epoch_may_change(one.requested_ns, due_ns(one)) && due_ns(one) < scope_->index.t1_ns &&
+        stuck_lock_would_show(one))
       findings.looked(&kLockNotReturned);
+  }
+
+  // A lock that never ends shows in the drain if the client reports empty fetches. Otherwise a later record must
+  // overtake this one between faults, when no unseen delivery explains that.
+  [[nodiscard]] bool stuck_lock_would_show(const Acquisition& one) const {
+    if (queue_->losses_reported) return true;
+    if (one.count >= lowest_limit() || troubled(one.received_ns, due_ns(one))) return false;
+    const Explanation stuck =
+        unseen_.explain({.offset = one.offset,
+                         .count = one.count,
+                         .limit = lowest_limit(),
+                         .since_ns = one.requested_ns,
+                         .received_ns = one.received_ns,
+                         .active_ns = std::max({one.received_ns, one.ack_done_ns, one.renewal_end_ns})});
+    return stuck.cause == Cause::matrix && stuck.overtaken_by != nullptr;
   }
 
   // Checks the deliveries of one record.
