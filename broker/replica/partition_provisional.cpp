@@ -63,8 +63,12 @@ std::optional<FetchVerdict> Partition::compare_logs(const FollowerFetch& fetch, 
   return verdict;
 }
 
-bool Partition::log_may_continue(Offset end) const { return provisional() && end >= comparison_->elected_end(); }
+bool Partition::log_may_continue(Offset end) const {
+  return role_ == Role::leader && comparison_ && end >= comparison_->elected_end();
+}
 
-bool Partition::delays_clients() const { return provisional() && comparison_->delays_clients(now_); }
+bool Partition::delays_clients() const {
+  return role_ == Role::leader && comparison_ && comparison_->delays_clients(now_);
+}
 
 }  // namespace ordeal::replica

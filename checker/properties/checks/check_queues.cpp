@@ -324,7 +324,8 @@ class ShareGroupCheck {
     constexpr std::uint64_t kUnsampled = 1000;
     constexpr std::uint64_t kStride = 101;
     if (skip_provable_ || record.limit <= 0) return;
-    if (++skips_considered_ > kUnsampled && skips_considered_ % kStride != 0) return;
+    ++skips_considered_;
+    if (skips_considered_ > kUnsampled && skips_considered_ % kStride != 0) return;
     skip_provable_ = unseen_.explain(record).cause == Cause::matrix;
     if (skip_provable_) scope_->findings.looked(&kForgottenRecord);
   }
