@@ -105,6 +105,7 @@ class World {
   Result<Managed*> add(Managed managed);  // Errc::already_exists while the old one of that id runs
   Status start(Managed& managed);         // the first or the next incarnation
   Status start_serving(Managed& managed);  // likewise; an event tells when it serves
+  void start_again_later(const Managed& managed);  // if it is supervised, or a fault has affected it
   Status kill(Managed& managed);
   // Calls back once the port accepts a connection from the harness's host, the process ends, or the time is over.
   void when_serving(Managed& managed, Duration timeout, std::function<void(Result<Duration>)> done);
@@ -129,7 +130,6 @@ class World {
   void ended(Managed& managed);
   void update_view(const Managed& managed);
   void poll_port(const std::shared_ptr<PortWait>& wait);
-  void start_again_later(const Managed& managed);
   Status lead_outside(std::map<Place, Place> moved);
 
   Loop& loop_;

@@ -55,7 +55,7 @@ class FileFault final : public Outage {
 
   void give_up(std::string why) {
     if (const auto undone = disarm(); !undone) add(why, "the rollback failed too: " + undone.error().text);
-    stop_tolerating_exits();
+    withdraw_tolerance();
     failed(why);
   }
 
@@ -69,7 +69,7 @@ class FileFault final : public Outage {
     const auto operations = disarm();
     if (!operations) return give_up(operations.error().text);
     if (*operations > 0) return begun("a file operation was affected");
-    stop_tolerating_exits();
+    withdraw_tolerance();
     missed("no matching file operation was seen");
   }
 

@@ -29,7 +29,7 @@ class Limit : public Outage {
     when([this] { return heal_wanted || total_enforced() > 0; }, planned_duration(),
          [this](bool) {
            if (total_enforced() > 0) return begun(observed, invoked);
-           if (may_kill()) stop_tolerating_exits();
+           if (may_kill()) withdraw_tolerance();
            const Status lifted = lift_all();
            lifted ? missed("the process stayed below the limit") : failed(lifted.error().text);
          });

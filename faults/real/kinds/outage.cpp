@@ -161,6 +161,14 @@ void Outage::stop_tolerating_exits() {
   }
 }
 
+void Outage::withdraw_tolerance() {
+  stop_tolerating_exits();
+  for (const Managed* managed : victim_processes()) {
+    if (!managed->running() && !managed->expecting_exit && managed->harmful_faults == 0)
+      world().start_again_later(*managed);
+  }
+}
+
 void Outage::heal_after_exits() {
   stop_tolerating_exits();
   // A process that was stopped on purpose is restarted by the step that stopped it.

@@ -30,12 +30,14 @@ class Outage : public Fault {
   // Between these calls, a process may exit because of the fault, and then stays down. One that the fault has affected
   // may also exit later, and is then restarted.
   void tolerate_exits();
-  void stop_tolerating_exits();
   void heal_after_exits();  // restarts those that have exited
+  void
+  withdraw_tolerance();  // for a fault that had no effect; restarts those that an earlier fault made exit meanwhile
 
   std::string observed;  // the evidence so far
 
  private:
+  void stop_tolerating_exits();
   void restart(Managed& managed);
   [[nodiscard]] Fault* holder_of(const std::string& process) const;
 

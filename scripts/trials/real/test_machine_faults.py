@@ -1,12 +1,15 @@
 """Trials with faults of power, disks, links, clocks, resources and administration."""
 
 import json
+import os
 import re
+import signal
 import subprocess
+from pathlib import Path
 
 import apps
 import pytest
-from harness import events, ordeal, row, told, verdict
+from harness import events, ordeal, processes_of, row, start, told, until, until_driving, verdict
 
 ALL_LOSE_POWER = "{time: 5s, workload: {name: log, rate: 500}, steps: [{when: 2s, do: node.power_cut, on: all, hold: 0s, required: true}]}"
 TARGET = """
@@ -133,3 +136,24 @@ def test_the_benchmark_of_faults_measures_each_facility(tmp_path):
     assert done.returncode == 0, told(done)
     found = json.loads((tmp_path / "found.json").read_text())["figures"]
     assert set(found) == {"plain", "links", "mount", "fuse"} and all(one["mb_per_s"]["median"] > 0 for one in found.values())
+
+
+def test_a_broker_that_exits_late_is_restarted_although_the_next_fault_has_no_effect(tmp_path):
+    """A broker may exit some time after a disk fault has healed. The test kills it in its place, during a fault that matches no file."""
+    steps = [
+        "{when: 1s, do: disk.slow, on: n2, params: {by: 10ms}, hold: 1s, required: true}",
+        "{id: unmatched, when: 3s, do: disk.eio, on: n2, params: {path: no-such-file}, hold: 3s}",
+    ]
+    (tmp_path / "plan.yaml").write_text(f"{{time: 8s, workload: {{name: log, rate: 200}}, steps: [{', '.join(steps)}]}}")
+    with start(tmp_path, "run", "--plan", str(tmp_path / "plan.yaml")) as trial:
+        journal = until_driving(tmp_path) / "faults.jsonl"
+        until(lambda: '"event":"fault.invoke","id":"unmatched"' in journal.read_text(), 60, "the second fault begins")
+        (broker,) = (
+            pid
+            for pid in processes_of(tmp_path)
+            if re.search(rb"^\S*ordeal-broker\0.*/nodes/2/", Path(f"/proc/{pid}/cmdline").read_bytes())
+        )
+        os.kill(broker, signal.SIGKILL)
+        output = trial.communicate(timeout=300)[0]
+    assert trial.returncode == 0, output
+    assert sum(e["event"] == "node.start" and e["id"] == "n2" for e in events(tmp_path)) == 2
