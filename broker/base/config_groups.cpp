@@ -7,7 +7,8 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <charconv>
+#include <cmath>
+#include <limits>
 
 #include "broker/base/config_keys.h"
 #include "broker/base/config_text.h"
@@ -62,35 +63,57 @@ const ConfigKey* find(const std::array<ConfigKey, Size>& keys, std::string_view 
   return at == keys.end() ? nullptr : &*at;
 }
 
-// Consumes a leading number and its unit, if present.
-double take_part(std::string_view& text, char unit, int& parts) {
-  const std::size_t digits = text.find_first_not_of(unit == 'S' ? "0123456789." : "0123456789");
-  if (digits == 0 || digits == std::string_view::npos || std::toupper(static_cast<unsigned char>(text[digits])) != unit)
-    return 0;
-  double number = 0;
-  const std::string_view numeral = text.substr(0, digits);
-  const char* end = numeral.data() + numeral.size();
-  if (std::from_chars(numeral.data(), numeral.data() + numeral.size(), number).ptr != end) return 0;
-  text.remove_prefix(digits + 1);
-  ++parts;
-  return number;
+// Consumes a leading sign, if present.
+int take_sign(std::string_view& text) {
+  const int sign = text.starts_with('-') ? -1 : 1;
+  if (text.starts_with('-') || text.starts_with('+')) text.remove_prefix(1);
+  return sign;
 }
 
-// Parses "by_duration:" followed by an ISO 8601 duration whose largest unit is days: PnDTnHnMn.nS.
+bool take_letter(std::string_view& text, char letter) {
+  if (text.empty() || std::toupper(static_cast<unsigned char>(text.front())) != letter) return false;
+  text.remove_prefix(1);
+  return true;
+}
+
+std::string_view take_digits(std::string_view& text) {
+  const std::string_view digits = text.substr(0, text.find_first_not_of("0123456789"));
+  text.remove_prefix(digits.size());
+  return digits;
+}
+
+// Consumes a leading number and its unit, if present. Only seconds may have a fraction.
+long double take_part(std::string_view& text, char unit, int& parts) {
+  constexpr std::size_t kFractionMax = 9;
+  std::string_view rest = text;
+  const int sign = take_sign(rest);
+  const std::optional<std::int64_t> whole = config_text::to_integer(take_digits(rest));
+  const bool has_fraction = unit == 'S' && (take_letter(rest, '.') || take_letter(rest, ','));
+  const std::string_view fraction = has_fraction ? take_digits(rest) : "";
+  if (!whole || fraction.size() > kFractionMax || !take_letter(rest, unit)) return 0;
+  text = rest;
+  ++parts;
+  return sign * (*whole + config_text::to_integer(fraction).value_or(0) / std::pow(10.0L, fraction.size()));
+}
+
+// Parses "by_duration:" followed by a duration that Java's Duration.parse accepts and that is not negative.
 std::optional<std::chrono::milliseconds> reset_duration(std::string_view text) {
-  constexpr std::string_view kBegins = "by_duration:P";
-  constexpr double kLongestS = 1e12;  // older than any record
+  constexpr std::string_view kBegins = "by_duration:";
+  constexpr long double kLongestS = 1e12;  // older than any record
   if (!text.starts_with(kBegins)) return std::nullopt;
   text.remove_prefix(kBegins.size());
+  const int sign = take_sign(text);
+  if (!take_letter(text, 'P')) return std::nullopt;
   int parts = 0;
-  double seconds = 86'400 * take_part(text, 'D', parts);
-  if (text.starts_with('T') || text.starts_with('t')) {
-    text.remove_prefix(1);
+  long double seconds = 86'400 * take_part(text, 'D', parts);
+  if (take_letter(text, 'T')) {
     parts = 0;
     for (const auto& [unit, size] : {std::pair{'H', 3600}, {'M', 60}, {'S', 1}})
       seconds += size * take_part(text, unit, parts);
   }
-  if (parts == 0 || !text.empty()) return std::nullopt;
+  seconds *= sign;
+  if (parts == 0 || !text.empty() || seconds < 0 || seconds > std::numeric_limits<std::int64_t>::max())
+    return std::nullopt;
   return std::chrono::milliseconds(static_cast<std::int64_t>(std::min(seconds, kLongestS) * 1000));
 }
 

@@ -1,6 +1,7 @@
-// A regular expression from Kafka's protocol, in RE2 syntax. Matching takes linear time for any pattern.
+// A regular expression from Kafka's protocol, in the syntax of RE2/J. Matching takes linear time for any pattern.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -16,8 +17,12 @@ namespace ordeal::coord {
 
 class Pattern {
  public:
-  // Errc::invalid_argument describes the syntax error.
-  static Result<Pattern> compile(const std::string& text);
+  // The texts that the pattern will be matched against. Unicode classes compile about a thousand times faster for
+  // ASCII.
+  enum class Alphabet : std::uint8_t { ascii, unicode };
+
+  // Errc::invalid_argument describes the syntax error, or the limit that the pattern exceeds.
+  static Result<Pattern> compile(std::string_view text, Alphabet alphabet);
   [[nodiscard]] bool matches(std::string_view text) const;
 
  private:

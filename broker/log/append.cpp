@@ -374,8 +374,8 @@ Status PartitionLog::check_continues(const wire::BatchView& batch, Offset expect
     return fail(Errc::corrupt,
                 fmt::format("{}: batch at offset {} fails its checksum", partition_.to_string(), batch.base_offset()));
   }
-  const bool gap_legal = config_.compacted && batch.base_offset() > expected;
-  if (batch.base_offset() != expected && !gap_legal) {
+  // The current cleanup.policy does not show whether the log was ever compacted, so a gap is always legal.
+  if (batch.base_offset() < expected) {
     return fail(Errc::out_of_range, fmt::format("{}: batch at offset {} came where {} was expected",
                                                 partition_.to_string(), batch.base_offset(), expected));
   }

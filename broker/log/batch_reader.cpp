@@ -58,7 +58,8 @@ Result<BatchReader::Header> BatchReader::next_header(std::uint64_t position) {
   Header header{.position = position,
                 .size = wire::kBatchLengthOverhead + load_be<std::uint32_t>(bytes->data() + 8),
                 .base = load_be<std::int64_t>(bytes->data()),
-                .epoch = load_be<std::int32_t>(bytes->data() + 12)};
+                .epoch = load_be<std::int32_t>(bytes->data() + 12),
+                .empty = load_be<std::int32_t>(bytes->data() + 57) == 0};
   if (static_cast<std::int8_t>((*bytes)[16]) != wire::kBatchMagic || header.size < wire::kBatchHeaderSize ||
       header.size > plan_.end_position_ - position) {
     return corrupt(position, "no batch begins here");
@@ -94,6 +95,24 @@ Status BatchReader::verify_crc(const Header& header) {
   return {};
 }
 
+// Returns false if the batch does not fit into the selection.
+Result<bool> BatchReader::take(const Header& header) {
+  const bool omitted = plan_.omits_empty_ && header.empty && header.last + 1 < plan_.limit_;
+  if (!omitted && !selected_.begin) selected_.begin = header.position;
+  const bool fits = selected_.size + header.size <= plan_.bytes_max_ || (selected_.size == 0 && plan_.at_least_one_);
+  if (selected_.begin && !fits) return false;
+  const LeaderEpoch epoch = plan_.epochs_.epoch_of(header.last);
+  if (epoch != kNoEpoch && epoch != header.epoch) {
+    return corrupt(header.position, fmt::format("the leader epoch is {} instead of {}", header.epoch, epoch));
+  }
+  ORDEAL_TRY(verify_crc(header));
+  selected_.reached = header.last + 1;
+  if (!selected_.begin) return true;
+  selected_.size += header.size;
+  selected_.omitted = omitted ? selected_.omitted + header.size : 0;
+  return true;
+}
+
 Status BatchReader::scan(std::uint64_t start) {
   if (start >= plan_.end_position_ && start > 0) return corrupt(start, "the index entry is past the end");
   for (std::uint64_t position = start; position < plan_.end_position_;) {
@@ -107,15 +126,9 @@ Status BatchReader::scan(std::uint64_t start) {
     position += header->size;
     if (header->last < plan_.from_) continue;
     if (header->last >= plan_.limit_) break;
-    if (!selected_.begin) selected_.begin = header->position;
-    if (selected_.size + header->size > plan_.bytes_max_ && (selected_.size > 0 || !plan_.at_least_one_)) break;
-    const LeaderEpoch epoch = plan_.epochs_.epoch_of(header->last);
-    if (epoch != kNoEpoch && epoch != header->epoch) {
-      return corrupt(header->position, fmt::format("the leader epoch is {} instead of {}", header->epoch, epoch));
-    }
-    ORDEAL_TRY(verify_crc(*header));
-    selected_.size += header->size;
-    selected_.reached = header->last + 1;
+    const Result<bool> taken = take(*header);
+    if (!taken) return fail(taken.error());
+    if (!*taken) break;
     if (!gap) verified_ = selected_;
   }
   return {};
@@ -127,6 +140,7 @@ Result<BatchReader::Selection> BatchReader::select(std::uint64_t start) {
     if (scanned.error().code != Errc::corrupt || verified_.size == 0) return fail(scanned.error());
     selected_ = verified_;
   }
+  selected_.size -= selected_.omitted;
   return selected_;
 }
 

@@ -23,6 +23,7 @@ class BatchReader {
     std::optional<std::uint64_t> begin;  // the position of the first requested batch, if it is below the limit
     std::size_t size = 0;
     Offset reached = kNoOffset;
+    std::size_t omitted = 0;  // the bytes of the empty batches at the end; select() subtracts them from `size`
   };
 
   BatchReader(const ReadPlan& plan, Mode mode) : plan_(plan), mode_(mode) {}
@@ -42,9 +43,11 @@ class BatchReader {
     Offset base = 0;
     Offset last = 0;
     LeaderEpoch epoch = kNoEpoch;
+    bool empty = false;
   };
 
   Status scan(std::uint64_t start);
+  Result<bool> take(const Header& header);
   Result<Header> next_header(std::uint64_t position);
   Status verify_crc(const Header& header);
   Result<ByteView> load(std::uint64_t position, std::size_t size);

@@ -41,13 +41,12 @@ Status LateWrite::run(env::Disk& disk) {
 Status WriteTicket::run() {
   ORDEAL_CHECK(!ran_, "a write ticket runs once");
   ran_ = true;
+  Status written = create_directory_ ? create_directory_() : Status{};
   for (LateWrite& part : parts_) {
-    if (auto written = part.run(*disk_); !written) {
-      failure_ = written.error();
-      return written;
-    }
+    if (written) written = part.run(*disk_);
   }
-  return {};
+  if (!written) failure_ = written.error();
+  return written;
 }
 
 std::uint64_t PartitionLog::unwritten_bytes() const {
@@ -76,6 +75,7 @@ LateWrite PartitionLog::late_write(Segment& segment) const {
 WriteTicket PartitionLog::prepare_write() {
   WriteTicket ticket;
   ticket.disk_ = &disk_;
+  ticket.create_directory_ = create_directory_;
   ticket.end_ = log_end_;
   // What is not written is always a suffix of the segments.
   for (auto it = segments_.rbegin(); it != segments_.rend() && it->second->lacks_bytes(); ++it) {
@@ -89,6 +89,7 @@ Status PartitionLog::complete_write(const WriteTicket& ticket) {
   ORDEAL_CHECK(ticket.ran_, "{}: complete without a run", partition_.to_string());
   if (ticket.failure_) return fail_log(*ticket.failure_);
   ORDEAL_TRY(check_usable());
+  create_directory_ = nullptr;
   for (const LateWrite& part : ticket.parts_) {
     const auto found = segments_.find(part.base);
     if (found == segments_.end()) continue;
@@ -110,6 +111,7 @@ Status FlushTicket::run() {
   };
   const auto work = [&]() -> Status {
     if (failure_) return fail(*failure_);
+    if (create_directory_) ORDEAL_TRY(create_directory_());
     for (Part& part : parts_) ORDEAL_TRY(part.late.make(*disk_));
     if (sync_directory_) ORDEAL_TRY(sync_names());
     bool more_names = false;
@@ -139,6 +141,7 @@ Status FlushTicket::run() {
 }
 
 bool PartitionLog::needs_flush() const {
+  if (!has_directory()) return log_end_ > 0;
   return flushed_end_ < log_end_ || epochs_dirty_ || directory_dirty_ || !pending_snapshots_.empty() ||
          segments_.rbegin()->second->dirty();
 }
@@ -149,6 +152,7 @@ FlushTicket PartitionLog::prepare_flush() {
   ticket.disk_ = &disk_;
   ticket.switches_ = &switches_;
   ticket.dir_ = dir_;
+  ticket.create_directory_ = create_directory_;
   ticket.end_ = log_end_;
   flush_outstanding_ = true;
   if (failure_) {
@@ -184,6 +188,7 @@ Status PartitionLog::complete_flush(const FlushTicket& ticket) {
   flush_outstanding_ = false;
   if (ticket.failure_) return fail_log(*ticket.failure_);
   ORDEAL_TRY(check_usable());
+  create_directory_ = nullptr;
   for (const FlushTicket::Part& part : ticket.parts_) {
     const auto found = segments_.find(part.late.base);
     if (found == segments_.end()) {  // deleted by retention meanwhile
@@ -217,6 +222,11 @@ Status PartitionLog::flush() {
 Status PartitionLog::close_clean() {
   ORDEAL_CHECK(!flush_outstanding_, "{}: closed while a flush is on its way", partition_.to_string());
   ORDEAL_TRY(check_usable());
+  const Error closed{Errc::closed, partition_.to_string() + ": the log is closed"};
+  if (!has_directory() && log_end_ == 0) {
+    failure_ = closed;
+    return {};
+  }
   ORDEAL_TRY(settle_files());
   active().seal();
   pending_snapshots_[log_end_] = producers_.encode_snapshot();
@@ -232,7 +242,7 @@ Status PartitionLog::close_clean() {
     return disk_.sync_directory(dir_);
   };
   if (auto swept = sweep(); !swept) return fail_log(swept.error());
-  failure_ = Error{Errc::closed, partition_.to_string() + ": the log is closed"};
+  failure_ = closed;
   return {};
 }
 

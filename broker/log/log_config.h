@@ -23,12 +23,13 @@ struct LogConfig {
   std::int64_t timestamp_after_max_ms = 3600 * 1000;                                // message.timestamp.after.max.ms
   std::optional<wire::Codec> compression;           // compression.type; nullopt = producer (keep as sent)
   bool delete_old = true;                           // cleanup.policy contains delete
-  bool compacted = false;                           // cleanup.policy contains compact: keys demanded, gaps legal
+  bool compacted = false;                           // cleanup.policy contains compact: keys demanded
   std::int32_t min_cleanable_dirty_permille = 500;  // min.cleanable.dirty.ratio
   std::int64_t min_compaction_lag_ms = 0;           // min.compaction.lag.ms
   std::int64_t max_compaction_lag_ms = std::numeric_limits<std::int64_t>::max();  // max.compaction.lag.ms
   std::int64_t delete_retention_ms = 24LL * 3600 * 1000;        // delete.retention.ms, of tombstones and markers
   std::int64_t producer_id_expiration_ms = 24LL * 3600 * 1000;  // producer.id.expiration.ms
+  std::int64_t file_delete_delay_ms = 60'000;                   // file.delete.delay.ms, of a removed partition
   bool verify_transactions = false;  // transaction.partition.verification.enable: see verification.h
   bool preallocate = false;          // reserve segment_bytes when a segment is created
 };

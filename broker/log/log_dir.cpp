@@ -289,13 +289,17 @@ Status LogDirectory::move_aside(const TopicPartition& partition) {
     const std::string rest = fmt::format("-{}.{}{}{}", partition.partition, id, ++removals_, kDeleteSuffix);
     target = fmt::format("{}/{}{}", path_, partition.topic.substr(0, kNameMax - rest.size()), rest);
   } while (disk_.exists(target));
-  ORDEAL_TRY(disk_.rename(path_ + "/" + partition.to_string(), target));
-  return disk_.sync_directory(path_);
+  return disk_.rename(path_ + "/" + partition.to_string(), target);
 }
 
-Status LogDirectory::write_metadata(const std::string& dir, const Uuid& topic_id) {
-  const std::string text = fmt::format("version: 0\ntopic_id: {}\n", topic_id.to_string());
-  return disk_.replace_file(dir + "/" + kMetadataFile, as_bytes(with_checksum(text, ": ")));
+// The name is durable before the log has files: a flushed record must never stand in a directory that a crash forgets.
+CreateDirectory LogDirectory::directory_job(const TopicPartition& partition, const Uuid& topic_id) const {
+  return [disk = &disk_, parent = path_, dir = path_ + "/" + partition.to_string(), topic_id]() -> Status {
+    const std::string text = fmt::format("version: 0\ntopic_id: {}\n", topic_id.to_string());
+    ORDEAL_TRY(disk->create_directories(dir));
+    ORDEAL_TRY(disk->replace_file(dir + "/" + kMetadataFile, as_bytes(with_checksum(text, ": "))));
+    return disk->sync_directory(parent);
+  };
 }
 
 Result<PartitionLog*> LogDirectory::open_log(const TopicPartition& partition, const Uuid& topic_id, LogConfig config,
@@ -306,14 +310,30 @@ Result<PartitionLog*> LogDirectory::open_log(const TopicPartition& partition, co
   } else if (PartitionLog* open = find(partition)) {
     return open;
   }
-  const std::string dir = path_ + "/" + partition.to_string();
+  const auto job = prepare_open(partition, topic_id, std::move(config), now, on_corruption, fsync);
+  if (!job) return fail(job.error());
+  auto log = (*job)();
+  if (!log) return fail(log.error());
+  return adopt(partition, std::move(*log));
+}
+
+Result<PartitionLog*> LogDirectory::open_lazily(const TopicPartition& partition, const Uuid& topic_id, LogConfig config,
+                                                WallMs now) {
+  if (ids_.contains(partition)) return open_log(partition, topic_id, std::move(config), now);
+  if (checkpoints_name_absent_) ORDEAL_TRY(rewrite_checkpoints());
+  ids_[partition] = topic_id;
+  return adopt(partition,
+               PartitionLog::create_in_memory(disk_, path_ + "/" + partition.to_string(), partition, std::move(config),
+                                              directory_job(partition, topic_id), switches_, trace_, now, buggify_));
+}
+
+Result<LogDirectory::OpenJob> LogDirectory::prepare_open(const TopicPartition& partition, const Uuid& topic_id,
+                                                         LogConfig config, WallMs now, OnCorruption on_corruption,
+                                                         bool fsync) {
   const bool existed = ids_.contains(partition);
   if (!existed && checkpoints_name_absent_) ORDEAL_TRY(rewrite_checkpoints());
   if (!existed || ids_.at(partition).is_zero()) {
-    // The name is durable before the log exists: a flushed record must never stand in a directory that a crash forgets.
-    ORDEAL_TRY(disk_.create_directories(dir));
-    ORDEAL_TRY(write_metadata(dir, topic_id));
-    ORDEAL_TRY(disk_.sync_directory(path_));
+    ORDEAL_TRY(directory_job(partition, topic_id)());
     ids_[partition] = topic_id;
   }
   OpenHints hints;
@@ -326,9 +346,14 @@ Result<PartitionLog*> LogDirectory::open_log(const TopicPartition& partition, co
   // After a crash the recovery point alone proves nothing, because the log may have been truncated since.
   hints.committed = hints.clean_shutdown ? hints.recovery_point : checkpointed_high_watermark(partition);
   if (!fsync) hints.committed = std::min(hints.committed, hints.recovery_point);
-  auto log = PartitionLog::open(disk_, dir, partition, std::move(config), hints, switches_, trace_, now, buggify_);
-  if (!log) return fail(log.error());
-  PartitionLog* opened = logs_.emplace(partition, std::move(*log)).first->second.get();
+  return [this, partition, config = std::move(config), hints, now] {
+    return PartitionLog::open(disk_, path_ + "/" + partition.to_string(), partition, config, hints, switches_, trace_,
+                              now, buggify_);
+  };
+}
+
+Result<PartitionLog*> LogDirectory::adopt(const TopicPartition& partition, std::unique_ptr<PartitionLog> log) {
+  PartitionLog* opened = logs_.emplace(partition, std::move(log)).first->second.get();
   ORDEAL_TRY(drop_left_marker());
   return opened;
 }
@@ -344,12 +369,15 @@ std::optional<Uuid> LogDirectory::topic_id(const TopicPartition& partition) cons
   return found->second;
 }
 
-Status LogDirectory::remove(const TopicPartition& partition) {
-  if (!ids_.contains(partition)) return fail(Errc::not_found, partition.to_string() + " is not in " + path_);
-  logs_.erase(partition);
-  ORDEAL_TRY(move_aside(partition));
-  forget(partition);
-  return {};
+Status LogDirectory::remove_all(const std::vector<TopicPartition>& partitions) {
+  for (const TopicPartition& partition : partitions) {
+    if (!ids_.contains(partition)) return fail(Errc::not_found, partition.to_string() + " is not in " + path_);
+    const bool in_memory = find(partition) != nullptr && !find(partition)->has_directory();
+    logs_.erase(partition);
+    if (!in_memory) ORDEAL_TRY(move_aside(partition));
+    forget(partition);
+  }
+  return disk_.sync_directory(path_);
 }
 
 void LogDirectory::forget(const TopicPartition& partition) {

@@ -87,11 +87,19 @@ class LogDirectory {
   // With `fsync`, everything below the checkpointed high watermark was flushed.
   Result<PartitionLog*> open_log(const TopicPartition& partition, const Uuid& topic_id, LogConfig config, WallMs now,
                                  OnCorruption on_corruption = OnCorruption::truncate, bool fsync = false);
+  // open_log() in three steps, so that several logs can be recovered at once. Only the job may run concurrently.
+  using OpenJob = std::function<Result<std::unique_ptr<PartitionLog>>()>;
+  Result<OpenJob> prepare_open(const TopicPartition& partition, const Uuid& topic_id, LogConfig config, WallMs now,
+                               OnCorruption on_corruption, bool fsync);  // [slow]
+  Result<PartitionLog*> adopt(const TopicPartition& partition, std::unique_ptr<PartitionLog> log);
+  // [slow] Like open_log(), but a new log gets its directory only with its first record.
+  Result<PartitionLog*> open_lazily(const TopicPartition& partition, const Uuid& topic_id, LogConfig config, WallMs now);
   PartitionLog* find(const TopicPartition& partition);
   std::optional<Uuid> topic_id(const TopicPartition& partition) const;
 
   // [slow] Closes and renames the directory to <name>.<hex>-delete (durably); sweep() removes the bytes.
-  Status remove(const TopicPartition& partition);
+  Status remove(const TopicPartition& partition) { return remove_all({partition}); }
+  Status remove_all(const std::vector<TopicPartition>& partitions);
   // [slow] Removes every -delete directory.
   Status sweep();
 
@@ -126,7 +134,7 @@ class LogDirectory {
   std::string quarantine_path(const Quarantined& log) const;
   Status rewrite_checkpoints();
   Status move_aside(const TopicPartition& partition);
-  Status write_metadata(const std::string& dir, const Uuid& topic_id);
+  CreateDirectory directory_job(const TopicPartition& partition, const Uuid& topic_id) const;
 
   env::Disk& disk_;
   const std::string path_;

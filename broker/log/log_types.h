@@ -82,6 +82,10 @@ class ReadPlan {
   // Set by run() if the index had led past the wanted offset, to this one (kNoOffset: to no batch at all).
   std::optional<Offset> past_target() const { return past_target_; }
 
+  // Omits the batches that compaction has emptied from both ends of the result, except one that ends at the limit. Some
+  // consumers cannot advance past a response without records. If goes_on(), the result may then be empty.
+  void omit_empty_batches() { omits_empty_ = true; }
+
   // After a run: the offset that follows what was given.
   Offset reached() const { return reached_; }
   // After a run: what was given, and what else of this segment may be read, in bytes.
@@ -110,6 +114,7 @@ class ReadPlan {
   std::size_t bytes_max_ = 0;
   std::size_t slack_ = 0;  // what the index may be off by
   bool at_least_one_ = false;
+  bool omits_empty_ = false;
   std::uint64_t generation_ = 0;
   std::size_t lend_min_ = 0;  // fewer bytes are copied sooner than lent
   std::optional<Offset> past_target_;
@@ -131,6 +136,9 @@ struct LateWrite {
   Status run(env::Disk& disk);
 };
 
+// Durably creates the directory of a log that was created in memory.
+using CreateDirectory = std::function<Status()>;
+
 // What appends left in memory, on its way to the files: run() may execute on any thread, while the run queue goes on
 // appending. Afterwards the records survive the death of the process, not that of the machine.
 class WriteTicket {
@@ -140,6 +148,7 @@ class WriteTicket {
  private:
   friend class PartitionLog;
   env::Disk* disk_ = nullptr;
+  CreateDirectory create_directory_;
   std::vector<LateWrite> parts_;
   Offset end_ = 0;
   bool ran_ = false;
@@ -171,6 +180,7 @@ class FlushTicket {
   env::Disk* disk_ = nullptr;
   const mutation::Switches* switches_ = nullptr;
   std::string dir_;
+  CreateDirectory create_directory_;
   struct Part {
     LateWrite late;
     bool sealed = false;

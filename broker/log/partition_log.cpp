@@ -25,6 +25,21 @@ PartitionLog::PartitionLog(env::Disk& disk, std::string dir, TopicPartition part
 
 PartitionLog::~PartitionLog() = default;
 
+std::unique_ptr<PartitionLog> PartitionLog::create_in_memory(env::Disk& disk, std::string dir, TopicPartition partition,
+                                                             LogConfig config, CreateDirectory create_directory,
+                                                             const mutation::Switches& switches, TraceSink& trace,
+                                                             WallMs now, env::Buggify* buggify) {
+  std::unique_ptr<PartitionLog> log(
+      new PartitionLog(disk, std::move(dir), std::move(partition), std::move(config), switches, trace, buggify));
+  log->create_directory_ = std::move(create_directory);
+  log->segments_.emplace(0, Segment::create_late(log->dir_, 0, now));
+  log->directory_dirty_ = true;
+  log->write_late();
+  return log;
+}
+
+Status PartitionLog::ensure_directory() { return has_directory() ? Status{} : std::exchange(create_directory_, {})(); }
+
 std::string PartitionLog::path_of(Offset base, std::string_view suffix) const {
   return dir_ + "/" + segment_file_name(base, suffix);
 }
@@ -69,6 +84,7 @@ bool PartitionLog::must_roll(const BatchFacts& next, WallMs now) const {
 
 // All of them, oldest first: what is not written has to stay a suffix.
 Status PartitionLog::write_tails() {
+  ORDEAL_TRY(ensure_directory());
   for (const auto& [base, segment] : segments_) {
     if (segment->file() && segment->tail().empty()) continue;
     ORDEAL_TRY(segment->write_tail(disk_, config_.preallocate ? config_.segment_bytes : 0));

@@ -64,6 +64,13 @@ class PartitionLog {
                                                     LogConfig config, OpenHints hints,
                                                     const mutation::Switches& switches, TraceSink& trace, WallMs now,
                                                     env::Buggify* buggify = nullptr);
+  // Creates an empty log with late writes, without touching the disk. The ticket that carries its first records calls
+  // `create_directory`. Until that ticket is complete, no other may be outstanding.
+  static std::unique_ptr<PartitionLog> create_in_memory(env::Disk& disk, std::string dir, TopicPartition partition,
+                                                        LogConfig config, CreateDirectory create_directory,
+                                                        const mutation::Switches& switches, TraceSink& trace,
+                                                        WallMs now, env::Buggify* buggify);
+  bool has_directory() const { return !create_directory_; }
   ~PartitionLog();  // closes nothing cleanly: as a crash would leave it, minus what the kernel still writes
 
   // --- Append -------------------------------------------------------------------------------------------------------
@@ -235,6 +242,7 @@ class PartitionLog {
   Status write(std::initializer_list<Source> parts);  // at the end of the active segment
   LateWrite late_write(Segment& segment) const;
   Status write_tails();  // now, by the caller
+  Status ensure_directory();
   Status check_continues(const wire::BatchView& batch, Offset expected, LeaderEpoch latest) const;
   Status write_run(Source bytes, const std::vector<wire::BatchView>& batches, WallMs wall);
 
@@ -292,6 +300,7 @@ class PartitionLog {
   TraceSink& trace_;
   env::Buggify* const buggify_;  // null: nothing rare is asked for
 
+  CreateDirectory create_directory_;                     // set until the directory exists
   std::map<Offset, std::unique_ptr<Segment>> segments_;  // by base offset; never empty once open
   EpochHistory epochs_;
   static constexpr ProducerId kNoNewProducers = std::numeric_limits<ProducerId>::max();

@@ -198,7 +198,7 @@ TEST_CASE("compression.type of the topic recompresses, and a false max timestamp
   CHECK(wire::BatchView::parse(mended.view)->crc_ok());
 }
 
-TEST_CASE("a follower keeps offsets and epochs, refuses gaps and damage, and leaves a partial batch out") {
+TEST_CASE("a follower keeps offsets and epochs, refuses overlaps and damage, and leaves a partial batch out") {
   TestLog leader(small_segments());
   for (int i = 0; i < 12; ++i) leader.append({.records = 2, .value = "m" + std::to_string(i)}, 1 + i / 5);
   TestLog follower(small_segments());
@@ -214,8 +214,8 @@ TEST_CASE("a follower keeps offsets and epochs, refuses gaps and damage, and lea
   CHECK(follower.log->segment_count() == leader.log->segment_count());
 
   const Offset end = follower.log->log_end();
-  const Bytes gap = make_batch({.base = end + 1, .leader_epoch = 9});
-  CHECK(follower.log->append_as_follower(gap, kTestNow).error().code == Errc::out_of_range);
+  const Bytes overlap = make_batch({.base = end - 1, .leader_epoch = 9});
+  CHECK(follower.log->append_as_follower(overlap, kTestNow).error().code == Errc::out_of_range);
   const Bytes old_epoch = make_batch({.base = end, .leader_epoch = 1});
   CHECK(follower.log->append_as_follower(old_epoch, kTestNow).error().code == Errc::corrupt);
   Bytes two = make_batch({.base = end, .leader_epoch = 9});

@@ -173,6 +173,7 @@ Result<std::optional<Slice>> ReadPlan::read(bool may_wait) {
     if (selected && (found == kNoOffset || found > from_)) past_target_ = found;
   }
   if (!selected) return fail(selected.error());
+  reached_ = selected->reached;
   if (selected->begin) note(*selected->begin, selected->size, selected->reached);
   return reader->records();
 }

@@ -209,6 +209,7 @@ Status PartitionLog::Recovery::settle() {
     return {};
   }
   log_.directory_dirty_ = true;
+  if (log_.epochs_.entries() == stored_epochs_.entries() && !log_.epochs_.empty()) log_.epochs_dirty_ = false;
   ORDEAL_TRY(log_.flush());
   log_.trace_.info("log.recovered", {{"topic", log_.partition_.topic},
                                      {"partition", log_.partition_.partition},

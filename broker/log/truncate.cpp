@@ -109,6 +109,7 @@ Status PartitionLog::truncate_to(Offset offset, WallMs now) {
     ORDEAL_MARK("log.truncated");
     ++generation_;
     const auto work = [&]() -> Status {
+      ORDEAL_TRY(ensure_directory());
       while (segments_.size() > 1 && segments_.rbegin()->first > offset) {
         ORDEAL_MARK("log.truncation_removed_segment");
         ORDEAL_TRY(remove_segment(segments_.rbegin()->first));
@@ -141,7 +142,7 @@ Status PartitionLog::truncate_to(Offset offset, WallMs now) {
   }
   // Also without bytes to cut: an epoch that wrote nothing may still stand at the end and would mislead the next
   // lookup.
-  if (epochs_.truncate_from_end(log_end_)) {
+  if (epochs_.truncate_from_end(log_end_) && has_directory()) {
     if (auto written = write_epoch_file(); !written) return fail_log(written.error());
     epochs_dirty_ = false;
   }
@@ -169,6 +170,7 @@ Status PartitionLog::truncate_fully_and_start_at(Offset offset, WallMs now) {
   ORDEAL_MARK("log.started_over");
   ++generation_;
   const auto work = [&]() -> Status {
+    ORDEAL_TRY(ensure_directory());
     while (!segments_.empty()) ORDEAL_TRY(remove_segment(segments_.rbegin()->first));
     ORDEAL_TRY(remove_snapshots_above(-1));
     epochs_.clear();
@@ -191,7 +193,7 @@ Status PartitionLog::truncate_fully_and_start_at(Offset offset, WallMs now) {
 }
 
 Status PartitionLog::delete_segments_below(Offset offset) {
-  if (segments_.size() == 1 || std::next(segments_.begin())->first > offset) return {};
+  if (!has_directory() || segments_.size() == 1 || std::next(segments_.begin())->first > offset) return {};
   // What the new head begins with is known from its snapshot only: nothing goes before that is safe. The one that a
   // flush is writing just now is not touched; the files go with the next deletion then.
   const Offset head = segment_of(std::min(offset, active().base()))->first;

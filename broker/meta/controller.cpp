@@ -24,6 +24,9 @@ Controller::Controller(ControllerConfig config, const ClusterImage& image, Rando
     if (broker.shutting_down) session.shutdown_offset = image.offset();
     suspicion_.heard(id, now);
   }
+  for_each_partition([this](const TopicImage& topic, PartitionId number) {
+    if (topic.partition(number)->moving()) moving_.emplace(topic.id, number);
+  });
 }
 
 void Controller::replay(const MetadataBatch& records, Offset index) {
@@ -31,6 +34,7 @@ void Controller::replay(const MetadataBatch& records, Offset index) {
   const Status replayed = state_.replay(records, index);
   ORDEAL_CHECK(replayed.has_value(), "the controller's own records do not replay: {}", replayed.error().text);
   (void)state_.take_changes();
+  track_moves(records);
   std::erase_if(sessions_, [&](const auto& each) { return image().broker(each.first) == nullptr; });
 }
 

@@ -13,6 +13,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -118,6 +119,7 @@ class Controller {
   // controller_moves.cpp
   void on_move_partitions(const MovePartitionsRequest& request, Decision& decision) const;
   void on_list_moves(Decision& decision) const;
+  void track_moves(const MetadataBatch& records);
   bool has_arrived(const TopicImage& topic, const PartitionImage& partition) const;
   void end_move(const TopicImage& topic, PartitionId number, MetadataBatch& records) const;
 
@@ -172,6 +174,7 @@ class Controller {
   ImageBuilder state_;  // committed, plus what this controller appended
   Random random_;
   std::map<NodeId, Session> sessions_;
+  std::set<std::pair<Uuid, PartitionId>> moving_;  // the partitions that are being reassigned
   Suspicion suspicion_;
   std::vector<NodeId> to_relieve_;  // suspected since the last tick, and not relieved yet
   Instant last_tick_;

@@ -15,6 +15,7 @@
 #include "broker/meta/controller_configs.h"
 #include "broker/meta/error_code.h"
 #include "broker/meta/node_lists.h"
+#include "broker/meta/placement.h"
 
 namespace ordeal::meta {
 namespace {
@@ -39,6 +40,7 @@ MoveTarget target_of(const MovePartitionsRequest::Partition& wanted, const Clust
   std::set<NodeId> seen;
   for (const NodeId id : wanted.replicas()) {
     if (image.broker(id) == nullptr) return invalid(fmt::format("broker {} is not registered", id));
+    if (!partition->has_replica(id) && is_cordoned(image, id)) return invalid(fmt::format("broker {} is cordoned", id));
     if (!seen.insert(id).second) return invalid(fmt::format("broker {} is named twice", id));
   }
   const std::size_t factor = partition->replicas_to_be().size();
@@ -105,11 +107,22 @@ void Controller::on_list_moves(Decision& decision) const {
 
 MetadataBatch Controller::end_moves() const {
   MetadataBatch records;
-  for_each_partition([&](const TopicImage& topic, PartitionId number) {
-    const PartitionImage& partition = *topic.partition(number);
-    if (partition.moving() && has_arrived(topic, partition)) end_move(topic, number, records);
-  });
+  for (const auto& [id, number] : moving_) {
+    const TopicPtr topic = image().topic(id);
+    if (has_arrived(*topic, *topic->partition(number))) end_move(*topic, number, records);
+  }
   return records;
+}
+
+void Controller::track_moves(const MetadataBatch& records) {
+  for (const MetadataRecord& record : records.records()) {
+    if (record.partition_change().has_target())
+      moving_.emplace(uuid_from_bytes(record.partition_change().topic_id()), record.partition_change().partition());
+  }
+  std::erase_if(moving_, [this](const auto& at) {
+    const PartitionImage* partition = image().partition(at.first, at.second);
+    return partition == nullptr || !partition->moving();
+  });
 }
 
 bool Controller::has_arrived(const TopicImage& topic, const PartitionImage& partition) const {

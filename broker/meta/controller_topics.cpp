@@ -88,6 +88,7 @@ Checked check_replicas(const std::vector<NodeId>& replicas, std::size_t factor, 
   for (const NodeId replica : replicas) {
     const BrokerImage* broker = image.broker(replica);
     if (broker == nullptr) return wrong(fmt::format("broker {} is not registered", replica));
+    if (is_cordoned(image, replica)) return wrong(fmt::format("broker {} is cordoned", replica));
     any_active = any_active || broker->active();
   }
   return any_active ? Checked{} : wrong(fmt::format("no broker of partition {} is active", number));
@@ -120,7 +121,8 @@ Checked place(const Wanted& topic, const ControllerConfig& config, Placement& pl
   if (factor < 1) return refuse(error_code::kInvalidReplicationFactor, "the replication factor must be at least 1");
   if (static_cast<std::size_t>(factor) > placement.brokers())
     return refuse(error_code::kInvalidReplicationFactor,
-                  fmt::format("{} replicas need as many brokers; {} are registered", factor, placement.brokers()));
+                  fmt::format("{} replicas need as many brokers; {} are registered and not cordoned", factor,
+                              placement.brokers()));
   if (placement.active_brokers() == 0)
     return refuse(error_code::kInvalidReplicationFactor, "all brokers are fenced or shutting down");
   for (std::int32_t i = 0; i < partitions; ++i) layout.push_back(placement.next(static_cast<std::size_t>(factor)));
@@ -157,7 +159,7 @@ Checked grow(const CreatePartitionsRequest::Topic& wanted, const TopicPtr& topic
   }
   if (factor > placement.brokers() || placement.active_brokers() == 0)
     return refuse(error_code::kInvalidReplicationFactor,
-                  fmt::format("{} replicas need as many brokers, and one that serves", factor));
+                  fmt::format("{} replicas need as many brokers that are not cordoned, and one that serves", factor));
   for (std::int32_t i = had; i < wanted.count(); ++i) layout.push_back(placement.next(factor));
   return std::nullopt;
 }

@@ -85,6 +85,7 @@ class Node::Impl final : public ControlEvents {
   env::Task<Status> apply(ImageBuilder builder);
   env::Task<Status> compact_log();
   env::Task<Status> write(kv::WriteBatch batch, kv::Sync sync);
+  env::Task<Status> off_queue(std::function<Status()> work);
   void publish(ImagePtr image);
   void post(Event event);
   Instant next_deadline() const;

@@ -12,6 +12,14 @@ namespace ordeal::meta {
 
 namespace {
 constexpr std::int64_t kEarlyCompaction = 8;
+
+// Replaying the records of a few thousand partitions would hold the run queue for tens of milliseconds.
+bool is_slow_to_replay(const std::vector<raft::Entry>& entries) {
+  constexpr std::size_t kQuickBytesMax = 64 << 10;
+  std::size_t bytes = 0;
+  for (const raft::Entry& entry : entries) bytes += entry.data.size();
+  return bytes > kQuickBytesMax;
+}
 }  // namespace
 
 void Node::Impl::post(Event event) {
@@ -154,7 +162,8 @@ env::Task<Status> Node::Impl::perform(raft::Effects effects) {
   std::optional<ImageBuilder> replayed;
   if (!effects.apply.empty()) {
     replayed.emplace(installed ? *installed : *image_);
-    const Status sound = replay(effects.apply, *replayed);
+    std::function<Status()> work = [&] { return replay(effects.apply, *replayed); };
+    const Status sound = is_slow_to_replay(effects.apply) ? co_await off_queue(std::move(work)) : work();
     if (!sound) co_return sound;
   }
   // 2. send
@@ -240,7 +249,12 @@ env::Task<Status> Node::Impl::compact_log() {
 }
 
 env::Task<Status> Node::Impl::write(kv::WriteBatch batch, kv::Sync sync) {
-  auto work = [this, &batch, sync] { return store_.write(batch, sync); };
+  std::function<Status()> work = [this, &batch, sync] { return store_.write(batch, sync); };
+  co_return co_await off_queue(std::move(work));
+}
+
+// The Raft loop waits meanwhile, so the role and the image do not change.
+env::Task<Status> Node::Impl::off_queue(std::function<Status()> work) {
   writing_since_ = env_.scheduler.now();
   const Status written = co_await env::blocking(env_.scheduler, std::move(work));
   writing_since_.reset();

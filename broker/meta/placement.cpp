@@ -9,8 +9,14 @@
 
 namespace ordeal::meta {
 
+bool is_cordoned(const ClusterImage& image, NodeId broker) {
+  const std::string* directories = image.changed_broker_config(broker, "cordoned.log.dirs");
+  return directories != nullptr && !directories->empty();
+}
+
 Placement::Placement(const ClusterImage& image, Random& random) {
   for (const auto& [id, broker] : image.brokers()) {
+    if (is_cordoned(image, id)) continue;
     const std::string rack = broker.rack.empty() ? "broker " + std::to_string(id) : "rack " + broker.rack;
     brokers_.push_back({id, rack, broker.active()});
   }

@@ -1,5 +1,6 @@
 // Where the replicas of new partitions go: on distinct racks where there are enough, evenly over brokers, leaders
-// evenly too. Fenced brokers are used only when the active ones do not suffice, and never lead.
+// evenly too. Fenced brokers are used only when the active ones do not suffice, and never lead. Cordoned ones
+// are not used.
 #pragma once
 
 #include <string>
@@ -9,6 +10,9 @@
 #include "broker/meta/image.h"
 
 namespace ordeal::meta {
+
+// KIP-1066. A broker has one log directory, so any value of cordoned.log.dirs cordons the broker.
+bool is_cordoned(const ClusterImage& image, NodeId broker);
 
 class Placement {
  public:

@@ -17,6 +17,7 @@
 
 #include "broker/base/command_line.h"
 #include "broker/base/config.h"
+#include "broker/base/config_text.h"
 #include "broker/mutation/mutation.h"
 #include "broker/real/block_cache.h"
 #include "broker/real/broker_state.h"
@@ -46,6 +47,7 @@ void print_usage(std::FILE* to) {
              "  --set key=value   override one setting; may be repeated\n"
              "  --check-config    validate the configuration and exit\n"
              "  --state FILE      write the state of the replicas to FILE, for scripted trials\n"
+             "  --unknown-keys KEY...   print the keys that name no setting, and exit\n"
              "  --version\n"
              "example: ordeal-broker --config server.properties --set log.retention.hours=1\n");
 }
@@ -160,6 +162,16 @@ void trim_blocks_from_now_on(env::Scheduler& scheduler) {
   scheduler.call_at(scheduler.now() + std::chrono::milliseconds(500), [&scheduler] { trim_blocks_from_now_on(scheduler); });
 }
 
+// The allocator returns only the top of its heap by itself, so closed connections and deleted topics would stay resident.
+void trim_heap_from_now_on(env::Scheduler& scheduler, std::size_t peak = 0) {
+  constexpr std::size_t kFreedMin = 2 << 20;
+  const std::size_t used = mallinfo2().uordblks;
+  const bool shrunk = used + std::max(kFreedMin, used / 8) < peak;
+  if (shrunk) malloc_trim(0);
+  scheduler.call_at(scheduler.now() + std::chrono::seconds(1),
+                    [&scheduler, next = shrunk ? used : std::max(peak, used)] { trim_heap_from_now_on(scheduler, next); });
+}
+
 // Frames and reads have their blocks (block_cache.h). What else is large, as batches that are compressed anew, is the
 // heap's: left to its defaults the allocator gives each back to the kernel and asks again, and every page is faulted in
 // and zeroed anew.
@@ -202,6 +214,7 @@ int serve(const BrokerConfig& config, const std::string& state) {
     if (!config.mutations.empty()) world.scheduler.spawn(tell_first_uses(&world.env, switches->get()), "mutations");
     if (!state.empty()) world.scheduler.spawn(tell_state(&world.scheduler, &broker, state, fatal), "state");
     trim_blocks_from_now_on(world.scheduler);
+    trim_heap_from_now_on(world.scheduler);
     world.scheduler.run();
   }
   return exit_code;
@@ -219,6 +232,12 @@ int main(int argc, char** argv) {
   }
   if (first == "--version") {
     fmt::print("ordeal-broker {}{}\n", ORDEAL_VERSION, ORDEAL_MUTATIONS ? " (with mutations)" : "");
+    return 0;
+  }
+  if (first == "--unknown-keys") {
+    for (const char* key : std::span(argv + 2, argv + argc)) {
+      if (find_broker_key(key) == nullptr && !config_text::without_meaning(key)) fmt::print("{}\n", key);
+    }
     return 0;
   }
   const auto arguments = parse_arguments(argc, argv);

@@ -18,10 +18,14 @@ std::int32_t to_ms(Duration duration) {
   return static_cast<std::int32_t>(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
 }
 
-// The leader's log start may lie inside a batch. An empty log must then begin where that batch begins.
-env::Task<Status> start_with_batch(ReplicaPtr replica, Slice records, Offset base, LeaderEpoch epoch, Offset offset) {
+// The leader's log start may lie inside a batch (KAFKA-6975). An empty log then takes the whole batch, and moves its
+// start up again before the next fetch, so that a replica never joins the ISR with deleted records.
+env::Task<Status> start_with_batch(ReplicaPtr replica, wire::FetchResponse::PartitionData data, Offset base,
+                                   LeaderEpoch epoch, Offset offset) {
   ORDEAL_CO_TRY(co_await replica->start_over_at(base, epoch, offset));
-  co_return replica->append_fetched(records, epoch, base);
+  ORDEAL_CO_TRY(replica->append_fetched(*data.records, epoch, base));
+  replica->on_leader_state(data.high_watermark);
+  co_return co_await replica->raise_log_start(data.log_start_offset);
 }
 
 }  // namespace
@@ -29,22 +33,22 @@ env::Task<Status> start_with_batch(ReplicaPtr replica, Slice records, Offset bas
 ReplicaFetcher::ReplicaFetcher(ReplicaContext& context, Wiring wiring)
     : context_(context), wiring_(std::move(wiring)), changed_(context.env.scheduler) {}
 
-void ReplicaFetcher::follow(const std::map<TopicPartition, ReplicaPtr>& replicas) {
-  bool more = false;
-  std::map<TopicPartition, Followed> next;
-  for (const auto& [at, replica] : replicas) {
-    Followed entry{.replica = replica, .epoch = replica->partition().leader_epoch()};
-    const auto old = followed_.find(at);
-    if (old != followed_.end() && old->second.replica == replica && old->second.epoch == entry.epoch) {
-      entry = old->second;
-    } else {
-      more = true;
-    }
-    next.emplace(at, std::move(entry));
-  }
-  followed_ = std::move(next);
-  if (!more) return;  // what is no longer followed is simply not acted on
+void ReplicaFetcher::follow(const ReplicaPtr& replica) {
+  const LeaderEpoch epoch = replica->partition().leader_epoch();
+  due_.insert(key_of(*replica));
+  Followed& entry = followed_[key_of(*replica)];
+  if (entry.replica == replica && entry.epoch == epoch) return;
+  entry = {.replica = replica, .epoch = epoch};
   news_ = true;
+}
+
+// What is no longer followed is simply not acted on, so the request in progress may go on.
+void ReplicaFetcher::forget(const Replica& replica) {
+  if (followed_.erase(key_of(replica)) > 0) due_.insert(key_of(replica));
+}
+
+void ReplicaFetcher::apply_changes() {
+  if (!news_) return;
   interrupt();
   changed_.notify_all();
 }
@@ -94,8 +98,8 @@ void ReplicaFetcher::stop() {
   changed_.notify_all();
 }
 
-void ReplicaFetcher::postpone(const TopicPartition& at) {
-  const auto found = followed_.find(at);
+void ReplicaFetcher::postpone(const Replica& replica) {
+  const auto found = followed_.find(key_of(replica));
   if (found == followed_.end()) return;
   Followed& entry = found->second;
   entry.pause = std::clamp(entry.pause * 2, kFirstPause, std::max(kFirstPause, context_.options.replica_fetch_backoff));
@@ -111,46 +115,65 @@ env::Task<> ReplicaFetcher::pause_after_failure() {
   (void)woken;
 }
 
+// Returns true if the partition cannot be fetched yet, and notes in `round` what it waits for.
+bool ReplicaFetcher::holds_back(const Followed& entry, Round& round) {
+  const Replica& replica = *entry.replica;
+  const Instant now = context_.env.scheduler.now();
+  if (replica.busy() || entry.not_before > now) {
+    round.next_ready = std::min(round.next_ready, replica.busy() ? now + kFirstPause : entry.not_before);
+  } else if (const Instant open = context_.follower_throttle.open_at(); replica.copies_throttled() && open > now) {
+    ORDEAL_MARK("fetcher.throttled");
+    round.next_ready = std::min({round.next_ready, open, now + kThrottleLook});
+  } else if (replica.kept() < replica.ends().end) {
+    round.keep_first.push_back(entry.replica);
+  } else if (replica.has_unwritten_epoch()) {
+    round.trim_first.push_back(entry.replica);
+  } else {
+    return false;
+  }
+  return true;
+}
+
+// Updates the partition in the session. Returns true if it must be examined again for the next request.
+bool ReplicaFetcher::examine(const PartitionKey& key, Round& round) {
+  const auto found = followed_.find(key);
+  const auto fetchable = [](const Followed& entry) {
+    const Replica& replica = *entry.replica;
+    // A fetch could bring a corrupt replica back into the ISR (manager_repair.cpp).
+    return !replica.retired() && !replica.failed() && !replica.corrupt() && replica.partition().following() &&
+           replica.partition().leader_epoch() == entry.epoch;
+  };
+  const bool wanted = found != followed_.end() && fetchable(found->second);
+  if (!wanted || holds_back(found->second, round)) {
+    session_.drop(key);
+    asked_.erase(key);
+    return wanted;
+  }
+  const Followed& entry = found->second;
+  const Replica& replica = *entry.replica;
+  wire::FetchRequest::FetchPartition part;
+  part.partition = key.second;
+  part.current_leader_epoch = entry.epoch;
+  part.fetch_offset = replica.ends().end;
+  part.last_fetched_epoch = replica.partition().epoch_to_check(replica.last_record_epoch());
+  if (entry.common_epoch != kNoEpoch) part.last_fetched_epoch = entry.common_epoch;
+  part.log_start_offset = replica.ends().start;
+  part.partition_max_bytes = context_.options.replica_fetch_max_bytes;
+  asked_[key] = {entry.replica, entry.epoch, part.fetch_offset};
+  session_.want({replica.at().topic, key.first, std::move(part)});
+  unconfirmed_.insert(key);
+  return replica.copies_throttled();
+}
+
 ReplicaFetcher::Round ReplicaFetcher::prepare() {
   const Options& options = context_.options;
   const Instant now = context_.env.scheduler.now();
-  Round round;
-  std::vector<FetcherSession::Wanted> wanted;
-  for (auto& [at, entry] : followed_) {
-    Replica& replica = *entry.replica;
-    const Partition& partition = replica.partition();
-    if (replica.retired() || replica.failed() || !partition.following() || partition.leader_epoch() != entry.epoch)
-      continue;
-    if (replica.corrupt()) continue;  // a fetch could bring it back into the ISR (manager_repair.cpp)
-    if (replica.busy() || entry.not_before > now) {
-      round.next_ready = std::min(round.next_ready, replica.busy() ? now + kFirstPause : entry.not_before);
-      continue;
-    }
-    if (const Instant open = context_.follower_throttle.open_at(); replica.copies_throttled() && open > now) {
-      ORDEAL_MARK("fetcher.throttled");
-      round.next_ready = std::min({round.next_ready, open, now + kThrottleLook});
-      continue;
-    }
-    const LogEnds& ends = replica.ends();
-    if (replica.kept() < ends.end) {
-      round.keep_first.push_back(entry.replica);
-      continue;
-    }
-    if (replica.has_unwritten_epoch()) {
-      round.trim_first.push_back(entry.replica);
-      continue;
-    }
-    wire::FetchRequest::FetchPartition part;
-    part.partition = at.partition;
-    part.current_leader_epoch = entry.epoch;
-    part.fetch_offset = ends.end;
-    part.last_fetched_epoch = partition.epoch_to_check(replica.last_record_epoch());
-    if (entry.common_epoch != kNoEpoch) part.last_fetched_epoch = entry.common_epoch;
-    part.log_start_offset = ends.start;
-    part.partition_max_bytes = options.replica_fetch_max_bytes;
-    wanted.push_back({at.topic, replica.topic_id(), std::move(part)});
-    round.asked.emplace(PartitionKey{replica.topic_id(), at.partition}, Asked{entry.replica, entry.epoch, ends.end});
+  if (now >= next_review_) {
+    next_review_ = now + options.replica_lag_time_max / 4;
+    for (const auto& [key, entry] : followed_) due_.insert(due_.end(), key);
   }
+  Round round;
+  std::erase_if(due_, [&](const PartitionKey& key) { return !examine(key, round); });
   round.request.cluster_id = options.cluster_id;
   round.request.replica_id = options.node_id;
   round.request.replica_state = {options.node_id, wiring_.broker_epoch()};
@@ -160,9 +183,9 @@ ReplicaFetcher::Round ReplicaFetcher::prepare() {
   const Duration wait = round.next_ready == kForever ? options.replica_fetch_wait_max
                                                      : std::min(options.replica_fetch_wait_max, round.next_ready - now);
   round.request.max_wait_ms = std::max(0, to_ms(wait));
-  if (!round.keep_first.empty() || !round.trim_first.empty()) return round;
+  if (!round.keep_first.empty() || !round.trim_first.empty() || asked_.empty()) return round;
   if (env::buggify(context_.env, "fetcher.new_session")) session_.restart();
-  session_.fill(round.request, std::move(wanted));
+  session_.fill(round.request);
   return round;
 }
 
@@ -175,7 +198,7 @@ env::Task<> ReplicaFetcher::run(std::shared_ptr<ReplicaFetcher> self) {
       co_await self->make_ready(std::move(round));
       continue;
     }
-    if (round.asked.empty()) {
+    if (self->asked_.empty()) {
       const bool woken = co_await self->changed_.wait(round.next_ready);
       (void)woken;
       continue;
@@ -196,7 +219,7 @@ env::Task<> ReplicaFetcher::run(std::shared_ptr<ReplicaFetcher> self) {
       continue;
     }
     self->failures_ = 0;
-    co_await self->settle(std::move(round), std::move(*response));
+    co_await self->settle(std::move(*response));
   }
   self->channel_.reset();
 }
@@ -216,23 +239,26 @@ env::Task<> ReplicaFetcher::finish(RepairsPtr repairs) {
   }
 }
 
-env::Task<> ReplicaFetcher::settle(Round round, wire::FetchResponse response) {
+env::Task<> ReplicaFetcher::settle(wire::FetchResponse response) {
   auto repairs = std::make_shared<Repairs>(context_.env.scheduler);
   const Instant now = context_.env.scheduler.now();
   std::vector<ReplicaPtr> grown;
   for (const auto& topic : response.responses) {
     for (const auto& data : topic.partitions) {
-      const auto found = round.asked.find({topic.topic_id, data.partition_index});
-      if (found == round.asked.end()) continue;  // nothing we asked for
-      Asked& asked = found->second;
-      asked.fits = data.error_code == wire::ErrorCode::none && data.diverging_epoch.epoch == kNoEpoch;
+      const auto found = asked_.find({topic.topic_id, data.partition_index});
+      if (found == asked_.end()) continue;  // nothing we asked for
+      const Asked& asked = found->second;
+      due_.insert(found->first);
+      if (data.error_code != wire::ErrorCode::none || data.diverging_epoch.epoch != kNoEpoch)
+        unconfirmed_.erase(found->first);
       if (data.records && asked.replica->copies_throttled())
         context_.follower_throttle.spend(static_cast<std::int64_t>(data.records->size()), now);
       if (take(asked, data, repairs)) grown.push_back(asked.replica);
     }
   }
-  for (const auto& [key, asked] : round.asked) {
-    if (asked.fits) asked.replica->partition().on_log_fits(asked.epoch, now);
+  for (const PartitionKey& key : std::exchange(unconfirmed_, {})) {  // a session leaves out what has no news
+    const auto found = asked_.find(key);
+    if (found != asked_.end()) found->second.replica->partition().on_log_fits(found->second.epoch, now);
   }
   for (const ReplicaPtr& replica : grown) replica->keep();
   for (const ReplicaPtr& replica : grown) co_await replica->wait_kept();
@@ -254,10 +280,9 @@ bool ReplicaFetcher::take(const Asked& asked, const wire::FetchResponse::Partiti
     mend(asked, data, repairs);
     return false;
   }
-  if (const auto entry = followed_.find(replica.at()); entry != followed_.end()) {
-    entry->second.pause = {};
-    entry->second.common_epoch = kNoEpoch;
-  }
+  const auto entry = followed_.find(key_of(replica));
+  if (entry != followed_.end()) entry->second.common_epoch = kNoEpoch;
+  Status appended;
   bool grown = false;
   if (data.records && !data.records->empty()) {
     const Offset before = replica.ends().end;
@@ -265,11 +290,11 @@ bool ReplicaFetcher::take(const Asked& asked, const wire::FetchResponse::Partiti
       const auto first = wire::BatchView::parse(data.records->view);
       if (first && first->base_offset() >= 0 && first->base_offset() < before && before <= first->last_offset()) {
         repair(repairs, asked.replica,
-               start_with_batch(asked.replica, *data.records, first->base_offset(), asked.epoch, asked.offset));
+               start_with_batch(asked.replica, data, first->base_offset(), asked.epoch, asked.offset));
         return false;
       }
     }
-    const Status appended = replica.append_fetched(*data.records, asked.epoch, asked.offset);
+    appended = replica.append_fetched(*data.records, asked.epoch, asked.offset);
     grown = replica.ends().end > before;
     if (!appended) {
       // Damaged on the way or on the leader's disk: what was whole is kept, the rest is asked for again.
@@ -278,9 +303,10 @@ bool ReplicaFetcher::take(const Asked& asked, const wire::FetchResponse::Partiti
                                                           {"leader_epoch", asked.epoch},
                                                           {"offset", replica.ends().end},
                                                           {"error", std::string_view(appended.error().text)}});
-      postpone(replica.at());
+      postpone(replica);
     }
   }
+  if (appended && entry != followed_.end()) entry->second.pause = {};
   replica.on_leader_state(data.high_watermark);
   if (data.log_start_offset > replica.ends().start)
     repair(repairs, asked.replica, replica.raise_log_start(data.log_start_offset));
@@ -292,7 +318,7 @@ void ReplicaFetcher::mend(const Asked& asked, const wire::FetchResponse::Partiti
                           const RepairsPtr& repairs) {
   Replica& replica = *asked.replica;
   if (data.error_code != wire::ErrorCode::none && data.error_code != wire::ErrorCode::offset_out_of_range) {
-    return postpone(replica.at());
+    return postpone(replica);
   }
   Misfit misfit;
   misfit.asked = asked.offset;
@@ -302,13 +328,13 @@ void ReplicaFetcher::mend(const Asked& asked, const wire::FetchResponse::Partiti
   if (reports_common_epoch_first(asked, misfit.diverging.value_or(EpochEnd{}))) return;
   switch (replica.partition().repair_for(misfit)) {
     case Repair::cut:
-      if (const auto entry = followed_.find(replica.at()); entry != followed_.end()) entry->second.pause = {};
+      if (const auto entry = followed_.find(key_of(replica)); entry != followed_.end()) entry->second.pause = {};
       return repair(repairs, asked.replica, replica.truncate_diverging(leader, asked.epoch, asked.offset));
     case Repair::start_over:
       return repair(repairs, asked.replica, replica.start_over_at(data.log_start_offset, asked.epoch, asked.offset));
     case Repair::look_up:
       lookups_.push_back(asked);
-      return postpone(replica.at());
+      return postpone(replica);
   }
 }
 
@@ -316,7 +342,7 @@ void ReplicaFetcher::mend(const Asked& asked, const wire::FetchResponse::Partiti
 // its own. Before it truncates, such a follower fetches once more with the epoch that both have. The leader reports
 // the same divergence again, unless it is provisional and transfers leadership instead.
 bool ReplicaFetcher::reports_common_epoch_first(const Asked& asked, const EpochEnd& leader) {
-  const auto entry = followed_.find(asked.replica->at());
+  const auto entry = followed_.find(key_of(*asked.replica));
   if (entry == followed_.end() || entry->second.epoch != asked.epoch) return false;
   if (!asked.replica->partition().accepts_reply(asked.epoch, asked.offset, asked.replica->ends().end)) return false;
   const bool reported = std::exchange(entry->second.common_epoch, kNoEpoch) != kNoEpoch;

@@ -5,7 +5,9 @@
 // (A12); cut where the leader says the logs part, append the rest; make it durable; only then ask again, so that the
 // offset in a Fetch is always the flushed end in fsync mode, and the written end in page-cache mode.
 //
-// Requests run in a fetch session: partitions that have nothing new are neither asked for nor answered again.
+// Requests run in a fetch session: partitions that have nothing new are neither asked for nor answered again. A round
+// examines only the partitions that were in the last response, have a new role or were left out. All are examined four
+// times per replica.lag.time.max.ms, which picks up local retention and detected corruption.
 //
 // A new set of partitions interrupts the long poll in progress: a fail-over must not wait for it.
 #pragma once
@@ -14,6 +16,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "broker/channel/kafka_channel.h"
@@ -33,8 +36,10 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   };
   ReplicaFetcher(ReplicaContext& context, Wiring wiring);
 
-  // Which partitions to copy from now on, and in which leader epoch. Called after every image.
-  void follow(const std::map<TopicPartition, ReplicaPtr>& replicas);
+  void follow(const ReplicaPtr& replica);  // from now on, in its current leader epoch
+  void forget(const Replica& replica);
+  void apply_changes();  // call after a series of follow() and forget()
+  bool empty() const { return followed_.empty(); }
   void start();
   void stop();  // the loop ends soon; nothing is fetched any more
 
@@ -51,12 +56,10 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
     ReplicaPtr replica;
     LeaderEpoch epoch = kNoEpoch;
     Offset offset = 0;
-    bool fits = true;  // unless the answer says otherwise: a session leaves out what has no news
   };
-  using PartitionKey = std::pair<Uuid, PartitionId>;
+  using PartitionKey = FetcherSession::Key;
   struct Round {
     wire::FetchRequest request;
-    std::map<PartitionKey, Asked> asked;  // all of the session, also what the request does not repeat
     std::vector<ReplicaPtr> keep_first;  // a former leader's tail: not to be reported before it is durable
     std::vector<ReplicaPtr> trim_first;   // see Replica::has_unwritten_epoch
     Instant next_ready = kForever;        // when a partition that was left out may be asked for
@@ -75,9 +78,12 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   env::Task<Status> connect();
   template <class Request>
   env::Task<Result<typename Request::Response>> ask(Request request, Instant deadline);
+  static PartitionKey key_of(const Replica& replica) { return {replica.topic_id(), replica.at().partition}; }
   Round prepare();
+  bool examine(const PartitionKey& key, Round& round);
+  bool holds_back(const Followed& entry, Round& round);
   env::Task<> make_ready(Round round);
-  env::Task<> settle(Round round, wire::FetchResponse response);
+  env::Task<> settle(wire::FetchResponse response);
   // Appends, or starts a repair. True: records were appended.
   bool take(const Asked& asked, const wire::FetchResponse::PartitionData& data, const RepairsPtr& repairs);
   void mend(const Asked& asked, const wire::FetchResponse::PartitionData& data, const RepairsPtr& repairs);
@@ -86,7 +92,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   static env::Task<> count_down(RepairsPtr repairs, ReplicaPtr replica, env::Task<Status> work);
   static env::Task<> finish(RepairsPtr repairs);
   env::Task<> look_up_epochs(std::vector<Asked> asked);
-  void postpone(const TopicPartition& at);
+  void postpone(const Replica& replica);
   env::Task<> pause_after_failure();
 
   ReplicaContext& context_;
@@ -95,7 +101,11 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   Endpoint channel_to_;
   env::Signal changed_;
   FetcherSession session_;
-  std::map<TopicPartition, Followed> followed_;
+  std::map<PartitionKey, Followed> followed_;
+  std::map<PartitionKey, Asked> asked_;  // all of the session, also what the request does not repeat
+  std::set<PartitionKey> due_;           // to be examined for the next request
+  std::set<PartitionKey> unconfirmed_;   // examined since the last response
+  Instant next_review_{};                // of all partitions
   std::vector<Asked> lookups_;  // out of range above the leader's start: ask where the epoch ends (A17)
   std::uint32_t failures_ = 0;  // in a row, of whole requests
   bool news_ = false;           // follow() changed something since the last request was built

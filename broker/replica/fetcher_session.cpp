@@ -15,39 +15,47 @@ auto said(const wire::FetchRequest::FetchPartition& part) {
                     part.partition_max_bytes);
 }
 
+template <class Topics>
+auto& partitions_in(Topics& topics, const std::string& name, const Uuid& id) {
+  if (topics.empty() || topics.back().topic_id != id) {
+    topics.emplace_back();
+    topics.back().topic = name;
+    topics.back().topic_id = id;
+  }
+  return topics.back().partitions;
+}
+
 }  // namespace
 
-void FetcherSession::fill(wire::FetchRequest& request, std::vector<Wanted> wanted) {
-  const bool full = epoch_ == 0;
+void FetcherSession::want(Wanted wanted) {
+  const Key key{wanted.topic_id, wanted.part.partition};
+  const auto [entry, added] = wanted_.try_emplace(key);
+  if (!added && said(entry->second.part) == said(wanted.part)) return;
+  entry->second = std::move(wanted);
+  changed_.insert(key);
+  forgotten_.erase(key);
+}
+
+void FetcherSession::drop(const Key& key) {
+  auto entry = wanted_.extract(key);
+  if (!entry) return;
+  changed_.erase(key);
+  forgotten_[key] = std::move(entry.mapped().topic);
+}
+
+void FetcherSession::fill(wire::FetchRequest& request) {
   request.session_id = id_;
   request.session_epoch = epoch_;
-  sending_.clear();
-  for (Wanted& one : wanted) {
-    const Key key{one.topic_id, one.part.partition};
-    const auto before = known_.find(key);
-    const bool same = !full && before != known_.end() && said(before->second.part) == said(one.part);
-    if (!same) {
-      auto& topics = request.topics;
-      if (topics.empty() || topics.back().topic_id != one.topic_id) {
-        topics.emplace_back();
-        topics.back().topic = one.topic;
-        topics.back().topic_id = one.topic_id;
-      }
-      topics.back().partitions.push_back(one.part);
-    }
-    sending_.insert_or_assign(key, std::move(one));
+  const auto name = [&](const Wanted& one) { partitions_in(request.topics, one.topic, one.topic_id).push_back(one.part); };
+  if (epoch_ == 0) {
+    for (const auto& [key, one] : wanted_) name(one);
+  } else {
+    for (const Key& key : changed_) name(wanted_.at(key));
+    for (const auto& [key, topic] : forgotten_)
+      partitions_in(request.forgotten_topics_data, topic, key.first).push_back(key.second);
   }
-  if (full) return;
-  for (const auto& [key, old] : known_) {
-    if (sending_.contains(key)) continue;
-    auto& topics = request.forgotten_topics_data;
-    if (topics.empty() || topics.back().topic_id != old.topic_id) {
-      topics.emplace_back();
-      topics.back().topic = old.topic;
-      topics.back().topic_id = old.topic_id;
-    }
-    topics.back().partitions.push_back(old.part.partition);
-  }
+  changed_.clear();
+  forgotten_.clear();
 }
 
 bool FetcherSession::on_answer(const wire::FetchResponse& response) {
@@ -67,8 +75,6 @@ bool FetcherSession::on_answer(const wire::FetchResponse& response) {
   }
   id_ = response.session_id;
   epoch_ = epoch_ == std::numeric_limits<std::int32_t>::max() ? 1 : epoch_ + 1;
-  known_ = std::move(sending_);
-  sending_.clear();
   return true;
 }
 

@@ -1,16 +1,17 @@
 // The follower's end of a fetch session (KIP-227): what the leader knows of the partitions that are copied from it, so
 // that a request need only say what changed.
 //
-// Pure. Each round: fill() writes the session's part of the request, then on_answer() or on_failure() hears what came
-// of it. After a failure nobody can tell whether the request arrived, so the session is closed and begun anew; the same
-// when the leader refuses to go on with it. A leader that opens no session gets everything each time.
+// Pure. Each round: want() and drop() note the changes, fill() writes the session's part of the request, then
+// on_answer() or on_failure() hears what came of it. After a failure nobody can tell whether the request arrived, so
+// the session is closed and begun anew; the same when the leader refuses to go on with it. A leader that opens no
+// session gets everything each time.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "broker/base/types.h"
 #include "broker/wire/messages/fetch.h"
@@ -19,14 +20,17 @@ namespace ordeal::replica {
 
 class FetcherSession {
  public:
+  using Key = std::pair<Uuid, PartitionId>;
   struct Wanted {
     std::string topic;
     Uuid topic_id;
     wire::FetchRequest::FetchPartition part;
   };
 
-  // `wanted`: everything that is to be fetched now, topic by topic. Session id and epoch, topics and forgotten topics.
-  void fill(wire::FetchRequest& request, std::vector<Wanted> wanted);
+  void want(Wanted wanted);  // from now on, until it is replaced or dropped
+  void drop(const Key& key);
+  // Session id and epoch, topics and forgotten topics.
+  void fill(wire::FetchRequest& request);
   // False: the leader refused to go on with the session, and the next request begins a new one.
   bool on_answer(const wire::FetchResponse& response);
   void on_failure() { restart(); }
@@ -34,12 +38,11 @@ class FetcherSession {
   std::int32_t id() const { return id_; }
 
  private:
-  using Key = std::pair<Uuid, PartitionId>;
-
-  std::int32_t id_ = 0;            // none
-  std::int32_t epoch_ = 0;         // of the next request; 0: it names everything
-  std::map<Key, Wanted> known_;    // what the leader holds
-  std::map<Key, Wanted> sending_;  // and will hold, if the request arrives
+  std::int32_t id_ = 0;     // none
+  std::int32_t epoch_ = 0;  // of the next request; 0: it names everything
+  std::map<Key, Wanted> wanted_;
+  std::set<Key> changed_;                 // since the last request
+  std::map<Key, std::string> forgotten_;  // since the last request, with the topic's name
 };
 
 }  // namespace ordeal::replica

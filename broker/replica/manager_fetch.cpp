@@ -27,6 +27,7 @@ struct Slot {
   std::int64_t there = 0;  // bytes that count towards what the client waits for
   bool goes_on = false;    // the answer ends with a segment, and the log does not
   bool throttled = false;  // for a follower that is not in sync
+  Offset skipped_to = kNoOffset;  // a consumer's read found only empty batches below this offset
 
   void forget_read() {
     result.records = {};
@@ -74,7 +75,7 @@ bool has_active_elr_member(const meta::ClusterImage& image, const Replica& repli
 
 // First look at a follower's partition: counts its position.
 void admit_follower(Slot& slot, const FetchPartition& asked, const FetchParams& params, bool may_join,
-                    const CurrentLeader& leader, const meta::ClusterImage& image, const Options& options) {
+                    const CurrentLeader& leader, const meta::ClusterImage& image) {
   FollowerFetch fetch;
   fetch.replica = params.replica_id;
   fetch.fetch_offset = asked.fetch_offset;
@@ -85,7 +86,6 @@ void admit_follower(Slot& slot, const FetchPartition& asked, const FetchParams& 
   fetch.in_session = params.in_session;
   fetch.may_join = may_join && slot.replica->may_propose_now();
   fetch.elr_active = slot.replica->partition().provisional() && has_active_elr_member(image, *slot.replica);
-  fetch.elr_wait = options.eligible_replica_wait;
   const FetchVerdict verdict = slot.replica->on_follower_fetch(fetch);
   if (verdict.error == ErrorCode::offset_out_of_range) return out_of_range(slot);
   if (verdict.error != ErrorCode::none) return refuse(slot, verdict.error, leader);
@@ -185,8 +185,9 @@ Status read(Slot& slot, const FetchPartition& asked, const FetchParams& params, 
       static_cast<std::size_t>(std::max<std::int64_t>(0, std::min<std::int64_t>(asked.max_bytes, left)));
   const log::PartitionLog& log = slot.replica->log();
   const bool read_already = slot.came && log.still_valid(slot.came->plan);
-  Result<log::ReadPlan> plan =
-      read_already ? slot.came->plan : log.plan_read(asked.fetch_offset, size_max, limit, first);
+  const Offset from = std::max(asked.fetch_offset, slot.skipped_to);
+  Result<log::ReadPlan> plan = read_already ? slot.came->plan : log.plan_read(from, size_max, limit, first);
+  if (plan && !is_follower(params)) plan->omit_empty_batches();
   Result<Slice> records;
   if (!plan) {
     records = ordeal::fail(plan.error());
@@ -207,6 +208,12 @@ Status read(Slot& slot, const FetchPartition& asked, const FetchParams& params, 
     }
     refuse(slot, ErrorCode::kafka_storage_error, {});
     return records.error().code == Errc::io ? fail(records.error().at(slot.replica->at().to_string())) : Status{};
+  }
+  if (records->empty() && plan->goes_on()) {
+    ORDEAL_MARK("fetch.skipped_empty_segment");
+    slot.skipped_to = plan->reached();
+    slot.came = nullptr;
+    return read(slot, asked, params, switches, left, first);
   }
   const auto size = static_cast<std::int64_t>(records->size());
   left -= size;
@@ -274,7 +281,7 @@ env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
     }
     slots[i].replica = std::move(found.replica);
     if (is_follower(params)) {
-      admit_follower(slots[i], asked, params, may_join, found.leader, *impl.image, impl.options);
+      admit_follower(slots[i], asked, params, may_join, found.leader, *impl.image);
       const Replica& replica = *slots[i].replica;
       slots[i].throttled = throttle.limits() && replica.standing().throttled_as_leader &&
                            !contains(replica.partition().isr(), params.replica_id);
@@ -282,12 +289,13 @@ env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
     }
     admit_consumer(slots[i], asked, params, found.leader, came);
     if (slots[i].settled) continue;
+    if (reads_nearby) slots[i].replica->count_idle_fetches();
     slots[i].result.preferred_read_replica = impl.replica_near(params.rack, *slots[i].replica, asked.fetch_offset);
     slots[i].settled = slots[i].result.preferred_read_replica != kNoNode;
   }
 
-  const auto look_again = [&] {
-    for (std::size_t i = 0; i < slots.size(); ++i) {
+  const auto look_again = [&](std::size_t first = 0) {
+    for (std::size_t i = first; i < slots.size(); ++i) {
       Slot& slot = slots[i];
       if (slot.settled) continue;
       const FetchPartition& asked = params.partitions[i];
@@ -307,11 +315,30 @@ env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
   const std::int64_t bytes_wanted = std::min(params.min_bytes, params.max_bytes);
   FetchWaitPtr wait;
   const std::uint64_t id = impl.next_fetch_id++;
+  const std::shared_ptr<IdleWatch>& watch = params.idle_watch;
+  if (watch) {
+    watch->follower = is_follower(params) ? params.replica_id : kNoNode;
+    watch->last_request = came;
+  }
+  // An idle partition that changes joins the request as if it had been waiting in it.
+  const auto resume_changed = [&] {
+    const std::size_t first = slots.size();
+    for (FetchPartition& asked : params.resume()) {
+      Slot& slot = slots.emplace_back();
+      Resolved found = impl.resolve(asked.at);
+      if (found.error != ErrorCode::none) refuse(slot, found.error, found.leader);
+      slot.replica = std::move(found.replica);
+      if (wait && slot.replica) slot.replica->add_fetch_wait(id, wait, is_follower(params));
+      params.partitions.push_back(std::move(asked));
+    }
+    look_again(first);
+  };
   while (true) {
+    if (params.resume) resume_changed();
     std::int64_t left = params.max_bytes;
     std::int64_t bytes = 0;
     std::int64_t there = 0;
-    bool settled = slots.empty();
+    bool settled = slots.empty() && !params.resume;
     const bool shut = throttle.limits() && throttle.open_at() > impl.env.scheduler.now();
     std::int64_t allowed = shut ? 0 : throttle.portion();
     Instant wake = deadline;
@@ -347,7 +374,8 @@ env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
     const bool late = impl.env.scheduler.now() >= deadline;
     if (settled || there >= bytes_wanted || late || impl.context.stopping) break;
     if (!wait) {
-      wait = std::make_shared<env::Signal>(impl.env.scheduler);
+      wait = watch && watch->moved ? watch->moved : std::make_shared<env::Signal>(impl.env.scheduler);
+      if (watch) watch->moved = wait;
       for (const Slot& slot : slots) slot.replica->add_fetch_wait(id, wait, is_follower(params));
     }
     for (Slot& slot : slots) slot.came = nullptr;  // afterwards there may be more
@@ -362,7 +390,10 @@ env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
   }
   std::vector<FetchResult> results;
   results.reserve(slots.size());
-  for (Slot& slot : slots) {
+  for (std::size_t i = 0; i < slots.size(); ++i) {
+    Slot& slot = slots[i];
+    if (watch && !slot.settled && !reads_nearby)
+      slot.result.idle = slot.replica->watch_if_idle(watch, params.partitions[i].fetch_offset);
     if (slot.throttled) throttle.spend(static_cast<std::int64_t>(slot.result.records.size()), impl.env.scheduler.now());
     if (tells_at_once && !slot.settled)
       slot.replica->partition().told_high_watermark(params.replica_id, slot.result.high_watermark);

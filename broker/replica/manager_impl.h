@@ -71,13 +71,15 @@ struct ReplicaManager::Impl {
 
   // manager_roles.cpp
   env::Task<> apply(meta::ImagePtr next, bool first);
-  env::Task<> assign_all(std::vector<ReplicaPtr> some);
+  std::vector<ReplicaPtr> replicas_gone(const meta::ClusterImage& before) const;
+  env::Task<> assign_all(std::vector<ReplicaPtr> some);  // also updates their fetchers
   env::Task<> retire(ReplicaPtr replica);
   env::Task<> remove_all(std::vector<ReplicaPtr> some);
   env::Task<> create_all(std::vector<std::pair<TopicPartition, Uuid>> some);
   env::Task<> remove_strays();
   env::Task<> remove_logs(std::vector<TopicPartition> names);
-  void refresh_fetchers();
+  void refresh_fetchers(const std::vector<ReplicaPtr>& changed);
+  ReplicaFetcher& fetcher_from(NodeId leader);
   void refresh_throttles();
   bool stays(const Replica& replica) const;
   bool assigned_here(const meta::ClusterImage& in, const TopicPartition& at, const Uuid& id) const;
@@ -127,6 +129,7 @@ struct ReplicaManager::Impl {
   env::Task<> checkpoint_high_watermarks();
   env::Task<> checkpoint_recovery_points();
   env::Task<> enforce_retention();
+  env::Task<> delete_removed_logs(Duration delay);
   env::Task<bool> lock_directory_at_rest();  // false: the node is stopping
   env::Task<Status> run_job(log::LogDirectory::Job job);
   std::map<TopicPartition, Offset> high_watermarks() const;
@@ -145,6 +148,8 @@ struct ReplicaManager::Impl {
   std::map<NodeId, std::shared_ptr<ReplicaFetcher>> fetchers;
   std::map<TopicPartition, CorruptLog> corrupt_logs;
   meta::ImagePtr image;
+  Offset applied_offset = -1;  // of the last image whose roles all partitions have taken
+  env::Signal roles_applied;
   std::map<TopicPartition, ReplicaPtr> proposals;  // to be sent
   env::Signal proposals_changed;
   std::uint64_t next_fetch_id = 1;

@@ -118,7 +118,6 @@ env::Task<> ReplicaManager::Impl::replace_log(TopicPartition at) {
   if (!replicas.contains(at)) co_return;  // the disk failed
   std::vector<ReplicaPtr> created(1, replicas.at(at));
   co_await assign_all(std::move(created));
-  refresh_fetchers();
 }
 
 env::Task<> ReplicaManager::Impl::repair(TopicPartition at, CorruptLog corrupt) {

@@ -3,10 +3,16 @@
 #include <utility>
 
 #include "broker/base/config_text.h"
+#include "broker/env/buggify.h"
 #include "broker/replica/manager_impl.h"
 
 namespace ordeal::replica {
 namespace {
+
+// Creating a directory takes several syncs. If more logs than this are new at once, each gets it with its first record.
+constexpr std::size_t kEagerLogsMax = 64;
+constexpr std::size_t kRolesPerStep = 256;
+constexpr std::int64_t kDeleteDelayMaxMs = 365LL * 24 * 3600 * 1000;
 
 Assignment assignment_of(const meta::PartitionImage& partition, std::int32_t min_isr) {
   Assignment to;
@@ -58,6 +64,17 @@ TopicSettings ReplicaManager::Impl::settings_for(const TopicPartition& at) const
   return topic ? settings_of(*topic, default_settings()) : default_settings();
 }
 
+std::vector<ReplicaPtr> ReplicaManager::Impl::replicas_gone(const meta::ClusterImage& before) const {
+  std::vector<ReplicaPtr> gone;
+  for (const auto& [id, topic] : before.topics_by_id()) {
+    if (image->topic(id) == topic) continue;
+    for (auto it = by_id.lower_bound({id, 0}); it != by_id.end() && it->first.first == id; ++it) {
+      if (!stays(*it->second)) gone.push_back(it->second);
+    }
+  }
+  return gone;
+}
+
 // Order: known partitions first, since a fail-over must not wait for files being created or deleted.
 env::Task<> ReplicaManager::Impl::apply(meta::ImagePtr next, bool first) {
   co_await roles_lock.lock();
@@ -66,28 +83,27 @@ env::Task<> ReplicaManager::Impl::apply(meta::ImagePtr next, bool first) {
     co_return;
   }
   const meta::ImagePtr before = std::exchange(image, std::move(next));
-  std::vector<ReplicaPtr> gone;
+  std::vector<ReplicaPtr> gone = replicas_gone(*before);
   std::vector<ReplicaPtr> known;
   std::vector<std::pair<TopicPartition, Uuid>> missing;
-  for (const auto& [at, replica] : replicas) {
-    if (!stays(*replica)) gone.push_back(replica);
-  }
   refresh_throttles();
   const bool same_defaults = !first && before->resource_configs() == image->resource_configs();
   for (const auto& [name, topic] : image->topics()) {
-    if (same_defaults && before->topic(name) == topic) continue;
+    const meta::TopicPtr old = same_defaults ? before->topic(topic->id) : nullptr;
+    if (old == topic) continue;
+    const bool same_settings = old && old->configs == topic->configs;
     for (PartitionId number = 0; number < static_cast<PartitionId>(topic->partitions.size()); ++number) {
-      if (!topic->partitions[static_cast<std::size_t>(number)].has_replica(options.node_id)) continue;
+      const meta::PartitionImage& partition = *topic->partition(number);
+      if (!partition.has_replica(options.node_id)) continue;
       const auto found = by_id.find({topic->id, number});
-      if (found != by_id.end()) {
-        known.push_back(found->second);
-      } else {
+      if (found == by_id.end()) {
         missing.emplace_back(TopicPartition{name, number}, topic->id);
+      } else if (!same_settings || old->partition(number) == nullptr || *old->partition(number) != partition) {
+        known.push_back(found->second);
       }
     }
   }
   co_await assign_all(std::move(known));
-  refresh_fetchers();
   co_await remove_all(std::move(gone));
   if (first) co_await remove_strays();
   if (!corrupt_logs.empty()) co_await review_corrupt_logs();
@@ -109,24 +125,30 @@ env::Task<> ReplicaManager::Impl::apply(meta::ImagePtr next, bool first) {
       created.push_back(found->second);
     }
     co_await assign_all(std::move(created));
-    refresh_fetchers();
   }
+  applied_offset = image->offset();
+  roles_applied.notify_all();
   roles_lock.unlock();
 }
 
 // Whoever is in the middle of a truncation comes last and keeps nobody else waiting.
 env::Task<> ReplicaManager::Impl::assign_all(std::vector<ReplicaPtr> some) {
   std::sort(some.begin(), some.end(), [](const ReplicaPtr& a, const ReplicaPtr& b) {
-    return std::pair(a->busy(), a->at()) < std::pair(b->busy(), b->at());
+    return a->busy() != b->busy() ? b->busy() : a->at() < b->at();
   });
+  std::map<Uuid, TopicSettings> by_topic;
+  std::size_t assigned = 0;
   for (const ReplicaPtr& replica : some) {
+    if (++assigned % kRolesPerStep == 0) co_await env.scheduler.sleep_for(0ns);
     const meta::PartitionImage* partition = image->partition(replica->topic_id(), replica->at().partition);
     if (partition == nullptr) continue;
     replica->set_standing(standing_of(*image->topic(replica->topic_id()), replica->at().partition, options.node_id));
-    TopicSettings settings = settings_for(replica->at());
-    Assignment to = assignment_of(*partition, settings.min_isr);
-    co_await replica->assign(std::move(to), std::move(settings.log), image->next_producer_id());
+    const auto [settings, first] = by_topic.try_emplace(replica->topic_id());
+    if (first) settings->second = settings_for(replica->at());
+    Assignment to = assignment_of(*partition, settings->second.min_isr);
+    co_await replica->assign(std::move(to), settings->second.log, image->next_producer_id());
   }
+  refresh_fetchers(some);
 }
 
 env::Task<> ReplicaManager::Impl::retire(ReplicaPtr replica) {
@@ -139,7 +161,7 @@ env::Task<> ReplicaManager::Impl::retire(ReplicaPtr replica) {
 env::Task<> ReplicaManager::Impl::remove_all(std::vector<ReplicaPtr> some) {
   if (some.empty()) co_return;
   for (const ReplicaPtr& replica : some) co_await retire(replica);
-  refresh_fetchers();
+  refresh_fetchers(some);
   std::vector<TopicPartition> names;
   for (const ReplicaPtr& replica : some) names.push_back(replica->at());
   co_await remove_logs(std::move(names));
@@ -152,14 +174,15 @@ env::Task<> ReplicaManager::Impl::remove_logs(std::vector<TopicPartition> names)
     env.trace.info("partition.left",
                    {{"topic", at.topic}, {"partition", at.partition}, {"leader_epoch", elsewhere->leader_epoch}});
   }
-  co_await directory_lock.lock();
-  std::function<Status()> work = [this, names]() -> Status {
-    for (const TopicPartition& at : names) ORDEAL_TRY(directory->remove(at));
-    return {};
-  };
-  const Status removed = co_await env::blocking(env.scheduler, std::move(work));
-  directory_lock.unlock();
-  if (!removed) fatal(removed.error());
+  std::int64_t delay_ms = kDeleteDelayMaxMs;
+  for (const TopicPartition& at : names) {
+    const log::PartitionLog* log = directory->find(at);
+    delay_ms = std::min(delay_ms, (log != nullptr ? log->config() : options.log).file_delete_delay_ms);
+  }
+  std::function<Status()> work = [this, names] { return directory->remove_all(names); };
+  const Status removed = co_await change_directory(std::move(work));
+  if (!removed) co_return fatal(removed.error());
+  context.gate.spawn(delete_removed_logs(1ms * delay_ms), "replica.delete_logs");
 }
 
 // Partitions in the log directory that the image no longer has here: deleted, or moved away, while this node was down.
@@ -177,14 +200,20 @@ env::Task<> ReplicaManager::Impl::remove_strays() {
 env::Task<> ReplicaManager::Impl::create_all(std::vector<std::pair<TopicPartition, Uuid>> some) {
   using Opened = Result<std::vector<log::PartitionLog*>>;
   std::vector<log::LogConfig> configs;
-  for (const auto& [at, id] : some) configs.push_back(settings_for(at).log);
+  for (std::size_t i = 0; i < some.size(); ++i) {
+    const bool same_topic = i > 0 && some[i - 1].second == some[i].second;
+    configs.push_back(same_topic ? configs.back() : settings_for(some[i].first).log);
+  }
+  const bool lazily = some.size() > kEagerLogsMax || env::buggify(env, "replica.lazy_directories");
   co_await directory_lock.lock();
   const WallMs now = env.scheduler.wall_ms();
-  std::function<Opened()> work = [this, some, configs, now]() -> Opened {
+  std::function<Opened()> work = [this, &some, &configs, now, lazily]() -> Opened {
     std::vector<log::PartitionLog*> logs;
     for (std::size_t i = 0; i < some.size(); ++i) {
-      const auto log = directory->open_log(some[i].first, some[i].second, configs[i], now);
-      if (!log) return ordeal::fail(log.error().at(some[i].first.to_string()));
+      const auto& [at, id] = some[i];
+      const auto log =
+          lazily ? directory->open_lazily(at, id, configs[i], now) : directory->open_log(at, id, configs[i], now);
+      if (!log) return ordeal::fail(log.error().at(at.to_string()));
       logs.push_back(*log);
     }
     return logs;
@@ -192,6 +221,7 @@ env::Task<> ReplicaManager::Impl::create_all(std::vector<std::pair<TopicPartitio
   Opened opened = co_await env::blocking(env.scheduler, std::move(work));
   if (opened) {
     for (std::size_t i = 0; i < some.size(); ++i) {
+      if ((i + 1) % kRolesPerStep == 0) co_await env.scheduler.sleep_for(0ns);
       const auto& [at, id] = some[i];
       const Offset hw = directory->checkpointed_high_watermark(at);
       auto replica = std::make_shared<Replica>(context, at, id, *(*opened)[i], hw, image->next_producer_id());
@@ -203,38 +233,32 @@ env::Task<> ReplicaManager::Impl::create_all(std::vector<std::pair<TopicPartitio
   if (!opened) fatal(opened.error());
 }
 
-void ReplicaManager::Impl::refresh_fetchers() {
-  std::map<NodeId, std::map<TopicPartition, ReplicaPtr>> by_leader;
-  for (const auto& [at, replica] : replicas) {
-    const Partition& partition = replica->partition();
-    if (replica->retired() || !partition.following() || partition.leader() == kNoNode) continue;
-    by_leader[partition.leader()].emplace(at, replica);
-  }
-  for (auto it = fetchers.begin(); it != fetchers.end();) {
-    const auto wanted = by_leader.find(it->first);
-    if (wanted == by_leader.end()) {
-      it->second->stop();
-      it = fetchers.erase(it);
-    } else {
-      it->second->follow(wanted->second);
-      by_leader.erase(wanted);
-      ++it;
+ReplicaFetcher& ReplicaManager::Impl::fetcher_from(NodeId leader) {
+  std::shared_ptr<ReplicaFetcher>& fetcher = fetchers[leader];
+  if (fetcher) return *fetcher;
+  ReplicaFetcher::Wiring wiring;
+  wiring.broker_epoch = controller.broker_epoch;
+  wiring.leader_endpoint = [this, leader]() -> std::optional<Endpoint> {
+    const meta::BrokerImage* broker = image->broker(leader);
+    const Endpoint* endpoint = broker != nullptr ? broker->endpoint(meta::kReplicationListener) : nullptr;
+    if (endpoint == nullptr) return std::nullopt;
+    return *endpoint;
+  };
+  fetcher = std::make_shared<ReplicaFetcher>(context, std::move(wiring));
+  fetcher->start();
+  return *fetcher;
+}
+
+void ReplicaManager::Impl::refresh_fetchers(const std::vector<ReplicaPtr>& changed) {
+  for (const ReplicaPtr& replica : changed) {
+    const NodeId leader = replica->partition().following() ? replica->partition().leader() : kNoNode;
+    for (const auto& [from, fetcher] : fetchers) {
+      if (from != leader) fetcher->forget(*replica);
     }
+    if (leader != kNoNode) fetcher_from(leader).follow(replica);
   }
-  for (auto& [leader, followed] : by_leader) {
-    ReplicaFetcher::Wiring wiring;
-    wiring.broker_epoch = controller.broker_epoch;
-    wiring.leader_endpoint = [this, node = leader]() -> std::optional<Endpoint> {
-      const meta::BrokerImage* broker = image->broker(node);
-      const Endpoint* endpoint = broker != nullptr ? broker->endpoint(meta::kReplicationListener) : nullptr;
-      if (endpoint == nullptr) return std::nullopt;
-      return *endpoint;
-    };
-    auto fetcher = std::make_shared<ReplicaFetcher>(context, std::move(wiring));
-    fetcher->follow(followed);
-    fetcher->start();
-    fetchers.emplace(leader, std::move(fetcher));
-  }
+  for (const auto& [from, fetcher] : fetchers) fetcher->empty() ? fetcher->stop() : fetcher->apply_changes();
+  std::erase_if(fetchers, [](const auto& entry) { return entry.second->empty(); });
 }
 
 // ---- Addressing

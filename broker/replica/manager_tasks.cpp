@@ -108,12 +108,17 @@ env::Task<> ReplicaManager::Impl::enforce_retention() {
       const Status done = replica->enforce_retention();
       if (!done) fatal(done.error().at(at.to_string()));
     }
-    co_await directory_lock.lock();
-    std::function<Status()> work = [this] { return directory->sweep(); };
-    const Status swept = co_await env::blocking(env.scheduler, std::move(work));
-    directory_lock.unlock();
-    if (!swept) fatal(swept.error());
+    co_await delete_removed_logs(0ns);
   }
+}
+
+// If the broker stops first, its next start deletes the files.
+env::Task<> ReplicaManager::Impl::delete_removed_logs(Duration delay) {
+  const bool running = co_await context.gate.sleep_for(delay);
+  if (!running) co_return;
+  std::function<Status()> work = [this] { return directory->sweep(); };
+  const Status swept = co_await change_directory(std::move(work));
+  if (!swept) fatal(swept.error());
 }
 
 }  // namespace ordeal::replica

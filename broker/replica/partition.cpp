@@ -18,8 +18,9 @@ Offset divergence_point(const EpochEnd& leader, const EpochEnd& local, const Log
   return std::clamp(cut, ends.start, ends.end);
 }
 
-Partition::Partition(NodeId self, Durability durability, Duration lag_max, const mutation::Switches& switches)
-    : self_(self), durability_(durability), lag_max_(lag_max), switches_(switches) {}
+Partition::Partition(NodeId self, Durability durability, Duration lag_max, const mutation::Switches& switches,
+                     Duration elr_wait)
+    : self_(self), durability_(durability), lag_max_(lag_max), elr_wait_(elr_wait), switches_(switches) {}
 
 void Partition::restore(Offset high_watermark, LeaderEpoch log_epoch, const LogEnds& ends) {
   ORDEAL_CHECK(leader_epoch_ == kNoEpoch, "restore comes before the first role");
@@ -206,6 +207,14 @@ void Partition::count(const FollowerFetch& fetch, const LogEnds& ends, Instant n
   progress.last_fetch = now;
   progress.log_start = fetch.log_start;
   progress.may_join = fetch.may_join;
+}
+
+void Partition::on_idle_fetch(NodeId follower, Instant at) {
+  const auto found = progress_.find(follower);
+  if (found == progress_.end() || !contains(isr_, follower)) return;
+  ReplicaProgress& progress = found->second;
+  if (progress.position == kNoOffset || progress.position != progress.leader_end_at_last_fetch) return;
+  progress.caught_up = progress.last_fetch = std::max(progress.last_fetch, at);
 }
 
 bool Partition::on_time(Instant now, const std::vector<NodeId>& active) {

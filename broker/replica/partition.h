@@ -87,7 +87,6 @@ struct FollowerFetch {
   bool in_session = false;  // an incremental fetch: what the session holds was true at least once
   bool may_join = true;     // the image has it unfenced, not shutting down, and in this incarnation (F11, A14)
   bool elr_active = false;  // the image has an active broker in the partition's ELR
-  Duration elr_wait{};      // ordeal.eligible.replica.wait.ms
 };
 
 struct FetchVerdict {
@@ -162,7 +161,8 @@ class Partition {
  public:
   enum class Durability : std::uint8_t { page_cache, fsync };
 
-  Partition(NodeId self, Durability durability, Duration lag_max, const mutation::Switches& switches);
+  Partition(NodeId self, Durability durability, Duration lag_max, const mutation::Switches& switches,
+            Duration elr_wait = {});  // ordeal.eligible.replica.wait.ms
 
   // After recovery, before the first role. Epochs up to `log_epoch` (the newest in the epoch history) were led by
   // earlier incarnations if by this node, and are not led again.
@@ -185,6 +185,8 @@ class Partition {
   bool on_local_log(const LogEnds& ends);
   // `asked` is the local log's answer for fetch.last_fetched_epoch (ignored when that is none).
   FetchVerdict on_follower_fetch(const FollowerFetch& fetch, const EpochEnd& asked, const LogEnds& ends, Instant now);
+  // The follower's fetch at `at` skipped this partition, in which it had reached the end.
+  void on_idle_fetch(NodeId follower, Instant at);
 
   // ISR. True: proposal() is to be sent.
   bool maybe_shrink(Instant now);
@@ -284,6 +286,7 @@ class Partition {
   NodeId self_;
   Durability durability_;
   Duration lag_max_;
+  Duration elr_wait_;
   const mutation::Switches& switches_;
 
   Role role_ = Role::offline;

@@ -53,7 +53,7 @@ class LogComparison {
   };
   [[nodiscard]] Order order_of(const Follower& follower) const;
 
-  [[nodiscard]] Offset elected_end_;
+  Offset elected_end_;
   Offset high_watermark_;
   Instant elected_at_;
   std::map<std::pair<NodeId, BrokerEpoch>, Instant> delayed_since_;

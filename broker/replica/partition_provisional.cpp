@@ -52,7 +52,7 @@ std::optional<FetchVerdict> Partition::compare_logs(const FollowerFetch& fetch, 
   auto eligible = elr_.empty() ? LogComparison::EligibleReplicas::none : LogComparison::EligibleReplicas::all_down;
   if (fetch.elr_active) eligible = LogComparison::EligibleReplicas::some_active;
 
-  const LogComparison::Action action = comparison_->on_fetch(follower, eligible, fetch.elr_wait, now_);
+  const LogComparison::Action action = comparison_->on_fetch(follower, eligible, elr_wait_, now_);
   if (action == LogComparison::Action::serve) return std::nullopt;
   if (action == LogComparison::Action::transfer && !pending_ && fetch.may_join) {
     ORDEAL_CHECK(below_min_isr(), "a leader that can commit must not transfer leadership by comparing logs");

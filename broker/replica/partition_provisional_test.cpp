@@ -11,8 +11,8 @@ namespace {
 struct RestartedLeader {
   static constexpr LeaderEpoch kElectedIn = 7;
 
-  explicit RestartedLeader(Partition::Durability durability = Partition::Durability::fsync)
-      : partition(1, durability, 10s, mutation::no_switches()) {
+  explicit RestartedLeader(Partition::Durability durability = Partition::Durability::fsync, Duration elr_wait = {})
+      : partition(1, durability, 10s, mutation::no_switches(), elr_wait) {
     partition.restore(8, 2, ends);
   }
   RoleChange assign(NodeId leader, std::vector<NodeId> isr, std::vector<NodeId> elr, bool unclean = false) {
@@ -31,8 +31,7 @@ struct RestartedLeader {
                                 .current_leader_epoch = epoch,
                                 .last_fetched_epoch = last_epoch,
                                 .broker_epoch = follower_epoch,
-                                .elr_active = elr_active,
-                                .elr_wait = elr_wait};
+                                .elr_active = elr_active};
     return partition.on_follower_fetch(request, leader_end, ends, now);
   }
   bool delays(NodeId follower, LeaderEpoch last_epoch, Offset end) {
@@ -50,7 +49,6 @@ struct RestartedLeader {
   LeaderEpoch epoch = kElectedIn - 1;
   BrokerEpoch follower_epoch = 40;
   bool elr_active = false;
-  Duration elr_wait{};
 };
 
 TEST_CASE("a provisional leader transfers leadership to an eligible follower that is ahead, and serves no follower") {
@@ -105,8 +103,7 @@ TEST_CASE("a follower outside the ELR waits a limited time for an eligible repli
 }
 
 TEST_CASE("with ordeal.eligible.replica.wait.ms, a follower also waits for eligible replicas that are down") {
-  RestartedLeader leader;
-  leader.elr_wait = 10min;
+  RestartedLeader leader(Partition::Durability::fsync, 10min);
   leader.elect();
   leader.pass(9min);
   CHECK(leader.delays(3, 2, 10));

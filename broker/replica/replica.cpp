@@ -33,7 +33,7 @@ Replica::Replica(ReplicaContext& context, TopicPartition at, Uuid topic_id, log:
       log_(&log),
       partition_(context.options.node_id,
                  context.options.fsync ? Partition::Durability::fsync : Partition::Durability::page_cache,
-                 context.options.replica_lag_time_max, context.switches),
+                 context.options.replica_lag_time_max, context.switches, context.options.eligible_replica_wait),
       ends_(ends_of(log)),
       rest_(context.env.scheduler),
       log_start_moved_(context.env.scheduler) {
@@ -112,6 +112,7 @@ env::Task<> Replica::assign(Assignment to, log::LogConfig config, ProducerId nex
     wake_fetches(true, true);
     if (to.recovering && partition_.leading()) recover_from_election();
   } else if (change.isr_changed) {
+    end_idleness();
     trace_isr();
   }
   if (change.hw_advanced || thawed) on_high_watermark();
@@ -245,6 +246,7 @@ void Replica::add_fetch_wait(std::uint64_t id, FetchWaitPtr wait, bool follower)
 void Replica::remove_fetch_wait(std::uint64_t id) { fetch_waits_.erase(id); }
 
 void Replica::wake_fetches(bool followers, bool consumers) {
+  end_idleness();
   for (auto& [id, entry] : fetch_waits_) {
     if (entry.follower ? followers : consumers) entry.wait->notify_all();
   }
@@ -314,6 +316,7 @@ void Replica::on_isr_tick(const std::vector<NodeId>& active) {
 void Replica::on_alter_result(const IsrProposal& sent, const AlterResult& result) {
   if (result.outcome == AlterOutcome::rejected) propose_after_ = context_.env.scheduler.now() + kProposalPause;
   const RoleChange change = partition_.on_alter_result(sent, result);
+  end_idleness();  // also after a rejection, which may be due to an outdated broker epoch of an idle follower
   if (change.isr_changed) trace_isr();
   if (change.hw_advanced) on_high_watermark();
 }
@@ -325,6 +328,7 @@ bool Replica::unflushed() const { return !retired_ && !busy_ && log_->needs_flus
 void Replica::kick_flush() {
   if (flushing_ || busy_ || retired_ || log_->failed() || !log_->needs_flush()) return;
   if (context_.gate.closing()) return;  // the node is stopping and closes the log itself
+  if (!context_.options.fsync && !log_->has_directory()) return;  // the first write creates it
   flushing_ = true;
   context_.gate.spawn(flush_loop(shared_from_this()), "replica.flush");
 }
@@ -425,6 +429,7 @@ Status Replica::enforce_retention() {
   const Offset deletable = std::min(partition_.high_watermark(), kept());
   const auto removed = log_->enforce_retention(context_.env.scheduler.wall_ms(), deletable);
   log_->expire_producers(context_.env.scheduler.wall_ms());
+  if (log_->log_start() != ends_.start) end_idleness();
   ends_ = ends_of(*log_);
   kick_files();
   if (!removed) return std::unexpected(removed.error());

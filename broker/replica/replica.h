@@ -104,6 +104,9 @@ class Replica : public std::enable_shared_from_this<Replica> {
   void add_fetch_wait(std::uint64_t id, FetchWaitPtr wait, bool follower);
   void remove_fetch_wait(std::uint64_t id);
   FetchVerdict on_follower_fetch(const FollowerFetch& fetch);
+  // Returns true if the partition is idle for a reader at this offset. The next change is then reported to `watch`.
+  bool watch_if_idle(const std::shared_ptr<IdleWatch>& watch, Offset fetch_offset);
+  void count_idle_fetches();  // updates the progress of the followers that skip this partition
   // DeleteRecords: the log begins at `offset` from now on, which is not above the high watermark. Files go at once, so
   // nothing waits for the log but who holds it now.
   env::Task<ErrorCode> delete_before(Offset offset);
@@ -177,6 +180,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   void end_open_transactions();
   static void finish(const AckEntry& entry, ErrorCode error);
   void wake_fetches(bool followers, bool consumers);
+  void end_idleness();
   void trace_role();
   void trace_isr();
   void trace_high_watermark(bool force);
@@ -196,6 +200,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   AckMap acks_all_;
   AckMap acks_local_;
   std::map<std::uint64_t, FetchEntry> fetch_waits_;
+  std::vector<std::weak_ptr<IdleWatch>> idle_watches_;
   env::Signal rest_;  // held() may have ended, or more is flushed or written
   env::Signal log_start_moved_;
   std::shared_ptr<log::CleanTicket> cleaning_;  // the pass that runs

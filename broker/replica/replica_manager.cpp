@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "broker/base/directory_id.h"
 #include "broker/base/check.h"
 #include "broker/meta/control.pb.h"
 #include "broker/replica/manager_impl.h"
@@ -28,6 +27,7 @@ ReplicaManager::Impl::Impl(env::Env& env_in, const mutation::Switches& switches_
       directory_lock(env.scheduler),
       roles_lock(env.scheduler),
       image(std::make_shared<meta::ClusterImage>()),
+      roles_applied(env.scheduler),
       proposals_changed(env.scheduler) {
   ORDEAL_CHECK(options.fatal != nullptr, "a failed disk must be able to end the node");
   context.fatal = [this](const Error& error) { fatal(error); };
@@ -44,35 +44,6 @@ ReplicaManager::ReplicaManager(env::Env& env, const mutation::Switches& switches
                                Options options)
     : impl_(std::make_unique<Impl>(env, switches, std::move(controller), std::move(options))) {}
 ReplicaManager::~ReplicaManager() = default;
-
-env::Task<Status> ReplicaManager::open() {
-  Impl& impl = *impl_;
-  using Opened = Result<std::unique_ptr<log::LogDirectory>>;
-  const WallMs now = impl.env.scheduler.wall_ms();
-  const auto refused = std::make_shared<std::vector<std::pair<log::LogDirectory::Found, Error>>>();
-  std::function<Opened()> work = [&impl, now, refused]() -> Opened {
-    log::LogDirIdentity identity;
-    identity.cluster_id = impl.options.cluster_id;
-    identity.node_id = impl.options.node_id;
-    identity.directory_id = directory_id_of(identity.cluster_id, identity.node_id);
-    Opened opened = log::LogDirectory::open(impl.env.disk, impl.options.log_dir, identity, impl.switches,
-                                            impl.env.trace, impl.env.buggify);
-    if (!opened) return opened;
-    for (const auto& found : (*opened)->found()) {
-      const auto log = (*opened)->open_log(found.partition, found.topic_id, impl.options.log, now,
-                                           log::OnCorruption::refuse, impl.options.fsync);
-      if (log) continue;
-      if (log.error().code != Errc::corrupt) return ordeal::fail(log.error().at(found.partition.to_string()));
-      refused->emplace_back(found, log.error());
-    }
-    return opened;
-  };
-  Opened opened = co_await env::blocking(impl.env.scheduler, std::move(work));
-  if (!opened) co_return fail(opened.error());
-  impl.directory = std::move(*opened);
-  for (const auto& [found, error] : *refused) impl.note_corrupt(found.partition, found.topic_id, error.text);
-  co_return Status{};
-}
 
 env::Task<> ReplicaManager::start(meta::ImagePtr image) {
   ORDEAL_CHECK(impl_->directory != nullptr, "open() comes first");
@@ -118,6 +89,18 @@ std::optional<PartitionStatus> ReplicaManager::status(const TopicPartition& at) 
   const auto found = impl_->replicas.find(at);
   if (found == impl_->replicas.end()) return std::nullopt;
   return found->second->status();
+}
+
+bool ReplicaManager::leads(const Uuid& topic_id, PartitionId partition, LeaderEpoch epoch) const {
+  const auto found = impl_->by_id.find({topic_id, partition});
+  return found != impl_->by_id.end() && found->second->partition().check_leader(epoch) == ErrorCode::none;
+}
+
+env::Task<> ReplicaManager::await_roles(Offset image_offset, Instant deadline) {
+  while (impl_->applied_offset < image_offset) {
+    const bool in_time = co_await impl_->roles_applied.wait(deadline);
+    if (!in_time) co_return;
+  }
 }
 
 }  // namespace ordeal::replica

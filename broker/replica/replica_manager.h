@@ -25,6 +25,7 @@
 #include "broker/meta/image.h"
 #include "broker/meta/node.h"
 #include "broker/mutation/mutation.h"
+#include "broker/replica/idle_watch.h"
 #include "broker/replica/local_log.h"
 #include "broker/wire/error_codes.h"
 
@@ -102,6 +103,9 @@ struct FetchParams {
   bool from_any_replica = false;  // of a consumer that knows of followers (v11+)
   std::string rack;               // of the consumer; empty: none
   std::vector<FetchPartition> partitions;
+  std::shared_ptr<IdleWatch> idle_watch = {};  // of the session; null without one
+  // Takes the idle partitions that have changed during the request. Their results follow those of `partitions`.
+  std::function<std::vector<FetchPartition>()> resume = {};
 };
 
 struct AbortedTransaction {
@@ -119,6 +123,7 @@ struct FetchResult {
   std::optional<std::vector<AbortedTransaction>> aborted;  // read_committed only; null otherwise
   NodeId preferred_read_replica = kNoNode;                 // then there are no records
   Slice records;                                           // whole batches; the first may begin before fetch_offset
+  bool idle = false;                                       // the session may skip it until its watch reports a change
 };
 
 // ---- ListOffsets, OffsetForLeaderEpoch
@@ -259,6 +264,9 @@ class Partitions {
   virtual VerificationStart begin_verification(const VerificationQuery& query) = 0;
   virtual std::vector<ProducersAnswer> describe_producers(const std::vector<PartitionRef>& partitions) const = 0;
   virtual std::vector<PartitionStatus> status() const = 0;  // by topic and partition
+  virtual bool leads(const Uuid& topic_id, PartitionId partition, LeaderEpoch epoch) const = 0;
+  // Returns when the partitions have the roles of the image at that offset, or at the deadline.
+  virtual env::Task<> await_roles(Offset image_offset, Instant deadline) = 0;
 };
 
 class ReplicaManager final : public Partitions {
@@ -298,6 +306,8 @@ class ReplicaManager final : public Partitions {
 
   std::vector<PartitionStatus> status() const override;  // by topic and partition
   std::optional<PartitionStatus> status(const TopicPartition& at) const;
+  bool leads(const Uuid& topic_id, PartitionId partition, LeaderEpoch epoch) const override;
+  env::Task<> await_roles(Offset image_offset, Instant deadline) override;
 
  private:
   class Local;

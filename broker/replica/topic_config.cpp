@@ -25,6 +25,7 @@ void take(std::string_view key, const std::string& value, TopicSettings& into) {
   if (key == "min.compaction.lag.ms") log.min_compaction_lag_ms = number();
   if (key == "max.compaction.lag.ms") log.max_compaction_lag_ms = number();
   if (key == "delete.retention.ms") log.delete_retention_ms = number();
+  if (key == "file.delete.delay.ms") log.file_delete_delay_ms = number();
   if (key == "min.cleanable.dirty.ratio") log.min_cleanable_dirty_permille = to_permille(value);
   if (key == "min.insync.replicas") into.min_isr = int32();
   if (key == "preallocate") log.preallocate = value == "true";

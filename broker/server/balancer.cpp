@@ -5,6 +5,7 @@
 
 #include "broker/balance/balance.h"
 #include "broker/meta/control.pb.h"
+#include "broker/meta/placement.h"
 
 namespace ordeal::server {
 namespace {
@@ -17,8 +18,7 @@ std::optional<balance::Layout> layout_at_rest(const meta::ClusterImage& image) {
   balance::Layout layout;
   for (const auto& [id, broker] : image.brokers()) {
     if (!broker.active()) return std::nullopt;
-    const std::string* cordoned = image.changed_broker_config(id, "cordoned.log.dirs");
-    if (cordoned == nullptr || cordoned->empty()) layout.racks[id] = broker.rack;
+    if (!meta::is_cordoned(image, id)) layout.racks[id] = broker.rack;
   }
   for (const auto& [name, topic] : image.topics()) {
     for (PartitionId number = 0; const meta::PartitionImage& partition : topic->partitions) {

@@ -53,6 +53,7 @@ log::LogConfig log_config(const BrokerConfig& broker) {
   config.delete_old = topic.cleanup_delete;
   config.compacted = topic.cleanup_compact;
   config.producer_id_expiration_ms = broker.producer_id_expiration_ms;
+  config.file_delete_delay_ms = config_text::number_in_force(broker.given, "log.segment.delete.delay.ms");
   config.preallocate = topic.preallocate;
   config.verify_transactions = broker.transactions.verify_partitions;
   return config;

@@ -54,6 +54,7 @@ FetchSessions::Plan FetchSessions::begin_full(const wire::FetchRequest& request,
     sessions_.erase(request.session_id);
   }
   plan.opens = request.session_epoch == kInitialEpoch;
+  if (plan.opens) plan.watch = std::make_shared<replica::IdleWatch>();
   plan.partitions = flatten(request);
   return plan;
 }
@@ -78,7 +79,7 @@ FetchSessions::Plan FetchSessions::begin_incremental(const wire::FetchRequest& r
   for (Wanted& wanted : flatten(request)) put(*session, std::move(wanted));
   for (const auto& topic : request.forgotten_topics_data) forget(*session, topic);
   plan.incremental = true;
-  if (session->by_turn.empty()) {
+  if (session->entries.empty()) {
     ORDEAL_MARK("fetch_session.emptied");
     sessions_.erase(request.session_id);
     return plan;
@@ -88,8 +89,28 @@ FetchSessions::Plan FetchSessions::begin_incremental(const wire::FetchRequest& r
   plan.session_id = request.session_id;
   plan.next_epoch = session->epoch;
   plan.partitions.reserve(session->by_turn.size());
-  for (const auto& [turn, entry] : session->by_turn) plan.partitions.push_back(entry.wanted);
+  for (const auto& [turn, entry] : session->by_turn) plan.partitions.push_back(entry->wanted);
+  plan.watch = session->watch;
+  resume(plan);
   return plan;
+}
+
+std::span<const FetchSessions::Wanted> FetchSessions::resume(Plan& plan) {
+  Session* session = find(plan.session_id, plan.privileged);
+  if (session == nullptr || session->epoch != plan.next_epoch || session->watch != plan.watch) return {};
+  const std::size_t first = plan.partitions.size();
+  for (auto& [topic, topic_id, partition] : std::exchange(session->watch->changed, {})) {
+    const auto entry = session->entries.find(plan.by_id ? Key{"", topic_id, partition} : Key{topic, {}, partition});
+    if (entry == session->entries.end() || entry->second.turn != kIdle) continue;
+    set_turn(*session, entry->second, ++session->last_turn);
+    plan.partitions.push_back(entry->second.wanted);
+  }
+  return std::span(plan.partitions).subspan(first);
+}
+
+void FetchSessions::set_turn(Session& session, Entry& entry, std::uint64_t turn) {
+  session.by_turn.erase(std::exchange(entry.turn, turn));
+  if (turn != kIdle) session.by_turn.emplace_hint(session.by_turn.end(), turn, &entry);
 }
 
 wire::FetchResponse FetchSessions::finish(const Plan& plan, std::vector<PartitionData> answers, Instant now,
@@ -111,15 +132,11 @@ wire::FetchResponse FetchSessions::finish(const Plan& plan, std::vector<Partitio
   }
   response.session_id = plan.session_id;
   for (std::size_t i = 0; i < answers.size(); ++i) {
-    const auto turn = session->turns.find(key_of(plan.partitions[i]));
-    ORDEAL_CHECK(turn != session->turns.end(), "a session in epoch {} lost a partition meanwhile", plan.next_epoch);
-    const auto entry = session->by_turn.find(turn->second);
+    const auto entry = session->entries.find(key_of(plan.partitions[i]));
+    ORDEAL_CHECK(entry != session->entries.end(), "a session in epoch {} lost a partition meanwhile", plan.next_epoch);
+    if (plan.partitions[i].idle) set_turn(*session, entry->second, kIdle);
     if (!note(entry->second, answers[i])) continue;
-    if (has_records(answers[i])) {
-      auto node = session->by_turn.extract(entry);
-      node.key() = turn->second = session->next_turn++;
-      session->by_turn.insert(std::move(node));
-    }
+    if (has_records(answers[i])) set_turn(*session, entry->second, ++session->last_turn);
     add(response, plan.partitions[i], std::move(answers[i]));
   }
   return response;
@@ -146,10 +163,12 @@ void FetchSessions::open(const Plan& plan, const std::vector<PartitionData>& ans
   Session& session = sessions_[id];
   session.privileged = plan.privileged;
   session.by_id = plan.by_id;
+  session.watch = plan.watch;
   session.created = session.last_used = now;
   for (std::size_t i = 0; i < answers.size(); ++i) {
-    put(session, plan.partitions[i]);
-    note(session.by_turn.at(session.turns.at(key_of(plan.partitions[i]))), answers[i]);
+    Entry& entry = put(session, plan.partitions[i]);
+    note(entry, answers[i]);
+    if (plan.partitions[i].idle) set_turn(session, entry, kIdle);
   }
   response.session_id = id;
 }
@@ -158,7 +177,7 @@ bool FetchSessions::make_room(bool privileged, std::size_t partitions, Instant n
   if (sessions_.size() < limits_.slots) return true;
   auto idlest = sessions_.end();
   auto victim = sessions_.end();
-  const auto worth = [](const Session& session) { return std::tuple(session.privileged, session.by_turn.size()); };
+  const auto worth = [](const Session& session) { return std::tuple(session.privileged, session.entries.size()); };
   for (auto it = sessions_.begin(); it != sessions_.end(); ++it) {
     const Session& session = it->second;
     if (idlest == sessions_.end() || session.last_used < idlest->second.last_used) idlest = it;
@@ -185,18 +204,18 @@ FetchSessions::Session* FetchSessions::find(std::int32_t id, bool privileged) {
   return found != sessions_.end() && found->second.privileged == privileged ? &found->second : nullptr;
 }
 
-void FetchSessions::put(Session& session, Wanted wanted) {
-  const auto [turn, added] = session.turns.try_emplace(key_of(wanted), session.next_turn);
-  if (added) ++session.next_turn;
-  session.by_turn[turn->second].wanted = std::move(wanted);  // what was told before stays known
+FetchSessions::Entry& FetchSessions::put(Session& session, Wanted wanted) {
+  Entry& entry = session.entries[key_of(wanted)];
+  entry.wanted = std::move(wanted);  // what was told before stays known
+  entry.wanted.idle = false;
+  if (entry.turn == kIdle) set_turn(session, entry, ++session.last_turn);
+  return entry;
 }
 
 void FetchSessions::forget(Session& session, const wire::FetchRequest::ForgottenTopic& topic) {
   for (const PartitionId partition : topic.partitions) {
-    const auto turn = session.turns.find(Key{topic.topic, topic.topic_id, partition});
-    if (turn == session.turns.end()) continue;
-    session.by_turn.erase(turn->second);
-    session.turns.erase(turn);
+    const auto entry = session.entries.extract(Key{topic.topic, topic.topic_id, partition});
+    if (entry) session.by_turn.erase(entry.mapped().turn);
   }
 }
 

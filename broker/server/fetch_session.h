@@ -11,15 +11,19 @@
 //   - There are at most `slots` sessions. A full cache makes room only at the cost of one that was idle for `min_age`;
 //     for a follower, of any consumer's; else of a smaller one that lived for `min_age` (and is no follower's, unless
 //     the newcomer is one too). Whoever gets no session is served all the same.
+//   - A plan leaves out the partitions that are idle (replica/idle_watch.h).
 //   - A session opened by a broker is unknown to everybody else.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "broker/base/types.h"
+#include "broker/replica/idle_watch.h"
 #include "broker/wire/messages/fetch.h"
 
 namespace ordeal::server {
@@ -37,6 +41,7 @@ class FetchSessions {
     std::string topic;
     Uuid topic_id;
     wire::FetchRequest::FetchPartition part;
+    bool idle = false;  // the caller sets this in the plan before finish()
   };
   // What one request comes to.
   struct Plan {
@@ -48,11 +53,14 @@ class FetchSessions {
     std::int32_t session_id = 0;  // of an incremental fetch
     std::int32_t next_epoch = 0;  // what the session expects next, unless it is overtaken
     std::vector<Wanted> partitions;
+    std::shared_ptr<replica::IdleWatch> watch;  // null if there is no session
   };
 
   explicit FetchSessions(Limits limits) : limits_(limits) {}
 
   Plan begin(const wire::FetchRequest& request, std::int16_t version, bool privileged, Instant now);
+  // Appends the partitions that are no longer idle to an incremental plan, and returns them.
+  std::span<const Wanted> resume(Plan& plan);
   // `answers` in the order of plan.partitions. `drawn` becomes the id of a new session. Everything but the endpoints.
   wire::FetchResponse finish(const Plan& plan, std::vector<wire::FetchResponse::PartitionData> answers, Instant now,
                              std::uint64_t drawn);
@@ -60,6 +68,7 @@ class FetchSessions {
   std::size_t size() const { return sessions_.size(); }
 
  private:
+  static constexpr std::uint64_t kIdle = 0;
   struct Key {
     std::string topic;
     Uuid topic_id;
@@ -70,6 +79,7 @@ class FetchSessions {
     Wanted wanted;
     Offset told_high_watermark = kNoOffset;  // none: tell it again, whatever it is
     Offset told_log_start = kNoOffset;
+    std::uint64_t turn = kIdle;
   };
   struct Session {
     bool privileged = false;
@@ -77,9 +87,10 @@ class FetchSessions {
     std::int32_t epoch = 1;  // of the next request
     Instant created{};
     Instant last_used{};
-    std::uint64_t next_turn = 0;
-    std::map<std::uint64_t, Entry> by_turn;  // the order of answering: who got records goes to the end
-    std::map<Key, std::uint64_t> turns;
+    std::uint64_t last_turn = kIdle;
+    std::map<Key, Entry> entries;
+    std::map<std::uint64_t, Entry*> by_turn;  // those that are not idle; who got records goes to the end
+    std::shared_ptr<replica::IdleWatch> watch;
   };
 
   Plan begin_full(const wire::FetchRequest& request, Plan plan);
@@ -89,7 +100,8 @@ class FetchSessions {
   bool make_room(bool privileged, std::size_t partitions, Instant now);
   Session* find(std::int32_t id, bool privileged);
   static Key key_of(const Wanted& wanted) { return {wanted.topic, wanted.topic_id, wanted.part.partition}; }
-  static void put(Session& session, Wanted wanted);
+  static Entry& put(Session& session, Wanted wanted);
+  static void set_turn(Session& session, Entry& entry, std::uint64_t turn);
   static void forget(Session& session, const wire::FetchRequest::ForgottenTopic& topic);
   static bool note(Entry& entry, const wire::FetchResponse::PartitionData& answer);
   static void add(wire::FetchResponse& response, const Wanted& wanted, wire::FetchResponse::PartitionData answer);

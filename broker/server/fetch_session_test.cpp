@@ -127,6 +127,23 @@ TEST_CASE("Partitions are added, changed and forgotten; the epochs the session h
   CHECK(sessions.size() == 0);
 }
 
+TEST_CASE("A session skips an idle partition until it changes or a request names it") {
+  FetchSessions sessions({});
+  const std::int32_t id = open(sessions, {0, 1, 2});
+  auto plan = sessions.begin(fetch_request(id, 1, {}), kByName, false, kNow);
+  for (auto& wanted : plan.partitions) wanted.idle = true;
+  sessions.finish(plan, answers_to(plan), kNow, 0);
+  auto overtaken = sessions.begin(fetch_request(id, 2, {}), kByName, false, kNow);
+  CHECK(overtaken.partitions.empty());
+  CHECK(overtaken.session_id == id);
+  plan = sessions.begin(fetch_request(id, 3, {2}), kByName, false, kNow);
+  plan.watch->changed = {{"t", {}, 1}, {"t", {}, 2}, {"forgotten", {}, 0}};
+  CHECK(sessions.resume(overtaken).empty());
+  CHECK(sessions.resume(plan).size() == 1);
+  CHECK(named(plan) == Ids{2, 1});
+  CHECK(named(sessions.finish(plan, answers_to(plan, 6), kNow, 0)) == Ids{2, 1});
+}
+
 TEST_CASE("Requests out of turn are refused, and the session goes on") {
   FetchSessions sessions({});
   const std::int32_t id = open(sessions, {0});
@@ -214,19 +231,22 @@ TEST_CASE("Whatever is lost, refused or forgotten, a follower's view ends where 
         if (!last && random.chance(1, 3)) ++truth[id];
         if (random.chance(1, 4)) ++asked_from[id];
       }
-      std::vector<replica::FetcherSession::Wanted> wanted;
+      std::vector<replica::FetcherSession::Wanted> meant;
       for (PartitionId id = 0; id < 5; ++id) {
-        if (!last && random.chance(1, 5)) continue;
         replica::FetcherSession::Wanted one;
         one.topic = "t";
         one.topic_id.bytes.fill(1);
         one.part.partition = id;
         one.part.fetch_offset = asked_from[id];
-        wanted.push_back(one);
+        if (!last && random.chance(1, 5)) {
+          follower.drop({one.topic_id, id});
+          continue;
+        }
+        follower.want(one);
+        meant.push_back(one);
       }
       wire::FetchRequest request;
-      const auto meant = wanted;
-      follower.fill(request, std::move(wanted));
+      follower.fill(request);
       if (!last && random.chance(1, 20)) {
         follower.on_failure();
         continue;

@@ -7,6 +7,7 @@
 #include "broker/base/mark.h"
 #include "broker/coord/placement.h"
 #include "broker/meta/control.pb.h"
+#include "broker/meta/placement.h"
 #include "broker/server/handlers/handlers.h"
 
 namespace ordeal::server {
@@ -25,7 +26,9 @@ meta::ControllerRequest creation(const Services& services, const std::string& na
   const TransactionConfig& transactions = services.config.transactions;
   const bool offsets = name == coord::kOffsetsTopic;
   // A broker that is down for the moment gets its replica all the same, and comes into the ISR when it is back.
-  const auto brokers = static_cast<std::int32_t>(services.metadata.image()->brokers().size());
+  const meta::ImagePtr image = services.metadata.image();
+  const auto brokers = static_cast<std::int32_t>(
+      std::ranges::count_if(image->brokers(), [&](const auto& one) { return !meta::is_cordoned(*image, one.first); }));
   const std::int32_t wanted = offsets ? groups.offsets_replication_factor : transactions.state_replication_factor;
   const std::int32_t replicas = std::clamp(wanted, 1, std::max(brokers, 1));
   meta::ControllerRequest request;

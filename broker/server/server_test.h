@@ -163,6 +163,8 @@ class FakePartitions final : public Partitions {
     return std::vector<replica::ProducersAnswer>(partitions.size(), producers);
   }
   std::vector<replica::PartitionStatus> status() const override { return statuses; }
+  bool leads(const Uuid&, PartitionId, LeaderEpoch) const override { return true; }
+  env::Task<> await_roles(Offset, Instant) override { co_return; }
 
   bool hold_appends = false;
   bool hold_fetches = false;

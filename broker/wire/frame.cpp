@@ -11,11 +11,12 @@
 namespace ordeal::wire {
 namespace {
 constexpr std::size_t kChunk = 64 << 10;
+constexpr std::size_t kIdleChunk = 2 << 10;
 constexpr std::size_t kSizeField = 4;
 constexpr std::size_t kLargeFirst = (1 << 20) + kChunk;  // a batch of the usual limit and what is around it
 }  // namespace
 
-FrameReader::FrameReader(std::size_t frame_max) : frame_max_(frame_max), largest_(kLargeFirst) {}
+FrameReader::FrameReader(std::size_t frame_max) : frame_max_(frame_max), chunk_(kIdleChunk), largest_(kLargeFirst) {}
 
 MutableByteView FrameReader::space() {
   if (large_) {
@@ -26,9 +27,14 @@ MutableByteView FrameReader::space() {
     }
     return MutableByteView(*large_).subspan(large_filled_);
   }
-  if (chunk_.empty()) chunk_.resize(kChunk);
-  if (begin_ == end_) begin_ = end_ = 0;
-  if (end_ == chunk_.size()) {
+  if (begin_ == end_) {
+    begin_ = end_ = 0;
+    if (chunk_.size() != kIdleChunk) chunk_ = Buffer(kIdleChunk);
+  } else if (chunk_.size() == kIdleChunk) {
+    Buffer larger(kChunk);
+    std::copy_n(chunk_.begin(), end_, larger.begin());
+    chunk_ = std::move(larger);
+  } else if (end_ == chunk_.size()) {
     std::memmove(chunk_.data(), chunk_.data() + begin_, end_ - begin_);
     end_ -= begin_;
     begin_ = 0;

@@ -27,7 +27,7 @@ class FrameReader {
 
  private:
   std::size_t frame_max_;
-  Bytes chunk_;  // bytes [begin_, end_) are waiting
+  Buffer chunk_;  // bytes [begin_, end_) are waiting; small while none are, because most connections are idle
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
   std::optional<Buffer> large_;  // a frame too big for the chunk, growing as it comes

@@ -5,6 +5,7 @@
 
 #include "broker/base/config_text.h"
 #include "broker/base/sample.h"
+#include "broker/coord/group/consumer/topic_pattern.h"
 #include "broker/coord/group/group_coordinator.h"
 
 namespace ordeal::coord::group {
@@ -29,6 +30,18 @@ const char* malformed_in(const wire::ConsumerGroupHeartbeatRequest& request, std
   if (!request.subscribed_topic_names && !request.subscribed_topic_regex)
     return "a member that joins has to give SubscribedTopicNames or SubscribedTopicRegex";
   return nullptr;
+}
+
+// Compiles a new pattern and matches the existing topics off the run queue.
+env::Task<std::shared_ptr<TopicPattern>> prepare_pattern(env::Scheduler* scheduler, const Catalog* catalog,
+                                                         std::string text) {
+  if (text.empty()) co_return nullptr;
+  if (std::shared_ptr<TopicPattern> known = catalog->find_pattern(text)) co_return known;
+  TopicPattern::Topics topics;
+  catalog->each_topic([&](const std::string& name, const Uuid& id) { topics.emplace(id, name); });
+  std::function<std::shared_ptr<TopicPattern>()> work = [&] { return std::make_shared<TopicPattern>(text, topics); };
+  std::shared_ptr<TopicPattern> prepared = co_await env::blocking(*scheduler, std::move(work));
+  co_return catalog->pattern(text, std::move(prepared));
 }
 
 }  // namespace
@@ -57,6 +70,8 @@ env::Task<wire::ConsumerGroupHeartbeatResponse> GroupCoordinator::consumer_heart
                                                       fmt::join(offered, ", "))};
     }
   }
+  [[maybe_unused]] const std::shared_ptr<TopicPattern> owned_until_decided =
+      co_await prepare_pattern(&env_.scheduler, &catalog_, request.subscribed_topic_regex.value_or(""));
   Caller caller{client.version, std::move(client.id), std::move(client.host), {}};
   if (request.member_id.empty()) caller.fresh = draw_uuid(env_.random);
   Runtime::Decide decide = [request = std::move(request), caller = std::move(caller)](Shard& shard, Token token,

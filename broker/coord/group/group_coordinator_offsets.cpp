@@ -237,6 +237,7 @@ env::Task<wire::OffsetFetchResponse> GroupCoordinator::fetch(wire::OffsetFetchRe
 }
 
 env::Task<wire::OffsetDeleteResponse> GroupCoordinator::delete_offsets(wire::OffsetDeleteRequest request) {
+  if (request.group_id.empty()) co_return wire::OffsetDeleteResponse{.error_code = Code::invalid_group_id};
   wire::OffsetDeleteResponse missing;
   if (const meta::ImagePtr image = known_image()) missing = take_missing<wire::OffsetDeleteResponse>(request.topics, image);
   const std::string group_id = request.group_id;

@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "broker/base/mark.h"
+#include "broker/coord/group/consumer/topic_pattern.h"
 #include "broker/coord/group/group_shard.h"
-#include "broker/coord/pattern.h"
 
 namespace ordeal::coord::group {
 namespace {
@@ -69,7 +69,8 @@ std::optional<ConsumerBeatResponse> why_not_join(const ConsumerBeat& request, co
       return fenced_in(request, current);
     return std::nullopt;
   }
-  if (group.assignment_of(*owner).epoch == wire::kStaticLeaveEpoch) return std::nullopt;
+  // A member that missed the response to its join sends it again.
+  if (*owner == request.member_id || group.assignment_of(*owner).epoch == wire::kStaticLeaveEpoch) return std::nullopt;
   // Static members of the classic protocol do not send LeaveGroup.
   if (group.member(*owner)->classic && !switches.active(mutation::Bug::cgrp_classic_instance_unreleased))
     return std::nullopt;
@@ -129,14 +130,15 @@ ConsumerBeatResponse GroupShard::consumer_stays(Effects& out, Group& group, cons
   if (auto refusal = joins ? why_not_join(request, state, change.config(), switches_) : why_not_stay(request, state))
     return std::move(*refusal);
   if (joins && request.instance_id) {
-    if (const std::string* before = state.static_member(*request.instance_id))
+    const std::string* before = state.static_member(*request.instance_id);
+    if (before != nullptr && (*before != member_id || state.assignment_of(member_id).epoch == wire::kStaticLeaveEpoch))
       change.replace(std::string(*before), member_id);
   }
   const ConsumerMember* known = state.member(member_id);
   const ConsumerMember member = updated_from_request(known != nullptr ? *known : ConsumerMember{}, request, caller);
   if (request.subscribed_topic_regex && (known == nullptr || known->pattern != member.pattern)) {
-    if (const Result<Pattern> pattern = Pattern::compile(*request.subscribed_topic_regex); !pattern)
-      return error_response(Code::invalid_regular_expression, "SubscribedTopicRegex: " + pattern.error().text);
+    if (const Status valid = catalog_.pattern(*request.subscribed_topic_regex)->validity(); !valid)
+      return error_response(Code::invalid_regular_expression, "SubscribedTopicRegex: " + valid.error().text);
   }
 
   const CurrentAssignment before = state.assignment_of(member_id);

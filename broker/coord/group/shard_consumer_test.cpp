@@ -146,6 +146,27 @@ TEST_CASE("migration: a removed classic member that rejoins cannot commit partit
   CHECK(world.commit(5, epoch, old) == Err::illegal_generation);
 }
 
+TEST_CASE("migration: a classic member may commit a partition that it has given up, as in a classic group") {
+  GroupWorld world;
+  const std::string old = lone_classic_member(world);
+  TestConsumer a{"a"};
+  REQUIRE(a.beat(world) == Err::none);
+  world.pass(11s);
+  beat_until_stable(world, {&a});
+  const std::int32_t epoch = world.joined(join_claiming(world, old, {})).generation_id;
+  REQUIRE(a.owned.size() == 4);
+  CHECK(world.commit(5, epoch, old) == Err::none);
+}
+
+TEST_CASE("consumer groups: a static member that missed the response to its join may join again") {
+  GroupWorld world;
+  TestConsumer a{"a", "one"};
+  (void)a.send(world, 0);
+  REQUIRE(a.beat(world) == Err::none);
+  CHECK(a.owned.size() == 4);
+  CHECK(TestConsumer{"b", "one"}.beat(world) == Err::unreleased_instance_id);
+}
+
 TEST_CASE("migration: the rebalance that a downgrade needs also runs after a failover") {
   GroupWorld first;
   const std::string old = lone_classic_member(first);

@@ -3,6 +3,7 @@
 
 #include "broker/base/mark.h"
 #include "broker/coord/group/group_shard.h"
+#include "broker/wire/consumer_protocol.h"
 
 namespace ordeal::coord::group {
 
@@ -13,6 +14,12 @@ namespace {
 
 wire::ErrorCode in_another_epoch(const ConsumerMember& member) {
   return member.classic ? wire::ErrorCode::illegal_generation : wire::ErrorCode::stale_member_epoch;
+}
+
+// Returns true if a classic member reported in its last JoinGroup that it owns the partition.
+bool claimed_by(const ConsumerMember& member, const TopicPartition& at) {
+  const auto subscription = wire::decode_subscription(member.classic->protocols.front().metadata.view);
+  return subscription && std::ranges::count(subscription->owned, at) > 0;
 }
 
 }  // namespace
@@ -35,6 +42,9 @@ wire::ErrorCode GroupShard::fence_consumer_commit(const ConsumerGroup& group, co
     for (const auto& partition : topic.partitions) {
       const auto given = known ? current.given_in({known->id, partition.partition_index}) : std::nullopt;
       if (given && *given <= epoch) continue;
+      // As in a classic group, a member in its epoch may commit late for a partition that it has given up.
+      if (epoch == current.epoch && !transactional && !claimed_by(*member, {topic.name, partition.partition_index}))
+        continue;
       ORDEAL_MARK("consumer_group.stale_commit_refused");
       return stale;
     }

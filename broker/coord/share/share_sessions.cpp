@@ -191,10 +191,11 @@ env::Task<std::map<PartitionKey, wire::ShareFetchResponse::Partition>> ShareSess
   std::map<PartitionKey, wire::ShareFetchResponse::Partition> results;
   if (session->partitions.empty() || request->max_records == 0 || max_bytes == 0) co_return results;
   for (const auto& [key, due] : session->partitions) demand.partitions.push_back(key);
-  std::ranges::rotate(demand.partitions,
-                      demand.partitions.begin() + request->share_session_epoch % std::ssize(demand.partitions));
+  std::ranges::rotate(demand.partitions, std::ranges::upper_bound(demand.partitions, session->served_first));
   const std::vector<PartitionKey> keys = demand.partitions;
   auto acquired = co_await acquire(&wiring_, session->queue.get(), std::move(demand));
+  const auto served = std::ranges::find_if(acquired, [](const auto& one) { return !one.records.empty(); });
+  if (served != acquired.end()) session->served_first = keys[static_cast<std::size_t>(served - acquired.begin())];
   for (std::size_t i = 0; i < keys.size(); ++i) {
     const bool failed = acquired[i].error_code != wire::ErrorCode::none;
     if (acquired[i].error_code != wire::ErrorCode::unknown_topic_id &&

@@ -29,6 +29,7 @@ class ShareSessions {
     std::uint64_t connection = 0;
     std::int32_t epoch = 1;                   // of its next request
     std::map<PartitionKey, bool> partitions;  // true if the next response must list it
+    PartitionKey served_first{};              // by the last fetch with records; the next one starts behind it
     bool over = false;
   };
   using SessionPtr = std::shared_ptr<Session>;

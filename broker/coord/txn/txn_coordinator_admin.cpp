@@ -66,7 +66,11 @@ env::Task<wire::ListTransactionsResponse> TxnCoordinator::list(wire::ListTransac
   filter.longer_than_ms = request.duration_filter;
   std::optional<Pattern> pattern;
   if (request.transactional_id_pattern && !request.transactional_id_pattern->empty()) {
-    if (Result<Pattern> compiled = Pattern::compile(*request.transactional_id_pattern)) pattern = std::move(*compiled);
+    std::function<Result<Pattern>()> compile = [&text = *request.transactional_id_pattern] {
+      return Pattern::compile(text, Pattern::Alphabet::unicode);
+    };
+    if (Result<Pattern> compiled = co_await env::blocking(env_.scheduler, std::move(compile)))
+      pattern = std::move(*compiled);
     if (!pattern) {
       response.error_code = ErrorCode::invalid_regular_expression;
       co_return response;
@@ -90,10 +94,14 @@ env::Task<wire::ListTransactionsResponse> TxnCoordinator::list(wire::ListTransac
       continue;
     }
     for (const auto& [id, transaction] : std::any_cast<Rows>(std::move(*answer))) {
-      if (pattern && !pattern->matches(id)) continue;
       response.transaction_states.push_back({id, transaction.producer_id, std::string(state_name(transaction.state))});
     }
   }
+  if (!pattern) co_return response;
+  std::function<void()> match = [&rows = response.transaction_states, &wanted = *pattern] {
+    std::erase_if(rows, [&](const auto& row) { return !wanted.matches(row.transactional_id); });
+  };
+  co_await env::blocking(env_.scheduler, std::move(match));
   co_return response;
 }
 

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "broker/meta/control.pb.h"
+#include "broker/meta/placement.h"
 #include "broker/server/handlers/handlers.h"
 
 namespace ordeal::server {
@@ -115,6 +116,7 @@ wire::DescribeLogDirsResponse describe_log_dirs(const Services& services, const 
   wire::DescribeLogDirsResponse response;
   wire::DescribeLogDirsResponse::DescribeLogDirsResult& directory = response.results.emplace_back();
   directory.log_dir = services.config.log_dir;
+  directory.is_cordoned = meta::is_cordoned(*services.metadata.image(), services.config.node_id);
   if (const auto space = services.env.disk.space(services.config.log_dir)) {  // else unknown, -1
     directory.total_bytes = static_cast<std::int64_t>(space->total);
     directory.usable_bytes = static_cast<std::int64_t>(space->usable);

@@ -15,6 +15,21 @@ constexpr std::int16_t kFetchesFromFollowers = 11;  // KIP-392
 constexpr std::int16_t kFetchesById = 13;
 constexpr std::int16_t kFetchNamesLeaders = 16;  // KIP-951
 
+std::vector<replica::FetchPartition> to_partitions(std::span<const FetchSessions::Wanted> all) {
+  std::vector<replica::FetchPartition> partitions;
+  partitions.reserve(all.size());
+  for (const FetchSessions::Wanted& each : all) {
+    replica::FetchPartition& wanted = partitions.emplace_back();
+    wanted.at = {each.topic, each.topic_id, each.part.partition};
+    wanted.current_leader_epoch = std::max(each.part.current_leader_epoch, kNoEpoch);
+    wanted.fetch_offset = each.part.fetch_offset;
+    wanted.last_fetched_epoch = std::max(each.part.last_fetched_epoch, kNoEpoch);
+    wanted.log_start_offset = each.part.log_start_offset;
+    wanted.max_bytes = each.part.partition_max_bytes;
+  }
+  return partitions;
+}
+
 replica::FetchParams to_params(const Services& services, const Call& call, const wire::FetchRequest& request,
                                const FetchSessions::Plan& plan) {
   replica::FetchParams params;
@@ -31,17 +46,8 @@ replica::FetchParams to_params(const Services& services, const Call& call, const
   params.rack = request.rack_id;
   // One batch at a time is always legal: the first batch goes out whatever the limit.
   if (env::buggify(services.env, "fetch.short_reply")) params.max_bytes = std::min(params.max_bytes, 1);
-  params.partitions.reserve(plan.partitions.size());
-  for (const FetchSessions::Wanted& each : plan.partitions) {
-    replica::FetchPartition wanted;
-    wanted.at = {each.topic, each.topic_id, each.part.partition};
-    wanted.current_leader_epoch = std::max(each.part.current_leader_epoch, kNoEpoch);
-    wanted.fetch_offset = each.part.fetch_offset;
-    wanted.last_fetched_epoch = std::max(each.part.last_fetched_epoch, kNoEpoch);
-    wanted.log_start_offset = each.part.log_start_offset;
-    wanted.max_bytes = each.part.partition_max_bytes;
-    params.partitions.push_back(std::move(wanted));
-  }
+  params.partitions = to_partitions(plan.partitions);
+  params.idle_watch = plan.watch;
   return params;
 }
 
@@ -130,10 +136,11 @@ env::Task<wire::FetchResponse> fetch(Services& services, Call call, wire::FetchR
   if (request.session_id != 0 && env::buggify(services.env, "fetch.session_lost")) {
     services.fetch_sessions.drop(request.session_id);
   }
-  const FetchSessions::Plan plan =
+  FetchSessions::Plan plan =
       services.fetch_sessions.begin(request, call.version, call.from_broker(), services.env.scheduler.now());
   if (plan.error != ErrorCode::none) co_return wire::FetchResponse{.error_code = plan.error};
   replica::FetchParams params = to_params(services, call, request, plan);
+  if (plan.session_id != 0) params.resume = [&] { return to_partitions(services.fetch_sessions.resume(plan)); };
   std::vector<replica::FetchResult> results = co_await services.partitions.fetch(std::move(params));
   ORDEAL_CHECK(results.size() == plan.partitions.size(), "{} answers to {} fetches", results.size(),
                plan.partitions.size());
@@ -141,6 +148,7 @@ env::Task<wire::FetchResponse> fetch(Services& services, Call call, wire::FetchR
   answers.reserve(results.size());
   for (std::size_t i = 0; i < results.size(); ++i) {
     if (results[i].error != ErrorCode::none) trim_error(results[i], plan.partitions[i], call);
+    plan.partitions[i].idle = results[i].idle;
     answers.push_back(to_answer(plan.partitions[i].part.partition, std::move(results[i])));
   }
   const std::uint64_t drawn = plan.opens ? services.env.random.next() : 0;

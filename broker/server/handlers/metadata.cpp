@@ -6,6 +6,7 @@
 #include "broker/meta/control.pb.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/internal_topics.h"
+#include "broker/wire/messages/quorum.h"
 
 namespace ordeal::server {
 
@@ -17,8 +18,11 @@ namespace {
 
 // How long a Metadata request waits for a topic it just had created: most clients need no second round then.
 constexpr Duration kAutoCreateWait = 1s;
+// How long it waits until this broker serves the partitions that the image makes it the leader of.
+constexpr Duration kLeadershipWait = 500ms;
 
 struct View {
+  const Services& services;
   const meta::ClusterImage& image;
   const Call& call;
   bool operations;
@@ -30,17 +34,36 @@ bool alive(const meta::ClusterImage& image, NodeId node) {
   return broker != nullptr && !broker->fenced;
 }
 
-Partition describe(const View& view, const meta::PartitionImage& partition, PartitionId index) {
+// Returns true if the image names this broker as the leader, but the broker would reject requests.
+bool unserved(const Services& services, const meta::TopicImage& topic, PartitionId index) {
+  const meta::PartitionImage& partition = *topic.partition(index);
+  return partition.leader == services.config.node_id &&
+         !services.partitions.leads(topic.id, index, partition.leader_epoch);
+}
+
+bool names_unserved(const Services& services, const meta::ClusterImage& image, const wire::MetadataRequest& request) {
+  std::set<meta::TopicPtr> topics;
+  for (const auto& wanted : *request.topics)
+    topics.insert(wanted.topic_id.is_zero() ? image.topic(wanted.name.value_or("")) : image.topic(wanted.topic_id));
+  for (const meta::TopicPtr& topic : topics) {
+    for (PartitionId index = 0; topic && topic->partition(index) != nullptr; ++index)
+      if (unserved(services, *topic, index)) return true;
+  }
+  return false;
+}
+
+Partition describe(const View& view, const meta::TopicImage& topic, PartitionId index) {
+  const meta::PartitionImage& partition = *topic.partition(index);
   Partition out;
   out.partition_index = index;
-  out.leader_id = partition.leader;
+  out.leader_id = unserved(view.services, topic, index) ? kNoNode : partition.leader;
   out.leader_epoch = partition.leader_epoch;
   out.replica_nodes = partition.replicas;
   out.isr_nodes = partition.isr;
   for (const NodeId replica : partition.replicas) {
     if (!alive(view.image, replica)) out.offline_replicas.push_back(replica);
   }
-  const meta::BrokerImage* leader = view.image.broker(partition.leader);
+  const meta::BrokerImage* leader = view.image.broker(out.leader_id);
   if (leader == nullptr) {
     out.error_code = ErrorCode::leader_not_available;
   } else if (leader->endpoint(view.call.listener) == nullptr) {
@@ -55,7 +78,7 @@ Topic describe(const View& view, const meta::TopicImage& topic) {
   out.topic_id = topic.id;
   out.is_internal = is_internal_topic(topic.name);
   for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
-    out.partitions.push_back(describe(view, topic.partitions[i], static_cast<PartitionId>(i)));
+    out.partitions.push_back(describe(view, topic, static_cast<PartitionId>(i)));
   }
   if (view.operations) out.topic_authorized_operations = kTopicOperations;
   return out;
@@ -77,13 +100,14 @@ std::vector<std::string> to_create(const Services& services, const wire::Metadat
     if (!topic.name || !topic.topic_id.is_zero() || !valid_topic_name(*topic.name) || image->topic(*topic.name)) {
       continue;
     }
-    if (is_internal_topic(*topic.name)) continue;  // they have settings of their own
+    if (is_internal_topic(*topic.name) || *topic.name == wire::kMetadataTopic) continue;  // clients may not create them
     if (std::find(names.begin(), names.end(), *topic.name) == names.end()) names.push_back(*topic.name);
   }
   return names;
 }
 
-// Per name the error to report; a topic that exists by now (whoever created it) has none.
+// Per name the error to report. A new topic has none only if this broker leads all of it. Other leaders may not be ready
+// yet, so the client is made to back off, as by Kafka.
 env::Task<std::map<std::string, ErrorCode>> auto_create(Services& services, std::vector<std::string> names) {
   std::map<std::string, ErrorCode> errors;
   if (names.empty()) co_return errors;
@@ -105,7 +129,9 @@ env::Task<std::map<std::string, ErrorCode>> auto_create(Services& services, std:
       continue;
     }
     const bool arrived = co_await wait_for_topic(services, topic.name(), true, deadline);
-    if (arrived) errors.erase(topic.name());
+    const meta::TopicPtr created = arrived ? services.metadata.image()->topic(topic.name()) : nullptr;
+    const auto led_here = [&](const meta::PartitionImage& one) { return one.leader == services.config.node_id; };
+    if (created && std::ranges::all_of(created->partitions, led_here)) errors.erase(topic.name());
   }
   co_return errors;
 }
@@ -121,8 +147,8 @@ Topic look_up(const View& view, const wire::MetadataRequest::MetadataRequestTopi
     return missing(wanted.name, {}, ErrorCode::invalid_topic_exception);
   }
   const meta::TopicPtr topic = view.image.topic(*wanted.name);
-  if (topic && !view.forgets) return describe(view, *topic);
   const auto error = creation_errors.find(*wanted.name);
+  if (topic && !view.forgets && error == creation_errors.end()) return describe(view, *topic);
   return missing(wanted.name, {},
                  error == creation_errors.end() ? ErrorCode::unknown_topic_or_partition : error->second);
 }
@@ -141,12 +167,15 @@ env::Task<wire::MetadataResponse> metadata(Services& services, Call call, wire::
   std::vector<std::string> names = to_create(services, request);
   const std::map<std::string, ErrorCode> creation_errors = co_await auto_create(services, std::move(names));
 
+  if (const meta::ImagePtr known = services.metadata.image(); request.topics && names_unserved(services, *known, request))
+    co_await services.partitions.await_roles(known->offset(), services.in(kLeadershipWait));
+
   const meta::ImagePtr image = services.metadata.image();
   // A broker that starts answers clients only when it knows every topic there is: one that it said was unknown would
   // count as deleted with them (librdkafka 1.9.0).
   const bool forgets = !alive(*image, services.config.node_id) &&
                        services.switches->active(mutation::Bug::meta_unknown_topic_on_boot);
-  const View view{*image, call, request.include_topic_authorized_operations, forgets};
+  const View view{services, *image, call, request.include_topic_authorized_operations, forgets};
   wire::MetadataResponse response;
   response.cluster_id = services.config.cluster_id;
   for (const auto& [id, broker] : image->brokers()) {

@@ -81,7 +81,8 @@ env::Task<wire::ListPartitionReassignmentsResponse> list_partition_reassignments
     Services& services, wire::ListPartitionReassignmentsRequest request) {
   meta::ControllerRequest forward;
   forward.mutable_list_moves();
-  const Instant deadline = services.in_ms(request.timeout_ms);
+  constexpr Duration kTimeoutMin = 1s;  // Kafka ignores this request's timeout, and some clients send 0
+  const Instant deadline = std::max(services.in_ms(request.timeout_ms), services.in(kTimeoutMin));
   Result<meta::ControllerResponse> reply = co_await services.metadata.call_controller(std::move(forward), deadline);
   wire::ListPartitionReassignmentsResponse response;
   if (const std::optional<ControllerFailure> failure = failure_of_move(reply)) {

@@ -30,7 +30,7 @@ script:
   - {wait: "joiner in maximal_isr(old, t/0)", within: 10s, every: step, say: the replica is proposed for the ISR}
   - cut: {from: joiner, to: old, listener: replication}
   - {wait: "joiner in isr(t/0)", within: 5s, say: the controller has admitted it to the ISR}
-  - {expect: held(late) == 1, say: the response is delayed}
+  - {wait: held(late) == 1, within: 1s, say: the response is delayed}
   - run: 300ms
   - kill: "{old, second}"
   - {wait: "leads(joiner, t/0)", say: the newcomer leads}

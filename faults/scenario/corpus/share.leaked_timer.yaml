@@ -11,4 +11,4 @@ workload:
   topics: [{name: t, partitions: 1, replication: 3}]
   share: {workers: 4, crash_every_s: 0, slow_every_s: 0, leave_every_s: 0, linger_share: 0.6, release_share: 0.5, poison_share: 0, delivery_limit: 10, lock_ms: 2000}
 script:
-  - run: 20s
+  - run: 60s

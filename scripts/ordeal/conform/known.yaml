@@ -80,6 +80,9 @@
       1.Topics[$me-d].Configs[remote.copy.lag.bytes]; 1.Topics[$me-d].Configs[remote.copy.lag.ms];
       1.Topics[$me-e].Configs[errors.deadletterqueue.group.enable]; 1.Topics[$me-e].Configs[max.decompressed.message.bytes];
       1.Topics[$me-e].Configs[remote.copy.lag.bytes]; 1.Topics[$me-e].Configs[remote.copy.lag.ms]
+  - in: topics/create-the-metadata-topic@7
+    at: 1.Topics[$me].Configs[errors.deadletterqueue.group.enable]; 1.Topics[$me].Configs[max.decompressed.message.bytes];
+      1.Topics[$me].Configs[remote.copy.lag.bytes]; 1.Topics[$me].Configs[remote.copy.lag.ms]
   - in: topics/delete-and-make-again@1-6
     at: 4.Topics[$me].Configs[errors.deadletterqueue.group.enable]; 4.Topics[$me].Configs[max.decompressed.message.bytes];
       4.Topics[$me].Configs[remote.copy.lag.bytes]; 4.Topics[$me].Configs[remote.copy.lag.ms]
@@ -89,6 +92,10 @@
     at: 9.Groups[$me].AssignmentEpoch
   - in: consumers/a-static-member-is-succeeded@0-1
     at: 12.Groups[$me].AssignmentEpoch
+
+"A static member that repeats its join with the same member id is admitted; Kafka returns UNRELEASED_INSTANCE_ID, so a lost response is fatal":
+  - in: consumers/a-static-member-is-succeeded@0-1
+    at: 8.ErrorCode; 8.ErrorMessage; 8.MemberId; 8.MemberEpoch; 8.HeartbeatIntervalMs; 8.Assignment
 
 "The default of `log.flush.interval.messages` is 1":
   - in: settings/every-topic-key@1-4 generated/DescribeConfigs/Resources.ConfigurationKeys=empty@1,4
@@ -117,6 +124,20 @@
     at: 9.Groups[$me].Topics[$stage].Partitions[0].StartOffset; 12.Groups[$me].Topics[$stage].Partitions[0].StartOffset
   - in: shares/to-the-delivery-limit@1,2
     at: 13.Groups[$me].Topics[$stage].Partitions[0].StartOffset
+
+"The first start offset of a share group is persisted before the first delivery; Kafka persists it with the first acknowledgement":
+  - in: shares/start-by-duration@1,2
+    at: 6.Groups[$me].Topics[$stage].Partitions[0].StartOffset; 6.Groups[$me].Topics[$stage].Partitions[0].Lag
+
+"If `by_duration` finds no record that is young enough, a share group starts at the log end; Kafka fails each fetch with OFFSET_NOT_AVAILABLE":
+  - in: shares/start-by-duration-without-a-young-record@1,2
+    at: 5.Responses[id 1].Partitions[0].ErrorCode; 6.Groups[$me].Topics[$stage].Partitions[0].StartOffset; 6.Groups[$me].Topics[$stage].Partitions[0].Lag
+
+"After DeleteRecords, the next share fetch delivers from the new log start offset; Kafka needs two fetches and also delivers the deleted records of the first batch":
+  - in: shares/start-offset-after-delete-records@1,2
+    at: 12.Groups[$me].Topics[$me].Partitions[0].StartOffset; 13.Responses[id 1]; 14.Groups[$me].Topics[$me].Partitions[0].StartOffset;
+      14.Groups[$me].Topics[$me].Partitions[0].Lag; 16.Responses[id 1]; 17.Groups[$me].Topics[$me].Partitions[0].StartOffset;
+      17.Groups[$me].Topics[$me].Partitions[0].Lag
 
 "A share fetch with a negative `MaxBytes` is rejected with an error message":
   - in: generated/ShareFetch/MaxBytes=-2@1,2

@@ -101,6 +101,19 @@ def test_aborted_records_are_delivered_by_the_isolation_level(quick, level, seen
     assert [value for value, _ in queue.work_off("last")] == seen
 
 
+def test_a_share_group_gets_every_record_of_an_added_partition(quick):
+    from confluent_kafka.admin import NewPartitions
+
+    queue = Queue(quick, "grown")
+    consumer = queue.consumer()
+    until(lambda: queue.write("warm-up") or len(consumer.poll(0.2)), 60, "the group reads")
+    consumer.close()
+    queue.admin.create_partitions([NewPartitions("grown", 2)])["grown"].result(60)
+    until(lambda: len(queue.admin.list_topics("grown", 30).topics["grown"].partitions) == 2, 30, "the partition exists")
+    queue.write("first", "last", partition=1)
+    assert ("first", 1) in queue.work_off("last")
+
+
 def test_acknowledgements_and_delivery_counts_survive_a_restart_of_every_broker(quick):
     queue = Queue(quick, "kept", auto_offset_reset="earliest", delivery_count_limit="10")
     queue.write("released", "accepted", "rejected")

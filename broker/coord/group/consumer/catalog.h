@@ -3,6 +3,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,6 +13,8 @@
 #include "broker/base/types.h"
 
 namespace ordeal::coord::group {
+
+class TopicPattern;
 
 class Catalog {
  public:
@@ -28,6 +32,13 @@ class Catalog {
   [[nodiscard]] virtual std::uint64_t version() const = 0;
   [[nodiscard]] virtual ConsumerGroupConfig config_of(const std::string& group_id) const = 0;
   [[nodiscard]] virtual ShareGroupConfig share_config_of(const std::string& group_id) const = 0;
+
+  // A pattern is shared for as long as it has an owner. A new one is `prepared`, or else compiled now.
+  std::shared_ptr<TopicPattern> pattern(const std::string& text, std::shared_ptr<TopicPattern> prepared = {}) const;
+  [[nodiscard]] std::shared_ptr<TopicPattern> find_pattern(const std::string& text) const;  // null if it has no owner
+
+ private:
+  mutable std::map<std::string, std::weak_ptr<TopicPattern>> patterns_;
 };
 
 }  // namespace ordeal::coord::group

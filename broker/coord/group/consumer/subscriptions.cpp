@@ -1,24 +1,17 @@
 // Resolves the topic names and patterns of subscriptions against the catalog.
 #include "broker/coord/group/consumer/subscriptions.h"
 
-#include "broker/coord/pattern.h"
+#include "broker/coord/group/consumer/topic_pattern.h"
 #include "broker/wire/codec.h"
 
 namespace ordeal::coord::group {
 
 const std::set<Uuid>& Subscriptions::matching(const std::string& pattern, const Catalog& catalog) {
-  if (version_ != catalog.version()) matches_.clear();
-  version_ = catalog.version();
-  const auto [entry, fresh] = matches_.try_emplace(pattern);
-  if (!fresh || pattern.empty()) return entry->second;
-  // This broker rejects patterns that do not compile, so such a pattern was logged by another broker. It matches
-  // nothing.
-  if (const Result<Pattern> compiled = Pattern::compile(pattern)) {
-    catalog.each_topic([&, &matches = entry->second](const std::string& name, const Uuid& id) {
-      if (compiled->matches(name)) matches.insert(id);
-    });
-  }
-  return entry->second;
+  static const std::set<Uuid> none;
+  if (pattern.empty()) return none;
+  std::shared_ptr<TopicPattern>& compiled = patterns_[pattern];
+  if (!compiled) compiled = catalog.pattern(pattern);
+  return compiled->matching(catalog);
 }
 
 std::set<Uuid> Subscriptions::of(const ConsumerMember& member, const Catalog& catalog) {
@@ -36,7 +29,7 @@ TopicSizes Subscriptions::of(const ConsumerGroup& group, const Catalog& catalog)
     names.insert(member.topics.begin(), member.topics.end());
     patterns.insert(member.pattern.value_or(""));
   }
-  std::erase_if(matches_, [&](const auto& entry) { return !patterns.contains(entry.first); });
+  std::erase_if(patterns_, [&](const auto& entry) { return !patterns.contains(entry.first); });
   TopicSizes sizes;
   const auto add = [&](const std::optional<Catalog::Topic>& topic) {
     if (topic) sizes[topic->id] = topic->partitions;

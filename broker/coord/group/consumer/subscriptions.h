@@ -12,7 +12,7 @@
 
 namespace ordeal::coord::group {
 
-// Caches pattern matches until the topics change.
+// Owns the compiled patterns of one group.
 class Subscriptions {
  public:
   std::set<Uuid> of(const ConsumerMember& member, const Catalog& catalog);
@@ -22,8 +22,7 @@ class Subscriptions {
  private:
   const std::set<Uuid>& matching(const std::string& pattern, const Catalog& catalog);
 
-  std::uint64_t version_ = 0;  // of the catalog
-  std::map<std::string, std::set<Uuid>> matches_;
+  std::map<std::string, std::shared_ptr<TopicPattern>> patterns_;
 };
 
 // Includes subscribed topics that do not exist.

@@ -44,6 +44,20 @@ Code write(GroupWorld& world, std::int32_t state_epoch, LeaderEpoch epoch, Offse
       .error_code;
 }
 
+TEST_CASE("share groups: an added partition starts at 0, and the others where their leaders choose") {
+  GroupWorld world;
+  Catalog::Topic& topic = world.catalog->topics["u"];
+  topic.partitions = 1500;  // more than one heartbeat initializes
+  std::int32_t epoch = 0;
+  for (int round = 0; round < 6; ++round) {
+    if (round == 1) topic.partitions = 3000;
+    epoch = beat(world, "a", epoch).member_epoch;
+  }
+  const auto& states = world.shard.shares().find("g")->states;
+  REQUIRE(states.size() == 3000);
+  for (const auto& [at, state] : states) REQUIRE(state.start == (at.partition < 1500 ? kNoOffset : 0));
+}
+
 TEST_CASE("share groups: the second heartbeat assigns partitions, and expiry frees them, also after a failover") {
   GroupWorld first;
   CHECK(held(beat(first, "a", 0)) == 0);

@@ -147,16 +147,26 @@ void ShareGroups::make_targets(ShareGroup& group, const Members& members, const 
   for (std::size_t i = 0; i < targets.size(); ++i) group.targets[subscribers[i].member_id] = std::move(targets[i]);
 }
 
+// A partition that is added to a topic that the group already reads starts at 0, or `latest` would skip what is written
+// before its first fetch (KAFKA-20742). A topic's last partition gets its state first, so any higher one was added.
 void ShareGroups::begin_states(Batch& out, const std::string& group_id, const ShareMember& member,
                                std::int32_t epoch) const {
   constexpr std::size_t kAtOnce = 1000;  // so that they fit into a batch
+  const ShareGroup& group = groups_.at(group_id);
+  const bool had_members = group.epoch.value_or(ShareEpoch{}).epoch > ShareEpoch{}.epoch;
+  const bool from_zero = had_members && !catalog_->share_config_of(group_id).from_ago;
   for (const std::string& name : member.topics) {
     const auto topic = catalog_->topic(name);
-    for (PartitionId partition = 0; topic && partition < topic->partitions; ++partition) {
+    if (!topic) continue;
+    const auto after = group.states.upper_bound({topic->id, topic->partitions});
+    const bool reads = after != group.states.begin() && std::prev(after)->first.topic == topic->id;
+    const PartitionId last = reads && from_zero ? std::prev(after)->first.partition : topic->partitions - 1;
+    for (PartitionId turn = 0; turn < topic->partitions; ++turn) {
       if (out.records.size() >= kAtOnce) return;
+      const PartitionId partition = turn <= last ? (turn + last) % (last + 1) : turn;
       const ShareKey key{ShareKey::Kind::state, group_id, "", {topic->id, partition}};
-      if (state_of(group_id, key.at) == nullptr)
-        out.records.push_back({key.bytes(), value_bytes(ShareState{name, epoch})});
+      if (state_of(group_id, key.at) != nullptr) continue;
+      out.records.push_back({key.bytes(), value_bytes(ShareState{name, epoch, 0, partition > last ? 0 : kNoOffset})});
     }
   }
 }

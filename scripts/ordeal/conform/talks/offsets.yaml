@@ -87,3 +87,14 @@ delete-a-group:
       version: 2
     - DeleteGroups: {GroupsNames: [$me]}
     - DescribeGroups: {Groups: [$me]}
+
+delete-with-an-empty-group-id:
+  about: OffsetDelete
+  steps:
+    - OffsetCommit: {GroupId: "", Topics: [{Name: $stage, Partitions: [{PartitionIndex: 0, CommittedOffset: 5}]}]}
+      version: 9
+    - OffsetDelete: {GroupId: "", Topics: [{Name: $stage, Partitions: [{PartitionIndex: 0}]}]}
+    - DeleteGroups: {GroupsNames: [$me, ""]}
+      version: 2
+    - DeleteGroups: {GroupsNames: [""]}
+      version: 2

@@ -189,3 +189,102 @@ offsets-are-set-and-deleted:
     - *erased
     - *offsets
     - *erased
+
+record-limit-across-batches:
+  about: ShareFetch
+  versions: 2
+  why: The record limit covers several batches, released records and new ones.
+  steps:
+    - *eager
+    - &own-topic
+      topic: $me
+    - &three-records
+      Produce: {Acks: -1, TimeoutMs: 5000, TopicData: [{Name: $me, PartitionData: [{Index: 0, Records: {Records: [
+        {Value: a, Timestamp: 1700000000000}, {Value: b, Timestamp: 1700000001000}, {Value: c, Timestamp: 1700000002000}]}}]}]}
+      version: 9
+    - *three-records
+    - *three-records
+    - *three-records
+    - &a-joins-own
+      ShareGroupHeartbeat: {GroupId: $me, MemberId: a, MemberEpoch: 0, SubscribedTopicNames: [$me]}
+    - *a-is-assigned
+    - ShareFetch: &limited {<<: *fetch, MaxRecords: 7, BatchSize: 2, ShareAcquireMode: 1, Topics: &own [{TopicId: $id, Partitions: [{PartitionIndex: 0}]}]}
+    - ShareAcknowledge: {GroupId: $me, MemberId: a, ShareSessionEpoch: 1, Topics: [{TopicId: $id, Partitions: [{PartitionIndex: 0,
+                         AcknowledgementBatches: [{FirstOffset: 0, LastOffset: 6, AcknowledgeTypes: [1, 2, 2, 1, 2, 2, 2]}]}]}]}
+    - ShareFetch: {<<: *limited, ShareSessionEpoch: 2, MaxRecords: 3}
+    - ShareFetch: {<<: *limited, ShareSessionEpoch: 3, MaxRecords: 4}
+    - ShareFetch: {<<: *limited, ShareSessionEpoch: 4, MaxRecords: 50}
+
+start-by-duration:
+  about: ShareFetch
+  why: The group starts at the first record that is younger than the duration.
+  steps:
+    - IncrementalAlterConfigs: {Resources: [{ResourceType: 32, ResourceName: $me, Configs: [
+        {Name: share.assignment.interval.ms, ConfigOperation: 0, Value: "0"}, {Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:P36500D"}]}]}
+      given: true
+    - settle: true
+    - *a-joins
+    - *a-is-assigned
+    - *a-opens
+    - *offsets
+
+start-by-duration-without-a-young-record:
+  about: ShareFetch
+  steps:
+    - IncrementalAlterConfigs: {Resources: [{ResourceType: 32, ResourceName: $me, Configs: [
+        {Name: share.assignment.interval.ms, ConfigOperation: 0, Value: "0"}, {Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:PT1H"}]}]}
+      given: true
+    - settle: true
+    - *a-joins
+    - *a-is-assigned
+    - ShareFetch: {<<: *fetch, MaxWaitMs: 1000}
+    - *offsets
+
+forms-of-a-duration:
+  about: IncrementalAlterConfigs
+  versions: 1
+  steps:
+    - IncrementalAlterConfigs: {ValidateOnly: true, Resources: [
+        {ResourceType: 32, ResourceName: $me-a, Configs: [{Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:pt1h"}]},
+        {ResourceType: 32, ResourceName: $me-b, Configs: [{Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:P1DT2H3M4.5S"}]},
+        {ResourceType: 32, ResourceName: $me-c, Configs: [{Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:PT0,5S"}]},
+        {ResourceType: 32, ResourceName: $me-d, Configs: [{Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:+PT1S"}]},
+        {ResourceType: 32, ResourceName: $me-e, Configs: [{Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:-PT1S"}]},
+        {ResourceType: 32, ResourceName: $me-f, Configs: [{Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:-PT-1S"}]},
+        {ResourceType: 32, ResourceName: $me-g, Configs: [{Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:PT1H-30M"}]},
+        {ResourceType: 32, ResourceName: $me-h, Configs: [{Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:PT0S"}]},
+        {ResourceType: 32, ResourceName: $me-i, Configs: [{Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:P1W"}]},
+        {ResourceType: 32, ResourceName: $me-j, Configs: [{Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:P1M"}]},
+        {ResourceType: 32, ResourceName: $me-k, Configs: [{Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:PT"}]},
+        {ResourceType: 32, ResourceName: $me-l, Configs: [{Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:P1DT"}]},
+        {ResourceType: 32, ResourceName: $me-m, Configs: [{Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:PT1.S"}]},
+        {ResourceType: 32, ResourceName: $me-n, Configs: [{Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:PT1.0000000001S"}]},
+        {ResourceType: 32, ResourceName: $me-o, Configs: [{Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:PT1M1H"}]},
+        {ResourceType: 32, ResourceName: $me-p, Configs: [{Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:P106751991167301D"}]},
+        {ResourceType: 32, ResourceName: $me-q, Configs: [{Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:P106751991167300D"}]},
+        {ResourceType: 32, ResourceName: $me-r, Configs: [{Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:1H"}]},
+        {ResourceType: 32, ResourceName: $me-s, Configs: [{Name: share.auto.offset.reset, ConfigOperation: 0, Value: "by_duration:"}]}]}
+
+start-offset-after-delete-records:
+  about: ShareFetch
+  steps:
+    - *eager
+    - *own-topic
+    - *three-records
+    - *three-records
+    - *three-records
+    - *three-records
+    - *a-joins-own
+    - *a-is-assigned
+    - ShareFetch: &first-batch {<<: *fetch, MaxRecords: 3, Topics: *own}
+    - ShareAcknowledge: {GroupId: $me, MemberId: a, ShareSessionEpoch: 1, Topics: [{TopicId: $id, Partitions: [{PartitionIndex: 0,
+                         AcknowledgementBatches: [{FirstOffset: 0, LastOffset: 0, AcknowledgeTypes: [1]}]}]}]}
+    - DeleteRecords: {TimeoutMs: 5000, Topics: [{Name: $me, Partitions: [{PartitionIndex: 0, Offset: 7}]}]}
+      version: 2
+    - *offsets
+    - ShareFetch: {<<: *first-batch, ShareSessionEpoch: 2, MaxWaitMs: 1000}
+    - *offsets
+    - ShareAcknowledge: {GroupId: $me, MemberId: a, ShareSessionEpoch: 3, Topics: [{TopicId: $id, Partitions: [{PartitionIndex: 0,
+                         AcknowledgementBatches: [{FirstOffset: 1, LastOffset: 2, AcknowledgeTypes: [1]}]}]}]}
+    - ShareFetch: {<<: *first-batch, ShareSessionEpoch: 4, MaxWaitMs: 1000}
+    - *offsets

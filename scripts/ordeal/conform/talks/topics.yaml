@@ -118,3 +118,13 @@ small-segments:
   versions: 4
   steps:
     - CreateTopics: {timeoutMs: 5000, validateOnly: true, Topics: [{Name: $me, NumPartitions: 1, ReplicationFactor: 1, Configs: [{Name: segment.bytes, Value: "1000"}]}]}
+
+create-the-metadata-topic:
+  about: CreateTopics
+  versions: 7
+  steps:
+    - CreateTopics: {timeoutMs: 5000, Topics: [{Name: __cluster_metadata, NumPartitions: 1, ReplicationFactor: 1}, {Name: $me, NumPartitions: 1, ReplicationFactor: 1}]}
+    - Metadata: {Topics: [{Name: __cluster_metadata}], AllowAutoTopicCreation: true}
+      version: 9
+    - Metadata: {Topics: [{Name: __cluster_metadata}], AllowAutoTopicCreation: false}
+      version: 9
