@@ -2,7 +2,7 @@
 
 import socket
 import time
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -18,6 +18,7 @@ SET, DELETE = 0, 1
 RETRIABLE = (7, 41)  # REQUEST_TIMED_OUT, NOT_CONTROLLER
 UNKNOWN_TOPIC, ELECTION_NOT_NEEDED = 3, 84
 CONTROLLER_MS, TIMEOUT_S = 10_000, 60
+PARTITIONS_PER_REQUEST = 5_000  # Kafka's controller rejects a request that changes more than 10,000
 
 
 @dataclass(frozen=True)
@@ -36,6 +37,12 @@ def by_topic(partitions: Iterable[Partition]) -> dict[str, list[int]]:
     for topic, number in sorted(partitions):
         topics.setdefault(topic, []).append(number)
     return topics
+
+
+def by_request(partitions: Iterable[Partition]) -> Iterator[dict[str, list[int]]]:
+    ordered = sorted(partitions)
+    for first in range(0, len(ordered), PARTITIONS_PER_REQUEST):
+        yield by_topic(ordered[first : first + PARTITIONS_PER_REQUEST])
 
 
 def error_message(response: codec.Values) -> str:
@@ -108,24 +115,34 @@ class Cluster:
             raise OrdealError(f"cannot read the settings of topic {refused[0]['ResourceName']}: {error_message(refused[0])}")
         return {result["ResourceName"] for result in results if any(config["Value"] for config in result["Configs"])}
 
+    def is_cordoned(self, broker: int) -> bool:
+        """Returns whether all log directories of a live broker are cordoned (KIP-1066)."""
+        resource = {"ResourceType": BROKER, "ResourceName": str(broker), "ConfigurationKeys": ["cordoned.log.dirs", "log.dirs", "log.dir"]}
+        (result,) = self._request("DescribeConfigs", 1, {"Resources": [resource]}, broker)["Results"]
+        if result["ErrorCode"]:
+            raise OrdealError(f"cannot read the settings of broker {broker}: {error_message(result)}")
+        lists = {config["Name"]: {path.strip() for path in config["Value"].split(",")} for config in result["Configs"] if config["Value"]}
+        cordoned, directories = lists.get("cordoned.log.dirs", set()), lists.get("log.dirs") or lists.get("log.dir")
+        return "*" in cordoned or bool(directories and directories <= cordoned)
+
     def move(self, moves: Mapping[Partition, list[int] | None]) -> None:
         """Starts reassignments. A value of None cancels the partition's reassignment."""
-        topics = [
-            {"Name": topic, "Partitions": [{"PartitionIndex": number, "Replicas": moves[topic, number]} for number in numbers]}
-            for topic, numbers in by_topic(moves).items()
-        ]
-        for topic in self._request("AlterPartitionReassignments", 0, {"TimeoutMs": CONTROLLER_MS, "Topics": topics})["Responses"]:
-            for row in topic["Partitions"]:
-                if row["ErrorCode"]:
+        for some in by_request(moves):
+            topics = [
+                {"Name": topic, "Partitions": [{"PartitionIndex": number, "Replicas": moves[topic, number]} for number in numbers]}
+                for topic, numbers in some.items()
+            ]
+            for topic in self._request("AlterPartitionReassignments", 0, {"TimeoutMs": CONTROLLER_MS, "Topics": topics})["Responses"]:
+                if row := next((row for row in topic["Partitions"] if row["ErrorCode"]), None):
                     raise OrdealError(f"{topic['Name']}/{row['PartitionIndex']} cannot be reassigned: {error_message(row)}")
 
     def elect(self, partitions: Collection[Partition]) -> list[str]:
         """Elects the preferred leaders, and returns a message for each election that failed."""
-        topics = [{"Topic": topic, "Partitions": numbers} for topic, numbers in by_topic(partitions).items()]
-        response = self._request("ElectLeaders", 1, {"TimeoutMs": CONTROLLER_MS, "TopicPartitions": topics})
+        requests = [[{"Topic": topic, "Partitions": numbers} for topic, numbers in some.items()] for some in by_request(partitions)]
         return [
             f"{topic['Topic']}/{row['PartitionId']}: {error_message(row)}"
-            for topic in response["ReplicaElectionResults"]
+            for topics in requests
+            for topic in self._request("ElectLeaders", 1, {"TimeoutMs": CONTROLLER_MS, "TopicPartitions": topics})["ReplicaElectionResults"]
             for row in topic["PartitionResult"]
             if row["ErrorCode"] not in (0, ELECTION_NOT_NEEDED)
         ]

@@ -18,14 +18,22 @@ def as_rows(replicas: Replicas) -> list[dict[str, Any]]:
     return [{"topic": topic, "partition": number, "replicas": brokers} for (topic, number), brokers in replicas.items()]
 
 
-def moves_for(layout: Layout, drained: Collection[int]) -> Replicas:
+def moves_for(layout: Layout, drained: Collection[int], cordoned: Collection[int] = ()) -> Replicas:
+    """A cordoned broker gets no replicas. Unless it is drained, its partitions stay where they are, except to drain another broker."""
     hosting = {broker for brokers in layout.replicas.values() for broker in brokers}
     if down := sorted(hosting - set(layout.racks) - set(drained)):
         raise OrdealError(
             f"broker {down[0]} has replicas but is not running", f"start it, or move its replicas away with --drain {down[0]}"
         )
-    brokers = [{"id": broker, "rack": rack} for broker, rack in layout.racks.items() if broker not in drained]
-    given = json.dumps({"brokers": brokers, "partitions": as_rows(layout.replicas)})
+    brokers = [{"id": broker, "rack": rack} for broker, rack in layout.racks.items() if broker not in {*drained, *cordoned}]
+    movable = {
+        partition: replicas
+        for partition, replicas in layout.replicas.items()
+        if set(replicas).isdisjoint(cordoned) or not set(replicas).isdisjoint(drained)
+    }
+    if not movable:
+        return {}
+    given = json.dumps({"brokers": brokers, "partitions": as_rows(movable)})
     done = subprocess.run([str(paths.binary("ordeal-workload")), "balance"], input=given, capture_output=True, text=True)
     if done.returncode == USAGE:
         raise usage(done.stderr.strip(), "add a broker first, or drain fewer brokers")

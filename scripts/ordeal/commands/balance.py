@@ -78,7 +78,10 @@ def _balance(cluster: Cluster, arguments: argparse.Namespace, rate: int | None, 
         execution.limit_rates(cluster, rate)
     execution.await_moves(cluster, terminal)
     layout = _chosen(execution.settled(cluster, earlier), arguments)
-    moves = plan.moves_for(layout, arguments.drain)
+    cordoned = [broker for broker in layout.racks if broker not in arguments.drain and cluster.is_cordoned(broker)]
+    for broker in cordoned:
+        terminal.line(f"broker {broker} is cordoned, so it gets no replicas; --drain {broker} moves away those that it has")
+    moves = plan.moves_for(layout, arguments.drain, cordoned)
     terminal.lines(plan.shown(layout, moves))
     if arguments.json:
         print(json.dumps({"version": 1, "partitions": plan.as_rows(moves)}), flush=True)

@@ -9,8 +9,10 @@ import pytest
 from cluster import Cluster
 from harness import kill, ordeal, start, told, until
 
-from ordeal.balance.cluster import BROKER, TOPIC
+from ordeal.balance.cluster import BROKER, TOPIC, by_request
 from ordeal.balance.execution import NEWCOMERS, SOURCES, limit_rates
+from ordeal.errors import OrdealError
+from ordeal.kafka.admin import create_topics, endpoints
 
 VALUES = [f"{n:01000}" for n in range(4000)]
 ON_THREE = [[1, 2, 3], [2, 3, 1], [3, 1, 2], [1, 3, 2]]
@@ -102,6 +104,28 @@ def test_the_broker_balances_by_itself_and_empties_one_that_is_cordoned(grown):
     admin.change(BROKER, "2", {"cordoned.log.dirs": "*"})
     until(lambda: spread(grown)[0] == {1: 4, 3: 4, 4: 4}, 30, "broker 2 is empty")
     assert sorted(placed.read(grown, "t", 4)) == VALUES
+
+
+def test_a_cordoned_broker_gets_no_replicas(grown, tmp_path):
+    admin = placed.admin_client(grown)
+    admin.layout()
+    admin.change(BROKER, "4", {"cordoned.log.dirs": "*"})
+    until(lambda: admin.is_cordoned(4), 30, "broker 4 is cordoned")
+    create_topics(endpoints(grown.bootstrap)[0], {"new": 8})
+    with pytest.raises(OrdealError, match="broker 4 is cordoned"):
+        admin.move({("t", 0): [1, 2, 4]})
+    done = ordeal(tmp_path, "balance", "--bootstrap", grown.bootstrap, "--execute")
+    assert done.returncode == 0 and "broker 4 is cordoned" in done.stdout, told(done)
+    assert spread(grown)[0] == {1: 12, 2: 12, 3: 12}
+
+
+def test_reassignments_and_elections_are_split_into_requests(grown, monkeypatch):
+    monkeypatch.setattr("ordeal.balance.cluster.PARTITIONS_PER_REQUEST", 3)
+    admin, moves = placed.admin_client(grown), {("t", number): [4, *brokers[1:]] for number, brokers in enumerate(ON_THREE)}
+    assert list(by_request(moves)) == [{"t": [0, 1, 2]}, {"t": [3]}]
+    admin.move(moves)
+    until(lambda: admin.layout().replicas == moves, 30, "the reassignments are complete")
+    assert admin.elect(moves) == []
 
 
 @pytest.mark.parametrize("role", ["leader", pytest.param("follower", marks=pytest.mark.long)])
