@@ -2,9 +2,11 @@
 
 import os
 import re
+import subprocess
 import sys
 from collections.abc import Mapping
 
+from ordeal import paths
 from ordeal.errors import OrdealError, usage
 from ordeal.printable import error_text
 from ordeal.throwaway.cluster import DECIDED, Broker
@@ -15,12 +17,23 @@ WIRING = ("process.roles", "listener.security.protocol.map", "inter.broker.liste
 OF_A_JVM = re.compile(r"KAFKA_(.*OPTS|(TOOLS_)?LOG4J_.*|JMX_.*|VERSION)")
 
 
+def key_of(variable: str) -> str:
+    return variable[6:].lower().replace("_", ".")
+
+
+def sets_broker(variable: str) -> bool:
+    return variable.startswith("KAFKA_") and not OF_A_JVM.fullmatch(variable)
+
+
+def unknown_variables(environment: Mapping[str, str]) -> list[str]:
+    """Returns the variables that name no setting. Kafka ignores them."""
+    keys = {key_of(name): name for name in environment if sets_broker(name)}
+    listed = subprocess.run([paths.binary("ordeal-broker"), "--unknown-keys", *keys], stdout=subprocess.PIPE, text=True, check=True)
+    return [name for key, name in keys.items() if key in listed.stdout.split("\n") and key not in WIRING]
+
+
 def broker_of(environment: Mapping[str, str]) -> Broker:
-    given = {
-        name[6:].lower().replace("_", "."): value
-        for name, value in environment.items()
-        if name.startswith("KAFKA_") and not OF_A_JVM.fullmatch(name)
-    }
+    given = {key_of(name): value for name, value in environment.items() if sets_broker(name)}
     inner = (given.get("inter.broker.listener.name"), given.get("controller.listener.names"))
     listeners = dict(re.findall(r"([\w-]+)://[^,]*:(\d+)", given.get("listeners", "PLAINTEXT://:9092")))
     names = [name for name in listeners if name not in inner] or [name for name in listeners if name == inner[0]]
@@ -42,7 +55,9 @@ def broker_of(environment: Mapping[str, str]) -> Broker:
 
 if __name__ == "__main__":
     try:
-        serve(broker_of(os.environ), more=f"\n{AWAITED}")
+        ignored = unknown_variables(os.environ)
+        warnings = "".join(f"\nwarning: {name} names no setting and is ignored" for name in ignored)
+        serve(broker_of({name: value for name, value in os.environ.items() if name not in ignored}), more=f"{warnings}\n{AWAITED}")
     except OrdealError as error:
         sys.stderr.write(error_text(error.message, detail=error.detail))
         sys.exit(error.code)

@@ -14,7 +14,7 @@ from harness import command, environment, ordeal, processes_of, told, until
 
 from ordeal import Broker, OrdealError, paths
 from ordeal.bench import abilities
-from ordeal.throwaway.container import broker_of
+from ordeal.throwaway.container import broker_of, unknown_variables
 
 
 @pytest.fixture(autouse=True)
@@ -114,3 +114,15 @@ def test_bad_usage_leaves_nothing(tmp_path, argument, message):
 def test_the_image_rejects_unsupported_listeners(listeners, message):
     with pytest.raises(OrdealError, match=message):
         broker_of({"KAFKA_LISTENERS": listeners})
+
+
+def test_the_image_ignores_variables_that_name_no_setting():
+    names = [
+        "KAFKA_GROUP_SHARE_ENABLE",
+        "KAFKA_NUM_PARTITIONS",
+        "KAFKA_LISTENERS",
+        "KAFKA_HEAP_OPTS",
+        "KAFKA_SSL_KEYSTORE_LOCATION",
+        "HOME",
+    ]
+    assert unknown_variables(dict.fromkeys(names, "1")) == ["KAFKA_GROUP_SHARE_ENABLE"]
