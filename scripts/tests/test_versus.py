@@ -11,7 +11,7 @@ import pytest
 from tree import ROOT
 
 from ordeal import capacity
-from ordeal.bench import ratios, versus
+from ordeal.bench import ratios, versus, warm_up
 from ordeal.reports import versus as page
 from ordeal.targets import kafka_files
 
@@ -154,12 +154,12 @@ def test_a_row_takes_medians_and_says_what_is_better():
 
 
 def test_almost_is_not_enough():
-    almost = ratios.row("a", "produce", "x", "MB/s", ratios.MORE, [499.9999], [100])
-    assert almost["holds"] is False and ratios.shown(almost)["times"] == "4.99x" and ratios.shown(almost)["verdict"] == "falls short"
+    almost = ratios.row("a", "produce", "x", "MB/s", ratios.MORE, [399.9999], [100])
+    assert almost["holds"] is False and ratios.shown(almost)["times"] == "3.99x" and ratios.shown(almost)["verdict"] == "falls short"
 
 
 def test_a_row_without_an_aim_has_no_verdict_and_one_without_figures_none_that_holds():
-    assert ratios.shown(ratios.row("a", "cpu", "x", "s/GB", ratios.LESS, [1], [5]))["verdict"] == ""
+    assert ratios.shown(ratios.row("a", "single", "x", "s/GB", ratios.LESS, [1], [5]))["verdict"] == ""
     missing = ratios.row("a", "produce", "x", "MB/s", ratios.MORE, [5], [])
     assert missing["holds"] is None and ratios.shown(missing)["verdict"] == "not measured" and ratios.aims_met([missing]) == []
     nothing = ratios.row("a", "produce", "x", "MB/s", ratios.MORE, [5], [0])
@@ -172,13 +172,18 @@ def test_the_rate_of_latencies_is_at_most_three_tenths_of_the_maximum(maximum, r
     assert rate <= 0.3 * maximum
 
 
+@pytest.mark.parametrize("costs, rounds", [([57, 27, 29, 30, 14, 14, 15, 13.5, 14, 9], 9), ([7] * 9, 5), ([100 / 2**n for n in range(20)], 16)])
+def test_the_warm_up_ends_when_the_cost_stops_falling(costs, rounds):
+    assert warm_up.until_warm(costs.__getitem__, warm_up.ROUNDS_MAX) == costs[:rounds]
+
+
 # ---- a whole comparison ----
 
 def test_a_comparison_takes_turns_and_holds_each_row_against_its_aim(compared):
     document, said, tmp_path = compared
     figures = document["figures"]
     rows = {row["key"]: row for row in figures["rows"]}
-    assert rows["produce.page-cache.acks-all.12.none"]["times"] == 4.0 and not rows["produce.page-cache.acks-all.12.none"]["holds"]
+    assert rows["produce.page-cache.acks-all.12.none"]["times"] == 4.0 and rows["produce.page-cache.acks-all.12.none"]["holds"]
     assert rows["p99.fsync.end-to-end"]["times"] == 4.0
     assert rows["rebalance"]["ours"]["median"] == 250 and rows["rebalance"]["holds"]
     assert [(rows[f"queue.{n}"]["times"], rows[f"queue.{n}"]["holds"]) for n in (1, 10, 100)] == [(4.0, False)] * 3

@@ -31,6 +31,7 @@ class Field(Loads):
     def __init__(self, folder: Path, target: str, durability: str, settings: dict, options: dict, terminal):
         self.folder, self.terminal = folder.resolve(), terminal
         self.target = targets.find(target)(cluster_spec(target, NODES, durability, settings, options, TOPIC))
+        self.target.benchmarked = True
         self.pids: dict[int, int] = {}
         self.first_write_ms = self.ports_ms = 0.0
         self._watched = False

@@ -18,6 +18,7 @@ from ordeal.bench import ratios
 from ordeal.bench.field import Field
 from ordeal.bench.readiness import await_calm, prepare_machine
 from ordeal.bench.versus import OURS, PAGE, SIZE, Samples
+from ordeal.bench.warm_up import ROUNDS_MAX, warm_up
 from ordeal.errors import OrdealError
 from ordeal.kafka.admin import endpoints
 from ordeal.terminal import Terminal
@@ -36,9 +37,10 @@ class Plan:
     megabytes: int = 10_000
     throttle: int = 20_000_000  # bytes per second, to and from each broker
     window_s: float = 20
+    warm_up_rounds: int = ROUNDS_MAX  # at most
 
 
-QUICK = Plan(rounds=1, megabytes=300, throttle=2_000_000, window_s=2)
+QUICK = Plan(rounds=1, megabytes=300, throttle=2_000_000, window_s=2, warm_up_rounds=0)
 
 
 def one_replica_each(layout: Layout) -> Replicas:
@@ -62,8 +64,8 @@ class Round:
         self.field.settle()
 
     def at_rest(self) -> None:
-        warm_up = ("--size", SIZE, "--rate", 10 * PROBE_RATE, "--linger-ms", 0, "--seconds", self.plan.window_s / 2)  # for a JVM
-        self.field.load("latency", "--topic", TOPIC, "--partitions", PARTITIONS, *warm_up)
+        single = ("--size", SIZE, "--rate", 10 * PROBE_RATE, "--linger-ms", 0, "--seconds", self.plan.window_s / 2)  # for a JVM
+        self.field.load("latency", "--topic", TOPIC, "--partitions", PARTITIONS, *single)
         await_calm(self.field.folder, self.plan.window_s)
         self._latency("rest")
 
@@ -115,7 +117,8 @@ class Round:
             time.sleep(POLL_S)
 
     def _writing(self, meanwhile: Callable[[], None], *arguments: str | int) -> None:
-        name, out = self.field.start_load("produce", "--topic", TOPIC, "--partitions", PARTITIONS, "--seconds", 2 * TIMEOUT_S, *arguments)
+        load = ("--topic", TOPIC, "--partitions", PARTITIONS, "--seconds", 2 * TIMEOUT_S, "--property", "enable.idempotence=true")
+        name, out = self.field.start_load("produce", *load, *arguments)
         meanwhile()
         self.field.nemesis.call("signal", id=name, signal="TERM")
         self.samples.check_acks("move", self.target, self.field.wait_load(name, out, self.field.load_s))
@@ -141,16 +144,16 @@ def measure(directory: Path, arguments: argparse.Namespace, terminal: Terminal) 
     versions: dict[str, str] = {}
     for number in range(plan.rounds):
         for target, options in ((arguments.target, targets.options_of(arguments.target, arguments)), (OURS, {})):
-            with (
-                Field(directory / f"{number}-{target}", target, PAGE, {}, options, terminal) as field,
-                dialer_process.opened(field.nemesis, field.folder) as dialer,
-            ):
+            with Field(directory / f"{number}-{target}", target, PAGE, {}, options, terminal) as field:
                 titles[target] = field.target.title
                 versions |= field.target.versions()
-                current = Round(field, Cluster(endpoints(field.bootstrap()), dialer.dial), target, plan, samples)
-                for step in (current.fill, current.at_rest, current.throttled, current.unthrottled):
-                    terminal.live("moves", f"round {number + 1}/{plan.rounds} · {target} · {step.__name__.replace('_', ' ')}")
-                    step()
+                terminal.live("moves", f"round {number + 1}/{plan.rounds} · {target} · warm-up")
+                warm_up(field, plan.warm_up_rounds)
+                with dialer_process.opened(field.nemesis, field.folder) as dialer:
+                    current = Round(field, Cluster(endpoints(field.bootstrap()), dialer.dial), target, plan, samples)
+                    for step in (current.fill, current.at_rest, current.throttled, current.unthrottled):
+                        terminal.live("moves", f"round {number + 1}/{plan.rounds} · {target} · {step.__name__.replace('_', ' ')}")
+                        step()
     rows = _rows(samples, plan, arguments.target)
     return {"ours": OURS, "theirs": arguments.target, "titles": titles, **asdict(plan), "rows": rows, "versions": versions}
 

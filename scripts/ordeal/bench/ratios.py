@@ -10,7 +10,7 @@ from decimal import ROUND_DOWN, Decimal
 
 MORE, LESS = "more", "less"
 # What we want to be better by. `p99` is of latencies; every row of these kinds is held against its aim.
-AIMS = {"produce": 5.0, "fetch": 8.0, "p99": 10.0, "failover": 5.0, "start": 20.0, "memory": 10.0, "rebalance": 1.0, "queue": 5.0}
+AIMS = {"produce": 4.0, "fetch": 3.0, "cpu": 5.0, "p99": 5.0, "failover": 5.0, "start": 20.0, "memory": 10.0, "rebalance": 1.0, "queue": 5.0}
 KINDS = (("start", "Start-up"), ("memory", "Memory"), ("produce", "Produce throughput"), ("fetch", "Fetch throughput"), ("cpu", "Broker CPU time"),
          ("single", "One record in flight per partition, no linger"),
          ("p50", "Latency at a fixed rate, p50"), ("p99", "Latency at a fixed rate, p99"), ("p999", "Latency at a fixed rate, p99.9"),

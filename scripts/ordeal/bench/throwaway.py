@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from ordeal import api, paths
-from ordeal.bench import abilities, readiness
+from ordeal.bench import abilities, readiness, warm_up
 from ordeal.errors import OrdealError
 from ordeal.kafka import admin
 from ordeal.targets import kafka, kafka_files
@@ -33,8 +33,8 @@ mock = c.c_void_p(k.rd_kafka_mock_cluster_new(c.c_void_p(k.rd_kafka_new(0, None,
 k.rd_kafka_mock_topic_create(mock, b"bench", {PARTITIONS}, 1)
 print(k.rd_kafka_mock_cluster_bootstraps(mock).decode(), flush=True)
 signal.pause()"""
-COLUMNS = {"start_ms": "start ms", "idle_mb": "idle MB", "loaded_mb": "loaded MB", "in_mb_per_s": "in MB/s", "out_mb_per_s": "out MB/s",
-           "installed_mb": "size MB"}  # fmt: skip
+COLUMNS = {"start_ms": "start ms", "idle_mb": "idle MB", "loaded_mb": "loaded MB", "in_mb_per_s": "cold in", "out_mb_per_s": "cold out",
+           "warm_in_mb_per_s": "warm in", "warm_out_mb_per_s": "warm out", "installed_mb": "size MB"}  # fmt: skip
 Command = list[str | Path]
 Measurements = dict[str, Any]
 
@@ -96,7 +96,7 @@ def _candidates(venv: Path, site: Path, terminal: Terminal) -> list[Candidate]:
         kafka_files.format_all(apache, [file], kafka.cluster_id("throwaway"))
         return [
             apache.java,
-            f"-Xmx{kafka.KafkaBroker.heap}",
+            *kafka.RECOMMENDED_HEAP,
             *kafka.JVM,
             *shared,
             kafka_files.logging(),
@@ -135,8 +135,26 @@ def _measure_round(candidate: Candidate, directory: Path, load: Path, megabytes:
         if not candidate.mock:
             row["fetch"] = json.loads(_run([load, "fetch", *arguments]))
             row["out_mb_per_s"] = row["fetch"]["mb_per_s"]
+            row |= _measure_warm(port, load, min(megabytes, warm_up.MB_MAX))
         if with_abilities:
             row["lacks"] = {name: why for name in abilities.ALL if (why := _fails(name, at))}
+    return row
+
+
+def _measure_warm(port: int, load: Path, megabytes: int) -> Measurements:
+    """Repeats the load on new topics until it no longer gets faster, and returns the throughput of the last round."""
+    row: Measurements = {}
+
+    def seconds_per_mb(number: int) -> float:
+        topic = f"warm-{number}"
+        admin.create_topics(("127.0.0.1", port), {topic: PARTITIONS})
+        arguments = [f"--bootstrap=127.0.0.1:{port}", f"--topic={topic}", f"--partitions={PARTITIONS}", "--seconds=3"]
+        readiness.prepare_machine(3 * megabytes)
+        row["warm_in_mb_per_s"] = json.loads(_run([load, "produce", *arguments, f"--mb-max={megabytes}"]))["mb_per_s"]
+        row["warm_out_mb_per_s"] = json.loads(_run([load, "fetch", *arguments]))["mb_per_s"]
+        return 1 / max(float(row["warm_in_mb_per_s"]), 1e-9)
+
+    warm_up.until_warm(seconds_per_mb, warm_up.ROUNDS_MAX)
     return row
 
 

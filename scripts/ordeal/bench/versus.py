@@ -14,6 +14,7 @@ from ordeal import capacity, targets
 from ordeal.bench import ratios
 from ordeal.bench.field import NODES, Field
 from ordeal.bench.readiness import await_calm, prepare_machine
+from ordeal.bench.warm_up import ROUNDS_MAX, warm_up
 from ordeal.errors import OrdealError
 from ordeal.terminal import Terminal
 
@@ -65,6 +66,7 @@ class Plan:
     faults: dict = field(default_factory=lambda: {PAGE: ("kill", "cut"), FSYNC: ("kill", "cut")})
     memory_mb: int = 5 * MB_MAX  # made ready for each throughput measurement: three replicas, with the warm-up
     repeats: int = 1  # of each fault in a turn
+    warm_up_rounds: int = ROUNDS_MAX  # at most
     idle_s: float = 3
     settle_s: float = 2  # of writing before a fault
     behind_s: float = 3  # of load while the killed node is away
@@ -72,7 +74,7 @@ class Plan:
 
 DEFAULT = Plan()
 FULL = replace(DEFAULT, rounds=5, produce_s=6, latency_s=20, rows={PAGE: ALL, FSYNC: ALL}, repeats=2)
-QUICK = Plan(rounds=1, memory_mb=100, produce_s=1, fetch_s=1, queue_s=0.5, single_s=1, latency_s=1, rows={PAGE: (MAIN,), FSYNC: (MAIN,)}, faults={PAGE: ("kill",), FSYNC: ()}, idle_s=0.5, settle_s=0.5, behind_s=0.5)
+QUICK = Plan(rounds=1, warm_up_rounds=0, memory_mb=100, produce_s=1, fetch_s=1, queue_s=0.5, single_s=1, latency_s=1, rows={PAGE: (MAIN,), FSYNC: (MAIN,)}, faults={PAGE: ("kill",), FSYNC: ()}, idle_s=0.5, settle_s=0.5, behind_s=0.5)
 
 
 class Samples:
@@ -144,6 +146,8 @@ class Versus:
             if durability == PAGE:
                 time.sleep(self.plan.idle_s)
                 self.samples.add("memory.idle", side, statistics.mean(cluster.resident_mb()))
+            live("warm-up")
+            self.samples.add(f"warm-up.{durability}", side, warm_up(cluster, self.plan.warm_up_rounds))
             for row in self.plan.rows[durability]:
                 live(row.title(durability))
                 self._throughput(cluster, side, durability, row)
@@ -334,6 +338,7 @@ class Versus:
                 "rates": {d: {"records_per_s": r, "share_of_their_maximum": self._share(d)} for d, r in self.rates.items()},
                 "client_processors": {k.removeprefix("client."): v for k, v in self.samples.values.items() if k.startswith("client.")},
                 "generator_behind_ms": {k.removeprefix("behind."): v for k, v in self.samples.values.items() if k.startswith("behind.")},
+                "warm_up_cpu_s_per_gb": {k.removeprefix("warm-up."): v for k, v in self.samples.values.items() if k.startswith("warm-up.")},
                 "ports_open_ms": self.samples.values.get("start.ports", {}), "failures": self.failures, "equal_timeouts": EQUAL, "settings": self.settings}
 
 
@@ -362,6 +367,8 @@ def show(terminal: Terminal, figures: dict) -> None:
         for remark in row["remarks"]:
             terminal.line(f"      {remark}")
     terminal.line()
+    if not any(costs for sides in figures["warm_up_cpu_s_per_gb"].values() for costs in sides.get(figures["theirs"], [])):
+        terminal.line("the brokers were not warmed up, which understates a JVM several times")
     for failure in figures["failures"]:
         terminal.line(f"failed: {failure}")
     for aim in figures["aims"]:

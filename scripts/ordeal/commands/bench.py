@@ -20,7 +20,7 @@ TARGETS = {"broker": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "versus
            "coordinator": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "throwaway": ("ordeal-broker",),
            "faults": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "moves": ("ordeal-broker", "ordeal-nemesis", "ordeal-load")}
 BESIDE_ANOTHER = ("versus", "moves")
-FULL_LOAD = "full-load"  # the section of `bench broker` that can be had alone
+FULL_LOAD, SCALE = "full-load", "scale"  # the sections of `bench broker` that can run alone
 VERSUS_ONLY = ("target", "full", "kafka_version", "kafka_home")
 CHECK_SIZES = (1_000_000, 10_000_000)
 SIM_SEEDS = 10
@@ -38,7 +38,8 @@ def parser() -> Parser:
     targets.add_options(versus, without=targets.DEFAULT)
     versus.add_argument("--full", action="store_true", help="run every combination, with longer and more rounds (over an hour)")
     versus.add_argument("--rounds", type=int, metavar="N", help="rounds per broker (default 3, or 5 with --full); with `bench broker`, repetitions of the full-load section (default 1)")
-    p.add_argument("--only", choices=(FULL_LOAD,), help="with `bench broker`: run only this section, which tests whether leadership is stable under full load")
+    p.add_argument("--only", choices=(FULL_LOAD, SCALE), help="with `bench broker`: only test whether leadership is stable under full load, or only measure "
+                   "the cost of idle partitions and connections; the latter accepts --target")
     p.add_argument("--log", type=int, metavar="N", help="with `bench check`: check only a log of N operations (about 50 bytes of memory each)")
     p.add_argument("--versus", choices=judges.JUDGES, help="with `bench check`: also run this checker on the same histories")
     p.add_argument("--preset", help="the CMake preset to measure (default release; dev for sim and throwaway)")
@@ -92,9 +93,9 @@ def _refuse(arguments) -> None:
         raise usage("--rounds is an option of `bench versus`, `bench moves` and `bench broker`")
     if arguments.rounds is not None and arguments.rounds < 1:
         raise usage("--rounds must be at least 1")
-    if arguments.what == "moves" and arguments.full:
+    if (arguments.what == "moves" or arguments.only == SCALE) and arguments.full:
         raise usage("--full is an option of `bench versus`")
-    if arguments.what not in BESIDE_ANOTHER:
+    if arguments.what not in BESIDE_ANOTHER and not (arguments.only == SCALE and arguments.target):
         given = next((name for name in VERSUS_ONLY if getattr(arguments, name, None)), None)
         if given:
             raise usage(f"--{given.replace('_', '-')} is an option of `bench versus`" + (given != "full") * " and `bench moves`")
@@ -145,10 +146,18 @@ def _versus(arguments, folder, terminal) -> dict:
 
 
 def _broker(arguments, folder, terminal) -> dict:
-    from ordeal.bench import broker
+    from ordeal.bench import broker, scale
 
-    figures = broker.measure(folder, arguments.preset, arguments.quick, terminal, arguments.only == FULL_LOAD, arguments.rounds or 1)
-    broker.show(terminal, figures)
+    figures = {}
+    if arguments.only != SCALE:
+        figures = broker.measure(folder, arguments.preset, arguments.quick, terminal, arguments.only == FULL_LOAD, arguments.rounds or 1)
+        broker.show(terminal, figures)
+    if arguments.only != FULL_LOAD:
+        _name_programs(arguments.preset)
+        options = arguments.target and targets.options_of(arguments.target, arguments)
+        figures["scale"] = scale.measure(folder / SCALE, arguments.quick, terminal, arguments.target, options)
+        terminal.clear()
+        scale.show(terminal, figures["scale"])
     return figures
 
 

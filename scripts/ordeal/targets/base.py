@@ -34,6 +34,7 @@ class Target:
     impossible: dict[str, str] = {}  # further faults that this target does not support, and why; a key may be a pattern such as disk.*
     tells_state = False  # its brokers write state.jsonl beside their trace, when conditions are asked
     patience = 4  # a script waits so many times as long as it says: its times are those of our broker
+    benchmarked = False  # a benchmark sets this, so that the brokers get the resources that their makers recommend
     start_s = 30  # for a node to serve
     connect_s = 30  # for every client host to complete a first write
     converge_s = 60

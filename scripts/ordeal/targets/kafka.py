@@ -24,6 +24,7 @@ JVM = ("-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeap
        "-XX:+ExplicitGCInvokesConcurrent", "-XX:MaxInlineLevel=15", "-XX:+ExitOnOutOfMemoryError", "-Djava.awt.headless=true")
 LIGHT_LOAD = ("-XX:TieredStopAtLevel=1",)  # a script has little load, and the optimizing compiler would only delay its steps
 METADATA_NODES_MIN = {ZOOKEEPER: 1, KRAFT: 0}  # also the default
+RECOMMENDED_HEAP = ("-Xms1g", "-Xmx1g")  # that of kafka-server-start.sh; benchmarks use it
 SIGTERM_EXIT = 143  # how a JVM leaves that was asked to: an orderly stop
 
 
@@ -157,7 +158,7 @@ class KafkaBroker(Target):
         folder = self.folder(run, node)
         if self.mode == ZOOKEEPER and node in self.metadata_nodes():
             return [build.java, *zookeeper.JVM, *build.jvm_options, zookeeper.MAIN_CLASS, str(folder / "zoo.cfg")]
-        argv = [build.java, f"-Xmx{self.heap}", *JVM, *(LIGHT_LOAD if self.spec.script else ()), *build.jvm_options, "kafka.Kafka", str(folder / "server.properties")]
+        argv = [build.java, *(RECOMMENDED_HEAP if self.benchmarked else [f"-Xmx{self.heap}"]), *JVM, *(LIGHT_LOAD if self.spec.script else ()), *build.jvm_options, "kafka.Kafka", str(folder / "server.properties")]
         first = zookeeper.await_session_expiry(run, node) if self.mode == ZOOKEEPER else self._format_if_wiped(run, node)
         return ["sh", "-ec", f'{first}; exec "$@"', "sh", *argv] if first else argv
 

@@ -54,5 +54,4 @@ def test_the_reassignment_benchmark_measures_both_brokers(tmp_path):
     rows = {row["key"]: row for row in json.loads(done.stdout.strip().splitlines()[-1])["figures"]["rows"]}
     for key in ("move", "cpu", "throttled.rate"):
         assert rows[key]["ours"]["median"] > 0 and rows[key]["theirs"]["median"] > 0, rows[key]
-        # The producer is not idempotent, so its retries after a leader change may be stored twice.
-        assert all(remark.endswith("(client retries)") for remark in rows[key]["remarks"]), rows[key]
+        assert not rows[key]["remarks"], rows[key]

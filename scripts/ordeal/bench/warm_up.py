@@ -1,0 +1,47 @@
+"""Warms up a cluster before it is measured. For its first minute, a JVM spends most of its CPU time on compiling."""
+
+from collections.abc import Callable
+
+from ordeal.bench.field import NODES, Field
+from ordeal.errors import OrdealError
+from ordeal.kafka import admin
+from ordeal.testbed import dialer_process
+
+ROUNDS_MAX = 16
+STABLE_ROUNDS, IMPROVEMENT = 4, 0.95  # the cost can stay level for a few rounds while the compiler is still at work
+PARTITIONS, SIZE, MB_MAX, SECONDS = 12, 1024, 300, 3
+
+
+def until_warm(cost_of_round: Callable[[int], float], rounds_max: int) -> list[float]:
+    """Runs rounds until STABLE_ROUNDS in a row have not lowered the cost by 5%. Returns the cost of each round."""
+    costs: list[float] = []
+    while len(costs) < rounds_max:
+        costs.append(cost_of_round(len(costs)))
+        earlier, latest = costs[:-STABLE_ROUNDS], costs[-STABLE_ROUNDS:]
+        if earlier and min(latest) >= IMPROVEMENT * min(earlier):
+            break
+    return costs
+
+
+def warm_up(field: Field, rounds_max: int) -> list[float]:
+    """Writes and reads batches and single records. Returns the brokers' CPU seconds per GB of batches in each round."""
+
+    def cost_of_round(number: int) -> float:
+        topic = f"warm-up-{number}"
+        where = ("--topic", topic, "--partitions", PARTITIONS)
+        field.load("topic", *where, "--replication", NODES, "--topic-config", "file.delete.delay.ms=0")
+        before = field.cpu_seconds()
+        written = field.load("produce", *where, "--size", SIZE, "--seconds", SECONDS, "--mb-max", MB_MAX)["acked"]
+        cost = float((field.cpu_seconds() - before) / (max(written, 1) * SIZE / 1e9))
+        field.load("fetch", *where, "--seconds", SECONDS / 2)
+        field.load("latency", *where, "--size", SIZE, "--rate", 1000, "--linger-ms", 0, "--seconds", SECONDS / 2)
+        request = {"TopicNames": [topic], "TimeoutMs": 1000 * admin.TIMEOUT_S}
+        (deleted,) = admin.call(admin.endpoints(field.bootstrap())[0], "DeleteTopics", 3, request, dial=dialer.dial)["Responses"]
+        if deleted["ErrorCode"]:
+            raise OrdealError(f"{field.target.title} did not delete {topic}: error {deleted['ErrorCode']}")
+        return cost
+
+    if not rounds_max:
+        return []
+    with dialer_process.opened(field.nemesis, field.folder) as dialer:
+        return until_warm(cost_of_round, rounds_max)
