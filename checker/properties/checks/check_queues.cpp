@@ -274,6 +274,7 @@ class ShareGroupCheck {
   // overtake this one between faults, when no unseen delivery explains that.
   [[nodiscard]] bool stuck_lock_would_show(const Acquisition& one) const {
     if (queue_->losses_reported) return true;
+    if (scope_->findings.of(&kLockNotReturned).looked > 0) return false;  // one suffices, and each scans the history
     if (one.count >= lowest_limit() || troubled(one.received_ns, due_ns(one))) return false;
     const Explanation stuck =
         unseen_.explain({.offset = one.offset,

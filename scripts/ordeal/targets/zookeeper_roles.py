@@ -5,6 +5,7 @@ import re
 from collections.abc import Collection
 from typing import Any
 
+from ordeal.errors import OrdealError
 from ordeal.targets import kafka_metadata
 from ordeal.targets.zookeeper_log import Change, Transaction
 
@@ -31,7 +32,10 @@ class Roles:
                 self._sessions[change.path] = transaction.session
             if change.data is None:
                 self._sessions.pop(change.path, None)
-            self._apply(change, transaction)
+            try:
+                self._apply(change, transaction)
+            except (ValueError, KeyError, TypeError) as error:
+                raise OrdealError(f"znode {change.path} is not in Kafka's format at zxid {transaction.zxid:#x}: {error!r}") from error
         rows, self._image.rows = self._image.rows, []
         return [row for row in rows if "topic" not in row or row["topic"] in self._traced]
 

@@ -46,9 +46,9 @@ int run_audit(const Arguments& arguments, workload::LogConfig config) {
   {
     EnvThread asking;
     learn_versions(asking, config, "native", client::native_speaks());
+    const auto find_brokers = [&config](env::Env& env) { return workload::find_current_brokers(&env, &config); };
+    config.bootstrap = asking.run<std::vector<Endpoint>>(find_brokers, [] {});
   }
-  const auto find_brokers = [&config](env::Env& env) { return workload::find_current_brokers(&env, &config); };
-  config.bootstrap = EnvThread().run<std::vector<Endpoint>>(find_brokers, [] {});
   json current = json::array();
   for (const Endpoint& broker : config.bootstrap) current.push_back(broker.to_string());
   say({{"event", "current_brokers"}, {"brokers", current}});
