@@ -83,3 +83,17 @@ def test_the_final_read_avoids_a_deposed_leader_that_is_still_running(tmp_path):
     assert row(verdict(tmp_path), "lost-write")["status"] == "held"
     output = map(json.loads, (tmp_path / "latest" / "clients" / "c1" / "out-audit.log").read_text().splitlines())
     assert [len(line["brokers"]) for line in output if line["event"] == "current_brokers"] == [2]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("plan", "properties", "logged"),
+    [
+        ("last-known-leader", ["lost-write"], "UNCLEAN partition change for t-0"),
+        ("offline-partition", ["fused-transactions", "hanging-transaction"], "Couldn't find leader endpoint for partitions"),
+    ],
+)
+def test_the_plans_of_known_findings_fail_for_the_documented_reason(tmp_path, plan, properties, logged):
+    done = ordeal(tmp_path, "run", "--target", "kafka", "--plan", str(ROOT / f"docs/examples/{plan}.yaml"), timeout_s=900)
+    assert done.returncode == 1 and "violated" in [row(verdict(tmp_path), name)["status"] for name in properties], told(done)
+    assert any(logged in log.read_text() for log in (tmp_path / "latest").glob("nodes/*/broker.log"))
