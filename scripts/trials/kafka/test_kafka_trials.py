@@ -90,7 +90,7 @@ def test_the_final_read_avoids_a_deposed_leader_that_is_still_running(tmp_path):
     ("plan", "properties", "logged"),
     [
         ("last-known-leader", ["lost-write"], "UNCLEAN partition change for t-0"),
-        ("offline-partition", ["fused-transactions", "hanging-transaction"], "Couldn't find leader endpoint for partitions"),
+        ("offline-partition", ["torn-transaction", "fused-transactions", "hanging-transaction"], "Couldn't find leader endpoint"),
     ],
 )
 def test_the_plans_of_known_findings_fail_for_the_documented_reason(tmp_path, plan, properties, logged):
