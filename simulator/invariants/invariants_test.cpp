@@ -44,10 +44,10 @@ struct Fixture {
   }
   // Writes batches of one record each into the node's replica of t-0.
   void append(NodeId node, std::initializer_list<std::pair<Offset, LeaderEpoch>> batches, std::uint8_t salt = 0,
-              bool sync = false) {
+              bool sync = false, const std::string& name = "00000000000000000000.log") {
     DiskHandle handle(world.disk(node));
     REQUIRE(handle.create_directories("/data/t-0").has_value());
-    auto file = handle.open("/data/t-0/00000000000000000000.log", env::OpenMode::create);
+    auto file = handle.open("/data/t-0/" + name, env::OpenMode::create);
     REQUIRE(file.has_value());
     for (const auto& [offset, epoch] : batches) {
       Bytes batch(70);
@@ -268,6 +268,21 @@ TEST_CASE("a recovered log that lost synced batches, or found others, is named")
   test.append(1, {{2, 5}});
   test.say(1, "log.recovered", {{"topic", "t"}, {"partition", 0}, {"end", 3}});
   CHECK(test.broken() == "CrashPrefix CrashPrefix ");
+}
+
+TEST_CASE("recovery may complete a compaction, but may not change the segments after it") {
+  for (const bool later_segment_changes : {false, true}) {
+    Fixture test;
+    test.append(1, {{0, 4}, {1, 4}, {2, 4}}, 0, true);
+    test.append(1, {{3, 4}}, 0, true, "00000000000000000003.log");
+    test.append(1, {{0, 4}, {2, 4}}, 0, true, "00000000000000000000.log.swap");
+    test.world.disk(1).power_cut();
+    DiskHandle disk(test.world.disk(1));
+    REQUIRE(disk.rename("/data/t-0/00000000000000000000.log.swap", "/data/t-0/00000000000000000000.log").has_value());
+    if (later_segment_changes) test.append(1, {{4, 5}}, 0, false, "00000000000000000003.log");
+    test.say(1, "log.recovered", {{"topic", "t"}, {"partition", 0}, {"end", 4}});
+    CHECK(test.broken() == std::string(later_segment_changes ? "CrashPrefix " : ""));
+  }
 }
 
 TEST_CASE("a copy of a compacted log owes its first offset only once that is synced") {

@@ -75,6 +75,19 @@ std::vector<TopicPartition> ReplicaModels::on(NodeId node) const {
   return all;
 }
 
+std::size_t ReplicaModels::awaiting_swap(NodeId node, const TopicPartition& at) const {
+  const SimDisk& disk = world_.disk(node);
+  Offset end = 0;  // the segments that begin below it are replaced
+  for (const std::string& path : disk.files_under(log_dir_ + "/" + at.to_string())) {
+    if (!path.ends_with(".log.swap")) continue;
+    end = base_of(path) + 1;
+    std::size_t position = 0;
+    for (BatchId id; read_batch(*disk.peek(path), position, id);) end = id.last_offset + 1;
+  }
+  return static_cast<std::size_t>(std::ranges::count_if(
+      find(node, at)->batches_, [end](const ReplicaModel::Placed& placed) { return base_of(placed.file) < end; }));
+}
+
 std::map<NodeId, std::vector<BatchId>> ReplicaModels::read(const TopicPartition& at) const {
   std::map<NodeId, std::vector<BatchId>> all;
   for (const auto& [node, replicas] : nodes_) all.emplace(node, read_replica(world_.disk(node), log_dir_, at));

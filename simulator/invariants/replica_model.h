@@ -77,6 +77,8 @@ class ReplicaModels {
   // The node's disk was last replaced by an older copy of itself, and not by an empty one.
   bool rolled_back(NodeId node) const { return rolled_back_.contains(node); }
   std::vector<TopicPartition> on(NodeId node) const;
+  // The number of leading batches of the model that recovery will replace with the result of an interrupted compaction.
+  std::size_t awaiting_swap(NodeId node, const TopicPartition& at) const;
   std::map<NodeId, std::vector<BatchId>> read(const TopicPartition& at) const;  // the files themselves
 
  private:

@@ -14,7 +14,8 @@ void StorageInvariants::disturbed(NodeId node, DiskChange change) {
     }
     // A second cut before the log was recovered finds what the first one left; what that had to leave still counts.
     if (!written.batches.empty()) continue;
-    for (std::size_t i = 0; i < model->size(); ++i) written.batches.push_back(model->batch(i));
+    for (std::size_t i = models_.awaiting_swap(node, at); i < model->size(); ++i)
+      written.batches.push_back(model->batch(i));
     // A copy of a compacted log begins above the name of its first segment, which is all that is owed without a sync.
     written.synced_end = model->synced_end() > model->start() ? model->synced_end() : model->deleted_to();
     written.cut_unsynced = model->cut_unsynced();
