@@ -125,7 +125,7 @@ Checked place(const Wanted& topic, const ControllerConfig& config, Placement& pl
                               placement.brokers()));
   if (placement.active_brokers() == 0)
     return refuse(error_code::kInvalidReplicationFactor, "all brokers are fenced or shutting down");
-  for (std::int32_t i = 0; i < partitions; ++i) layout.push_back(placement.next(static_cast<std::size_t>(factor)));
+  layout = placement.place(partitions, static_cast<std::size_t>(factor));
   return std::nullopt;
 }
 
@@ -160,7 +160,7 @@ Checked grow(const CreatePartitionsRequest::Topic& wanted, const TopicPtr& topic
   if (factor > placement.brokers() || placement.active_brokers() == 0)
     return refuse(error_code::kInvalidReplicationFactor,
                   fmt::format("{} replicas need as many brokers that are not cordoned, and one that serves", factor));
-  for (std::int32_t i = had; i < wanted.count(); ++i) layout.push_back(placement.next(factor));
+  layout = placement.place(wanted.count() - had, factor);
   return std::nullopt;
 }
 

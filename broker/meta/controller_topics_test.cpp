@@ -319,6 +319,19 @@ TEST_CASE("replicas are on distinct racks where possible, and spread evenly over
   }
 }
 
+TEST_CASE("a topic's leaders are spread evenly even if those of the cluster are not") {
+  Fixture fixture;
+  fixture.add_brokers(1);
+  REQUIRE(fixture.create("old", 9, 1).error_code() == 0);
+  for (const NodeId id : {2, 3}) {
+    REQUIRE(fixture.register_broker(id, id, "").error_code() == 0);
+    (void)fixture.heartbeat(id);
+  }
+  REQUIRE(fixture.create("new", 9, 1).error_code() == 0);
+  for (const NodeId id : {1, 2, 3})
+    CHECK(std::ranges::count(fixture.image().topic("new")->partitions, id, &PartitionImage::leader) == 3);
+}
+
 TEST_CASE("a request for more than ten thousand partitions is refused as a whole, by Kafka's code") {
   Fixture fixture;
   fixture.add_brokers(1);

@@ -33,8 +33,17 @@ void Placement::count(const std::vector<NodeId>& replicas) {
   for (Candidate& broker : brokers_) {
     if (std::ranges::find(replicas, broker.id) == replicas.end()) continue;
     ++broker.replicas;
-    if (replicas.front() == broker.id) ++broker.leaders;
+    if (replicas.front() != broker.id) continue;
+    ++broker.leaders;
+    ++broker.topic_leaders;
   }
+}
+
+std::vector<std::vector<NodeId>> Placement::place(std::int32_t partitions, std::size_t replication_factor) {
+  for (Candidate& broker : brokers_) broker.topic_leaders = 0;
+  std::vector<std::vector<NodeId>> layout;
+  while (std::ssize(layout) < partitions) layout.push_back(next(replication_factor));
+  return layout;
 }
 
 std::vector<NodeId> Placement::next(std::size_t replication_factor) {
@@ -45,13 +54,13 @@ std::vector<NodeId> Placement::next(std::size_t replication_factor) {
   while (replicas.size() < replication_factor) {
     const bool leader = replicas.empty();
     const Candidate* best = nullptr;
-    std::tuple<std::int64_t, bool, std::int64_t, std::int64_t, std::size_t> best_cost;
+    std::tuple<std::int64_t, bool, std::int64_t, std::int64_t, std::int64_t, std::size_t> best_cost;
     for (std::size_t i = 0; i < brokers_.size(); ++i) {
       const Candidate& broker = brokers_[i];
       if (std::ranges::find(replicas, broker.id) != replicas.end() || (leader && !broker.active)) continue;
       const std::size_t distance = (i + brokers_.size() - from) % brokers_.size();
-      const std::tuple cost(used_racks[broker.rack], !broker.active, leader ? broker.leaders : 0, broker.replicas,
-                            distance);
+      const std::tuple cost(used_racks[broker.rack], !broker.active, leader ? broker.topic_leaders : 0,
+                            leader ? broker.leaders : 0, broker.replicas, distance);
       if (best != nullptr && best_cost <= cost) continue;
       best = &broker;
       best_cost = cost;

@@ -21,9 +21,10 @@ class Placement {
 
   std::size_t brokers() const { return brokers_.size(); }
   std::size_t active_brokers() const;
-  // The replicas of one more partition, the leader first; counted for the next call.
+  // The replicas of more partitions of one topic, each with its leader first; counted for the next call. The topic's
+  // leaders are spread evenly even if the cluster's are not, because one topic may carry all the load.
   // Needs 1 <= replication_factor <= brokers() and an active broker.
-  std::vector<NodeId> next(std::size_t replication_factor);
+  std::vector<std::vector<NodeId>> place(std::int32_t partitions, std::size_t replication_factor);
   // Counts a partition placed by hand.
   void count(const std::vector<NodeId>& replicas);
 
@@ -34,7 +35,10 @@ class Placement {
     bool active = false;
     std::int64_t leaders = 0;
     std::int64_t replicas = 0;
+    std::int64_t topic_leaders = 0;  // within the current call of place()
   };
+  std::vector<NodeId> next(std::size_t replication_factor);
+
   std::vector<Candidate> brokers_;
   std::size_t start_ = 0;  // where ties begin; moves on with each partition
 };

@@ -20,10 +20,7 @@ class RejectionWorld : public BrokerWorld {
 };
 
 env::Task<> make_topic(Wire* wire) {
-  wire::MetadataRequest about;
-  about.topics.emplace().push_back({{}, "t"});
-  const auto metadata = co_await wire->call(9, about);
-  REQUIRE(metadata.topics.at(0).error_code == ErrorCode::none);
+  const auto metadata = co_await wire->auto_create("t");
   REQUIRE(metadata.topics.at(0).partitions.size() < 7);
 }
 

@@ -19,10 +19,7 @@ Bytes batch_of(const std::string& value) {
 
 env::Task<> produce_one(BrokerWorld* world, std::string value, Offset expected) {
   auto wire = co_await Wire::open(world->client);
-  wire::MetadataRequest about;
-  about.topics.emplace().push_back({{}, "t"});
-  const auto metadata = co_await wire->call(9, about);
-  REQUIRE(metadata.topics.at(0).error_code == ErrorCode::none);
+  const auto metadata = co_await wire->auto_create("t");
   CHECK(metadata.brokers.at(0).host == "10.77.0.11");
   wire::ProduceRequest request = produce_request("t", batch_of(value));
   const auto response = co_await wire->call(9, request);

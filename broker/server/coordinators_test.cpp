@@ -44,12 +44,7 @@ env::Task<wire::InitProducerIdResponse> init(Wire* wire) {
   }
 }
 
-env::Task<> make_topic(Wire* wire) {
-  wire::MetadataRequest about;
-  about.topics.emplace().push_back({{}, "t"});
-  const auto metadata = co_await wire->call(9, about);
-  REQUIRE(metadata.topics.at(0).error_code == ErrorCode::none);
-}
+env::Task<> make_topic(Wire* wire) { (void)co_await wire->auto_create("t"); }
 
 env::Task<ErrorCode> add_partition(Wire* wire, const wire::InitProducerIdResponse* producer) {
   wire::AddPartitionsToTxnRequest request;

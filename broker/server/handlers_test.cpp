@@ -105,9 +105,8 @@ TEST_CASE("Metadata creates a topic that is asked for, once, unless client or br
   world.metadata->on_call = [&](const auto& request) { return create_all(*world.metadata, request); };
   const auto created = ask(world, 4, about("new"));
   REQUIRE(created.topics.size() == 1);
-  CHECK(created.topics[0].error_code == ErrorCode::none);
-  CHECK(created.topics[0].partitions.size() == 3);
-  CHECK(ask(world, 4, about("new")).topics[0].error_code == ErrorCode::none);
+  CHECK(created.topics[0].error_code == ErrorCode::leader_not_available);
+  CHECK(ask(world, 4, about("new")).topics[0].partitions.size() == 3);
   CHECK(world.metadata->calls == 1);
   CHECK(ask(world, 4, about("refused")).topics[0].error_code == ErrorCode::invalid_replication_factor);
   world.metadata->on_call = nullptr;

@@ -9,6 +9,7 @@
 #include "broker/meta/control.pb.h"
 #include "broker/meta/placement.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/wire/messages/quorum.h"
 
 namespace ordeal::server {
 namespace {
@@ -51,6 +52,8 @@ meta::ControllerRequest creation(const Services& services, const std::string& na
 bool is_internal_topic(std::string_view name) {
   return name == coord::kOffsetsTopic || name == coord::kTransactionTopic;
 }
+
+bool is_reserved_topic(std::string_view name) { return is_internal_topic(name) || name == wire::kMetadataTopic; }
 
 env::Task<wire::ErrorCode> ensure_internal_topic(Services& services, std::string name, Instant deadline) {
   constexpr Duration kPause = 100ms;

@@ -11,6 +11,8 @@
 namespace ordeal::server {
 
 bool is_internal_topic(std::string_view name);
+// Clients may not create a topic of this name.
+bool is_reserved_topic(std::string_view name);
 
 // Waits until the local image has the topic, creating it first if nobody did: with the settings of this broker, and as
 // many replicas as there are brokers to hold them. COORDINATOR_NOT_AVAILABLE: not by the deadline.

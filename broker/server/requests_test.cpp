@@ -39,11 +39,7 @@ env::Task<> send_probe(BrokerWorld* world, ProbePtr probe) {
 // Another client, which sends ordinary requests.
 env::Task<> use_normally(BrokerWorld* world, int* served) {
   auto wire = co_await Wire::open(world->client);
-  wire::MetadataRequest about;
-  about.topics.emplace().push_back({{}, "probe"});
-  const auto metadata = co_await wire->call(9, about);
-  REQUIRE(metadata.topics.size() == 1);
-  REQUIRE(metadata.topics[0].error_code == ErrorCode::none);
+  (void)co_await wire->auto_create("probe");
   wire::BatchBuilder builder;
   builder.append(1000, std::nullopt, as_bytes("still here"));
   wire::ProduceRequest request = produce_request("probe", builder.build());

@@ -258,6 +258,15 @@ class Wire {
     Bytes frame = frame_of(correlation, version, message);
     co_await send_bytes(std::move(frame));
   }
+  // Creates the topic through Metadata, and returns the response to the retry.
+  env::Task<wire::MetadataResponse> auto_create(std::string topic) {
+    wire::MetadataRequest about;
+    about.topics.emplace().push_back({{}, std::move(topic)});
+    (void)co_await call(9, about);
+    wire::MetadataResponse response = co_await call(9, about);
+    REQUIRE(response.topics.at(0).error_code == wire::ErrorCode::none);
+    co_return response;
+  }
   env::Task<> send_bytes(Bytes bytes) {
     const Status written = co_await stream_->write_all(bytes);
     (void)written;  // a server that has closed shows in the next read

@@ -29,7 +29,7 @@ Coordinator coordinator_of(const Services& services, const Call& call, std::stri
   const meta::TopicPtr topic = image->topic(std::string(topic_name));
   if (!topic) return nobody(key, ErrorCode::coordinator_not_available, fmt::format("there is no {} yet", topic_name));
   const PartitionId at = coord::coordinating_partition(key, static_cast<std::int32_t>(topic->partitions.size()));
-  const NodeId leader = topic->partitions[static_cast<std::size_t>(at)].leader;
+  const NodeId leader = served_leader(services, *topic, at);
   const meta::BrokerImage* broker = image->broker(leader);
   const Endpoint* endpoint = broker == nullptr || broker->fenced ? nullptr : broker->endpoint(call.listener);
   if (endpoint == nullptr) {
@@ -56,7 +56,9 @@ env::Task<std::vector<Coordinator>> find_all(Services& services, Call call, std:
   }
   const std::string topic(groups ? coord::kOffsetsTopic : coord::kTransactionTopic);
   const Instant deadline = services.in(kCreationWait);
+  const bool creates = services.metadata.image()->topic(topic) == nullptr;
   const ErrorCode made = co_await ensure_internal_topic(services, topic, deadline);
+  if (creates) co_await services.partitions.await_roles(services.metadata.image()->offset(), deadline);
   for (const std::string& key : keys) {
     found.push_back(made == ErrorCode::none ? coordinator_of(services, call, topic, key)
                                             : nobody(key, made, fmt::format("{} could not be created yet", topic)));

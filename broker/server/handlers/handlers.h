@@ -48,6 +48,8 @@ wire::ApiVersionsResponse api_versions(const Services& services, std::int16_t ve
 // The body is to be encoded at version 0, whatever was asked for.
 wire::ApiVersionsResponse api_versions_unsupported();
 
+// The leader in the image, or kNoNode if that is this broker and it would still reject requests.
+NodeId served_leader(const Services& services, const meta::TopicImage& topic, PartitionId index);
 env::Task<wire::MetadataResponse> metadata(Services& services, Call call, wire::MetadataRequest request);
 wire::DescribeClusterResponse describe_cluster(const Services& services, const Call& call,
                                                const wire::DescribeClusterRequest& request);

@@ -6,7 +6,6 @@
 #include "broker/meta/control.pb.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/internal_topics.h"
-#include "broker/wire/messages/quorum.h"
 
 namespace ordeal::server {
 
@@ -34,20 +33,17 @@ bool alive(const meta::ClusterImage& image, NodeId node) {
   return broker != nullptr && !broker->fenced;
 }
 
-// Returns true if the image names this broker as the leader, but the broker would reject requests.
-bool unserved(const Services& services, const meta::TopicImage& topic, PartitionId index) {
-  const meta::PartitionImage& partition = *topic.partition(index);
-  return partition.leader == services.config.node_id &&
-         !services.partitions.leads(topic.id, index, partition.leader_epoch);
-}
-
 bool names_unserved(const Services& services, const meta::ClusterImage& image, const wire::MetadataRequest& request) {
   std::set<meta::TopicPtr> topics;
-  for (const auto& wanted : *request.topics)
-    topics.insert(wanted.topic_id.is_zero() ? image.topic(wanted.name.value_or("")) : image.topic(wanted.topic_id));
+  if (request.topics) {
+    for (const auto& wanted : *request.topics)
+      topics.insert(wanted.topic_id.is_zero() ? image.topic(wanted.name.value_or("")) : image.topic(wanted.topic_id));
+  } else {
+    for (const auto& [name, topic] : image.topics()) topics.insert(topic);
+  }
   for (const meta::TopicPtr& topic : topics) {
     for (PartitionId index = 0; topic && topic->partition(index) != nullptr; ++index)
-      if (unserved(services, *topic, index)) return true;
+      if (served_leader(services, *topic, index) != topic->partition(index)->leader) return true;
   }
   return false;
 }
@@ -56,7 +52,7 @@ Partition describe(const View& view, const meta::TopicImage& topic, PartitionId 
   const meta::PartitionImage& partition = *topic.partition(index);
   Partition out;
   out.partition_index = index;
-  out.leader_id = unserved(view.services, topic, index) ? kNoNode : partition.leader;
+  out.leader_id = served_leader(view.services, topic, index);
   out.leader_epoch = partition.leader_epoch;
   out.replica_nodes = partition.replicas;
   out.isr_nodes = partition.isr;
@@ -100,14 +96,14 @@ std::vector<std::string> to_create(const Services& services, const wire::Metadat
     if (!topic.name || !topic.topic_id.is_zero() || !valid_topic_name(*topic.name) || image->topic(*topic.name)) {
       continue;
     }
-    if (is_internal_topic(*topic.name) || *topic.name == wire::kMetadataTopic) continue;  // clients may not create them
+    if (is_reserved_topic(*topic.name)) continue;
     if (std::find(names.begin(), names.end(), *topic.name) == names.end()) names.push_back(*topic.name);
   }
   return names;
 }
 
-// Per name the error to report. A new topic has none only if this broker leads all of it. Other leaders may not be ready
-// yet, so the client is made to back off, as by Kafka.
+// Per name the error to report. A new topic has one too: its leaders may not be ready yet, so the client is made to back
+// off, as by Kafka.
 env::Task<std::map<std::string, ErrorCode>> auto_create(Services& services, std::vector<std::string> names) {
   std::map<std::string, ErrorCode> errors;
   if (names.empty()) co_return errors;
@@ -128,10 +124,7 @@ env::Task<std::map<std::string, ErrorCode>> auto_create(Services& services, std:
       errors[topic.name()] = error;
       continue;
     }
-    const bool arrived = co_await wait_for_topic(services, topic.name(), true, deadline);
-    const meta::TopicPtr created = arrived ? services.metadata.image()->topic(topic.name()) : nullptr;
-    const auto led_here = [&](const meta::PartitionImage& one) { return one.leader == services.config.node_id; };
-    if (created && std::ranges::all_of(created->partitions, led_here)) errors.erase(topic.name());
+    (void)co_await wait_for_topic(services, topic.name(), true, deadline);  // so that the retry finds it
   }
   co_return errors;
 }
@@ -155,6 +148,13 @@ Topic look_up(const View& view, const wire::MetadataRequest::MetadataRequestTopi
 
 }  // namespace
 
+NodeId served_leader(const Services& services, const meta::TopicImage& topic, PartitionId index) {
+  const meta::PartitionImage& partition = *topic.partition(index);
+  const bool unserved = partition.leader == services.config.node_id &&
+                        !services.partitions.leads(topic.id, index, partition.leader_epoch);
+  return unserved ? kNoNode : partition.leader;
+}
+
 env::Task<wire::MetadataResponse> metadata(Services& services, Call call, wire::MetadataRequest request) {
   // Versions 10 and 11 have room for ids, but Kafka looks them up only from 12 on.
   const auto by_id = [](const auto& topic) { return !topic.name || !topic.topic_id.is_zero(); };
@@ -167,7 +167,7 @@ env::Task<wire::MetadataResponse> metadata(Services& services, Call call, wire::
   std::vector<std::string> names = to_create(services, request);
   const std::map<std::string, ErrorCode> creation_errors = co_await auto_create(services, std::move(names));
 
-  if (const meta::ImagePtr known = services.metadata.image(); request.topics && names_unserved(services, *known, request))
+  if (const meta::ImagePtr known = services.metadata.image(); names_unserved(services, *known, request))
     co_await services.partitions.await_roles(known->offset(), services.in(kLeadershipWait));
 
   const meta::ImagePtr image = services.metadata.image();

@@ -10,7 +10,6 @@
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/repeats.h"
 #include "broker/server/internal_topics.h"
-#include "broker/wire/messages/quorum.h"
 #include "broker/server/producer_ids.h"
 #include "broker/wire/record_batch.h"
 
@@ -119,8 +118,7 @@ env::Task<wire::CreateTopicsResponse> create_topics(Services& services, Call, wi
   wire::CreateTopicsResponse response;
   std::erase_if(request.topics, [&](const wire::CreateTopicsRequest::CreatableTopic& topic) {
     // Once it is there, the controller says so.
-    const bool internal = (is_internal_topic(topic.name) || topic.name == wire::kMetadataTopic) &&
-                          !services.metadata.image()->topic(topic.name);
+    const bool internal = is_reserved_topic(topic.name) && !services.metadata.image()->topic(topic.name);
     std::optional<std::string> wrong = internal ? "the brokers make this topic" : other_durability(services, topic);
     if (!wrong) return false;
     response.topics.push_back(not_created(topic.name, internal ? ErrorCode::invalid_request : ErrorCode::invalid_config, *wrong));

@@ -2,6 +2,7 @@
 name: share.release_overlooked
 title: a fetch waits while a release is being persisted
 bug: share.release_overlooked
+seed: 2
 cluster:
   nodes: 3
   set: {offsets.topic.num.partitions: 1}

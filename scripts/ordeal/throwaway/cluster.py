@@ -164,8 +164,7 @@ class Broker:
             "group.initial.rebalance.delay.ms": 0,
             "group.min.session.timeout.ms": 100,
             "controlled.shutdown.enable": "false",  # all nodes stop together
-            "log.flush.interval.messages": 1 if self._data else 2**63 - 1,
-        }
+        } | ({} if self._data else {"log.flush.interval.messages": 2**63 - 1})
 
     def _acquire_directory(self) -> None:
         self.folder = self._data or Path(os.environ.get("TMPDIR") or "/tmp").absolute() / f"ordeal-broker-{os.urandom(6).hex()}"
