@@ -1,10 +1,13 @@
 #include "broker/real/real_network.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/sendfile.h>
+#include <unistd.h>
 
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/asio/write.hpp>
 #include <limits>
@@ -131,12 +134,29 @@ class RealStream final : public env::Stream {
   Endpoint local_;
 };
 
+constexpr std::size_t kReservedSockets = 64;
+
+// Asio pools a small record per socket and never frees it. Allocated one by one, each record would keep a heap page
+// resident after its connection has closed, so this fills the pool with adjacent ones. Unlike a socket, /dev/null can be
+// registered many times. After an error, the pool merely grows as usual.
+void reserve_socket_records(const asio::any_io_executor& executor) {
+  const int null = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
+  if (null < 0) return;
+  std::vector<asio::posix::stream_descriptor> placeholders;
+  placeholders.reserve(kReservedSockets);
+  for (error_code error; !error && placeholders.size() < kReservedSockets;)
+    placeholders.emplace_back(executor).assign(null, error);
+  for (asio::posix::stream_descriptor& placeholder : placeholders) placeholder.release();
+  ::close(null);
+}
+
 class RealListener final : public env::Listener {
  public:
   RealListener(tcp::acceptor acceptor, Endpoint local) : acceptor_(std::move(acceptor)), local_(std::move(local)) {}
   ~RealListener() override { close(); }
 
   env::Task<Result<std::unique_ptr<env::Stream>>> accept() override {
+    if (++accepted_ % kReservedSockets == 0) reserve_socket_records(acceptor_.get_executor());
     auto [error, socket] = co_await acceptor_.async_accept(kAwait);
     if (error) co_return fail(from_system(error, "accept on " + local_.to_string()));
     std::unique_ptr<env::Stream> stream = std::make_unique<RealStream>(std::move(socket));
@@ -152,6 +172,7 @@ class RealListener final : public env::Listener {
 
  private:
   tcp::acceptor acceptor_;
+  std::size_t accepted_ = 0;
   Endpoint local_;
 };
 
