@@ -112,7 +112,7 @@ env::Task<> ReplicaManager::Impl::enforce_retention() {
   }
 }
 
-// If the broker stops first, its next start deletes the files.
+// This deletes every removed log, so the delay is an upper bound. If the broker stops first, its next start does it.
 env::Task<> ReplicaManager::Impl::delete_removed_logs(Duration delay) {
   const bool running = co_await context.gate.sleep_for(delay);
   if (!running) co_return;

@@ -31,8 +31,8 @@ class Outage : public Fault {
   // may also exit later, and is then restarted.
   void tolerate_exits();
   void heal_after_exits();  // restarts those that have exited
-  void
-  withdraw_tolerance();  // for a fault that had no effect; restarts those that an earlier fault made exit meanwhile
+  // For a fault that had no effect. Restarts the brokers that an earlier fault has made exit meanwhile.
+  void withdraw_tolerance();
 
   std::string observed;  // the evidence so far
 

@@ -10,12 +10,14 @@ namespace ordeal::coord::group {
 TopicPattern::TopicPattern(const std::string& text, const Topics& topics)
     : pattern_(Pattern::compile(text, Pattern::Alphabet::ascii)) {
   if (!pattern_) return;
-  for (const auto& [id, name] : topics) {
-    if (pattern_->matches(name))
-      matches_.insert(id);
-    else
-      others_.push_back(id);
-  }
+  for (const auto& [id, name] : topics) record(id, pattern_->matches(name));
+}
+
+void TopicPattern::record(const Uuid& id, bool matches) {
+  if (matches)
+    matches_.insert(id);
+  else
+    others_.push_back(id);
 }
 
 const std::set<Uuid>& TopicPattern::matching(const Catalog& catalog) {
@@ -23,10 +25,7 @@ const std::set<Uuid>& TopicPattern::matching(const Catalog& catalog) {
   const std::set<Uuid> matched = std::exchange(matches_, {});
   const std::vector<Uuid> rejected = std::exchange(others_, {});
   catalog.each_topic([&](const std::string& name, const Uuid& id) {
-    if (matched.contains(id) || (!std::ranges::binary_search(rejected, id) && pattern_->matches(name)))
-      matches_.insert(id);
-    else
-      others_.push_back(id);
+    record(id, matched.contains(id) || (!std::ranges::binary_search(rejected, id) && pattern_->matches(name)));
   });
   std::ranges::sort(others_);
   return matches_;

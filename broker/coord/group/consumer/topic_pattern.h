@@ -25,6 +25,8 @@ class TopicPattern {
   const std::set<Uuid>& matching(const Catalog& catalog);
 
  private:
+  void record(const Uuid& id, bool matches);
+
   Result<Pattern> pattern_;
   std::uint64_t version_ = 0;  // of the catalog
   std::set<Uuid> matches_;

@@ -161,13 +161,14 @@ void ShareGroups::begin_states(Batch& out, const std::string& group_id, const Sh
     const auto after = group.states.upper_bound({topic->id, topic->partitions});
     const bool reads = after != group.states.begin() && std::prev(after)->first.topic == topic->id;
     const PartitionId last = reads && from_zero ? std::prev(after)->first.partition : topic->partitions - 1;
-    for (PartitionId turn = 0; turn < topic->partitions; ++turn) {
-      if (out.records.size() >= kAtOnce) return;
-      const PartitionId partition = turn <= last ? (turn + last) % (last + 1) : turn;
+    const auto begin_state = [&](PartitionId partition, Offset start) {
       const ShareKey key{ShareKey::Kind::state, group_id, "", {topic->id, partition}};
-      if (state_of(group_id, key.at) != nullptr) continue;
-      out.records.push_back({key.bytes(), value_bytes(ShareState{name, epoch, 0, partition > last ? 0 : kNoOffset})});
-    }
+      if (out.records.size() >= kAtOnce || state_of(group_id, key.at) != nullptr) return;
+      out.records.push_back({key.bytes(), value_bytes(ShareState{name, epoch, 0, start})});
+    };
+    if (last < topic->partitions) begin_state(last, kNoOffset);
+    for (PartitionId partition = 0; partition < topic->partitions; ++partition)
+      if (partition != last) begin_state(partition, partition > last ? 0 : kNoOffset);
   }
 }
 
