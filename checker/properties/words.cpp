@@ -33,6 +33,7 @@ std::string_view family(std::string_view kind) {
   if (kind.ends_with(".limit")) return "resource limit";
   if (kind == "partition.elect") return "leader election";
   if (kind == "partition.add") return "topic expansion";
+  if (kind == "records.delete") return "record deletion";
   if (kind == "quorum.voters") return "voter change";
   if (kind == "broker.remove") return "broker removal";
   if (kind == "node.upgrade") return "upgrade";

@@ -53,9 +53,10 @@ enum class Verb : std::uint8_t {
   clock_strobe,   // the wall clock alternates between two times
   cpu_limit,
   memory_limit,
-  partition_add,  // each topic of the workload gets one more partition
-  broker_remove,  // a broker is drained, stopped and unregistered, and added again when healed
-  node_upgrade,   // brokers restart with another build, one at a time, and with the first one when healed
+  partition_add,   // each topic of the workload gets one more partition
+  broker_remove,   // a broker is drained, stopped and unregistered, and added again when healed
+  node_upgrade,    // brokers restart with another build, one at a time, and with the first one when healed
+  records_delete,  // a DeleteRecords request for the older half of a partition
 };
 
 // What a fault acts on, which decides the form of its targets.
@@ -388,6 +389,11 @@ inline constexpr auto kFaultKinds = std::to_array<FaultKind>({
      .subject = Subject::host,
      .params = "back timeout",
      .verification = "a process with the other build's command line accepts connections"},
+    {.verb = Verb::records_delete,
+     .name = "records.delete",
+     .subject = Subject::request,
+     .facility = Facility::admin,
+     .verification = "the leader's log start offset has advanced"},
 });
 
 const FaultKind& kind_of(Verb verb);

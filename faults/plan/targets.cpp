@@ -145,8 +145,8 @@ Result<Resolution> resolve_request(const Step& step, Evaluator& evaluator) {
     if (!found) return fail(found.error());
     via = std::move(*found);
   }
-  const bool of_partition =
-      step.verb == Verb::partition_elect || (step.verb == Verb::topic_set && step.params.topic.empty());
+  const bool of_partition = step.verb == Verb::partition_elect || step.verb == Verb::records_delete ||
+                            (step.verb == Verb::topic_set && step.params.topic.empty());
   if (of_partition) {
     if (const auto found = evaluator.any_partition(); !found) return fail(found.error());
   }

@@ -9,6 +9,7 @@ cluster: {nodes: 4}
 workload: {partitions: 4, rate: 300}
 steps:
   - {id: grow, when: 500ms, do: partition.add, hold: 0s, required: true}
+  - {id: delete, when: 2s, do: records.delete, on: leader(t/0), hold: 0s, required: true}
   - {id: leave, when: {after: grow}, do: quorum.voters, on: n4, params: {change: remove}, hold: 0s, required: true}
   - {id: too-few, when: {after: leave}, do: quorum.voters, on: n3, params: {change: remove}, hold: 0s}
   - {id: join, when: {after: leave, delay: 3s}, do: quorum.voters, on: observers, hold: 0s, required: true}

@@ -216,6 +216,8 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
       return clocks([&](NodeId id) { world_.set_clock_drift(id, begins ? params.ppm : 0, begins && params.timers); });
     case partition_elect:
       return begins ? request_election(step) : "ended";
+    case records_delete:
+      return begins ? request_deletion(step) : "ended";
     case partition_move:
       return begins ? request_reassignment(step) : revert_reassignment(step);
     case quorum_voters:

@@ -21,6 +21,8 @@ namespace ordeal::sim {
 struct ClusterHooks {
   // Sends a request through node `via`, or through any serving node if it is kNoNode. The response is not awaited.
   std::function<Status(const meta::ControllerRequest& request, NodeId via)> send_request;
+  // Asks the leader to delete the older half of a partition, and returns the new log start offset without waiting.
+  std::function<Result<Offset>(const TopicPartition& at)> delete_records;
   std::function<void(bool off)> pause_clients;
   std::function<std::vector<NodeId>()> voters;
   // Returns the settings that a topic overrides.
@@ -75,6 +77,7 @@ class Effects {
   // effects_requests.cpp
   Result<std::string> pause_clients(bool begins);
   [[nodiscard]] Status send_request(const plan::Step& step, const meta::ControllerRequest& request) const;
+  Result<std::string> request_deletion(const plan::Step& step);
   Result<std::string> request_election(const plan::Step& step);
   Result<std::string> request_voter_change(const plan::Step& step);
   Result<std::string> request_settings(const plan::Step& step);

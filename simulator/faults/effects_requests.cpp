@@ -86,6 +86,14 @@ Result<std::string> Effects::request_election(const plan::Step& step) {
   return fmt::format("requested a leader election for {}/{}", at.topic, at.partition);
 }
 
+Result<std::string> Effects::request_deletion(const plan::Step& step) {
+  if (!hooks_.delete_records) return fail(Errc::unsupported, "this simulation has no brokers");
+  const TopicPartition& at = *step.resolved->partition;
+  const Result<Offset> start = hooks_.delete_records(at);
+  if (!start) return fail(start.error());
+  return fmt::format("requested to delete {}/{} below offset {}", at.topic, at.partition, *start);
+}
+
 Result<std::string> Effects::request_reassignment(const plan::Step& step) {
   if (!hooks_.replicas) return fail(Errc::unsupported, "this simulation has no brokers");
   const Result<plan::ReplicaMove> move = plan::move_of(*step.resolved);

@@ -126,6 +126,32 @@ constexpr FaultClass kReplicaMoves{"moves", 4, "A", R"(
     - {do: partition.move, on: followers, weight: 1, params: {back: false}}
 )"};
 
+// A new replica must be able to copy whatever log the leader holds.
+constexpr FaultClass kReshapedLogs{"reshaped logs", 4, "", R"(
+    - {do: records.delete, weight: 3, hold: 0s}
+    - name: reassignment after a deletion
+      weight: 4
+      steps:
+        - {id: delete, do: records.delete, on: leader, hold: 0s}
+        - {id: move, when: {after: delete, delay: {uniform: [0s, 1s]}}, do: partition.move, on: same(delete), hold: {uniform: [0s, 3s]}}
+    - name: deletion while a follower is down
+      weight: 3
+      steps:
+        - {id: down, do: proc.kill, on: follower, hold: {uniform: [2s, 8s]}}
+        - {id: delete, when: {after: down, phase: begin, delay: {uniform: [1s, 2s]}}, do: records.delete, hold: 0s}
+        - {id: again, when: {after: delete, delay: {uniform: [0s, 2s]}}, do: records.delete, hold: 0s}
+)"};
+
+// For topics with keys. A topic that is compacted for a while has gaps, whatever its policy is afterwards.
+constexpr std::string_view kPolicyChanges = R"(
+    - name: reassignment after a change of the cleanup policy
+      weight: 4
+      steps:
+        - {id: policy, do: topic.set, params: {set: {cleanup.policy: "compact,delete", min.cleanable.dirty.ratio: "0.01"}}, hold: {uniform: [2s, 6s]}}
+        - {id: delete, when: {after: policy, phase: begin, delay: {uniform: [1s, 7s]}}, do: records.delete, hold: 0s}
+        - {id: move, when: {after: delete, delay: {uniform: [0s, 1s]}}, do: partition.move, on: followers, hold: {uniform: [0s, 3s]}}
+)";
+
 constexpr std::string_view kWide = R"(
     - {do: net.partition, on: one, weight: 1, params: {shape: bridge}}
     - {do: net.partition, on: all, weight: 1, params: {shape: ring}}
@@ -198,7 +224,8 @@ void draw_rounds(Random random, std::string_view focus, std::string_view workloa
 
 }  // namespace
 
-plan::Plan draw_faults(Random random, int nodes, bool small, std::string_view focus, std::string_view workload) {
+plan::Plan draw_faults(Random random, int nodes, bool small, std::string_view focus, std::string_view workload,
+                       bool keyed) {
   Drawn drawn;
   Random classes = random.fork("classes");
   const std::size_t at_least = classes.below(std::size(kClasses) - 1);  // never damage alone
@@ -222,6 +249,10 @@ plan::Plan draw_faults(Random random, int nodes, bool small, std::string_view fo
   if (drawn.choices.empty()) drawn.take(kClasses[0]);
   if (kReplicaMoves.suits.contains(focus) && random.fork(kReplicaMoves.name).chance(1, kReplicaMoves.one_in))
     drawn.take(kReplicaMoves);
+  if (focus.empty() && workload == "log" && random.fork(kReshapedLogs.name).chance(1, kReshapedLogs.one_in)) {
+    drawn.take(kReshapedLogs);
+    if (keyed) drawn.choices += kPolicyChanges;
+  }
   Random rates = random.fork("rates");
   const std::int64_t every = small ? rates.between(700, 3'000) : rates.between(1'000, 8'000);
   const std::int64_t hold_min = rates.between(0, 1'000);

@@ -46,6 +46,7 @@ void draw_racks(Random random, int nodes, std::string_view focus, bool asked_for
                 ConfigMap& set);
 scenario::NetworkSpec draw_network(Random random);
 // A plan with a random section, not drawn yet.
-plan::Plan draw_faults(Random random, int nodes, bool small, std::string_view focus, std::string_view workload);
+plan::Plan draw_faults(Random random, int nodes, bool small, std::string_view focus, std::string_view workload,
+                       bool keyed);
 
 }  // namespace ordeal::sim

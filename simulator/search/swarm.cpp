@@ -118,7 +118,8 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& given) {
   world.workload = workload::workload_json(workload);
   world.workload.update(overrides.workload);
   plan::Plan mix = overrides.plan ? *overrides.plan
-                                  : draw_faults(root.fork("faults"), nodes, overrides.small, overrides.focus, name);
+                                  : draw_faults(root.fork("faults"), nodes, overrides.small, overrides.focus, name,
+                                                workload.keys != workload::KeyMode::none);
   if (!overrides.plan) target_member_requests(root.fork("unheard"), members, mix);
   world.plan = plan::draw(mix, seed, world.time);
   world.title = title_of(world, workload,

@@ -105,6 +105,7 @@ class SimCluster {
   Result<meta::ControllerResponse> ask_controller(meta::ControllerRequest request, Duration bound,
                                                   NodeId via = kNoNode);
   Status tell_controller(meta::ControllerRequest request, Duration bound, NodeId via = kNoNode);  // awaits no answer
+  Result<Offset> delete_older_half(const TopicPartition& at);  // returns the new log start offset without waiting
 
   // Sight.
   bool serving(NodeId node);

@@ -1,7 +1,8 @@
-// Sends requests to the controller of a simulated cluster.
+// Sends requests to the controller and the leaders of a simulated cluster.
 #include <fmt/format.h>
 
 #include <memory>
+#include <numeric>
 
 #include "broker/meta/control.pb.h"
 #include "simulator/trial/sim_cluster.h"
@@ -14,6 +15,12 @@ env::Task<> ask(meta::Node* node, meta::ControllerRequest request, Instant deadl
                 std::shared_ptr<Result<meta::ControllerResponse>> out) {
   Result<meta::ControllerResponse> answer = co_await node->call_controller(std::move(request), deadline);
   *out = std::move(answer);
+}
+
+// The outcome does not matter: like any request of a fault, this one may be rejected or time out.
+env::Task<> delete_records(replica::ReplicaManager* replicas, replica::DeleteRecordsQuery query, Instant deadline) {
+  std::vector<replica::DeleteRecordsQuery> queries{std::move(query)};
+  (void)co_await replicas->delete_records(std::move(queries), deadline);
 }
 
 }  // namespace
@@ -46,6 +53,18 @@ Status SimCluster::tell_controller(meta::ControllerRequest request, Duration bou
   world_.env(*from).scheduler.spawn(
       ask(&broker(*from)->node(), std::move(request), world_.now() + bound, std::move(answer)), "scenario.request");
   return {};
+}
+
+Result<Offset> SimCluster::delete_older_half(const TopicPartition& at) {
+  const NodeId node = leader(at);
+  const std::optional<replica::PartitionStatus> log = node == kNoNode ? std::nullopt : status(node, at);
+  if (!log || !log->leading) return fail(Errc::unreachable, at.to_string() + " has no leader");
+  const Offset middle = std::midpoint(log->log_start, log->high_watermark);
+  if (middle <= log->log_start) return fail(Errc::not_found, at.to_string() + " has too few records");
+  world_.env(node).scheduler.spawn(
+      delete_records(&broker(node)->replicas(), {{at.topic, log->topic_id, at.partition}, middle}, world_.now() + 1s),
+      "scenario.request");
+  return middle;
 }
 
 }  // namespace ordeal::sim

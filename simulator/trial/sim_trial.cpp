@@ -224,6 +224,7 @@ ClusterHooks Trial::hooks() {
   hooks.send_request = [this](const meta::ControllerRequest& request, NodeId via) {
     return cluster_->tell_controller(request, kRequestBound, via);
   };
+  hooks.delete_records = [this](const TopicPartition& at) { return cluster_->delete_older_half(at); };
   hooks.pause_clients = [this](bool off) { pause_clients(off); };
   hooks.voters = [this] { return cluster_->voters().value_or(world().nodes()); };
   hooks.topic_settings = [this](const std::string& name) {

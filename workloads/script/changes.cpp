@@ -1,8 +1,11 @@
 #include "workloads/script/changes.h"
 
 #include <nlohmann/json.hpp>
+#include <numeric>
 
 #include "broker/wire/messages/configs.h"
+#include "broker/wire/messages/offsets.h"
+#include "broker/wire/messages/records.h"
 #include "workloads/client/native/retry.h"
 #include "workloads/script/admin.h"
 
@@ -79,6 +82,32 @@ env::Task<Result<NodeId>> elect_leader(client::NativeCluster* cluster, TopicPart
     co_await scheduler.sleep_for(kChangePoll);
   }
   co_return fail(Errc::refused, "the leader did not change");
+}
+
+// The request does not wait for the followers, so it may time out although the leader has deleted the records.
+env::Task<Result<Offset>> delete_older_half(client::NativeCluster* cluster, TopicPartition at, Instant deadline) {
+  const auto start = co_await cluster->list_offset(at, wire::kEarliestTimestamp, deadline);
+  if (!start) co_return fail(start.error());
+  const auto end = co_await cluster->list_offset(at, wire::kLatestTimestamp, deadline);
+  if (!end) co_return fail(end.error());
+  const Offset middle = std::midpoint(start->offset, end->offset);
+  if (middle <= start->offset) co_return fail(Errc::refused, "the partition has too few records");
+  const auto leader = co_await cluster->leader_of(at, deadline);
+  if (!leader) co_return fail(Errc::timed_out, "the partition has no leader");
+  wire::DeleteRecordsRequest request;
+  request.topics.push_back({at.topic, {{at.partition, middle}}});
+  const auto response = co_await cluster->call(leader->node, std::move(request), deadline);
+  if (!response) co_return fail(response.error());
+  for (const auto& topic : response->topics) {
+    for (const auto& one : topic.partitions) {
+      if (one.error_code != wire::ErrorCode::none && one.error_code != wire::ErrorCode::request_timed_out)
+        co_return fail(Errc::refused, std::string(wire::error_name(one.error_code)));
+    }
+  }
+  const auto after = co_await cluster->list_offset(at, wire::kEarliestTimestamp, deadline);
+  if (!after) co_return fail(after.error());
+  if (after->offset < middle) co_return fail(Errc::refused, "the log start offset did not advance");
+  co_return start->offset;
 }
 
 env::Task<Result<TopicOverrides>> change_settings(client::NativeCluster* cluster, std::string topic,

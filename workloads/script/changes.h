@@ -1,4 +1,4 @@
-// Elections and changes of topic settings for faults. Each succeeds only once the cluster shows the change.
+// Elections, deletions and changes of topic settings for faults. Each succeeds only once the cluster shows the change.
 #pragma once
 
 #include <map>
@@ -17,6 +17,9 @@ env::Task<Status> request_overrides(client::NativeCluster* cluster, std::string 
 // Returns the previous leader, or kNoNode.
 env::Task<Result<NodeId>> elect_leader(client::NativeCluster* cluster, TopicPartition at, bool unclean,
                                        Instant deadline);
+
+// Deletes the older half of the committed records. Returns the previous log start offset.
+env::Task<Result<Offset>> delete_older_half(client::NativeCluster* cluster, TopicPartition at, Instant deadline);
 
 // Returns what the topic had for these settings. After an error, it has tried to restore that.
 env::Task<Result<TopicOverrides>> change_settings(client::NativeCluster* cluster, std::string topic,

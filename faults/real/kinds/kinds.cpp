@@ -29,6 +29,7 @@ std::unique_ptr<Fault> make_fault(const plan::Step& step, Injector& injector) {
                                                       {partition_move, make_move},
                                                       {partition_elect, make_election},
                                                       {partition_add, make_added_partitions},
+                                                      {records_delete, make_records_deletion},
                                                       {quorum_voters, make_voter_change},
                                                       {broker_remove, make_broker_removal},
                                                       {topic_set, make_topic_settings},

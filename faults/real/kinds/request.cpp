@@ -81,6 +81,17 @@ class Election final : public Request {
   }
 };
 
+class RecordsDeletion final : public Request {
+ public:
+  using Request::Request;
+
+  void begin() override {
+    const TopicPartition at = partition();
+    request({{"topic", at.topic}, {"partition", at.partition}, {"delete", true}}, "deletion",
+            fmt::format("the older half of {}/{} deleted", at.topic, at.partition));
+  }
+};
+
 class VoterChange final : public Request {
  public:
   using Request::Request;
@@ -132,6 +143,7 @@ class TopicSettings final : public Request {
 
 std::unique_ptr<Fault> make_move(Injector& injector) { return std::make_unique<Move>(injector); }
 std::unique_ptr<Fault> make_election(Injector& injector) { return std::make_unique<Election>(injector); }
+std::unique_ptr<Fault> make_records_deletion(Injector& injector) { return std::make_unique<RecordsDeletion>(injector); }
 std::unique_ptr<Fault> make_voter_change(Injector& injector) { return std::make_unique<VoterChange>(injector); }
 std::unique_ptr<Fault> make_added_partitions(Injector& injector) { return std::make_unique<AddedPartitions>(injector); }
 std::unique_ptr<Fault> make_topic_settings(Injector& injector) { return std::make_unique<TopicSettings>(injector); }

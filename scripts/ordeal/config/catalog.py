@@ -82,6 +82,11 @@ DESCRIPTIONS = {
         "Adds one partition to each topic of the workload. With this fault in the plan, topics start with half of their partitions, and "
         "any that are still missing are added after the last fault. It is instantaneous.",
     ),
+    "records.delete": (
+        "a partition role, or none",
+        "Deletes the older half of a partition with DeleteRecords, usually inside a batch. Records below the new log start offset "
+        "are no longer checked, which can leave the verdict of a pipeline unknown. It is instantaneous.",
+    ),
     "broker.remove": (
         "nodes",
         "Removes the broker from the cluster, and adds it again when the fault is healed. Its replicas are reassigned to the other "

@@ -89,6 +89,7 @@ env::Task<Result<nlohmann::json>> send_request(client::NativeCluster* cluster, c
   if (given->contains("elect")) {
     co_return as_json(co_await workload::elect_leader(cluster, at, given->at("elect") == "unclean", deadline));
   }
+  if (given->contains("delete")) co_return as_json(co_await workload::delete_older_half(cluster, at, deadline));
   if (given->contains("replicas")) {
     ORDEAL_CO_TRY(co_await workload::move_back(cluster, replicas_in(nlohmann::json::array({*given})), deadline));
     co_return nlohmann::json::array();
