@@ -5,6 +5,7 @@
 #include "broker/base/check.h"
 #include "checker/audit/plants.h"
 #include "checker/evidence/evidence.h"
+#include "checker/properties/checks/starvation.h"
 #include "checker/properties/checks/unseen_deliveries.h"
 #include "workloads/history/shares.h"
 
@@ -184,12 +185,43 @@ Plants keep_lock(const Recorded& run) {
   });
 }
 
+// The leader passes over the partition in every fetch of a series, and only then delivers the record that was waiting.
+Plants starve_partition(const Recorded& run) {
+  const Evidence evidence(run.context, run.index.t0_ns);
+  std::vector<Deliveries> sites;
+  for (std::size_t number = 0; number < run.journal.queues.size(); ++number) {
+    const auto object = static_cast<std::uint16_t>(number);
+    for (const ShareHistory& queue : run.journal.queues[object]) {
+      const std::vector<const Acquisition*> ordered = by_time(queue);
+      for (const Wait& wait : Starvation(run.index, object, queue, ordered, evidence).opportunities(kMaxPlants)) {
+        const auto next = std::ranges::find_if(
+            ordered, [&](const Acquisition* one) { return one->requested_ns >= wait.last.received_ns; });
+        ORDEAL_CHECK(next != ordered.end());
+        sites.push_back({object, &queue, wait.record, *next});
+      }
+    }
+  }
+  return at_sites(sites, [&run](Draft& draft, const Deliveries& site) {
+    for (const Acquisition& one : site.queue->acquisitions) {
+      if (one.received_ns < site.first->received_ns || one.received_ns >= site.other->received_ns) continue;
+      Record& response = draft.at(one.acquired);
+      response.offset = kNoOffset;
+      response.set_value(response.value(), history::kPassedOver);
+    }
+    deliver_again(run, draft, site);
+  });
+}
+
 }  // namespace
 
 std::vector<Planter> share_planters() {
-  return {{"double-lock", lock_twice},       {"delivered-after-ack", deliver_settled},
-          {"delivery-limit", exceed_limit},  {"delivery-count-regression", repeat_count},
-          {"forgotten-record", skip_record}, {"lock-not-returned", keep_lock}};
+  return {{"double-lock", lock_twice},
+          {"delivered-after-ack", deliver_settled},
+          {"delivery-limit", exceed_limit},
+          {"delivery-count-regression", repeat_count},
+          {"forgotten-record", skip_record},
+          {"lock-not-returned", keep_lock},
+          {"starved-partition", starve_partition}};
 }
 
 }  // namespace ordeal::checker::audit

@@ -26,6 +26,7 @@ class ShareHistoryBuilder {
         std::ranges::stable_sort(queue.acquisitions, {},
                                  [](const Acquisition& one) { return std::pair(one.offset, one.received_ns); });
         std::ranges::stable_sort(queue.lost, {}, &LostFetch::from_ns);
+        std::ranges::stable_sort(queue.passed_over, {}, &ShareFetch::received_ns);
         if (const auto found = lowered_.find(queue.group); found != lowered_.end()) queue.lowered = found->second;
       }
     }
@@ -153,6 +154,9 @@ class ShareHistoryBuilder {
                                     .poll = poll,
                                     .acquired = ref});
       add_origin(index_->partitions[index_->object_map[file_][r.object]], queue.acquisitions.back());
+    } else if (history::deliveries_of(r) == history::kPassedOver) {
+      queue.passed_over.push_back(
+          {index_->first_process[file_] + r.process, history::node_of(r), requested_ns, r.time_ns, ref});
     } else if (requested_ns > queue.idle_ns) {
       queue.idle_ns = requested_ns;
       queue.idle = ref;

@@ -46,6 +46,14 @@ struct LostFetch {
   std::uint64_t from_ns = 0, to_ns = 0;
 };
 
+// A fetch that named the partition, by a client that reports single fetches.
+struct ShareFetch {
+  std::uint32_t process = 0;
+  NodeId node = kNoNode;
+  std::uint64_t requested_ns = 0, received_ns = 0;
+  RecordRef response;
+};
+
 // The history of one partition in one share group.
 struct ShareHistory {
   std::string group;
@@ -55,6 +63,7 @@ struct ShareHistory {
   bool losses_reported = true;            // every client reports lost responses
   std::vector<Acquisition> acquisitions;  // sorted by offset, then by time of receipt
   std::vector<LostFetch> lost;            // sorted by `from_ns`
+  std::vector<ShareFetch> passed_over;    // received nothing for this partition; sorted by `received_ns`
   std::uint64_t last_lost_ns = 0;         // when a client last reported a lost response
   std::uint64_t idle_ns = 0;              // the last fetch for which the leader had no records
   std::int64_t final_start = -1;

@@ -59,7 +59,7 @@ extern const PropertyKind kLostWrite, kUnseen, kVanishedRead, kInconsistentOffse
     kFusedTransactions, kHangingTransaction, kZombieWrite, kDoubleOwnership, kFencedCommit, kCommittedOffsetRegression,
     kInputSkipped, kInputProcessedTwice, kOutputWithoutCommit, kCommitWithoutOutput, kUnsafeMove, kDoubleLock,
     kDeliveredAfterAck, kDeliveryLimit, kDeliveryCountRegression, kForgottenRecord, kLockNotReturned, kRedelivery,
-    kDeliveryOrder;
+    kDeliveryOrder, kStarvedPartition;
 // NOLINTEND(readability-identifier-naming)
 
 // In the order of verdict.json.
@@ -105,7 +105,8 @@ inline constexpr std::array kProperties{&kLostWrite,
                                         &kForgottenRecord,
                                         &kLockNotReturned,
                                         &kRedelivery,
-                                        &kDeliveryOrder};
+                                        &kDeliveryOrder,
+                                        &kStarvedPartition};
 
 inline Prop find_property(std::string_view name) {
   for (const Prop prop : kProperties)

@@ -8,6 +8,7 @@
 #include "checker/properties/pairs.h"
 #include "checker/properties/story.h"
 #include "checker/properties/words.h"
+#include "workloads/history/shares.h"
 
 namespace ordeal::checker {
 namespace queues {
@@ -86,6 +87,8 @@ std::string sentence(const Operation& op) {
   if (op.function == Function::lower_limit) return fmt::format("{} lowered the delivery limit to {}", who, op.offset);
   if (is_delivery(op))
     return fmt::format("{} acquired {}{} with delivery count {}", who, offset_text(op.offset), broker, op.deliveries);
+  if (is(op, Function::acquire, Type::ok) && op.deliveries == history::kPassedOver)
+    return fmt::format("{} fetched this partition{} and received none of its records", who, broker);
   if (is(op, Function::acquire, Type::ok)) return fmt::format("{} received an empty fetch response{}", who, broker);
   if (op.function != Function::acknowledge) return "";
   if (op.type == Type::invoke)
@@ -116,6 +119,12 @@ void explain_redelivery(Story& explanation, const Finding& finding) {
   explanation.line(
       "no acknowledgement of the record had been confirmed: its lock expired, its session ended, the leader changed or "
       "a response was lost");
+}
+
+void explain_starvation(Story& explanation, const Finding& finding) {
+  explain(explanation, finding);
+  explanation.line(
+      "no member received or held a record of this partition between those fetches, and no fault was active");
 }
 
 std::string unless_looked(const Scope& scope, Prop prop, const char* reason) {
@@ -159,6 +168,12 @@ std::string no_expiry(const Scope& scope) {
   return unless_looked(scope, &kLockNotReturned,
                        "no member let a lock expire under one leader and, except with the native client, in a period "
                        "without faults in which a later record was delivered");
+}
+
+std::string no_series_of_fetches(const Scope& scope) {
+  return unless_looked(scope, &kStarvedPartition,
+                       "no member kept fetching a partition for 2 s between faults; that needs acks=all and the native "
+                       "client, which reports the partitions of each fetch");
 }
 
 constexpr PropertyKind share_group_property(PropertyKind kind) {
@@ -231,6 +246,17 @@ constexpr PropertyKind kLockNotReturned = queues::share_group_property(
      .broken = "a record stayed locked after its lock expired",
      .rules = "queues",
      .unchecked = queues::no_expiry,
+     .secondary = true});
+
+constexpr PropertyKind kStarvedPartition = queues::share_group_property(
+    {.name = "starved-partition",
+     .title = "every partition that a share consumer fetches makes progress",
+     .says = "A leader does not keep passing over a partition that has available records, even while other "
+             "partitions have a backlog.",
+     .broken = "a partition was starved",
+     .rules = "queues",
+     .explain = queues::explain_starvation,
+     .unchecked = queues::no_series_of_fetches,
      .secondary = true});
 
 constexpr PropertyKind kRedelivery = queues::share_group_property(

@@ -41,6 +41,11 @@ struct Queue : testing::Script {
                                                error.empty() ? 0 : recorder().error_id({error})));
     return *this;
   }
+  // The member fetches once per second and receives nothing.
+  Queue& pass_over(std::uint16_t who, int fetches) {
+    for (int i = 0; i < fetches; ++i) get(who, kNoOffset, history::kPassedOver).wait(1);
+    return *this;
+  }
   Queue& lose() {
     history::Record lost = history::acquired(now(), 9, 0, kNoOffset, -1, 1);
     lost.type = Type::info;
@@ -350,6 +355,28 @@ TEST_CASE("share groups: a property that no delivery tested is not checked, and 
   CHECK(unconfirmed.outcome == Outcome::unknown);
   CHECK(unconfirmed.find("forgotten-record")->status == Standing::unknown);
   CHECK(unconfirmed.find("delivered-after-ack")->status == Standing::unknown);
+}
+
+TEST_CASE("double-lock: a lock may expire early on a broker whose clock drifts") {
+  for (const char* kind : {"clock.drift", "disk.slow"}) {
+    Queue queue;
+    queue.fault(kind, 20).get(7, 0, 1).wait(8).get(8, 0, 2).ack(8, 0, accept).ack(7, 0, accept);
+    CHECK((queue.of("double-lock") == Standing::violated) == (kind != std::string("clock.drift")));
+  }
+}
+
+TEST_CASE("starved-partition: a leader may pass over a partition only while it has nothing to deliver") {
+  const auto status = [](Queue& queue) { return queue.get(7, 1, 1).ack(7, 1, accept).of("starved-partition"); };
+  CHECK(status(Queue().get(7, 0, 1).ack(7, 0, accept).pass_over(7, 8)) == Standing::violated);
+  CHECK(Queue().pass_over(7, 20).get(7, 0, 1).ack(7, 0, accept).of("starved-partition", 1) == Standing::violated);
+  CHECK(Queue().pass_over(7, 12).get(7, 0, 1).ack(7, 0, accept).of("starved-partition", 1) != Standing::violated);
+  CHECK(status(Queue().get(7, 0, 1).ack(7, 0, accept).pass_over(7, 4)) != Standing::violated);
+  CHECK(status(Queue().get(7, 0, 1).ack(7, 0, accept).pass_over(7, 4).pass_over(8, 4)) != Standing::violated);
+  CHECK(status(Queue().get(8, 0, 1).pass_over(7, 8).ack(8, 0, accept)) != Standing::violated);  // a lock is held
+  CHECK(status(Queue().get(7, 0, 1).ack(7, 0, accept).lose().pass_over(7, 8)) != Standing::violated);
+  CHECK(status(Queue().get(7, 0, 1).ack(7, 0, accept).fault("proc.pause", 3).pass_over(7, 8)) != Standing::violated);
+  CHECK(status(Queue("true", "10000", "3", 1).get(7, 0, 1).ack(7, 0, accept).pass_over(7, 8).produce()) !=
+        Standing::violated);
 }
 
 TEST_CASE("share groups: a history round-trips through JSON lines, and must include its group's settings") {

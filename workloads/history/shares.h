@@ -2,7 +2,8 @@
 //
 //   acquire      invoke  a poll begins. offset: its records were acquired at most this many nanoseconds earlier
 //                ok      object, offset, the delivery count as the epoch, and the broker (if known) as the value.
-//                        Without an offset: the leader had no records to deliver
+//                        Without an offset: the leader had no records to deliver, or with the count kPassedOver, it
+//                        returned none of this object
 //                info    the response was lost: records of `object` may have been acquired unseen
 //   acknowledge  invoke, ok, fail, info: object, offset, the Outcome as the epoch
 //   lower_limit  invoke, ok, info: the group's new delivery limit as the offset
@@ -26,6 +27,8 @@ inline constexpr const char* kShareReportsLosses = "share.client.tells.losses"; 
 
 // While the group's lag does not fall, the drain keeps polling this long after all sessions and locks have expired.
 inline constexpr Duration kShareDrainWait = std::chrono::seconds(25);
+
+inline constexpr std::int32_t kPassedOver = 0;
 
 inline std::int32_t deliveries_of(const Record& acquire) { return acquire.leader_epoch(); }
 inline NodeId node_of(const Record& acquire) {

@@ -67,6 +67,7 @@ std::vector<Taken> SharerLoop::poll(bool draining) {
     if (batch.lost) of_all.type = history::Type::info;
     if (batch.lost || (draining && taken.empty() && batch.errors.empty())) recorder.append(of_all);
   }
+  record_passed_over(batch, now);
   recorder.poll_done(now, process, history::Type::ok, std::ssize(taken));
   for (const client::ConsumeError& error : batch.errors)
     recorder.note(fmt::format("process {}: {}: {}", process, error.error, error.text));
@@ -74,6 +75,19 @@ std::vector<Taken> SharerLoop::poll(bool draining) {
   if (!taken.empty() && !std::exchange(seen_record_, true)) ++context_.progress.connected;
   deliveries_ = batch.deliveries;
   return taken;
+}
+
+// Only a sample is recorded, because a busy member passes over most of its partitions in every fetch.
+void SharerLoop::record_passed_over(const client::SharedBatch& batch, Instant now) {
+  constexpr Duration kSampleEvery = 100ms;
+  if (batch.lost || !batch.errors.empty()) return;
+  for (const std::size_t object : batch.asked) {
+    if (now < passed_over_at_[object] + kSampleEvery) continue;
+    if (std::ranges::find(batch.records, object, &client::Received::object) != batch.records.end()) continue;
+    passed_over_at_[object] = now;
+    context_.recorder->append(history::acquired(now, incarnations_.process(), static_cast<std::uint16_t>(object),
+                                                kNoOffset, history::kPassedOver, batch.node));
+  }
 }
 
 void SharerLoop::acknowledge(const std::vector<client::Acknowledgement>& all) {

@@ -19,6 +19,7 @@ class SharerLoop {
   Status come_up();
   Status round(bool draining);
   std::vector<Taken> poll(bool draining);
+  void record_passed_over(const client::SharedBatch& batch, Instant now);
   void linger(const std::vector<Taken>& taken);
   history::Outcome outcome_for(const Taken& record);
   void acknowledge(const std::vector<client::Acknowledgement>& all);
@@ -35,8 +36,9 @@ class SharerLoop {
   std::unique_ptr<client::ShareClient> client_;
   std::unique_ptr<client::ShareClient> hanging_;  // crashed, but its connections are still open
   bool seen_record_ = false;
-  Instant lower_at_;                      // Instant::max(): never, or already done
-  std::vector<std::int32_t> deliveries_;  // the delivery counts of the last poll's records
+  Instant lower_at_;                               // Instant::max(): never, or already done
+  std::vector<std::int32_t> deliveries_;           // the delivery counts of the last poll's records
+  std::map<std::size_t, Instant> passed_over_at_;  // by object: when that was last recorded
   Instant quiet_since_{};
   Instant look_at_{};
   std::optional<std::int64_t> lag_;

@@ -7,6 +7,7 @@
 #include <span>
 
 #include "checker/properties/checks/checks_groups.h"
+#include "checker/properties/checks/starvation.h"
 #include "checker/properties/checks/unseen_deliveries.h"
 #include "workloads/history/shares.h"
 
@@ -49,6 +50,7 @@ class ShareGroupCheck {
     }
     order();
     count_contended();
+    starvation();
     const Partition& partition = scope_->index.partitions[object_];
     for (std::size_t at = 0; at < partition.slot.size(); ++at) {
       const std::int64_t offset = partition.map.offset_at(at);
@@ -74,6 +76,12 @@ class ShareGroupCheck {
 
   [[nodiscard]] bool troubled(std::uint64_t from_ns, std::uint64_t to_ns) const {
     return scope_->evidence.troubled_between(from_ns, to_ns);
+  }
+
+  [[nodiscard]] bool clock_drifts(std::uint64_t from_ns, std::uint64_t to_ns) const {
+    return std::ranges::any_of(scope_->evidence.faults(), [&](const FaultSpan& fault) {
+      return fault.overlaps(from_ns, to_ns) && fault.kind == "clock.drift";
+    });
   }
 
   [[nodiscard]] bool epoch_may_change(std::uint64_t from_ns, std::uint64_t to_ns) const {
@@ -138,7 +146,8 @@ class ShareGroupCheck {
   [[nodiscard]] bool silent(const Acquisition& one) const { return !one.outcome || refused(one); }
 
   // The locks of one record's deliveries. A delivery that follows a release was acquired after that release was
-  // requested. A tenth of the lock duration allows for clocks that run at different rates.
+  // requested. A tenth of the lock duration allows for clocks that run at different rates. A drift fault can
+  // exceed that.
   [[nodiscard]] std::vector<Lock> locks_of(std::span<const Acquisition> all) const {
     std::vector<Lock> locks;
     for (const Acquisition& one : all) {
@@ -150,7 +159,8 @@ class ShareGroupCheck {
             undisturbed(before, one, std::max(before.ack_done_ns, one.received_ns)))
           since_ns = std::max(since_ns, before.ack_sent_ns);
       }
-      locks.push_back({&one, since_ns + queue_->lock_ns / 10 * 9});
+      const bool drifts = clock_drifts(since_ns, since_ns + queue_->lock_ns);
+      locks.push_back({&one, since_ns + (drifts ? 0 : queue_->lock_ns / 10 * 9)});
     }
     return locks;
   }
@@ -310,6 +320,21 @@ class ShareGroupCheck {
       const Acquisition* before = std::exchange(last[one->process], one);
       if (before != nullptr && one->offset < before->offset)
         scope_->findings.add(about(&kDeliveryOrder, {before, one}));
+    }
+  }
+
+  // An acknowledged record is not yet deliverable if it is unreplicated, or behind an open transaction.
+  void starvation() {
+    if (!queue_->losses_reported || scope_->settings.acks != Acks::all || scope_->journal.has_txns) return;
+    const Starvation starvation(scope_->index, object_, *queue_, by_time_, scope_->evidence);
+    const std::vector<Wait> waits = starvation.violations();
+    if (!waits.empty() || !starvation.opportunities(1).empty()) scope_->findings.looked(&kStarvedPartition);
+    for (const Wait& wait : waits) {
+      Finding finding = about(&kStarvedPartition, {wait.record});
+      finding.value = scope_->index.partitions[object_].value_at(wait.record->offset);
+      finding.from_ns = wait.first.requested_ns;
+      finding.cite({wait.first.response, wait.last.response});
+      scope_->findings.add(finding);
     }
   }
 

@@ -24,6 +24,7 @@ def test_planted_violations_fail_a_stored_trial_with_librdkafka(tmp_path):
             ("3", "--workload", "share", "--plain", "--time", "12s"),
             planted.CHECKED["share"] | {"delivery-limit", "lock-not-returned", "forgotten-record"},
         ),
+        (("1", "--scenario", str(Path(__file__).with_name("share_backlog.yaml"))), {"starved-partition"}),
         (("1", "--scenario", "grp.accept_old_generation_commit"), {"double-ownership", "fenced-commit"}),
         (("1", "--workload", "log", "--plain", "--time", "8s", "--plan", "moves"), {"unsafe-move"}),
     ],
