@@ -255,8 +255,8 @@ class Exporter {
         i = end - 1;
         Value records{Value::Kind::map, std::vector<Value>{}};
         for (auto& [key, list] : polled) {
-          std::get<3>(records.data).push_back(name(key));
-          std::get<3>(records.data).push_back(Value::list(std::move(list)));
+          records.items()->push_back(name(key));
+          records.items()->push_back(Value::list(std::move(list)));
         }
         formats::put_in_order(records);
         out.push_back(completed ? Value::list({Value::word("poll"), std::move(records)})

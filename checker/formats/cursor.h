@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "broker/base/check.h"
 #include "broker/base/result.h"
 #include "broker/base/text_encoding.h"
 
@@ -16,9 +17,10 @@ namespace ordeal::formats {
 inline constexpr int kMaxDepth = 100;  // of brackets in brackets: a history has four or five, a stack has an end
 
 // "history.edn:12:7: what": lines and columns count from 1, columns in bytes.
-inline Error error_at(std::string_view name, std::string_view text, std::size_t at, std::string_view what) {
+inline Error error_at(std::string_view name, std::string_view text, std::size_t at, std::string_view what,
+                      std::int64_t first_line = 1) {
   const std::string_view before = text.substr(0, std::min(at, text.size()));
-  const auto line = 1 + std::ranges::count(before, '\n');
+  const auto line = first_line + std::ranges::count(before, '\n');
   const std::size_t begin = before.rfind('\n') == std::string_view::npos ? 0 : before.rfind('\n') + 1;
   return {Errc::corrupt, fmt::format("{}:{}:{}: {}", name, line, before.size() - begin + 1, what)};
 }
@@ -51,12 +53,32 @@ class Cursor {
   }
   bool complain(std::string what) { return complain(at_, std::move(what)); }
   bool too_deep() { return complain(fmt::format("nested too deeply: the limit is {} levels", kMaxDepth)); }
-  Error error() const { return error_at(name_, text_, problem_at_, problem_); }
-  Error error(std::size_t at, std::string_view what) const { return error_at(name_, text_, at, what); }
+  Error error() const { return error(problem_at_, problem_); }
+  Error error(std::size_t at, std::string_view what) const {
+    ORDEAL_CHECK(at >= known_from_);
+    return error_at(name_, text_.substr(known_from_), at - known_from_, what, known_line_);
+  }
+  // Nothing before this line is read again, not even for an error.
+  void forget_before(std::size_t line_begin, std::int64_t line) {
+    known_from_ = line_begin;
+    known_line_ = line;
+  }
+
+  // Skips the characters that `wanted` accepts, and returns them.
+  template <class Wanted>
+  std::string_view take_while(const Wanted& wanted) {
+    const std::size_t begin = at_;
+    std::size_t end = begin;
+    while (end < text_.size() && wanted(text_[end])) ++end;
+    at_ = end;
+    return {text_.data() + begin, end - begin};
+  }
 
  private:
   std::string_view name_, text_;
   std::size_t at_ = 0;
+  std::size_t known_from_ = 0;
+  std::int64_t known_line_ = 1;
   std::string problem_;
   std::size_t problem_at_ = 0;
 };

@@ -1,5 +1,6 @@
 // EDN, as Jepsen, Knossos and Elle write it: github.com/edn-format/edn, and what Clojure's printer adds (metadata, quotes,
 // namespaced maps are left out). A history is a vector or list of maps, or one map after the other.
+#include <array>
 #include <charconv>
 #include <limits>
 
@@ -10,11 +11,17 @@ namespace {
 
 using Kind = Value::Kind;
 
-bool is_blank(char c) { return c == ' ' || c == '\n' || c == '\t' || c == '\r' || c == ',' || c == '\f' || c == '\v'; }
-bool ends_token(char c) {
-  return c == '\0' || is_blank(c) || c == '(' || c == ')' || c == '[' || c == ']' || c == '{' || c == '}' || c == '"' ||
-         c == ';';
+constexpr std::array<bool, 256> set_of(std::string_view characters) {
+  std::array<bool, 256> set{};
+  for (const char c : characters) set[static_cast<unsigned char>(c)] = true;
+  return set;
 }
+
+constexpr auto kBlankSet = set_of(" \n\t\r,\f\v");
+constexpr auto kTokenEnds = set_of(std::string_view(" \n\t\r,\f\v()[]{}\";\0", 16));
+
+bool is_blank(char c) { return kBlankSet[static_cast<unsigned char>(c)]; }
+bool ends_token(char c) { return kTokenEnds[static_cast<unsigned char>(c)]; }
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_octal(char c) { return c >= '0' && c <= '7'; }
 
@@ -25,7 +32,8 @@ class EdnParser {
   // Blanks, comments and discarded forms.
   bool blank(int depth) {
     for (;;) {
-      while (!in_.done() && is_blank(in_.peek())) in_.skip();
+      in_.take_while([](char c) { return is_blank(c); });
+      if (in_.peek() != ';' && in_.peek() != '#') return true;
       if (in_.peek() == ';' || (in_.peek() == '#' && in_.peek(1) == '!')) {
         while (!in_.done() && in_.peek() != '\n') in_.skip();
       } else if (in_.peek() == '#' && in_.peek(1) == '_') {
@@ -73,16 +81,16 @@ class EdnParser {
       if (!blank(1)) return false;
       if (in_.done()) return in_.complain(out.at, "this map is not closed");
       if (in_.take('}')) return finish(out, in_);
-      Value field, value;
-      if (!form(field, 1) || !blank(1)) return false;
+      std::string_view name = plain_keyword();
+      std::string other_name;
+      if (name.empty()) {
+        Value key;
+        if (!form(key, 1)) return false;
+        name = other_name = key_text(key);
+      }
+      if (!blank(1)) return false;
       if (in_.peek() == '}') return in_.complain("a key has no value");
-      const std::size_t at = in_.at();
-      const std::string name = key_text(field);
-      loose_ = !is_field(name) || name == "error";
-      const bool read = form(value, 1);
-      loose_ = false;
-      if (!read) return false;
-      if (!set_field(out, name, std::move(value), at, in_)) return false;
+      if (!field_value(out, field_of(out, name))) return false;
     }
   }
 
@@ -90,7 +98,7 @@ class EdnParser {
   bool skip_tag() {
     while (in_.peek() == '#' && in_.peek(1) != '{' && !ends_token(in_.peek(1))) {
       const std::size_t begin = in_.at();
-      while (!ends_token(in_.peek())) in_.skip();
+      take_token();
       if (!blank(1)) return false;
       if (in_.peek() != '{' && in_.peek() != '#') return in_.complain(begin, "no map follows this tag: the history is truncated or corrupt");
     }
@@ -98,6 +106,28 @@ class EdnParser {
   }
 
  private:
+  std::string_view take_token() {
+    return in_.take_while([](char c) { return !ends_token(c); });
+  }
+
+  // Reads a keyword such as :read. For anything else it reads nothing, and the result is empty.
+  std::string_view plain_keyword() {
+    if (in_.peek() != ':' || in_.peek(1) == ':' || ends_token(in_.peek(1))) return {};
+    in_.skip();
+    return take_token();
+  }
+
+  bool field_value(Event& out, Field field) {
+    const std::size_t at = in_.at();
+    if (const auto name = field == Field::type || field == Field::f ? plain_keyword() : ""; !name.empty())
+      return set_named_field(out, field, name) || set_field(out, field, Value::word(std::string(name)), at, in_);
+    Value value;
+    loose_ = field == Field::unknown || field == Field::error;
+    const bool read = form(value, 1);
+    loose_ = false;
+    return read && set_field(out, field, std::move(value), at, in_);
+  }
+
   bool items(Value& out, Kind kind, char close, int depth) {
     const std::size_t begin = in_.at();
     in_.skip();
@@ -146,7 +176,7 @@ class EdnParser {
     in_.skip();
     if (in_.done()) return in_.complain(begin, "a character is missing");
     in_.skip();  // whatever it is, a bracket too
-    while (!ends_token(in_.peek())) in_.skip();
+    take_token();
     const std::string_view name = in_.since(begin + 1);
     constexpr std::pair<std::string_view, char> kNames[] = {{"newline", '\n'}, {"space", ' '},      {"tab", '\t'},
                                                             {"return", '\r'},  {"backspace", '\b'}, {"formfeed", '\f'}};
@@ -169,7 +199,7 @@ class EdnParser {
     const std::size_t begin = in_.at();
     while (in_.peek() == ':') in_.skip();
     const std::size_t from = in_.at();
-    while (!ends_token(in_.peek())) in_.skip();
+    take_token();
     if (in_.at() == from) return in_.complain(begin, "this keyword has no name");
     out = Value::word(std::string(in_.since(from)));
     return true;
@@ -210,7 +240,7 @@ class EdnParser {
     if (in_.take('\'')) return form(out, depth + 1);  // a variable
     if (in_.take('#')) {
       const std::size_t from = in_.at();
-      while (!ends_token(in_.peek())) in_.skip();
+      take_token();
       const std::string_view name = in_.since(from);
       if (name != "Inf" && name != "-Inf" && name != "NaN") return in_.complain(begin, "expected Inf, -Inf or NaN after ##");
       constexpr double kInfinity = std::numeric_limits<double>::infinity();
@@ -218,15 +248,15 @@ class EdnParser {
       return true;
     }
     if (ends_token(in_.peek())) return in_.complain(begin, "this tag has no name");
-    while (!ends_token(in_.peek())) in_.skip();
+    take_token();
     return form(out, depth + 1);
   }
 
   bool token(Value& out) {
     const std::size_t begin = in_.at();
-    while (!ends_token(in_.peek())) in_.skip();
-    const std::string_view text = in_.since(begin);
+    const std::string_view text = take_token();
     if (text.empty()) return in_.complain(begin, "expected a value");
+    if (is_digit(text[0])) return number(text, begin, out);
     if (text == "nil") return out = Value{}, true;
     if (text == "true" || text == "false") return out = Value::boolean(text == "true"), true;
     const bool is_signed = text[0] == '-' || text[0] == '+';
@@ -278,7 +308,7 @@ Status edn_events(std::string_view name, std::string_view text, const EventSink&
   EdnParser parser(in);
   const auto bad = [&]() -> Status { return fail(in.error()); };
   if (!parser.blank(0)) return bad();
-  const std::size_t begin = in.at();
+  const Error unclosed = in.error(in.at(), "this bracket is not closed: the history is truncated");
   const char close = in.peek() == '[' ? ']' : in.peek() == '(' ? ')' : '\0';
   if (close != '\0') in.skip();
   bool closed = close == '\0';
@@ -295,7 +325,7 @@ Status edn_events(std::string_view name, std::string_view text, const EventSink&
     if (in.peek() != '{') return fail(in.error(in.at(), "an operation must be a map, {...}"));
     if (!parser.event(event) || !sink(event, in)) return bad();
   }
-  if (!closed) return fail(in.error(begin, "this bracket is not closed: the history is truncated"));
+  if (!closed) return fail(unclosed);
   return {};
 }
 

@@ -37,9 +37,15 @@ bool has_log_event(std::string_view text);
 std::string lower_case(std::string_view text);
 Event::Type type_named(std::string_view name);  // in any letter case
 
-// Puts a field of a line where it belongs. Of an unknown field only the name is recorded. `at`: where its value began.
-bool set_field(Event& event, std::string_view field, Value&& value, std::size_t at, Cursor& in);
-bool is_field(std::string_view field);  // whether it has a place
+enum class Field : std::uint8_t {
+  type, f, process, value, key, time, every_key, error, rebalance_log, seek_to_beginning, moved, unknown
+};
+// Looks up a field in any letter case. The name of an unknown one is recorded in the event.
+Field field_of(Event& event, std::string_view name);
+// Puts a field of a line where it belongs. `at`: where its value began.
+bool set_field(Event& event, Field field, Value&& value, std::size_t at, Cursor& in);
+// Sets `type` or `f` without building a Value. If it returns false, it has done nothing, and set_field() is needed.
+bool set_named_field(Event& event, Field field, std::string_view name);
 // Whether the line, now whole, can be an event. Transactions need not say that they are some.
 bool finish(Event& event, Cursor& in);
 

@@ -132,7 +132,7 @@ TEST_CASE("json lines: the same events") {
   CHECK(history->process_name(cas.process) == "a");
   CHECK(cas.key == Value::text("x"));
   CHECK(cas.outcome == Outcome::fail);
-  CHECK(cas.error == "timeout");
+  CHECK(cas.error.is_named("timeout"));
   CHECK(to_edn(history->operations[1].result) == "{3 [[0 \"v\"]]}");
   CHECK(problem(R"([{"type":"invoke","process":0,"f":"read"}])", Format::jsonl) == "read");
 }
@@ -152,15 +152,15 @@ TEST_CASE("lines of a Jepsen log, with or without what the logger puts in front"
   const auto history = read("h.log", kLog, Format::log);
   REQUIRE_MESSAGE(history, history.error().text);
   REQUIRE(history->operations.size() == 2);
-  CHECK(history->operations[0].error == "timed-out");
+  CHECK(history->operations[0].error.is_named("timed-out"));
   CHECK(history->operations[1].result == Value::integer(3));
   CHECK(history->operations[1].line == 4);
   // The last column is whatever the client said.
   constexpr std::string_view kText = "0\t:invoke\t:write\t1\n0\t:info\t:write\t1\tgone: after 4.999s. [address=/127.0.0.1:2379] {\"\n1 :invoke :read nil\n1 :fail :read nil [:refused 3]";
   const auto text = read("h.log", kText, Format::log);
   REQUIRE_MESSAGE(text, text.error().text);
-  CHECK(text->operations.at(0).error == "gone: after 4.999s. [address=/127.0.0.1:2379] {\"");
-  CHECK(text->operations.at(1).error == "[:refused 3]");
+  CHECK(text->operations.at(0).error.is_named("gone: after 4.999s. [address=/127.0.0.1:2379] {\""));
+  CHECK(text->operations.at(1).error.is_named("[:refused 3]"));
   CHECK(problem("x\n 0   :invoke :cas  [1 2", Format::log).starts_with("h:2:2: this event cannot be read"));
   CHECK(problem("0   :invoke :cas  [1 2]\nall is :ok now", Format::log) == "read");
 }

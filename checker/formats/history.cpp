@@ -5,6 +5,7 @@
 #include <cmath>
 #include <unordered_map>
 
+#include "broker/base/check.h"
 #include "broker/base/printable.h"
 #include "checker/evidence/sort.h"
 #include "checker/formats/events.h"
@@ -35,18 +36,21 @@ bool is_client_function(const Event& event) {
 
 // Some writers have only floating-point numbers. As a process or a key, 2.0 is 2.
 Value whole_if_possible(Value value) {
-  if (value.kind != Value::Kind::real) return value;
-  const double real = std::get<1>(value.data);
-  return std::abs(real) <= 0x1p53 && real == std::trunc(real) ? Value::integer(static_cast<std::int64_t>(real)) : value;
+  if (value.real_number() == nullptr) return value;
+  const double real = *value.real_number();
+  return std::abs(real) <= 0x1p53 && real == std::trunc(real) ? Value::integer(static_cast<std::int64_t>(real)) : std::move(value);
 }
 
 class Pairing {
  public:
-  Pairing(History& into, std::string_view text, const Semantics& semantics) : into_(into), text_(text), semantics_(semantics) {}
+  Pairing(History& into, std::string_view text, const Semantics& semantics, std::string* disposable)
+      : into_(into), text_(text), semantics_(semantics), disposable_(disposable) {
+    constexpr std::size_t kLineBytesMin = 32;  // memory that is only reserved costs nothing, but growing would copy it
+    into.operations.reserve(text.size() / kLineBytesMin / 2);
+  }
 
   bool take(Event& event, Cursor& in) {
-    line_ += static_cast<std::uint32_t>(std::ranges::count(text_.substr(counted_, event.at - counted_), '\n'));
-    counted_ = event.at;
+    count_lines(event.at, in);
     if (event.type == Event::Type::none) {
       if (event.may_be_truncated) into_.truncated_line = line_;
       return into_.skipped.add("lines that are not events", line_), true;
@@ -91,6 +95,21 @@ class Pairing {
   bool met_invocation() const { return met_invocation_; }
 
  private:
+  // Once there is an operation, the text is not read a second time, so the memory of finished lines can be freed.
+  void count_lines(std::size_t until, Cursor& in) {
+    constexpr std::size_t kDiscardEvery = 4 << 20;
+    const std::string_view before = text_.substr(0, until);
+    for (std::size_t end = before.find('\n', counted_); end != std::string_view::npos; end = before.find('\n', end + 1)) {
+      ++line_;
+      line_begin_ = end + 1;
+    }
+    counted_ = until;
+    if (disposable_ == nullptr || into_.operations.empty() || line_begin_ < discarded_ + kDiscardEvery) return;
+    in.forget_before(line_begin_, line_);
+    discard_pages(std::span(*disposable_).subspan(discarded_, line_begin_ - discarded_));
+    discarded_ = line_begin_;
+  }
+
   bool ignore(std::string_view what) {
     ++into_.ignored;
     into_.skipped.add(what, line_);
@@ -145,7 +164,7 @@ class Pairing {
                                                into_.process_name(operation.process), operation.function, operation.line));
     if (when < operation.invoke)
       return in.complain(event.at, fmt::format("this {} completes before its invocation in line {}", operation.function, operation.line));
-    if (event.has_key && key_text(event.key) != key_text(operation.key))
+    if (event.has_key && event.key != operation.key && key_text(event.key) != key_text(operation.key))
       return in.complain(event.at, fmt::format("the key differs from that in line {}, where this {} was invoked", operation.line, operation.function));
     operation.outcome = event.type == Event::Type::ok     ? Outcome::ok
                         : event.type == Event::Type::fail ? Outcome::fail
@@ -157,19 +176,21 @@ class Pairing {
     operation.has_result = event.has_value;
     operation.end_line = line_;
     operation.result = std::move(event.value);
-    operation.error = std::move(event.error);
+    if (!event.error.empty()) operation.error = Value::text(std::move(event.error));
     return true;
   }
 
   History& into_;
   const std::string_view text_;
   const Semantics semantics_;
+  std::string* const disposable_;  // owns the text; null if that must be preserved
   std::unordered_map<std::int64_t, std::size_t> open_;  // by process: its operation
   std::unordered_map<std::string, std::int64_t> names_;
   std::unordered_map<std::int64_t, std::uint64_t> completed_;  // by process: its last completion, without invocations
   bool began_with_completion_ = false, met_invocation_ = false;
   std::uint64_t position_ = 0;
   std::size_t counted_ = 0;  // bytes whose lines are counted
+  std::size_t line_begin_ = 0, discarded_ = 0;
   std::uint32_t line_ = 1;
 };
 
@@ -212,7 +233,7 @@ Status split_keys(History& history, std::string_view name) {
                                              "history has no keys)", name,
                                              operation.line, to_edn(operation.argument)));
     const auto second = [](Value& pair) {
-      Value value = std::move(std::get<3>(pair.data)[1]);
+      Value value = std::move((*pair.items())[1]);
       pair = std::move(value);
     };
     operation.key = whole_if_possible(operation.argument.items()->front());
@@ -232,27 +253,42 @@ Status reject_ambiguous_pairs(const History& history) {
                                          history.name, query->line, to_edn(query->argument)));
 }
 
-Result<History> paired(std::string_view name, std::string_view text, Format format, const Semantics& semantics) {
+Result<History> paired(std::string_view name, std::string_view text, Format format, const Semantics& semantics,
+                       std::string* disposable) {
   const auto events = format == Format::edn ? edn_events : format == Format::log ? log_events : json_events;
   History history{.name = std::string(name)}, completions{.name = history.name, .completions_only = true};
-  Pairing pairing(history, text, semantics), without_invocations(completions, text, semantics);
+  Pairing pairing(history, text, semantics, disposable);
   const Status first = events(name, text, [&](Event& event, Cursor& in) { return pairing.take(event, in); });
   if (first) return history;
   if (!pairing.began_with_completion()) return fail(first.error());
+  Pairing without_invocations(completions, text, semantics, disposable);
   const Status second = events(name, text, [&](Event& event, Cursor& in) { return without_invocations.take(event, in); });
   if (second) return completions;
   return fail(without_invocations.met_invocation() ? first.error() : second.error());
 }
 
-}  // namespace
-
-namespace {
+Result<History> interpreted(Result<History> read, const Semantics& semantics) {
+  if (!read) return read;
+  History& history = *read;
+  const bool has_keys = std::ranges::any_of(history.operations, [](const Operation& o) { return !o.key.is_nil(); });
+  const bool tuples = semantics.keys == Semantics::Keys::tuples ||
+                      (semantics.keys == Semantics::Keys::automatic && !has_keys && looks_keyed(history));
+  if (tuples) ORDEAL_TRY(split_keys(history, history.name));
+  if (history.completions_only) {
+    if (!tuples && !has_keys && semantics.keys == Semantics::Keys::automatic) ORDEAL_TRY(reject_ambiguous_pairs(history));
+    for (Operation& operation : history.operations)
+      if (is_query(operation.function)) operation.argument = {};
+  }
+  if (!std::ranges::is_sorted(history.operations, {}, &Operation::invoke)) checker::sort_stably(history.operations, &Operation::invoke);
+  return read;
+}
 
 bool says_yes(const Value& value) {
   const bool empty = value.items() != nullptr && value.items()->empty();
   return !value.is_nil() && !empty && !(value == Value::boolean(false)) && !(value == Value::integer(0)) && !value.is_named("false");
 }
 
+// In the order of Field.
 constexpr std::string_view kEventFields[] = {"type",      "f",     "process",       "value",              "key",  "time",
                                              "every-key", "error", "rebalance-log", "seek-to-beginning?", "moved"};
 
@@ -264,9 +300,9 @@ Status missing_value(const History& history, const Operation& operation, std::ui
   return fail(Errc::corrupt, fmt::format("{}:{}: this {} has no field named value; write null or nil if that is meant", history.name, line, operation.function));
 }
 
-const std::string_view* known_field(std::string_view given) {
-  return std::ranges::find_if(kEventFields, [&](std::string_view known) { return same_name(given, known); });
-}
+static_assert(std::size(kEventFields) == std::to_underlying(Field::unknown));
+
+std::uint16_t bit_of(Field field) { return static_cast<std::uint16_t>(1U << std::to_underlying(field)); }
 
 }  // namespace
 
@@ -302,50 +338,62 @@ Event::Type type_named(std::string_view name) {
                                    : Type::none;
 }
 
-bool set_field(Event& event, std::string_view given, Value&& value, std::size_t at, Cursor& in) {
-  const std::string_view* const known = known_field(given);
-  if (known == std::end(kEventFields)) {
-    if (given != "index") event.unknown_fields.emplace_back(given);  // Jepsen numbers its lines
-    return true;
+Field field_of(Event& event, std::string_view name) {
+  const auto* const known = std::ranges::find_if(kEventFields, [&](std::string_view one) { return same_name(name, one); });
+  if (known == std::end(kEventFields) && name != "index") event.unknown_fields.emplace_back(name);  // Jepsen numbers its lines
+  return static_cast<Field>(known - kEventFields);
+}
+
+bool set_named_field(Event& event, Field field, std::string_view name) {
+  ORDEAL_CHECK(field == Field::type || field == Field::f);
+  if ((event.fields & bit_of(field)) != 0) return false;
+  if (field == Field::f) {
+    event.function = name;
+  } else {
+    event.type = type_named(name);
+    if (event.type == Event::Type::none) return false;
   }
-  const std::string_view field = *known;
-  const auto bit = static_cast<std::uint16_t>(1U << (known - kEventFields));
-  if ((event.fields & bit) != 0) return in.complain(at, fmt::format("this event has the field {} twice", field));
-  event.fields |= bit;
-  if (field == "type") {
+  event.fields |= bit_of(field);
+  return true;
+}
+
+bool set_field(Event& event, Field field, Value&& value, std::size_t at, Cursor& in) {
+  if (field == Field::unknown) return true;
+  if ((event.fields & bit_of(field)) != 0)
+    return in.complain(at, fmt::format("this event has the field {} twice", kEventFields[std::to_underlying(field)]));
+  event.fields |= bit_of(field);
+  if (field == Field::type) {
     using Type = Event::Type;
     event.type = value.name() != nullptr ? type_named(*value.name()) : Type::none;
     if (event.type == Type::none) return in.complain(at, "the type must be invoke, ok, fail or info, not " + to_edn(value));
-  } else if (field == "f") {
+  } else if (field == Field::f) {
     if (value.is_nil()) return true;  // some notes have none
     if (value.name() == nullptr) return in.complain(at, "the function must be a name, not " + to_edn(value));
     event.function = *value.name();
-  } else if (field == "process") {
+  } else if (field == Field::process) {
     event.process = std::move(value);
-  } else if (field == "value") {
+  } else if (field == Field::value) {
     event.value = std::move(value);
     event.has_value = true;
-  } else if (field == "key") {
+  } else if (field == Field::key) {
     event.key = whole_if_possible(std::move(value));
     event.has_key = true;
-  } else if (field == "time") {
+  } else if (field == Field::time) {
     if (whole_if_possible(value) == Value::integer(-1)) return true;  // Jepsen's way to write that there is no time
-    const bool real = value.kind == Value::Kind::real && std::get<1>(value.data) >= 0 && std::get<1>(value.data) < 9e18;
+    const bool real = value.kind == Value::Kind::real && *value.real_number() >= 0 && *value.real_number() < 9e18;
     if (!real && !value.is_nil() && (value.number() == nullptr || *value.number() < 0))
       return in.complain(at, "the time must be a non-negative number of nanoseconds, not " + to_edn(value));
-    if (!value.is_nil()) event.time_ns = real ? static_cast<std::int64_t>(std::get<1>(value.data)) : *value.number();
-    event.fractional_time = real && std::get<1>(value.data) != std::trunc(std::get<1>(value.data));
-  } else if (field == "rebalance-log" || field == "seek-to-beginning?" || field == "moved") {
+    if (!value.is_nil()) event.time_ns = real ? static_cast<std::int64_t>(*value.real_number()) : *value.number();
+    event.fractional_time = real && *value.real_number() != std::trunc(*value.real_number());
+  } else if (field == Field::rebalance_log || field == Field::seek_to_beginning || field == Field::moved) {
     event.moved = event.moved || says_yes(value);
-  } else if (field == "every-key") {
+  } else if (field == Field::every_key) {
     event.every_key = says_yes(value);
-  } else if (field == "error") {
+  } else if (field == Field::error) {
     event.error = key_text(value);
   }
   return true;
 }
-
-bool is_field(std::string_view field) { return known_field(field) != std::end(kEventFields); }
 
 bool finish(Event& event, Cursor& in) {
   if (event.type == Event::Type::none) return in.complain(event.at, "this event has no type");
@@ -364,29 +412,16 @@ Result<Format> parse_format(std::string_view name) {
 }
 
 Result<History> read(std::string_view name, std::string_view text, Format format, const Semantics& semantics) {
-  auto read = paired(name, text, format, semantics);
-  if (!read) return read;
-  History& history = *read;
-  const bool has_keys = std::ranges::any_of(history.operations, [](const Operation& o) { return !o.key.is_nil(); });
-  const bool tuples = semantics.keys == Semantics::Keys::tuples ||
-                      (semantics.keys == Semantics::Keys::automatic && !has_keys && looks_keyed(history));
-  if (tuples) ORDEAL_TRY(split_keys(history, name));
-  if (history.completions_only) {
-    if (!tuples && !has_keys && semantics.keys == Semantics::Keys::automatic) ORDEAL_TRY(reject_ambiguous_pairs(history));
-    for (Operation& operation : history.operations)
-      if (is_query(operation.function)) operation.argument = {};
-  }
-  checker::sort_stably(history.operations, &Operation::invoke);
-  return read;
+  return interpreted(paired(name, text, format, semantics, nullptr), semantics);
 }
 
 Result<History> read_file(const std::string& path, std::optional<Format> format, const Semantics& semantics) {
-  const auto text = read_input(path);
+  auto text = read_input(path);
   if (!text) return fail(text.error());
   if (is_binary_history(*text))
     return fail(Errc::invalid_argument, input_name(path) + " is the binary history of a trial; check it without --model");
   if (!format) format = format_by_content(*text);
-  return read(input_name(path), *text, format.value_or(format_by_name(path)), semantics);
+  return interpreted(paired(input_name(path), *text, format.value_or(format_by_name(path)), semantics, &*text), semantics);
 }
 
 }  // namespace ordeal::formats

@@ -35,7 +35,7 @@ struct Operation {
   Value key;                                 // of the object; nil if there is but one
   Value argument;                            // the value of the invocation
   Value result;                              // the value of its end
-  std::string error;                         // of fail and info, as EDN
+  Value error;                               // of fail and info: a text, or nil
   Outcome outcome = Outcome::info;
   bool every_key = false;  // the history has keys, and this concerns all of them
   bool moved = false;      // of a log's consumer: something else than its reads moved its position meanwhile

@@ -1,6 +1,8 @@
 #include "checker/formats/input.h"
 
 #include <fmt/format.h>
+#include <sys/mman.h>
+#include <unistd.h>
 #include <zlib.h>
 
 #include <algorithm>
@@ -9,6 +11,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iostream>
+#include <memory>
 #include <utility>
 
 #include "checker/formats/cursor.h"
@@ -42,7 +45,7 @@ Status reject_container(std::string_view head) {
 class LimitedBytes {
  public:
   LimitedBytes(const InputLimits& limits, std::uint64_t expected_bytes) : limits_(limits) {
-    bytes_.reserve(std::min(expected_bytes, limits.line_bytes + kChunkBytes));
+    bytes_.reserve(expected_bytes <= limits.total_bytes ? expected_bytes : limits.line_bytes + kChunkBytes);
   }
 
   Status append(std::string_view chunk) {
@@ -160,6 +163,14 @@ Result<std::string> read_input(const std::string& path) {
   if (!in) return fail(Errc::not_found, fmt::format("{}: cannot be read: {}", path, std::strerror(errno)));
   std::error_code size_unknown;  // A pipe has no size. The result is then the largest number.
   return decoded(in, path, limits, std::filesystem::file_size(path, size_unknown));
+}
+
+// If the system declines, the memory merely stays in use.
+void discard_pages(std::span<char> bytes) {
+  const auto page = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
+  void* first = bytes.data();
+  std::size_t size = bytes.size();
+  if (std::align(page, page, first, size) != nullptr) ::madvise(first, size / page * page, MADV_DONTNEED);
 }
 
 std::string input_name(const std::string& path) { return path == "-" ? "stdin" : path; }

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <iosfwd>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -29,5 +30,8 @@ Result<std::string> read_input(std::istream& in, std::string_view name, const In
 // The path "-" means standard input.
 Result<std::string> read_input(const std::string& path);
 std::string input_name(const std::string& path);
+
+// Returns the whole memory pages within `bytes` to the system. Their content is undefined afterwards.
+void discard_pages(std::span<char> bytes);
 
 }  // namespace ordeal::formats

@@ -2,11 +2,15 @@
 #include "checker/formats/input.h"
 
 #include <doctest/doctest.h>
+#include <unistd.h>
 #include <zlib.h>
 
+#include <filesystem>
+#include <fstream>
 #include <sstream>
 
 #include "broker/base/printable.h"
+#include "checker/formats/history.h"
 
 namespace {
 
@@ -74,4 +78,21 @@ TEST_CASE("printable text has no control characters and is valid UTF-8") {
   CHECK(printable("a\nPASS\x1b[2J\r\x7f\xC2\x9B\xE2\x80\xA8") == R"(a\nPASS\x1b[2J\r\x7f\u009b\u2028)");
   CHECK(printable("\xE9 \xC0\x8A \xED\xA0\x80 \xE2\x86") == R"(\xe9 \xc0\x8a \xed\xa0\x80 \xe2\x86)");
   CHECK(ordeal::printable_lines("a\x1b\nPASS\n", "  | ") == "a\\x1b\n  | PASS\n");
+}
+
+TEST_CASE("errors name their place although the text before them has been discarded") {
+  const auto path = std::filesystem::temp_directory_path() / ("ordeal-input-" + std::to_string(::getpid()) + ".edn");
+  const auto error_after_many_lines = [&](const char* first, const char* last) {
+    std::ofstream out(path);
+    out << first << '\n';
+    for (int i = 0; i < 100'000; ++i)
+      out << "{:type :invoke, :f :write, :value 1, :process 0}\n{:type :ok, :f :write, :value 1, :process 0}\n";
+    out << last << std::flush;
+    const auto history = ordeal::formats::read_file(path, std::nullopt);
+    REQUIRE_FALSE(history.has_value());
+    return history.error().text;
+  };
+  CHECK(error_after_many_lines("", "{:type :done}").contains(".edn:200002:8: the type must be"));
+  CHECK(error_after_many_lines(" [", "").contains(".edn:1:2: this bracket is not closed"));
+  std::filesystem::remove(path);
 }

@@ -14,7 +14,7 @@ class JsonParser {
   explicit JsonParser(Cursor& in) : in_(in) {}
 
   void blank() {
-    while (!in_.done() && (in_.peek() == ' ' || in_.peek() == '\n' || in_.peek() == '\t' || in_.peek() == '\r')) in_.skip();
+    in_.take_while([](char c) { return c == ' ' || c == '\n' || c == '\t' || c == '\r'; });
   }
 
   bool value(Value& out, int depth) {
@@ -25,9 +25,9 @@ class JsonParser {
       case '{': return object(out, depth);
       case '[': return array(out, depth);
       case '"': {
-        std::string text;
-        if (!string(text)) return false;
-        return out = Value::text(std::move(text)), true;
+        std::string unescaped;
+        std::string_view text;
+        return string(text, unescaped) && (out = Value::text(std::string(text)), true);
       }
       default: return literal(out);
     }
@@ -36,8 +36,15 @@ class JsonParser {
   bool event(Event& out) {
     out = Event{};
     out.at = in_.at();
-    return members([&](std::string& field) {
+    return members([&](std::string_view name) {
       const std::size_t at = in_.at();
+      const Field field = field_of(out, name);
+      if ((field == Field::type || field == Field::f) && in_.peek() == '"') {
+        std::string unescaped;
+        std::string_view text;
+        if (!string(text, unescaped)) return false;
+        return set_named_field(out, field, text) || set_field(out, field, Value::text(std::string(text)), at, in_);
+      }
       Value given;
       return value(given, 1) && set_field(out, field, std::move(given), at, in_);
     }) && finish(out, in_);
@@ -53,9 +60,10 @@ class JsonParser {
       blank();
       if (first && in_.take('}')) return true;
       if (in_.done()) return in_.complain(begin, "this object is not closed");
-      std::string name;
+      std::string unescaped;
+      std::string_view name;
       if (in_.peek() != '"') return in_.complain("expected a name in quotes");
-      if (!string(name)) return false;
+      if (!string(name, unescaped)) return false;
       blank();
       if (!in_.take(':')) return in_.complain("a colon is missing");
       blank();
@@ -69,8 +77,8 @@ class JsonParser {
   bool object(Value& out, int depth) {
     const std::size_t begin = in_.at();
     std::vector<Value> items;
-    const bool read = members([&](std::string& name) {
-      items.push_back(key_named(std::move(name)));
+    const bool read = members([&](std::string_view name) {
+      items.push_back(key_named(std::string(name)));
       items.emplace_back();
       return value(items.back(), depth + 1);
     });
@@ -97,9 +105,13 @@ class JsonParser {
     return true;
   }
 
-  bool string(std::string& text) {
+  // `out` refers to the input, or to `text` if the string has escapes.
+  bool string(std::string_view& out, std::string& text) {
     const std::size_t begin = in_.at();
     in_.skip();
+    out = in_.take_while([](char c) { return c != '"' && c != '\\' && static_cast<unsigned char>(c) >= 0x20; });
+    if (in_.take('"')) return true;
+    text = out;
     while (!in_.take('"')) {
       const char c = in_.peek();
       if (in_.done() || c == '\n') return in_.complain(begin, "this string is not closed");
@@ -113,6 +125,7 @@ class JsonParser {
         return false;
       }
     }
+    out = text;
     return true;
   }
 
@@ -121,8 +134,7 @@ class JsonParser {
     const auto part = [](char c) {
       return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' || c == '+' || c == '.';
     };
-    while (part(in_.peek())) in_.skip();
-    const std::string_view text = in_.since(begin);
+    const std::string_view text = in_.take_while(part);
     if (text == "null") return out = Value{}, true;
     if (text == "true" || text == "false") return out = Value::boolean(text == "true"), true;
     const char* const end = text.data() + text.size();

@@ -97,7 +97,7 @@ class LogParser {
     std::string_view rest = columns.rest;
     // A nemesis prints anything as its value.
     const bool nemesis = event.process.is_named("nemesis");
-    constexpr std::string_view kFields[] = {"type", "f", "value"};
+    constexpr Field kFields[] = {Field::type, Field::f, Field::value};
     const auto values = take_edn(rest, nemesis ? 1 : std::size(kFields));
     if (!values) return in_.complain(event.at, "this event cannot be read: " + values.error().text);
     for (std::size_t i = 0; i < values->size(); ++i)

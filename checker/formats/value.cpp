@@ -8,6 +8,8 @@
 #include <cmath>
 #include <utility>
 
+#include "broker/base/check.h"
+
 namespace ordeal::formats {
 namespace {
 
@@ -56,12 +58,12 @@ void edn_items(const Value& value, std::string_view open, char close, std::strin
 void edn(const Value& value, std::string& out) {
   switch (value.kind) {
     case Kind::nil: out += "nil"; break;
-    case Kind::boolean: out += std::get<0>(value.data) != 0 ? "true" : "false"; break;
-    case Kind::integer: out += std::to_string(std::get<0>(value.data)); break;
-    case Kind::real: out += real_text(std::get<1>(value.data), false); break;
+    case Kind::boolean: out += value.is_true() ? "true" : "false"; break;
+    case Kind::integer: out += std::to_string(*value.number()); break;
+    case Kind::real: out += real_text(*value.real_number(), false); break;
     case Kind::text: quote(*value.name(), out); break;
     case Kind::word: out += ':' + *value.name(); break;
-    case Kind::big: out += std::get<2>(value.data); break;
+    case Kind::big: out += *value.big_digits(); break;
     case Kind::list: edn_items(value, "[", ']', out); break;
     case Kind::set: edn_items(value, "#{", '}', out); break;
     case Kind::map: edn_items(value, "{", '}', out); break;
@@ -71,13 +73,13 @@ void edn(const Value& value, std::string& out) {
 void json(const Value& value, std::string& out) {
   switch (value.kind) {
     case Kind::nil: out += "null"; break;
-    case Kind::boolean: out += std::get<0>(value.data) != 0 ? "true" : "false"; break;
-    case Kind::integer: out += std::to_string(std::get<0>(value.data)); break;
-    case Kind::real: out += real_text(std::get<1>(value.data), true); break;
+    case Kind::boolean: out += value.is_true() ? "true" : "false"; break;
+    case Kind::integer: out += std::to_string(*value.number()); break;
+    case Kind::real: out += real_text(*value.real_number(), true); break;
     case Kind::text:
     case Kind::word: quote(*value.name(), out); break;
     case Kind::big:
-      if (const auto& digits = std::get<2>(value.data); digits.find('/') == std::string::npos)
+      if (const auto& digits = *value.big_digits(); digits.find('/') == std::string::npos)
         out += digits;
       else
         quote(digits, out);
@@ -111,11 +113,38 @@ void json(const Value& value, std::string& out) {
 
 }  // namespace
 
+Value::Value(Kind text_kind, std::string text) : kind(text_kind), data_{.text = new std::string(std::move(text))} {
+  ORDEAL_CHECK(kind >= Kind::text && kind < Kind::list);
+}
+
+Value::Value(Kind items_kind, std::vector<Value> items)
+    : kind(items_kind), data_{.items = new std::vector<Value>(std::move(items))} {
+  ORDEAL_CHECK(kind >= Kind::list);
+}
+
+Value::Value(const Value& other) : kind(other.kind), data_(other.data_) {
+  if (kind >= Kind::list)
+    data_.items = new std::vector<Value>(*other.data_.items);
+  else if (kind >= Kind::text)
+    data_.text = new std::string(*other.data_.text);
+}
+
+void Value::destroy() noexcept {
+  if (kind >= Kind::list)
+    delete data_.items;
+  else
+    delete data_.text;
+}
+
 bool operator==(const Value& a, const Value& b) {
   if (a.kind != b.kind) return false;
-  if (a.kind == Kind::real)  // one that is no number is itself, and zero has a sign, as in the text
-    return std::bit_cast<std::uint64_t>(std::get<1>(a.data)) == std::bit_cast<std::uint64_t>(std::get<1>(b.data));
-  return a.data == b.data;
+  if (a.number() != nullptr) return *a.number() == *b.number();
+  if (a.name() != nullptr) return *a.name() == *b.name();
+  if (a.items() != nullptr) return *a.items() == *b.items();
+  if (a.big_digits() != nullptr) return *a.big_digits() == *b.big_digits();
+  if (a.real_number() != nullptr)  // one that is no number is itself, and zero has a sign, as in the text
+    return std::bit_cast<std::uint64_t>(*a.real_number()) == std::bit_cast<std::uint64_t>(*b.real_number());
+  return a.is_true() == b.is_true();
 }
 
 std::string to_edn(const Value& value) {
@@ -140,7 +169,7 @@ Value key_named(std::string name) {
 }
 
 bool put_in_order(Value& value) {
-  auto& items = std::get<3>(value.data);
+  auto& items = *value.items();
   const std::size_t step = value.kind == Kind::map ? 2 : 1;
   std::vector<std::pair<std::string, std::size_t>> order;
   for (std::size_t i = 0; i < items.size(); i += step) order.emplace_back(to_edn(items[i]), i);

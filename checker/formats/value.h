@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <variant>
+#include <utility>
 #include <vector>
 
 namespace ordeal::formats {
@@ -27,23 +27,54 @@ struct Value {
     map,  // items: key, value, key, value, ...
   };
 
-  Kind kind = Kind::nil;
-  std::variant<std::int64_t, double, std::string, std::vector<Value>> data;
+  Kind kind = Kind::nil;  // read only: it decides what `data_` owns
 
-  static Value boolean(bool yes) { return {Kind::boolean, std::int64_t{yes}}; }
-  static Value integer(std::int64_t number) { return {Kind::integer, number}; }
-  static Value real(double number) { return {Kind::real, number}; }
+  Value() = default;
+  Value(Kind text_kind, std::string text);
+  Value(Kind items_kind, std::vector<Value> items);
+  Value(const Value& other);
+  Value(Value&& other) noexcept : kind(std::exchange(other.kind, Kind::nil)), data_(other.data_) {}
+  Value& operator=(Value other) noexcept {
+    std::swap(kind, other.kind);
+    std::swap(data_, other.data_);
+    return *this;
+  }
+  ~Value() {
+    if (kind >= Kind::text) destroy();
+  }
+
+  static Value boolean(bool yes) { return {Kind::boolean, Data{.number = yes ? 1 : 0}}; }
+  static Value integer(std::int64_t number) { return {Kind::integer, Data{.number = number}}; }
+  static Value real(double number) { return {Kind::real, Data{.real = number}}; }
   static Value text(std::string text) { return {Kind::text, std::move(text)}; }
   static Value word(std::string text) { return {Kind::word, std::move(text)}; }
   static Value list(std::vector<Value> items) { return {Kind::list, std::move(items)}; }
 
   bool is_nil() const { return kind == Kind::nil; }
+  bool is_true() const { return kind == Kind::boolean && data_.number != 0; }
   // The number of an integer, the text of a string or word, the items of a list, set or map; null for anything else.
-  const std::int64_t* number() const { return kind == Kind::integer ? &std::get<0>(data) : nullptr; }
-  const std::string* name() const { return kind == Kind::text || kind == Kind::word ? &std::get<2>(data) : nullptr; }
-  const std::vector<Value>* items() const { return kind >= Kind::list ? &std::get<3>(data) : nullptr; }
-  bool is_list(std::size_t size) const { return kind == Kind::list && std::get<3>(data).size() == size; }
+  const std::int64_t* number() const { return kind == Kind::integer ? &data_.number : nullptr; }
+  const double* real_number() const { return kind == Kind::real ? &data_.real : nullptr; }
+  const std::string* name() const { return kind == Kind::text || kind == Kind::word ? data_.text : nullptr; }
+  const std::string* big_digits() const { return kind == Kind::big ? data_.text : nullptr; }
+  const std::vector<Value>* items() const { return kind >= Kind::list ? data_.items : nullptr; }
+  std::vector<Value>* items() { return kind >= Kind::list ? data_.items : nullptr; }
+  bool is_list(std::size_t size) const { return kind == Kind::list && data_.items->size() == size; }
   bool is_named(std::string_view what) const { return name() != nullptr && *name() == what; }
+
+ private:
+  // A history holds three values per operation, and std::variant would triple their size.
+  union Data {
+    std::int64_t number;
+    double real;
+    std::string* text;
+    std::vector<Value>* items;
+  };
+
+  Value(Kind scalar_kind, Data data) : kind(scalar_kind), data_(data) {}
+  void destroy() noexcept;
+
+  Data data_{.number = 0};
 };
 
 bool operator==(const Value& a, const Value& b);

@@ -58,7 +58,7 @@ void write_line(const History& history, const Operation& operation, bool ends, F
   if (operation.moved) field("moved", Value::boolean(true));
   if (ends ? operation.has_result : operation.has_argument) field("value", ends ? operation.result : operation.argument);
   if (const auto ns = time_of(operation, ends); ns >= 0) field("time", Value::integer(ns));
-  if (ends && !operation.error.empty()) field("error", Value::text(operation.error));
+  if (ends && !operation.error.is_nil()) field("error", operation.error);
   out << "}\n";
 }
 

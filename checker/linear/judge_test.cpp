@@ -306,7 +306,7 @@ TEST_CASE("what may not change a verdict does not: names, other keys, one more u
       };
       one(value);
       if (value.is_list(2))
-        for (formats::Value& v : std::get<3>(value.data)) one(v);
+        for (formats::Value& v : *value.items()) one(v);
     };
     for (formats::Operation& operation : other.operations) rename(operation.argument), rename(operation.result);
     CHECK(judged(other, "cas-register").answer == before);

@@ -19,7 +19,7 @@ constexpr std::int64_t kNowhere = -1;
 
 struct Append {
   std::uint32_t log = 0;
-  std::string value;
+  const Value* value = nullptr;
   std::int64_t offset = kNowhere;
   std::uint32_t operation = 0;
 };
@@ -32,9 +32,21 @@ struct Served {  // what one read or poll returned: everything from `from` to `t
 };
 
 struct Seen {  // a value at an offset, by whoever was served it first
-  std::string value;
+  const Value* value = nullptr;
   std::uint64_t ret = kNever;
   std::uint32_t operation = 0;
+};
+
+struct Place {  // of a value that readers saw
+  std::int64_t offset = kNowhere;  // the lowest
+  std::uint32_t appends = 0;
+};
+
+struct ByContent {
+  std::size_t operator()(const Value* value) const {
+    return value->number() != nullptr ? std::hash<std::int64_t>{}(*value->number()) : std::hash<std::string>{}(formats::to_edn(*value));
+  }
+  bool operator()(const Value* a, const Value* b) const { return *a == *b; }
 };
 
 class LogReader {
@@ -54,7 +66,7 @@ class LogReader {
         every_.reset();
       }
     }
-    places_.resize(seen_.size());
+    find_places();
     for (std::uint32_t log = 0; log < seen_.size(); ++log)
       for (const auto& [offset, seen] : seen_[log]) check(log, offset, seen);
     for (const Append& append : appends_) place(append);
@@ -71,7 +83,6 @@ class LogReader {
     if (fresh) {
       logs_.keys.push_back(key);
       seen_.emplace_back();
-      known_.emplace_back();
     }
     return found->second;
   }
@@ -149,8 +160,7 @@ class LogReader {
   }
 
   void append(std::uint32_t log, const Value& value, std::int64_t offset) {
-    appends_.push_back({log, formats::to_edn(value), offset, id_});
-    ++known_[log][appends_.back().value];
+    appends_.push_back({log, &value, offset, id_});
   }
 
   // `whole`: it began at the first record, or where its process had come to; otherwise anywhere.
@@ -161,9 +171,9 @@ class LogReader {
         return bad(operation, "a record must be [offset value] with an offset up to 2^60", record);
       const std::int64_t offset = *record.items()->front().number();
       offsets_.push_back(offset);
-      const std::string value = formats::to_edn(record.items()->back());
+      const Value* const value = &record.items()->back();
       const auto [at, fresh] = seen_[log].try_emplace(offset, Seen{value, operation.ret, id_});
-      if (at->second.value != value) violated("two different values were read at one offset", log, offset, {at->second.operation, id_});
+      if (*at->second.value != *value) violated("two different values were read at one offset", log, offset, {at->second.operation, id_});
       if (operation.ret < at->second.ret) at->second = {value, operation.ret, id_};
     }
     if (offsets_.empty()) return {};
@@ -183,6 +193,7 @@ class LogReader {
   // Whatever a log returns is a piece of it as it was at some moment. Who was served a record finds all those below it, so a
   // read without one of them is wrong, whenever that was appended.
   void find_gaps() {
+    if (served_.empty()) return;
     std::vector<std::vector<std::pair<std::int64_t, std::uint32_t>>> known(logs_.keys.size());  // offset, and who knows of it
     for (std::uint32_t log = 0; log < seen_.size(); ++log)
       for (const auto& [offset, seen] : seen_[log]) known[log].emplace_back(offset, seen.operation);
@@ -206,14 +217,15 @@ class LogReader {
   void place(const Append& append) {
     const Operation& operation = history_.operations[append.operation];
     std::int64_t offset = append.offset;
-    if (offset < 0 && known_[append.log][append.value] == 1) offset = where(append);
+    const std::int64_t served = where(append);
+    if (offset < 0) offset = served;
     if (offset < 0) return;  // nobody saw it, or not which of several it was
     LogOp op{operation.invoke, operation.outcome == Outcome::ok ? operation.ret : kNever, LogOp::append(static_cast<std::uint64_t>(offset)), append.log, append.operation};
-    if (const std::int64_t served = where(append); served >= 0 && served != offset && known_[append.log][append.value] == 1)
+    if (served >= 0 && served != offset)
       return violated("a value was read at a different offset than its append returned", append.log, served,
                       {append.operation, seen_[append.log].at(served).operation});
     if (const auto seen = seen_[append.log].find(offset); seen != seen_[append.log].end()) {
-      if (seen->second.value != append.value)
+      if (*seen->second.value != *append.value)
         return violated("a different value was read at the offset that an append returned", append.log, offset, {append.operation, seen->second.operation});
       if (seen->second.ret < op.call)
         return violated("a value was read before its append began", append.log, offset, {seen->second.operation, append.operation});
@@ -225,17 +237,27 @@ class LogReader {
     logs_.ops.push_back(op);
   }
 
+  void find_places() {
+    places_.resize(seen_.size());
+    for (std::uint32_t log = 0; log < seen_.size(); ++log) {
+      places_[log].reserve(seen_[log].size());
+      for (const auto& [offset, seen] : seen_[log]) places_[log].try_emplace(seen.value, offset);
+    }
+    for (const Append& append : appends_)
+      if (const auto found = places_[append.log].find(append.value); found != places_[append.log].end()) ++found->second.appends;
+  }
+
+  // Where readers saw the record, unless several appends have its value.
   std::int64_t where(const Append& append) const {
     const auto found = places_[append.log].find(append.value);
-    return found == places_[append.log].end() ? kNowhere : found->second;
+    return found == places_[append.log].end() || found->second.appends != 1 ? kNowhere : found->second.offset;
   }
 
   void check(std::uint32_t log, std::int64_t offset, const Seen& seen) {
-    const auto appended = known_[log].find(seen.value);
-    if (appended == known_[log].end()) return violated("a value was read that no process appended", log, offset, {seen.operation});
-    const auto [other, fresh] = places_[log].try_emplace(seen.value, offset);
-    if (!fresh && appended->second == 1)
-      violated("one appended value was read at two offsets", log, offset, {seen_[log].at(other->second).operation, seen.operation});
+    const Place& first = places_[log].at(seen.value);
+    if (first.appends == 0) return violated("a value was read that no process appended", log, offset, {seen.operation});
+    if (first.offset != offset && first.appends == 1)
+      violated("one appended value was read at two offsets", log, offset, {seen_[log].at(first.offset).operation, seen.operation});
   }
 
   void violated(std::string why, std::uint32_t log, std::int64_t offset, std::initializer_list<std::uint32_t> operations) {
@@ -257,8 +279,7 @@ class LogReader {
   std::unordered_map<std::string, std::uint32_t> numbers_;  // of keys
   std::vector<Append> appends_;
   std::vector<std::map<std::int64_t, Seen>> seen_;                     // by log and offset
-  std::vector<std::unordered_map<std::string, std::uint32_t>> known_;  // by log: how often a value was appended
-  std::vector<std::unordered_map<std::string, std::int64_t>> places_;  // by log: where readers saw a value
+  std::vector<std::unordered_map<const Value*, Place, ByContent, ByContent>> places_;  // by log
 };
 
 }  // namespace
