@@ -46,6 +46,8 @@ def load(words):
             return {"acked": 0, "received": 0, "errors": 0, "seconds": 1.0, "cpu_s": 0.1, "behind_us": 10, "ack_us": quantiles(0), "end_to_end_us": quantiles(0)}
         return {"acked": 100, "received": received, "errors": 0, "seconds": 1.0, "cpu_s": 0.1, "behind_us": 10, "ack_us": quantiles(300 * slow),
                 "end_to_end_us": quantiles(400 * slow)}
+    if words[1] == "limits":
+        return {"receive": {"cpu_s_per_gb": 0.5}, "send": {"cpu_s_per_gb": 0.25}}
     if words[1] == "queue":
         return {"records": 8000 / slow, "errors": 0, "seconds": 2.0, "cpu_s": 0.1}
     if words[1] == "rebalance":
@@ -185,6 +187,7 @@ def test_a_comparison_takes_turns_and_holds_each_row_against_its_aim(compared):
     rows = {row["key"]: row for row in figures["rows"]}
     assert rows["produce.page-cache.acks-all.12.none"]["times"] == 4.0 and rows["produce.page-cache.acks-all.12.none"]["holds"]
     assert rows["p99.fsync.end-to-end"]["times"] == 4.0
+    assert rows["fetch.page-cache.acks-all.12.none.prebuilt"]["times"] == 4.0 and figures["kernel_cpu_s_per_gb"] == {"produce": 2.0, "fetch": 0.25}
     assert rows["rebalance"]["ours"]["median"] == 250 and rows["rebalance"]["holds"]
     assert [(rows[f"queue.{n}"]["times"], rows[f"queue.{n}"]["holds"]) for n in (1, 10, 100)] == [(4.0, False)] * 3
     kill = rows["failover.page-cache.kill"]

@@ -66,7 +66,7 @@ bool Connection::send_all(const Bytes& bytes) {
   return true;
 }
 
-bool Connection::receive(MutableByteView into) {
+bool Connection::receive_all(MutableByteView into) {
   while (!into.empty()) {
     const ssize_t got = ::recv(fd_, into.data(), into.size(), 0);
     if (got <= 0) return false;
@@ -75,18 +75,44 @@ bool Connection::receive(MutableByteView into) {
   return true;
 }
 
-Result<Slice> Connection::exchange(const Bytes& frame) {
+// A late response would be taken for that to the next request.
+Error Connection::give_up() {
+  close();
+  return {Errc::timed_out, address_ + " did not respond"};
+}
+
+Status Connection::send(const Bytes& frame) {
   if (!open()) return fail(Errc::unreachable, address_ + " is not accepting connections");
+  return send_all(frame) ? Status{} : fail(give_up());
+}
+
+Result<Slice> Connection::receive_frame() {
   std::array<std::uint8_t, 4> size_field{};
-  if (send_all(frame) && receive(size_field)) {
-    const auto size = load_be<std::int32_t>(size_field.data());
-    if (size >= 0 && size <= kFrameMax) {
-      Bytes answer(static_cast<std::size_t>(size));
-      if (receive(answer)) return Slice::own(std::move(answer));
-    }
+  if (!receive_all(size_field)) return fail(give_up());
+  const auto size = load_be<std::int32_t>(size_field.data());
+  if (size < 0 || size > kFrameMax) return fail(give_up());
+  Buffer frame(static_cast<std::size_t>(size));
+  if (!receive_all(frame)) return fail(give_up());
+  return Slice::own(std::move(frame));
+}
+
+Result<TopicLeaders> find_leaders(const std::string& bootstrap, const std::string& topic) {
+  wire::MetadataRequest request;
+  request.topics.emplace().emplace_back().name = topic;
+  const auto known = Connection(addresses(bootstrap).front(), 30'000).ask(request, 12);
+  if (!known) return fail(known.error());
+  if (known->topics.size() != 1 || known->topics.front().partitions.empty())
+    return fail(Errc::not_found, topic + " does not exist");
+  auto partitions = known->topics.front().partitions;
+  std::ranges::sort(partitions, {}, [](const auto& partition) { return partition.partition_index; });
+  TopicLeaders leaders{known->topics.front().topic_id, {}};
+  for (const auto& partition : partitions) {
+    const auto leader =
+        std::ranges::find(known->brokers, partition.leader_id, [](const auto& broker) { return broker.node_id; });
+    if (leader == known->brokers.end()) return fail(Errc::not_found, topic + " has a partition without a leader");
+    leaders.addresses.push_back(leader->host + ":" + std::to_string(leader->port));
   }
-  close();  // a late answer would be taken for that to the next question
-  return fail(Errc::timed_out, address_ + " did not respond");
+  return leaders;
 }
 
 Result<std::string> find_coordinator(const std::string& address, const std::string& group) {

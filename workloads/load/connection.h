@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/base/result.h"
+#include "broker/base/types.h"
 #include "broker/wire/api.h"
 
 namespace ordeal::load {
@@ -14,6 +15,12 @@ std::vector<std::string> addresses(const std::string& bootstrap);  // "H:P,H:P"
 
 // The address of a group's coordinator, as that broker tells it; asks for a minute at most.
 Result<std::string> find_coordinator(const std::string& address, const std::string& group);
+
+struct TopicLeaders {
+  Uuid topic_id;
+  std::vector<std::string> addresses;  // by partition
+};
+Result<TopicLeaders> find_leaders(const std::string& bootstrap, const std::string& topic);
 
 class Connection {
  public:
@@ -28,21 +35,34 @@ class Connection {
 
   template <class Request>
   Result<typename Request::Response> ask(const Request& request, std::int16_t version) {
+    ORDEAL_TRY(send(encode(request, version)));
+    return receive<typename Request::Response>(version);
+  }
+
+  // The steps of ask(), for pipelining. A frame may be sent repeatedly, because responses arrive in order.
+  template <class Request>
+  Bytes encode(const Request& request, std::int16_t version) {
     wire::RequestHeader header;
     header.api_version = version;
     header.correlation_id = ++asked_;
     header.client_id = "ordeal-load";
-    const Result<Slice> frame = exchange(wire::encode_request(header, request));
+    return wire::encode_request(header, request);
+  }
+  Status send(const Bytes& frame);
+  template <class Response>
+  Result<Response> receive(std::int16_t version) {
+    const Result<Slice> frame = receive_frame();
     if (!frame) return fail(frame.error());
-    auto answer = wire::decode_response<typename Request::Response>(*frame, version);
+    auto answer = wire::decode_response<Response>(*frame, version);
     if (!answer) return fail(answer.error());
     return std::move(answer->body);
   }
 
  private:
-  Result<Slice> exchange(const Bytes& frame);
+  Result<Slice> receive_frame();
+  Error give_up();
   bool send_all(const Bytes& bytes);
-  bool receive(MutableByteView into);
+  bool receive_all(MutableByteView into);
 
   const std::string address_;
   const int patience_ms_;

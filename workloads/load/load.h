@@ -114,6 +114,8 @@ client::Properties producer_properties(const Options& options);
 void await_deliveries(client::RdProducer& producer, std::int64_t patience_ns);
 // The sum of the partitions' ends, as their leaders tell.
 Result<std::int64_t> log_ends(const Options& options);
+// How far the logs have grown since `before`. It waits up to 30 s for the `acked` records to become visible.
+Result<std::int64_t> records_stored(const Options& options, std::int64_t before, std::uint64_t acked);
 
 Status make_topic(const Options& options);
 // At `rate` (which must be given), one consumer of every partition beside the producer.

@@ -19,7 +19,7 @@
 //   ordeal-load limits  --path FILE [--mb-max 1000]
 //   ordeal-load pauses
 //
-// `produce` ends early at a SIGTERM.
+// `produce` ends early at a SIGTERM. With --prebuilt, `produce` and `fetch` use no client library (prebuilt.h).
 // `ready` waits for a first write; `probe` and `coordinator` end soon after a SIGUSR1, which says that a fault began.
 // `limits` and `pauses` ask no broker: how fast this machine moves bytes between a socket and a new file, and for how
 // long it let nobody run, until a SIGTERM.
@@ -38,6 +38,7 @@
 #include "broker/base/command_line.h"
 #include "workloads/load/load.h"
 #include "workloads/load/machine.h"
+#include "workloads/load/prebuilt.h"
 #include "workloads/load/queue.h"
 #include "workloads/load/rebalance.h"
 
@@ -57,6 +58,7 @@ struct Arguments {
   std::int32_t groups = 1;
   std::int32_t members = 1;
   std::string path;
+  bool prebuilt = false;
 
   bool asks_brokers() const { return command != "limits" && command != "pauses"; }
 };
@@ -85,6 +87,7 @@ std::optional<Arguments> parse_arguments(int argc, char** argv) {
       cli::number("--members", arguments.members),
       cli::number("--interval-us", arguments.interval_us),
       cli::text("--path", arguments.path),
+      cli::flag("--prebuilt", arguments.prebuilt),
   }, 1);
   if (!words) return fmt::print(stderr, "ordeal-load: {}\n", words.error().text), std::nullopt;
   if (words->empty()) return std::nullopt;
@@ -147,7 +150,8 @@ Result<json> measure(const Arguments& arguments) {
     return json{{"topic", arguments.options.topic}};
   }
   if (arguments.command == "produce") {
-    const auto figures = load::produce(arguments.options, [] { return stop_requested != 0; });
+    const auto figures = arguments.prebuilt ? load::produce_prebuilt(arguments.options)
+                                            : load::produce(arguments.options, [] { return stop_requested != 0; });
     if (!figures) return fail(figures.error());
     return json{{"records", figures->records},
                 {"acked", figures->acked},
@@ -160,7 +164,7 @@ Result<json> measure(const Arguments& arguments) {
                 {"latency_us", to_json(figures->latency_us)}};
   }
   if (arguments.command == "fetch") {
-    const auto figures = load::fetch(arguments.options);
+    const auto figures = arguments.prebuilt ? load::fetch_batches(arguments.options) : load::fetch(arguments.options);
     if (!figures) return fail(figures.error());
     return json{{"records", figures->records}, {"errors", figures->errors},
                 {"seconds", figures->seconds}, {"records_per_s", figures->records_per_s},

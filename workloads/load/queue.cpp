@@ -9,7 +9,6 @@
 #include <thread>
 
 #include "broker/wire/messages/api_versions.h"
-#include "broker/wire/messages/metadata.h"
 #include "broker/wire/messages/share_offsets.h"
 #include "broker/wire/messages/share_records.h"
 #include "workloads/load/connection.h"
@@ -37,27 +36,16 @@ struct Work {
 Result<Work> deal_out(const Options& options, std::int32_t consumers) {
   const Result<std::int64_t> records = log_ends(options);
   if (!records) return fail(records.error());
-  wire::MetadataRequest request;
-  request.topics.emplace().emplace_back().name = options.topic;
-  const auto known = Connection(addresses(options.bootstrap).front(), kShareTimeoutMs).ask(request, 12);
-  if (!known) return fail(known.error());
-  if (*records == 0 || known->topics.size() != 1 || known->topics.front().partitions.empty())
-    return fail(Errc::not_found, options.topic + " has no records");
-  const auto& partitions = known->topics.front().partitions;
+  if (*records == 0) return fail(Errc::not_found, options.topic + " has no records");
+  const Result<TopicLeaders> topic = find_leaders(options.bootstrap, options.topic);
+  if (!topic) return fail(topic.error());
+  const std::vector<std::string>& leaders = topic->addresses;
   const auto members = static_cast<std::size_t>(consumers);
-  std::map<std::pair<std::size_t, NodeId>, std::vector<PartitionId>> dealt;
-  for (std::size_t i = 0; i < std::max(members, partitions.size()); ++i) {
-    const auto& partition = partitions[i % partitions.size()];
-    dealt[{i % members, partition.leader_id}].push_back(partition.partition_index);
-  }
-  Work work{&options, known->topics.front().topic_id, *records, {}};
-  for (const auto& [who, own] : dealt) {
-    const auto leader =
-        std::ranges::find(known->brokers, who.second, [](const auto& broker) { return broker.node_id; });
-    if (leader == known->brokers.end())
-      return fail(Errc::not_found, options.topic + " has a partition without a leader");
-    work.seats.push_back({fmt::format("m{}", who.first), fmt::format("{}:{}", leader->host, leader->port), own});
-  }
+  std::map<std::pair<std::size_t, std::string>, std::vector<PartitionId>> dealt;
+  for (std::size_t i = 0; i < std::max(members, leaders.size()); ++i)
+    dealt[{i % members, leaders[i % leaders.size()]}].push_back(static_cast<PartitionId>(i % leaders.size()));
+  Work work{&options, topic->topic_id, *records, {}};
+  for (const auto& [who, own] : dealt) work.seats.push_back({fmt::format("m{}", who.first), who.second, own});
   return work;
 }
 

@@ -40,17 +40,23 @@ class Row:
     acks: str
     partitions: int
     codec: str = "none"
+    prebuilt: bool = False  # the load generator repeats one batch and parses no records, which leaves the CPUs to the brokers
 
     def key(self, durability: str) -> str:
-        return f"{durability}.acks-{self.acks}.{self.partitions}.{self.codec}"
+        return f"{durability}.acks-{self.acks}.{self.partitions}.{self.codec}{'.prebuilt' * self.prebuilt}"
 
     def title(self, durability: str) -> str:
         codec = "" if self.codec == "none" else f", {self.codec}"
-        return f"{WORDS[durability]}, acks={self.acks}, {self.partitions} partition{'s' if self.partitions > 1 else ''}{codec}"
+        return f"{WORDS[durability]}, acks={self.acks}, {self.partitions} partition{'s' if self.partitions > 1 else ''}{codec}{', prebuilt' * self.prebuilt}"
+
+    def fetch_title(self, durability: str) -> str:
+        return f"{WORDS[durability]}, {self.partitions} partitions{', prebuilt' * self.prebuilt}"
 
 
 MAIN = Row("all", 12)  # latencies are taken with these settings, but without linger
-DEFAULT_PAGE = (MAIN, Row("1", 12), Row("all", 1), Row("all", 100), Row("all", 12, "lz4"))
+PREBUILT = replace(MAIN, prebuilt=True)
+FETCHED = (MAIN, PREBUILT)  # the rows whose records are read afterwards
+DEFAULT_PAGE = (*FETCHED, Row("1", 12), Row("all", 1), Row("all", 100), Row("all", 12, "lz4"))
 ALL = tuple(Row(acks, partitions, codec) for acks in ("all", "1") for partitions in (12, 1, 100) for codec in ("none", "lz4"))
 
 
@@ -62,7 +68,7 @@ class Plan:
     queue_s: float = 4
     single_s: float = 2
     latency_s: float = 8
-    rows: dict = field(default_factory=lambda: {PAGE: DEFAULT_PAGE, FSYNC: (MAIN,)})
+    rows: dict = field(default_factory=lambda: {PAGE: DEFAULT_PAGE, FSYNC: FETCHED})
     faults: dict = field(default_factory=lambda: {PAGE: ("kill", "cut"), FSYNC: ("kill", "cut")})
     memory_mb: int = 5 * MB_MAX  # made ready for each throughput measurement: three replicas, with the warm-up
     repeats: int = 1  # of each fault in a turn
@@ -73,8 +79,8 @@ class Plan:
 
 
 DEFAULT = Plan()
-FULL = replace(DEFAULT, rounds=5, produce_s=6, latency_s=20, rows={PAGE: ALL, FSYNC: ALL}, repeats=2)
-QUICK = Plan(rounds=1, warm_up_rounds=0, memory_mb=100, produce_s=1, fetch_s=1, queue_s=0.5, single_s=1, latency_s=1, rows={PAGE: (MAIN,), FSYNC: (MAIN,)}, faults={PAGE: ("kill",), FSYNC: ()}, idle_s=0.5, settle_s=0.5, behind_s=0.5)
+FULL = replace(DEFAULT, rounds=5, produce_s=6, latency_s=20, rows={PAGE: (*ALL, PREBUILT), FSYNC: (*ALL, PREBUILT)}, repeats=2)
+QUICK = Plan(rounds=1, warm_up_rounds=0, memory_mb=100, produce_s=1, fetch_s=1, queue_s=0.5, single_s=1, latency_s=1, rows={PAGE: FETCHED, FSYNC: (MAIN,)}, faults={PAGE: ("kill",), FSYNC: ()}, idle_s=0.5, settle_s=0.5, behind_s=0.5)
 
 
 class Samples:
@@ -151,6 +157,8 @@ class Versus:
             for row in self.plan.rows[durability]:
                 live(row.title(durability))
                 self._throughput(cluster, side, durability, row)
+            if PREBUILT in self.plan.rows[durability]:
+                self._kernel_limit(cluster)
             live("latency")
             self._single(cluster, side, durability)
             self._latency(cluster, side, durability)
@@ -164,13 +172,14 @@ class Versus:
                 self._rebalance(cluster, side)
 
     def _throughput(self, cluster: Field, side: str, durability: str, row: Row) -> None:
-        topic, key = f"p-{row.acks}-{row.partitions}-{row.codec}", row.key(durability)
+        topic, key = f"p-{row.acks}-{row.partitions}-{row.codec}{'-prebuilt' * row.prebuilt}", row.key(durability)
+        how = ("--prebuilt",) * row.prebuilt
         cluster.topic(topic, row.partitions)
         cluster.settle()
         prepare_machine(self.plan.memory_mb)
         before = cluster.cpu_seconds()
         done = cluster.load("produce", "--topic", topic, "--partitions", row.partitions, "--acks", row.acks, "--size", SIZE, "--compression", row.codec,
-                            "--seconds", self.plan.produce_s, "--mb-max", MB_MAX)
+                            "--seconds", self.plan.produce_s, "--mb-max", MB_MAX, *how)
         # Followers copy what acks=1 did not wait for: their work belongs to it.
         cluster.settle()
         used = cluster.cpu_seconds() - before
@@ -179,17 +188,25 @@ class Versus:
         self.samples.add(f"client.{key}", side, done["cpu_s"] / done["seconds"])
         if done["acked"]:
             self.samples.add(f"cpu.{key}", side, used / (done["acked"] * SIZE / 1e9))
-        if row == MAIN:
+        if row in FETCHED:
             before = cluster.cpu_seconds()
-            read = cluster.load("fetch", "--topic", topic, "--partitions", row.partitions, "--seconds", self.plan.fetch_s)
+            read = cluster.load("fetch", "--topic", topic, "--partitions", row.partitions, "--seconds", self.plan.fetch_s, *how)
             used = cluster.cpu_seconds() - before
             if read["errors"]:
                 self.samples.remark(f"fetch.{key}", f"{side}: {read['errors']:,} errors")
             self.samples.add(f"fetch.{key}", side, read["mb_per_s"])
             if read["records"]:
                 self.samples.add(f"cpu-fetch.{key}", side, used / (read["records"] * SIZE / 1e9))
-            if side == self.theirs:
+            if side == self.theirs and row == MAIN:
                 self.load_rates.setdefault(durability, ratios.fixed_rate(done["records_per_s"]))
+
+    def _kernel_limit(self, cluster: Field) -> None:
+        """The least that brokers can spend: each replica receives a byte into the page cache, and each follower or consumer is sent it."""
+        prepare_machine(self.plan.memory_mb)
+        limits = cluster.load("limits", "--path", cluster.folder / "limits", "--mb-max", min(MB_MAX, self.plan.memory_mb))
+        receive, send = (limits[direction]["cpu_s_per_gb"] for direction in ("receive", "send"))
+        self.samples.add("kernel", "produce", NODES * receive + (NODES - 1) * send)
+        self.samples.add("kernel", "fetch", send)
 
     def _single(self, cluster: Field, side: str, durability: str) -> None:
         """What a side can keep up with when nothing is batched: without linger, and with no more records under way than there are partitions.
@@ -291,12 +308,11 @@ class Versus:
                 row("memory.idle", "memory", "resident memory per node, idle", "MB", ratios.LESS), row("memory.loaded", "memory", "resident memory per node, after the load", "MB", ratios.LESS)]
         for durability, rows in self.plan.rows.items():
             made += [row(f"produce.{r.key(durability)}", "produce", r.title(durability), "MB/s", ratios.MORE, *self._client_words(r.key(durability))) for r in rows]
-        for durability in self.plan.rows:
-            key = MAIN.key(durability)
-            made.append(row(f"fetch.{key}", "fetch", f"{WORDS[durability]}, {MAIN.partitions} partitions", "MB/s", ratios.MORE))
+        for durability, rows in self.plan.rows.items():
+            made += [row(f"fetch.{r.key(durability)}", "fetch", r.fetch_title(durability), "MB/s", ratios.MORE) for r in rows if r in FETCHED]
         for durability, rows in self.plan.rows.items():
             made += [row(f"cpu.{r.key(durability)}", "cpu", "produce: " + r.title(durability), "s/GB", ratios.LESS) for r in rows]
-            made.append(row(f"cpu-fetch.{MAIN.key(durability)}", "cpu", f"fetch: {WORDS[durability]}, {MAIN.partitions} partitions", "s/GB", ratios.LESS))
+            made += [row(f"cpu-fetch.{r.key(durability)}", "cpu", "fetch: " + r.fetch_title(durability), "s/GB", ratios.LESS) for r in rows if r in FETCHED]
         made += [row(f"single.{d}", "single", f"{WORDS[d]}, acks=all, {MAIN.partitions} partitions", "records/s", ratios.MORE) for d in self.plan.rows]
         for durability in self.plan.rows:
             share = self._share(durability)
@@ -339,6 +355,7 @@ class Versus:
                 "client_processors": {k.removeprefix("client."): v for k, v in self.samples.values.items() if k.startswith("client.")},
                 "generator_behind_ms": {k.removeprefix("behind."): v for k, v in self.samples.values.items() if k.startswith("behind.")},
                 "warm_up_cpu_s_per_gb": {k.removeprefix("warm-up."): v for k, v in self.samples.values.items() if k.startswith("warm-up.")},
+                "kernel_cpu_s_per_gb": {k: statistics.median(v) for k, v in self.samples.values.get("kernel", {}).items()},
                 "ports_open_ms": self.samples.values.get("start.ports", {}), "failures": self.failures, "equal_timeouts": EQUAL, "settings": self.settings}
 
 
@@ -367,6 +384,8 @@ def show(terminal: Terminal, figures: dict) -> None:
         for remark in row["remarks"]:
             terminal.line(f"      {remark}")
     terminal.line()
+    if limit := figures["kernel_cpu_s_per_gb"]:
+        terminal.line(f"kernel limit, CPU s/GB: {limit['produce']:.2f} to produce to {figures['nodes']} replicas, {limit['fetch']:.2f} to fetch")
     if not any(costs for sides in figures["warm_up_cpu_s_per_gb"].values() for costs in sides.get(figures["theirs"], [])):
         terminal.line("the brokers were not warmed up, which understates a JVM several times")
     for failure in figures["failures"]:
