@@ -8,12 +8,12 @@
 # apart.cmake of the build folder. They are compiled alone. The rest of their batch is compiled once more, a large one in
 # two halves for two cores, and everybody else stays as he was. For the tests of single files all these are drafts: not
 # optimised, which halves their time. Any other command compiles them properly.
-set(ORDEAL_BATCH 12 CACHE STRING "Sources compiled as one; 1: each alone, as compile_commands.json has to name them for tools")
-# What the first trial waits for is in large batches. Tests, the simulator and the checker, whose files take long each, are in
-# small ones: whoever edits one has less to wait for.
+set(ORDEAL_BATCH 36 CACHE STRING "Sources compiled as one; 1: each alone, as compile_commands.json has to name them for tools")
+# What the first trial waits for is in large batches. Tests and the simulator, whose files take long each, are in small
+# ones, so that the first edit of one is rebuilt sooner.
 math(EXPR ORDEAL_HALF_BATCH "(${ORDEAL_BATCH} + 1) / 2")
-math(EXPR ORDEAL_SMALL_BATCH "(${ORDEAL_BATCH} + 2) / 3")
-math(EXPR ORDEAL_PAIR "(${ORDEAL_BATCH} + 5) / 6")
+math(EXPR ORDEAL_SMALL_BATCH "(${ORDEAL_BATCH} + 8) / 9")
+math(EXPR ORDEAL_PAIR "(${ORDEAL_BATCH} + 17) / 18")
 set(ORDEAL_EDITED "")  # existing files that are being changed
 set(ORDEAL_ADDED "")   # new ones, which take no place in a batch yet
 set(ORDEAL_DRAFT OFF)

@@ -1,4 +1,3 @@
-set(ORDEAL_BATCH ${ORDEAL_SMALL_BATCH})  # each of them takes long
 ordeal_library(ordeal_coord_txn ordeal_coord ordeal_channel ordeal_replica ordeal_meta ordeal_wire ordeal_env ordeal_mutation ordeal_base)
 # The movers are tested against brokers that a test scripts, in the simulated world.
 if(TARGET ordeal_coord_txn_test)

@@ -1,2 +1,1 @@
-set(ORDEAL_BATCH ${ORDEAL_SMALL_BATCH})
 ordeal_library(ordeal_workload_commands ordeal_workload_kinds ordeal_workload_script ordeal_workload_app ordeal_adapter ordeal_watch ordeal_real)
