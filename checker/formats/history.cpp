@@ -45,8 +45,11 @@ class Pairing {
  public:
   Pairing(History& into, std::string_view text, const Semantics& semantics, std::string* disposable)
       : into_(into), text_(text), semantics_(semantics), disposable_(disposable) {
-    constexpr std::size_t kLineBytesMin = 32;  // memory that is only reserved costs nothing, but growing would copy it
-    into.operations.reserve(text.size() / kLineBytesMin / 2);
+    // Most operations take two lines. Growing the vector would copy it, which doubles the memory for a moment.
+    constexpr std::size_t kLineBytesMin = 32;
+    std::size_t lines = 0;
+    for (std::size_t end = text.find('\n'); end != std::string_view::npos; end = text.find('\n', end + 1)) ++lines;
+    into.operations.reserve(std::min(lines, text.size() / kLineBytesMin) / 8 * 5);
   }
 
   bool take(Event& event, Cursor& in) {
