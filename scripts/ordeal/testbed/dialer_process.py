@@ -18,7 +18,8 @@ def opened(nemesis: Nemesis, directory: Path) -> Iterator[dialer.Dialer]:
         path = Path(scratch) / "door"
         with contextlib.closing(dialer.Dialer(path)) as made:
             argv = [sys.executable, dialer.__file__, str(path)]
-            nemesis.call("spawn", id="door", kind="client", host="harness", argv=argv, cwd=str(directory), stdout=log, stderr=log)
+            name = Path(scratch).name  # an earlier dialer may not have exited yet
+            nemesis.call("spawn", id=name, kind="client", host="harness", argv=argv, cwd=str(directory), stdout=log, stderr=log)
             try:
                 made.wait(30)
             except TimeoutError as error:
