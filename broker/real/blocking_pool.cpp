@@ -1,13 +1,20 @@
 // The threads of a BlockingPool, and how they wake each other.
 #include "broker/real/blocking_pool.h"
 
+#include <unistd.h>
+
 #include <boost/asio/post.hpp>
 #include <utility>
 
 namespace ordeal::real {
 
-BlockingPool::BlockingPool(boost::asio::io_context& io, std::size_t threads) : io_(io) {
-  for (std::size_t i = 0; i < threads; ++i) threads_.emplace_back([this] { work(); });
+BlockingPool::BlockingPool(boost::asio::io_context& io, std::size_t threads, int niceness) : io_(io) {
+  for (std::size_t i = 0; i < threads; ++i) {
+    threads_.emplace_back([this, niceness] {
+      (void)::nice(niceness);  // Linux applies it to the calling thread; lowering a priority needs no permission
+      work();
+    });
+  }
 }
 
 void BlockingPool::submit(std::function<void()> job) {

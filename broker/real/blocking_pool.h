@@ -17,7 +17,8 @@ namespace ordeal::real {
 
 class BlockingPool {
  public:
-  BlockingPool(boost::asio::io_context& io, std::size_t threads);
+  // `niceness` lowers the priority of the threads, so that many busy ones leave CPU time to the run queue.
+  BlockingPool(boost::asio::io_context& io, std::size_t threads, int niceness = 0);
   ~BlockingPool() { join(); }
   BlockingPool(const BlockingPool&) = delete;
   BlockingPool& operator=(const BlockingPool&) = delete;

@@ -10,6 +10,10 @@
 #include <exception>
 
 namespace ordeal::real {
+
+// At this niceness, nine busy threads together have the weight of the run queue. At equal priority, creating thousands
+// of logs on a busy machine would starve it until the quorum elects another controller.
+constexpr int kBulkNiceness = 10;
 namespace asio = boost::asio;
 
 RealScheduler::RealScheduler(TraceSink& trace, std::size_t blocking_threads)
@@ -17,7 +21,7 @@ RealScheduler::RealScheduler(TraceSink& trace, std::size_t blocking_threads)
       work_(asio::make_work_guard(io_)),
       parking_(queue_.executor("task", false)),
       wake_(io_),
-      pool_(io_, blocking_threads) {}
+      pool_(io_, blocking_threads, kBulkNiceness) {}
 
 RealScheduler::~RealScheduler() {
   pool_.join();
