@@ -92,7 +92,7 @@ def _load(cluster: Cluster, acks: str, megabytes: int) -> dict[str, Any]:
         "followers_done": quiet,
         "machine_stood_still_ms": machine_ms,
         "counts": machine_ms < MACHINE_PAUSED_MS,
-        **seen({n: _events(cluster, n) for n in cluster.pids}, begun),
+        **seen({n: events_of(cluster.folder / f"node-{n}" / "trace.jsonl") for n in cluster.pids}, begun),
     }
 
 
@@ -114,9 +114,9 @@ def _run_load_program(preset: str, *arguments: Any) -> dict[str, Any]:
     return json.loads(done.stdout)
 
 
-def _events(cluster: Cluster, node: int) -> list[dict[str, Any]]:
+def events_of(trace: Path) -> list[dict[str, Any]]:
     found = []
-    with open(cluster.folder / f"node-{node}" / "trace.jsonl", encoding="utf-8") as lines:
+    with open(trace, encoding="utf-8") as lines:
         for line in lines:
             if any(kind in line for kind in KINDS) and line.endswith("}\n"):
                 found.append(json.loads(line))

@@ -1,13 +1,17 @@
 """`ordeal bench broker --only scale`: measures what partitions and connections cost three brokers while they are idle."""
 
 import contextlib
+import os
 import statistics
+import subprocess
+import sys
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
 from ordeal import targets
+from ordeal.bench import full_load
 from ordeal.bench.field import NODES, Field
 from ordeal.bench.versus import FSYNC, KILL, PAGE
 from ordeal.bench.warm_up import ROUNDS_MAX, warm_up
@@ -33,6 +37,9 @@ COLUMNS = {
     "restart_s": "a killed broker, until ready, s",
     "connection_kb": "an idle connection, KB",
     "closed_connection_kb": "left after closing it, KB",
+    "contended_elections": "all cores busy: controller elections",
+    "contended_step_ms": "all cores busy: longest step, ms",
+    "contended_step_cpu_ms": "the CPU time of that step, ms",
 }
 
 Led = dict[str, list[int]]  # partitions by topic
@@ -50,7 +57,7 @@ class Scale:
         yield "write_alone_ms", self._write_ms(busy)
         yield from self._connections()  # later, they would reuse memory that the creation has freed
         began = time.monotonic()
-        idle = self._create({f"idle-{first}": min(TOPIC_MAX, size - first) for first in range(0, size, TOPIC_MAX)})
+        idle = self._create_idle(size)
         yield "create_s", time.monotonic() - began
         time.sleep(self._settle_s)
         used = self._field.cpu_seconds()
@@ -60,11 +67,33 @@ class Scale:
         yield "write_beside_ms", self._write_ms(busy)
         if size <= WRITTEN_MAX:
             began = time.monotonic()
-            for broker, led in idle.items():
-                self._require(_errors(self._call(broker, "Produce", 7, _produce(led))["Responses"], "PartitionResponses"), "a write")
+            self._write_each(idle)
             yield "first_write_s", time.monotonic() - began
             time.sleep(self._settle_s)
         yield "restart_s", self._restart_s()
+
+    def measure_contended(self, size: int) -> Iterator[tuple[str, float]]:
+        """Creates and writes the partitions while one other program per core uses all the CPU time that it can get."""
+        began = time.monotonic_ns()
+        with contextlib.ExitStack() as programs:
+            for _ in os.sched_getaffinity(0):
+                programs.callback(programs.enter_context(subprocess.Popen([sys.executable, "-c", "while True: pass"])).kill)
+            self._write_each(self._create_idle(size))
+            time.sleep(2 * self._settle_s)
+        traces = sorted(self._field.folder.glob("nodes/*/trace.jsonl"))
+        assert len(traces) == NODES, f"traces: {traces}"
+        seen = full_load.seen({node: full_load.events_of(trace) for node, trace in enumerate(traces, 1)}, began)
+        longest = max(seen["loop_stood_still"].values(), key=lambda step: step["ms"])
+        yield "contended_elections", seen["controllers_changed"]
+        yield "contended_step_ms", longest["ms"]
+        yield "contended_step_cpu_ms", longest["processor_ms"]
+
+    def _create_idle(self, size: int) -> dict[int, Led]:
+        return self._create({f"idle-{first}": min(TOPIC_MAX, size - first) for first in range(0, size, TOPIC_MAX)})
+
+    def _write_each(self, leaders: dict[int, Led]) -> None:
+        for broker, led in leaders.items():
+            self._require(_errors(self._call(broker, "Produce", 7, _produce(led))["Responses"], "PartitionResponses"), "a write")
 
     def _call(self, broker: int, name: str, version: int, request: codec.Values) -> codec.Values:
         return admin.call(self._brokers[broker], name, version, request, TIMEOUT_S, self._dial)
@@ -156,14 +185,22 @@ def measure(
     runs = [(targets.DEFAULT, FSYNC, size) for size in (QUICK_SIZES if quick else SIZES)]
     runs += [(side, PAGE, size) for size in (QUICK_SIZES if quick else OTHER_SIZES) for side in ((targets.DEFAULT, other) if other else ())]
     rows = []
-    for target, durability, size in runs:
+
+    @contextlib.contextmanager
+    def cluster(target: str, durability: str, size: int) -> Iterator[Scale]:
         ours = target == targets.DEFAULT
         with Field(directory / f"{target}-{durability}-{size}", target, durability, {}, {} if ours else options or {}, terminal) as field:
             terminal.live("scale", f"{field.target.title} · {size:,} partitions")
             warm_up(field, 0 if ours or quick else ROUNDS_MAX)
             with dialer_process.opened(field.nemesis, field.folder) as dialer:
-                measured = dict(Scale(field, dialer.dial, 0.5 if quick else 4).measure(size))
-            rows.append({"target": target, "durability": durability, "partitions": size, **measured})
+                yield Scale(field, dialer.dial, 0.5 if quick else 4)
+
+    for target, durability, size in runs:
+        with cluster(target, durability, size) as scale:
+            rows.append({"target": target, "durability": durability, "partitions": size, **dict(scale.measure(size))})
+        if durability == FSYNC and size in (WRITTEN_MAX, *QUICK_SIZES):
+            with cluster(target, durability, size) as scale:
+                rows[-1] |= scale.measure_contended(size)
     return rows
 
 

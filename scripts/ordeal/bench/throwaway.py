@@ -45,10 +45,11 @@ class Candidate:
     command: Callable[[Path, int], Command]  # takes the directory and the port
     files: list[Path]  # its installed files, without Python or Java
     prints_port: bool = False
+    in_memory: bool = False  # it would have to hold every load of the warm-up, and has no compiler that needs one
     mock: bool = False  # the mock creates topics on first use and retains only 5 MB per partition, so fetch is not measured
 
 
-def measure(directory: Path, quick: bool, terminal: Terminal) -> Measurements:
+def measure(directory: Path, quick: bool, round_count: int | None, terminal: Terminal) -> Measurements:
     venv = directory / "venv"
     os.environ.pop("PYTHONPATH", None)  # the launcher sets it, and it would shadow the wheel with the checkout
     terminal.live("bench", "installing the wheel and Tansu")
@@ -57,7 +58,7 @@ def measure(directory: Path, quick: bool, terminal: Terminal) -> Measurements:
     (site,) = venv.glob("lib/*/site-packages")
     candidates, load = _candidates(venv, site, terminal), site / "ordeal" / "_home" / "bin" / "ordeal-load"
     rounds: dict[str, list[Measurements]] = {candidate.name: [] for candidate in candidates}
-    for number in range(1 if quick else 3):
+    for number in range(round_count or (1 if quick else 3)):
         for candidate in candidates:
             terminal.live("bench", f"round {number + 1}: {candidate.name}")
             rounds[candidate.name].append(
@@ -114,7 +115,7 @@ def _candidates(venv: Path, site: Path, terminal: Terminal) -> list[Candidate]:
         Candidate("ordeal broker", lambda _, port: [venv / "bin" / "ordeal", "broker", f"--port={port}"], ours, prints_port=True),
         Candidate(f"Apache Kafka {apache.version}", kafka_command, apache.jars),
         Candidate("librdkafka's mock", lambda *_: [sys.executable, "-S", "-c", MOCK, library], [library], prints_port=True, mock=True),
-        Candidate("Tansu in memory", tansu_command, [tansu]),
+        Candidate("Tansu in memory", tansu_command, [tansu], in_memory=True),
     ]
 
 
@@ -135,6 +136,7 @@ def _measure_round(candidate: Candidate, directory: Path, load: Path, megabytes:
         if not candidate.mock:
             row["fetch"] = json.loads(_run([load, "fetch", *arguments]))
             row["out_mb_per_s"] = row["fetch"]["mb_per_s"]
+        if not (candidate.mock or candidate.in_memory):
             row |= _measure_warm(port, load, min(megabytes, warm_up.MB_MAX))
         if with_abilities:
             row["lacks"] = {name: why for name in abilities.ALL if (why := _fails(name, at))}

@@ -37,7 +37,7 @@ def parser() -> Parser:
                         "reassignments. This takes about 20 minutes.")
     targets.add_options(versus, without=targets.DEFAULT)
     versus.add_argument("--full", action="store_true", help="run every combination, with longer and more rounds (over an hour)")
-    versus.add_argument("--rounds", type=int, metavar="N", help="rounds per broker (default 3, or 5 with --full); with `bench broker`, repetitions of the full-load section (default 1)")
+    versus.add_argument("--rounds", type=int, metavar="N", help="rounds per broker, also of `bench throwaway` (default 3, or 5 with --full); with `bench broker`, repetitions of the full-load section (default 1)")
     p.add_argument("--only", choices=(FULL_LOAD, SCALE), help="with `bench broker`: only test whether leadership is stable under full load, or only measure "
                    "the cost of idle partitions and connections; the latter accepts --target")
     p.add_argument("--log", type=int, metavar="N", help="with `bench check`: check only a log of N operations (about 50 bytes of memory each)")
@@ -89,8 +89,8 @@ def _refuse(arguments) -> None:
         raise usage("--log must be at least 1 and less than 2^32")
     if arguments.only and arguments.what != "broker":
         raise usage("--only is an option of `bench broker`")
-    if arguments.rounds is not None and arguments.what not in ("broker", *BESIDE_ANOTHER):
-        raise usage("--rounds is an option of `bench versus`, `bench moves` and `bench broker`")
+    if arguments.rounds is not None and arguments.what not in ("broker", "throwaway", *BESIDE_ANOTHER):
+        raise usage("--rounds is an option of `bench versus`, `bench moves`, `bench throwaway` and `bench broker`")
     if arguments.rounds is not None and arguments.rounds < 1:
         raise usage("--rounds must be at least 1")
     if (arguments.what == "moves" or arguments.only == SCALE) and arguments.full:
@@ -164,7 +164,7 @@ def _broker(arguments, folder, terminal) -> dict:
 def _throwaway(arguments, folder, terminal) -> dict:
     from ordeal.bench import throwaway
 
-    figures = throwaway.measure(folder, arguments.quick, terminal)
+    figures = throwaway.measure(folder, arguments.quick, arguments.rounds, terminal)
     throwaway.show(terminal, figures)
     return figures
 
