@@ -45,6 +45,8 @@ Status parse_setting(const std::string& key, const std::string& value, Settings&
     if (!parse_bool(value, out.unclean)) return bad(key, value);
   } else if (key == "log.retention.acts") {
     if (!parse_bool(value, out.retention)) return bad(key, value);
+  } else if (key == "log.start.fixed") {
+    if (!parse_bool(value, out.start_fixed)) return bad(key, value);
   } else if (key == "retries" || key == "message.send.max.retries") {
     if (!parse_int(value, number) || number < 0) return bad(key, value);
     out.retries = number > 0;

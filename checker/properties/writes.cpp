@@ -13,7 +13,9 @@ namespace {
 
 constexpr Area kWritesArea{"Writes", "acknowledged records are in the log, once and in order"};
 
-void check_all_sends(Scope& scope) { check_sends(scope.index, scope.settings.acks, scope.findings); }
+void check_all_sends(Scope& scope) {
+  check_sends(scope.index, scope.settings.acks, scope.findings, scope.settings.start_fixed);
+}
 
 // The final read covered everything below `end.offset`. A record past it is missing only if that end is verified.
 bool passed(const Operation& end, const Operation& what) {

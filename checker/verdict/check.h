@@ -39,6 +39,7 @@ struct Settings {
   bool subscribe = false;     // consumers use groups
   bool reset_latest = false;  // auto.offset.reset=latest
   bool retention = false;     // retention or DeleteRecords can remove records within the run
+  bool start_fixed = false;   // it is known that nothing may advance the log start offset
   bool compaction = false;
   Keys keys = Keys::unknown;
   std::int32_t transaction_version = 0;         // 0: nobody said, so the weaker one is assumed

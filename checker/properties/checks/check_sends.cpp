@@ -2,7 +2,7 @@
 //
 // lost-write: acknowledged, and not in the audited log, where the audit decides: the acknowledged offset lies in what
 // the auditor read completely, or the drain reached its proven end and began after the acknowledgement. Offsets below
-// the log start were removed by retention and are nobody's loss.
+// the log start were removed by retention and are not lost, unless nothing may advance the log start in this run.
 // unseen: acknowledged, not found, and the audit did not come far enough to decide. Unknown, never a violation.
 // inconsistent-offsets: under acks=all an acknowledgement names an offset below the high watermark, so the record found
 // elsewhere, or two acknowledgements for one offset, contradict it.
@@ -57,11 +57,12 @@ bool number_reused(Index& index, const Partition& partition, const Send& send) {
          there->end_ns <= send.invoke_ns;
 }
 
-void check_missing(Index& index, const Partition& partition, std::uint64_t value, Send& send, Findings& findings) {
+void check_missing(Index& index, const Partition& partition, std::uint64_t value, Send& send, bool start_fixed,
+                   Findings& findings) {
   Finding finding{&kLostWrite, Cause::matrix, send.object, send.offset, -1, value, history::kNoValue};
   finding.from_ns = send.invoke_ns;
   finding.to_ns = send.end_ns;
-  if (may_be_deleted(partition, value, send.offset)) return;
+  if (!start_fixed && may_be_deleted(partition, value, send.offset)) return;
   if (send.invoke_ns > partition.durable_again_ns) finding.because = Cause::after_power_loss;
   if (number_reused(index, partition, send)) {
     send.flags |= kNumberReused;
@@ -102,7 +103,7 @@ void mark_other_batches(Index& index) {
 
 }  // namespace
 
-void check_sends(Index& index, Acks acks, Findings& findings) {
+void check_sends(Index& index, Acks acks, Findings& findings, bool start_fixed) {
   Counts& counts = index.counts;
   mark_other_batches(index);
   for (std::uint64_t value = 0; value < index.sends.size(); ++value) {
@@ -135,7 +136,7 @@ void check_sends(Index& index, Acks acks, Findings& findings) {
       case Sent::ok:
         ++counts.sends_ok;
         if (!audited)
-          check_missing(index, partition, value, send, findings);
+          check_missing(index, partition, value, send, start_fixed, findings);
         else if (acks == Acks::all)
           check_moved(partition, value, send, findings);
         break;

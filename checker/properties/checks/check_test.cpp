@@ -110,6 +110,12 @@ TEST_CASE("lost-write: what retention removed is nobody's loss") {
   expect_pass(verdict);
 }
 
+TEST_CASE("lost-write: records below the log start are lost if nothing may advance it") {
+  Context context;
+  context.settings.start_fixed = true;
+  expect_violated(Script().send(0, 0).send(1, 1).audit({{1, 1}}, 2, true, 0, 1).judge(context), {"lost-write"});
+}
+
 TEST_CASE("rule 6: lost is what a complete final read passed, not what it did not reach, nor what was removed by design") {
   using Log = std::vector<std::pair<Offset, std::uint64_t>>;
   const auto judged = [](Log log, Offset position, bool proven = true, Offset start = 0, const Context& context = {}) {

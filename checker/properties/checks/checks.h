@@ -14,7 +14,8 @@ void check_real_time(const Index& index, std::uint16_t object, Findings& finding
 void check_ends(const Index& index, std::uint16_t object, Acks acks, Findings& findings);  // end-offset-regression
 void check_batches(const Index& index, std::uint16_t object, Findings& findings);  // log-epoch-order, broken-sequence
 
-void check_sends(Index& index, Acks acks, Findings& findings);  // lost-write, unseen, inconsistent-offsets, duplicate
+// lost-write, unseen, inconsistent-offsets, duplicate
+void check_sends(Index& index, Acks acks, Findings& findings, bool start_fixed = false);
 void check_send_order(const Index& index, Findings& findings);  // nonmonotonic-send, int-nonmonotonic-send
 void check_polls(const Index& index, const Journal& journal, Findings& findings);  // poll-skip, int-poll-skip
 

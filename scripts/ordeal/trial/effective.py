@@ -19,7 +19,18 @@ def settings(spec: Spec, read_back: dict | None) -> dict:
     topic = read_back["topics"].get(spec.topic, {})
     flushes = [broker.get("log.flush.interval.messages", PAGE_CACHE) for broker in read_back["brokers"].values()] + [topic.get("flush.messages", PAGE_CACHE)]
     return intended | {key: topic[key] for key in _OF_TOPIC if key in topic} | {
-        "replication.factor": read_back["replication"].get(spec.topic, spec.rf), "log.flush.interval.messages": max(flushes, key=int)} | _of_all_topics(spec, read_back)
+        "replication.factor": read_back["replication"].get(spec.topic, spec.rf), "log.flush.interval.messages": max(flushes, key=int)} | _of_all_topics(spec, read_back) | (
+        {"log.start.fixed": "true"} if _log_start_is_fixed(spec, read_back) else {})
+
+
+def _log_start_is_fixed(spec: Spec, read_back: dict) -> bool:
+    """Whether it is known that neither retention nor a request may delete records. An application or a script may do anything."""
+    if spec.app or spec.script or spec.topic_changes or any(kind == "records.delete" or kind.startswith("clock.") for kind in spec.faults):
+        return False
+    longer_than_trial = 1000 * (spec.time_s + 3600)
+    return bool(read_back["topics"]) and all(
+        topic.get("cleanup.policy") == "delete" and int(topic.get("retention.bytes", 0)) < 0 and not 0 <= int(topic.get("retention.ms", 0)) < longer_than_trial
+        for topic in read_back["topics"].values())
 
 
 def _of_all_topics(spec: Spec, read_back: dict) -> dict:
