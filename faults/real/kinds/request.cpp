@@ -88,7 +88,7 @@ class RecordsDeletion final : public Request {
   void begin() override {
     const TopicPartition at = partition();
     request({{"topic", at.topic}, {"partition", at.partition}, {"delete", true}}, "deletion",
-            fmt::format("the older half of {}/{} deleted", at.topic, at.partition));
+            fmt::format("the older half of {}/{} deleted", at.topic, at.partition), kLastingTimeout);
   }
 };
 
