@@ -5,6 +5,7 @@ find_package(Boost 1.81 REQUIRED COMPONENTS context)
 find_package(CLI11 2.1 REQUIRED)
 find_package(fmt REQUIRED)
 find_package(doctest REQUIRED)
+find_package(OpenSSL 3.0 REQUIRED)
 find_package(Protobuf REQUIRED)
 find_package(RocksDB REQUIRED)
 find_package(ZLIB REQUIRED)
@@ -19,6 +20,7 @@ pkg_check_modules(PC_zstd REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(PC_snappy REQUIRED IMPORTED_TARGET snappy)
 pkg_check_modules(PC_re2 REQUIRED re2)  # only its libraries: its -pthread does not go with the precompiled headers
 pkg_check_modules(PC_fuse3 REQUIRED fuse3>=3.12)  # likewise
+pkg_check_modules(PC_cjose REQUIRED cjose)  # likewise
 pkg_check_modules(PC_rdkafka REQUIRED IMPORTED_TARGET rdkafka)
 
 # RocksDB's package offers a shared and a static target under different names over the years.

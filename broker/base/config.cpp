@@ -8,6 +8,7 @@
 #include "broker/base/check.h"
 #include "broker/base/config_groups.h"
 #include "broker/base/config_keys.h"
+#include "broker/base/config_listeners.h"
 #include "broker/base/config_text.h"
 #include "broker/base/java_number.h"
 
@@ -97,18 +98,7 @@ Status fill_places(BrokerConfig& config, const Values& values) {
   config.node_id = values.int32("node.id");
   config.cluster_id = values.text("cluster.id");
   config.rack = values.text("broker.rack");
-  auto listeners = parse_listeners("listeners", values.text("listeners"));
-  if (!listeners) return fail(std::move(listeners).error());
-  config.listeners = std::move(*listeners);
-  ORDEAL_TRY(check_protocols(config.listeners, values.text("listener.security.protocol.map")));
-  config.advertised_listeners = config.listeners;
-  if (const std::string advertised = values.text("advertised.listeners"); !advertised.empty()) {
-    auto parsed = parse_advertised(advertised);
-    if (!parsed) return fail(std::move(parsed).error());
-    for (ListenerAddress& told : *parsed) {
-      *std::ranges::find(config.advertised_listeners, told.name, &ListenerAddress::name) = std::move(told);
-    }
-  }
+  ORDEAL_TRY(fill_listeners(config));
   auto voters = parse_voters(values.text("controller.quorum.voters"));
   if (!voters) return fail(std::move(voters).error());
   config.voters = std::move(*voters);
@@ -215,9 +205,9 @@ Result<BrokerConfig> make_broker_config(ConfigMap given) {
   }
   ORDEAL_TRY(settle_id(given));
   const Values values(given);
+  config.given = given;
   ORDEAL_TRY(fill_places(config, values));
   fill_numbers(config, values);
-  config.given = given;
   config.topic_defaults = typed_topic(config, {});
   if (config.broker_heartbeat_interval >= config.broker_session_timeout) {
     return wrong("broker.heartbeat.interval.ms must be below broker.session.timeout.ms");
@@ -237,7 +227,7 @@ Result<BrokerConfig> make_broker_config(ConfigMap given) {
 }
 
 Result<BrokerConfig> parse_broker_config(std::string_view properties, std::string_view source,
-                                         std::span<const std::string> sets) {
+                                         std::span<const std::string> sets, const ReadFile& read_file) {
   Result<ConfigMap> given = parse_properties(properties, source);
   if (!given) return fail(std::move(given).error());
   for (const std::string& set : sets) {
@@ -245,6 +235,7 @@ Result<BrokerConfig> parse_broker_config(std::string_view properties, std::strin
     if (at == std::string::npos) return wrong(fmt::format("--set {}: expected key=value", set));
     (*given)[std::string(trim(std::string_view(set).substr(0, at)))] = trim(std::string_view(set).substr(at + 1));
   }
+  if (read_file) ORDEAL_TRY(resolve_variables(*given, read_file));
   return make_broker_config(std::move(*given));
 }
 

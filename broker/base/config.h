@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <map>
 #include <optional>
@@ -27,7 +28,8 @@ enum class ConfigType : std::uint8_t { boolean, string, int16, int32, int64, flo
 enum class ConfigUse : std::uint8_t {
   works,
   nothing,     // Kafka has it: it is taken, and named in the log once
-  protection,  // asks for TLS, SASL or ACLs, which are not here yet: only its default is taken
+  protection,  // a security feature that is not supported: only its default is accepted
+  security,    // works, and may be set per listener
 };
 
 struct ConfigKey {
@@ -89,9 +91,12 @@ struct TopicConfig {
   bool operator==(const TopicConfig&) const = default;
 };
 
+enum class SecurityProtocol : std::uint8_t { plaintext, ssl, sasl_plaintext, sasl_ssl };
+
 struct ListenerAddress {
-  std::string name;  // CLIENT, REPLICATION, CONTROLLER
+  std::string name;
   Endpoint endpoint;
+  SecurityProtocol protocol = SecurityProtocol::plaintext;
   auto operator<=>(const ListenerAddress&) const = default;
 };
 
@@ -122,12 +127,15 @@ struct TransactionConfig {
 };
 
 struct BrokerConfig {
-  // Who and where. Listener lists are sorted by name and hold CLIENT, REPLICATION and CONTROLLER.
+  // Who and where. Both listener lists have the same names, in sorted order.
   NodeId node_id = kNoNode;
   std::string cluster_id;
   std::string rack;  // empty: none
   std::vector<ListenerAddress> listeners;
   std::vector<ListenerAddress> advertised_listeners;
+  std::string inter_broker_listener;
+  std::string controller_listener;
+  std::optional<Endpoint> metrics_listener;
   std::map<NodeId, Endpoint> voters;  // controller.quorum.voters: of a cluster that has not changed them yet
   std::string log_dir;                // the one directory of log.dirs, absolute
   std::string metadata_dir;           // metadata.log.dir: the metadata store; by default inside log_dir
@@ -191,11 +199,15 @@ struct BrokerConfig {
 
   const Endpoint* listener(std::string_view name) const;    // nullptr: none of that name
   const Endpoint* advertised(std::string_view name) const;  // likewise
+  // CLIENT, or else the first listener that is only for clients, or else the inter-broker listener.
+  const ListenerAddress& client_listener() const;
 };
 
 // `properties` is the text of a server.properties file, `source` its name for errors, `sets` are "key=value" overrides.
+// `read_file` resolves the ${file:PATH:KEY} variables of Kafka's FileConfigProvider.
+using ReadFile = std::function<Result<std::string>(const std::string& path)>;
 Result<BrokerConfig> parse_broker_config(std::string_view properties, std::string_view source,
-                                         std::span<const std::string> sets = {});
+                                         std::span<const std::string> sets = {}, const ReadFile& read_file = {});
 // The same from a map, for programs that build a configuration (the simulator).
 Result<BrokerConfig> make_broker_config(ConfigMap given);
 

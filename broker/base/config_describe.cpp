@@ -99,10 +99,8 @@ DescribedConfig described_broker_key(const ConfigKey& key, const BrokerConfig& b
 
 // Describes listener.name.NAME.KEY, which falls back to KEY, or an unknown name that was set at run time.
 DescribedConfig described_other(std::string_view name, const BrokerConfig& broker) {
-  constexpr std::string_view kOfListener = "listener.name.";
-  const std::size_t dot = name.starts_with(kOfListener) ? name.find('.', kOfListener.size()) : std::string_view::npos;
-  const std::string_view base = dot == std::string_view::npos ? "" : name.substr(dot + 1);
-  const ConfigKey* key = find_broker_key(base);
+  const ConfigKey* key = config_text::ruling_key(name);
+  const std::string_view base = key == nullptr ? "" : key->name;
   constexpr ConfigKey kUnknown{"", ConfigType::unknown};
   DescribedConfig out = described(key == nullptr ? kUnknown : *key, name);
   out.sensitive = out.sensitive || key == nullptr;

@@ -64,7 +64,7 @@ TEST_CASE("a production properties file for Apache Kafka is accepted, also in Wi
   CHECK(windows->given == plain->given);
 }
 
-TEST_CASE("settings without effect are reported, and security settings prevent start-up") {
+TEST_CASE("settings without effect are reported, and unsupported security settings prevent start-up") {
   const auto config = parse_broker_config(production_file(), "f");
   REQUIRE(config.has_value());
   const std::vector<std::string> idle = given_without_meaning(*config);
@@ -72,17 +72,15 @@ TEST_CASE("settings without effect are reported, and security settings prevent s
   CHECK(std::ranges::find(idle, "listener.name.client.max.connections") != idle.end());
   CHECK(std::ranges::find(idle, "num.partitions") == idle.end());
 
-  CHECK(refusal_of("ssl.client.auth", "required").starts_with("ssl.client.auth=required requires TLS"));
-  CHECK(refusal_of("ssl.client.auth", "none").empty());
-  CHECK(refusal_of("ssl.keystore.password", "secret").starts_with("ssl.keystore.password requires TLS"));
-  CHECK(refusal_of("sasl.enabled.mechanisms", "PLAIN").starts_with("sasl.enabled.mechanisms=PLAIN requires SASL"));
-  CHECK(refusal_of("listener.name.client.sasl.enabled.mechanisms", "PLAIN").find("requires SASL") != std::string::npos);
-  CHECK(refusal_of("authorizer.class.name", "org.example.Authorizer").find("requires ACLs") != std::string::npos);
-  CHECK(refusal_of("super.users", "User:admin").find("requires ACLs") != std::string::npos);
-  CHECK(refusal_of("security.inter.broker.protocol", "SSL").find("requires TLS or SASL") != std::string::npos);
+  CHECK(refusal_of("ssl.client.auth", "required").empty());
+  CHECK(refusal_of("listener.name.client.sasl.enabled.mechanisms", "PLAIN").empty());
+  CHECK(refusal_of("super.users", "User:admin").empty());
+  CHECK(refusal_of("sasl.kerberos.service.name", "kafka").contains("does not support Kerberos"));
+  CHECK(refusal_of("delegation.token.secret.key", "hidden").contains("does not support delegation tokens"));
+  CHECK_FALSE(refusal_of("delegation.token.secret.key", "hidden").contains("hidden"));
+  CHECK(refusal_of("authorizer.class.name", "org.example.Authorizer").contains("StandardAuthorizer"));
   const std::string map = "CLIENT:SASL_SSL,REPLICATION:PLAINTEXT,CONTROLLER:PLAINTEXT";
-  CHECK(refusal_of("listener.security.protocol.map", map).find("listener CLIENT requires SASL_SSL") !=
-        std::string::npos);
+  CHECK(refusal_of("listener.security.protocol.map", map).empty());
   CHECK(refusal_of("listener.security.protocol.map", "CLIENT:PLAINTEXT").find("no protocol for CONTROLLER") !=
         std::string::npos);
 }

@@ -11,8 +11,9 @@ namespace ordeal::config_keys {
 
 inline constexpr std::int64_t kUnbounded = std::numeric_limits<std::int64_t>::min();
 
-// Appends the Apache Kafka settings that have no effect on this broker, and the security settings.
+// Appends the Apache Kafka settings that have no effect on this broker, and the unsupported security settings.
 void append_kafkas_others(std::vector<ConfigKey>& keys);
+void append_security_keys(std::vector<ConfigKey>& keys);
 
 // Whether the key is a replication throttle. Throttles can only be set at run time and are not described.
 bool is_throttle(std::string_view broker_key);

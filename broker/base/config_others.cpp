@@ -28,8 +28,6 @@ constexpr auto kWithoutMeaning = std::to_array<Row>({
     {"compression.gzip.level", int32, "-1", -1, 9, "-1|1|2|3|4|5|6|7|8|9"},
     {"compression.lz4.level", int32, "9", 1, 17},
     {"compression.zstd.level", int32, "3", -131072, 22},
-    {"config.providers", list, ""},
-    {"connection.failed.authentication.delay.ms", int32, "100", 0},
     {"controller.quorum.append.linger.ms", int32, "25", 0},
     {"controller.quorum.auto.join.enable", boolean, "false"},
     {"controller.quorum.bootstrap.servers", list, ""},
@@ -84,8 +82,6 @@ constexpr auto kWithoutMeaning = std::to_array<Row>({
     {"log.roll.jitter.hours", int32, "0", 0},
     {"log.roll.jitter.ms", int64, {}},
     {"max.connection.creation.rate", int32, "2147483647", 0},
-    {"max.connections.per.ip", int32, "2147483647", 0},
-    {"max.connections.per.ip.overrides", string, ""},
     {"metadata.log.max.record.bytes.between.snapshots", int64, "20971520", 1},
     {"metadata.log.max.snapshot.interval.ms", int64, "3600000", 0},
     {"metadata.log.segment.bytes", int32, "1073741824", 8388608},
@@ -107,8 +103,6 @@ constexpr auto kWithoutMeaning = std::to_array<Row>({
     {"producer.purgatory.purge.interval.requests", int32, "1000"},
     {"queued.max.request.bytes", int64, "-1"},
     {"queued.max.requests", int32, "500", 1},
-    {"quota.window.num", int32, "11", 1},
-    {"quota.window.size.seconds", int32, "1", 1},
     {"remote.fetch.max.wait.ms", int32, "500", 1},
     {"remote.list.offsets.request.timeout.ms", int64, "30000", 1},
     {"remote.log.index.file.cache.total.size.bytes", int64, "1073741824", 1},
@@ -189,8 +183,6 @@ constexpr auto kInternal = std::to_array<Row>({
 
 // Security settings, whose features are not implemented.
 constexpr auto kProtection = std::to_array<Row>({
-    {"authorizer.class.name", string, ""},
-    {"connections.max.reauth.ms", int64, "0"},
     {"delegation.token.expiry.check.interval.ms", int64, "3600000", 1},
     {"delegation.token.expiry.time.ms", int64, "86400000", 1},
     {"delegation.token.max.lifetime.ms", int64, "604800000", 1},
@@ -198,8 +190,6 @@ constexpr auto kProtection = std::to_array<Row>({
     {"principal.builder.class", class_name,
      "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder"},
     {"sasl.client.callback.handler.class", class_name, {}},
-    {"sasl.enabled.mechanisms", list, "GSSAPI"},
-    {"sasl.jaas.config", password, {}},
     {"sasl.kerberos.kinit.cmd", string, "/usr/bin/kinit"},
     {"sasl.kerberos.min.time.before.relogin", int64, "60000"},
     {"sasl.kerberos.principal.to.local.rules", list, "DEFAULT"},
@@ -216,8 +206,6 @@ constexpr auto kProtection = std::to_array<Row>({
     {"sasl.login.refresh.window.jitter", float64, "0.05"},
     {"sasl.login.retry.backoff.max.ms", int64, "10000"},
     {"sasl.login.retry.backoff.ms", int64, "100"},
-    {"sasl.mechanism.controller.protocol", string, "GSSAPI"},
-    {"sasl.mechanism.inter.broker.protocol", string, "GSSAPI"},
     {"sasl.oauthbearer.assertion.algorithm", string, "RS256", 0, 0, "es256|ES256|rs256|RS256"},
     {"sasl.oauthbearer.assertion.claim.aud", string, {}},
     {"sasl.oauthbearer.assertion.claim.exp.seconds", int32, "300", 0, 86400},
@@ -231,54 +219,23 @@ constexpr auto kProtection = std::to_array<Row>({
     {"sasl.oauthbearer.assertion.template.file", string, {}},
     {"sasl.oauthbearer.client.credentials.client.id", string, {}},
     {"sasl.oauthbearer.client.credentials.client.secret", password, {}},
-    {"sasl.oauthbearer.clock.skew.seconds", int32, "30"},
-    {"sasl.oauthbearer.expected.audience", list, ""},
-    {"sasl.oauthbearer.expected.issuer", string, {}},
-    {"sasl.oauthbearer.jwks.endpoint.refresh.ms", int64, "3600000"},
     {"sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", int64, "10000"},
     {"sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", int64, "100"},
-    {"sasl.oauthbearer.jwks.endpoint.url", string, {}},
     {"sasl.oauthbearer.jwt.retriever.class", class_name,
      "org.apache.kafka.common.security.oauthbearer.DefaultJwtRetriever"},
     {"sasl.oauthbearer.jwt.validator.class", class_name,
      "org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator"},
     {"sasl.oauthbearer.scope", string, {}},
     {"sasl.oauthbearer.scope.claim.name", string, "scope"},
-    {"sasl.oauthbearer.sub.claim.name", string, "sub"},
     {"sasl.oauthbearer.token.endpoint.url", string, {}},
-    {"sasl.server.callback.handler.class", class_name, {}},
-    {"sasl.server.max.receive.size", int32, "524288"},
-    {"security.inter.broker.protocol", string, "PLAINTEXT", 0, 0, "PLAINTEXT|SSL|SASL_PLAINTEXT|SASL_SSL"},
     {"security.providers", string, {}},
     {"ssl.allow.dn.changes", boolean, "false"},
     {"ssl.allow.san.changes", boolean, "false"},
-    {"ssl.cipher.suites", list, ""},
-    {"ssl.client.auth", string, "none", 0, 0, "required|requested|none"},
-    {"ssl.enabled.protocols", list, "TLSv1.2,TLSv1.3"},
-    {"ssl.endpoint.identification.algorithm", string, "https"},
     {"ssl.engine.factory.class", class_name, {}},
-    {"ssl.key.password", password, {}},
     {"ssl.keymanager.algorithm", string, "SunX509"},
-    {"ssl.keystore.certificate.chain", password, {}},
-    {"ssl.keystore.key", password, {}},
-    {"ssl.keystore.location", string, {}},
-    {"ssl.keystore.password", password, {}},
-    {"ssl.keystore.type", string, "JKS"},
-    {"ssl.principal.mapping.rules", string, "DEFAULT"},
-    {"ssl.protocol", string, "TLSv1.3"},
     {"ssl.provider", string, {}},
     {"ssl.secure.random.implementation", string, {}},
     {"ssl.trustmanager.algorithm", string, "PKIX"},
-    {"ssl.truststore.certificates", password, {}},
-    {"ssl.truststore.location", string, {}},
-    {"ssl.truststore.password", password, {}},
-    {"ssl.truststore.type", string, "JKS"},
-});
-
-// Settings of Kafka's authorizer rather than of its broker.
-constexpr auto kAuthorizer = std::to_array<Row>({
-    {"allow.everyone.if.no.acl.found", string, ""},
-    {"super.users", string, ""},
 });
 
 template <std::size_t Size>
@@ -300,7 +257,6 @@ void append_kafkas_others(std::vector<ConfigKey>& keys) {
   append(kWithoutMeaning, ConfigUse::nothing, false, keys);
   append(kInternal, ConfigUse::nothing, true, keys);
   append(kProtection, ConfigUse::protection, false, keys);
-  append(kAuthorizer, ConfigUse::protection, true, keys);
 }
 
 }  // namespace ordeal::config_keys

@@ -57,22 +57,57 @@ std::size_t separator_in(std::string_view line) {
   return std::string_view::npos;
 }
 
-Status take_line(std::string_view line, ConfigMap& given) {
+Status take_line(std::string_view line, Keys keys, ConfigMap& given) {
   const std::size_t at = separator_in(line);
-  if (at == std::string_view::npos) return wrong(fmt::format("no '=' in '{}'", line));
+  if (at == std::string_view::npos) return wrong(keys == Keys::any ? "no '='" : fmt::format("no '=' in '{}'", line));
   Result<std::string> name = unescaped(trim(line.substr(0, at)));
   if (!name) return fail(std::move(name).error());
   Result<std::string> value = unescaped(trim(line.substr(at + 1)));
   if (!value) return fail(std::move(value).error());
-  const Result<std::string> plain = plain_given(*name, *value);
-  if (!plain) return fail(plain.error());
+  if (keys == Keys::broker && !value->contains("${")) ORDEAL_TRY(plain_given(*name, *value));
   if (!given.emplace(*name, std::move(*value)).second) return wrong(fmt::format("'{}' is set twice", *name));
   return {};
 }
 
+// `variable` is PATH:KEY.
+Result<std::string> value_in_file(std::string_view variable, const ReadFile& read_file) {
+  const std::size_t colon = variable.rfind(':');
+  if (colon == std::string_view::npos) return wrong("a variable must have the form ${PROVIDER:PATH:KEY}");
+  const std::string path(variable.substr(0, colon));
+  const Result<std::string> text = read_file(path);
+  if (!text) return fail(text.error());
+  const Result<ConfigMap> values = parse_properties(*text, path, Keys::any);
+  if (!values) return fail(values.error());
+  const auto found = values->find(variable.substr(colon + 1));
+  if (found == values->end()) return wrong(fmt::format("{} has no key '{}'", path, variable.substr(colon + 1)));
+  return found->second;
+}
+
 }  // namespace
 
-Result<ConfigMap> parse_properties(std::string_view text, std::string_view source) {
+Status resolve_variables(ConfigMap& given, const ReadFile& read_file) {
+  const auto providers = given.find("config.providers");
+  if (providers == given.end()) return {};
+  for (const std::string& provider : split(providers->second, ',')) {
+    const auto type = given.find(fmt::format("config.providers.{}.class", provider));
+    const bool supported = type != given.end() && type->second.ends_with(".FileConfigProvider");
+    const std::string start = fmt::format("${{{}:", provider);
+    for (auto& [name, value] : given) {
+      for (std::size_t at = value.find(start); at != std::string::npos; at = value.find(start, at)) {
+        const std::size_t end = value.find('}', at);
+        if (end == std::string::npos) break;
+        if (!supported) return wrong(fmt::format("{}: provider '{}' is not a FileConfigProvider", name, provider));
+        const auto resolved = value_in_file(value.substr(at + start.size(), end - at - start.size()), read_file);
+        if (!resolved) return fail(resolved.error().at(name));
+        value.replace(at, end + 1 - at, *resolved);
+        at += resolved->size();
+      }
+    }
+  }
+  return {};
+}
+
+Result<ConfigMap> parse_properties(std::string_view text, std::string_view source, Keys keys) {
   ConfigMap given;
   int line_number = 0;
   if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
@@ -91,7 +126,7 @@ Result<ConfigMap> parse_properties(std::string_view text, std::string_view sourc
       line += part;
     }
     if (line.empty() || line.front() == '#' || line.front() == '!') continue;
-    if (Status taken = take_line(line, given); !taken) {
+    if (Status taken = take_line(line, keys, given); !taken) {
       return fail(taken.error().at(fmt::format("{} line {}", source, first_line)));
     }
   }

@@ -5,6 +5,7 @@
 #include <array>
 
 #include "broker/base/config_keys.h"
+#include "broker/base/config_listeners.h"
 #include "broker/base/config_text.h"
 
 namespace ordeal {
@@ -144,6 +145,11 @@ Result<std::string> plain_change(std::string_view name, std::string_view value) 
     Result<std::string> plain = config_text::plain_value(rate, value);
     if (!plain) return config_text::wrong(fmt::format("{}={}: {}", name, value, plain.error().text));
     return plain;
+  }
+  if (const ConfigKey* base = config_text::ruling_key(name); base != nullptr && base->use == ConfigUse::security) {
+    if (name.starts_with(kListenerPrefix) && base->name.starts_with("ssl."))
+      return config_text::plain_given(name, value);
+    return config_text::wrong(fmt::format("{}: at run time, only the ssl settings of one listener can change", name));
   }
   const ConfigKey* key = find_broker_key(name);
   if (key == nullptr) return std::string(value);  // Kafka stores unknown keys for plugins

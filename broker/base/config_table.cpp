@@ -43,17 +43,17 @@ constexpr auto make_broker_keys() {
       text("broker.rack", std::nullopt, "The rack of this broker. Replicas are spread across racks."),
       list("process.roles", "broker,controller",
            "The roles of this node. Every node is both a broker and a controller.", "broker|controller"),
-      list("listeners", std::nullopt, "The CLIENT, REPLICATION and CONTROLLER listeners, each as NAME://host:port."),
+      list("listeners", std::nullopt, "The listeners, each as NAME://host:port."),
       list("advertised.listeners", std::nullopt,
            "The addresses advertised to clients and brokers. Defaults to `listeners`."),
-      text("inter.broker.listener.name", "REPLICATION", "The listener that followers fetch from.", "REPLICATION"),
-      list("controller.listener.names", "CONTROLLER", "The listener of the metadata quorum.", "CONTROLLER"),
+      text("inter.broker.listener.name", "REPLICATION", "The listener that followers fetch from."),
+      list("controller.listener.names", "CONTROLLER", "The listener of the metadata quorum."),
       list("controller.quorum.voters", std::nullopt,
            "The initial voters (at most five), each as id@host:port. A node that is not listed is an observer."),
       list("log.dirs", std::nullopt, "The directory for partition logs. Only one is supported."),
       list("log.dir", std::nullopt, "The log directory, if log.dirs is not set."),
       text("listener.security.protocol.map", "CLIENT:PLAINTEXT,REPLICATION:PLAINTEXT,CONTROLLER:PLAINTEXT",
-           "The NAME:PROTOCOL of each listener. Only PLAINTEXT is supported."),
+           "The NAME:PROTOCOL of each listener."),
       text("metadata.log.dir", std::nullopt,
            "The directory of the metadata store. By default it is inside the log directory."),
       int32("num.partitions", "1", 1, "The default number of partitions for a new topic."),
@@ -249,6 +249,7 @@ std::span<const ConfigKey> broker_config_keys() {
   static const std::vector<ConfigKey> keys = [] {
     std::vector<ConfigKey> all(kBrokerKeys.begin(), kBrokerKeys.end());
     config_keys::append_kafkas_others(all);
+    config_keys::append_security_keys(all);
     std::ranges::sort(all, {}, &ConfigKey::name);
     return all;
   }();

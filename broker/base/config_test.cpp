@@ -69,7 +69,7 @@ TEST_CASE("errors name the key, the place and the nearest name") {
   CHECK(error_of("controller.quorum.voters", "") == "'controller.quorum.voters' is required");
   CHECK(error_of("log.dirs", "/a,/b").find("exactly one directory") != std::string::npos);
   CHECK(error_of("log.dirs", "data").find("absolute") != std::string::npos);
-  CHECK(error_of("listeners", "CLIENT://1.1.1.1:9092").find("exactly once") != std::string::npos);
+  CHECK(error_of("listeners", "CLIENT://1.1.1.1:9092").find("listeners has no") != std::string::npos);
   CHECK(error_of("listeners", "CLIENT:1.1.1.1").find("NAME://host:port") != std::string::npos);
   CHECK(error_of("controller.quorum.voters", "1:10.0.0.1:9094").find("id@host:port") != std::string::npos);
   std::string voters = "1@10.0.0.1:9094";

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <set>
 
 #include "broker/base/check.h"
+#include "broker/base/config_listeners.h"
 #include "broker/base/edit_distance.h"
 #include "broker/base/java_number.h"
 
@@ -42,6 +42,12 @@ std::vector<std::string> split(std::string_view text, char separator) {
     text = end == std::string_view::npos ? std::string_view{} : text.substr(end + 1);
   }
   return parts;
+}
+
+std::string lower_case(std::string_view text) {
+  std::string lower(text);
+  std::ranges::transform(lower, lower.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? c + ('a' - 'A') : c; });
+  return lower;
 }
 
 std::optional<std::int64_t> to_integer(std::string_view text) { return java_integer(text); }
@@ -89,8 +95,7 @@ Result<std::string> plain_value(const ConfigKey& key, std::string_view value) {
   const auto allowed = [&](std::string_view one) { return key.allowed.empty() || is_allowed(key.allowed, one); };
   switch (key.type) {
     case ConfigType::boolean: {
-      std::string lower(value);
-      std::ranges::transform(lower, lower.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? c + ('a' - 'A') : c; });
+      std::string lower = lower_case(value);
       if (lower != "true" && lower != "false") return wrong("must be one of true|false");
       if (!allowed(lower)) return wrong(fmt::format("must be {}", key.allowed));
       return lower;
@@ -129,29 +134,25 @@ Result<std::string> plain_value(const ConfigKey& key, std::string_view value) {
   return wrong("of no known type");
 }
 
-namespace {
-
-constexpr std::string_view kOfListener = "listener.name.";
-
-// The key whose rules a given one follows; nullptr: there is none.
 const ConfigKey* ruling_key(std::string_view name) {
-  if (!name.starts_with(kOfListener)) return find_broker_key(name);
-  const std::size_t end = name.find('.', kOfListener.size());
-  return end == std::string_view::npos ? nullptr : find_broker_key(name.substr(end + 1));
+  static constexpr ConfigKey kProviderClass{"config.providers.NAME.class", ConfigType::class_name};
+  if (name.starts_with("config.providers.") && name.ends_with(".class")) return &kProviderClass;
+  if (!name.starts_with(kListenerPrefix)) return find_broker_key(name);
+  name.remove_prefix(kListenerPrefix.size());
+  for (const bool of_mechanism : {false, true}) {
+    const std::size_t dot = name.find('.');
+    if (dot == std::string_view::npos) break;
+    name.remove_prefix(dot + 1);
+    const ConfigKey* key = find_broker_key(name);
+    if (key != nullptr && (!of_mechanism || name.starts_with("sasl.") || name == "connections.max.reauth.ms")) return key;
+  }
+  return nullptr;
 }
-
-std::string_view protection_of(std::string_view key) {
-  if (key.starts_with("ssl.") || key == "security.providers") return "TLS";
-  if (key.starts_with("sasl.") || key.starts_with("delegation.")) return "SASL";
-  if (key.starts_with("security.inter.") || key.starts_with("connections.")) return "TLS or SASL";
-  return "ACLs";
-}
-
-}  // namespace
 
 bool without_meaning(std::string_view broker_key) {
   const ConfigKey* key = ruling_key(broker_key);
-  return key != nullptr && (key->use == ConfigUse::nothing || broker_key.starts_with(kOfListener));
+  if (key == nullptr || key->use == ConfigUse::security) return false;
+  return key->use == ConfigUse::nothing || broker_key.starts_with(kListenerPrefix);
 }
 
 Result<std::string> plain_given(std::string_view name, std::string_view value) {
@@ -159,22 +160,30 @@ Result<std::string> plain_given(std::string_view name, std::string_view value) {
   if (key == nullptr) return wrong(fmt::format("unknown key '{}'{}", name, suggestion(name, false)));
   Result<std::string> plain = plain_value(*key, value);
   if (!plain) return wrong(fmt::format("{}={}: {}", name, value, plain.error().text));
+  if (key->name == "max.connections.per.ip.overrides") {
+    for (const std::string& entry : split(*plain, ','))
+      if (!entry.contains(':') || !to_integer(entry.substr(entry.rfind(':') + 1)))
+        return wrong(fmt::format("{}: '{}' is not address:count", name, entry));
+  }
   if (key->use == ConfigUse::protection && *plain != key->fallback.value_or("")) {
     const std::string shown = key->type == ConfigType::password ? "" : fmt::format("={}", value);
-    return wrong(fmt::format("{}{} requires {}, which this broker does not support: it would run unprotected", name,
-                             shown, protection_of(key->name)));
+    const bool kerberos = key->name.starts_with("sasl.kerberos.");
+    const char* feature = kerberos ? "Kerberos" : key->name.starts_with("delegation.") ? "delegation tokens" : "that setting";
+    return wrong(fmt::format("{}{}: this broker does not support {}", name, shown, feature));
   }
   return plain;
 }
 
-std::int64_t number_in_force(const ConfigMap& given, std::string_view broker_key) {
+std::string text_in_force(const ConfigMap& given, std::string_view broker_key) {
   const ConfigKey* key = find_broker_key(broker_key);
   ORDEAL_CHECK(key != nullptr && key->fallback, "{} is no key with a default", broker_key);
   const auto at = given.find(broker_key);
-  return *to_integer(at == given.end() ? *key->fallback : std::string_view(at->second));
+  return at == given.end() ? std::string(*key->fallback) : at->second;
 }
 
-namespace {
+std::int64_t number_in_force(const ConfigMap& given, std::string_view broker_key) {
+  return *to_integer(text_in_force(given, broker_key));
+}
 
 Result<Endpoint> parse_endpoint(std::string_view text) {
   const std::size_t colon = text.rfind(':');
@@ -185,64 +194,6 @@ Result<Endpoint> parse_endpoint(std::string_view text) {
   if (!port || *port < 0 || *port > 65535) return wrong(fmt::format("'{}' has no valid port", text));
   if (host.empty()) return wrong(fmt::format("'{}' has no host", text));
   return Endpoint{std::string(host), static_cast<std::uint16_t>(*port)};
-}
-
-constexpr std::array<std::string_view, 3> kListeners = {"CLIENT", "CONTROLLER", "REPLICATION"};
-
-// Sorted by name.
-Result<std::vector<ListenerAddress>> parse_addresses(std::string_view key, std::string_view text) {
-  std::vector<ListenerAddress> listeners;
-  for (const std::string& part : split(text, ',')) {
-    const std::size_t at = part.find("://");
-    if (at == std::string::npos) return wrong(fmt::format("{}: '{}' is not NAME://host:port", key, part));
-    Result<Endpoint> endpoint = parse_endpoint(std::string_view(part).substr(at + 3));
-    if (!endpoint) return fail(endpoint.error().at(key));
-    listeners.push_back({part.substr(0, at), std::move(*endpoint)});
-  }
-  std::ranges::sort(listeners);
-  return listeners;
-}
-
-}  // namespace
-
-Result<std::vector<ListenerAddress>> parse_listeners(std::string_view key, std::string_view text) {
-  Result<std::vector<ListenerAddress>> listeners = parse_addresses(key, text);
-  if (!listeners) return listeners;
-  if (!std::ranges::equal(*listeners, kListeners, {}, &ListenerAddress::name))
-    return wrong(fmt::format("{}={}: must list each of CLIENT, REPLICATION and CONTROLLER exactly once", key, text));
-  return listeners;
-}
-
-Result<std::vector<ListenerAddress>> parse_advertised(std::string_view text) {
-  Result<std::vector<ListenerAddress>> listeners = parse_addresses("advertised.listeners", text);
-  if (!listeners) return listeners;
-  const bool twice = std::ranges::adjacent_find(*listeners, {}, &ListenerAddress::name) != listeners->end();
-  const bool known = std::ranges::all_of(
-      *listeners, [](const ListenerAddress& one) { return std::ranges::find(kListeners, one.name) != kListeners.end(); });
-  if (twice || !known)
-    return wrong(fmt::format(
-        "advertised.listeners={}: may list only CLIENT, REPLICATION and CONTROLLER, each at most once", text));
-  return listeners;
-}
-
-Status check_protocols(const std::vector<ListenerAddress>& listeners, std::string_view protocols) {
-  std::map<std::string, std::string> spoken;
-  for (const std::string& pair : split(protocols, ',')) {
-    const std::size_t colon = pair.find(':');
-    if (colon == std::string::npos)
-      return wrong(fmt::format("listener.security.protocol.map: '{}' is not NAME:PROTOCOL", pair));
-    spoken[std::string(trim(pair.substr(0, colon)))] = trim(std::string_view(pair).substr(colon + 1));
-  }
-  for (const ListenerAddress& listener : listeners) {
-    const auto at = spoken.find(listener.name);
-    if (at == spoken.end())
-      return wrong(fmt::format("listener.security.protocol.map={}: has no protocol for {}", protocols, listener.name));
-    if (at->second != "PLAINTEXT")
-      return wrong(fmt::format(
-          "listener.security.protocol.map={}: listener {} requires {}, but this broker supports only PLAINTEXT",
-          protocols, listener.name, at->second));
-  }
-  return {};
 }
 
 Result<std::map<NodeId, Endpoint>> parse_voters(std::string_view text) {

@@ -11,6 +11,7 @@
 namespace ordeal::env {
 
 class Buggify;
+class Crypto;
 
 struct Env {
   Scheduler& scheduler;
@@ -19,6 +20,7 @@ struct Env {
   Random& random;
   TraceSink& trace;
   Buggify* buggify = nullptr;  // buggify.h; null: nothing rare is asked for
+  Crypto* crypto = nullptr;    // crypto.h
 };
 
 }  // namespace ordeal::env

@@ -1,6 +1,7 @@
 // Byte streams between endpoints: TCP in the real world, seeded and faulty in simulation.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -31,6 +32,9 @@ class Stream {
   Task<Status> write_all(ByteView bytes);
   Task<Status> read_exact(MutableByteView buffer);  // fills the buffer, or an error
 };
+
+// Authenticates an accepted connection, and may replace the stream with one that wraps it.
+using Admit = std::function<Task<Status>(std::unique_ptr<Stream>* stream)>;
 
 class Listener {
  public:

@@ -26,6 +26,7 @@ struct ChannelConfig {
   Duration ping_interval = 250ms;
   Duration silence_max = 1000ms;  // of an outgoing connection, then it is replaced
   Duration idle_max = 5000ms;     // of an incoming one, then it is closed
+  env::Admit admit;               // of incoming ones; if empty, all are admitted
 
   void address(Envelope& envelope, NodeId to, std::uint64_t correlation) const;
 };
@@ -38,6 +39,7 @@ class FramedStream {
 
   bool send(std::string frame);  // false: closed, or the queue is full (what it carried is lost)
   env::Task<Result<Envelope>> read();
+  env::Task<Status> secure(const env::Admit& admit) { return admit(&stream_); }
   void close();
   bool closed() const { return closed_; }
   const env::Stream& stream() const { return *stream_; }
@@ -118,6 +120,7 @@ class ControlServer {
  private:
   env::Task<> accept_loop();
   env::Task<> serve(std::shared_ptr<FramedStream> stream);
+  env::Task<> admit_and_serve(std::shared_ptr<FramedStream> stream);
   env::Task<> answer(std::shared_ptr<FramedStream> stream, NodeId from, std::uint64_t correlation,
                      ControllerRequest request);
   env::Task<> idle_loop();

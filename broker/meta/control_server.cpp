@@ -35,8 +35,14 @@ env::Task<> ControlServer::accept_loop() {
     stream->last_read = env_.scheduler.now();
     streams_.emplace(next_stream_++, stream);
     gate_.spawn(FramedStream::write_loop(stream), "meta.serve.write");
-    gate_.spawn(serve(stream), "meta.serve");
+    gate_.spawn(config_.admit ? admit_and_serve(stream) : serve(stream), "meta.serve");
   }
+}
+
+env::Task<> ControlServer::admit_and_serve(std::shared_ptr<FramedStream> stream) {
+  const Status admitted = co_await stream->secure(config_.admit);  // it logs its failures
+  if (admitted) co_await serve(stream);
+  stream->close();
 }
 
 env::Task<> ControlServer::idle_loop() {

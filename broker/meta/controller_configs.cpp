@@ -142,6 +142,8 @@ void Controller::on_alter_topic_configs(const AlterTopicConfigsRequest& request,
     for (std::size_t i = 0; i < topic->partitions.size(); ++i)
       update_partition(*topic, static_cast<PartitionId>(i), assume, decision.records);
   }
+  if (request.report_offset())
+    response.set_metadata_offset(decision.records.records().empty() ? image().offset() : next_index());
 }
 
 void Controller::alter_resource(const AlterTopicConfigsRequest::Topic& wanted, MetadataBatch& records) const {

@@ -49,7 +49,8 @@ std::optional<std::string> Controller::why_not_moves_level() const {
 }
 
 bool Controller::holds_moves_level() const {
-  return !image().resource_configs().empty() || std::ranges::any_of(image().topics(), [](const auto& named) {
+  if (!image().resource_configs().empty() || !image().security_configs()->empty()) return true;
+  return std::ranges::any_of(image().topics(), [](const auto& named) {
     return std::ranges::any_of(named.second->partitions, &PartitionImage::moving);
   });
 }

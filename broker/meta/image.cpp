@@ -60,8 +60,9 @@ const PartitionImage* ClusterImage::partition(std::string_view name, PartitionId
 }
 
 std::map<std::string, std::string, std::less<>> ClusterImage::configs_of(const ResourceName& resource) const {
-  const auto found = resource_configs_.find(resource);
-  if (found == resource_configs_.end()) return {};
+  const ConfigsOf& all = resource.type >= kAclResource ? *security_configs_ : resource_configs_;
+  const auto found = all.find(resource);
+  if (found == all.end()) return {};
   return found->second;
 }
 

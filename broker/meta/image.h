@@ -17,8 +17,8 @@
 
 namespace ordeal::meta {
 
+// Every broker also registers its inter-broker listener under this name.
 inline constexpr std::string_view kReplicationListener = "REPLICATION";
-inline constexpr std::string_view kControllerListener = "CONTROLLER";
 
 // What this release reads and may write: controller_levels.cpp.
 inline constexpr std::int32_t kMovesLevel = 2;
@@ -99,6 +99,10 @@ inline constexpr std::int32_t kTopicResource = 2;
 inline constexpr std::int32_t kBrokerResource = 4;
 inline constexpr std::int32_t kMetricsResource = 16;
 inline constexpr std::int32_t kGroupResource = 32;
+// Kafka's numbers have one byte, so no client can name these. server/security_records.h describes their content.
+inline constexpr std::int32_t kAclResource = 256;
+inline constexpr std::int32_t kQuotaResource = 257;
+inline constexpr std::int32_t kScramResource = 258;
 using ConfigsOf = std::map<ResourceName, std::map<std::string, std::string, std::less<>>>;
 
 class ClusterImage {
@@ -119,6 +123,8 @@ class ClusterImage {
   }
   ProducerId next_producer_id() const { return next_producer_id_; }
   const ConfigsOf& resource_configs() const { return resource_configs_; }
+  // The resources from kAclResource on. Never null; images share it until one of them changes.
+  const std::shared_ptr<const ConfigsOf>& security_configs() const { return security_configs_; }
 
   const BrokerImage* broker(NodeId id) const;   // nullptr when not registered
   TopicPtr topic(std::string_view name) const;  // nullptr when there is none
@@ -140,6 +146,7 @@ class ClusterImage {
   std::map<std::string, std::int32_t, std::less<>> features_;
   ProducerId next_producer_id_ = 0;
   ConfigsOf resource_configs_;  // none of them empty
+  std::shared_ptr<const ConfigsOf> security_configs_ = std::make_shared<const ConfigsOf>();
 };
 using ImagePtr = std::shared_ptr<const ClusterImage>;
 

@@ -23,12 +23,12 @@ Status ImageBuilder::replay(std::string_view serialized_batch, Offset index) {
 
 Status ImageBuilder::replay(const MetadataBatch& batch, Offset index) {
   if (index <= image_.offset_) return contradiction(index, fmt::format("image is already at {}", image_.offset_));
-  owned_.clear();
+  disown();
   for (const MetadataRecord& record : batch.records()) {
     const Status replayed = replay_record(record, index);
     if (!replayed) return contradiction(index, replayed.error().text);
   }
-  owned_.clear();
+  disown();
   image_.offset_ = index;
   return {};
 }
@@ -154,6 +154,17 @@ TopicImage* ImageBuilder::own_topic(const Uuid& id) {
   return (owned_[id] = std::move(copy)).get();
 }
 
+ConfigsOf& ImageBuilder::own_configs(std::int32_t resource_type) {
+  if (resource_type < kAclResource) return image_.resource_configs_;
+  if (!owned_security_) image_.security_configs_ = owned_security_ = std::make_shared<ConfigsOf>(*image_.security_configs_);
+  return *owned_security_;
+}
+
+void ImageBuilder::disown() {
+  owned_.clear();
+  owned_security_.reset();
+}
+
 Status ImageBuilder::create_partition(const PartitionRecord& record) {
   const Uuid id = uuid_from_bytes(record.topic_id());
   TopicImage* topic = own_topic(id);
@@ -239,7 +250,8 @@ Status ImageBuilder::set_feature(const FeatureRecord& record) {
 Status ImageBuilder::set_resource_config(const ResourceConfigRecord& record) {
   const ResourceName resource{record.type(), record.resource()};
   const std::string key = rows::resource_key(resource);
-  auto& configs = image_.resource_configs_[resource];
+  ConfigsOf& all = own_configs(resource.type);
+  auto& configs = all[resource];
   if (!configs.empty()) drop_row(key, rows::resource_value(configs));
   if (record.has_value()) {
     configs[record.name()] = record.value();
@@ -247,7 +259,7 @@ Status ImageBuilder::set_resource_config(const ResourceConfigRecord& record) {
     configs.erase(record.name());
   }
   if (configs.empty()) {
-    image_.resource_configs_.erase(resource);
+    all.erase(resource);
   } else {
     add_row(key, rows::resource_value(configs));
   }

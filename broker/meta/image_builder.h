@@ -62,6 +62,8 @@ class ImageBuilder {
 
   // A topic that this entry may change in place; nullptr when there is none.
   TopicImage* own_topic(const Uuid& id);
+  ConfigsOf& own_configs(std::int32_t resource_type);
+  void disown();
   Status load_row(std::string_view key, std::string_view value);
   // To be called before and after a row changes.
   void drop_row(const std::string& key, const std::string& old_value);
@@ -69,6 +71,7 @@ class ImageBuilder {
 
   ClusterImage image_;
   std::map<Uuid, std::shared_ptr<TopicImage>> owned_;  // copied for the entry under way
+  std::shared_ptr<ConfigsOf> owned_security_;          // likewise
   RowChanges changes_;
 };
 

@@ -15,8 +15,8 @@ Rows ImageBuilder::to_rows(const ClusterImage& image) {
       all[rows::partition_key(id, number)] = rows::partition_value(id, number, topic->partitions[i]);
     }
   }
-  for (const auto& [resource, configs] : image.resource_configs())
-    all[rows::resource_key(resource)] = rows::resource_value(configs);
+  for (const ConfigsOf* resources : {&image.resource_configs(), image.security_configs().get()})
+    for (const auto& [resource, configs] : *resources) all[rows::resource_key(resource)] = rows::resource_value(configs);
   for (const auto& [name, level] : image.features()) all[rows::feature_key(name)] = rows::feature_value(level);
   if (image.next_producer_id() != 0) all[rows::producer_id_key()] = rows::producer_id_value(image.next_producer_id());
   return all;
@@ -29,7 +29,7 @@ Result<ImagePtr> ImageBuilder::load(const Rows& all, Offset offset) {
     for (auto it = all.lower_bound(kind); it != all.end() && it->first.starts_with(kind); ++it)
       ORDEAL_TRY(builder.load_row(it->first, it->second));
   }
-  builder.owned_.clear();
+  builder.disown();
   builder.image_.offset_ = offset;
   // Encoding the image again must give the very rows it was read from.
   for (const auto& [key, value] : all) {

@@ -36,6 +36,7 @@ ChannelConfig Node::Impl::channel_config() const {
   channel.cluster_id = config_.cluster_id;
   channel.connect_timeout = config_.connect_timeout;
   channel.backoff_max = config_.reconnect_backoff_max;
+  channel.admit = config_.admit;
   return channel;
 }
 

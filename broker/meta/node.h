@@ -46,6 +46,7 @@ struct NodeConfig : ControllerSettings {
   Duration broker_heartbeat = 200ms;  // broker.heartbeat.interval.ms
   Duration connect_timeout = 500ms;
   Duration reconnect_backoff_max = 200ms;
+  env::Admit admit;                      // of the controller listener; if empty, every connection is admitted
   std::int64_t raft_entries_max = 4096;  // the log is compacted beyond this many applied entries
 
   // Called once when the store fails or its content does not check: the node must not go on. The default aborts.

@@ -308,6 +308,11 @@ constexpr std::array kBugs{
             "acknowledgements that are lost with their session are not reported as failed", "delivered-after-ack"},
     BugInfo{Bug::cli_share_stuck_on_reset, "I12", "cli.share_stuck_on_reset", "KAFKA-18164",
             "acknowledgements of a lost session wait forever and block later fetches", "NoProgress"},
+    // ---- J: authorization
+    BugInfo{Bug::acl_served_before_load, "J1", "acl.served_before_load", "KAFKA-13649",
+            "a broker serves requests before it has loaded the ACLs", "Unauthorized"},
+    BugInfo{Bug::acl_regex_reveals_topics, "J2", "acl.regex_reveals_topics", "KAFKA-19147",
+            "a subscription by pattern is assigned topics that the member may not describe", "Unauthorized"},
 };
 
 constexpr std::array kAbsent{

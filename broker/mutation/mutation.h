@@ -157,6 +157,8 @@ enum class Bug : std::uint8_t {
   share_state_survives_epoch,
   cli_share_acks_lost_silently,
   cli_share_stuck_on_reset,
+  acl_served_before_load,
+  acl_regex_reveals_topics,
   count_
 };
 

@@ -17,14 +17,17 @@
 
 #include "broker/base/command_line.h"
 #include "broker/base/config.h"
+#include "broker/base/config_listeners.h"
 #include "broker/base/config_text.h"
 #include "broker/mutation/mutation.h"
 #include "broker/real/block_cache.h"
 #include "broker/real/broker_state.h"
+#include "broker/real/certificates.h"
 #include "broker/real/real_env.h"
 #include "broker/real/real_trace.h"
 #include "broker/real/state_file.h"
 #include "broker/server/broker.h"
+#include "broker/server/listener_security.h"
 
 using namespace ordeal;
 
@@ -48,6 +51,7 @@ void print_usage(std::FILE* to) {
              "  --check-config    validate the configuration and exit\n"
              "  --state FILE      write the state of the replicas to FILE, for scripted trials\n"
              "  --unknown-keys KEY...   print the keys that name no setting, and exit\n"
+             "  --make-certificates DIR HOST...   write a test CA's certificate, a broker's and a client's, and exit\n"
              "  --version\n"
              "example: ordeal-broker --config server.properties --set log.retention.hours=1\n");
 }
@@ -65,12 +69,24 @@ std::optional<Arguments> parse_arguments(int argc, char** argv) {
   return arguments;
 }
 
-Result<BrokerConfig> read_config(const Arguments& arguments) {
-  std::ifstream file(arguments.config);
-  if (!file) return fail(Errc::not_found, arguments.config + ": cannot be read");
+Result<std::string> read_text(const std::string& path) {
+  std::ifstream file(path);
+  if (!file) return fail(Errc::not_found, path + ": cannot be read");
   std::ostringstream text;
   text << file.rdbuf();
-  return parse_broker_config(text.str(), arguments.config, arguments.sets);
+  return text.str();
+}
+
+Result<BrokerConfig> read_config(const Arguments& arguments) {
+  const Result<std::string> text = read_text(arguments.config);
+  if (!text) return fail(text.error());
+  Result<BrokerConfig> config = parse_broker_config(*text, arguments.config, arguments.sets, read_text);
+  if (config && server::ListenerSecurity::needed(*config)) {
+    NullTrace trace;
+    real::RealEnv checking(trace, 0);
+    ORDEAL_TRY(server::ListenerSecurity::check(checking.env, *config));
+  }
+  return config;
 }
 
 Result<std::unique_ptr<mutation::Switches>> make_switches(const BrokerConfig& config) {
@@ -107,7 +123,7 @@ env::Task<> stop_on_signal(real::RealScheduler* scheduler, server::Broker* broke
 env::Task<> start(real::RealScheduler* scheduler, server::Broker* broker, const BrokerConfig* config, int* exit_code) {
   Status started = co_await broker->start();
   if (started) {
-    fmt::print("ordeal-broker ready node={} client={}\n", config->node_id, config->listener("CLIENT")->to_string());
+    fmt::print("ordeal-broker ready node={} client={}\n", config->node_id, config->client_listener().endpoint.to_string());
     std::fflush(stdout);
   } else if (started.error().code != Errc::closed) {  // closed: a signal came first, and stop_on_signal sees to the end
     fmt::print(stderr, "ordeal-broker: {}\n", started.error().to_string());
@@ -198,6 +214,7 @@ int serve(const BrokerConfig& config, const std::string& state) {
     return kExitFailed;
   }
   real::RealEnv world(**trace, static_cast<std::size_t>(config.io_threads));
+  if (std::ranges::any_of(config.listeners, uses_tls, &ListenerAddress::protocol)) world.disk.stop_lending_pages();
   // A failed sync or a store that may have lost writes ends the process: it must not go on serving.
   const auto fatal = [](const Error& error) {
     fmt::print(stderr, "ordeal-broker: fatal: {}\n", error.to_string());
@@ -236,9 +253,14 @@ int main(int argc, char** argv) {
   }
   if (first == "--unknown-keys") {
     for (const char* key : std::span(argv + 2, argv + argc)) {
-      if (find_broker_key(key) == nullptr && !config_text::without_meaning(key)) fmt::print("{}\n", key);
+      if (config_text::ruling_key(key) == nullptr) fmt::print("{}\n", key);
     }
     return 0;
+  }
+  if (first == "--make-certificates" && argc > 3) {
+    const Status written = real::write_test_certificates(argv[2], {argv + 3, argv + argc});
+    if (!written) fmt::print(stderr, "ordeal-broker: {}\n", written.error().text);
+    return written ? 0 : kExitFailed;
   }
   const auto arguments = parse_arguments(argc, argv);
   if (!arguments) {

@@ -35,8 +35,8 @@ struct HeldFile {
 
 class RealFile final : public env::File {
  public:
-  RealFile(std::shared_ptr<OpenFiles> files, OpenFiles::FilePtr file, std::string path)
-      : files_(std::move(files)), file_(std::move(file)), path_(std::move(path)) {}
+  RealFile(std::shared_ptr<OpenFiles> files, OpenFiles::FilePtr file, std::string path, bool lends_pages)
+      : lends_pages_(lends_pages), files_(std::move(files)), file_(std::move(file)), path_(std::move(path)) {}
   ~RealFile() override { files_->close(file_); }
 
   Result<std::size_t> read_at(std::uint64_t offset, MutableByteView buffer) override {
@@ -68,6 +68,7 @@ class RealFile final : public env::File {
   }
 
   Result<std::optional<Slice>> lend_cached(std::uint64_t offset, std::size_t size) override {
+    if (!lends_pages_) return File::lend_cached(offset, size);
     const auto held = std::make_shared<const HeldFile>(files_, file_);
     const int descriptor = held->use.descriptor();
     auto lent = lend_pages(descriptor, offset, size);
@@ -139,6 +140,7 @@ class RealFile final : public env::File {
   }
 
  private:
+  bool lends_pages_;
   const std::shared_ptr<OpenFiles> files_;
   const OpenFiles::FilePtr file_;
   const std::string path_;
@@ -165,7 +167,7 @@ Result<std::unique_ptr<env::File>> RealDisk::open(const std::string& path, env::
   }
   OpenFiles::FilePtr file = files_->open(path, flags);
   if (!file) return fail(from_errno(errno, "open " + path));
-  return std::make_unique<RealFile>(files_, std::move(file), path);
+  return std::make_unique<RealFile>(files_, std::move(file), path, lends_pages_);
 }
 
 Status RealDisk::rename(const std::string& from, const std::string& to) {

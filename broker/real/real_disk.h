@@ -28,8 +28,12 @@ class RealDisk final : public env::Disk {
   Result<env::DiskSpace> space(const std::string& path) override;
 
   std::size_t open_files() const { return files_->open_now(); }
+  // Files opened from now on return copies instead of mapped pages. TLS needs this: it reads the bytes in user space,
+  // where a concurrent truncation would raise SIGBUS.
+  void stop_lending_pages() { lends_pages_ = false; }
 
  private:
+  bool lends_pages_ = true;
   std::shared_ptr<OpenFiles> files_;  // files may outlive the disk
 };
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "broker/env/env.h"
+#include "broker/real/real_crypto.h"
 #include "broker/real/real_disk.h"
 #include "broker/real/real_network.h"
 #include "broker/real/real_scheduler.h"
@@ -14,11 +15,12 @@ class RealEnv {
       : scheduler(trace, blocking_threads),
         network(scheduler),
         random(entropy()),
-        env{scheduler, network, disk, random, trace} {}
+        env{scheduler, network, disk, random, trace, nullptr, &crypto} {}
 
   RealScheduler scheduler;
   RealNetwork network;
   RealDisk disk;
+  RealCrypto crypto;
   Random random;
   env::Env env;
 

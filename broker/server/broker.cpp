@@ -10,6 +10,9 @@
 #include "broker/meta/control.pb.h"
 #include "broker/server/balancer.h"
 #include "broker/server/coordinators.h"
+#include "broker/server/listener_security.h"
+#include "broker/server/logins.h"
+#include "broker/server/metrics_endpoint.h"
 
 namespace ordeal::server {
 
@@ -83,12 +86,14 @@ meta::NodeConfig Broker::node_config() {
   node.id = config_.node_id;
   node.cluster_id = config_.cluster_id;
   node.voters = config_.voters;
-  for (const ListenerAddress& listener : config_.listeners)
-    if (listener.name == meta::kControllerListener) node.controller_endpoint = listener.endpoint;
+  node.controller_endpoint = *config_.listener(config_.controller_listener);
   node.raft_entries_max = config_.metadata_log_entries_max;
   for (const ListenerAddress& listener : config_.advertised_listeners) {
     node.advertised.push_back({listener.name, listener.endpoint});
+    if (listener.name == config_.inter_broker_listener && listener.name != meta::kReplicationListener)
+      node.advertised.push_back({std::string(meta::kReplicationListener), listener.endpoint});
   }
+  std::ranges::sort(node.advertised);
   node.rack = config_.rack;
   node.incarnation = draw_uuid(env_.random);
   node.election_timeout = config_.election_timeout;
@@ -174,24 +179,49 @@ env::Task<Status> Broker::open_stores(meta::NodeConfig& node) {
   co_return opened;
 }
 
+namespace {
+
+env::Task<> load_acls_late(Policy* policy, env::Gate* gate) {
+  policy->ignore_acls(true);
+  [[maybe_unused]] const bool open = co_await gate->sleep_for(500ms);
+  policy->ignore_acls(false);
+}
+
+}  // namespace
+
+void Broker::wire_up(meta::NodeConfig node) {
+  const bool authorizes = !config_text::text_in_force(config_.given, "authorizer.class.name").empty();
+  if (authorizes || security_->authenticator(config_.controller_listener))
+    node.admit = [this](security::StreamSlot stream) { return admit_node(services_.get(), stream); };
+  node_ = std::make_unique<meta::Node>(security_->to_controllers(), std::move(node), *store_, switches_);
+  replicas_ = std::make_unique<replica::ReplicaManager>(security_->to_brokers(), switches_,
+                                                        replica::controller_link(*node_), replica_options());
+  producer_ids_ = std::make_unique<ProducerIds>(env_.scheduler, *node_, config_.node_id);
+  services_ = std::make_unique<Services>(Services{security_->to_brokers(), config_, *node_, *replicas_, *producer_ids_});
+  services_->switches = &switches_;
+  services_->listeners = security_.get();
+  coordinators_ = std::make_unique<Coordinators>(*services_, replicas_->local_log(), switches_,
+                                                 coord::View::Storage{view_store_.get(), fatal_});
+  server_ = std::make_unique<Server>(*services_);
+  if (!config_.metrics_listener) return;
+  metrics_ = std::make_unique<Metrics>(config_.node_id);
+  services_->metrics = metrics_.get();
+  metrics_endpoint_ = std::make_unique<MetricsEndpoint>(*services_, *server_, [this] { return serving_; });
+}
+
 env::Task<Status> Broker::bring_up() {
   meta::NodeConfig node = node_config();
   const std::string incarnation = node.incarnation.to_string();
   env_.trace.info("broker.start", {{"incarnation", std::string_view(incarnation)}});
+  security_ = std::make_unique<ListenerSecurity>(env_, config_);
+  ORDEAL_CO_TRY(co_await security_->load());
   ORDEAL_CO_TRY(co_await open_stores(node));
-  node_ = std::make_unique<meta::Node>(env_, std::move(node), *store_, switches_);
-  replicas_ =
-      std::make_unique<replica::ReplicaManager>(env_, switches_, replica::controller_link(*node_), replica_options());
-  producer_ids_ = std::make_unique<ProducerIds>(env_.scheduler, *node_, config_.node_id);
-  services_ = std::make_unique<Services>(Services{env_, config_, *node_, *replicas_, *producer_ids_});
-  services_->switches = &switches_;
-  coordinators_ = std::make_unique<Coordinators>(*services_, replicas_->local_log(), switches_,
-                                                 coord::View::Storage{view_store_.get(), fatal_});
-  server_ = std::make_unique<Server>(*services_);
-
+  wire_up(std::move(node));
   Status node_up = co_await node_->start();
   if (!node_up) co_return fail(with_remedy(node_up.error(), config_.metadata_dir));
   node_started_ = true;
+  if (ListenerSecurity::needed(config_)) gate_.spawn(security_->keep_current(&gate_), "broker.credentials");
+  if (metrics_endpoint_) ORDEAL_CO_TRY(metrics_endpoint_->listen(*config_.metrics_listener));
   Status logs_up = co_await replicas_->open();
   if (!logs_up) co_return logs_up;
   logs_open_ = true;
@@ -206,8 +236,11 @@ env::Task<Status> Broker::bring_up() {
   gate_.spawn(follow_image(), "broker.image");
   if (const auto every = config_text::number_in_force(config_.given, "ordeal.auto.balance.interval.ms"); every > 0)
     gate_.spawn(keep_balanced(&env_, node_.get(), &gate_, std::chrono::milliseconds(every)), "broker.balance");
+  // The image includes this incarnation's registration, and therefore every earlier ACL (KAFKA-13649).
+  if (services_->policy.has_authorizer() && switches_.active(mutation::Bug::acl_served_before_load))
+    gate_.spawn(load_acls_late(&services_->policy, &gate_), "broker.acls");
   for (const ListenerAddress& listener : config_.listeners) {
-    if (listener.name == meta::kControllerListener) continue;  // the metadata node has it
+    if (listener.name == config_.controller_listener) continue;  // the metadata node has it
     ORDEAL_CO_TRY(server_->listen(listener.name, listener.endpoint));
   }
   node_->set_ready();
@@ -239,6 +272,7 @@ env::Task<> Broker::follow_image() {
       continue;
     }
     applied = image->offset();
+    if (metrics_) metrics_->follow(image);
     ConfigMap here = image->configs_of({meta::kBrokerResource, std::to_string(config_.node_id)});
     ConfigMap for_all = image->configs_of({meta::kBrokerResource, ""});
     if (here != config_.changed_here || for_all != config_.changed_for_all)
@@ -289,6 +323,7 @@ env::Task<> Broker::tear_down(bool controlled) {
   constexpr Duration kRepliesWait = 1s;
   if (controlled) co_await leave_cluster();
   if (server_) server_->drain();
+  if (metrics_endpoint_) co_await metrics_endpoint_->close();
   gate_.begin_close();
   if (node_started_) node_->image_changed().notify_all();
   co_await gate_.close();

@@ -24,6 +24,7 @@
 namespace ordeal::server {
 
 class Coordinators;
+class MetricsEndpoint;
 
 class Broker {
  public:
@@ -55,6 +56,7 @@ class Broker {
  private:
 
   env::Task<Status> bring_up();
+  void wire_up(meta::NodeConfig node);
   env::Task<Status> open_stores(meta::NodeConfig& node);
   env::Task<Status> wait_registered();
   env::Task<> follow_image();
@@ -71,6 +73,8 @@ class Broker {
   kv::KvFactory store_factory_;
   bool log_kept_ = false;  // this start found what earlier ones had flushed
 
+  std::unique_ptr<ListenerSecurity> security_;
+  std::unique_ptr<Metrics> metrics_;
   std::unique_ptr<kv::KvStore> store_;
   std::unique_ptr<kv::KvStore> view_store_;
   std::unique_ptr<meta::Node> node_;
@@ -79,6 +83,7 @@ class Broker {
   std::unique_ptr<Services> services_;
   std::unique_ptr<Coordinators> coordinators_;
   std::unique_ptr<Server> server_;
+  std::unique_ptr<MetricsEndpoint> metrics_endpoint_;
   env::Gate gate_;
   env::Signal settled_;  // start() or stop() came to its end
   bool starting_ = false;

@@ -8,6 +8,8 @@
 
 #include "broker/coord/share/share_sessions.h"
 #include "broker/server/handlers/unserved.h"
+#include "broker/server/logins.h"
+#include "broker/server/metrics.h"
 
 namespace ordeal::server {
 
@@ -52,6 +54,9 @@ void Connection::watch_idleness() {
 }
 
 env::Task<> Connection::run() {
+  Result<security::Session> session = co_await authenticate(&services_, listener_, &stream_);
+  if (!session) co_return close();
+  session_ = std::move(*session);
   gate_.spawn(write_loop(), "connection.write");
   watch_idleness();
   const Error why = co_await read_loop();
@@ -88,7 +93,44 @@ bool Connection::has_room(bool is_write, std::size_t bytes) const {
          slot_bytes_ + bytes <= limits_.writes_in_flight_bytes;
 }
 
+void Connection::add_reply(Reply reply) {
+  slots_.push_back(std::make_shared<Slot>(std::move(reply)));
+  changed_.notify_all();
+}
+
+env::Task<> Connection::reauthenticate(Slice frame) {
+  if (!login_) login_ = std::make_unique<security::SaslLogin>(login_context(services_, listener_), session_);
+  security::SaslLogin::Step step = login_->on_frame(frame);
+  if (step.failure) {
+    report_failed_login(services_, listener_, stream_->peer(), *step.failure);
+    co_await services_.env.scheduler.sleep_for(login_failure_delay(services_.config));
+  }
+  if (!step.response.empty()) add_reply(wire::GatheredFrame{std::move(step.response), {}});
+  if (step.failure) add_reply(fail(Errc::closed, "re-authentication failed"));
+  if (login_->session()) session_ = *std::exchange(login_, nullptr)->session();
+  while (!closed_ && (step.failure || !has_room(false, 0))) {
+    co_await changed_.wait();
+  }
+}
+
+Call Connection::call_of(const wire::RequestHeader& header) const {
+  Call call{header.api_version, listener_, header.client_id.value_or(""), stream_->peer(), number_, session_.principal};
+  call.access = services_.policy.access_of(call.principal, call.peer);
+  call.from_broker = listener_ == services_.config.inter_broker_listener &&
+                     call.access.allows(security::Operation::cluster_action, security::Resource::cluster);
+  return call;
+}
+
 env::Task<Status> Connection::start_request(Slice frame) {
+  env::Scheduler& scheduler = services_.env.scheduler;
+  const bool expired = session_.expires != kForever && scheduler.now() >= session_.expires;
+  const bool handshake = frame.size() >= 2 && load_be<std::int16_t>(frame.view.data()) ==
+                                                  std::to_underlying(wire::ApiKey::sasl_handshake);
+  if (login_ || (handshake && session_.expires != kForever)) {
+    co_await reauthenticate(std::move(frame));
+    co_return Status{};
+  }
+  if (expired) co_return fail(Errc::unsupported, session_.principal + " did not re-authenticate before its session expired");
   Result<wire::DecodedHeader> decoded = wire::decode_request_header(frame);
   if (!decoded) co_return fail(decoded.error());
   const auto [key, version] = std::pair(decoded->header.api_key, decoded->header.api_version);
@@ -99,16 +141,18 @@ env::Task<Status> Connection::start_request(Slice frame) {
   while (!has_room(key == std::to_underlying(wire::ApiKey::produce), frame.size()) && !closed_) {
     co_await changed_.wait();
   }
+  while (muted_until_ != Instant{} && scheduler.now() < muted_until_ && !closed_) {
+    co_await changed_.wait(muted_until_);
+  }
   if (closed_ || draining_) co_return fail(Errc::closed, "closing");
   if (unserved != nullptr) {
     const std::string peer = stream_->peer().to_string();
     services_.env.trace.warn("request.unserved", {{"api", unserved->name}, {"peer", std::string_view(peer)}});
-    slots_.push_back(std::make_shared<Slot>());
-    slots_.back()->reply.emplace(refuse_unserved(*unserved, frame));
-    changed_.notify_all();
+    add_reply(refuse_unserved(*unserved, frame));
     co_return Status{};
   }
-  Request request{std::move(decoded->header), decoded->api, std::move(decoded->body), listener_, stream_->peer(), number_};
+  Call call = call_of(decoded->header);
+  Request request{std::move(decoded->header), decoded->api, std::move(decoded->body), std::move(call), &muted_until_};
   auto slot = std::make_shared<Slot>();
   slot->bytes = frame.size();
   slot_bytes_ += slot->bytes;
@@ -127,7 +171,13 @@ env::Task<Status> Connection::start_request(Slice frame) {
 env::Task<> Connection::handle(std::shared_ptr<Slot> slot, Request request) {
   ++started_;
   changed_.notify_all();
+  const std::string_view api = request.api->name;
+  const Instant began = services_.metrics == nullptr ? Instant{} : services_.env.scheduler.now();
   Reply reply = co_await dispatch(services_, std::move(request));
+  if (services_.metrics != nullptr) {
+    const std::size_t sent = reply && *reply ? (*reply)->size() : 0;
+    services_.metrics->count_request(api, slot->bytes, sent, services_.env.scheduler.now() - began);
+  }
   slot->reply.emplace(std::move(reply));
   changed_.notify_all();
 }

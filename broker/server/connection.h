@@ -11,6 +11,7 @@
 #include <string>
 
 #include "broker/env/sync.h"
+#include "broker/security/login.h"
 #include "broker/server/dispatch.h"
 #include "broker/wire/frame.h"
 
@@ -47,6 +48,9 @@ class Connection {
 
   env::Task<Error> read_loop();
   env::Task<Status> start_request(Slice frame);
+  env::Task<> reauthenticate(Slice frame);
+  void add_reply(Reply reply);
+  Call call_of(const wire::RequestHeader& header) const;
   bool has_room(bool is_write, std::size_t bytes) const;
   env::Task<> handle(std::shared_ptr<Slot> slot, Request request);
   env::Task<> write_loop();
@@ -64,6 +68,9 @@ class Connection {
   std::size_t slot_bytes_ = 0;               // of them all
   env::Signal changed_;                      // a reply is ready, a reply was sent, or the connection is closing
   std::uint64_t started_ = 0;                // handlers that have begun
+  security::Session session_;
+  std::unique_ptr<security::SaslLogin> login_;  // during a re-authentication
+  Instant muted_until_{};
   bool closed_ = false;
   bool draining_ = false;
   Instant last_activity_{};

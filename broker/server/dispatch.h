@@ -6,6 +6,7 @@
 
 #include "broker/base/bytes.h"
 #include "broker/base/result.h"
+#include "broker/server/call.h"
 #include "broker/server/services.h"
 #include "broker/wire/api.h"
 
@@ -15,9 +16,8 @@ struct Request {
   wire::RequestHeader header;
   const wire::ApiVersionRange* api = nullptr;  // never null here
   Slice body;
-  std::string listener;  // which one it came in on: CLIENT or REPLICATION
-  Endpoint peer;
-  std::uint64_t connection = 0;
+  Call call;
+  Instant* muted_until = nullptr;  // of the connection; a quota may postpone it
 };
 
 // A frame to send; nullopt: nothing is to be sent (acks=0). An error closes the connection: bytes that are no request,
@@ -26,5 +26,7 @@ using Reply = Result<std::optional<wire::GatheredFrame>>;
 
 // Takes effect on partitions before it first suspends, so that requests started in order append in order.
 env::Task<Reply> dispatch(Services& services, Request request);
+// ApiVersions, which needs no login.
+Result<wire::GatheredFrame> negotiate_versions(const Services& services, const wire::RequestHeader& header, const Slice& body);
 
 }  // namespace ordeal::server

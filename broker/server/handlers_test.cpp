@@ -252,7 +252,9 @@ TEST_CASE("Fetch: a session is opened, used with topic ids, and closed") {
   next.session_id = opened.session_id;
   next.session_epoch = 1;
   CHECK(ask(world, 12, next).error_code == ErrorCode::fetch_session_topic_id_error);
-  CHECK(ask(world, 13, next, 9093).error_code == ErrorCode::fetch_session_id_not_found);
+  wire::FetchRequest of_follower = next;
+  of_follower.replica_id = 2;
+  CHECK(ask(world, 13, of_follower, 9093).error_code == ErrorCode::fetch_session_id_not_found);
   const auto quiet = ask(world, 13, next);
   CHECK(quiet.error_code == ErrorCode::none);
   CHECK(quiet.session_id == opened.session_id);

@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "broker/base/check.h"
+#include "broker/base/config_keys.h"
+#include "broker/base/config_text.h"
 #include "broker/base/mark.h"
 
 namespace ordeal::server {
@@ -33,7 +35,7 @@ Endpoint Server::local(const std::string& name) const {
 
 env::Task<> Server::accept_loop(std::string name, env::Listener& listener) {
   constexpr Duration kPause = 100ms;  // out of descriptors: others may give some back
-  const bool for_brokers = name == meta::kReplicationListener;
+  const bool for_brokers = only_for_brokers(name);
   while (!gate_.closing() && !draining_) {
     Result<std::unique_ptr<env::Stream>> stream = co_await listener.accept();
     if (!stream && stream.error().code == Errc::closed) co_return;
@@ -41,6 +43,11 @@ env::Task<> Server::accept_loop(std::string name, env::Listener& listener) {
       services_.env.trace.warn("connection.accept_failed", {{"error", std::string_view(stream.error().text)}});
       const bool go_on = co_await gate_.sleep_for(kPause);
       if (!go_on) co_return;
+      continue;
+    }
+    const std::string host = for_brokers ? "" : (*stream)->peer().host;
+    if (const auto open = by_host_.find(host); (open == by_host_.end() ? 0 : open->second) >= connections_allowed(host)) {
+      services_.env.trace.warn("connection.limit", {{"listener", name}, {"peer", host}});
       continue;
     }
     const bool enters =
@@ -58,20 +65,37 @@ env::Task<> Server::accept_loop(std::string name, env::Listener& listener) {
     const std::uint64_t id = next_id_++;
     auto connection = std::make_shared<Connection>(services_, std::move(*stream), name, limits_);
     connections_.emplace(id, connection);
-    gate_.spawn(serve(id, std::move(connection)), "connection");
+    ++by_host_[host];
+    gate_.spawn(serve(id, std::move(connection), host), "connection");
   }
 }
 
-env::Task<> Server::serve(std::uint64_t id, std::shared_ptr<Connection> connection) {
+env::Task<> Server::serve(std::uint64_t id, std::shared_ptr<Connection> connection, std::string host) {
   co_await connection->run();
+  if (--by_host_.at(host) == 0) by_host_.erase(host);
   connections_.erase(id);
   closed_.notify_all();
+}
+
+bool Server::only_for_brokers(const std::string& listener) const {
+  return listener == services_.config.inter_broker_listener && listener != services_.config.client_listener().name;
+}
+
+// An empty host stands for the brokers.
+std::int64_t Server::connections_allowed(const std::string& host) const {
+  if (host.empty()) return std::numeric_limits<std::int64_t>::max();
+  const auto setting = [&](std::string_view key) { return config_keys::synonyms_of(services_.config, {key}).front().value; };
+  for (const std::string& entry : config_text::split(setting("max.connections.per.ip.overrides"), ',')) {
+    const std::size_t colon = entry.rfind(':');
+    if (entry.substr(0, colon) == host) return config_text::to_integer(entry.substr(colon + 1)).value_or(0);
+  }
+  return *config_text::to_integer(setting("max.connections.per.ip"));
 }
 
 void Server::close_quietest_client() {
   std::shared_ptr<Connection> quietest;
   for (const auto& [id, connection] : connections_) {
-    if (connection->listener() == meta::kReplicationListener || connection->closed()) continue;
+    if (only_for_brokers(connection->listener()) || connection->closed()) continue;
     if (!quietest || connection->last_activity() < quietest->last_activity()) quietest = connection;
   }
   if (!quietest) return;

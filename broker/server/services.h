@@ -14,6 +14,7 @@
 #include "broker/mutation/mutation.h"
 #include "broker/replica/replica_manager.h"
 #include "broker/server/fetch_session.h"
+#include "broker/server/policy.h"
 #include "broker/server/producer_turns.h"
 
 namespace ordeal::coord::group {
@@ -32,6 +33,8 @@ namespace ordeal::server {
 using meta::Metadata;
 using replica::Partitions;
 
+class ListenerSecurity;
+class Metrics;
 class ProducerIds;
 
 inline FetchSessions::Limits fetch_session_limits(const BrokerConfig& config) {
@@ -46,6 +49,9 @@ struct Services {
   Partitions& partitions;
   ProducerIds& producer_ids;
   FetchSessions fetch_sessions{fetch_session_limits(config)};
+  Policy policy{config, metadata};
+  ListenerSecurity* listeners = nullptr;  // may be null if all are PLAINTEXT
+  Metrics* metrics = nullptr;             // null unless they are served
   // Null where no coordinators run (tests of single connections): their requests are refused then.
   coord::group::GroupCoordinator* groups = nullptr;
   coord::share::ShareSessions* shares = nullptr;

@@ -84,11 +84,6 @@ TEST_CASE("the response lists each entity of the request with the error") {
   }
   expected.push_back(0);
   CHECK(groups == expected);
-
-  // AlterUserScramCredentials: a deletion and an upsertion.
-  const auto users = round_trip(world, request(51, 0, {2, 2, 'a', 1, 0, 2, 2, 'b', 1, 0, 0, 16, 0, 2, 9, 2, 9, 0, 0}));
-  REQUIRE_FALSE(users.empty());
-  CHECK(users.at(5) == 3);
 }
 
 TEST_CASE("security APIs respond like a Kafka broker without security") {

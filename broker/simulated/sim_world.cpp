@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "broker/base/check.h"
+#include "broker/simulated/sim_crypto.h"
 
 namespace ordeal::sim {
 
@@ -17,12 +18,14 @@ struct World::Incarnation {
         random(world.random_.fork(fmt::format("node/{}/{}/{}", id, on_host, number))),
         trace(world.trace_, scheduler, id),
         buggify(world.sites_, world.random_.fork(fmt::format("buggify/{}/{}", id, number))),
+        crypto(random.fork("crypto")),
         host(on_host),
         context{
             id,
             std::move(on_host),
             number,
-            env::Env{scheduler, network, handle, random, trace, world.options_.buggify && id > 0 ? &buggify : nullptr},
+            env::Env{scheduler, network, handle, random, trace, world.options_.buggify && id > 0 ? &buggify : nullptr,
+                     &crypto},
             {},
             {}} {
     scheduler.watch_draws(&random);
@@ -46,6 +49,7 @@ struct World::Incarnation {
   Random random;
   NodeTrace trace;
   NodeBuggify buggify;
+  SimCrypto crypto;
   std::string host;
   NodeContext context;
   std::shared_ptr<void> process;

@@ -76,5 +76,17 @@
   X(AlterShareGroupOffsets, alter_share_group_offsets, 91, 0, 0, 0, 0, 0)       \
   X(DeleteShareGroupOffsets, delete_share_group_offsets, 92, 0, 0, 0, 0, 0)
 
+#define ORDEAL_SECURITY_APIS(X)                                                       \
+  X(SaslHandshake, sasl_handshake, 17, 0, 1, 0, 1, kNeverFlexible)                    \
+  X(DescribeAcls, describe_acls, 29, 1, 3, 1, 3, 2)                                   \
+  X(CreateAcls, create_acls, 30, 1, 3, 1, 3, 2)                                       \
+  X(DeleteAcls, delete_acls, 31, 1, 3, 1, 3, 2)                                       \
+  X(SaslAuthenticate, sasl_authenticate, 36, 0, 2, 0, 2, 2)                           \
+  X(DescribeClientQuotas, describe_client_quotas, 48, 0, 1, 0, 1, 1)                  \
+  X(AlterClientQuotas, alter_client_quotas, 49, 0, 1, 0, 1, 1)                        \
+  X(DescribeUserScramCredentials, describe_user_scram_credentials, 50, 0, 0, 0, 0, 0) \
+  X(AlterUserScramCredentials, alter_user_scram_credentials, 51, 0, 0, 0, 0, 0)
+
 #define ORDEAL_APIS(X) \
-  ORDEAL_DATA_APIS(X) ORDEAL_ADMIN_APIS(X) ORDEAL_GROUP_APIS(X) ORDEAL_TXN_APIS(X) ORDEAL_SHARE_APIS(X)
+  ORDEAL_DATA_APIS(X)  \
+  ORDEAL_ADMIN_APIS(X) ORDEAL_GROUP_APIS(X) ORDEAL_TXN_APIS(X) ORDEAL_SHARE_APIS(X) ORDEAL_SECURITY_APIS(X)

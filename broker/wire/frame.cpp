@@ -16,6 +16,12 @@ constexpr std::size_t kSizeField = 4;
 constexpr std::size_t kLargeFirst = (1 << 20) + kChunk;  // a batch of the usual limit and what is around it
 }  // namespace
 
+Error oversized_frame(std::int32_t size, std::size_t frame_max) {
+  const bool tls = size >> 16 == 0x1603 || size >> 16 == 0x1503;  // a handshake or an alert
+  return {Errc::corrupt, fmt::format("frame of {} bytes, limit {}{}", size, frame_max,
+                                     tls ? ": the peer uses TLS, but this side does not" : "")};
+}
+
 FrameReader::FrameReader(std::size_t frame_max) : frame_max_(frame_max), chunk_(kIdleChunk), largest_(kLargeFirst) {}
 
 MutableByteView FrameReader::space() {
@@ -64,7 +70,7 @@ Result<std::optional<Slice>> FrameReader::next() {
   if (waiting < kSizeField) return std::nullopt;
   const auto size = load_be<std::int32_t>(chunk_.data() + begin_);
   if (size < 0 || static_cast<std::size_t>(size) > frame_max_) {
-    return fail(Errc::corrupt, fmt::format("frame of {} bytes, limit {}", size, frame_max_));
+    return fail(oversized_frame(size, frame_max_));
   }
   const std::size_t wanted = static_cast<std::size_t>(size);
   const std::uint8_t* from = chunk_.data() + begin_ + kSizeField;

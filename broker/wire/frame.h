@@ -13,6 +13,8 @@
 
 namespace ordeal::wire {
 
+Error oversized_frame(std::int32_t size, std::size_t frame_max);
+
 class FrameReader {
  public:
   explicit FrameReader(std::size_t frame_max);

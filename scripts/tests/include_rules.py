@@ -19,19 +19,20 @@ ALLOWED = {
     "broker/balance": {"broker/base"},
     "broker/wire": {"broker/base", "broker/env", "broker/mutation"},
     "broker/channel": {"broker/base", "broker/env", "broker/wire"},  # one pipelined Kafka connection, for fetchers and clients
+    "broker/security": {"broker/base", "broker/env", "broker/wire"},
     "broker/kv": {"broker/base", "broker/env"},
     "broker/log": MOVER_BASE,
     "broker/meta": MOVER_BASE | {"broker/kv"},
     "broker/replica": MOVER_BASE | {"broker/log", "broker/meta", "broker/channel"},
     "broker/coord": MOVER_BASE | {"broker/channel", "broker/log", "broker/meta", "broker/replica", "broker/kv"},
-    "broker/server": MOVER_BASE | {"broker/balance", "broker/log", "broker/meta", "broker/replica", "broker/coord", "broker/kv"},
+    "broker/server": MOVER_BASE | {"broker/balance", "broker/log", "broker/meta", "broker/replica", "broker/coord", "broker/kv", "broker/security"},
     "broker/real": {"broker/base", "broker/env", "broker/mutation"},
     "broker/simulated": MOVER_BASE | {"broker/kv", "broker/meta"},  # it puts the controller's messages into words
     "faults/plan": {"broker/base"},
     "faults/scenario": {"broker/base", "broker/mutation", "faults/plan"},
     "faults/real": {"broker/base", "faults/plan", "faults/scenario", "broker/wire"},
     "simulator": {"broker/balance", "broker/base", "broker/env", "broker/wire", "broker/channel", "broker/log", "broker/kv", "broker/meta", "broker/replica",
-                   "broker/coord", "broker/server", "broker/mutation", "workloads/client", "workloads/history",
+                   "broker/coord", "broker/security", "broker/server", "broker/mutation", "workloads/client", "workloads/history",
                    *COMMON, "workloads/log", "workloads/program", "workloads/script", "faults/plan", "faults/scenario", "broker/simulated", "checker"},
     "workloads/history": {"broker/base"},
     "workloads/client": {"broker/base", "broker/env", "broker/wire", "broker/channel", "broker/mutation", "workloads/history"},  # known bugs of clients are switches too
@@ -44,7 +45,7 @@ ALLOWED = {
     "workloads/log": {"broker/base", "broker/env", "broker/wire", "workloads/client", *COMMON, "workloads/history"},
     "workloads/app": MOVER_BASE | {"workloads/adapter", "workloads/client", *COMMON},
     "workloads/script": {"broker/balance", "broker/base", "broker/env", "broker/wire", "workloads/client", *COMMON, "workloads/history"},
-    "workloads/program": {"broker/balance", "broker/base", "broker/env", "broker/mutation", "broker/real", "workloads/adapter", "workloads/client", *COMMON, "workloads/history",
+    "workloads/program": {"broker/balance", "broker/base", "broker/env", "broker/mutation", "broker/real", "broker/security", "workloads/adapter", "workloads/client", *COMMON, "workloads/history",
                           "workloads/app", "workloads/log", "workloads/script", "workloads/watch"},  # which client a workload gets is decided here, and nowhere below
     "workloads/watch": {"broker/base", "broker/env", "broker/wire", "broker/channel"},
     "workloads/load": {"broker/base", "broker/env", "broker/wire", "workloads/client", "workloads/history"},

@@ -134,16 +134,17 @@ env::Task<> ShareSessions::stop() {
 
 std::vector<ShareSessions::Acknowledged> ShareSessions::take(const Session& session,
                                                              const std::vector<wire::ShareRequestTopic>& topics,
-                                                             bool renews) const {
+                                                             bool renews, const CheckTopic& check) const {
   std::vector<Acknowledged> all;
   const meta::ImagePtr image = wiring_.image();
   for (const wire::ShareRequestTopic& topic : topics) {
     const meta::TopicPtr known = image->topic(topic.topic_id);
+    const wire::ErrorCode denial = known ? check(topic.topic_id) : wire::ErrorCode::unknown_topic_id;
     for (const auto& [partition, batches] : topic.partitions) {
       Acknowledged& one = all.emplace_back(PartitionKey{topic.topic_id, partition});
       const LedPtr led = session.queue->find(one.key);
-      if (!known) {
-        one.error = wire::ErrorCode::unknown_topic_id;
+      if (denial != wire::ErrorCode::none) {
+        one.error = denial;
       } else if (!makes_sense(batches, renews)) {
         one.error = wire::ErrorCode::invalid_request;
       } else if (known->partition(partition) == nullptr || (!led && !batches.empty())) {
@@ -171,7 +172,7 @@ env::Task<> ShareSessions::await_persisted(Queue* queue, std::vector<Acknowledge
 
 // Within a session, the response lists only partitions with changes.
 env::Task<std::map<PartitionKey, wire::ShareFetchResponse::Partition>> ShareSessions::fetch_in(
-    SessionPtr session, const wire::ShareFetchRequest* request) const {
+    SessionPtr session, const wire::ShareFetchRequest* request, CheckTopic check) const {
   const bool opens = request->share_session_epoch == wire::kOpensShareSession;
   for (const wire::ShareRequestTopic& topic : request->topics)
     for (const auto& one : topic.partitions)
@@ -190,7 +191,16 @@ env::Task<std::map<PartitionKey, wire::ShareFetchResponse::Partition>> ShareSess
                 std::shared_ptr<const bool>(session, &session->over)};
   std::map<PartitionKey, wire::ShareFetchResponse::Partition> results;
   if (session->partitions.empty() || request->max_records == 0 || max_bytes == 0) co_return results;
-  for (const auto& [key, due] : session->partitions) demand.partitions.push_back(key);
+  for (auto& [key, due] : session->partitions) {
+    if (const wire::ErrorCode denial = check(key.first); denial != wire::ErrorCode::none) {
+      results[key].error_code = denial;
+      due = true;
+    } else {
+      demand.partitions.push_back(key);
+    }
+  }
+  if (demand.partitions.empty()) co_return results;
+  if (!results.empty()) demand.deadline = wiring_.now();  // errors are reported at once
   std::ranges::rotate(demand.partitions, std::ranges::upper_bound(demand.partitions, session->served_first));
   const std::vector<PartitionKey> keys = demand.partitions;
   auto acquired = co_await acquire(&wiring_, session->queue.get(), std::move(demand));
@@ -208,7 +218,8 @@ env::Task<std::map<PartitionKey, wire::ShareFetchResponse::Partition>> ShareSess
   co_return results;
 }
 
-env::Task<wire::ShareFetchResponse> ShareSessions::fetch(wire::ShareFetchRequest request, std::uint64_t connection) {
+env::Task<wire::ShareFetchResponse> ShareSessions::fetch(wire::ShareFetchRequest request, std::uint64_t connection,
+                                                         CheckTopic check) {
   using Response = wire::ShareFetchResponse;
   const auto key = key_of(request);
   if (!key) co_return Response{.error_code = key.error()};
@@ -229,12 +240,12 @@ env::Task<wire::ShareFetchResponse> ShareSessions::fetch(wire::ShareFetchRequest
   }
   const SessionPtr& session = *found;
   std::vector<Acknowledged> acknowledged;
-  if (with_acknowledgements) acknowledged = take(*session, request.topics, request.is_renew_ack);
+  if (with_acknowledgements) acknowledged = take(*session, request.topics, request.is_renew_ack, check);
   std::map<PartitionKey, Response::Partition> results;
   if (epoch == wire::kClosesShareSession)
     end(*key, true);
   else
-    results = co_await fetch_in(session, &request);
+    results = co_await fetch_in(session, &request, check);
   co_await await_persisted(session->queue.get(), &acknowledged);
   for (const Acknowledged& one : acknowledged) {
     results[one.key].acknowledge_error_code = one.error;
@@ -243,7 +254,8 @@ env::Task<wire::ShareFetchResponse> ShareSessions::fetch(wire::ShareFetchRequest
   co_return response_of<Response>(std::move(results), *session->queue);
 }
 
-env::Task<wire::ShareAcknowledgeResponse> ShareSessions::acknowledge(wire::ShareAcknowledgeRequest request) {
+env::Task<wire::ShareAcknowledgeResponse> ShareSessions::acknowledge(wire::ShareAcknowledgeRequest request,
+                                                                     CheckTopic check) {
   using Response = wire::ShareAcknowledgeResponse;
   const auto key = key_of(request);
   if (!key) co_return Response{.error_code = key.error()};
@@ -252,7 +264,7 @@ env::Task<wire::ShareAcknowledgeResponse> ShareSessions::acknowledge(wire::Share
   const auto found = resume(*key, request.share_session_epoch);
   if (!found) co_return Response{.error_code = found.error()};
   const SessionPtr& session = *found;
-  std::vector<Acknowledged> acknowledged = take(*session, request.topics, request.is_renew_ack);
+  std::vector<Acknowledged> acknowledged = take(*session, request.topics, request.is_renew_ack, check);
   if (request.share_session_epoch == wire::kClosesShareSession) end(*key, true);
   co_await await_persisted(session->queue.get(), &acknowledged);
   std::map<PartitionKey, Response::Partition> results;

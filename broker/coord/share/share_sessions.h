@@ -3,19 +3,24 @@
 // A session belongs to the connection that opened it. When either ends, the member's records are released.
 #pragma once
 
+#include <functional>
 #include <set>
 
 #include "broker/coord/share/queue.h"
 
 namespace ordeal::coord::share {
 
+// Returns the error for a topic that the member may not read, or ErrorCode::none.
+using CheckTopic = std::function<wire::ErrorCode(const Uuid& topic)>;
+
 class ShareSessions {
  public:
   explicit ShareSessions(Wiring wiring);
 
   // The responses omit leaders and their endpoints, which depend on the listener.
-  env::Task<wire::ShareFetchResponse> fetch(wire::ShareFetchRequest request, std::uint64_t connection);
-  env::Task<wire::ShareAcknowledgeResponse> acknowledge(wire::ShareAcknowledgeRequest request);
+  env::Task<wire::ShareFetchResponse> fetch(wire::ShareFetchRequest request, std::uint64_t connection,
+                                            CheckTopic check);
+  env::Task<wire::ShareAcknowledgeResponse> acknowledge(wire::ShareAcknowledgeRequest request, CheckTopic check);
   void disconnected(std::uint64_t connection);
 
   void on_image(const meta::ImagePtr& image);  // call after the partitions have assumed their roles
@@ -48,10 +53,11 @@ class ShareSessions {
   std::expected<SessionPtr, wire::ErrorCode> resume(const Key& key, std::int32_t epoch);
   void end(const Key& key, bool release);
   [[nodiscard]] std::vector<Acknowledged> take(const Session& session,
-                                               const std::vector<wire::ShareRequestTopic>& topics, bool renews) const;
+                                               const std::vector<wire::ShareRequestTopic>& topics, bool renews,
+                                               const CheckTopic& check) const;
   env::Task<> await_persisted(Queue* queue, std::vector<Acknowledged>* all) const;
   env::Task<std::map<PartitionKey, wire::ShareFetchResponse::Partition>> fetch_in(
-      SessionPtr session, const wire::ShareFetchRequest* request) const;
+      SessionPtr session, const wire::ShareFetchRequest* request, CheckTopic check) const;
   env::Task<> run(std::string group_id, std::shared_ptr<Queue> queue);
 
   Wiring wiring_;

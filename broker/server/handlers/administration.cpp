@@ -72,7 +72,8 @@ std::set<TopicPartition> partitions_of(const wire::DescribeLogDirsRequest& reque
 
 }  // namespace
 
-env::Task<wire::ElectLeadersResponse> elect_leaders(Services& services, wire::ElectLeadersRequest request) {
+env::Task<wire::ElectLeadersResponse> elect_leaders(Services& services, const Call&,
+                                                    wire::ElectLeadersRequest request) {
   if (request.election_type != static_cast<std::int8_t>(wire::ElectionType::preferred) &&
       request.election_type != static_cast<std::int8_t>(wire::ElectionType::unclean)) {
     co_return refuse_elections(request, ErrorCode::invalid_request,
@@ -112,7 +113,8 @@ env::Task<wire::ElectLeadersResponse> elect_leaders(Services& services, wire::El
   co_return elections_as_asked(request, std::move(held));
 }
 
-wire::DescribeLogDirsResponse describe_log_dirs(const Services& services, const wire::DescribeLogDirsRequest& request) {
+wire::DescribeLogDirsResponse describe_log_dirs(const Services& services, const Call&,
+                                                const wire::DescribeLogDirsRequest& request) {
   wire::DescribeLogDirsResponse response;
   wire::DescribeLogDirsResponse::DescribeLogDirsResult& directory = response.results.emplace_back();
   directory.log_dir = services.config.log_dir;

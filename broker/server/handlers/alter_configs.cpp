@@ -217,13 +217,14 @@ env::Task<std::vector<AlterAnswer>> alter(Services& services, std::vector<Altere
 }  // namespace
 
 env::Task<wire::IncrementalAlterConfigsResponse> incremental_alter_configs(
-    Services& services, wire::IncrementalAlterConfigsRequest request) {
+    Services& services, const Call&, wire::IncrementalAlterConfigsRequest request) {
   wire::IncrementalAlterConfigsResponse response;
   response.responses = co_await alter(services, std::move(request.resources), request.validate_only, false);
   co_return response;
 }
 
-env::Task<wire::AlterConfigsResponse> alter_configs(Services& services, wire::AlterConfigsRequest request) {
+env::Task<wire::AlterConfigsResponse> alter_configs(Services& services, const Call&,
+                                                    wire::AlterConfigsRequest request) {
   std::vector<AlteredResource> resources;
   for (auto& asked : request.resources) {
     AlteredResource& resource = resources.emplace_back();

@@ -26,10 +26,10 @@ bool valid_software_word(std::string_view word) {
 
 }  // namespace
 
-wire::ApiVersionsResponse api_versions(const Services& services, std::int16_t version,
+wire::ApiVersionsResponse api_versions(const Services& services, const Call& call,
                                        const wire::ApiVersionsRequest& request) {
   wire::ApiVersionsResponse response;
-  if (version >= 3 &&
+  if (call.version >= 3 &&
       !(valid_software_word(request.client_software_name) && valid_software_word(request.client_software_version))) {
     response.error_code = ErrorCode::invalid_request;
     return response;
@@ -41,7 +41,7 @@ wire::ApiVersionsResponse api_versions(const Services& services, std::int16_t ve
   for (const wire::ApiVersionRange& api : wire::all_apis()) {
     if (api.advertised.to >= api.advertised.from) response.api_keys.push_back(advertised(api));
   }
-  describe_features(services.config, version, response);
+  describe_features(services.config, call.version, response);
   return response;
 }
 

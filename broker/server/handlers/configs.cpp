@@ -179,7 +179,8 @@ DescribedConfigs describe(const Settings& settings, const wire::DescribeConfigsR
 
 }  // namespace
 
-wire::DescribeConfigsResponse describe_configs(const Services& services, const wire::DescribeConfigsRequest& request) {
+wire::DescribeConfigsResponse describe_configs(const Services& services, const Call&,
+                                               const wire::DescribeConfigsRequest& request) {
   wire::DescribeConfigsResponse response;
   const auto strange = std::ranges::find_if_not(request.resources, has_settings, &DescribedResource::resource_type);
   if (strange != request.resources.end()) {  // Kafka takes the request as a whole, or not at all

@@ -68,7 +68,7 @@ env::Task<std::vector<Coordinator>> find_all(Services& services, Call call, std:
 
 }  // namespace
 
-env::Task<wire::FindCoordinatorResponse> find_coordinator(Services& services, Call call,
+env::Task<wire::FindCoordinatorResponse> find_coordinator(Services& services, const Call& call,
                                                           wire::FindCoordinatorRequest request) {
   const bool many = call.version >= 4;
   std::vector<std::string> keys = many ? std::move(request.coordinator_keys) : std::vector{std::move(request.key)};

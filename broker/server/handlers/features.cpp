@@ -86,7 +86,8 @@ wire::UpdateFeaturesResponse update_features(const Services& services, const Cal
 }
 
 // NOLINTNEXTLINE(cppcoreguidelines-avoid-reference-coroutine-parameters): the services outlive every request
-env::Task<wire::UnregisterBrokerResponse> unregister_broker(Services& services, wire::UnregisterBrokerRequest request) {
+env::Task<wire::UnregisterBrokerResponse> unregister_broker(Services& services, const Call&,
+                                                            wire::UnregisterBrokerRequest request) {
   constexpr Duration kUnregisterTimeout = 30s;  // the request has no timeout
   meta::ControllerRequest forward;
   forward.mutable_unregister_broker()->set_broker_id(request.broker_id);

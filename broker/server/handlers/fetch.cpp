@@ -1,6 +1,7 @@
 // Fetch, of consumers and followers. What a request leaves out because its session knows it, and what the answer may
 // leave out, is decided in fetch_session.h.
 #include "broker/env/buggify.h"
+#include "broker/server/authorization/authorization.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/repeats.h"
 
@@ -15,12 +16,15 @@ constexpr std::int16_t kFetchesFromFollowers = 11;  // KIP-392
 constexpr std::int16_t kFetchesById = 13;
 constexpr std::int16_t kFetchNamesLeaders = 16;  // KIP-951
 
-std::vector<replica::FetchPartition> to_partitions(std::span<const FetchSessions::Wanted> all) {
+// `denials` gets an entry for each partition. A denied one is fetched under no name, so that it fails at once.
+std::vector<replica::FetchPartition> to_partitions(std::span<const FetchSessions::Wanted> all, const Rights& rights,
+                                                   std::vector<ErrorCode>& denials) {
   std::vector<replica::FetchPartition> partitions;
   partitions.reserve(all.size());
   for (const FetchSessions::Wanted& each : all) {
     replica::FetchPartition& wanted = partitions.emplace_back();
-    wanted.at = {each.topic, each.topic_id, each.part.partition};
+    denials.push_back(rights.topic(security::Operation::read, each.topic, each.topic_id));
+    if (denials.back() == ErrorCode::none) wanted.at = {each.topic, each.topic_id, each.part.partition};
     wanted.current_leader_epoch = std::max(each.part.current_leader_epoch, kNoEpoch);
     wanted.fetch_offset = each.part.fetch_offset;
     wanted.last_fetched_epoch = std::max(each.part.last_fetched_epoch, kNoEpoch);
@@ -46,7 +50,6 @@ replica::FetchParams to_params(const Services& services, const Call& call, const
   params.rack = request.rack_id;
   // One batch at a time is always legal: the first batch goes out whatever the limit.
   if (env::buggify(services.env, "fetch.short_reply")) params.max_bytes = std::min(params.max_bytes, 1);
-  params.partitions = to_partitions(plan.partitions);
   params.idle_watch = plan.watch;
   return params;
 }
@@ -74,19 +77,20 @@ FetchedPartition to_answer(std::int32_t index, replica::FetchResult result) {
 }
 
 // What goes with an error. Only followers are told where the log is: they start over there.
-void trim_error(replica::FetchResult& result, const FetchSessions::Wanted& asked, const Call& call) {
+void trim_error(replica::FetchResult& result, const FetchSessions::Wanted& asked, const Call& call, bool follower) {
   if (call.version >= kFetchesById && asked.topic_id.is_zero()) result.error = ErrorCode::unknown_topic_id;
   if (call.version < kFetchNamesLeaders) result.current_leader = {};
-  if (!call.from_broker()) result.high_watermark = result.last_stable_offset = result.log_start_offset = kNoOffset;
+  if (!follower) result.high_watermark = result.last_stable_offset = result.log_start_offset = kNoOffset;
   result.aborted.reset();
-  if (result.error == ErrorCode::unknown_topic_id || result.error == ErrorCode::unknown_topic_or_partition)
+  if (result.error == ErrorCode::unknown_topic_id || result.error == ErrorCode::unknown_topic_or_partition ||
+      result.error == ErrorCode::topic_authorization_failed)
     result.aborted.emplace();
 }
 
 // What is wrong with the request as a whole.
 ErrorCode check(const Call& call, const wire::FetchRequest& request) {
   // Only brokers may claim to be a replica: what a replica reports moves the high watermark.
-  if (request.replica().replica_id >= 0 && !call.from_broker()) return ErrorCode::cluster_authorization_failed;
+  if (request.replica().replica_id >= 0 && !call.from_broker) return ErrorCode::cluster_authorization_failed;
   const bool senseless =
       (request.isolation_level != 0 && request.isolation_level != 1) || request.session_id > FetchSessions::kLastId;
   return senseless ? ErrorCode::unknown_server_error : ErrorCode::none;
@@ -124,10 +128,11 @@ std::set<NodeId> leaders_named(const wire::FetchResponse& response) {
 
 }  // namespace
 
-env::Task<wire::FetchResponse> fetch(Services& services, Call call, wire::FetchRequest request) {
+env::Task<wire::FetchResponse> fetch(Services& services, const Call& call, wire::FetchRequest request) {
+  const bool follower = call.from_broker && request.replica().replica_id >= 0;
   const ErrorCode refused = check(call, request);
   if (refused != ErrorCode::none) co_return refusal(request, call.version, refused);
-  if (!call.from_broker()) {
+  if (!follower) {
     drop_repeated_partitions(
         request.topics, [](const auto& topic) { return std::pair(topic.topic, topic.topic_id); },
         &wire::FetchRequest::FetchTopic::partitions, &wire::FetchRequest::FetchPartition::partition);
@@ -137,17 +142,23 @@ env::Task<wire::FetchResponse> fetch(Services& services, Call call, wire::FetchR
     services.fetch_sessions.drop(request.session_id);
   }
   FetchSessions::Plan plan =
-      services.fetch_sessions.begin(request, call.version, call.from_broker(), services.env.scheduler.now());
+      services.fetch_sessions.begin(request, call.version, follower, services.env.scheduler.now());
   if (plan.error != ErrorCode::none) co_return wire::FetchResponse{.error_code = plan.error};
   replica::FetchParams params = to_params(services, call, request, plan);
-  if (plan.session_id != 0) params.resume = [&] { return to_partitions(services.fetch_sessions.resume(plan)); };
+  static const Call unrestricted;  // a follower needs no right on the topics
+  const Rights rights(services, follower ? unrestricted : call);
+  std::vector<ErrorCode> denials;
+  params.partitions = to_partitions(plan.partitions, rights, denials);
+  if (plan.session_id != 0)
+    params.resume = [&] { return to_partitions(services.fetch_sessions.resume(plan), rights, denials); };
   std::vector<replica::FetchResult> results = co_await services.partitions.fetch(std::move(params));
   ORDEAL_CHECK(results.size() == plan.partitions.size(), "{} answers to {} fetches", results.size(),
                plan.partitions.size());
   std::vector<FetchedPartition> answers;
   answers.reserve(results.size());
   for (std::size_t i = 0; i < results.size(); ++i) {
-    if (results[i].error != ErrorCode::none) trim_error(results[i], plan.partitions[i], call);
+    if (denials.at(i) != ErrorCode::none) results[i] = {.error = denials[i]};
+    if (results[i].error != ErrorCode::none) trim_error(results[i], plan.partitions[i], call, follower);
     plan.partitions[i].idle = results[i].idle;
     answers.push_back(to_answer(plan.partitions[i].part.partition, std::move(results[i])));
   }

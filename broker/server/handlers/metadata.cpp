@@ -155,7 +155,7 @@ NodeId served_leader(const Services& services, const meta::TopicImage& topic, Pa
   return unserved ? kNoNode : partition.leader;
 }
 
-env::Task<wire::MetadataResponse> metadata(Services& services, Call call, wire::MetadataRequest request) {
+env::Task<wire::MetadataResponse> metadata(Services& services, const Call& call, wire::MetadataRequest request) {
   // Versions 10 and 11 have room for ids, but Kafka looks them up only from 12 on.
   const auto by_id = [](const auto& topic) { return !topic.name || !topic.topic_id.is_zero(); };
   if (call.version < 12 && request.topics && std::ranges::any_of(*request.topics, by_id)) {

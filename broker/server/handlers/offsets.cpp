@@ -23,14 +23,15 @@ ErrorCode check_timestamp(std::int64_t timestamp, std::int16_t version) {
 
 }  // namespace
 
-env::Task<wire::ListOffsetsResponse> list_offsets(Services& services, Call call, wire::ListOffsetsRequest request) {
+env::Task<wire::ListOffsetsResponse> list_offsets(Services& services, const Call& call,
+                                                  wire::ListOffsetsRequest request) {
   std::map<std::pair<std::string, PartitionId>, int> times;
   for (const auto& topic : request.topics) {
     for (const auto& partition : topic.partitions) ++times[{topic.name, partition.partition_index}];
   }
   drop_repeated_partitions(request.topics, kByName, &wire::ListOffsetsRequest::ListOffsetsTopic::partitions,
                            &wire::ListOffsetsRequest::ListOffsetsPartition::partition_index);
-  const NodeId replica = call.from_broker() ? request.replica_id : std::min(request.replica_id, kNoNode);
+  const NodeId replica = call.from_broker ? request.replica_id : std::min(request.replica_id, kNoNode);
   std::vector<replica::ListOffsetsQuery> queries;
   wire::ListOffsetsResponse response;
   for (const auto& topic : request.topics) {
@@ -77,7 +78,7 @@ env::Task<wire::ListOffsetsResponse> list_offsets(Services& services, Call call,
   co_return response;
 }
 
-env::Task<wire::OffsetForLeaderEpochResponse> offset_for_leader_epoch(Services& services,
+env::Task<wire::OffsetForLeaderEpochResponse> offset_for_leader_epoch(Services& services, const Call&,
                                                                       wire::OffsetForLeaderEpochRequest request) {
   std::vector<replica::EpochQuery> queries;
   for (const auto& topic : request.topics) {

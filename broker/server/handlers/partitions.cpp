@@ -44,7 +44,8 @@ env::Task<> wait_for_partitions(Services& services, std::string name, std::size_
 
 }  // namespace
 
-env::Task<wire::CreatePartitionsResponse> create_partitions(Services& services, wire::CreatePartitionsRequest request) {
+env::Task<wire::CreatePartitionsResponse> create_partitions(Services& services, const Call&,
+                                                            wire::CreatePartitionsRequest request) {
   const Instant deadline = std::max(services.in_ms(request.timeout_ms), services.in(kCreatePatienceMin));
   wire::CreatePartitionsResponse response;
   // Where a group or a transaction belongs is a matter of how many partitions these topics have.

@@ -218,8 +218,7 @@ env::Task<> admit(Services& services, const Call& call, const std::string& trans
 
 }  // namespace
 
-env::Task<Result<std::optional<wire::ProduceResponse>>> produce(Services& services, Call call,
-                                                                wire::ProduceRequest request) {
+env::Task<wire::ProduceResponse> produce(Services& services, const Call& call, wire::ProduceRequest request) {
   drop_repeated_partitions(
       request.topic_data, [](const auto& topic) { return std::pair(topic.name, topic.topic_id); },
       &wire::ProduceRequest::TopicProduceData::partition_data, &wire::ProduceRequest::PartitionProduceData::index);
@@ -244,17 +243,10 @@ env::Task<Result<std::optional<wire::ProduceResponse>>> produce(Services& servic
     out.topic_id = topic.topic_id;
     for (const auto& partition : topic.partition_data) {
       if (call.version >= kProducesById && topic.topic_id.is_zero()) results[at].error = ErrorCode::unknown_topic_id;
-      const ErrorCode error = results[at].error;
-      if (request.acks == 0 && error != ErrorCode::none) {
-        // The client asked for no answer: a closed connection is the only way to tell it.
-        co_return fail(Errc::closed, fmt::format("acks=0 append to {}-{} failed with {}", topic.name, partition.index,
-                                                 wire::error_name(error)));
-      }
       out.partition_responses.push_back(to_answer(partition.index, std::move(results[at++]), leaders));
     }
     response.responses.push_back(std::move(out));
   }
-  if (request.acks == 0) co_return std::nullopt;
   response.node_endpoints = endpoints_of(services, call.listener, leaders);
   co_return response;
 }

@@ -58,7 +58,8 @@ wire::RaftVoterResult voter_result(const Result<meta::ControllerResponse>& reply
 }  // namespace
 
 // NOLINTBEGIN(cppcoreguidelines-avoid-reference-coroutine-parameters): the services outlive every request
-env::Task<wire::DescribeQuorumResponse> describe_quorum(Services& services, wire::DescribeQuorumRequest request) {
+env::Task<wire::DescribeQuorumResponse> describe_quorum(Services& services, const Call&,
+                                                        wire::DescribeQuorumRequest request) {
   wire::DescribeQuorumResponse response;
   response.error_message = "";
   if (!requests_metadata_log(request)) {
@@ -87,19 +88,20 @@ env::Task<wire::DescribeQuorumResponse> describe_quorum(Services& services, wire
   for (const auto& replica : quorum.replicas()) {
     if (!replica.voter()) continue;
     const auto port = static_cast<std::uint16_t>(replica.port());
-    response.nodes.push_back({replica.node_id(), {{std::string(meta::kControllerListener), replica.host(), port}}});
+    response.nodes.push_back({replica.node_id(), {{services.config.controller_listener, replica.host(), port}}});
   }
   co_return response;
 }
 
-env::Task<wire::AddRaftVoterResponse> add_raft_voter(Services& services, wire::AddRaftVoterRequest request) {
+env::Task<wire::AddRaftVoterResponse> add_raft_voter(Services& services, const Call&,
+                                                     wire::AddRaftVoterRequest request) {
   using Response = wire::AddRaftVoterResponse;
   if (const auto wrong = wrong_voter(services.config, request)) co_return Response{*wrong};
-  const auto listener =
-      std::ranges::find(request.listeners, meta::kControllerListener, &wire::AddRaftVoterRequest::Listener::name);
+  const auto listener = std::ranges::find(request.listeners, services.config.controller_listener,
+                                          &wire::AddRaftVoterRequest::Listener::name);
   if (listener == request.listeners.end())
-    co_return Response{
-        {0, ErrorCode::invalid_request, fmt::format("a voter needs a listener {}", meta::kControllerListener)}};
+    co_return Response{{0, ErrorCode::invalid_request,
+                        fmt::format("a voter needs a listener {}", services.config.controller_listener)}};
   meta::ControllerRequest forward;
   meta::AlterVotersRequest& change = *forward.mutable_alter_voters();
   change.set_node_id(request.voter_id);
@@ -109,7 +111,8 @@ env::Task<wire::AddRaftVoterResponse> add_raft_voter(Services& services, wire::A
   co_return Response{voter_result(reply)};
 }
 
-env::Task<wire::RemoveRaftVoterResponse> remove_raft_voter(Services& services, wire::RemoveRaftVoterRequest request) {
+env::Task<wire::RemoveRaftVoterResponse> remove_raft_voter(Services& services, const Call&,
+                                                           wire::RemoveRaftVoterRequest request) {
   using Response = wire::RemoveRaftVoterResponse;
   if (const auto wrong = wrong_voter(services.config, request)) co_return Response{*wrong};
   if (request.voter_directory_id != directory_id_of(services.config.cluster_id, request.voter_id)) {

@@ -49,7 +49,7 @@ bool is_requested(const wire::ListPartitionReassignmentsRequest& request,
 
 // NOLINTBEGIN(cppcoreguidelines-avoid-reference-coroutine-parameters): the services outlive every request
 env::Task<wire::AlterPartitionReassignmentsResponse> alter_partition_reassignments(
-    Services& services, wire::AlterPartitionReassignmentsRequest request) {
+    Services& services, const Call&, wire::AlterPartitionReassignmentsRequest request) {
   const Instant deadline = services.in_ms(request.timeout_ms);
   Result<meta::ControllerResponse> reply =
       co_await services.metadata.call_controller(to_controller_request(request), deadline);
@@ -78,7 +78,7 @@ env::Task<wire::AlterPartitionReassignmentsResponse> alter_partition_reassignmen
 
 // Queries the controller, because a reassignment that has just started would appear complete in a stale image.
 env::Task<wire::ListPartitionReassignmentsResponse> list_partition_reassignments(
-    Services& services, wire::ListPartitionReassignmentsRequest request) {
+    Services& services, const Call&, wire::ListPartitionReassignmentsRequest request) {
   meta::ControllerRequest forward;
   forward.mutable_list_moves();
   constexpr Duration kTimeoutMin = 1s;  // Kafka ignores this request's timeout, and some clients send 0
@@ -102,7 +102,7 @@ env::Task<wire::ListPartitionReassignmentsResponse> list_partition_reassignments
 }
 // NOLINTEND(cppcoreguidelines-avoid-reference-coroutine-parameters)
 
-wire::AlterReplicaLogDirsResponse alter_replica_log_dirs(const Services& services,
+wire::AlterReplicaLogDirsResponse alter_replica_log_dirs(const Services& services, const Call&,
                                                          const wire::AlterReplicaLogDirsRequest& request) {
   const meta::ImagePtr image = services.metadata.image();
   std::map<std::string, std::map<PartitionId, ErrorCode>> errors;  // the last entry for a partition wins

@@ -10,7 +10,8 @@ namespace ordeal::server {
 
 using wire::ErrorCode;
 
-env::Task<wire::DeleteRecordsResponse> delete_records(Services& services, wire::DeleteRecordsRequest request) {
+env::Task<wire::DeleteRecordsResponse> delete_records(Services& services, const Call&,
+                                                      wire::DeleteRecordsRequest request) {
   drop_repeated_partitions(request.topics, kByName, &wire::DeleteRecordsRequest::DeleteRecordsTopic::partitions,
                            &wire::DeleteRecordsRequest::DeleteRecordsPartition::partition_index);
   wire::DeleteRecordsResponse response;

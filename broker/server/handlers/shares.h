@@ -9,22 +9,18 @@
 
 namespace ordeal::server {
 
-env::Task<wire::ShareGroupHeartbeatResponse> share_group_heartbeat(Services& services, Call call,
-                                                                   wire::ShareGroupHeartbeatRequest request);
-env::Task<wire::ShareGroupDescribeResponse> share_group_describe(Services& services,
-                                                                 wire::ShareGroupDescribeRequest request);
-env::Task<wire::ShareFetchResponse> share_fetch(Services& services, Call call, wire::ShareFetchRequest request);
-env::Task<wire::ShareAcknowledgeResponse> share_acknowledge(Services& services, Call call,
+env::Task<wire::ShareFetchResponse> share_fetch(Services& services, const Call& call, wire::ShareFetchRequest request);
+env::Task<wire::ShareAcknowledgeResponse> share_acknowledge(Services& services, const Call& call,
                                                             wire::ShareAcknowledgeRequest request);
 env::Task<wire::ReadShareGroupStateResponse> read_share_group_state(Services& services, const Call& call,
                                                                     wire::ReadShareGroupStateRequest request);
 env::Task<wire::WriteShareGroupStateResponse> write_share_group_state(Services& services, const Call& call,
                                                                       wire::WriteShareGroupStateRequest request);
 env::Task<wire::DescribeShareGroupOffsetsResponse> describe_share_group_offsets(
-    Services& services, wire::DescribeShareGroupOffsetsRequest request);
-env::Task<wire::AlterShareGroupOffsetsResponse> alter_share_group_offsets(Services& services,
+    Services& services, const Call& call, wire::DescribeShareGroupOffsetsRequest request);
+env::Task<wire::AlterShareGroupOffsetsResponse> alter_share_group_offsets(Services& services, const Call& call,
                                                                           wire::AlterShareGroupOffsetsRequest request);
 env::Task<wire::DeleteShareGroupOffsetsResponse> delete_share_group_offsets(
-    Services& services, wire::DeleteShareGroupOffsetsRequest request);
+    Services& services, const Call& call, wire::DeleteShareGroupOffsetsRequest request);
 
 }  // namespace ordeal::server

@@ -113,7 +113,8 @@ std::optional<std::string> other_durability(const Services& services, const std:
                      services.config.topic_defaults.flush_messages);
 }
 
-env::Task<wire::CreateTopicsResponse> create_topics(Services& services, Call, wire::CreateTopicsRequest request) {
+env::Task<wire::CreateTopicsResponse> create_topics(Services& services, const Call&,
+                                                    wire::CreateTopicsRequest request) {
   const Instant deadline = deadline_of(services, request.timeout_ms);
   wire::CreateTopicsResponse response;
   std::erase_if(request.topics, [&](const wire::CreateTopicsRequest::CreatableTopic& topic) {
@@ -150,7 +151,8 @@ env::Task<wire::CreateTopicsResponse> create_topics(Services& services, Call, wi
   co_return response;
 }
 
-env::Task<wire::DeleteTopicsResponse> delete_topics(Services& services, Call call, wire::DeleteTopicsRequest request) {
+env::Task<wire::DeleteTopicsResponse> delete_topics(Services& services, const Call& call,
+                                                    wire::DeleteTopicsRequest request) {
   const Instant deadline = deadline_of(services, request.timeout_ms);
   wire::DeleteTopicsResponse response;
   std::vector<wire::DeleteTopicsRequest::DeleteTopicState> wanted = request.topics;
@@ -197,7 +199,7 @@ env::Task<wire::DeleteTopicsResponse> delete_topics(Services& services, Call cal
   co_return response;
 }
 
-env::Task<wire::InitProducerIdResponse> init_producer_id(Services& services, Call call,
+env::Task<wire::InitProducerIdResponse> init_producer_id(Services& services, const Call& call,
                                                          wire::InitProducerIdRequest request) {
   wire::InitProducerIdResponse response;
   response.producer_epoch = wire::kNoProducerEpoch;

@@ -89,7 +89,8 @@ wire::WriteTxnMarkersResponse answer_of(const wire::WriteTxnMarkersRequest& requ
 
 }  // namespace
 
-env::Task<wire::WriteTxnMarkersResponse> write_txn_markers(Services& services, wire::WriteTxnMarkersRequest request) {
+env::Task<wire::WriteTxnMarkersResponse> write_txn_markers(Services& services, const Call&,
+                                                           wire::WriteTxnMarkersRequest request) {
   env::Scheduler& scheduler = services.env.scheduler;
   const Instant deadline = services.in(kMarkerWait);
   drop_idle_markers(request.markers);

@@ -6,8 +6,7 @@
 //   t e m o -     throttle time, error code, error message, "authorized operations omitted", -1 in eight bytes
 //   '..'          a string with this content
 //   $0            a copy of the request's first field; within an array, that of the corresponding request element
-//   [0:..]        one element per element of the request's first field; [01:..] of the second field of each of those;
-//                 [0+1:..] of the first field and then of the second
+//   [0:..]        one element per element of the request's first field; [01:..] of the second field of each of those
 // Request bytes after the last field of the pattern are ignored.
 #include "broker/server/handlers/unserved.h"
 
@@ -27,17 +26,9 @@ namespace {
 using wire::ErrorCode;
 using wire::versions;
 
-constexpr std::int16_t kNeverFlexible = std::numeric_limits<std::int16_t>::max();
 constexpr std::size_t kFieldsMax = 100'000;  // per request; a parsed field is larger than its encoding
 
-// Security APIs respond like a Kafka broker without security: there are no users, ACLs or tokens.
 constexpr std::array kUnserved = {
-    UnservedApi{17, "SaslHandshake", versions(0, 1), kNeverFlexible, "", "ea", ErrorCode::illegal_sasl_state},
-    UnservedApi{29, "DescribeAcls", versions(1, 3), 2, "", "tema", ErrorCode::security_disabled},
-    UnservedApi{30, "CreateAcls", versions(1, 3), 2, "[1s1ss11]", "t[0:em]", ErrorCode::security_disabled},
-    UnservedApi{31, "DeleteAcls", versions(1, 3), 2, "[1s1ss11]", "t[0:ema]", ErrorCode::security_disabled},
-    UnservedApi{36, "SaslAuthenticate", versions(0, 0), 2, "", "emb", ErrorCode::illegal_sasl_state},
-    UnservedApi{36, "SaslAuthenticate", versions(1, 2), 2, "", "emb8", ErrorCode::illegal_sasl_state},
     UnservedApi{38, "CreateDelegationToken", versions(1, 2), 2, "", "e'User''ANONYMOUS'---sbt",
                 ErrorCode::delegation_token_request_not_allowed},
     UnservedApi{38, "CreateDelegationToken", versions(3, 3), 2, "", "e'User''ANONYMOUS''User''ANONYMOUS'---sbt",
@@ -48,10 +39,6 @@ constexpr std::array kUnserved = {
                 ErrorCode::delegation_token_request_not_allowed},
     UnservedApi{41, "DescribeDelegationToken", versions(1, 3), 2, "", "eat",
                 ErrorCode::delegation_token_request_not_allowed},
-    UnservedApi{48, "DescribeClientQuotas", versions(0, 1), 1, "", "temN"},
-    UnservedApi{49, "AlterClientQuotas", versions(0, 1), 1, "[[ss][s81]]", "t[0:em[0:$0$1]]"},
-    UnservedApi{50, "DescribeUserScramCredentials", versions(0, 0), 0, "", "tema"},
-    UnservedApi{51, "AlterUserScramCredentials", versions(0, 0), 0, "[s1][s14bb]", "t[0+1:$0em]"},
     UnservedApi{71, "GetTelemetrySubscriptions", versions(0, 0), 0, "", "teu4a441a"},
     UnservedApi{72, "PushTelemetry", versions(0, 0), 0, "", "te"},
     UnservedApi{83, "InitializeShareGroupState", versions(0, 0), 0, "s[u[448]]", "[1:$0[1:$0em]]"},
@@ -132,16 +119,10 @@ class Listener {
   std::size_t fields_ = 0;
 };
 
-// The elements that a path leads to: "01" or "0+1".
+// The elements that a path leads to, such as "01".
 std::vector<const ParsedField*> elements_at(const ParsedField& from, std::string_view path) {
-  std::vector<const ParsedField*> found;
   std::vector<const ParsedField*> here{&from};
   for (const char step : path) {
-    if (step == '+') {
-      found.insert(found.end(), here.begin(), here.end());
-      here = {&from};
-      continue;
-    }
     std::vector<const ParsedField*> next;
     for (const ParsedField* one : here) {
       for (const ParsedField& element : one->parts.at(static_cast<std::size_t>(step - '0')).parts)
@@ -149,8 +130,7 @@ std::vector<const ParsedField*> elements_at(const ParsedField& from, std::string
     }
     here = std::move(next);
   }
-  found.insert(found.end(), here.begin(), here.end());
-  return found;
+  return here;
 }
 
 class Refuser {
@@ -225,7 +205,7 @@ class Refuser {
 
 std::string text_of(const UnservedApi& api) {
   if (api.code == ErrorCode::unsupported_version) return fmt::format("{} is not served by this broker", api.name);
-  return "this broker has no logins, access rules or tokens";
+  return "this broker does not support delegation tokens";
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 // Every message, for what must treat them all alike (tests, fuzzers).
 #pragma once
 
+#include "broker/wire/messages/acls.h"
 #include "broker/wire/messages/alter_configs.h"
 #include "broker/wire/messages/api_versions.h"
 #include "broker/wire/messages/configs.h"
@@ -18,8 +19,11 @@
 #include "broker/wire/messages/produce.h"
 #include "broker/wire/messages/producer_id.h"
 #include "broker/wire/messages/quorum.h"
+#include "broker/wire/messages/quotas.h"
 #include "broker/wire/messages/reassignments.h"
 #include "broker/wire/messages/records.h"
+#include "broker/wire/messages/sasl.h"
+#include "broker/wire/messages/scram_credentials.h"
 #include "broker/wire/messages/share_groups.h"
 #include "broker/wire/messages/share_offsets.h"
 #include "broker/wire/messages/share_records.h"

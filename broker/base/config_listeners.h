@@ -1,0 +1,28 @@
+// The listeners of a broker: their addresses, their roles, their security protocols and their own settings.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "broker/base/config.h"
+
+namespace ordeal {
+
+inline constexpr std::string_view kListenerPrefix = "listener.name.";
+
+std::optional<SecurityProtocol> find_security_protocol(std::string_view name);  // in any case
+constexpr bool uses_tls(SecurityProtocol protocol) {
+  return protocol == SecurityProtocol::ssl || protocol == SecurityProtocol::sasl_ssl;
+}
+constexpr bool uses_sasl(SecurityProtocol protocol) {
+  return protocol == SecurityProtocol::sasl_plaintext || protocol == SecurityProtocol::sasl_ssl;
+}
+
+// Sets the listener fields of `config` from config.given.
+Status fill_listeners(BrokerConfig& config);
+
+// Returns the security settings in force on a listener, without the listener's prefix. Those of one SASL mechanism
+// retain its prefix, as in "plain.sasl.jaas.config".
+ConfigMap security_settings_of(const BrokerConfig& config, std::string_view listener);
+
+}  // namespace ordeal

@@ -1,0 +1,33 @@
+// Issues certificates for test clusters.
+#pragma once
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "broker/base/result.h"
+#include "broker/real/openssl.h"
+
+namespace ordeal::real {
+
+// An authority whose key exists only in this object.
+class CertificateAuthority {
+ public:
+  static constexpr std::chrono::days kValidity{3650};
+
+  CertificateAuthority();
+  [[nodiscard]] std::string certificate_pem() const;
+  // Returns a new private key and its certificate, which is valid for servers and clients. `hosts` are names or
+  // addresses. A negative validity makes an expired certificate.
+  [[nodiscard]] Result<std::string> issue_pem(const std::string& common_name, const std::vector<std::string>& hosts,
+                                              std::chrono::days validity = kValidity) const;
+
+ private:
+  openssl::Key key_;
+  openssl::Certificate certificate_;
+};
+
+// Writes ca.pem, broker.pem (CN=broker, for `hosts`) and client.pem (CN=client) into an existing directory.
+Status write_test_certificates(const std::string& directory, const std::vector<std::string>& hosts);
+
+}  // namespace ordeal::real
