@@ -14,7 +14,7 @@ from .simulation import facts_of, write
 
 GROUPS = {"A": "Replication and leader epochs", "B": "Idempotent producer", "C": "Transactions", "D": "Consumer groups and offsets",
           "E": "Storage and durability", "F": "Metadata, Raft and controller", "G": "Clients",
-          "H": "Consumer groups (KIP-848)", "I": "Share groups (KIP-932)"}
+          "H": "Consumer groups (KIP-848)", "I": "Share groups (KIP-932)", "J": "Authorization"}
 CAUGHT, MISSED = "caught", "MISSED"
 CHIPS = {CAUGHT: "held", MISSED: "violated", "needs feature": "unknown", "not applicable": "allowed"}
 # Rows of docs/corpus.json keep what the page there shows; folders and reports are of one machine.

@@ -37,6 +37,7 @@ TITLES = {
     "CrashPrefix": "a recovered log is a prefix of what was written and contains everything that was synced",
     "OffsetsOrdered": "log start ≤ high watermark ≤ log end",
     "IndexWithinTarget": "an index lookup never returns a position beyond its target",
+    "Unauthorized": "no request has an effect or returns data without the right ACL",
     "Fatal": "no broker exits with a fatal error",
     "NotWhole": "every ISR becomes full after the faults are healed",
     "NoLeader": "every partition has a leader after the faults are healed",

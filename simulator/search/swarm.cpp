@@ -96,6 +96,10 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& given) {
   forget_topic_settings(overrides, workload.topics);
   draw_guarantees(root.fork("guarantees"), set, workload, overrides.focus);
   draw_timeouts(root.fork("timeouts"), set, overrides.focus);
+  if (overrides.focus == "J") {
+    set["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+    set["offsets.topic.num.partitions"] = "1";
+  }
   draw_voters(root.fork("voters"), nodes, overrides.focus, set);
   draw_limits(root.fork("limits"), set);
   draw_clients(root.fork("clients"), workload, overrides.small, overrides.focus);

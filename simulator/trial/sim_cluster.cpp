@@ -6,6 +6,7 @@
 
 #include "broker/base/check.h"
 #include "broker/kv/rocks_store.h"
+#include "simulator/trial/acl_probe.h"
 #include "workloads/program/modest.h"
 
 namespace ordeal::sim {
@@ -33,6 +34,7 @@ Result<BrokerConfig> cluster_config(NodeId node, int nodes, const ConfigMap& set
           {"log.dirs", SimCluster::kLogDir}};
   config.merge(workload::modest_brokers(nodes));
   for (const auto& [key, value] : set) config[key] = value;
+  if (AclProbe::wanted(config)) AclProbe::configure(host, config);
   return make_broker_config(std::move(config));
 }
 

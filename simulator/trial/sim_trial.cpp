@@ -6,6 +6,7 @@
 
 #include "broker/base/check.h"
 #include "broker/meta/control.pb.h"
+#include "simulator/trial/acl_probe.h"
 #include "simulator/trial/sim_setup.h"
 #include "simulator/trial/sim_stage.h"
 #include "simulator/trial/sim_workers.h"
@@ -136,7 +137,9 @@ Status Trial::prepare() {
   if (workers_) ORDEAL_TRY(prepare_workers());
   if (!cluster_->wait_whole(kReadyBound))
     return fail(Errc::timed_out, "the topics did not become fully replicated: " + cluster_->why_not_whole());
-  return {};
+  if (!AclProbe::wanted(options_.cluster.config)) return {};
+  acl_probe_ = std::make_unique<AclProbe>(*cluster_, workload_.topics.at(0).name);
+  return acl_probe_->start();
 }
 
 Status Trial::prepare_workers() {

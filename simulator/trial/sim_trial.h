@@ -28,6 +28,7 @@ struct Chosen;
 
 namespace ordeal::sim {
 
+class AclProbe;
 class SimWorkers;
 
 struct TrialOptions {
@@ -147,6 +148,7 @@ class Trial {
   std::unique_ptr<workload::EnvDriver> driver_;
   std::vector<std::shared_ptr<workload::ScriptedClient>> guests_;
   std::unique_ptr<SimWorkers> workers_;  // null with the log workload
+  std::unique_ptr<AclProbe> acl_probe_;  // null without an authorizer
   std::unique_ptr<history::Recorder> audit_recorder_;
   std::unique_ptr<workload::Auditor> auditor_;
   std::uint64_t counted_ = 0;

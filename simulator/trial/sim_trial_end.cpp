@@ -7,6 +7,7 @@
 #include "broker/base/check.h"
 #include "broker/base/json.h"
 #include "checker/evidence/settings.h"
+#include "simulator/trial/acl_probe.h"
 #include "simulator/trial/sim_setup.h"
 #include "simulator/trial/sim_trial.h"
 #include "simulator/trial/sim_workers.h"
@@ -185,6 +186,7 @@ void Trial::close_books() {
   evidence_.context = context();
   const std::vector<Violation>& broken = cluster_->invariants().violations();
   result_.violations.insert(result_.violations.end(), broken.begin(), broken.end());
+  if (acl_probe_) std::ranges::copy(acl_probe_->violations(), std::back_inserter(result_.violations));
   for (const FaultEvent& event : result_.events) {
     if (event.event != "fault.begin" || !event.verified) continue;
     ++result_.faults;
@@ -218,8 +220,10 @@ TrialResult Trial::finish() {
     run.at -= driven_.time_since_epoch();
     if (run.at >= Instant{}) result_.branch_runs.push_back(run);
   }
+  if (acl_probe_) acl_probe_->stop_revoking();
   end_faults();
   demand_liveness();
+  if (const Status probed = acl_probe_ ? acl_probe_->finish() : Status{}; !probed) result_.trouble = probed.error().text;
   end_clients();
   watching_ = false;
   begin_phase("drain");

@@ -66,6 +66,8 @@ TEST_CASE("H off: the schedules of bugs of consumer groups pass without the bug"
 TEST_CASE("H on: bugs of consumer groups are caught") { caught_with('H'); }
 TEST_CASE("I off: the schedules of bugs of share groups pass without the bug") { pass_without('I'); }
 TEST_CASE("I on: bugs of share groups are caught") { caught_with('I'); }
+TEST_CASE("J off: the scenarios of authorization bugs pass without the bug") { pass_without('J'); }
+TEST_CASE("J on: authorization bugs are caught") { caught_with('J'); }
 TEST_CASE("other: scenarios of no switch pass") { pass_without('\0'); }
 
 TEST_CASE("complete: every registered bug has a scenario of its name") {
