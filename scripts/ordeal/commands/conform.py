@@ -12,9 +12,9 @@ from pathlib import Path
 
 from ordeal import paths, targets
 from ordeal.cli import Parser
-from ordeal.conform import cases, describe, generated, known, report, rounds, stage, stored
+from ordeal.conform import access, cases, describe, generated, known, report, rounds, stage, stored
 from ordeal.conform.cases import Case
-from ordeal.conform.cluster import Cluster, External, Started
+from ordeal.conform.cluster import Cluster, External, Secured, Started
 from ordeal.conform.compare import differences
 from ordeal.errors import PASS, UNKNOWN, VIOLATION, usage
 from ordeal.kafka import schema
@@ -60,7 +60,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     if arguments.document:
         known.PAGE.write_text(known.page(known.PAGE.read_text(), known.Known().reasons))
         return PASS
-    everything = [*cases.written(), *generated.everything()]
+    everything = [*cases.written(), *generated.everything(), *access.everything()]
     chosen = select(everything, arguments.what)
     if arguments.list:
         for one in chosen:
@@ -84,10 +84,16 @@ def select(available: list[Case], patterns: list[str]) -> list[Case]:
     return list({c.name: c for c in found}.values()) if patterns else available
 
 
-def cluster(name: str, nodes: int, options: dict[str, str], terminal: Terminal) -> Cluster:
+def cluster(name: str, nodes: int, options: dict[str, str], terminal: Terminal, secured: bool = False) -> Cluster:
     if name == "external":
-        return External(options.get("bootstrap"))
-    return Started(name, nodes, options, Path(tempfile.mkdtemp(prefix="ordeal-conform-")), terminal)
+        return External(options.get("bootstrap"), options.get("client_config"))
+    directory = Path(tempfile.mkdtemp(prefix="ordeal-conform-"))
+    return Secured(name, options, directory, terminal) if secured else Started(name, nodes, options, directory, terminal)
+
+
+def can_secure(name: str, options: dict[str, str]) -> bool:
+    """Returns whether the target is known to start with the settings of the secured test cases."""
+    return name in (targets.DEFAULT, "kafka") and options.keys() <= {"kafka_version", "java"} and options.get("kafka_version", "4") >= "4"
 
 
 def run_on(
@@ -95,9 +101,13 @@ def run_on(
 ) -> rounds.Round:
     """Runs each test case on a cluster of the size that it needs."""
     total = rounds.Round()
-    for nodes in sorted({c.nodes for c in chosen}):
-        with cluster(name, nodes, options, terminal) as started:
-            one = rounds.run([c for c in chosen if c.nodes == nodes], started, terminal, concurrency)
+    for nodes, secured in sorted({(c.nodes, c.secured) for c in chosen}):
+        some = [c for c in chosen if (c.nodes, c.secured) == (nodes, secured)]
+        if secured and not can_secure(name, options):
+            total.lacking |= dict.fromkeys((c.name for c in some), "a broker whose users and ACLs Ordeal sets up")
+            continue
+        with cluster(name, nodes, options, terminal, secured) as started:
+            one = rounds.run(some, started, terminal, concurrency)
         total.title, total.took_s = one.title, total.took_s + one.took_s
         for mine, more in ((total.setup_failures, one.setup_failures), (total.lacking, one.lacking)):
             mine.update(more)
@@ -112,6 +122,8 @@ def compare_brokers(arguments: argparse.Namespace, terminal: Terminal, everythin
     fresh = arguments.fresh or arguments.record
     if name != "external" or fresh:
         build.ensure(terminal, ("ordeal-nemesis", *(["ordeal-broker"] if name == targets.DEFAULT else [])))
+    if options.get("client_config"):
+        build.ensure(terminal, ("ordeal-workload",))
     responses = stored.Stored()
     if not fresh or (arguments.record and stored.FILE.is_file()):
         responses.load()

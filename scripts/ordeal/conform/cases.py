@@ -12,10 +12,10 @@ from ordeal.kafka import schema
 
 DIRECTORY = Path(__file__).with_name("talks")
 VERBS = ("topic", "settle", "wait", "answer", "close", "kill", "start")
-REQUEST_OPTIONS = "version via to keep until patience once given later unanswered within tags more cut key claims"
+REQUEST_OPTIONS = "version via to keep until patience once given later unanswered within tags more cut key claims user"
 TOPIC_OPTIONS = "partitions replicas configs as"
 OPTIONS = {*REQUEST_OPTIONS.split(), *TOPIC_OPTIONS.split()}
-KEYS = {"about", "steps", "why", "versions", "nodes", "anyway", "own"}
+KEYS = {"about", "steps", "why", "versions", "nodes", "anyway", "own", "secured"}
 STEP_S = 10.0  # the default response timeout
 
 
@@ -61,6 +61,7 @@ class Case:
     nodes: int = 1
     anyway: bool = False  # run it even if the broker does not advertise the API version
     own: bool = False  # run it only on a cluster that Ordeal started, because it can change shared state
+    secured: bool = False  # run it on a broker with the users and ACLs of access.py
 
     @property
     def mark(self) -> str:
@@ -128,13 +129,13 @@ def read(path: Path) -> Iterator[Case]:
     for name, row in rows.items():
         where = f"{path.name}, {name}"
         if not isinstance(row, dict) or not {"about", "steps"} <= set(row) <= KEYS:
-            raise usage(f"{where}: a test case needs the keys about and steps, and may have why, versions, nodes, anyway and own")
+            raise usage(f"{where}: a test case needs the keys about and steps, and may have why, versions, nodes, anyway, own and secured")
         api = schema.find(row["about"])
         ranges = [schema.Range.parse(part.strip()) for part in str(row.get("versions", "0-")).split(",")]
         for version in (v for v in api.versions if any(v in part for part in ranges) and v <= newest(api)):
             steps = [to_step(step, api.name, version, f"{where}, step {n}") for n, step in enumerate(row["steps"], 1)]
             yield Case(f"{path.stem}/{name}@{version}", api.name, version, steps, row.get("why", ""), int(row.get("nodes", 1)),
-                               bool(row.get("anyway")), bool(row.get("own")))  # fmt: skip
+                               bool(row.get("anyway")), bool(row.get("own")), bool(row.get("secured")))  # fmt: skip
 
 
 def written() -> list[Case]:

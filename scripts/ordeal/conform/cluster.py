@@ -7,11 +7,12 @@ from dataclasses import replace
 from pathlib import Path
 from types import TracebackType
 
-from ordeal import layout, paths, targets
+from ordeal import credentials, layout, paths, targets
 from ordeal.config.spec import Spec, cluster_spec
+from ordeal.conform import access
 from ordeal.conform.dynamic_quorum import DynamicQuorum
 from ordeal.errors import OrdealError
-from ordeal.kafka.admin import discover_brokers, endpoints
+from ordeal.kafka.admin import call, discover_brokers, endpoints
 from ordeal.targets.base import Target
 from ordeal.terminal import Terminal
 from ordeal.testbed import dialer, dialer_process
@@ -49,6 +50,9 @@ class Cluster:
     def connect(self, node: int) -> socket.socket:
         raise NotImplementedError
 
+    def connect_as(self, node: int, user: str) -> socket.socket:
+        raise OrdealError("only a secured test case can name a user")
+
     def kill(self, node: int) -> None:
         raise OrdealError("the brokers of an external cluster cannot be killed")
 
@@ -57,16 +61,17 @@ class Cluster:
 
 
 class External(Cluster):
-    def __init__(self, bootstrap: str | None):
+    def __init__(self, bootstrap: str | None, client_config: str | None = None):
+        self._credentials = credentials.of_client_config(client_config)
         self._servers = endpoints(bootstrap)
         self.title = f"the cluster at {bootstrap}"
 
     def __enter__(self) -> "External":
-        self.brokers = discover_brokers(self._servers)
+        self.brokers = discover_brokers(self._servers, self._credentials.client.dial)
         return self
 
     def connect(self, node: int) -> socket.socket:
-        return socket.create_connection(self.brokers[node], dialer.CONNECT_S)
+        return self._credentials.client.dial(self.brokers[node], dialer.CONNECT_S)
 
 
 class Started(Cluster):
@@ -121,3 +126,30 @@ class Started(Cluster):
         if kind is None:  # after an error, the logs are needed
             with contextlib.suppress(OSError):
                 shutil.rmtree(self.directory)
+
+
+class Secured(Started):
+    """One broker with the users and ACLs of access.py. Connections log in as the super user by default."""
+
+    def __init__(self, name: str, options: dict[str, str], directory: Path, terminal: Terminal):
+        super().__init__(name, 1, options, directory, terminal)
+        self.target.spec.settings |= access.broker_settings()
+
+    def __enter__(self) -> "Secured":
+        super().__enter__()
+        try:
+            created = call(self.brokers[1], "CreateAcls", 3, {"Creations": list(access.acls())}, dial=lambda *_: self.connect(1))
+            if failed := [result for result in created["Results"] if result["ErrorCode"]]:
+                raise OrdealError(f"{self.title} rejected an ACL: {failed[0]}", f"logs: {paths.shown(self.directory)}")
+        except BaseException:
+            self._close()
+            raise
+        return self
+
+    def connect(self, node: int) -> socket.socket:
+        return self.connect_as(node, access.ADMIN)
+
+    def connect_as(self, node: int, user: str) -> socket.socket:
+        host, port = self.brokers[node]
+        at = (host, access.ANONYMOUS_PORT if user == access.ANONYMOUS else port)
+        return access.security_of(user).secure(self.dialer.connect(*at), at)

@@ -106,7 +106,7 @@ class _CaseRunner:
         if name in self._links and self._nodes[name] != before:
             self._links.pop(name).close()
         if name not in self._links:
-            self._links[name] = self._dial(self._nodes[name])
+            self._links[name] = self._dial(self._nodes[name], step.options.get("user"))
         return self._links[name]
 
     def _node(self, selector: str) -> int:
@@ -114,14 +114,14 @@ class _CaseRunner:
         other = selector.removeprefix("not ")
         return int(other) if other == selector else next(node for node in sorted(self._cluster.brokers) if str(node) != other)
 
-    def _dial(self, node: int) -> Connection:
+    def _dial(self, node: int, user: str | None) -> Connection:
         try:
-            return Connection(self._cluster.connect(node))
+            return Connection(self._cluster.connect_as(node, user) if user else self._cluster.connect(node))
         except OSError as error:
             raise SetupFailed(f"cannot connect to broker {node}: {error}") from error
 
     def _request(self, step: Step, api: schema.Api) -> Outcome | None:
-        name, options = str(step.options.get("via", "main")), step.options
+        name, options = str(step.options.get("via", step.options.get("user", "main"))), step.options
         self._roles.note_request(self.filled(step.with_, only_me=True))
         body = self._body(step, api)
         began = time.monotonic()

@@ -110,12 +110,15 @@ def of(api: schema.Api, seed: dict[str, Any]) -> Iterator[Case]:
                 yield one(f"{dotted}={name}", version, changed(values, path, value))
 
 
-def everything() -> list[Case]:
+def seeds() -> dict[str, dict[str, Any]]:
     import yaml
 
-    seeds = yaml.safe_load(FILE.read_text())
+    return dict(yaml.safe_load(FILE.read_text()))
+
+
+def everything() -> list[Case]:
     found: list[Case] = []
-    for name, seed in seeds.items():
+    for name, seed in seeds().items():
         if set(seed) - PARTS:
             raise usage(f"{FILE.name}, {name}: unknown key {', '.join(set(seed) - PARTS)}")
         found += of(schema.find(name), seed)

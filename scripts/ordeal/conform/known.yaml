@@ -2,7 +2,7 @@
 # and fails the run if one of them no longer differs.
 # `./ordeal conform --document` writes the table of docs/broker/differences.md from this file.
 
-"Not supported: SASL, access control lists, SCRAM credentials, delegation tokens and client quotas":
+"Not supported: delegation tokens":
   - in: &apis
       generated/ApiVersions/plain@0-4 generated/ApiVersions/more@0-4 generated/ApiVersions/cut@0-2
       generated/ApiVersions/tagged@3-4
@@ -10,8 +10,7 @@
       generated/ApiVersions/ClientSoftwareName=unknown@3-4
       generated/ApiVersions/ClientSoftwareVersion=long@3-4
       generated/ApiVersions/ClientSoftwareVersion=unknown@3-4
-    at: 1.ApiKeys[17]; 1.ApiKeys[29]; 1.ApiKeys[30]; 1.ApiKeys[31]; 1.ApiKeys[36]; 1.ApiKeys[38]; 1.ApiKeys[39];
-      1.ApiKeys[40]; 1.ApiKeys[41]; 1.ApiKeys[48]; 1.ApiKeys[49]; 1.ApiKeys[50]; 1.ApiKeys[51]
+    at: 1.ApiKeys[38]; 1.ApiKeys[39]; 1.ApiKeys[40]; 1.ApiKeys[41]
 
 "Not supported: streams groups (KIP-1071)":
   - in: *apis
@@ -56,6 +55,7 @@
     at: 2.Results[$me].Configs[errors.deadletterqueue.group.enable]; 2.Results[$me].Configs[max.decompressed.message.bytes];
       2.Results[$me].Configs[remote.copy.lag.bytes]; 2.Results[$me].Configs[remote.copy.lag.ms]
   - in: topics/create-only-to-see@5-7 topics/create-twice@5-7 topics/create-with-defaults@5-7
+      access/CreateTopics/admin@7 access/CreateTopics/no_groups@7 access/CreateTopics/prefixed@7
       generated/CreateTopics/plain@5-7 generated/CreateTopics/more@5-7 generated/CreateTopics/tagged@5-7
       generated/CreateTopics/Topics.Assignments=empty@7 generated/CreateTopics/Topics.Configs.Name=segment.bytes@7
       generated/CreateTopics/Topics.Configs=empty@7 generated/CreateTopics/Topics.Configs=twice@7
@@ -160,3 +160,7 @@
   - in: generated/AlterShareGroupOffsets/Topics.Partitions.PartitionIndex=-2@0
       generated/AlterShareGroupOffsets/Topics.Partitions.PartitionIndex=-1@0
     at: 1.ErrorCode; 1.ErrorMessage; 1.Responses[$stage]
+
+"AlterShareGroupOffsets does not return the id of a topic that the principal may not read; Kafka reveals it":
+  - in: access/AlterShareGroupOffsets/no_topics@0 access/AlterShareGroupOffsets/prefixed@0
+    at: 1.Responses[$stage].TopicId
