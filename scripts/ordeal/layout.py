@@ -47,11 +47,11 @@ def node_properties(spec: Spec, node: int, folder: Path) -> dict:
     return {k: str(v) for k, v in properties.items()} | spec.settings
 
 
-def write_node(spec: Spec, node: int, run: Path) -> Path:
+def write_node(spec: Spec, node: int, run: Path, security: dict | None = None) -> Path:
     folder = run / "nodes" / str(node)
     (folder / "data").mkdir(parents=True)
     path = folder / "server.properties"
-    rows = [f"{key}={value}" for key, value in node_properties(spec, node, folder.resolve()).items()]
+    rows = [f"{key}={value}" for key, value in ((security or {}) | node_properties(spec, node, folder.resolve())).items()]
     path.write_text("\n".join(rows) + "\n")
     return path
 

@@ -16,7 +16,7 @@ PACKAGE = ROOT / "scripts" / "ordeal"
 LAYERS = (
     "_moved errors printable capacity locks tail",
     "paths arguments confinement kafka",
-    "terminal facts runs reports",
+    "terminal facts runs reports credentials",
     "toolchain testbed cli",
     "config throwaway balance lint __main__",
     "layout api package",

@@ -6,6 +6,7 @@
 
 #include "workloads/adapter/clients.h"
 #include "workloads/adapter/sharer.h"
+#include "workloads/client/security_properties.h"
 
 namespace ordeal::adapter {
 namespace {
@@ -14,7 +15,8 @@ client::Properties common(const client::ClientSettings& settings) {
   std::string bootstrap;
   for (const Endpoint& endpoint : settings.bootstrap)
     bootstrap += (bootstrap.empty() ? "" : ",") + endpoint.to_string();
-  return {{"bootstrap.servers", bootstrap},
+  client::Properties all{
+          {"bootstrap.servers", bootstrap},
           {"client.id", settings.client_id},
           {"request.timeout.ms", std::to_string(settings.request_timeout_ms)},
           // Short reconnects and fresh metadata: a trial asks what the cluster does, not how long a client sulks.
@@ -26,6 +28,8 @@ client::Properties common(const client::ClientSettings& settings) {
           {"socket.connection.setup.timeout.max.ms", "5000"},
           {"metadata.max.age.ms", "2000"},
           {"enable.metrics.push", "false"}};
+  std::ranges::copy(client::java_security_properties(), std::back_inserter(all));
+  return all;
 }
 
 client::Properties followed_by(client::Properties all, const client::Properties& more) {

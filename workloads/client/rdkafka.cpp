@@ -2,6 +2,7 @@
 
 #include "workloads/client/rdkafka_destroy.h"
 #include "workloads/client/rdkafka_internal.h"
+#include "workloads/client/security_properties.h"
 
 #include <dlfcn.h>
 #include <fmt/format.h>
@@ -34,6 +35,11 @@ Result<rd_kafka_conf_t*> make_rd_conf(const Properties& properties) {
       rd_kafka_conf_destroy(conf);
       return fail(Errc::invalid_argument, fmt::format("librdkafka property {}={}: {}", key, value, error));
     }
+  }
+  for (const auto& [key, value] : rdkafka_security_properties()) {
+    if (rd_kafka_conf_set(conf, key.c_str(), value.c_str(), nullptr, 0) == RD_KAFKA_CONF_OK) continue;
+    rd_kafka_conf_destroy(conf);
+    return fail(Errc::invalid_argument, fmt::format("librdkafka {} does not support the property {}", rdkafka_version(), key));
   }
   return conf;
 }

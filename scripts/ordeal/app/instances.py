@@ -9,6 +9,7 @@ from typing import Any
 from ordeal import layout
 from ordeal.app.declaration import GROUP, SINK, App
 from ordeal.app.inputs import fill
+from ordeal.credentials import JAVA, LIBRDKAFKA, Credentials
 from ordeal.errors import USAGE, OrdealError
 
 FIRST_INSTANCE, FIRST_SERVICE = 100, 200  # instance 1 is on host c101, and the first service is reached through c201
@@ -29,6 +30,7 @@ def instance_on(host: str) -> int:
 class Instances:
     def __init__(self, app: App, directory: Path, bootstrap: str):
         self.app, self.directory, self.bootstrap = app, directory.resolve(), bootstrap
+        self.credentials: Credentials | None = None
         self.group = app.group or GROUP
         self.numbers = range(1, app.instances + app.spare + 1)
         self.by_address = {layout.client_address(30 + n): n for n in self.numbers}
@@ -45,6 +47,7 @@ class Instances:
 
     def values(self, instance: int) -> dict[str, str]:
         own = self.log(instance).parent
+        private = self.credentials.directory / own.name if self.credentials else own  # the configuration may contain a password
         inputs, outputs = [source.topic for source in self.app.inputs], [to.topic for to in self.app.outputs if to.topic != SINK]
         return {
             "bootstrap": self.bootstrap,
@@ -57,9 +60,17 @@ class Instances:
             "instance": str(instance),
             "state_dir": str(own / "state"),
             "shared_dir": str(self.directory / "shared"),
-            **({"config": str(own / Path(self.app.config).name)} if self.app.config else {}),
+            **({"config": str(private / Path(self.app.config).name)} if self.app.config else {}),
+            **self._security_values(),
             **{f"service_{name}": address for name, address in self.app.services.items()},
         }
+
+    def _security_values(self) -> dict[str, str]:
+        if not self.credentials:
+            return {}
+        found = {key.replace(".", "_"): value for key, value in self.credentials.client.librdkafka().items()}
+        files = {"java_properties": JAVA, "librdkafka_properties": LIBRDKAFKA}
+        return found | {name: str(self.credentials.directory / file) for name, file in files.items()}
 
     def prepare(self) -> None:
         for instance in self.numbers:
@@ -68,6 +79,7 @@ class Instances:
                 Path(values[name]).mkdir(parents=True, exist_ok=True)
             if self.app.config:
                 template = Path(self.app.folder, self.app.config).read_bytes().decode(errors="surrogateescape")
+                Path(values["config"]).parent.mkdir(exist_ok=True)
                 Path(values["config"]).write_bytes(fill(template, values).encode(errors="surrogateescape"))
 
     def close(self) -> None:
@@ -79,6 +91,8 @@ class Instances:
         return given | {name: fill(value, values) for name, value in self.app.env.items() if value is not None}
 
     def line(self, command: str, instance: int) -> str:
+        if self.credentials and fill(command, {"sasl_password": ""}) != command:
+            raise OrdealError("{sasl_password} would put the password on a command line", "use the variable ORDEAL_SASL_PASSWORD", USAGE)
         return fill(command, {name: shlex.quote(value) for name, value in self.values(instance).items()})
 
     def _shell(self, command: str, instance: int) -> tuple[list[str], dict[str, str]]:

@@ -28,9 +28,10 @@ class Field(Loads):
 
     load_s = 180
 
-    def __init__(self, folder: Path, target: str, durability: str, settings: dict, options: dict, terminal):
+    def __init__(self, folder: Path, target: str, durability: str, settings: dict, options: dict, terminal, security: str = "plaintext"):
         self.folder, self.terminal = folder.resolve(), terminal
         self.target = targets.find(target)(cluster_spec(target, NODES, durability, settings, options, TOPIC))
+        self.target.spec.security = security
         self.target.benchmarked = True
         self.pids: dict[int, int] = {}
         self.first_write_ms = self.ports_ms = 0.0
@@ -40,7 +41,7 @@ class Field(Loads):
         self.folder.mkdir(parents=True)
         self.target.make_ready(self.terminal)
         self.target.prepare(self.folder)
-        self.nemesis = Nemesis(paths.binary("ordeal-nemesis"), self.folder / "nemesis.log")
+        self.nemesis = Nemesis(paths.binary("ordeal-nemesis"), self.folder / "nemesis.log", self.target.client_environment())
         try:
             self.nemesis.call("setup", 60, nodes=self.target.hosts(), clients=[{"id": CLIENT, "ip": layout.client_address(1)}], quorum=self.target.quorum,
                               congestion_control=CONGESTION_CONTROL, faults=str(self.folder / "faults.jsonl"))

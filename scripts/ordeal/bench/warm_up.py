@@ -1,5 +1,6 @@
 """Warms up a cluster before it is measured. For its first minute, a JVM spends most of its CPU time on compiling."""
 
+import socket
 from collections.abc import Callable
 
 from ordeal.bench.field import NODES, Field
@@ -34,14 +35,19 @@ def warm_up(field: Field, rounds_max: int) -> list[float]:
         written = field.load("produce", *where, "--size", SIZE, "--seconds", SECONDS, "--mb-max", MB_MAX)["acked"]
         cost = float((field.cpu_seconds() - before) / (max(written, 1) * SIZE / 1e9))
         field.load("fetch", *where, "--seconds", SECONDS / 2)
-        field.load("produce", *where, "--size", SIZE, "--seconds", SECONDS / 3, "--mb-max", MB_MAX // 3, "--prebuilt")
-        field.load("fetch", *where, "--seconds", SECONDS / 6, "--prebuilt")
+        if not field.target.credentials:  # prebuilt batches need PLAINTEXT
+            field.load("produce", *where, "--size", SIZE, "--seconds", SECONDS / 3, "--mb-max", MB_MAX // 3, "--prebuilt")
+            field.load("fetch", *where, "--seconds", SECONDS / 6, "--prebuilt")
         field.load("latency", *where, "--size", SIZE, "--rate", 1000, "--linger-ms", 0, "--seconds", SECONDS / 2)
         request = {"TopicNames": [topic], "TimeoutMs": 1000 * admin.TIMEOUT_S}
-        (deleted,) = admin.call(admin.endpoints(field.bootstrap())[0], "DeleteTopics", 3, request, dial=dialer.dial)["Responses"]
+        (deleted,) = admin.call(admin.endpoints(field.bootstrap())[0], "DeleteTopics", 3, request, dial=dial)["Responses"]
         if deleted["ErrorCode"]:
             raise OrdealError(f"{field.target.title} did not delete {topic}: error {deleted['ErrorCode']}")
         return cost
+
+    def dial(at: admin.Endpoint, timeout_s: float) -> socket.socket:
+        sock = dialer.dial(at, timeout_s)
+        return field.target.credentials.client.secure(sock, at) if field.target.credentials else sock
 
     if not rounds_max:
         return []

@@ -6,6 +6,7 @@ import json
 import re
 import time
 
+from ordeal import credentials
 from ordeal.balance import execution, plan
 from ordeal.balance.cluster import Cluster, Layout, name_of
 from ordeal.cli import Parser
@@ -27,6 +28,7 @@ def parser() -> Parser:
         "  ./ordeal balance --drain 3 --execute --unregister",
     )
     p.add_argument("--bootstrap", default="localhost:9092", metavar="HOST:PORT,...", help="the bootstrap servers (default localhost:9092)")
+    credentials.add_client_config(p)
     p.add_argument(
         "--drain",
         type=int,
@@ -51,9 +53,11 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
         raise usage(f"--{'throttle' if rate else 'unregister'} needs --execute")
     if arguments.unregister and (arguments.topic or not arguments.drain):
         raise usage("--unregister needs --drain and cannot be combined with --topic")
-    cluster = Cluster(endpoints(arguments.bootstrap))
-    _check_names(cluster.layout(), arguments)
+    bootstrap = endpoints(arguments.bootstrap)
     build.ensure(terminal, ("ordeal-workload",))
+    login = credentials.of_client_config(arguments.client_config)
+    cluster = Cluster(bootstrap, login.client.dial)
+    _check_names(cluster.layout(), arguments)
     try:
         _balance(cluster, arguments, rate, terminal)
     except KeyboardInterrupt:

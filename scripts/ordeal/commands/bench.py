@@ -19,7 +19,8 @@ from ordeal.toolchain import build
 TARGETS = {"broker": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "versus": ("ordeal-broker", "ordeal-nemesis", "ordeal-load", "ordeal-workload"), "check": ("ordeal-check", "ordeal-judge"), "sim": ("ordeal-sim",),
            "coordinator": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "throwaway": ("ordeal-broker",),
            "faults": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "moves": ("ordeal-broker", "ordeal-nemesis", "ordeal-load")}
-BESIDE_ANOTHER = ("versus", "moves")
+TARGETS["tls"] = TARGETS["moves"]
+BESIDE_ANOTHER = ("versus", "moves", "tls")
 FULL_LOAD, SCALE = "full-load", "scale"  # the sections of `bench broker` that can run alone
 VERSUS_ONLY = ("target", "full", "kafka_version", "kafka_home")
 CHECK_SIZES = (1_000_000, 10_000_000)
@@ -33,8 +34,8 @@ def parser() -> Parser:
                "  ./ordeal bench broker\n  ./ordeal bench broker --only full-load --rounds 20\n  ./ordeal bench versus --target kafka\n  ./ordeal bench moves --target kafka\n  ./ordeal bench check --json\n  ./ordeal bench check --versus porcupine\n  ./ordeal bench broker --quick --out results.json")
     p.add_argument("what", choices=sorted(TARGETS), help="the benchmark to run")
     p.add_argument("--quick", action="store_true", help="run fewer and shorter repetitions, for a rough result")
-    versus = p.add_argument_group("versus and moves", "Compare Ordeal's broker with another in alternating rounds, under the same load and faults or with the same "
-                        "reassignments. This takes about 20 minutes.")
+    versus = p.add_argument_group("versus, moves and tls", "Compare Ordeal's broker with another in alternating rounds, under the same load and faults, with the same "
+                        "reassignments, or with TLS. This takes about 20 minutes.")
     targets.add_options(versus, without=targets.DEFAULT)
     versus.add_argument("--full", action="store_true", help="run every combination, with longer and more rounds (over an hour)")
     versus.add_argument("--rounds", type=int, metavar="N", help="rounds per broker, also of `bench throwaway` (default 3, or 5 with --full); with `bench broker`, repetitions of the full-load section (default 1)")
@@ -55,7 +56,7 @@ def main(arguments, terminal) -> int:
     folder = paths.runs_dir() / f"bench-{time.strftime('%Y%m%dT%H%M%S')}"
     folder.mkdir(parents=True)
     began, preset = time.monotonic(), "prebuilt" if paths.prebuilt() else arguments.preset
-    figures = {"broker": _broker, "check": _check, "coordinator": _coordinator, "faults": _faults, "moves": _moves, "sim": _sim, "throwaway": _throwaway, "versus": _versus}[arguments.what](arguments, folder, terminal)
+    figures = {"broker": _broker, "check": _check, "coordinator": _coordinator, "faults": _faults, "moves": _moves, "sim": _sim, "throwaway": _throwaway, "tls": _tls, "versus": _versus}[arguments.what](arguments, folder, terminal)
     terminal.clear()
     document = {"schema": 1, "bench": arguments.what, "quick": arguments.quick, "preset": preset,
                 "machine": facts.machine(folder), "versions": facts.versions() | figures.pop("versions", {}), "command": f"{paths.COMMAND} " + shlex.join(sys.argv[1:]), "took_s": round(time.monotonic() - began, 1),
@@ -93,7 +94,7 @@ def _refuse(arguments) -> None:
         raise usage("--rounds is an option of `bench versus`, `bench moves`, `bench throwaway` and `bench broker`")
     if arguments.rounds is not None and arguments.rounds < 1:
         raise usage("--rounds must be at least 1")
-    if (arguments.what == "moves" or arguments.only == SCALE) and arguments.full:
+    if (arguments.what in ("moves", "tls") or arguments.only == SCALE) and arguments.full:
         raise usage("--full is an option of `bench versus`")
     if arguments.what not in BESIDE_ANOTHER and not (arguments.only == SCALE and arguments.target):
         given = next((name for name in VERSUS_ONLY if getattr(arguments, name, None)), None)
@@ -132,6 +133,18 @@ def _moves(arguments, folder, terminal) -> dict:
     figures = moves.measure(folder, arguments, terminal)
     terminal.clear()
     moves.show(terminal, figures)
+    return figures
+
+
+def _tls(arguments, folder, terminal) -> dict:
+    from ordeal.bench import tls
+
+    if not targets.find(arguments.target).secures:
+        raise usage(f"--target {arguments.target} does not support TLS")
+    _name_programs(arguments.preset)
+    figures = tls.measure(folder, arguments, terminal)
+    terminal.clear()
+    tls.show(terminal, figures)
     return figures
 
 

@@ -39,6 +39,7 @@ class Spec:
     order: str = ""  # the order of a pipeline's fetch, process and commit
     workers: int = 0  # the size of a pipeline or a group; 0 selects the workload's default
     client_version: str = ""
+    security: str = "plaintext"  # the protocol of all listeners
     librdkafka: str = ""  # the path of a library that replaces the default one
     target_options: dict[str, Any] = field(default_factory=dict)  # the target's options, by their names in OPTIONS
     upgrade_to: str = ""  # the build that node.upgrade switches to: a Kafka version or an absolute path

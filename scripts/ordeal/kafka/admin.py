@@ -9,6 +9,7 @@ from ordeal.errors import OrdealError, usage
 from ordeal.kafka import codec, schema
 from ordeal.kafka.connection import Connection, Disconnected, NoResponse
 from ordeal.kafka.primitives import Malformed
+from ordeal.kafka.security import LoginFailed
 
 Endpoint = tuple[str, int]
 Dial = Callable[[Endpoint, float], socket.socket]
@@ -41,19 +42,21 @@ def endpoints(text: str | None) -> list[tuple[str, int]]:
     return found
 
 
-def discover_brokers(bootstrap: Collection[Endpoint]) -> dict[int, Endpoint]:
+def discover_brokers(bootstrap: Collection[Endpoint], dial: Dial = socket.create_connection) -> dict[int, Endpoint]:
     """Returns each broker's advertised address by node id, from the first bootstrap server that lists any."""
     failures = []
     for host, port in bootstrap:
         try:
-            brokers = call((host, port), "Metadata", 1, {"Topics": []}, DISCOVERY_S)["Brokers"]
+            brokers = call((host, port), "Metadata", 1, {"Topics": []}, DISCOVERY_S, dial)["Brokers"]
+        except LoginFailed:
+            raise
         except OrdealError as error:
             failures.append(f"{host}:{port}: {_reason(error.__cause__ or error)}")
             continue
         if brokers:
             return {broker["NodeId"]: (broker["Host"], broker["Port"]) for broker in brokers}
         failures.append(f"{host}:{port}: its metadata lists no broker")
-    hint = "check that the cluster is running and reachable from here without TLS or SASL"
+    hint = "check that the cluster is running and reachable from here; with TLS or SASL, add --client-config"
     raise OrdealError("no broker of the cluster responds", hint, detail="\n".join(failures))
 
 
@@ -63,19 +66,19 @@ def _reason(error: BaseException) -> str:
     return getattr(error, "strerror", "") or str(error) or type(error).__name__
 
 
-def _metadata(at: Endpoint, timeout_s: float = TIMEOUT_S) -> codec.Values:
-    return call(at, "Metadata", 7, {"Topics": None}, timeout_s)
+def _metadata(at: Endpoint, dial: Dial, timeout_s: float = TIMEOUT_S) -> codec.Values:
+    return call(at, "Metadata", 7, {"Topics": None}, timeout_s, dial)
 
 
-def create_topics(at: Endpoint, topics: Mapping[str, int]) -> None:
+def create_topics(at: Endpoint, topics: Mapping[str, int], dial: Dial = socket.create_connection) -> None:
     for name, partitions in topics.items():
         if not (partitions == -1 or 0 < partitions < 2**31):
             raise usage(f"topic {name}: it cannot have {partitions} partitions")
         wanted = {"Name": name, "NumPartitions": partitions, "ReplicationFactor": -1}
-        (result,) = call(at, "CreateTopics", 5, {"Topics": [wanted]})["Topics"]
+        (result,) = call(at, "CreateTopics", 5, {"Topics": [wanted]}, dial=dial)["Topics"]
         if result["ErrorCode"] == TOPIC_ALREADY_EXISTS:
-            await_served([at], [name])
-            has = next(len(topic["Partitions"]) for topic in _metadata(at)["Topics"] if topic["Name"] == name)
+            await_served([at], [name], dial)
+            has = next(len(topic["Partitions"]) for topic in _metadata(at, dial)["Topics"] if topic["Name"] == name)
             if partitions not in (has, -1):
                 raise usage(f"topic {name} already exists with {has} partitions, not {partitions}", "use another name or --data directory")
         elif result["ErrorCode"]:
@@ -83,9 +86,11 @@ def create_topics(at: Endpoint, topics: Mapping[str, int]) -> None:
             raise usage(message) if result["ErrorCode"] in BAD_REQUESTS else OrdealError(message)
 
 
-def health_problem(at: Endpoint, nodes: int, topics: Collection[str] = (), timeout_s: float = HEALTH_S) -> str:
+def health_problem(
+    at: Endpoint, nodes: int, topics: Collection[str] = (), timeout_s: float = HEALTH_S, dial: Dial = socket.create_connection
+) -> str:
     """Returns why the cluster is not ready, according to one broker's metadata, or "" if it is ready."""
-    seen = _metadata(at, timeout_s)
+    seen = _metadata(at, dial, timeout_s)
     if len(seen["Brokers"]) < nodes:
         return f"{len(seen['Brokers'])} of {nodes} brokers are registered"
     missing = set(topics) - {topic["Name"] for topic in seen["Topics"]}
@@ -93,10 +98,10 @@ def health_problem(at: Endpoint, nodes: int, topics: Collection[str] = (), timeo
     return next((f"{name} has no leader" for name in (*missing, *leaderless)), "")
 
 
-def await_served(nodes: Collection[Endpoint], topics: Collection[str]) -> None:
+def await_served(nodes: Collection[Endpoint], topics: Collection[str], dial: Dial = socket.create_connection) -> None:
     until = time.monotonic() + TIMEOUT_S
     for at in nodes:
-        while why := health_problem(at, len(nodes), topics, TIMEOUT_S):
+        while why := health_problem(at, len(nodes), topics, TIMEOUT_S, dial):
             if time.monotonic() > until:
                 raise OrdealError(f"after {TIMEOUT_S} s, {why}")
             time.sleep(0.005)

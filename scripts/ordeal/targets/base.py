@@ -5,11 +5,13 @@ and acts on processes and links through the nemesis. Everything that differs fro
 """
 
 import json
+import secrets
 from pathlib import Path
 
 from ordeal import layout, paths, runs
 from ordeal.config import catalog, workloads
 from ordeal.config.spec import PAGE_CACHE, Spec
+from ordeal.credentials import LISTENERS, Credentials
 from ordeal.errors import HARNESS, USAGE, OrdealError, usage
 from ordeal.terminal import Terminal
 
@@ -33,6 +35,8 @@ class Target:
     hosting = "local"  # or containers, external or caller; faults/plan/catalog.h states which faults each supports
     impossible: dict[str, str] = {}  # further faults that this target does not support, and why; a key may be a pattern such as disk.*
     tells_state = False  # its brokers write state.jsonl beside their trace, when conditions are asked
+    secures = False  # prepare() adds security_settings() to those of the brokers, so --security works
+    credentials: Credentials | None = None  # of the clients; None means PLAINTEXT
     patience = 4  # a script waits so many times as long as it says: its times are those of our broker
     benchmarked = False  # a benchmark sets this, so that the brokers get the resources that their makers recommend
     start_s = 30  # for a node to serve
@@ -59,6 +63,21 @@ class Target:
 
     def prepare(self, run: Path) -> None:
         """Writes the files of each node and refuses bad settings, before anything starts."""
+
+    def security_settings(self) -> dict[str, str]:
+        """Generates the credentials of --security, and returns the broker settings for all listeners. Call it once."""
+        if self.spec.security == "plaintext":
+            return {}
+        self.credentials = Credentials()
+        hosts = ["localhost", "127.0.0.1", *map(self.address, self.servers())] if self.spec.security.endswith("ssl") else []
+        users = {"ordeal": secrets.token_urlsafe(18)} if self.spec.security.startswith("sasl") else {}
+        return self.credentials.generate(LISTENERS, hosts, users)
+
+    def client_environment(self) -> dict[str, str]:
+        if not self.credentials or self.credentials.client.protocol == "PLAINTEXT":
+            return {}
+        # Before each login, Java looks up the peer's name. No name server is reachable from a trial, so that would time out.
+        return self.credentials.environment | {"RES_OPTIONS": "attempts:0"}
 
     @property
     def network(self) -> str:
@@ -117,7 +136,8 @@ class Target:
 
     def unsupported(self) -> dict[str, str]:
         """The faults that cannot be injected, as in `impossible`."""
-        return self.impossible if self.hosting == "local" else catalog.unsupported(self.hosting) | self.impossible
+        secured = {"net.message": "the message proxy does not support TLS or SASL"} if self.spec.security != "plaintext" else {}
+        return ({} if self.hosting == "local" else catalog.unsupported(self.hosting)) | self.impossible | secured
 
     def not_covered(self) -> list[str]:
         """Faults that cannot be injected here, and what the watcher cannot see, for the report."""

@@ -27,11 +27,11 @@ NEEDS = {"records": (), "offsets": OFFSETS, "groups": GROUPS, "transactions": TR
 ALL = frozenset({*RECORDS, *TRANSACTIONS, *SHARES, "ConsumerGroupHeartbeat"})
 
 
-def librdkafka_trouble(bootstrap: str, file: str = "") -> str:
+def librdkafka_trouble(bootstrap: str, file: str = "", environment: dict[str, str] | None = None) -> str:
     """Returns librdkafka's version and the reason that it cannot talk to these brokers, or "" if it can."""
     done = subprocess.run(
         [str(paths.binary("ordeal-workload")), "probe", bootstrap],
-        env=os.environ | librdkafka.environment(file),
+        env=os.environ | librdkafka.environment(file) | (environment or {}),
         capture_output=True,
         text=True,
     )

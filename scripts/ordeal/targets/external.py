@@ -14,7 +14,7 @@ import socket
 import subprocess
 import time
 
-from ordeal import paths
+from ordeal import credentials, paths
 from ordeal.config import catalog, plans
 from ordeal.errors import usage
 from ordeal.kafka import schema
@@ -34,7 +34,7 @@ BROKERS_MAX, NODE_ID_MAX = 80, 99999  # that our network has addresses and names
 class ExternalCluster(Target):
     name = "external"
     title = "an external cluster"
-    OPTIONS = ("bootstrap",)
+    OPTIONS = ("bootstrap", "client_config")
     defaults = {"plan": "clients"}
     controlled = False
     quorum = False  # Kafka tells who the controller is on its client port too; others need not
@@ -59,15 +59,18 @@ class ExternalCluster(Target):
     @classmethod
     def add_options(cls, p) -> None:
         p.add_argument("--bootstrap", metavar="HOST:PORT,...", help="with --target external: brokers of the cluster to try")
+        credentials.add_client_config(p, "with --target external: ")
 
     def make_ready(self, terminal: Terminal) -> None:
         no_mutations(self.spec, "an external cluster")
         if self.spec.settings:
             raise usage(f"--set {next(iter(self.spec.settings))}: Ordeal cannot configure the brokers of an external cluster")
         servers = endpoints(self.spec.target_options.get("bootstrap"))
+        self.credentials = credentials.of_client_config(self.spec.target_options.get("client_config"))
+        self.spec.security = self.credentials.client.protocol.lower()
         self._no_links = why_no_links()
         self._trim_plan(terminal)
-        self._brokers = discover_brokers(servers)
+        self._brokers = discover_brokers(servers, self.credentials.client.dial)
         if not self._no_links and (len(self._brokers) > BROKERS_MAX or max(self._brokers) > NODE_ID_MAX):
             self._no_links = f"the trial's network supports {BROKERS_MAX} brokers with ids up to {NODE_ID_MAX}"
             self._trim_plan(terminal)
@@ -81,8 +84,8 @@ class ExternalCluster(Target):
         self.spec.topic = f"ordeal-{self.spec.seed}-{time.strftime('%Y%m%dT%H%M%S')}"  # what is there already is not ours to write to
 
     def _fit(self, terminal: Terminal) -> None:
-        trouble = capabilities.librdkafka_trouble(self.bootstrap(), self.spec.librdkafka) if self.spec.client == "librdkafka" else ""
-        apis = served(self._brokers[min(self._brokers)])
+        trouble = capabilities.librdkafka_trouble(self.bootstrap(), self.spec.librdkafka, self.client_environment()) if self.spec.client == "librdkafka" else ""
+        apis = served(self._brokers[min(self._brokers)], self.credentials.client.dial)
         self._beyond_reach = capabilities.fit(self.spec, apis, trouble, capabilities.why_no_exactly_once(apis))
         for words in self._beyond_reach:
             terminal.line(f"  not tested: {words}")
@@ -225,9 +228,9 @@ def numeric(host: str) -> bool:
         return False
 
 
-def served(broker: tuple[str, int]) -> dict[str, schema.Range]:
+def served(broker: tuple[str, int], dial=socket.create_connection) -> dict[str, schema.Range]:
     """The versions of the APIs that it lists, by name."""
-    offered = offered_apis(lambda: socket.create_connection(broker, ANSWER_S), "the broker at %s:%d" % broker)
+    offered = offered_apis(lambda: dial(broker, ANSWER_S), "the broker at %s:%d" % broker)
     return {name: offered[api.key] for name, api in schema.apis().items() if api.key in offered}
 
 

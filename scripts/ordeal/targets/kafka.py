@@ -34,6 +34,7 @@ class KafkaBroker(Target):
     OPTIONS = ("kafka_version", "kafka_home", "kafka_mode", "metadata_nodes", "java")
     defaults = {"durability": "page-cache"}  # Kafka's own: an acknowledgement does not wait for the disk
     traces = False
+    secures = True
     heap = "384m"
     start_s = 180  # seconds on an idle machine; nothing is gained by giving up early on a busy one
     connect_s = 90
@@ -103,6 +104,8 @@ class KafkaBroker(Target):
 
     def _fit(self, terminal: Terminal) -> None:
         release = self.oldest.release
+        if self.spec.security != "plaintext" and (self.mode == ZOOKEEPER or not release.since("3.3")):
+            raise usage(f"--security is not supported with {self.title}", "use Kafka 3.3 or later with KRaft")
         if self.spec.compression == "zstd" and not release.since("2.1"):
             raise usage("--compression zstd: Kafka before 2.1 does not support it")
         if self.spec.client == "java" and not release.since("2.1") and not self.spec.client_version.startswith(("0.", "1.", "2.", "3.")):
@@ -129,7 +132,8 @@ class KafkaBroker(Target):
     def prepare(self, run: Path) -> None:
         if self.mode == ZOOKEEPER:
             return self._prepare_zookeeper(run)
-        files = [write_properties(self.spec, node, run, self.dynamic_quorum, self.metadata_nodes()) for node in self.servers()]
+        security = self.security_settings()
+        files = [write_properties(self.spec, node, run, self.dynamic_quorum, self.metadata_nodes(), security) for node in self.servers()]
         initial = ",".join(f"{voter}:{cluster_id(voter)}" for voter in voters_of(self.spec))  # with their directory ids
         voting = layout.VOTERS_MAX if self.dynamic_quorum else 0
         kafka_files.format_all(self.oldest, files[:voting], cluster_id(run.name), "--initial-controllers", initial)
@@ -212,7 +216,7 @@ class KafkaBroker(Target):
 
 def refuse_unknown(settings: dict, known: set[str], title: str) -> None:
     for key in settings:
-        if key in known or key.startswith(("listener.name.", "unstable.")):
+        if key in known or key.startswith(("listener.name.", "unstable.", "config.providers.", "super.users", "allow.everyone.")):
             continue
         raise usage(f"setting {key}: {title} has no such setting{meant(key, known)}", "Kafka's documentation lists its broker settings")
 
@@ -222,9 +226,9 @@ def cluster_id(name: str) -> str:
     return "o" + of_id(hashlib.sha256(name.encode()).digest()[:16])[1:]
 
 
-def write_properties(spec, node: int, run: Path, dynamic_quorum: bool = False, dedicated=()) -> Path:
+def write_properties(spec, node: int, run: Path, dynamic_quorum: bool = False, dedicated=(), security=None) -> Path:
     folder = run / "nodes" / str(node)
-    return write(folder, properties(spec, node, folder.resolve(), dynamic_quorum, dedicated))
+    return write(folder, properties(spec, node, folder.resolve(), dynamic_quorum, dedicated) | (security or {}) | spec.settings)
 
 
 TARGET = KafkaBroker

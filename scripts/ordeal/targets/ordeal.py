@@ -13,6 +13,7 @@ class OrdealBroker(Target):
     name = "ordeal"
     tells_settings = True
     tells_state = True
+    secures = True
     patience = 1
     title = "ordeal"
     controllers = "ordeal"
@@ -38,8 +39,9 @@ class OrdealBroker(Target):
         return {name: build for name, build in builds.items() if build}
 
     def prepare(self, run: Path) -> None:
+        security = self.security_settings()
         for node in self.nodes():
-            config = layout.write_node(self.spec, node, run)
+            config = layout.write_node(self.spec, node, run, security)
             done = subprocess.run([self._program(), "--config", str(config), "--check-config"], capture_output=True, text=True)
             if done.returncode != 0:
                 raise refused("broker settings", done.returncode, done.stdout + done.stderr)

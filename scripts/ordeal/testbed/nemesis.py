@@ -7,6 +7,7 @@ heal, reap and leave.
 
 import collections
 import json
+import os
 import subprocess
 import threading
 import time
@@ -50,11 +51,12 @@ class Pending:
 
 
 class Nemesis:
-    def __init__(self, program: Path, log: Path):
+    def __init__(self, program: Path, log: Path, environment: dict | None = None):
+        """Every process that the nemesis starts inherits `environment`."""
         self._log = log
         self._stderr = open(log, "ab")
         self._child = subprocess.Popen([str(program)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._stderr,
-                                       start_new_session=True)
+                                       start_new_session=True, env=os.environ | (environment or {}))
         self.replies: dict[int, dict] = {}
         self.changed = threading.Condition()
         self._events = collections.deque()

@@ -13,10 +13,15 @@ import subprocess
 import time
 from collections.abc import Mapping
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from ordeal import paths
 from ordeal.errors import USAGE, OrdealError, usage
 
+if TYPE_CHECKING:
+    from ordeal.credentials import Credentials
+
+SECRET_KEY = re.compile(r"password|jaas|secret|keystore\.key")
 NODES_MAX, VOTERS_MAX = 7, 5
 START_S = STOP_S = 60
 CLUSTER_ID = "ordeal-throwaway"
@@ -48,6 +53,9 @@ class Broker:
 
     `port` is the first node's port, and the others use the following ports; 0 picks free ports. `data` is a directory that persists,
     and whose data is served again on the next start.
+
+    `tls` generates certificates, and `users` (passwords by name) enables SASL. With `acls`, only the first user has any rights at first.
+    `librdkafka_config` and `java_config` have the settings with which a client connects.
     """
 
     def __init__(
@@ -60,11 +68,23 @@ class Broker:
         data: str | os.PathLike[str] | None = None,
         topics: Mapping[str, int] | None = None,
         settings: Mapping[str, object] | None = None,
+        tls: bool = False,
+        users: Mapping[str, str] | None = None,
+        acls: bool = False,
+        metrics_port: int | None = None,
     ) -> None:
         if not 1 <= nodes <= NODES_MAX:
             raise usage(f"--nodes must be 1 to {NODES_MAX}")
         if not 0 <= port <= 65536 - nodes:
             raise usage(f"--port must be 0 to {65536 - nodes}")
+        if metrics_port is not None and not 0 <= metrics_port <= 65536 - nodes:
+            raise usage(f"--metrics-port must be 0 to {65536 - nodes}")
+        if acls and not users:
+            raise usage("--acls needs --user, because the first user manages the ACLs")
+        for user, password in (users or {}).items():
+            if not (re.fullmatch(r"[\w.@+-]+", user) and password):
+                raise usage(f"--user {user}: a user needs a password, and a name of letters, digits and the signs . _ @ + -")
+        self._tls, self._users, self._acls, self._metrics_port = tls, dict(users or {}), acls, metrics_port
         self._settings, self._topics = dict(settings or {}), dict(topics or {})
         for key in sorted(DECIDED.keys() & self._settings):
             raise usage(f"--set {key}: use {DECIDED[key]}")
@@ -77,6 +97,8 @@ class Broker:
         self.nodes = nodes
         self.bootstrap = ""
         self.folder = Path()
+        self.credentials: Credentials | None = None
+        self.metrics: list[str] = []  # the URL of each node's metrics
 
     def __enter__(self) -> "Broker":
         return self.start()
@@ -87,6 +109,14 @@ class Broker:
     @property
     def pids(self) -> list[int]:
         return [child.pid for child in self._children]
+
+    @property
+    def librdkafka_config(self) -> dict[str, str]:
+        return {"bootstrap.servers": self.bootstrap} | (self.credentials.client.librdkafka() if self.credentials else {})
+
+    @property
+    def java_config(self) -> dict[str, str]:
+        return {"bootstrap.servers": self.bootstrap} | (self.credentials.client.java() if self.credentials else {})
 
     def start(self) -> "Broker":
         """Returns when every node serves and every topic has its leaders."""
@@ -122,9 +152,10 @@ class Broker:
 
         if not self._children:
             raise usage("this broker is not running", "start() it first")
-        admin.await_served(self._local, ())
-        admin.create_topics(self._local[0], topics)
-        admin.await_served(self._local, topics)
+        dial = self.credentials.client.dial if self.credentials else socket.create_connection
+        admin.await_served(self._local, (), dial)
+        admin.create_topics(self._local[0], topics, dial)
+        admin.await_served(self._local, topics, dial)
 
     def wait(self) -> None:
         """Blocks until interrupted. Raises if a node exits."""
@@ -143,6 +174,9 @@ class Broker:
         name = self._name or ("localhost" if everywhere else self._host)
         advertised = [address(name, self._named_port + n if self._named_port else port) for n, (_, port) in enumerate(clients)]
         self.bootstrap = ",".join(advertised)
+        first = self._metrics_port
+        metrics = [] if first is None else [_reserve(ports, self._host, first and first + n) for n in range(self.nodes)]
+        self.metrics = [f"http://{address(self._local[0][0], port)}/metrics" for _, port in metrics]
         voters = ",".join(f"{n}@{controller}" for n, (_, controller) in enumerate(inner[:VOTERS_MAX], 1))
         return [
             {
@@ -151,6 +185,7 @@ class Broker:
                 "advertised.listeners": f"CLIENT://{advertised[n]}",
                 "controller.quorum.voters": voters,
             }
+            | ({"ordeal.metrics.listener": address(*metrics[n])} if metrics else {})
             for n in range(self.nodes)
         ]
 
@@ -165,6 +200,18 @@ class Broker:
             "group.min.session.timeout.ms": 100,
             "controlled.shutdown.enable": "false",  # all nodes stop together
         } | ({} if self._data else {"log.flush.interval.messages": 2**63 - 1})
+
+    def _security_settings(self) -> dict[str, str]:
+        if not (self._tls or self._users):
+            return {}
+        from ordeal.credentials import LISTENERS, Credentials
+
+        self.credentials = Credentials(self.folder / "ordeal-credentials")
+        hosts = ["localhost", "127.0.0.1", self._local[0][0], self._name or self._host] if self._tls else []
+        settings = self.credentials.generate(LISTENERS, hosts, self._users)
+        if not self._users:
+            settings["listener.name.client.ssl.client.auth"] = "requested"
+        return settings | ({"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"} if self._acls else {})
 
     def _acquire_directory(self) -> None:
         self.folder = self._data or Path(os.environ.get("TMPDIR") or "/tmp").absolute() / f"ordeal-broker-{os.urandom(6).hex()}"
@@ -195,11 +242,14 @@ class Broker:
         self._cleanup.callback(watchdog.kill)
         self._cleanup.callback(self._end_nodes)
         assert watchdog.stdin
-        sets = [f"--set={key}={value}" for key, value in self._settings.items()]
+        secrets = {key: value for key, value in self._settings.items() if SECRET_KEY.search(key)}  # these stay off the command line
+        sets = [f"--set={key}={value}" for key, value in self._settings.items() if key not in secrets]
+        common = self._for_tests() | self._security_settings() | secrets
         for node, place in enumerate(places, 1):
             data = self.folder / f"node-{node}"
-            settings = self._for_tests() | place | {"log.dirs": data}
+            settings = common | place | {"log.dirs": data}
             file = data.with_suffix(".properties")
+            file.touch(mode=0o600)
             file.write_text("".join(f"{key}={_escaped(str(value))}\n" for key, value in settings.items()), encoding="utf-8")
             with open(data.with_suffix(".log"), "wb") as log:
                 command = [str(paths.binary("ordeal-broker")), "--config", str(file), *sets]

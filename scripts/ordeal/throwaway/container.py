@@ -1,10 +1,12 @@
 """Starts a broker from the KAFKA_* variables of Apache Kafka's image, which is how Testcontainers configures one."""
 
+import contextlib
 import os
 import re
 import subprocess
 import sys
 from collections.abc import Mapping
+from dataclasses import dataclass
 
 from ordeal import paths
 from ordeal.errors import OrdealError, usage
@@ -13,12 +15,21 @@ from ordeal.throwaway.cluster import DECIDED, Broker
 from ordeal.throwaway.foreground import serve
 
 AWAITED = "Transitioning from RECOVERY to RUNNING"  # Testcontainers waits for this log line
-WIRING = ("process.roles", "listener.security.protocol.map", "inter.broker.listener.name", "controller.listener.names", *DECIDED)
+WIRING = (
+    "process.roles",
+    "listener.security.protocol.map",
+    "inter.broker.listener.name",
+    "controller.listener.names",
+    "security.inter.broker.protocol",
+    "sasl.mechanism.inter.broker.protocol",
+    "sasl.mechanism.controller.protocol",
+    *DECIDED,
+)
 OF_A_JVM = re.compile(r"KAFKA_(.*OPTS|(TOOLS_)?LOG4J_.*|JMX_.*|VERSION)")
 
 
 def key_of(variable: str) -> str:
-    return variable[6:].lower().replace("_", ".")
+    return re.sub("_{1,3}", lambda found: "._-"[len(found[0]) - 1], variable[6:].lower())
 
 
 def sets_broker(variable: str) -> bool:
@@ -32,25 +43,63 @@ def unknown_variables(environment: Mapping[str, str]) -> list[str]:
     return [name for key, name in keys.items() if key in listed.stdout.split("\n") and key not in WIRING]
 
 
+@dataclass
+class Listener:
+    port: int
+    protocol: str
+    advertised: str
+
+
+class ImageBroker(Broker):
+    """The first listener becomes CLIENT, and the others keep their names. The node reaches itself through private listeners."""
+
+    def __init__(self, listeners: Mapping[str, Listener], data: str | None, settings: Mapping[str, str]) -> None:
+        (name, self._first), *others = listeners.items()
+        renamed = {key.replace(f"listener.name.{name.lower()}.", "listener.name.client."): value for key, value in settings.items()}
+        self._super_users = renamed.pop("super.users", "")
+        super().__init__(host="0.0.0.0", port=self._first.port, advertise=self._first.advertised, data=data, settings=renamed)
+        self._others = dict(others)
+
+    def _places(self, ports: contextlib.ExitStack) -> list[dict[str, object]]:
+        (place,) = super()._places(ports)
+        for name, listener in self._others.items():
+            advertised = re.sub("^:", "localhost:", listener.advertised or f":{listener.port}")
+            place["listeners"] = f"{place['listeners']},{name}://0.0.0.0:{listener.port}"
+            place["advertised.listeners"] = f"{place['advertised.listeners']},{name}://{advertised}"
+        return [place]
+
+    def _security_settings(self) -> dict[str, str]:
+        settings = {"listener.security.protocol.map": "REPLICATION:PLAINTEXT,CONTROLLER:PLAINTEXT"}
+        if self._settings.get("authorizer.class.name"):  # the node needs a principal of its own
+            from ordeal.credentials import Credentials
+
+            node = {"ordeal-node": os.urandom(12).hex()}
+            settings = Credentials(self.folder / "ordeal-credentials").generate(("REPLICATION", "CONTROLLER"), (), node)
+            settings["super.users"] += f";{self._super_users}"
+        for name, listener in {"CLIENT": self._first, **self._others}.items():
+            settings["listener.security.protocol.map"] += f",{name}:{listener.protocol}"
+        return settings
+
+
 def broker_of(environment: Mapping[str, str]) -> Broker:
     given = {key_of(name): value for name, value in environment.items() if sets_broker(name)}
-    inner = (given.get("inter.broker.listener.name"), given.get("controller.listener.names"))
-    listeners = dict(re.findall(r"([\w-]+)://[^,]*:(\d+)", given.get("listeners", "PLAINTEXT://:9092")))
-    names = [name for name in listeners if name not in inner] or [name for name in listeners if name == inner[0]]
-    if len(names) != 1:
-        raise usage(f"KAFKA_LISTENERS has {len(names)} client listeners, but this broker supports exactly one")
-    protocols = dict(re.findall(r"([\w-]+):(\w+)", given.get("listener.security.protocol.map", "")))
-    if protocols.get(names[0], names[0]) != "PLAINTEXT":
-        raise usage(f"KAFKA_LISTENERS: {names[0]} is not PLAINTEXT, but this broker does not support TLS or SASL")
+    ports = dict(re.findall(r"([\w-]+)://[^,]*:(\d+)", given.get("listeners", "PLAINTEXT://:9092")))
+    inner = given.get("inter.broker.listener.name")
+    names = sorted(
+        ports.keys() - {given.get("controller.listener.names")}, key=lambda name: (name != "CLIENT", name == inner, ports[name].zfill(5))
+    )
+    names = names[:1] + [name for name in names[1:] if name not in ("REPLICATION", "CONTROLLER")]
+    if not names:
+        raise usage("KAFKA_LISTENERS has no listener for clients")
     if "," in given.get("controller.quorum.voters", ""):
         raise usage("KAFKA_CONTROLLER_QUORUM_VOTERS names several nodes; for a cluster of containers, use the variables in compose.yaml")
+    protocols = dict(re.findall(r"([\w-]+):(\w+)", given.get("listener.security.protocol.map", "")))
     advertised = dict(re.findall(r"([\w-]+)://([^,]+)", given.get("advertised.listeners", "")))
     settings = {key: value for key, value in given.items() if key not in WIRING}
     if cluster := environment.get("CLUSTER_ID"):
         settings["cluster.id"] = cluster
-    return Broker(
-        host="0.0.0.0", port=int(listeners[names[0]]), advertise=advertised.get(names[0], ""), data=given.get("log.dirs"), settings=settings
-    )
+    listeners = {name: Listener(int(ports[name]), protocols.get(name, name), advertised.get(name, "")) for name in names}
+    return ImageBroker(listeners, given.get("log.dirs"), settings)
 
 
 if __name__ == "__main__":

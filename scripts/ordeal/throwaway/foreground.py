@@ -15,6 +15,14 @@ def serve(broker: Broker, as_json: bool = False, more: str = "") -> None:
             signal.signal(number, _interrupt)
     with broker, contextlib.suppress(KeyboardInterrupt):
         facts = {"ready": True, "bootstrap": broker.bootstrap, "data": str(broker.folder), "pids": broker.pids}
+        if broker.metrics:
+            facts["metrics"] = broker.metrics
+            more += "".join(f"\nmetrics {url}" for url in broker.metrics)
+        if broker.credentials:
+            for client, config in (("java", broker.java_config), ("librdkafka", broker.librdkafka_config)):
+                file = broker.credentials.directory / f"{client}.properties"
+                facts[client] = {"file": str(file), "config": config}
+                more += f"\n\n# {file}\n{file.read_text(encoding='utf-8').rstrip()}"
         print(json.dumps(facts) if as_json else f"ready bootstrap={broker.bootstrap}{more}", flush=True)
         broker.wait()
 

@@ -35,6 +35,7 @@ READ_S = 120
 class AppPhases:
     def __init__(self, target: Target, run_directory: Path, run_id: str, monitor: Monitor, terminal: Terminal):
         self.spec, self.run_id, self.monitor, self.terminal = target.spec, run_id, monitor, terminal
+        self._target = target
         self.app, self.directory = App.of(target.spec.app), run_directory / "app"
         placement = (self.app, self.directory, target.bootstrap())
         self.instances = ContainerInstances(*placement, terminal) if self.app.image else Instances(*placement)
@@ -55,6 +56,7 @@ class AppPhases:
         return of_trial | {"clients": [*of_trial["clients"], *self.instances.hosts()]} | aliases
 
     def prepare(self) -> None:
+        self.instances.credentials = self._target.credentials  # the target has generated them by now
         s = self.spec
         self.instances.prepare()
         self.feed.keep_ahead(0)

@@ -43,7 +43,7 @@ class Monitor:
         return self._nemesis
 
     def start_nemesis(self) -> None:
-        self._nemesis = Nemesis(paths.binary("ordeal-nemesis"), self._directory / "nemesis.log")
+        self._nemesis = Nemesis(paths.binary("ordeal-nemesis"), self._directory / "nemesis.log", self._target.client_environment())
 
     def close(self) -> None:
         if self._nemesis:

@@ -8,7 +8,7 @@ import shlex
 import sys
 from pathlib import Path
 
-from ordeal import confinement, paths, targets
+from ordeal import confinement, credentials, paths, targets
 from ordeal.app import declaration
 from ordeal.arguments import seconds_of, setting
 from ordeal.config import clients, group_protocol, plans, scenarios, workloads
@@ -55,6 +55,8 @@ def add_trial_options(p) -> None:
     p.add_argument("--group-protocol", choices=group_protocol.CHOICES, help="the group protocol of the full, eos and group workloads: classic (default), consumer (KIP-848), or mixed for a random choice")
     p.add_argument("--workers", type=int, metavar="N", help="the total number of workers, members or clients in each workload other than log (default 4 to 8)")
     p.add_argument("--durability", choices=("fsync", "page-cache"), help="whether brokers fsync before they acknowledge a write (default fsync; page-cache for Apache Kafka)")
+    p.add_argument("--security", type=str.lower, choices=credentials.PROTOCOLS, help="the security protocol of all listeners, with generated certificates and "
+                        "passwords (default plaintext); ssl uses client certificates, and SASL uses PLAIN")
     p.add_argument("--promise", "--guarantee", choices=PROMISES, help="the set of guarantees to check (default: those that the configuration provides); with --app, "
                         f"{', '.join(declaration.PROMISES)} apply to the application (default: report the strongest one that it upholds)")
     p.add_argument("--mutate", action="append", default=[], metavar="NAME", help="enable a mutation, which injects a known bug into every broker, or into the clients (cli.*, with --client "
@@ -129,6 +131,11 @@ def resolve(arguments) -> Spec:
                     "wait for an event instead, or use --target ordeal or kafka")
     if arguments.upgrade_to:
         spec.upgrade_to = os.path.abspath(arguments.upgrade_to) if os.path.exists(arguments.upgrade_to) else arguments.upgrade_to
+    spec.security = getattr(arguments, "security", None) or spec.security
+    if spec.security != "plaintext" and not targets.find(target).secures:
+        raise usage(f"--security is not supported with --target {target}", "use --target ordeal or kafka, or --target external with --client-config")
+    if spec.security != "plaintext" and app and app.image:
+        raise usage("--security is not supported with --app-image", "run the application as a command")
     if arguments.librdkafka:
         spec.librdkafka = str(Path(arguments.librdkafka).resolve())
     if scenario:

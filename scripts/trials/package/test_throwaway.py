@@ -14,7 +14,7 @@ from harness import command, environment, ordeal, processes_of, told, until
 
 from ordeal import Broker, OrdealError, paths
 from ordeal.bench import abilities
-from ordeal.throwaway.container import broker_of, unknown_variables
+from ordeal.throwaway.container import unknown_variables
 
 
 @pytest.fixture(autouse=True)
@@ -106,14 +106,6 @@ def test_bad_usage_leaves_nothing(tmp_path, argument, message):
     done = ordeal(tmp_path, "broker", "--port=0", argument)
     assert done.returncode == 64 and message in done.stderr and not done.stdout, told(done)
     assert not processes_of(tmp_path) and not list(tmp_path.iterdir())
-
-
-@pytest.mark.parametrize(
-    ("listeners", "message"), [("SSL://:9092", "does not support TLS"), ("PLAINTEXT://:9092,TC-0://kafka:19092", "2 client listeners")]
-)
-def test_the_image_rejects_unsupported_listeners(listeners, message):
-    with pytest.raises(OrdealError, match=message):
-        broker_of({"KAFKA_LISTENERS": listeners})
 
 
 def test_the_image_ignores_variables_that_name_no_setting():

@@ -1,9 +1,13 @@
 """Kafka's property names in librdkafka's words."""
 
+import json
+import re
+
 # None: it has no such thing.
 RENAMED = {"fetch.max.wait.ms": "fetch.wait.max.ms", "metadata.max.age.ms": "topic.metadata.refresh.interval.ms",
            "socket.connection.setup.timeout.max.ms": None, "max.block.ms": None, "max.poll.records": None,
-           "buffer.memory": None, "default.api.timeout.ms": None}
+           "buffer.memory": None, "default.api.timeout.ms": None, "ssl.truststore.type": None, "ssl.keystore.type": None,
+           "ssl.truststore.location": "ssl.ca.location", "ssl.keystore.location": "ssl.key.location"}
 OF_PRODUCERS = ("acks", "compression.type", "delivery.timeout.ms", "enable.idempotence", "linger.ms", "request.timeout.ms",
                 "max.in.flight.requests.per.connection", "retries", "retry.backoff.ms", "retry.backoff.max.ms")
 ASSIGNORS = {"RangeAssignor": "range", "RoundRobinAssignor": "roundrobin", "CooperativeStickyAssignor": "cooperative-sticky"}
@@ -13,6 +17,12 @@ def properties(config: dict, consumer: bool) -> dict:
     """What librdkafka does not know at all it refuses itself, by name."""
     found = {RENAMED.get(key, key): value for key, value in config.items()}
     found.pop(None, None)
+    if "ssl.key.location" in found:
+        found["ssl.certificate.location"] = found["ssl.key.location"]  # one PEM file has both
+    if found.get("ssl.endpoint.identification.algorithm") == "":
+        found["ssl.endpoint.identification.algorithm"] = "none"
+    for name, quoted in re.findall(r'(\w+)=("(?:\\.|[^"])*")', found.pop("sasl.jaas.config", "")):
+        found[f"sasl.{name}"] = json.loads(quoted, strict=False)
     if consumer:
         found = {k: v for k, v in found.items() if k not in OF_PRODUCERS}
         if found.get("auto.offset.reset") == "none":

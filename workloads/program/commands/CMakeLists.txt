@@ -1,1 +1,1 @@
-ordeal_library(ordeal_workload_commands ordeal_workload_kinds ordeal_workload_script ordeal_workload_app ordeal_adapter ordeal_watch ordeal_real)
+ordeal_library(ordeal_workload_commands ordeal_workload_kinds ordeal_workload_script ordeal_workload_app ordeal_adapter ordeal_watch ordeal_real ordeal_security)

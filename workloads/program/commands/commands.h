@@ -30,6 +30,7 @@ int run_clients(const Arguments& arguments, workload::LogConfig config, int sign
 int run_script_client(const Arguments& arguments, workload::LogConfig config, int signals);
 int run_scenario(const std::string& scenario);
 int run_probe(const std::string& bootstrap);
+int run_credentials(const std::string& path);
 int run_balance();
 int run_move(const std::string& bootstrap, const std::string& wanted);
 int run_settings(const workload::LogConfig& config);

@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "broker/real/real_env.h"
+#include "broker/security/secure_network.h"
 #include "workloads/client/protocol.h"
 #include "workloads/config/config.h"
 
@@ -20,12 +21,12 @@ namespace ordeal::program {
 // The Env on a thread of its own, so that the main thread can watch signals and print.
 class EnvThread {
  public:
-  EnvThread() : world_(trace_, 2), thread_([this] { world_.scheduler.run(); }) {}
+  EnvThread();
   ~EnvThread() {
     world_.scheduler.stop();
     thread_.join();
   }
-  env::Env& env() { return world_.env; }
+  env::Env& env() { return network_.env(); }
 
   // Runs `make(env)` on the run queue and waits for it, calling `meanwhile` about twice a second.
   template <class T, class Make>
@@ -43,7 +44,7 @@ class EnvThread {
         into->result.emplace(std::move(value));
         into->ended.notify_all();
       };
-      world_.scheduler.spawn(body(make, &world_.env, shared), "main");
+      world_.scheduler.spawn(body(make, &env(), shared), "main");
     });
     std::unique_lock lock(shared->mutex);
     while (!shared->ended.wait_for(lock, std::chrono::milliseconds(500), [&] { return shared->result.has_value(); })) {
@@ -65,6 +66,7 @@ class EnvThread {
  private:
   NullTrace trace_;
   real::RealEnv world_;
+  security::SecureNetwork network_{world_.env};
   std::thread thread_;
 };
 
