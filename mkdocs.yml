@@ -71,6 +71,7 @@ nav:
       - formats/app.md
   - Broker:
       - broker/settings.md
+      - broker/security.md
       - broker/groups.md
       - broker/share-groups.md
       - broker/reassignment.md
