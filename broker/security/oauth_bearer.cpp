@@ -33,6 +33,12 @@ std::string decode_base64url(std::string_view encoded) {
   return std::string(as_text(decode_base64(text).value_or(Bytes{})));
 }
 
+// cjose aborts the process on some other input, such as misplaced padding.
+bool is_base64url(std::string_view text) {
+  constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+  return !text.empty() && text.size() % 4 != 1 && text.find_first_not_of(kAlphabet) == std::string_view::npos;
+}
+
 // These return nothing if `object` is not an object, or if the member is missing or has another type.
 std::string text_member(const json& object, const std::string& name) {
   const auto found = object.find(name);
@@ -53,6 +59,19 @@ bool names_audience(const json& claims, const std::vector<std::string>& expected
          std::any_of(found->begin(), found->end(), [&](const json& one) {
            return one.is_string() && std::ranges::count(expected, one.get<std::string>()) > 0;
          });
+}
+
+// Returns null if the key is invalid.
+cjose_jwk_t* import_public_key(const json& key, const std::string& type) {
+  json public_part{{"kty", type}, {"crv", text_member(key, "crv")}};
+  for (const char* name : type == "RSA" ? std::array{"n", "e"} : std::array{"x", "y"}) {
+    std::string number = text_member(key, name);
+    number.erase(number.find_last_not_of('=') + 1);  // some issuers pad it
+    if (!is_base64url(number)) return nullptr;
+    public_part[name] = number;
+  }
+  const std::string text = public_part.dump();
+  return cjose_jwk_import(text.data(), text.size(), nullptr);
 }
 
 class BearerExchange final : public SaslExchange {
@@ -94,11 +113,7 @@ Result<std::unique_ptr<const TokenValidator>> TokenValidator::create(const Setti
   for (const json& key : set.contains("keys") ? set["keys"] : json::array()) {
     const std::string type = text_member(key, "kty");
     if ((type != "RSA" && type != "EC") || text_member(key, "use") == "enc") continue;
-    json public_part;
-    for (const char* name : {"kty", "n", "e", "crv", "x", "y"})
-      if (key.contains(name)) public_part[name] = text_member(key, name);
-    const std::string text = public_part.dump();
-    cjose_jwk_t* jwk = cjose_jwk_import(text.data(), text.size(), nullptr);
+    cjose_jwk_t* jwk = import_public_key(key, type);
     if (jwk == nullptr)
       return config_text::wrong(fmt::format("{}: key '{}' is invalid", kJwksUrl, text_member(key, "kid")));
     validator->keys_.push_back({text_member(key, "kid"), {jwk, cjose_jwk_release}});
@@ -121,9 +136,9 @@ Result<std::string> TokenValidator::verified_payload(std::string_view token) con
   if (!header.is_object()) return config_text::wrong("the token is not a JWT");
   if (const std::string algorithm = text_member(header, "alg"); std::ranges::count(kAlgorithms, algorithm) == 0)
     return config_text::wrong(fmt::format("the token's algorithm '{:.16}' is not accepted", algorithm));
+  const bool well_formed = parts.size() == 3 && std::ranges::all_of(parts, is_base64url) && !header.contains("crit");
   const std::unique_ptr<cjose_jws_t, decltype(&cjose_jws_release)> signed_token(
-      parts.size() == 3 && !header.contains("crit") ? cjose_jws_import(token.data(), token.size(), nullptr) : nullptr,
-      cjose_jws_release);
+      well_formed ? cjose_jws_import(token.data(), token.size(), nullptr) : nullptr, cjose_jws_release);
   if (!signed_token) return config_text::wrong("the token is not a signed JWT");
   const std::string id = text_member(header, "kid");
   bool known = false;

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <tuple>
 
+#include "broker/base/base64.h"
 #include "broker/base/check.h"
 #include "broker/security/jaas.h"
 #include "broker/security/oauth_bearer.h"
@@ -48,6 +49,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   never_logs_in(*scram_exchange(ScramHash::sha512, "s", anybody), {"n,,n=a,r=c", "c=biws,r=cs" + text});
   never_logs_in(*validator().exchange(0), {text});
   never_logs_in(*validator().exchange(0), {"n,,\1auth=Bearer eyJhbGciOiJFUzI1NiJ9." + text});
+  std::string header;
+  append_base64(header, as_bytes(R"({"alg":"ES256",)" + text));
+  never_logs_in(*validator().exchange(0), {"n,,\1auth=Bearer " + header.substr(0, header.find('=')) + ".e30.AAAA"});
+  for (const char* key : {R"({"kty":"RSA","e":"AQAB","n":")", R"({"kty":"EC","crv":"P-256","x":"AQAB","y":")"})
+    std::ignore = TokenValidator::create({.files = {{std::string(kJwksUrl), R"({"keys":[)" + (key + text) + "\"}]}"}}});
   ScramClient client(ScramHash::sha256, "a", "b", "c");
   std::ignore = client.final_message(text);
   ORDEAL_CHECK(!client.verify(text));

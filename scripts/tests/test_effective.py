@@ -5,7 +5,8 @@ from types import SimpleNamespace
 from ordeal.trial.effective import settings
 from ordeal.trial.options import PAGE_CACHE
 
-SPEC = SimpleNamespace(acks=-1, idempotence=True, rf=3, min_isr=2, durability="fsync", settings={}, topic="t", workload_extra={}, topic_changes=[])
+SPEC = SimpleNamespace(acks=-1, idempotence=True, rf=3, min_isr=2, durability="fsync", settings={}, topic="t", workload_extra={}, topic_changes=[],
+                       app={}, script={}, faults=[], time_s=60)
 TOPIC = {"flush.messages": "1", "min.insync.replicas": "2", "unclean.leader.election.enable": "false"}
 
 
@@ -41,3 +42,14 @@ def test_what_a_plan_sets_during_the_trial_weakens_all_of_it():
     found = settings(SimpleNamespace(**vars(SPEC) | {"topic_changes": changes, "script": {}, "workload": "log"}), answers())
     assert found["min.insync.replicas"] == "1" and found["log.flush.interval.messages"] == PAGE_CACHE
     assert found["log.retention.acts"] == found["unclean.leader.election.enable"] == "true"
+
+
+def test_the_log_start_is_fixed_only_if_nothing_may_delete_records():
+    def fixed(topic: dict, **spec) -> bool:
+        default = {"cleanup.policy": "delete", "retention.ms": "604800000", "retention.bytes": "-1"}
+        return "log.start.fixed" in settings(SimpleNamespace(**vars(SPEC) | spec), answers(topics={"t": default | topic}))
+
+    assert fixed({}) and fixed({"retention.ms": "-1"}, faults=["proc.kill"])
+    assert not any(map(fixed, ({"retention.ms": "60000"}, {"retention.bytes": "1000000"}, {"cleanup.policy": "compact,delete"})))
+    assert not any(fixed({}, **spec) for spec in ({"faults": ["records.delete"]}, {"faults": ["clock.jump"]}, {"app": {"command": "x"}}, {"time_s": 10**6}))
+    assert "log.start.fixed" not in settings(SPEC, answers())  # the cluster did not report its retention

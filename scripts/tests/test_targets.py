@@ -230,5 +230,5 @@ def test_what_the_released_targets_call_is_there_for_their_copies():
     from ordeal import layout
     from ordeal.targets.base import refused
 
-    assert list(inspect.signature(layout.write_node).parameters) == ["spec", "node", "run"]
+    assert list(inspect.signature(layout.write_node).bind(1, 2, 3).arguments) == ["spec", "node", "run"]
     assert refused("broker settings", 64, "no such key").message == "broker settings rejected"

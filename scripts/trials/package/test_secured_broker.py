@@ -159,6 +159,7 @@ def test_tokens_are_checked_against_a_key_set(tmp_path):
             (issuer.token(exp=None), "no exp"),
             (issuer.token(aud=["shop"]), "audience"),
             ("x", "not a JWT"),
+            (issuer.token().partition(".")[0] + ".r=.r=", "not a signed JWT"),
         ):
             assert cause in token_error(broker, token)
 
