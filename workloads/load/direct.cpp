@@ -9,6 +9,7 @@
 #include <memory>
 #include <thread>
 
+#include "workloads/client/rdkafka_internal.h"
 #include "workloads/load/connection.h"
 #include "workloads/load/load.h"
 
@@ -27,18 +28,15 @@ using Partitions = std::unique_ptr<rd_kafka_topic_partition_list_t, Closer>;
 // `first_ack` is set to the time of the first acknowledgement.
 Result<Handle> open(rd_kafka_type_t type, const client::Properties& properties, std::int64_t* first_ack = nullptr) {
   char error[512];
-  rd_kafka_conf_t* conf = rd_kafka_conf_new();
+  const Result<rd_kafka_conf_t*> made = client::make_rd_conf(properties);
+  if (!made) return fail(made.error());
+  rd_kafka_conf_t* conf = *made;
   if (first_ack != nullptr) {
     rd_kafka_conf_set_opaque(conf, first_ack);
     rd_kafka_conf_set_dr_msg_cb(conf, [](rd_kafka_t*, const rd_kafka_message_t* message, void* at) {
       auto& acked = *static_cast<std::int64_t*>(at);
       if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR && acked == 0) acked = now_ns();
     });
-  }
-  for (const auto& [key, value] : properties) {
-    if (rd_kafka_conf_set(conf, key.c_str(), value.c_str(), error, sizeof error) == RD_KAFKA_CONF_OK) continue;
-    rd_kafka_conf_destroy(conf);
-    return fail(Errc::invalid_argument, error);
   }
   Handle handle(rd_kafka_new(type, conf, error, sizeof error));
   if (handle) return handle;
