@@ -15,7 +15,7 @@ from ordeal.kafka import codec, schema
 from ordeal.kafka.primitives import Malformed
 from ordeal.terminal import Terminal
 
-SERVED = 55  # the number of APIs
+SERVED = 64  # the number of APIs
 
 
 def unexpected(result):
@@ -62,6 +62,7 @@ def leaves(values, path=()):
 def test_every_version_of_every_api_has_a_successful_response_with_data(place):
     _, _, offered = place
     wanted = {(api.name, v) for api in schema.apis().values() for v in api.versions if v in offered.get(api.key, schema.NONE)}
+    wanted = {(name, v) for name, v in wanted if not name.startswith("Sasl")}  # a login is complete before its test case begins
     recorded = stored.Stored().load()
     for one in [*cases.written(), *generated.everything()]:
         for number, outcome in zip(one.steps_with_outcome(), recorded.find(one) or ()):

@@ -11,11 +11,24 @@ acls-are-created-matched-and-deleted:
           - {ResourceType: 2, ResourceName: $me, ResourcePatternType: 4, Principal: "User:$me", Host: 10.0.0.1, Operation: 4, PermissionType: 2}
           - {ResourceType: 3, ResourceName: $me-a, Principal: "User:$me", Host: "*", Operation: 2, PermissionType: 3}
     - settle: true
-    - DescribeAcls: {ResourceTypeFilter: 2, ResourceNameFilter: $me-a, PatternTypeFilter: 2, PrincipalFilter: "User:$me", Operation: 1, PermissionType: 1}
-    - DescribeAcls: {ResourceTypeFilter: 1, ResourceNameFilter: $me, PatternTypeFilter: 3, Operation: 1, PermissionType: 1}
-    - DeleteAcls: {Filters: [{ResourceTypeFilter: 1, ResourceNameFilter: $me-ab, PatternTypeFilter: 2, PrincipalFilter: "User:$me", Operation: 1, PermissionType: 1}]}
+    - DescribeAcls: {ResourceTypeFilter: 2, ResourceNameFilter: $me-a, PatternTypeFilter: 2, PrincipalFilter: "User:$me", HostFilter: null, Operation: 1, PermissionType: 1}
+    - DescribeAcls: {ResourceTypeFilter: 1, ResourceNameFilter: $me, PatternTypeFilter: 3, PrincipalFilter: null, HostFilter: null, Operation: 1, PermissionType: 1}
+    - DeleteAcls: {Filters: [{ResourceTypeFilter: 1, ResourceNameFilter: $me-ab, PatternTypeFilter: 2, PrincipalFilter: "User:$me", HostFilter: null, Operation: 1, PermissionType: 1}]}
     - settle: true
-    - DescribeAcls: {ResourceTypeFilter: 2, PatternTypeFilter: 1, PrincipalFilter: "User:$me", Operation: 1, PermissionType: 1}
+    - DescribeAcls: {ResourceTypeFilter: 2, PatternTypeFilter: 1, PrincipalFilter: "User:$me", ResourceNameFilter: null, HostFilter: null, Operation: 1, PermissionType: 1}
+
+an-acl-is-created:
+  about: CreateAcls
+  secured: true
+  steps: &create_and_describe
+    - CreateAcls: {Creations: [{ResourceType: 3, ResourceName: $me, Principal: "User:$me", Host: "*", Operation: 3, PermissionType: 3}]}
+    - settle: true
+    - DescribeAcls: {ResourceTypeFilter: 3, ResourceNameFilter: $me, PrincipalFilter: null, HostFilter: null, Operation: 1, PermissionType: 1}
+
+an-acl-is-described:
+  about: DescribeAcls
+  secured: true
+  steps: *create_and_describe
 
 invalid-acls:
   about: CreateAcls
@@ -40,7 +53,7 @@ a-grant-takes-effect-and-is-revoked:
       user: no_acl
     - Metadata: {Topics: null}
       user: no_acl
-    - DeleteAcls: {Filters: [{ResourceTypeFilter: 2, ResourceNameFilter: $me, Operation: 1, PermissionType: 1}]}
+    - DeleteAcls: {Filters: [{ResourceTypeFilter: 2, ResourceNameFilter: $me, PrincipalFilter: null, HostFilter: null, Operation: 1, PermissionType: 1}]}
     - settle: true
     - Metadata: *describe
       user: no_acl
