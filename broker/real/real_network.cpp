@@ -13,6 +13,7 @@
 #include <limits>
 #include <utility>
 
+#include "broker/env/sync.h"
 #include "broker/real/sent_pages.h"
 
 namespace ordeal::real {
@@ -51,7 +52,8 @@ Endpoint to_endpoint(const tcp::endpoint& from) { return {from.address().to_stri
 
 Result<tcp::endpoint> parse(const Endpoint& at) {
   error_code error;
-  const auto address = asio::ip::make_address(at.host, error);
+  const bool brackets = at.host.starts_with('[') && at.host.ends_with(']');
+  const auto address = asio::ip::make_address(brackets ? at.host.substr(1, at.host.size() - 2) : at.host, error);
   if (error) return fail(Errc::invalid_argument, fmt::format("{}: not a numeric address", at.to_string()));
   return tcp::endpoint(address, at.port);
 }
@@ -176,13 +178,54 @@ class RealListener final : public env::Listener {
   Endpoint local_;
 };
 
+env::Task<Result<std::unique_ptr<env::Stream>>> connect_socket(RealScheduler* scheduler, Endpoint to, Instant deadline) {
+  const auto where = parse(to);
+  if (!where) co_return fail(where.error());
+  auto socket = std::make_shared<tcp::socket>(scheduler->context());
+  auto expired = std::make_shared<bool>(false);
+  const env::TimerId timer = deadline == kForever ? 0 : scheduler->call_at(deadline, [socket, expired] {
+    error_code ignored;  // the connect below reports the abort
+    *expired = true;
+    socket->close(ignored);
+  });
+  auto [error] = co_await socket->async_connect(*where, kAwait);
+  if (timer != 0) scheduler->cancel(timer);
+  if (*expired) co_return fail(Errc::timed_out, fmt::format("connect to {}: no answer in time", to.to_string()));
+  if (error) co_return fail(from_system(error, "connect to " + to.to_string()));
+  std::unique_ptr<env::Stream> stream = std::make_unique<RealStream>(std::move(*socket));
+  co_return stream;
+}
+
+// Tries each address of the name, IPv4 first. A lookup cannot be cancelled, so it may outlive the deadline.
+env::Task<Result<std::unique_ptr<env::Stream>>> connect_by_name(RealScheduler* scheduler, Endpoint to, Instant deadline) {
+  using Addresses = std::vector<tcp::endpoint>;
+  const auto found = std::make_shared<env::OneShot<Addresses>>(*scheduler);
+  const auto resolver = std::make_shared<tcp::resolver>(scheduler->context());
+  resolver->async_resolve(to.host, std::to_string(to.port), tcp::resolver::numeric_service,
+                          [resolver, waiting = std::weak_ptr(found)](error_code, const tcp::resolver::results_type& all) {
+                            if (const auto slot = waiting.lock()) slot->set(Addresses(all.begin(), all.end()));
+                          });
+  Addresses addresses = (co_await found->wait(deadline)).value_or(Addresses{});
+  std::ranges::sort(addresses);
+  Result<std::unique_ptr<env::Stream>> stream = fail(Errc::unreachable, to.host + " cannot be resolved");
+  for (const tcp::endpoint& address : addresses) {
+    stream = co_await connect_socket(scheduler, to_endpoint(address), deadline);
+    if (stream) break;
+  }
+  co_return stream;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<env::Listener>> RealNetwork::listen(Endpoint at) {
-  const auto where = parse(at);
-  if (!where) return fail(where.error());
-  tcp::acceptor acceptor(scheduler_.context());
+  auto where = parse(at);
   error_code error;
+  if (!where) {  // this blocks, but only while a process starts
+    const auto all = tcp::resolver(scheduler_.context()).resolve(at.host, std::to_string(at.port), error);
+    if (all.empty()) return fail(Errc::invalid_argument, at.host + " cannot be resolved");
+    where = std::ranges::min(std::vector<tcp::endpoint>(all.begin(), all.end()));
+  }
+  tcp::acceptor acceptor(scheduler_.context());
   const std::string what = "listen on " + at.to_string();
   acceptor.open(where->protocol(), error);
   if (!error) acceptor.set_option(asio::socket_base::reuse_address(true), error);
@@ -194,34 +237,8 @@ Result<std::unique_ptr<env::Listener>> RealNetwork::listen(Endpoint at) {
 }
 
 env::Task<Result<std::unique_ptr<env::Stream>>> RealNetwork::connect(Endpoint to, Instant deadline) {
-  const auto where = parse(to);
-  if (!where) co_return fail(where.error());
-  auto socket = std::make_shared<tcp::socket>(scheduler_.context());
-  auto expired = std::make_shared<bool>(false);
-  const env::TimerId timer = deadline == kForever ? 0 : scheduler_.call_at(deadline, [socket, expired] {
-    error_code ignored;  // the connect below reports the abort
-    *expired = true;
-    socket->close(ignored);
-  });
-  auto [error] = co_await socket->async_connect(*where, kAwait);
-  if (timer != 0) scheduler_.cancel(timer);
-  if (*expired) co_return fail(Errc::timed_out, fmt::format("connect to {}: no answer in time", to.to_string()));
-  if (error) co_return fail(from_system(error, "connect to " + to.to_string()));
-  std::unique_ptr<env::Stream> stream = std::make_unique<RealStream>(std::move(*socket));
-  co_return stream;
-}
-
-Result<Endpoint> resolve(const std::string& host, std::uint16_t port) {
-  asio::io_context io;
-  tcp::resolver resolver(io);
-  error_code error;
-  const auto found = resolver.resolve(host, std::to_string(port), error);
-  if (error || found.empty())
-    return fail(Errc::not_found, fmt::format("{}: cannot be resolved: {}", host, error.message()));
-  for (const auto& entry : found) {
-    if (entry.endpoint().address().is_v4()) return to_endpoint(entry.endpoint());
-  }
-  return to_endpoint(found.begin()->endpoint());
+  if (parse(to)) return connect_socket(&scheduler_, std::move(to), deadline);
+  return connect_by_name(&scheduler_, std::move(to), deadline);
 }
 
 }  // namespace ordeal::real

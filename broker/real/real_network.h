@@ -1,4 +1,4 @@
-// TCP through Asio. IPv4 and IPv6 literals; names are resolved before they get here.
+// TCP through Asio. A host is an IPv4 address, an IPv6 address or a name.
 #pragma once
 
 #include "broker/env/network.h"
@@ -15,8 +15,5 @@ class RealNetwork final : public env::Network {
  private:
   RealScheduler& scheduler_;
 };
-
-// "host:port" to numeric endpoints by the system's resolver; for command lines only.
-Result<Endpoint> resolve(const std::string& host, std::uint16_t port);
 
 }  // namespace ordeal::real

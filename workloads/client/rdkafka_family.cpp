@@ -11,7 +11,6 @@ Properties rdkafka_properties(const ClientSettings& settings) {
     bootstrap += (bootstrap.empty() ? "" : ",") + endpoint.to_string();
   return {{"bootstrap.servers", bootstrap},
           {"client.id", settings.client_id},
-          {"broker.address.family", "v4"},
           // Short reconnects and fresh metadata: a trial asks what the cluster does, not how long a client sulks.
           {"reconnect.backoff.ms", "50"},
           {"reconnect.backoff.max.ms", "500"},
