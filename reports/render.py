@@ -9,7 +9,7 @@ from pathlib import Path
 
 from markupsafe import Markup
 
-from . import facts, messages, model, simulation, violations
+from . import availability, facts, messages, model, simulation, violations
 from .escaping import printable
 from .files import unlinked
 from .guarantees import areas
@@ -41,7 +41,7 @@ def html(run: model.Run) -> str:
         tiles=model.tiles(run), violations=violations, leading=violations.leading(run), others=violations.heading_of_others(run),
         diagrams=[Markup(diagram(run, v, i)) for i, v in enumerate(run.violations)], facts=facts.facts(run),
         messages=lanes, messages_data=Markup(_inside_script(lanes)) if lanes else "",
-        not_covered=run.trial.get("not_covered", []),
+        availability=availability.rows(run), not_covered=run.trial.get("not_covered", []),
         style=Markup((assets / "style.css").read_text()),
         script=Markup("\n".join((assets / name).read_text() for name in SCRIPTS)),
         data=Markup(embedded(run)))

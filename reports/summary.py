@@ -2,6 +2,7 @@
 
 from collections import Counter
 
+from . import availability
 from .escaping import markdown, markdown_code
 from .model import NOT_CHECKED, VERDICT_WORDS, Run, configuration, label, not_checked, number, outcome, plural, promised, sentence_case
 from .violations import explanation
@@ -25,7 +26,7 @@ def summary(run: Run) -> str:
         out.append("")
     if len(run.violations) > STORIES:
         out += [f"See report.html for {len(run.violations) - STORIES} more.", ""]
-    out += [markdown(_faults(run)), "", f"To run it again: {markdown_code(run.trial.get('command', './ordeal run'))}"]
+    out += [markdown(_faults(run)), "", markdown(availability.sentence(run)), "", f"To run it again: {markdown_code(run.trial.get('command', './ordeal run'))}"]
     return "\n".join(_squeeze(out)) + "\n"
 
 

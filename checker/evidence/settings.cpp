@@ -44,7 +44,7 @@ Status parse_setting(const std::string& key, const std::string& value, Settings&
   } else if (key == "unclean.leader.election.enable") {
     if (!parse_bool(value, out.unclean)) return bad(key, value);
   } else if (key == "log.retention.acts") {
-    if (!parse_bool(value, out.retention)) return bad(key, value);
+    if (bool acts = false; !parse_bool(value, acts)) return bad(key, value);  // no check depends on it
   } else if (key == "log.start.fixed") {
     if (!parse_bool(value, out.start_fixed)) return bad(key, value);
   } else if (key == "retries" || key == "message.send.max.retries") {

@@ -39,6 +39,11 @@ std::string_view family(std::string_view kind) {
   if (kind == "node.upgrade") return "upgrade";
   if (kind == "clients.pause") return "producer pause";
   if (kind == "topic.set") return "settings change";
+  if (kind == "tls.rotate") return "certificate rotation";
+  if (kind == "token.expire") return "expired token";
+  if (kind == "acl.revoke") return "ACL revocation";
+  if (kind == "quota.lower") return "lowered quota";
+  if (kind == "command.run") return "user command";
   if (kind.starts_with("disk.") || kind == "node.amnesia" || kind == "node.rollback") return "disk fault";
   if (kind.starts_with("clock.")) return "clock fault";
   return "other fault";

@@ -1,6 +1,7 @@
 // aggregates.json: what the report draws, so that nothing after the checker has to look at an operation again.
 #include <algorithm>
 
+#include "checker/verdict/availability.h"
 #include "checker/verdict/check.h"
 #include "checker/verdict/lanes.h"
 
@@ -125,7 +126,8 @@ Json aggregates(const history::History& history, const Context& context, std::si
        {{"send_ok", filled.ok}, {"send_fail", filled.fail}, {"send_info", filled.info}, {"read", filled.read}}},
       {"latency_ms", latency(filled)},
       {"lanes", {{"brokers", broker_lanes(context, faults, t0, t1)}, {"partitions", partition_lanes(context, t0, t1)}}},
-      {"faults", fault_rows(faults)}};
+      {"faults", fault_rows(faults)},
+      {"availability", availability(history, faults)}};
   for (const auto& [name, series] : filled.more) out["series"][name] = series;
   return out;
 }

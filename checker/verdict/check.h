@@ -38,7 +38,6 @@ struct Settings {
   bool read_committed = true;
   bool subscribe = false;     // consumers use groups
   bool reset_latest = false;  // auto.offset.reset=latest
-  bool retention = false;     // retention or DeleteRecords can remove records within the run
   bool start_fixed = false;   // it is known that nothing may advance the log start offset
   bool compaction = false;
   Keys keys = Keys::unknown;
