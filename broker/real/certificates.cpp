@@ -13,6 +13,8 @@
 namespace ordeal::real {
 namespace {
 
+constexpr int kValidityDays = 3650;
+
 using Extensions = std::vector<std::pair<int, std::string>>;
 
 openssl::Key new_key() {
@@ -23,7 +25,7 @@ openssl::Key new_key() {
 
 // Without an issuer, the certificate is self-signed. It is backdated, so that a node with a slow clock accepts it.
 Result<openssl::Certificate> sign(const std::string& common_name, EVP_PKEY* key, X509* issuer, EVP_PKEY* issuer_key,
-                                  const Extensions& extensions, std::chrono::days validity) {
+                                  const Extensions& extensions) {
   openssl::Certificate made(X509_new());
   X509* certificate = made.get();
   if (issuer == nullptr) issuer = certificate;
@@ -33,9 +35,8 @@ Result<openssl::Certificate> sign(const std::string& common_name, EVP_PKEY* key,
             X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), "CN", MBSTRING_UTF8,
                                        as_bytes(common_name).data(), -1, -1, 0) == 1 &&
             X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1;
-  X509_time_adj_ex(X509_getm_notBefore(certificate), -static_cast<int>(CertificateAuthority::kValidity.count()), 0,
-                   nullptr);
-  X509_time_adj_ex(X509_getm_notAfter(certificate), static_cast<int>(validity.count()), 0, nullptr);
+  X509_time_adj_ex(X509_getm_notBefore(certificate), -kValidityDays, 0, nullptr);
+  X509_time_adj_ex(X509_getm_notAfter(certificate), kValidityDays, 0, nullptr);
   X509V3_CTX context{};
   X509V3_set_ctx(&context, issuer, certificate, nullptr, nullptr, 0);
   for (const auto& [id, value] : extensions) {
@@ -53,7 +54,7 @@ CertificateAuthority::CertificateAuthority() : key_(new_key()) {
   const Extensions extensions{{NID_basic_constraints, "critical,CA:TRUE"},
                               {NID_key_usage, "critical,keyCertSign"},
                               {NID_subject_key_identifier, "hash"}};
-  auto signed_itself = sign("Ordeal test authority", key_.get(), nullptr, key_.get(), extensions, kValidity);
+  auto signed_itself = sign("Ordeal test authority", key_.get(), nullptr, key_.get(), extensions);
   ORDEAL_CHECK(signed_itself.has_value(), "{}", signed_itself.error().text);
   certificate_ = std::move(*signed_itself);
 }
@@ -63,8 +64,7 @@ std::string CertificateAuthority::certificate_pem() const {
 }
 
 Result<std::string> CertificateAuthority::issue_pem(const std::string& common_name,
-                                                    const std::vector<std::string>& hosts,
-                                                    std::chrono::days validity) const {
+                                                    const std::vector<std::string>& hosts) const {
   Extensions extensions{{NID_key_usage, "critical,digitalSignature"},
                         {NID_ext_key_usage, "serverAuth,clientAuth"},
                         {NID_authority_key_identifier, "keyid"}};
@@ -75,7 +75,7 @@ Result<std::string> CertificateAuthority::issue_pem(const std::string& common_na
   }
   if (!names.empty()) extensions.emplace_back(NID_subject_alt_name, fmt::format("{}", fmt::join(names, ",")));
   const openssl::Key key = new_key();
-  const auto certificate = sign(common_name, key.get(), certificate_.get(), key_.get(), extensions, validity);
+  const auto certificate = sign(common_name, key.get(), certificate_.get(), key_.get(), extensions);
   if (!certificate) return fail(certificate.error());
   return openssl::written([&](BIO* to) {
     PEM_write_bio_PrivateKey(to, key.get(), nullptr, nullptr, 0, nullptr, nullptr);

@@ -1,7 +1,6 @@
 // Issues certificates for test clusters.
 #pragma once
 
-#include <chrono>
 #include <string>
 #include <vector>
 
@@ -13,14 +12,12 @@ namespace ordeal::real {
 // An authority whose key exists only in this object.
 class CertificateAuthority {
  public:
-  static constexpr std::chrono::days kValidity{3650};
-
   CertificateAuthority();
   [[nodiscard]] std::string certificate_pem() const;
   // Returns a new private key and its certificate, which is valid for servers and clients. `hosts` are names or
-  // addresses. A negative validity makes an expired certificate.
-  [[nodiscard]] Result<std::string> issue_pem(const std::string& common_name, const std::vector<std::string>& hosts,
-                                              std::chrono::days validity = kValidity) const;
+  // addresses.
+  [[nodiscard]] Result<std::string> issue_pem(const std::string& common_name,
+                                              const std::vector<std::string>& hosts) const;
 
  private:
   openssl::Key key_;

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "broker/base/config_listeners.h"
 #include "broker/base/config_text.h"
 #include "broker/security/authenticator.h"
@@ -33,6 +35,15 @@ env::Task<Result<std::string>> send_sasl_message(env::Stream* stream, std::strin
   co_return config_text::wrong(response->error_message.value_or(std::string(wire::error_name(response->error_code))));
 }
 
+// Kafka reports a rejected token in a challenge, without an error code.
+env::Task<Status> send_token(env::Stream* stream, std::string token) {
+  std::ranges::replace(token, '\n', '\1');
+  const Result<std::string> challenge = co_await send_sasl_message(stream, "n,,\1auth=Bearer " + token + "\1\1");
+  if (!challenge) co_return fail(challenge.error());
+  if (!challenge->empty()) co_return config_text::wrong("the token was rejected: " + *challenge);
+  co_return Status{};
+}
+
 env::Task<Status> log_in(env::Crypto* crypto, ClientCredentials credentials, StreamSlot slot, std::string host) {
   if (credentials.tls) ORDEAL_CO_TRY(co_await start_tls(credentials.tls.get(), slot, host));
   if (credentials.mechanism.empty()) co_return Status{};
@@ -44,6 +55,7 @@ env::Task<Status> log_in(env::Crypto* crypto, ClientCredentials credentials, Str
     co_return config_text::wrong(fmt::format("the listener does not accept {}; its SASL mechanisms are [{}]",
                                              credentials.mechanism, fmt::join(offer->mechanisms, ", ")));
   }
+  if (credentials.token) co_return co_await send_token(stream, credentials.token());
   const std::optional<ScramHash> hash = scram_hash_of(credentials.mechanism);
   if (!hash) {
     ORDEAL_CO_TRY(co_await send_sasl_message(stream, '\0' + credentials.user + '\0' + credentials.password));
@@ -60,10 +72,12 @@ env::Task<Status> log_in(env::Crypto* crypto, ClientCredentials credentials, Str
 }  // namespace
 
 Result<ClientCredentials> ClientCredentials::create(env::Crypto& crypto, const Settings& settings,
-                                                    const std::string& mechanism) {
+                                                    const std::string& mechanism, TokenSource token) {
   auto tls = make_tls_context(crypto, settings, false);
   if (!tls) return fail(tls.error());
   if (!uses_sasl(settings.protocol)) return ClientCredentials{.tls = std::move(*tls)};
+  if (mechanism == "OAUTHBEARER" && token)
+    return ClientCredentials{.tls = std::move(*tls), .mechanism = mechanism, .token = std::move(token)};
   if (mechanism != "PLAIN" && !scram_hash_of(mechanism)) {
     return config_text::wrong(
         fmt::format("logging in with {} is not supported; use PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512",

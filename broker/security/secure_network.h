@@ -2,6 +2,7 @@
 // uses them needs to know about neither. They do not re-authenticate: an expired session ends like any connection.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -11,14 +12,19 @@
 
 namespace ordeal::security {
 
+// Returns the current OAuth token, followed by one line per SASL extension, as KEY=VALUE.
+using TokenSource = std::function<std::string()>;
+
 struct ClientCredentials {
   std::shared_ptr<const env::TlsContext> tls;  // null without TLS
   std::string mechanism;                       // empty without SASL
   std::string user;
   std::string password;
+  TokenSource token;
 
-  // `mechanism` is ignored if the protocol has no SASL. May block.
-  static Result<ClientCredentials> create(env::Crypto& crypto, const Settings& settings, const std::string& mechanism);
+  // `mechanism` is ignored if the protocol has no SASL. OAUTHBEARER requires `token`. May block.
+  static Result<ClientCredentials> create(env::Crypto& crypto, const Settings& settings, const std::string& mechanism,
+                                          TokenSource token = {});
 };
 
 class SecureNetwork final : public env::Network {

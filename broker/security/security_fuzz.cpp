@@ -42,8 +42,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (const std::string& rules : {text, "RULE:" + text})
     if (const auto parsed = PrincipalRules::parse(rules)) std::ignore = parsed->user_of("CN=a,OU=b");
 
-  const ConfigMap nobody;
-  never_logs_in(*plain_exchange(nobody), {text});
+  const ConfigMap no_users;
+  never_logs_in(*plain_exchange(no_users), {text});
   const auto anybody = [](ScramHash, const std::string&) { return ScramCredential{"salt", 4096, "stored", "server"}; };
   never_logs_in(*scram_exchange(ScramHash::sha256, "s", anybody), {text, text});
   never_logs_in(*scram_exchange(ScramHash::sha512, "s", anybody), {"n,,n=a,r=c", "c=biws,r=cs" + text});

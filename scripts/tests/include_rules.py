@@ -46,9 +46,10 @@ ALLOWED = {
     "workloads/app": MOVER_BASE | {"workloads/adapter", "workloads/client", *COMMON},
     "workloads/script": {"broker/balance", "broker/base", "broker/env", "broker/wire", "workloads/client", *COMMON, "workloads/history"},
     "workloads/program": {"broker/balance", "broker/base", "broker/env", "broker/mutation", "broker/real", "broker/security", "workloads/adapter", "workloads/client", *COMMON, "workloads/history",
-                          "workloads/app", "workloads/log", "workloads/script", "workloads/watch"},  # which client a workload gets is decided here, and nowhere below
+                          "workloads/app", "workloads/log", "workloads/real", "workloads/script", "workloads/watch"},  # which client a workload gets is decided here, and nowhere below
     "workloads/watch": {"broker/base", "broker/env", "broker/wire", "broker/channel"},
-    "workloads/load": {"broker/base", "broker/env", "broker/wire", "workloads/client", "workloads/history"},
+    "workloads/real": {"broker/base", "broker/real", "broker/security", "workloads/client"},
+    "workloads/load": {"broker/base", "broker/env", "broker/security", "broker/wire", "workloads/client", "workloads/history", "workloads/real"},
     "checker": {"broker/base", "workloads/history"},
 }
 

@@ -2,6 +2,7 @@
 
 #include "workloads/client/rdkafka_destroy.h"
 #include "workloads/client/rdkafka_internal.h"
+#include "workloads/client/rdkafka_token.h"
 #include "workloads/client/security_properties.h"
 
 #include <dlfcn.h>
@@ -37,6 +38,8 @@ Result<rd_kafka_conf_t*> make_rd_conf(const Properties& properties) {
     }
   }
   for (const auto& [key, value] : rdkafka_security_properties()) {
+    if (key.starts_with("sasl.oauthbearer.")) continue;  // the token endpoint is for applications
+    if (value == "OAUTHBEARER" && key == "sasl.mechanism") use_token_file(conf);
     if (rd_kafka_conf_set(conf, key.c_str(), value.c_str(), nullptr, 0) == RD_KAFKA_CONF_OK) continue;
     rd_kafka_conf_destroy(conf);
     return fail(Errc::invalid_argument, fmt::format("librdkafka {} does not support the property {}", rdkafka_version(), key));
@@ -47,7 +50,7 @@ Result<rd_kafka_conf_t*> make_rd_conf(const Properties& properties) {
 Status open_rd_handle(rd_kafka_type_t type, rd_kafka_conf_t* conf, const char* role, rd_kafka_t*& handle) {
   char error[512];
   handle = rd_kafka_new(type, conf, error, sizeof error);
-  if (handle != nullptr) return {};
+  if (handle != nullptr) return refresh_tokens_in_background(handle);
   rd_kafka_conf_destroy(conf);
   return fail(Errc::invalid_argument, fmt::format("librdkafka {}: {}", role, error));
 }
@@ -126,6 +129,7 @@ std::optional<Refused> RdProducer::produce(const TopicPartition& to, std::option
   rd_kafka_error_t* error = rd_kafka_produceva(impl_->handle, fields, std::size(fields) - (headers.empty() ? 1 : 0));
   if (error == nullptr) return std::nullopt;
   if (!headers.empty()) rd_kafka_headers_destroy(fields[6].u.headers);
+  impl_->refused = true;
   Refused refused{rd_kafka_error_name(error), rd_kafka_error_string(error)};
   rd_kafka_error_destroy(error);
   return refused;

@@ -190,11 +190,14 @@ Result<std::unique_ptr<RdConsumer>> RdConsumer::create(const Properties& propert
 
 RdConsumer::~RdConsumer() {
   rd_kafka_queue_destroy(impl_->queue);
-  if (impl_->subscribed && !impl_->left) {  // as if it had been killed: the group learns it by the session's end
-    rd_kafka_destroy_flags(impl_->handle, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
-    return;
-  }
-  if (leave().ok()) rd_kafka_destroy(impl_->handle);  // else it is still in use, and is given up
+  const bool crashes = impl_->subscribed && !impl_->left;  // the group learns of it when the session expires
+  if (!crashes && !leave().ok()) return;                   // the handle is still in use, so it is leaked
+  // librdkafka 2.0 may never return once it has been denied the metadata of an assigned topic.
+  constexpr Duration kLimit = std::chrono::seconds(5);
+  const int flags = crashes ? RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE : 0;
+  (void)within(kLimit, [impl = impl_, flags] { rd_kafka_destroy_flags(impl->handle, flags); });
+  const std::lock_guard lock(impl_->telling);
+  impl_->on_rebalance = nullptr;
 }
 
 Status RdConsumer::assign(const std::vector<Position>& positions) {

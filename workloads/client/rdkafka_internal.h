@@ -22,6 +22,7 @@ struct RdProducer::Impl {
   rd_kafka_t* handle = nullptr;
   OnDelivery on_delivery;
   std::uint64_t failed = 0;  // deliveries, since the transaction began
+  bool refused = false;      // produce() has rejected a record of this transaction
   bool stuck = false;        // a call has not come back, and may still use all of this
   std::mutex telling;        // held while `on_delivery` runs
 

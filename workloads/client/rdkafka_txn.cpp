@@ -53,6 +53,7 @@ TxnResult RdProducer::init(int timeout_ms) { return bounded(timeout_ms, rd_kafka
 
 TxnResult RdProducer::begin() {
   impl_->failed = 0;
+  impl_->refused = false;
   return result_of(rd_kafka_begin_transaction(impl_->handle));
 }
 
@@ -68,6 +69,8 @@ TxnResult RdProducer::send_offsets(const std::vector<Position>& next, const std:
 }
 
 TxnResult RdProducer::commit(int timeout_ms) {
+  // librdkafka would commit the transaction without that record.
+  if (impl_->refused) return {{"_NEVER_SENT", "a record of the transaction was rejected"}, TxnResult::Next::abort, true};
   TxnResult result = bounded(timeout_ms, rd_kafka_commit_transaction);
   // It flushes first, and asks for no commit once a record has failed.
   result.never_asked = result.next == TxnResult::Next::abort && impl_->failed > 0;

@@ -42,4 +42,6 @@ ConfigMap rdkafka_security_properties() {
   return properties;
 }
 
+std::string access_token() { return text_of("token"); }
+
 }  // namespace ordeal::client

@@ -17,4 +17,7 @@ std::string security_file(const char* name);
 ConfigMap java_security_properties();
 ConfigMap rdkafka_security_properties();
 
+// The current OAuth token, followed by one line per SASL extension, as KEY=VALUE. The harness renews it.
+std::string access_token();
+
 }  // namespace ordeal::client

@@ -32,7 +32,8 @@ std::vector<std::string> addresses(const std::string& bootstrap) {
 }
 
 bool Connection::open() {
-  if (fd_ >= 0) return true;
+  if (fd_ >= 0 || secured_) return true;
+  if (SecuredStream::required()) return (secured_ = SecuredStream::connect(address_, 1ms * patience_ms_)) != nullptr;
   const auto colon = address_.rfind(':');
   sockaddr_in to{};
   to.sin_family = AF_INET;
@@ -55,9 +56,11 @@ bool Connection::open() {
 void Connection::close() {
   if (fd_ >= 0) ::close(fd_);
   fd_ = -1;
+  secured_.reset();
 }
 
 bool Connection::send_all(const Bytes& bytes) {
+  if (secured_) return secured_->write(bytes).has_value();
   for (std::size_t at = 0; at < bytes.size();) {
     const ssize_t sent = ::send(fd_, bytes.data() + at, bytes.size() - at, MSG_NOSIGNAL);
     if (sent <= 0) return false;
@@ -67,6 +70,7 @@ bool Connection::send_all(const Bytes& bytes) {
 }
 
 bool Connection::receive_all(MutableByteView into) {
+  if (secured_) return secured_->read(into).has_value();
   while (!into.empty()) {
     const ssize_t got = ::recv(fd_, into.data(), into.size(), 0);
     if (got <= 0) return false;

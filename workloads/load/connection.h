@@ -8,6 +8,7 @@
 #include "broker/base/result.h"
 #include "broker/base/types.h"
 #include "broker/wire/api.h"
+#include "workloads/load/secured_stream.h"
 
 namespace ordeal::load {
 
@@ -67,6 +68,7 @@ class Connection {
   const std::string address_;
   const int patience_ms_;
   int fd_ = -1;
+  std::unique_ptr<SecuredStream> secured_;  // instead of the socket, with TLS or SASL
   std::int32_t asked_ = 0;
 };
 

@@ -27,7 +27,6 @@ using Partitions = std::unique_ptr<rd_kafka_topic_partition_list_t, Closer>;
 
 // `first_ack` is set to the time of the first acknowledgement.
 Result<Handle> open(rd_kafka_type_t type, const client::Properties& properties, std::int64_t* first_ack = nullptr) {
-  char error[512];
   const Result<rd_kafka_conf_t*> made = client::make_rd_conf(properties);
   if (!made) return fail(made.error());
   rd_kafka_conf_t* conf = *made;
@@ -38,10 +37,9 @@ Result<Handle> open(rd_kafka_type_t type, const client::Properties& properties, 
       if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR && acked == 0) acked = now_ns();
     });
   }
-  Handle handle(rd_kafka_new(type, conf, error, sizeof error));
-  if (handle) return handle;
-  rd_kafka_conf_destroy(conf);
-  return fail(Errc::internal, error);
+  rd_kafka_t* handle = nullptr;
+  ORDEAL_TRY(client::open_rd_handle(type, conf, "client", handle));
+  return Handle(handle);
 }
 
 // Reads every partition from its start on a thread of its own and keeps when each record of the window arrived.

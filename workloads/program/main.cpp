@@ -31,6 +31,8 @@ void print_usage() {
              "       ordeal-workload move HOST:PORT,... JSON\n"
              "       ordeal-workload balance < JSON\n"
              "       ordeal-workload credentials FILE\n"
+             "       ordeal-workload token KEY_FILE CLAIMS\n"
+             "  token  sign a JWT, and print it with its key set as JSON; a missing key is generated\n"
              "  credentials  validate a Java client's security settings, and print them as JSON\n"
              "  move, balance  reassign one replica for a fault; plan the reassignments of `ordeal balance`\n"
              "  check  validate a configuration; print the error and the fields common to all workloads as JSON\n"
@@ -85,6 +87,7 @@ int main(int argc, char** argv) {
   if (argc == 3 && std::string(argv[1]) == "probe") return run_probe(argv[2]);
   if (argc == 3 && std::string(argv[1]) == "credentials") return run_credentials(argv[2]);
   if (argc == 3 && std::string(argv[1]) == "scenario") return run_scenario(argv[2]);
+  if (argc == 4 && std::string(argv[1]) == "token") return run_token(argv[2], argv[3]);
   if (argc == 4 && std::string(argv[1]) == "check") return run_check(argv[2], argv[3]);
   if (argc == 4 && std::string(argv[1]) == "move") return run_move(argv[2], argv[3]);
   if (argc == 2 && std::string(argv[1]) == "balance") return run_balance();

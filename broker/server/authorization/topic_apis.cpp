@@ -7,7 +7,7 @@ using namespace denials;
 
 namespace {
 
-// As in Kafka, a principal that may not describe the cluster is told of no operation on it.
+// As in Kafka, the response lists no operation on the cluster if the principal may not describe it.
 void restrict_cluster_operations(const Rights& rights, std::int32_t& operations) {
   rights.access().restrict(operations, Resource::cluster);
   if (operations > 0 && !rights.on_cluster(Operation::describe)) operations = 0;

@@ -50,8 +50,8 @@ def measure(folder: Path, arguments: argparse.Namespace, terminal: Terminal) -> 
     return {"rounds": rounds}
 
 
-def show(terminal: Terminal, figures: dict[str, Any]) -> None:
-    sides = figures["rounds"]
+def show(terminal: Terminal, measurements: dict[str, Any]) -> None:
+    sides = measurements["rounds"]
     terminal.line(f"\n{'with TLS, median':<32}" + "".join(f"{side:>10}" for side in sides) + f"{'ratio':>10}")
     for key, title in ROWS.items():
         theirs, ours = (statistics.median(one[key] for one in rounds) for rounds in sides.values())

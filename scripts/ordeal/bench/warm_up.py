@@ -35,9 +35,8 @@ def warm_up(field: Field, rounds_max: int) -> list[float]:
         written = field.load("produce", *where, "--size", SIZE, "--seconds", SECONDS, "--mb-max", MB_MAX)["acked"]
         cost = float((field.cpu_seconds() - before) / (max(written, 1) * SIZE / 1e9))
         field.load("fetch", *where, "--seconds", SECONDS / 2)
-        if not field.target.credentials:  # prebuilt batches need PLAINTEXT
-            field.load("produce", *where, "--size", SIZE, "--seconds", SECONDS / 3, "--mb-max", MB_MAX // 3, "--prebuilt")
-            field.load("fetch", *where, "--seconds", SECONDS / 6, "--prebuilt")
+        field.load("produce", *where, "--size", SIZE, "--seconds", SECONDS / 3, "--mb-max", MB_MAX // 3, "--prebuilt")
+        field.load("fetch", *where, "--seconds", SECONDS / 6, "--prebuilt")
         field.load("latency", *where, "--size", SIZE, "--rate", 1000, "--linger-ms", 0, "--seconds", SECONDS / 2)
         request = {"TopicNames": [topic], "TimeoutMs": 1000 * admin.TIMEOUT_S}
         (deleted,) = admin.call(admin.endpoints(field.bootstrap())[0], "DeleteTopics", 3, request, dial=dial)["Responses"]

@@ -25,6 +25,7 @@ class ProducerHost(Host):
         self.results: list[dict] = []
         self.open: set[int] = set()  # tags whose outcome was not told yet
         self.fatal = self.stuck = False
+        self.refused = False  # produce() has rejected a record of this transaction
         self.members: queue.SimpleQueue = queue.SimpleQueue()  # that offsets are sent for, in the order of the commands
         self.producer = Producer(properties(config, consumer=False) | {"error_cb": self.on_error})
 
@@ -49,8 +50,10 @@ class ProducerHost(Host):
             self.producer.produce(record["topic"], decoded(record["value"]), decoded(record.get("key")), record["partition"],
                                   on_delivery=lambda error, message: self.delivered(tag, error, message))
         except BufferError as error:
+            self.refused = True
             self.failed(tag, "_QUEUE_FULL", str(error), "no")
         except KafkaException as error:  # produce() has queued nothing when it raises
+            self.refused = True
             self.failed(tag, error.args[0].name(), error.args[0].str(), "no")
 
     def delivered(self, tag: int, error: KafkaError | None, message) -> None:
@@ -82,13 +85,15 @@ class ProducerHost(Host):
     def transact(self, call: str, command: dict) -> None:
         """Outcomes of records are told before the call's own; the client serves them while it ends a transaction."""
         limit, told = command["timeout_ms"] / 1000, {}
+        if call == "commit" and self.refused:  # librdkafka would commit the transaction without that record
+            return say("txn", id=self.number, call=call, error="_NEVER_SENT", text="a record of the transaction was rejected", next="abort")
         if call == "send_offsets":
             member = self.members.get()
             if member is None:
                 raise ValueError("there is no member to send offsets for")
             what = (self.producer.send_offsets_to_transaction, places(command["offsets"]), member, limit)
         elif call == "begin":
-            what = (self.producer.begin_transaction,)
+            what, self.refused = (self.producer.begin_transaction,), False
         else:
             what = ({"init": self.producer.init_transactions, "commit": self.producer.commit_transaction, "abort": self.producer.abort_transaction}[call], limit)
         try:

@@ -31,6 +31,7 @@ int run_script_client(const Arguments& arguments, workload::LogConfig config, in
 int run_scenario(const std::string& scenario);
 int run_probe(const std::string& bootstrap);
 int run_credentials(const std::string& path);
+int run_token(const std::string& key_file, const std::string& claims);
 int run_balance();
 int run_move(const std::string& bootstrap, const std::string& wanted);
 int run_settings(const workload::LogConfig& config);

@@ -7,24 +7,12 @@
 #include <nlohmann/json.hpp>
 
 #include "workloads/audit/spoken.h"
-#include "workloads/client/security_properties.h"
 #include "workloads/program/commands/commands.h"
 #include "workloads/program/commands/env_thread.h"
 
 namespace ordeal::program {
 
 using nlohmann::json;
-
-EnvThread::EnvThread() : world_(trace_, 2) {
-  if (const std::string path = client::security_file(client::kJavaSecurityFile); !path.empty()) {
-    const Result<security::Settings> settings = security::load_client_settings(world_.env, path);
-    ORDEAL_CHECK(settings.has_value(), "{}", settings.error().text);  // the harness has validated the file
-    auto credentials = security::ClientCredentials::create(world_.crypto, *settings, settings->values.at("sasl.mechanism"));
-    ORDEAL_CHECK(credentials.has_value(), "{}", credentials.error().text);
-    network_.use(std::move(*credentials));
-  }
-  thread_ = std::thread([this] { world_.scheduler.run(); });
-}
 
 void say(const json& line) {
   fmt::print("{}\n", line.dump());

@@ -7,7 +7,9 @@
 #include "broker/base/config_listeners.h"
 #include "broker/real/key_store.h"
 #include "broker/real/real_env.h"
+#include "broker/security/jaas.h"
 #include "broker/security/secure_network.h"
+#include "workloads/client/security_properties.h"
 #include "workloads/program/commands/commands.h"
 
 namespace ordeal::program {
@@ -28,14 +30,19 @@ Result<nlohmann::json> describe_credentials(const std::string& path) {
   real::RealEnv world(trace, 0);
   const Result<security::Settings> settings = security::load_client_settings(world.env, path);
   if (!settings) return fail(settings.error());
-  const auto credentials =
-      security::ClientCredentials::create(world.crypto, *settings, settings->values.at("sasl.mechanism"));
+  const auto credentials = security::ClientCredentials::create(
+      world.crypto, *settings, settings->values.at("sasl.mechanism"), client::access_token);
   if (!credentials) return fail(credentials.error().at(path));
   nlohmann::json described{{"mechanism", credentials->mechanism},
                            {"user", credentials->user},
                            {"password", credentials->password},
                            {"tls", uses_tls(settings->protocol)}};
   for (const auto& [key, value] : settings->values) described["keys"].push_back(key);
+  if (credentials->token) {
+    const Result<ConfigMap> options = security::parse_jaas_options(settings->text("sasl.jaas.config", "OAUTHBEARER"));
+    if (!options) return fail(options.error().at(path));
+    described.update({{"jaas", *options}, {"values", settings->values}});
+  }
   if (!uses_tls(settings->protocol)) return described;
   const Result<env::TlsOptions> tls = security::tls_options_of(*settings, false);
   if (!tls) return fail(tls.error());

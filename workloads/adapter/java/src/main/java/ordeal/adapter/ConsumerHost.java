@@ -230,6 +230,10 @@ final class ConsumerHost extends Host {
     @SuppressWarnings("deprecation") // its replacement does not exist in 3.x
     @Override
     protected void close(long timeoutMs) {
-        consumer.close(Duration.ofMillis(timeoutMs));
+        try {
+            consumer.close(Duration.ofMillis(timeoutMs));
+        } catch (KafkaException error) { // the group then notices when the session expires
+            System.err.println("a consumer did not close cleanly: " + Errors.text(error));
+        }
     }
 }

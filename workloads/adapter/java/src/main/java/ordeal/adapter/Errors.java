@@ -2,6 +2,7 @@ package ordeal.adapter;
 
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.FencedInstanceIdException;
 import org.apache.kafka.common.errors.InterruptException;
@@ -34,7 +35,7 @@ final class Errors {
     static String next(String call, KafkaException error) {
         if (error instanceof ProducerFencedException || error instanceof InvalidProducerEpochException || error instanceof FencedInstanceIdException
             || error instanceof OutOfOrderSequenceException || error instanceof AuthorizationException
-            || error instanceof UnsupportedVersionException) {
+            || error instanceof AuthenticationException || error instanceof UnsupportedVersionException) {
             return "end";
         }
         boolean repeatable = call.equals("init") || call.equals("commit") || call.equals("abort");

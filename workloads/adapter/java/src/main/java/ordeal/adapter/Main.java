@@ -125,6 +125,7 @@ public final class Main {
     private static Map<String, Object> config(JsonNode command) {
         Map<String, Object> config = new HashMap<>();
         command.path("config").fields().forEachRemaining(entry -> config.put(entry.getKey(), entry.getValue().asText()));
+        config.replace("sasl.login.callback.handler.class", "ordeal.adapter.TokenFile");
         return config;
     }
 }

@@ -1,0 +1,1 @@
+ordeal_library(ordeal_workload_real ordeal_client ordeal_real ordeal_security)
