@@ -57,6 +57,11 @@ enum class Verb : std::uint8_t {
   broker_remove,   // a broker is drained, stopped and unregistered, and added again when healed
   node_upgrade,    // brokers restart with another build, one at a time, and with the first one when healed
   records_delete,  // a DeleteRecords request for the older half of a partition
+  tls_rotate,      // the brokers get another certificate
+  token_expire,    // the clients' OAuth token is not renewed
+  acl_revoke,
+  quota_lower,
+  command_run,  // the user's own disruption, from --during
 };
 
 // What a fault acts on, which decides the form of its targets.
@@ -84,8 +89,9 @@ enum class Facility : std::uint8_t {
   file_calls,     // and its file operations can be intercepted
   clocks,         // processes read the time through a preloaded library
   cgroups,
-  admin,   // a program that sends administrative requests
-  orders,  // the clients follow a file of commands
+  admin,     // a program that sends administrative requests
+  orders,    // the clients follow a file of commands
+  delegate,  // the program that controls the nemesis injects the fault
 };
 
 // Where the brokers of a trial run, which decides the facilities that it can have.
@@ -100,7 +106,7 @@ inline constexpr auto kHostingNames = std::to_array<std::string_view>({"local", 
 // Returns an empty string if the facility is supported.
 constexpr std::string_view why_unsupported(Facility facility, Hosting hosting) {
   using enum Facility;
-  if (facility == signals || hosting == Hosting::local) return {};
+  if (facility == signals || facility == delegate || hosting == Hosting::local) return {};
   if (hosting == Hosting::caller_network) return "the nemesis did not create the network";
   if (facility == firewall || facility == link_engine) return {};
   if (hosting == Hosting::external) return "the brokers are external";
@@ -394,6 +400,34 @@ inline constexpr auto kFaultKinds = std::to_array<FaultKind>({
      .subject = Subject::request,
      .facility = Facility::admin,
      .verification = "the leader's log start offset has advanced"},
+    {.verb = Verb::tls_rotate,
+     .name = "tls.rotate",
+     .subject = Subject::request,
+     .facility = Facility::delegate,
+     .verification = "every reachable broker presents the other certificate"},
+    {.verb = Verb::token_expire,
+     .name = "token.expire",
+     .subject = Subject::request,
+     .facility = Facility::delegate,
+     .verification = "every reachable broker rejects the token"},
+    {.verb = Verb::acl_revoke,
+     .name = "acl.revoke",
+     .subject = Subject::request,
+     .facility = Facility::delegate,
+     .params = "operation",
+     .verification = "every reachable broker denies a request of the clients' user"},
+    {.verb = Verb::quota_lower,
+     .name = "quota.lower",
+     .subject = Subject::request,
+     .facility = Facility::delegate,
+     .params = "bytes_per_s",
+     .needs = "bytes_per_s",
+     .verification = "a broker throttles the clients' user"},
+    {.verb = Verb::command_run,
+     .name = "command.run",
+     .subject = Subject::request,
+     .facility = Facility::delegate,
+     .verification = "the command exited with 0, and a leader, an ISR or a broker's availability changed"},
 });
 
 const FaultKind& kind_of(Verb verb);

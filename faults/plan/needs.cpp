@@ -21,6 +21,9 @@ void check_targets(Reader& reader, const YAML::Node& at, const std::string& path
   if (const std::string missing = missing_param(params, verb); !missing.empty()) {
     reader.complain(at, path, fmt::format("{} needs params: {{{}: ...}}", verb_name(verb), missing));
   }
+  if (kind_of(verb).facility == Facility::delegate && (links || !on.nodes.empty())) {
+    reader.complain(at, path, fmt::format("{} takes no targets, because it applies to the whole cluster", verb_name(verb)));
+  }
   if (is_request(verb) || verb == Verb::clients_pause) {
     if (!on.to.empty()) reader.complain(at, path, fmt::format("{} does not take `to`", verb_name(verb)));
     if (verb == Verb::quorum_voters && on.nodes.empty()) {

@@ -39,6 +39,7 @@ struct WorldView {
   std::set<std::string> spare;       // those on which one more could
   std::set<std::string> services;    // hosts that stand for what it needs besides; they are no clients, so faults spare them
   std::set<std::string> metadata;    // nodes that run ZooKeeper or a dedicated controller; they are not in `nodes`
+  std::map<std::string, std::string> named;  // hosts, by the names of their containers or machines
   bool zookeeper = false;            // they run ZooKeeper
   std::set<std::string> killed;      // down on purpose or by themselves
   std::set<std::string> paused;

@@ -95,6 +95,7 @@ class ShortTargetParser {
     if (is_partition_role(word)) return partition_role(word);
     if (std::find(kCoordinators.begin(), kCoordinators.end(), word) != kCoordinators.end()) return coordinator(word);
     if (word == "one" && called) return one_of(depth);
+    if (word == "host" && called) return named_host();
     if (std::find(kBound.begin(), kBound.end(), word) != kBound.end()) return bound(word);
     if (std::find(kSets.begin(), kSets.end(), word) != kSets.end()) return set(word);
     return host(word, from);
@@ -126,6 +127,13 @@ class ShortTargetParser {
     result = call(word, Value::text(std::string(text_.substr(at_ + 1, close - at_ - 1))));
     at_ = close + 1;
     return result;
+  }
+
+  Result<Expression> named_host() {
+    const std::size_t close = text_.find(')', at_);
+    if (close == std::string_view::npos || close == at_ + 1) return bad("host takes a name, as in host(zookeeper)");
+    const std::size_t begin = std::exchange(at_, close + 1) + 1;
+    return call("host", Value::text(std::string(text_.substr(begin, close - begin))));
   }
 
   Result<Expression> bound(const std::string& word) {

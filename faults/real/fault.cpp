@@ -2,7 +2,10 @@
 
 #include <algorithm>
 
+#include "broker/base/check.h"
+#include "faults/plan/params.h"
 #include "faults/real/clock.h"
+#include "faults/real/evidence.h"
 #include "faults/real/injector.h"
 
 namespace ordeal::nemesis {
@@ -16,7 +19,30 @@ void Fault::journal(const std::string& event, nlohmann::json fields) const {
   injector_.journal().event(event, std::move(fields));
 }
 
+void Fault::delegate() {
+  const bool begins = state == State::beginning;
+  if (begins) {
+    if (const std::string why = why_superseded(resolution); !why.empty()) return missed(why, true);
+    nlohmann::json listeners = nlohmann::json::array();
+    for (const auto listener : step.params.listeners) listeners.push_back(plan::listener_name(listener));
+    invoke({{"listeners", listeners}});
+  }
+  delegated_ = awaits_report_ = true;
+  journal("delegate", {{"phase", begins ? "begin" : "heal"},
+                       {"params", plan::print_params(step.params, step.verb)},
+                       {"resolution", plan::to_json(resolution)}});
+}
+
+void Fault::on_report(const std::string& status, const std::string& observed) {
+  ORDEAL_CHECK(std::exchange(awaits_report_, false), "fault {} expects no report", step.id);
+  report_ = status == "done" ? Result<std::string>(observed) : fail(Errc::io, observed);
+  if (state == State::healing) return heal();
+  if (report_) return begin();
+  status == "failed" ? failed(observed) : missed(observed, status == "superseded");
+}
+
 void Fault::invoke(nlohmann::json fields) {
+  if (delegated_) return;  // delegate() has recorded it
   fields["targets"] = resolution.targets;
   journal("fault.invoke", std::move(fields));
   invoked = now();
@@ -25,10 +51,12 @@ void Fault::invoke(nlohmann::json fields) {
 void Fault::begun(const std::string& observed, std::optional<Instant> since) {
   state = State::held;
   begin_verified = true;
-  evidence = observed;
+  evidence = report_.value();
+  if (!observed.empty()) add(evidence, observed);
+  if (delegated_) since = invoked;
   nlohmann::json fields{{"targets", resolution.targets},
                         {"verified", true},
-                        {"evidence", observed},
+                        {"evidence", evidence},
                         {"latency_us", (now() - invoked) / 1us}};
   if (since) fields["since"] = since->time_since_epoch().count();
   journal("fault.begin", std::move(fields));
@@ -74,8 +102,10 @@ void Fault::failed(const std::string& why) {
 
 void Fault::healed(bool verified, const std::string& observed, nlohmann::json more) {
   state = State::over;
+  verified = verified && report_.has_value();
   heal_verified = verified;
-  evidence = observed;
+  evidence = report_ ? *report_ : report_.error().text;
+  if (!observed.empty()) add(evidence, observed);
   if (outcome == Outcome::open) outcome = verified && begin_verified ? Outcome::verified : Outcome::failed;
   more.update({{"targets", resolution.targets},
                {"verified", verified},

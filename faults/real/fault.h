@@ -36,6 +36,13 @@ class Fault {
   [[nodiscard]] virtual std::string why_superseded(const plan::Resolution& /*targets*/) const { return {}; }
   virtual void on_message(const nlohmann::json& /*event*/) {}  // of the message proxy
 
+  // For a fault that the controlling program injects, at least in part (docs/formats/nemesis.md). Its report leads to
+  // begin() or heal(), which do the rest.
+  void delegate();
+  void on_report(const std::string& status, const std::string& observed);
+  [[nodiscard]] bool is_delegated() const { return delegated_; }
+  [[nodiscard]] bool awaits_report() const { return awaits_report_; }
+
   void missed(const std::string& why, bool superseded = false);
   void journal(const std::string& event, nlohmann::json fields) const;
 
@@ -90,6 +97,9 @@ class Fault {
   void finish(const std::function<void()>& callback, bool verified);
 
   Injector& injector_;
+  bool delegated_ = false;
+  bool awaits_report_ = false;
+  Result<std::string> report_;  // the latest evidence of the controlling program
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -87,12 +87,15 @@ void Injector::begin(const plan::Step& step, FaultEvents events, bool again) {
   auto& slot = faults_[step.id];
   ORDEAL_CHECK(!slot || slot->state == Fault::State::over, "fault {} is already active", step.id);
   slot = make_fault(step, *this);
+  slot->step = step;
+  json fields = json::object();
+  auto resolution = resolve(*slot, again, fields);
+  const bool delegated = resolution && world_.delegates(step.verb, *resolution);
+  if (delegated && resolution->cuts.empty()) slot = make_delegated(*this);  // nothing is left to do here
   Fault& fault = *slot;
   fault.step = step;
   fault.events = std::move(events);
   fault.invoked = now();
-  json fields = json::object();
-  auto resolution = resolve(fault, again, fields);
   if (!resolution) {
     // What was drawn for a process found nobody because earlier faults are not over for somebody.
     const std::string away = again && !plan::is_network(step.verb) ? who_is_away() : "";
@@ -107,7 +110,18 @@ void Injector::begin(const plan::Step& step, FaultEvents events, bool again) {
   const std::size_t nodes = world_.view.nodes.size();
   const std::size_t voters = world_.view.voters.empty() ? nodes : std::min(nodes, world_.view.voters.size());
   const Status allowed = lost_.admit(step.verb, fault.resolution.targets, loss_, voters, nodes);
-  allowed ? fault.begin() : fault.missed(allowed.error().text);
+  if (!allowed) return fault.missed(allowed.error().text);
+  delegated ? fault.delegate() : fault.begin();
+}
+
+Status Injector::report(const std::string& id, const std::string& status, const std::string& evidence) {
+  const auto found = faults_.find(id);
+  if (found == faults_.end() || !found->second->awaits_report())
+    return fail(Errc::not_found, "fault '" + id + "' expects no report");
+  if (status != "done" && status != "missed" && status != "superseded" && status != "failed")
+    return fail(Errc::invalid_argument, "`status` must be done, missed, superseded or failed");
+  found->second->on_report(status, evidence);
+  return {};
 }
 
 void Injector::heal(const std::string& id) {
@@ -116,13 +130,13 @@ void Injector::heal(const std::string& id) {
   Fault& fault = *found->second;
   if (fault.state == Fault::State::beginning) {
     fault.heal_wanted = true;
-    fault.cancel();
+    if (!fault.awaits_report()) fault.cancel();
   }
   if (fault.state != Fault::State::held) return;
   fault.state = Fault::State::healing;
   fault.heal_invoked = now();
   fault.journal("fault.heal.invoke", {{"targets", fault.resolution.targets}});
-  fault.heal();
+  fault.is_delegated() ? fault.delegate() : fault.heal();
 }
 
 bool Injector::role_changed_before(const std::string& role, Instant time) const {

@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <fmt/format.h>
 #include <signal.h>
+#include <sys/mount.h>
 #include <sys/utsname.h>
 
 #include <algorithm>
@@ -26,6 +27,13 @@ std::optional<Place> place_of(const std::string& text) {
   if (colon == std::string::npos || ::inet_pton(AF_INET, text.substr(0, colon).c_str(), &place.address) != 1) return {};
   place.port = plan::parse_int<std::uint16_t>(std::string_view(text).substr(colon + 1)).value_or(0);
   return place.port != 0 ? std::optional(place) : std::nullopt;
+}
+
+// Only the nemesis and the processes that it starts see the change.
+Status replace_hosts_file(const std::string& path) {
+  ORDEAL_TRY(enter_private_mounts());
+  if (::mount(path.c_str(), "/etc/hosts", nullptr, MS_BIND, nullptr) != 0) return fail_errno("mounting " + path);
+  return {};
 }
 
 constexpr Duration kTracePoll = 5ms;
@@ -102,10 +110,12 @@ void Nemesis::execute(const std::string& name, const json& command, const json& 
   if (name == "converge") return converge(command, re);
   if (name == "matrix") return matrix(re);
   if (name == "status") return status(re);
-  if (name == "unmount") {
-    const Status released = world_.equipment.release_volumes();
-    return released ? journal_.reply(re, json::object()) : journal_.refuse(re, released.error().text);
-  }
+  const auto reply = [&](const Status& done) {
+    done ? journal_.reply(re, json::object()) : journal_.refuse(re, done.error().text);
+  };
+  if (name == "unmount") return reply(world_.equipment.release_volumes());
+  if (name == "report") return reply(injector_.report(command.at("id"), command.at("status"), command.at("evidence")));
+  if (name == "relay") return reply(world_.redirect_relay(command.at("id"), command.at("address"), command.at("port")));
   if (name == "follow") {
     follow(command.at("traces"));
     return journal_.reply(re, json::object());
@@ -170,10 +180,16 @@ void Nemesis::setup(const json& command, const json& re) {
   congestion_control_ = command.value("congestion_control", read_sysctl("net.ipv4.tcp_congestion_control"));
   world_.quorum = command.value("quorum", true);
   for (const json& node : command.value("nodes", json::array())) {
+    if (node.contains("name")) world_.view.named[node["name"]] = node.at("id");
     if (!node.value("broker", true)) world_.view.metadata.insert(node.at("id").get<std::string>());
   }
   world_.view.zookeeper = command.value("controllers", "") == "zookeeper";
   world_.mover = command.value("mover", std::vector<std::string>());
+  for (const std::string& name : command.value("delegated", std::vector<std::string>())) {
+    const std::optional<plan::Verb> verb = plan::parse_verb(name);
+    if (!verb) return journal_.refuse(re, "`delegated`: there is no fault '" + name + "'");
+    world_.delegated.insert(*verb);
+  }
   world_.partitions = command.value("partitions", world_.partitions);
   tcp_profile_ = command.value("tcp", "fast-heal");
   if (tcp_profile_ != "fast-heal" && tcp_profile_ != "default") {
@@ -185,6 +201,7 @@ void Nemesis::setup(const json& command, const json& re) {
   }
   Status ready = own ? world_.build(nodes, hosts("clients"), profile, aliases) : world_.stay_outside(hosts("clients"));
   if (ready && own_control) ready = world_.network().use_congestion_control(congestion_control_);
+  if (ready && command.contains("hosts_file")) ready = replace_hosts_file(command["hosts_file"]);
   if (ready) ready = equip(command);
   if (!ready) return journal_.refuse(re, "setup: " + ready.error().text);
   const ProbeReport report = world_.probe();

@@ -1,5 +1,6 @@
 #include "faults/real/relay.h"
 
+#include <netdb.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
@@ -38,6 +39,7 @@ struct Connection {
 struct Listener {
   Fd socket;
   Place to;
+  sockaddr_storage destination{};  // `to`, until it is redirected
 };
 
 // Moves what can be moved, but not for ever; false when the connection is to be reset.
@@ -68,7 +70,7 @@ std::unique_ptr<Connection> accept_one(const Listener& listener) {
   auto made = std::make_unique<Connection>();
   made->client = Fd(::accept4(listener.socket.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
   if (!made->client) return nullptr;
-  made->broker = begin_connect(listener.to);
+  made->broker = begin_connect(listener.destination);
   if (!made->broker) {
     reset_on_close(made->client);
     return nullptr;
@@ -100,10 +102,13 @@ short wanted(const Connection& connection, bool of_client) {
   return static_cast<short>((out.empty() && !out.ended ? POLLIN : 0) | (in.empty() ? 0 : POLLOUT));
 }
 
-// A packet of the socket pair: a listener's descriptor and where it leads to. It points into itself: not to be copied.
+// A packet of the socket pair: where a listener leads to, with its descriptor if it is new. It must not be copied.
 struct RelayOrder {
-  Place to;
-  iovec bytes{&to, sizeof to};
+  struct {
+    Place to;
+    sockaddr_storage destination{};
+  } route;
+  iovec bytes{&route, sizeof route};
   alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> space{};
   msghdr message{.msg_iov = &bytes, .msg_iovlen = 1, .msg_control = space.data(), .msg_controllen = space.size()};
 };
@@ -113,10 +118,15 @@ bool take_order(int control, std::vector<Listener>& listeners) {
   RelayOrder order;
   const ssize_t got = ::recvmsg(control, &order.message, MSG_CMSG_CLOEXEC);
   const cmsghdr* header = CMSG_FIRSTHDR(&order.message);
-  if (got != static_cast<ssize_t>(sizeof(Place)) || header == nullptr || header->cmsg_type != SCM_RIGHTS) return false;
-  int fd = -1;
-  std::memcpy(&fd, CMSG_DATA(header), sizeof fd);
-  listeners.push_back({Fd(fd), order.to});
+  if (got != static_cast<ssize_t>(sizeof order.route)) return false;
+  if (header != nullptr) {
+    int fd = -1;
+    std::memcpy(&fd, CMSG_DATA(header), sizeof fd);
+    listeners.push_back({Fd(fd), order.route.to});
+  }
+  for (Listener& listener : listeners) {
+    if (listener.to == order.route.to) listener.destination = order.route.destination;
+  }
   return true;
 }
 
@@ -170,9 +180,23 @@ Result<Relay> Relay::start() {
   serve(kListenerFd - 1);
 }
 
+Status Relay::redirect(Place to, const std::string& address, std::uint16_t port) {
+  const addrinfo hints{.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
+  addrinfo* found = nullptr;
+  if (::getaddrinfo(address.c_str(), std::to_string(port).c_str(), &hints, &found) != 0)
+    return fail(Errc::invalid_argument, "'" + address + "' is not an IP address");
+  RelayOrder order;
+  order.route.to = to;
+  std::memcpy(&order.route.destination, found->ai_addr, found->ai_addrlen);
+  ::freeaddrinfo(found);
+  order.message.msg_controllen = 0;
+  if (::sendmsg(control_.get(), &order.message, MSG_NOSIGNAL) < 0) return fail_errno("redirecting the relay");
+  return {};
+}
+
 Status Relay::carry(const Fd& listener, Place to) {
   RelayOrder order;
-  order.to = to;
+  order.route = {to, stored_address(to)};
   cmsghdr* header = CMSG_FIRSTHDR(&order.message);
   header->cmsg_level = SOL_SOCKET;
   header->cmsg_type = SCM_RIGHTS;

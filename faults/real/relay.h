@@ -8,6 +8,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <string>
 
 #include "broker/base/result.h"
 #include "faults/real/fd.h"
@@ -21,6 +22,8 @@ class Relay {
   static Result<Relay> start();
 
   Status carry(const Fd& listener, Place to);   // from now on; the relay has its own copy of the descriptor
+  // New connections for `to` go to this IPv4 or IPv6 address instead.
+  Status redirect(Place to, const std::string& address, std::uint16_t port);
   const Fd& alive() const { return control_; }  // hung up when the process is gone
 
  private:

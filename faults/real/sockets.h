@@ -7,6 +7,7 @@
 
 #include <cerrno>
 #include <cstdint>
+#include <cstring>
 
 #include "faults/real/fd.h"
 
@@ -25,6 +26,13 @@ inline sockaddr_in socket_address(Place place) {
   at.sin_addr.s_addr = place.address;
   at.sin_port = htons(place.port);
   return at;
+}
+
+inline sockaddr_storage stored_address(Place place) {
+  const sockaddr_in at = socket_address(place);
+  sockaddr_storage stored{};
+  std::memcpy(&stored, &at, sizeof at);
+  return stored;
 }
 
 inline bool would_wait() { return errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR; }
@@ -52,15 +60,16 @@ inline Fd listen_at(Place place) {
 }
 
 // Likewise; the socket is writable once it is connected.
-inline Fd begin_connect(Place place) {
-  Fd socket(::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-  const sockaddr_in at = socket_address(place);
+inline Fd begin_connect(const sockaddr_storage& at) {
+  Fd socket(::socket(at.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (socket && ::connect(socket.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) != 0 &&
       errno != EINPROGRESS) {
     socket.close();
   }
   return socket;
 }
+
+inline Fd begin_connect(Place place) { return begin_connect(stored_address(place)); }
 
 // What became of a connect; 0: it stands.
 inline int connect_error(const Fd& socket) {

@@ -26,14 +26,14 @@ std::string event_of(const Managed& managed, std::string_view what) {
 }
 
 bool is_host_name(const std::string& id, char prefix) {
-  return id.size() > 1 && id.size() <= 6 && id[0] == prefix && id[1] != '0' &&
+  return id.size() > 1 && id.size() <= 6 && id[0] == prefix && (id[1] != '0' || id == "n0") &&
          plan::parse_int<unsigned>(std::string_view(id).substr(1)).has_value();
 }
 
 Fd connect_between(const Host& from, const Host& to, std::uint16_t port) {
   std::optional<InNetns> inside;
   if (from.netns) inside.emplace(from.netns.get());
-  return begin_connect({to.address, port});
+  return begin_connect(Place{to.address, port});
 }
 
 Status check_names(const World::Hosts& hosts, char prefix) {
@@ -73,8 +73,15 @@ bool World::in_containers() const {
 
 Status World::can_do(const plan::Plan& plan) const {
   ORDEAL_TRY(plan::check_real(plan));
-  if (!owns_network() || !owns_brokers()) ORDEAL_TRY(plan::check_verbs(plan, plan::supported_verbs(hosting()), whose()));
+  std::vector<plan::Verb> supported = plan::supported_verbs(hosting());
+  supported.insert(supported.end(), delegated.begin(), delegated.end());
+  if (!owns_network() || !owns_brokers()) ORDEAL_TRY(plan::check_verbs(plan, supported, whose()));
+  for (const plan::Verb verb : plan::verbs_of(plan)) {
+    if (plan::kind_of(verb).facility == plan::Facility::delegate && !delegated.contains(verb))
+      return fail(Errc::unsupported, fmt::format("{} needs to be in `delegated` of `setup`", plan::verb_name(verb)));
+  }
   for (const auto& [facility, verb] : plan::facilities_of(plan)) {
+    if (delegated.contains(verb)) continue;
     if (const std::string_view why = plan::why_unsupported(facility, hosting()); !why.empty()) {
       return fail(Errc::unsupported,
                   fmt::format("{} is not supported for brokers in containers: {}", plan::verb_name(verb), why));
@@ -87,6 +94,13 @@ Status World::can_do(const plan::Plan& plan) const {
     return fail(Errc::unsupported, fmt::format("{} needs {} to `setup`", plan::verb_name(verb), missing));
   }
   return {};
+}
+
+bool World::delegates(plan::Verb verb, const plan::Resolution& targets) const {
+  if (!delegated.contains(verb)) return false;
+  const auto is_node = [](const std::string& host) { return host.starts_with('n'); };
+  if (targets.cuts.empty()) return plan::is_request(verb) || std::ranges::any_of(targets.targets, is_node);
+  return std::ranges::any_of(targets.cuts, [&](const plan::Cut& cut) { return is_node(cut.from) && is_node(cut.to); });
 }
 
 std::string_view World::whose() const {

@@ -40,6 +40,12 @@ Status World::carry_messages(sim::Protocol controllers) {
   return {};
 }
 
+Status World::redirect_relay(const std::string& host, const std::string& address, std::uint16_t port) {
+  const Host* const found = network_.find(host);
+  if (found == nullptr || !found->stands_for) return fail(Errc::not_found, "'" + host + "' has no relay");
+  return relay_->redirect(*found->stands_for, address, port);
+}
+
 // The address of a broker or service elsewhere, dialled by a client, ends at the host that stands for it, and from there
 // where it was meant to.
 Status World::lead_outside(std::map<Place, Place> moved) {

@@ -234,6 +234,12 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
       return fail(Errc::unsupported, "applications cannot run in a simulation");
     case node_upgrade:
       return fail(Errc::unsupported, "a simulation has only one build of the broker");
+    case tls_rotate:
+    case token_expire:
+    case acl_revoke:
+    case quota_lower:
+    case command_run:
+      return fail(Errc::unsupported, "only a trial can inject this fault");
     case cpu_limit:
     case memory_limit:
       return fail(Errc::unsupported, "a simulation has no model of CPU time or memory");

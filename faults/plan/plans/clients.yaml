@@ -1,7 +1,7 @@
 name: clients
 description: >-
-  Pauses one or all client hosts, or blocks their traffic to one or all brokers, in one or both directions. These are
-  the only faults that can be injected when the cluster is external.
+  Pauses one or all client hosts, or blocks their traffic to one or all brokers, in one or both directions. This is
+  the default plan with `--target external`.
 min_faults: 2
 random:
   start: 3s

@@ -37,6 +37,7 @@ std::unique_ptr<Fault> make_fault(const plan::Step& step, Injector& injector) {
   const plan::Facility facility = plan::facility_of(step.verb, step.params);
   if (facility == plan::Facility::file_calls && step.verb != node_crash) return make_file_fault(injector);
   if (kinds.contains(step.verb)) return kinds.at(step.verb)(injector);
+  if (facility == plan::Facility::delegate) return make_delegated(injector);
   if (facility == plan::Facility::clocks) return make_clock_fault(injector);
   ORDEAL_CHECK(facility == plan::Facility::link_engine, "{} is not implemented for real processes",
                plan::verb_name(step.verb));

@@ -11,7 +11,7 @@ void LinkFault::begin() {
     const Host* const sender = world().network().find(from);
     const Host* const receiver = world().network().find(to);
     if (sender == nullptr || receiver == nullptr) return missed("there is no host " + (sender == nullptr ? from : to));
-    if (sender->stands_for && receiver->stands_for) {
+    if (sender->stands_for && receiver->stands_for && !is_delegated()) {
       return missed(fmt::format("the link {} -> {} is between two external hosts", from, to));
     }
   }

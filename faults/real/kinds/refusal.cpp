@@ -66,7 +66,7 @@ class Refusal final : public Fault {
   // Returns 0 or an errno.
   [[nodiscard]] int try_to_connect(const Host& to, std::uint16_t port) const {
     const InNetns inside(world().network().find(kHarness)->netns.get());
-    const Fd socket = begin_connect({to.address, port});
+    const Fd socket = begin_connect(Place{to.address, port});
     if (!socket) return errno;
     pollfd connecting{socket.get(), POLLOUT, 0};
     return ::poll(&connecting, 1, kConnectTimeoutMs) == 1 ? connect_error(socket) : ETIMEDOUT;
