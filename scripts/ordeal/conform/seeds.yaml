@@ -210,7 +210,7 @@ TxnOffsetCommit:
       version: 7
 
 DescribeAcls:
-  with: {ResourceTypeFilter: 1, PatternTypeFilter: 1, Operation: 1, PermissionType: 1}
+  with: {ResourceTypeFilter: 1, ResourceNameFilter: null, PatternTypeFilter: 1, PrincipalFilter: "User:none", HostFilter: null, Operation: 1, PermissionType: 1}
 
 CreateAcls:
   own: true
@@ -218,7 +218,7 @@ CreateAcls:
 
 DeleteAcls:
   own: true
-  with: {Filters: [{ResourceTypeFilter: 2, ResourceNameFilter: $me, Operation: 1, PermissionType: 1}]}
+  with: {Filters: [{ResourceTypeFilter: 2, ResourceNameFilter: $me, PrincipalFilter: null, HostFilter: null, Operation: 1, PermissionType: 1}]}
 
 DescribeConfigs:
   before: [{topic: $me, configs: {retention.ms: 1000000}}]
