@@ -40,7 +40,9 @@ def _forget_output():
 
 
 def console():
-    """The installed command. --yes is the launcher's; a script that gives it goes on working."""
+    """The installed command. Like the launcher, it accepts --yes anywhere."""
+    if "--yes" in sys.argv:
+        os.environ["ORDEAL_YES"] = "1"
     sys.argv = [word for word in sys.argv if word != "--yes"]
     return ended(sys.argv[1:])
 

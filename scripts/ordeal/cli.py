@@ -33,6 +33,7 @@ COMMANDS = {
     "truth": "test the checker against configurations with known outcomes",
     "bench": "run benchmarks",
     "soak": "run many trials or simulations, resumably",
+    "clean": "remove the containers, topics and groups that earlier trials have left",
     "report": "render the report of a run again",
     "test": "run Ordeal's tests",
     "doctor": "check whether this machine can run trials",
@@ -70,6 +71,15 @@ class HelpFormatter(argparse.HelpFormatter):
     def _fill_text(self, text: str, width: int, indent: str) -> str:
         blocks = ([line] if line.startswith(" ") else self._split_lines(line, width - len(indent)) for line in text.splitlines())
         return "\n".join(indent + line for block in blocks for line in block)
+
+
+class Once(argparse.Action):
+    """For an option that users may take to be repeatable."""
+
+    def __call__(self, parser, namespace, value, option=None):
+        if getattr(namespace, self.dest) is not None:
+            parser.error(f"{option} can be given only once")
+        setattr(namespace, self.dest, value)
 
 
 class Parser(argparse.ArgumentParser):

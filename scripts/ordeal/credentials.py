@@ -1,6 +1,7 @@
 """Certificates and passwords, in a private directory: generated for a cluster that Ordeal starts, or read from --client-config."""
 
 import argparse
+import base64
 import json
 import os
 import re
@@ -8,21 +9,29 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import time
 import weakref
 from collections.abc import Collection, Mapping
+from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
-from ordeal import paths
+from ordeal import paths, tokens
 from ordeal.errors import USAGE, OrdealError, usage
-from ordeal.kafka.security import LOGIN_MODULES, ClientSecurity, jaas_entry
+from ordeal.kafka.security import LOGIN_MODULES, OAUTH, OAUTH_CLASSES, ClientSecurity, jaas_entry
 
 PROTOCOLS = ("plaintext", "ssl", "sasl_plaintext", "sasl_ssl")
 VARIABLE = "ORDEAL_CLIENT_SECURITY"  # names the directory to the clients of ordeal-workload
 LISTENERS = ("CLIENT", "REPLICATION", "CONTROLLER")
 JAVA, LIBRDKAFKA = "java.properties", "librdkafka.properties"
-ONLY_IN_LIBRDKAFKA = re.compile(r"^\s*(sasl\.(username|password|mechanisms)|ssl\.(ca|certificate|key)\.(location|pem))\s*=", re.MULTILINE)
+TOKEN_LIFETIME_S = 8
+ONLY_IN_LIBRDKAFKA = re.compile(
+    r"^\s*(sasl\.(username|password|mechanisms|oauthbearer\.(method|client\.id))|ssl\.(ca|certificate|key)\.(location|pem))\s*=",
+    re.MULTILINE,
+)
 USED_KEYS = re.compile(
-    r"security\.protocol|sasl\.(mechanism|jaas\.config)|ssl\.(key\.password|(key|trust)store\..*|endpoint\.identification\.algorithm)"
+    r"security\.protocol|sasl\.(mechanism|jaas\.config|oauthbearer\.(token\.endpoint\.url|scope|client\.credentials\..*))|"
+    r"ssl\.(key\.password|(key|trust)store\..*|endpoint\.identification\.algorithm)"
 )
 
 
@@ -36,16 +45,21 @@ def properties_text(settings: Mapping[str, object]) -> str:
 class Credentials:
     """Without a `directory`, a temporary one is made, which is removed with this object."""
 
-    def __init__(self, directory: Path | None = None) -> None:
+    def __init__(self, directory: Path | None = None, client: ClientSecurity | None = None) -> None:
+        self.tokens: tokens.Tokens | None = None
         self.directory = directory or Path(tempfile.mkdtemp(prefix="ordeal-credentials-"))
         if not directory:
             weakref.finalize(self, shutil.rmtree, self.directory, ignore_errors=True)
         self.directory.mkdir(mode=0o700, exist_ok=True)
-        self._publish(ClientSecurity())
+        self._publish(client or ClientSecurity())
 
     @property
     def environment(self) -> dict[str, str]:
         return {VARIABLE: str(self.directory)}
+
+    @property
+    def key_set_url(self) -> str:
+        return (self.directory / "keys.json").as_uri()
 
     def _write(self, name: str, text: str) -> str:
         with open(self.directory / name, "w", encoding="utf-8", opener=lambda path, flags: os.open(path, flags, 0o600)) as file:
@@ -59,7 +73,9 @@ class Credentials:
         self._write(JAVA, properties_text(client.java()))
         self._write(LIBRDKAFKA, "".join(f"{key}={value}\n" for key, value in client.librdkafka().items()))
 
-    def generate(self, listeners: Collection[str], tls_hosts: Collection[str], users: Mapping[str, str]) -> dict[str, str]:
+    def generate(
+        self, listeners: Collection[str], tls_hosts: Collection[str], users: Mapping[str, str], rotates: bool = False
+    ) -> dict[str, str]:
         """Returns the broker settings that secure the listeners. They refer to the secrets without containing them.
 
         TLS is off without `tls_hosts`. Clients and nodes log in as the first user, or with their certificates if there is none.
@@ -74,11 +90,57 @@ class Credentials:
             "super.users": f"User:{user}" if users else "User:CN=broker;User:CN=client",
         }
         if tls_hosts:
-            _run("ordeal-broker", "--make-certificates", str(self.directory), *dict.fromkeys(tls_hosts))
+            self._make_certificates(list(dict.fromkeys(tls_hosts)), rotates)
             settings |= ClientSecurity(True, authorities, str(self.directory / "broker.pem")).java()
             settings |= {} if users else {"ssl.client.auth": "required"}
             del settings["security.protocol"]
         return settings | (self._sasl_settings(users, listeners) if users else {})
+
+    def _make_certificates(self, hosts: list[str], with_spare: bool) -> None:
+        """The spare certificate of the brokers is from a second authority, which is trusted as well."""
+        _run("ordeal-broker", "--make-certificates", str(self.directory), *hosts)
+        if with_spare:
+            (self.directory / "broker.pem").rename(self.directory / "spare.pem")
+            first = (self.directory / "ca.pem").read_text()
+            self._make_certificates(hosts, False)
+            self._write("ca.pem", first + (self.directory / "ca.pem").read_text())
+
+    def rotate_certificate(self) -> tuple[str, bytes]:
+        """Swaps the brokers' key and certificate with the spare ones. Returns the path of the keystore, and the certificate as DER."""
+        keystore, spare = self.directory / "broker.pem", self.directory / "spare.pem"
+        old = keystore.read_text()
+        spare.replace(keystore)
+        self._write(spare.name, old)
+        return str(keystore), base64.b64decode(keystore.read_text().split("-----")[-3])
+
+    def issue_tokens(self, user: str) -> dict[str, str]:
+        """Switches the clients to OAUTHBEARER with short-lived tokens, and returns the broker settings that accept them."""
+        key_file = str(self.directory / "signing-key.json")
+
+        def sign() -> dict[str, Any]:
+            now = int(time.time())
+            claims = {"sub": user, "iss": "ordeal", "aud": "kafka", "iat": now, "exp": now + TOKEN_LIFETIME_S}
+            return dict(json.loads(_run("ordeal-workload", "token", key_file, json.dumps(claims))))
+
+        self._write("keys.json", json.dumps({"keys": sign()["keys"]}))
+        self._use_tokens(lambda: (sign()["token"], TOKEN_LIFETIME_S), {})
+        listener = "listener.name.client."
+        return {
+            listener + "sasl.enabled.mechanisms": ",".join([*LOGIN_MODULES, OAUTH]),
+            listener + "oauthbearer.sasl.jaas.config": jaas_entry(OAUTH, {}),
+            listener + "oauthbearer.sasl.server.callback.handler.class": OAUTH_CLASSES + "ValidatorCallbackHandler",
+            listener + "oauthbearer.connections.max.reauth.ms": "3600000",  # without it, Kafka lets a session outlive its token
+            "sasl.oauthbearer.jwks.endpoint.url": self.key_set_url,
+            "sasl.oauthbearer.expected.issuer": "ordeal",
+            "sasl.oauthbearer.expected.audience": "kafka",
+            "sasl.oauthbearer.clock.skew.seconds": "0",
+        }
+
+    def _use_tokens(self, source: tokens.Source, extensions: Mapping[str, str]) -> None:
+        self.tokens = made = tokens.Tokens(self.directory / "token", source, extensions)
+        weakref.finalize(self, made.close)
+        login = replace(self.client, mechanism=OAUTH, user=tokens.CLIENT_ID, password=made.secret)
+        self._publish(replace(login, token_file=str(made.file), token_url=f"http://{made.address}/token"))
 
     def _sasl_settings(self, users: Mapping[str, str], listeners: Collection[str]) -> dict[str, str]:
         options = {"username": self.client.user, "password": self.client.password} | {f"user_{name}": users[name] for name in users}
@@ -111,7 +173,16 @@ class Credentials:
                 found["tls"], files[0], files[1], found.get("verify_host", True), found["mechanism"], found["user"], found["password"]
             )
         )
+        if found["mechanism"] == OAUTH:
+            self._use_token_endpoint(found["values"], found["jaas"])
         return [key for key in found["keys"] if not USED_KEYS.fullmatch(key)]
+
+    def _use_token_endpoint(self, values: Mapping[str, str], jaas: Mapping[str, str]) -> None:
+        """Kafka 4.1 has settings for what earlier releases take from the JAAS options."""
+        options = {"client.credentials.client.id": "clientId", "client.credentials.client.secret": "clientSecret", "scope": "scope"}
+        login = [values.get(f"sasl.oauthbearer.{key}", jaas.get(option, "")) for key, option in options.items()]
+        extensions = {key.removeprefix("extension_"): value for key, value in jaas.items() if key.startswith("extension_")}
+        self._use_tokens(tokens.from_endpoint(values.get("sasl.oauthbearer.token.endpoint.url", ""), *login), extensions)
 
     @staticmethod
     def _to_java(file: str, text: str) -> dict[str, str]:
@@ -135,6 +206,12 @@ class Credentials:
             given["ssl.endpoint.identification.algorithm"] = ""
         given["sasl.mechanism"] = given.pop("sasl.mechanisms", given.get("sasl.mechanism", "GSSAPI"))
         login = {name: given.pop(f"sasl.{name}") for name in ("username", "password") if f"sasl.{name}" in given}
+        for key, option in (("client.id", "clientId"), ("client.secret", "clientSecret")):
+            login[option] = given.pop(f"sasl.oauthbearer.{key}", "")
+        for extension in filter(None, given.pop("sasl.oauthbearer.extensions", "").split(",")):
+            name, _, value = extension.partition("=")
+            login[f"extension_{name.strip()}"] = value
+        given.pop("sasl.oauthbearer.method", "")
         return given | {"sasl.jaas.config": jaas_entry("PLAIN", login)}
 
 

@@ -76,7 +76,7 @@ def workload(spec: Spec, run_id: str, host: int, servers: str) -> dict:
     return {"run_id": run_id, "bootstrap": servers, **clients.workload(spec.client, spec.client_version), "topics": described(work.topics(spec)),
             "create_topics": True, "producers": share(spec.producers), "consumers": share(spec.consumers),
             "rate": share(spec.rate), "value_size": spec.value_size, "acks": spec.acks, "idempotence": spec.idempotence,
-            "compression": spec.compression, "duration_s": spec.time_s + SLACK_S, "seed": spec.seed * 1000 + host,
+            "compression": spec.compression, "duration_s": spec.time_s + (86400 if "command.run" in spec.faults else SLACK_S), "seed": spec.seed * 1000 + host,
             "value_stride": spec.clients, "value_offset": host - 1, "process_base": (host - 1) * PROCESSES_PER_HOST,
             **({"grow_topics": True} if "partition.add" in spec.all_faults else {}),
             **({"mutations": spec.client_mutations} if spec.client_mutations else {}), **work.section(spec, share), **work.extra(spec),

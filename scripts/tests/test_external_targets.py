@@ -189,7 +189,7 @@ def test_a_required_step_that_is_not_possible_is_refused(cluster, tmp_path):
 
 
 @pytest.mark.parametrize("answer, words, said", [
-    (metadata({1: ("kafka-1.example", 9092)}), [], "advertised as kafka-1.example:9092"),
+    (metadata({1: ("kafka..example", 9092)}), [], "advertised as kafka..example:9092"),
     (metadata({1: ("127.0.0.1", 9092)}), [], "--rf 3: the cluster has 1 broker"),
 ])
 def test_a_cluster_that_cannot_be_tried_is_refused(cluster, tmp_path, answer, words, said):

@@ -14,12 +14,12 @@ from ordeal._moved import MOVED
 PACKAGE = ROOT / "scripts" / "ordeal"
 # A part (a subpackage or a top-level module) may import the parts of earlier layers, and no other part of its own layer.
 LAYERS = (
-    "_moved errors printable capacity locks tail",
-    "paths arguments confinement kafka",
+    "_moved errors printable capacity locks tail agent",
+    "paths arguments confinement kafka tokens",
     "terminal facts runs reports credentials",
     "toolchain testbed cli",
     "config throwaway balance lint __main__",
-    "layout api package",
+    "layout api package injection",
     "targets app fixtures",
     "trial conform bench",
     "simulation compare",

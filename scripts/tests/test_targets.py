@@ -67,7 +67,7 @@ def test_every_target_is_found_by_its_name_and_its_options_are_its_own():
     known = targets.all_targets()
     assert known["ordeal"].traces and not known["kafka"].traces
     assert all(issubclass(t, Target) and t.name == name for name, t in known.items())
-    options = [o for t in known.values() for o in t.OPTIONS]
+    options = [o for t in known.values() if not t.only_for_trials for o in t.OPTIONS]
     assert len(options) == len(set(options))
 
 

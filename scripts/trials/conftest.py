@@ -16,6 +16,14 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "long: its like is tested otherwise; only in `./ordeal test --long`")
 
 
+@pytest.fixture
+def built(monkeypatch):
+    """Makes `ordeal.Broker` use the programs that are built, without checking whether they are current."""
+    from ordeal import paths
+
+    monkeypatch.setenv("ORDEAL_BIN", str(paths.binary("ordeal-broker").parent))
+
+
 @pytest.fixture(scope="session")
 def wheel(tmp_path_factory):
     from ordeal import api

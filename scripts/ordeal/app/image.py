@@ -11,6 +11,8 @@ from ordeal.terminal import Terminal
 from ordeal.testbed.containers import Containers
 
 OPTION = "--app-image"
+FILES = ("config", "java_properties", "librdkafka_properties", "ssl_ca_location", "ssl_key_location")
+MOUNTED = {"state_dir": 0o777, "shared_dir": 0o777} | dict.fromkeys(FILES, 0o644)
 
 
 class ContainerInstances(Instances):
@@ -40,12 +42,17 @@ class ContainerInstances(Instances):
     def _options(self, instance: int) -> list[str]:
         """Mounts the instance's directories and configuration at their host paths, accessible to any user that the image runs as."""
         values, options = self.values(instance), []
-        for name, mode in (("state_dir", 0o777), ("shared_dir", 0o777), ("config", 0o644)):
+        for name, mode in MOUNTED.items():
             if name in values:
                 Path(values[name]).chmod(mode)
                 quoted = values[name].replace('"', '""')
                 options += ["--mount", f'type=bind,"source={quoted}","target={quoted}"']
         variables = [f"{name}={value}" for name, value in self.environment(instance).items()]
+        if self.credentials and (password := self.credentials.client.password):  # it must not be on Docker's command line
+            file = self.credentials.directory / f"instance-{instance}.env"
+            file.write_text("".join(f"{variable}\n" for variable in variables if password in variable))
+            variables = [variable for variable in variables if password not in variable]
+            options += ["--env-file", str(file)]
         variables += [name for name, value in self.app.env.items() if value is None]
         return options + [argument for variable in variables for argument in ("--env", variable)]
 

@@ -14,6 +14,7 @@ from ordeal.errors import USAGE, OrdealError
 
 FIRST_INSTANCE, FIRST_SERVICE = 100, 200  # instance 1 is on host c101, and the first service is reached through c201
 SINK_S = 60
+SECRETS = ("sasl_password", "sasl_oauthbearer_client_secret")
 VARIABLES = {"bootstrap": "ORDEAL_BOOTSTRAP_SERVERS"}  # every other variable is ORDEAL_ plus its name in upper case
 
 
@@ -36,7 +37,8 @@ class Instances:
         self.by_address = {layout.client_address(30 + n): n for n in self.numbers}
 
     def hosts(self) -> list[dict[str, str]]:
-        services = enumerate(self.app.services.values(), 1)
+        issuers = [self.credentials.tokens.address] if self.credentials and self.credentials.tokens else []
+        services = enumerate([*self.app.services.values(), *issuers], 1)
         return [
             *({"id": host_of(n), "ip": address} for address, n in self.by_address.items()),
             *({"id": f"c{FIRST_SERVICE + n}", "ip": layout.client_address(80 + n), "stands_for": address} for n, address in services),
@@ -91,8 +93,9 @@ class Instances:
         return given | {name: fill(value, values) for name, value in self.app.env.items() if value is not None}
 
     def line(self, command: str, instance: int) -> str:
-        if self.credentials and fill(command, {"sasl_password": ""}) != command:
-            raise OrdealError("{sasl_password} would put the password on a command line", "use the variable ORDEAL_SASL_PASSWORD", USAGE)
+        for name in SECRETS if self.credentials else ():
+            if fill(command, {name: ""}) != command:
+                raise OrdealError(f"{{{name}}} would put the password on a command line", f"use the variable ORDEAL_{name.upper()}", USAGE)
         return fill(command, {name: shlex.quote(value) for name, value in self.values(instance).items()})
 
     def _shell(self, command: str, instance: int) -> tuple[list[str], dict[str, str]]:

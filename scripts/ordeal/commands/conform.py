@@ -85,6 +85,8 @@ def select(available: list[Case], patterns: list[str]) -> list[Case]:
 
 
 def cluster(name: str, nodes: int, options: dict[str, str], terminal: Terminal, secured: bool = False) -> Cluster:
+    if targets.find(name).only_for_trials:
+        raise usage(f"--target {name} is only for trials", "use --target external with --bootstrap")
     if name == "external":
         return External(options.get("bootstrap"), options.get("client_config"))
     directory = Path(tempfile.mkdtemp(prefix="ordeal-conform-"))

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from ordeal import facts, paths, runs
 from ordeal.arguments import seconds_of
-from ordeal.cli import Parser
+from ordeal.cli import Once, Parser
 from ordeal.errors import HARNESS, PASS, VIOLATION, usage, worst
 from ordeal.terminal import count, seconds
 from ordeal.toolchain import build
@@ -28,7 +28,7 @@ def parser() -> Parser:
                "  ./ordeal corpus --kafka --bug KAFKA-7164")
     p.add_argument("--group", metavar="LETTER", help="run only the bugs of this group: A (replication), B (idempotence), C (transactions), D (groups), E (disk), F "
                         "(metadata), G (clients), H (consumer groups), I (share groups)")
-    p.add_argument("--bug", metavar="NAME", help="run only this bug, given by id (A1, or KAFKA-7164 with --kafka) or name (repl.truncate_to_hw)")
+    p.add_argument("--bug", metavar="NAME", action=Once, help="run only this bug, given by id (A1, or KAFKA-7164 with --kafka) or name (repl.truncate_to_hw)")
     p.add_argument("--search", action="store_true", help=f"also search for each bug with random seeds instead of its scenario, {corpus.SEARCHES} times; an interrupted "
                         "search resumes where it stopped")
     p.add_argument("--cap", "--cpu-time", default="120s", metavar="T", help="the CPU time limit of each search (default 120s)")

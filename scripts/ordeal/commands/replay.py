@@ -88,5 +88,5 @@ def load_spec(name: str) -> Spec:
     resolved = folder / "resolved-plan.json"
     drawn = resolved.is_file() and json.loads(resolved.read_text()).get("steps")
     spec.plan_text = resolved.read_text() if drawn else (folder / "plan.yaml").read_text()
-    spec.out = None
+    spec.out, spec.consented = None, False
     return spec

@@ -4,6 +4,7 @@ import json
 
 from ordeal import runs
 from ordeal.cli import Parser
+from ordeal.targets.consent import DryRun
 from ordeal.toolchain import build
 from ordeal.trial import options, verdict
 from ordeal.trial.trial import Trial
@@ -28,6 +29,11 @@ def main(arguments, terminal) -> int:
     try:
         trial = Trial(spec, terminal)
         code = trial.run()
+    except DryRun as ended:
+        terminal.line(f"  {ended.message.capitalize()}.")
+        if arguments.json:
+            print(json.dumps({"exit": ended.code}))
+        return ended.code
     except OSError as error:
         raise runs.harness_error(error) from error
     if arguments.json:

@@ -99,6 +99,22 @@ DESCRIPTIONS = {
     ),
     "clients.pause": ("none", "Stops all producers from sending new records."),
     "topic.set": ("none", "Changes topic settings until the fault is healed. It needs `set`."),
+    "tls.rotate": (
+        "none",
+        "Replaces the key and certificate of every broker without a restart. The new certificate is from a second trusted authority. "
+        "It is instantaneous. Simulations do not support it.",
+    ),
+    "token.expire": (
+        "none",
+        "Stops renewing the clients' OAuth token, as if its issuer were unavailable. With this fault in the plan, clients use "
+        "OAUTHBEARER with tokens that last 8 s. The `hold` starts when the last one has expired. Simulations do not support it.",
+    ),
+    "acl.revoke": ("none", "Denies an `operation` on all topics to the clients' user. Simulations do not support it."),
+    "quota.lower": (
+        "none",
+        "Limits the clients' user to `bytes_per_s` per broker, for writes and for reads. Simulations do not support it.",
+    ),
+    "command.run": ("none", "Runs the command of `--during`. The fault lasts until the command exits. Simulations do not support it."),
 }
 
 PARAMETERS = {
@@ -110,7 +126,7 @@ PARAMETERS = {
     "by": "the added delay, or the age of the copy for `node.rollback`",
     "byte": "the position in the file for `at: byte`; a negative position counts from the end",
     "bytes": "the number of bytes to remove (default: a random part of the file)",
-    "bytes_per_s": "the rate of each directed link, at least 1000",
+    "bytes_per_s": "the rate of each directed link, or the quota; at least 1000",
     "checksum": "`invalid` (default) or `valid`",
     "call": "crash during the Nth file operation from now that changes data (default: one of the next few)",
     "change": "`add` or `remove`",
@@ -124,6 +140,7 @@ PARAMETERS = {
     "offset": "the clock shift; `-90s` sets the clock back",
     "one_in": "also reset the connection on one in this many writes (default 0: never)",
     "op": "the file operation to affect, such as `read`, `write`, `sync`, `rename` or `any`",
+    "operation": "`write` (default), `read` or `all`",
     "path": "affect only files whose path contains this text",
     "percent": "a share from 0.1 to 100",
     "period": "the time between two changes of the clock (default 100ms)",

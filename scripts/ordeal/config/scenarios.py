@@ -17,6 +17,7 @@ DIRECTORY = paths.ROOT / "faults" / "scenario"
 HELP = "docs/formats/scenario.md describes the format"
 LONGEST_S = 600.0  # the time limit of a script, unless --time is given
 TARGET_KEYS = ("on", "from", "to", "node", "kill", "start", "stop", "pause", "resume")
+NAMED_HOST = re.compile(r"\bhost\(([^)]*)\)")
 ZOOKEEPER = re.compile(r"(^|[ |&-]|(?<!\w)\(|\bone\()zookeeper(?![\w./])")  # not the name of a topic, group or step
 REQUESTS = {"move": "partition.move", "elect": "partition.elect", "alter": "topic.set"}  # the fault that sends the same request as a step
 ONLY_OURS = ("log.segment.bytes",)  # defaults that Apache Kafka rejects: it does not allow segments this small
@@ -110,7 +111,13 @@ def has_conditions(plan: dict[str, Any]) -> bool:
 def names_zookeeper(steps: object) -> bool:
     """Returns whether a step of a plan or a script has the role `zookeeper` among its targets."""
     targets = (part.get(key) for part in _mappings(steps) for key in TARGET_KEYS)
-    return any(isinstance(text, str) and ZOOKEEPER.search(text) for text in targets)
+    return any(isinstance(text, str) and ZOOKEEPER.search(NAMED_HOST.sub("", text)) for text in targets)
+
+
+def named_hosts(plan: dict[str, Any]) -> list[str]:
+    """Returns the NAME of every `host(NAME)` among the targets."""
+    targets = (part.get(key) for part in _mappings([plan.get("steps"), plan.get("random")]) for key in TARGET_KEYS)
+    return [name for text in targets if isinstance(text, str) for name in NAMED_HOST.findall(text)]
 
 
 def fault_kinds(plan: dict[str, Any]) -> list[str]:

@@ -53,6 +53,8 @@ class Spec:
     faults: list[str] = field(default_factory=list)  # the kinds of fault that the plan can inject
     conditions: bool = False  # whether a step of the plan waits for a condition
     needs_zookeeper: bool = False  # whether a step names that role
+    max_unavailable_s: float = 0  # 0 means no limit
+    consented: bool = False  # --yes was given; a replay asks again
     keep: bool = False
     fail_fast: bool = False  # stop the workload at the first definite violation
     out: str | None = None

@@ -48,6 +48,8 @@ class Workload:
         named = dict(zip(("source", "sink"), topics or self.topics(spec))) if "sink" in self.fields else {}
         own = {k: v for k, v in spec.workload_extra.items() if k in self.fields} | ({"order": spec.order} if "order" in self.fields else {})
         own = {k: v for k, v in own.items() if v not in (None, "")}
+        if "group" in self.fields and spec.topic.startswith("ordeal-"):  # the cluster may have a group or a transactional id with the usual name
+            own.setdefault("group", f"{spec.topic}-{self.name}")
         if spec.workers:
             own["workers"] = spec.workers
         own["workers"] = share(int(own.get("workers") or self.defaults["workers"]))

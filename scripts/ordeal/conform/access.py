@@ -11,7 +11,7 @@ from ordeal import layout
 from ordeal.conform import generated
 from ordeal.conform.cases import Case, newest, to_step
 from ordeal.kafka import schema
-from ordeal.kafka.security import ClientSecurity, jaas_entry
+from ordeal.kafka.security import AUTHORIZER, ClientSecurity, jaas_entry
 
 ADMIN, ANONYMOUS, ANONYMOUS_PORT = "admin", "anonymous", 9095
 TOPIC, GROUP, CLUSTER, TRANSACTION = 2, 3, 4, 5
@@ -44,7 +44,7 @@ def broker_settings() -> dict[str, str]:
         "sasl.enabled.mechanisms": "PLAIN",
         "sasl.mechanism.inter.broker.protocol": "PLAIN",
         "sasl.mechanism.controller.protocol": "PLAIN",
-        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "authorizer.class.name": AUTHORIZER,
         "super.users": f"User:{ADMIN}",
     }
 

@@ -17,7 +17,7 @@ GUARANTEE_RULES = paths.ROOT / "checker" / "properties" / "promises.json"
 # The parts of a plain help text that Markdown should show as code: code spans, options, paths, placeholders and wildcards.
 _CODE = re.compile(
     r"""`[^`]*`
-    | (?<![\w-])--[a-z][a-z-]*(?:\ '[^']*' | \ (?:\d+|external|help|java|kafka|native)\b)?
+    | (?<![\w-])--[a-z][a-z-]*(?:\ '[^']*' | \ (?:\d+|docker|ssh|external|help|java|kafka|native)\b)?
     | (?<![\w./])(?:docs|runs|faults|scripts)/[\w/<>.-]*[\w>]
     | \S*[*<$]\w[^\s,;)]* | [\w.]*\*""",
     re.VERBOSE,

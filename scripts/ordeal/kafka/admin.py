@@ -42,12 +42,18 @@ def endpoints(text: str | None) -> list[tuple[str, int]]:
     return found
 
 
-def discover_brokers(bootstrap: Collection[Endpoint], dial: Dial = socket.create_connection) -> dict[int, Endpoint]:
+def address_text(at: Endpoint) -> str:
+    return f"[{at[0]}]:{at[1]}" if ":" in at[0] else f"{at[0]}:{at[1]}"
+
+
+def discover_brokers(
+    bootstrap: Collection[Endpoint], dial: Dial = socket.create_connection, timeout_s: float = DISCOVERY_S
+) -> dict[int, Endpoint]:
     """Returns each broker's advertised address by node id, from the first bootstrap server that lists any."""
     failures = []
     for host, port in bootstrap:
         try:
-            brokers = call((host, port), "Metadata", 1, {"Topics": []}, DISCOVERY_S, dial)["Brokers"]
+            brokers = call((host, port), "Metadata", 1, {"Topics": []}, timeout_s, dial)["Brokers"]
         except LoginFailed:
             raise
         except OrdealError as error:

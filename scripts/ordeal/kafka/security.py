@@ -6,6 +6,7 @@ import hmac
 import os
 import socket
 from dataclasses import dataclass, field
+from pathlib import Path
 
 from ordeal.errors import OrdealError
 from ordeal.kafka import codec, schema
@@ -14,7 +15,9 @@ from ordeal.kafka.primitives import Malformed, to_bytes
 
 LOGIN_S = 30
 SCRAM_ITERATIONS = range(4096, 16385)
-LOGIN_MODULES = {
+AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+OAUTH, OAUTH_CLASSES = "OAUTHBEARER", "org.apache.kafka.common.security.oauthbearer.OAuthBearer"
+LOGIN_MODULES = {  # of the mechanisms with passwords
     "PLAIN": "org.apache.kafka.common.security.plain.PlainLoginModule",
     "SCRAM-SHA-256": "org.apache.kafka.common.security.scram.ScramLoginModule",
     "SCRAM-SHA-512": "org.apache.kafka.common.security.scram.ScramLoginModule",
@@ -27,7 +30,8 @@ class LoginFailed(OrdealError):
 
 def jaas_entry(mechanism: str, options: dict[str, str]) -> str:
     escapes = str.maketrans({"\\": "\\\\", '"': '\\"', "\n": "\\n", "\r": "\\r"})
-    return f"{LOGIN_MODULES[mechanism]} required " + " ".join(f'{name}="{text.translate(escapes)}"' for name, text in options.items()) + ";"
+    module = OAUTH_CLASSES + "LoginModule" if mechanism == OAUTH else LOGIN_MODULES[mechanism]
+    return f"{module} required" + "".join(f' {name}="{text.translate(escapes)}"' for name, text in options.items()) + ";"
 
 
 @dataclass(frozen=True)
@@ -41,6 +45,8 @@ class ClientSecurity:
     mechanism: str = ""  # empty without SASL
     user: str = ""
     password: str = field(default="", repr=False)
+    token_file: str = ""  # OAUTHBEARER: Ordeal's own clients read this
+    token_url: str = ""  # OAUTHBEARER: other clients send the user and the password here
 
     @property
     def protocol(self) -> str:
@@ -52,9 +58,13 @@ class ClientSecurity:
             found |= {f"ssl.{store}.type": "PEM", f"ssl.{store}.location": file} if file else {}
         if self.tls and not self.verify_host:
             found["ssl.endpoint.identification.algorithm"] = ""
+        names = ("clientId", "clientSecret") if self.mechanism == OAUTH else ("username", "password")
         if self.mechanism:
-            entry = jaas_entry(self.mechanism, {"username": self.user, "password": self.password})
+            entry = jaas_entry(self.mechanism, {names[0]: self.user, names[1]: self.password})
             found |= {"sasl.mechanism": self.mechanism, "sasl.jaas.config": entry}
+        if self.mechanism == OAUTH:
+            found["sasl.login.callback.handler.class"] = OAUTH_CLASSES + "LoginCallbackHandler"
+            found["sasl.oauthbearer.token.endpoint.url"] = self.token_url
         return found
 
     def librdkafka(self) -> dict[str, str]:
@@ -65,9 +75,12 @@ class ClientSecurity:
             "ssl.key.location": self.identity,
             "ssl.endpoint.identification.algorithm": ("https" if self.verify_host else "none") if self.tls else "",
             "sasl.mechanism": self.mechanism,
-            "sasl.username": self.user,
-            "sasl.password": self.password,
         }
+        if self.mechanism == OAUTH:
+            oidc = {"method": "oidc", "client.id": self.user, "client.secret": self.password, "token.endpoint.url": self.token_url}
+            found |= {f"sasl.oauthbearer.{key}": value for key, value in oidc.items()}
+        else:
+            found |= {"sasl.username": self.user, "sasl.password": self.password}
         return {key: value for key, value in found.items() if value}
 
     def dial(self, at: tuple[str, int], timeout_s: float) -> socket.socket:
@@ -104,6 +117,11 @@ class ClientSecurity:
             raise ValueError(f"the listener does not accept {self.mechanism}; its SASL mechanisms are {offer['Mechanisms']}")
         if self.mechanism == "PLAIN":
             _authenticate(link, f"\0{self.user}\0{self.password}")
+            return
+        if self.mechanism == OAUTH:
+            token = Path(self.token_file).read_text().replace("\n", "\1")
+            if challenge := _authenticate(link, f"n,,\1auth=Bearer {token}\1\1"):  # Kafka's way to report an error
+                raise ValueError(f"the token was rejected: {challenge}")
             return
         digest, nonce = "sha" + self.mechanism[-3:], os.urandom(18).hex()
         first = f"n={self.user.replace('=', '=3D').replace(',', '=2C')},r={nonce}"

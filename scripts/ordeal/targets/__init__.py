@@ -50,9 +50,10 @@ def from_file(path: Path) -> type[Target]:
     return target
 
 
-def add_options(p, without: str = "") -> None:
-    p.add_argument("--target", metavar="NAME", help=f"the broker under test: {', '.join(all_targets())} (default {DEFAULT})")
-    for target in all_targets().values():
+def add_options(p, without: str = "", for_trials: bool = False) -> None:
+    offered = {name: target for name, target in all_targets().items() if for_trials or not target.only_for_trials}
+    p.add_argument("--target", metavar="NAME", help=f"the broker under test: {', '.join(offered)} (default {DEFAULT})")
+    for target in offered.values():
         if target.name != without:
             target.add_options(p)
 
@@ -60,7 +61,7 @@ def add_options(p, without: str = "") -> None:
 def options_of(name: str, arguments) -> dict:
     """What was given for the target's own options; those of another target are refused rather than ignored."""
     mine = find(name).OPTIONS
-    for other in all_targets().values():
+    for other in sorted(all_targets().values(), key=lambda target: target.only_for_trials):
         for option in other.OPTIONS:
             if option not in mine and getattr(arguments, option, None) is not None:
                 raise usage(f"--{option.replace('_', '-')} needs --target {other.name}")

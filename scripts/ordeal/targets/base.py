@@ -5,6 +5,7 @@ and acts on processes and links through the nemesis. Everything that differs fro
 """
 
 import json
+import os
 import secrets
 from pathlib import Path
 
@@ -13,6 +14,8 @@ from ordeal.config import catalog, workloads
 from ordeal.config.spec import PAGE_CACHE, Spec
 from ordeal.credentials import LISTENERS, Credentials
 from ordeal.errors import HARNESS, USAGE, OrdealError, usage
+from ordeal.injection import security
+from ordeal.injection.delegate import Injector
 from ordeal.terminal import Terminal
 
 WATCH_FOLDER = "watch"  # under nodes/: where the watcher's trace stands, so that whoever reads traces finds it
@@ -28,6 +31,7 @@ class Target:
     OPTIONS: tuple[str, ...] = ()  # names of its own options, as argparse stores them
     defaults: dict = {}  # trial options that have another default with this broker (config/settings.py)
     controlled = True  # its nodes are ours to start, stop, kill, pause and cut; otherwise they run already, in the caller's network
+    only_for_trials = False  # conform and bench do not offer it
     quorum = True  # the active controller can be seen: the cluster is whole only with one
     controllers = "kafka"  # what is spoken on the controllers' listener: Kafka's protocol, our own (`ordeal`) or `zookeeper`
     traces = True  # its brokers write trace.jsonl; otherwise a watcher does
@@ -36,7 +40,10 @@ class Target:
     impossible: dict[str, str] = {}  # further faults that this target does not support, and why; a key may be a pattern such as disk.*
     tells_state = False  # its brokers write state.jsonl beside their trace, when conditions are asked
     secures = False  # prepare() adds security_settings() to those of the brokers, so --security works
-    credentials: Credentials | None = None  # of the clients; None means PLAINTEXT
+    credentials: Credentials | None = None  # of the harness's clients; None means PLAINTEXT
+    reloading_listeners: tuple[str, ...] = ()  # those that reload a changed keystore only on request
+    injectors: tuple[Injector, ...] = ()  # of the faults that the nemesis delegates; known after prepare()
+    _restricted: Credentials | None = None
     patience = 4  # a script waits so many times as long as it says: its times are those of our broker
     benchmarked = False  # a benchmark sets this, so that the brokers get the resources that their makers recommend
     start_s = 30  # for a node to serve
@@ -71,13 +78,32 @@ class Target:
         self.credentials = Credentials()
         hosts = ["localhost", "127.0.0.1", *map(self.address, self.servers())] if self.spec.security.endswith("ssl") else []
         users = {"ordeal": secrets.token_urlsafe(18)} if self.spec.security.startswith("sasl") else {}
-        return self.credentials.generate(LISTENERS, hosts, users)
+        verbs = [verb for verb in self.spec.all_faults if verb in security.NEEDS]
+        users |= {security.USER: secrets.token_urlsafe(18)} if users and verbs else {}
+        settings = self.credentials.generate(LISTENERS, hosts, users, "tls.rotate" in verbs)
+        if not verbs:
+            return settings
+        brokers = {node: (self.address(node), layout.CLIENT_PORT) for node in self.nodes()}
+        topic = workloads.find(self.spec.workload).topics(self.spec)[0]
+        faults = security.SecurityFaults(verbs, self.credentials, users.get(security.USER, ""), brokers, topic, self.reloading_listeners)
+        self.injectors, self._restricted = (*self.injectors, faults), faults.clients
+        return settings | faults.broker_settings()
+
+    @property
+    def workload_credentials(self) -> Credentials | None:
+        """The credentials of the workload and the application, which faults may restrict."""
+        found = self._restricted or self.credentials
+        return found if found and found.client.protocol != "PLAINTEXT" else None
 
     def client_environment(self) -> dict[str, str]:
-        if not self.credentials or self.credentials.client.protocol == "PLAINTEXT":
+        if not (self.credentials and (clients := self.workload_credentials)):
             return {}
         # Before each login, Java looks up the peer's name. No name server is reachable from a trial, so that would time out.
-        return self.credentials.environment | {"RES_OPTIONS": "attempts:0"}
+        found = self.credentials.environment | ({"RES_OPTIONS": "attempts:0"} if self.network == "own" else {})
+        if clients.tokens:
+            allowed = f"-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={clients.key_set_url},{clients.client.token_url}"
+            found["JAVA_TOOL_OPTIONS"] = f"{os.environ.get('JAVA_TOOL_OPTIONS', '')} {allowed}".strip()
+        return found
 
     @property
     def network(self) -> str:

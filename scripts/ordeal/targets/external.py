@@ -15,18 +15,22 @@ import subprocess
 import time
 
 from ordeal import credentials, paths
-from ordeal.config import catalog, plans
+from ordeal.config import catalog, plans, scenarios
 from ordeal.errors import usage
+from ordeal.injection import command, routes
+from ordeal.injection.delegate import Injector
 from ordeal.kafka import schema
-from ordeal.kafka.admin import discover_brokers, endpoints
+from ordeal.kafka.admin import address_text, call, discover_brokers, endpoints
 from ordeal.kafka.connection import offered_apis
 from ordeal.targets import capabilities
 from ordeal.targets.base import Target, no_mutations
 from ordeal.terminal import Terminal, count
 
 ANSWER_S = 10
-CLIENT_ROLES = re.compile(r"(client|clients|c\d+|one|same|\(|\)|\||&|-|\s)*")  # words that name client hosts only
-OF_CLIENTS = ("client", "clients")
+TARGETS_HELP = "docs/reference/targets.md lists the faults of each target; --plan clients works with all"
+CLIENT_ROLES = re.compile(r"(client|clients|app|spare|c\d+|one|same|\(|\)|\||&|-|\s)*")  # words that name client hosts only
+OF_CLIENTS = ("client", "clients", "app", "spare")
+OF_INSTANCES = ("proc.kill", "proc.restart", "proc.start")
 NEEDED_FOR_LINKS = ("network namespaces", "network partitions", "nftables translates addresses", "PID namespaces")
 BROKERS_MAX, NODE_ID_MAX = 80, 99999  # that our network has addresses and names for
 
@@ -34,7 +38,7 @@ BROKERS_MAX, NODE_ID_MAX = 80, 99999  # that our network has addresses and names
 class ExternalCluster(Target):
     name = "external"
     title = "an external cluster"
-    OPTIONS = ("bootstrap", "client_config")
+    OPTIONS: tuple[str, ...] = ("bootstrap", "client_config", "during")
     defaults = {"plan": "clients"}
     controlled = False
     quorum = False  # Kafka tells who the controller is on its client port too; others need not
@@ -43,70 +47,123 @@ class ExternalCluster(Target):
 
     def __init__(self, spec):
         super().__init__(spec)
-        self._brokers: dict[int, tuple[str, int]] = {}
-        self._left_out: list[str] = []
-        self._beyond_reach: list[str] = []
-        self._no_links = ""  # why clients run in the caller's network, and their links cannot be cut
+        self.brokers: dict[int, tuple[str, int]] = {}
+        self.left_out: list[str] = []  # for not_covered()
+        self.routes: routes.Routes | None = None
+        self.why_no_links = ""  # why clients run in the caller's network, and their links cannot be cut
 
     @property
     def network(self) -> str:
-        return "caller" if self._no_links else "own"
+        return "caller" if self.why_no_links else "own"
 
     @property
     def hosting(self) -> str:
-        return "caller" if self._no_links else "external"
+        return "caller" if self.why_no_links else "external"
 
     @classmethod
     def add_options(cls, p) -> None:
-        p.add_argument("--bootstrap", metavar="HOST:PORT,...", help="with --target external: brokers of the cluster to try")
-        credentials.add_client_config(p, "with --target external: ")
+        p.add_argument("--bootstrap", metavar="HOST:PORT,...", help="brokers of an existing cluster; --target external requires it")
+        credentials.add_client_config(p, "for an existing cluster: ")
 
     def make_ready(self, terminal: Terminal) -> None:
         no_mutations(self.spec, "an external cluster")
         if self.spec.settings:
             raise usage(f"--set {next(iter(self.spec.settings))}: Ordeal cannot configure the brokers of an external cluster")
-        servers = endpoints(self.spec.target_options.get("bootstrap"))
         self.credentials = credentials.of_client_config(self.spec.target_options.get("client_config"))
         self.spec.security = self.credentials.client.protocol.lower()
-        self._no_links = why_no_links()
+        self.why_no_links = why_no_links()
         self._trim_plan(terminal)
-        self._brokers = discover_brokers(servers, self.credentials.client.dial)
-        if not self._no_links and (len(self._brokers) > BROKERS_MAX or max(self._brokers) > NODE_ID_MAX):
-            self._no_links = f"the trial's network supports {BROKERS_MAX} brokers with ids up to {NODE_ID_MAX}"
+        self.brokers = self.discover(terminal)
+        if not self.why_no_links and (why := self._why_no_relay()):
+            self.why_no_links = why
             self._trim_plan(terminal)
-        for node, (host, port) in self._brokers.items():
-            if not numeric(host):
-                raise usage(f"broker {node} is advertised as {host}:{port}, and the auditor needs an IPv4 address there", "use an IPv4 address in advertised.listeners")
-        if self.spec.rf > len(self._brokers):
-            raise usage(f"--rf {self.spec.rf}: the cluster has {count(len(self._brokers), 'broker')}", f"--rf {len(self._brokers)} --min-isr 1")
+        for node, at in self.brokers.items():
+            if not self.locate(at):
+                raise usage(f"broker {node} is advertised as {self.address(node)}, which this machine cannot resolve", "add that name to /etc/hosts")
+        if self.spec.rf > len(self.brokers):
+            raise usage(f"--rf {self.spec.rf}: the cluster has {count(len(self.brokers), 'broker')}", f"--rf {len(self.brokers)} --min-isr 1")
         self._fit(terminal)
-        self.spec.nodes = len(self._brokers)
+        self.spec.nodes = len(self.brokers)
         self.spec.topic = f"ordeal-{self.spec.seed}-{time.strftime('%Y%m%dT%H%M%S')}"  # what is there already is not ours to write to
+        self._add_injectors()
+        if self.spec.app:
+            self._check_for_app()
+
+    def discover(self, terminal: Terminal) -> dict[int, tuple[str, int]]:
+        """Returns the advertised address of each broker."""
+        return discover_brokers(endpoints(self.spec.target_options.get("bootstrap")), self.dial)
+
+    def locate(self, at: tuple[str, int]) -> list[tuple[str, int]]:
+        """Returns the numeric addresses at which this machine reaches an advertised one."""
+        return routes.resolve(at)
+
+    def dial(self, at: tuple[str, int], timeout_s: float) -> socket.socket:
+        return self.credentials.client.secure(routes.connect(self.locate(at), timeout_s), at)
+
+    def broker_verbs(self) -> tuple[str, ...]:
+        """The faults that can be injected into the brokers."""
+        return (command.VERB,) if "during" in self.spec.target_options else ()
+
+    def affects_brokers(self, step: dict) -> bool:
+        return step.get("do") in self.broker_verbs()
+
+    def is_disposable(self) -> bool:
+        """Whether the trial has started the cluster and will remove it."""
+        return False
+
+    def unsupported(self) -> dict[str, str]:
+        possible = {*self.broker_verbs(), *(OF_INSTANCES if self.spec.app else ())}
+        return {verb: why for verb, why in super().unsupported().items() if verb not in possible}
+
+    def _why_no_relay(self) -> str:
+        if len(self.brokers) > BROKERS_MAX or max(self.brokers) > NODE_ID_MAX:
+            return f"the trial's network supports {BROKERS_MAX} brokers with ids up to {NODE_ID_MAX}"
+        return "the brokers advertise IPv6 addresses instead of names" if any(routes.ip_version(host) == 6 for host, _ in self.brokers.values()) else ""
+
+    def _add_injectors(self) -> None:
+        instances = Injector()  # the nemesis injects these into instances itself, and delegates only those that name a broker
+        instances.verbs = OF_INSTANCES if self.spec.app else ()
+        self.routes = None if self.why_no_links else routes.Routes(self.brokers, self.locate)
+        during = [command.UserCommand(self.spec.target_options["during"])] if "during" in self.spec.target_options else []
+        self.injectors = (instances, *filter(None, [self.routes]), *during)
+
+    def _check_for_app(self) -> None:
+        """The trial copies every topic into the run directory, and the application's topics have names that may be in use."""
+        if self.why_no_links:
+            raise usage(f"an application cannot be tested on this cluster: {self.why_no_links}", "use --target ordeal or kafka")
+        if self.spec.app.get("image") and any(host != "localhost" and not routes.ip_version(host) for host, _ in self.brokers.values()):
+            raise usage("--app-image is not supported with brokers that advertise host names", "run the application as a command")
+        topics = call(self.brokers[min(self.brokers)], "Metadata", 1, {"Topics": None}, dial=self.dial)["Topics"]
+        others = sorted(topic["Name"] for topic in topics if not topic["Name"].startswith(("__", "ordeal-")))
+        if others and not self.is_disposable():
+            raise usage(f"an application is tested only on a cluster without other topics, but this one has {others[0]}", "use an empty cluster")
 
     def _fit(self, terminal: Terminal) -> None:
-        trouble = capabilities.librdkafka_trouble(self.bootstrap(), self.spec.librdkafka, self.client_environment()) if self.spec.client == "librdkafka" else ""
-        apis = served(self._brokers[min(self._brokers)], self.credentials.client.dial)
-        self._beyond_reach = capabilities.fit(self.spec, apis, trouble, capabilities.why_no_exactly_once(apis))
-        for words in self._beyond_reach:
+        probed = self.spec.client == "librdkafka" and all(set(self.locate(at)) <= set(routes.resolve(at)) for at in self.brokers.values())
+        trouble = capabilities.librdkafka_trouble(self.bootstrap(), self.spec.librdkafka, self.client_environment()) if probed else ""
+        apis = served(self.brokers[min(self.brokers)], self.dial)
+        for words in capabilities.fit(self.spec, apis, trouble, capabilities.why_no_exactly_once(apis)):
+            self.left_out.append(words)
             terminal.line(f"  not tested: {words}")
 
     def _trim_plan(self, terminal: Terminal) -> None:
-        self.spec.plan_text, left_out = possible_part(self.spec.plan_name, self.spec.plan_text, self.spec.min_faults, not self._no_links)
-        self._left_out += left_out
-        self.spec.faults = [verb for verb in self.spec.faults if verb not in self.unsupported()]
+        s = self.spec
+        s.plan_text, left_out = possible_part(s.plan_name, s.plan_text, s.min_faults, not self.why_no_links, self.affects_brokers)
+        s.faults = scenarios.fault_kinds(plans.parse(s.plan_text.encode(), s.plan_name).fields)
         for words in left_out:
+            self.left_out.append(f"left out of the plan: {words}")
             terminal.line(f"  not supported: {words}")
 
     def nodes(self) -> list[int]:
-        return sorted(self._brokers)
+        return sorted(self.brokers)
 
     def address(self, node: int) -> str:
-        return "%s:%d" % self._brokers[node]
+        return address_text(self.brokers[node])
 
     def hosts(self) -> list[dict]:
-        if self._no_links:
+        if not self.routes:
             return []
-        return [{"id": f"n{node}", "ip": f"10.77.0.{10 + place}", "stands_for": self.address(node)} for place, node in enumerate(self.nodes(), 1)]
+        return [{"id": f"n{node}", "ip": f"10.77.0.{10 + place}", "stands_for": self.routes.dialled(node)} for place, node in enumerate(self.nodes(), 1)]
 
     def bootstrap(self) -> str:
         return ",".join(self.address(n) for n in self.nodes())
@@ -115,17 +172,17 @@ class ExternalCluster(Target):
         return {"id": node, "client": self.address(node), "control": self.address(node)}
 
     def versions(self) -> dict:
-        return {"cluster": f"{count(len(self._brokers), 'broker')} at {self.bootstrap()}; the topic {self.spec.topic} was not deleted"}
+        return {"cluster": f"{count(len(self.brokers), 'broker')} at {self.bootstrap()}; the topic {self.spec.topic} was not deleted"}
 
     def settings(self) -> dict:
         return {"min.insync.replicas": str(self.spec.min_isr)}  # of the topic that is made
 
     def not_covered(self) -> list[str]:
-        return ["all faults of brokers, their disks and the links between them: the cluster is external. If brokers crashed "
+        other = "other " if self.broker_verbs() else ""
+        return [f"all {other}faults of brokers, their disks and the links between them: the cluster is external. If brokers crashed "
                 "or lost power during the trial, any resulting loss is detected, but the report cannot show its cause",
-                *([f"network partitions of clients: {self._no_links}"] if self._no_links else []),
-                *self._beyond_reach,
-                *(f"left out of the plan: {words}" for words in self._left_out)]
+                *([f"network partitions of clients: {self.why_no_links}"] if self.why_no_links else []),
+                *self.left_out]
 
 
 # ---- the plan's possible part ----
@@ -142,14 +199,18 @@ def why_no_links() -> str:
     return f"this machine lacks {', '.join(lacking)}" if lacking else ""
 
 
-def possible_part(name: str, text: str, wanted: int, links: bool = True) -> tuple[str, list[str]]:
+def possible_part(name: str, text: str, wanted: int, links: bool = True, on_brokers=lambda step: False) -> tuple[str, list[str]]:
     """The plan without what needs brokers, or links that are not of our clients (any, without `links`), and what that was, in words."""
     plan = plans.parse(text.encode(), name).fields
-    kept, left_out = _split(plan.get("steps") or [], name, links)
+
+    def possible(step: dict, known: set) -> bool:
+        return on_brokers(step) or _possible(step, known, links)
+
+    kept, left_out = _split(plan.get("steps") or [], name, possible)
     if plan.get("steps"):
         plan["steps"] = kept
     random = plan.get("random") or {}
-    chosen, not_chosen = _choices(random.get("choose") or [], name, links)
+    chosen, not_chosen = _choices(random.get("choose") or [], name, possible)
     if chosen:
         random["choose"] = chosen
     else:
@@ -158,45 +219,46 @@ def possible_part(name: str, text: str, wanted: int, links: bool = True) -> tupl
     if not left_out:
         return text, []
     if not kept and not chosen and wanted:
-        raise usage(f"plan {name}: none of its faults is possible on an external cluster, which supports only pauses {'and network partitions ' if links else ''}of clients",
-                    "use --plan clients, or --plan none to run without faults")
+        raise usage(f"plan {name}: none of its faults is possible on this cluster", TARGETS_HELP)
     return plans.as_text(plan), left_out
 
 
-def _choices(choices: list, plan: str, links: bool) -> tuple[list, list[str]]:
+def _choices(choices: list, plan: str, possible) -> tuple[list, list[str]]:
     kept, left_out = [], []
     for choice in choices:
         if "steps" in choice:  # a manoeuvre means something only as a whole
-            _, missing = _split(choice["steps"], plan, links)
+            _, missing = _split(choice["steps"], plan, possible)
             if missing:
                 left_out.append(f"the sequence {choice['name'] or '?'}")
             else:
                 kept.append(choice)
-        elif _possible(choice, set(), links):
+        elif possible(choice, set()):
             kept.append(choice)
         else:
             left_out.append(_words(choice))
     return kept, list(dict.fromkeys(left_out))
 
 
-def _split(steps: list, plan: str, links: bool) -> tuple[list, list[str]]:
+def _split(steps: list, plan: str, possible) -> tuple[list, list[str]]:
     kept, left_out, known = [], [], set()
     for step in steps:
         when = step.get("when")
         waits = [when.get("after"), when.get("since")] if isinstance(when, dict) else []
-        if _possible(step, known, links) and all(w is None or w in known for w in waits):
+        if possible(step, known) and all(w is None or w in known for w in waits):
             kept.append(step)
             known.add(step.get("id"))
             continue
         if step.get("required"):
             raise usage(f"plan {plan}: its step {step.get('id', '?')} is required and not possible on an external cluster "
-                        f"({_words(step)})", "with --target external clients can be paused" + (", and partitioned from the brokers" if links else ""))
+                        f"({_words(step)})", TARGETS_HELP)
         left_out.append(f"step {step.get('id', '?')}, {_words(step)}")
     return kept, left_out
 
 
 def _possible(step: dict, known: set, links: bool) -> bool:
     on, verb, shape = step.get("on"), step.get("do"), (step.get("params") or {}).get("shape", "isolate")
+    if verb in OF_INSTANCES and isinstance(on, str) and re.search(r"\b(app|spare|from)\b", on):
+        return _of_clients(on, known)
     if verb in catalog.unsupported("external" if links else "caller"):
         return False
     if verb == "proc.pause":
@@ -208,7 +270,7 @@ def _possible(step: dict, known: set, links: bool) -> bool:
 
 def _of_clients(on: str, known: set) -> bool:
     """Whether these are client hosts and nobody else."""
-    words = re.sub(r"\bsame\(([^()]*)\)", lambda m: "client" if m[1].strip() in known else "nobody", on)
+    words = re.sub(r"\b(?:same|from)\(([^()]*)\)", lambda m: "client" if m[1].strip() in known else "nobody", on)
     return CLIENT_ROLES.fullmatch(words) is not None and (any(w in words for w in OF_CLIENTS) or re.search(r"\bc\d+\b", words) is not None)
 
 
@@ -219,14 +281,6 @@ def _words(step: dict) -> str:
 
 
 # ---- who is in the cluster ----
-
-def numeric(host: str) -> bool:
-    try:
-        socket.inet_aton(host)
-        return host.count(".") == 3
-    except OSError:
-        return False
-
 
 def served(broker: tuple[str, int], dial=socket.create_connection) -> dict[str, schema.Range]:
     """The versions of the APIs that it lists, by name."""

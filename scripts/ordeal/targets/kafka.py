@@ -35,6 +35,7 @@ class KafkaBroker(Target):
     defaults = {"durability": "page-cache"}  # Kafka's own: an acknowledgement does not wait for the disk
     traces = False
     secures = True
+    reloading_listeners = ("client", "replication")
     heap = "384m"
     start_s = 180  # seconds on an idle machine; nothing is gained by giving up early on a busy one
     connect_s = 90

@@ -60,6 +60,7 @@ class Nemesis:
         self.replies: dict[int, dict] = {}
         self.changed = threading.Condition()
         self._events = collections.deque()
+        self.on_event = lambda event: None  # is called on the reading thread, so it must not block
         self._next = 0
         self._ended = False
         self._reader = threading.Thread(target=self._read, daemon=True)
@@ -135,6 +136,7 @@ class Nemesis:
                 else:
                     self._events.append(row)
                 self.changed.notify_all()
+            self.on_event(row)
         with self.changed:
             self._ended = True
             self.changed.notify_all()

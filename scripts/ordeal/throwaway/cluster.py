@@ -205,13 +205,14 @@ class Broker:
         if not (self._tls or self._users):
             return {}
         from ordeal.credentials import LISTENERS, Credentials
+        from ordeal.kafka.security import AUTHORIZER
 
         self.credentials = Credentials(self.folder / "ordeal-credentials")
         hosts = ["localhost", "127.0.0.1", self._local[0][0], self._name or self._host] if self._tls else []
         settings = self.credentials.generate(LISTENERS, hosts, self._users)
         if not self._users:
             settings["listener.name.client.ssl.client.auth"] = "requested"
-        return settings | ({"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"} if self._acls else {})
+        return settings | ({"authorizer.class.name": AUTHORIZER} if self._acls else {})
 
     def _acquire_directory(self) -> None:
         self.folder = self._data or Path(os.environ.get("TMPDIR") or "/tmp").absolute() / f"ordeal-broker-{os.urandom(6).hex()}"

@@ -19,6 +19,7 @@ from ordeal.app.instances import Instances, SinkFailed, host_of, instance_on
 from ordeal.app.logs import OFFSETS, Logs
 from ordeal.app.warmup import Warmup
 from ordeal.errors import UNKNOWN, USAGE, OrdealError
+from ordeal.layout import CLIENT_PORT
 from ordeal.tail import Tail, last_lines
 from ordeal.targets.base import Target
 from ordeal.terminal import Terminal, count, seconds
@@ -52,11 +53,13 @@ class AppPhases:
         monitor.observers.append(self)
 
     def topology(self, of_trial: dict[str, Any]) -> dict[str, Any]:
-        aliases = {"aliases": {self.app.bootstrap: self.instances.bootstrap.split(",")[0]}} if self.app.bootstrap else {}
+        relays = {node["stands_for"]: f"{node['ip']}:{CLIENT_PORT}" for node in of_trial["nodes"] if "stands_for" in node}
+        first = next(iter(relays.values()), self.instances.bootstrap.split(",")[0])
+        aliases = {"aliases": {self.app.bootstrap: first}} if self.app.bootstrap and self.app.bootstrap not in relays else {}
         return of_trial | {"clients": [*of_trial["clients"], *self.instances.hosts()]} | aliases
 
     def prepare(self) -> None:
-        self.instances.credentials = self._target.credentials  # the target has generated them by now
+        self.instances.credentials = self._target.workload_credentials  # the target has generated them by now
         s = self.spec
         self.instances.prepare()
         self.feed.keep_ahead(0)

@@ -115,5 +115,7 @@ class ClientHosts:
             argv += ["--state", self.file(host, STATE)]
         suffix = "" if is_main else f"-{name}"
         logs = {"stdout": str(self.file(host, f"out{suffix}.log")), "stderr": str(self.file(host, f"err{suffix}.log"))}
-        process = {"argv": list(map(str, argv)), "cwd": str(config.parent), "env": self._env if is_main else {}}
+        credentials = self._target.workload_credentials
+        env = self._env | (credentials.environment if credentials else {})
+        process = {"argv": list(map(str, argv)), "cwd": str(config.parent), "env": env if is_main else {}}
         self._monitor.nemesis.call("spawn", 30, id=name, kind="client", host=host, **process, **logs)

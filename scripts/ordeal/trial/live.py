@@ -72,7 +72,7 @@ class Live:
         event, key = row.get("event", ""), row.get("id", "")
         if event == "fault.begin" and row.get("verified"):
             self.kinds[row.get("kind", "?")] += 1
-            words = row.get("evidence", "") if row.get("kind") == "net.message" else f"{_targets(row)} {row.get('kind', '')}"
+            words = row.get("evidence", "") if row.get("kind") == "net.message" else f"{_targets(row)} {row.get('kind', '')}".strip()
             self.faults[key] = (with_instance_names(words), now)
         elif event == "fault.heal":
             self.faults.pop(key, None)

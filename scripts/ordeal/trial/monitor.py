@@ -7,6 +7,7 @@ from typing import Any, Protocol
 
 from ordeal import layout, paths
 from ordeal.errors import HARNESS, OrdealError
+from ordeal.injection.delegate import Delegate
 from ordeal.tail import Tail, last_lines
 from ordeal.targets.base import Target
 from ordeal.terminal import Terminal, seconds
@@ -32,6 +33,7 @@ class Monitor:
         self.observers: list[Observer] = []
         self._target, self._directory, self._terminal = target, directory, terminal
         self._nemesis: Nemesis | None = None
+        self._delegate: Delegate | None = None
         self._client_hosts = {*workload_hosts, *script_hosts}
         self._client_tails = {host: Tail(layout.client_file(directory, host, "out.log")) for host in workload_hosts}
         self._trace_tails = [Tail(path) for path in target.trace_files(directory)]
@@ -44,6 +46,13 @@ class Monitor:
 
     def start_nemesis(self) -> None:
         self._nemesis = Nemesis(paths.binary("ordeal-nemesis"), self._directory / "nemesis.log", self._target.client_environment())
+        self._delegate = Delegate(self._nemesis, self._target.injectors)
+        self._nemesis.on_event = self._delegate.on_event
+
+    def unmet(self) -> list[str]:
+        """Returns the reasons against a pass that the delegated faults have given."""
+        assert self._delegate
+        return [*self._delegate.failures, *(reason for injector in self._target.injectors for reason in injector.unmet())]
 
     def close(self) -> None:
         if self._nemesis:
@@ -53,6 +62,8 @@ class Monitor:
         """Reads everything that is new. Raises an error if the nemesis or a client has exited unexpectedly."""
         if not self.nemesis.alive():
             raise self.nemesis.died()
+        assert self._delegate
+        self._delegate.check()
         now = time.monotonic()
         for event in self.nemesis.events():
             self.live.fault(event, now)
@@ -67,6 +78,8 @@ class Monitor:
         for tail in self._trace_tails:
             for row in tail.read():
                 self.live.trace(row)
+                for injector in self._target.injectors:
+                    injector.observe(row)
         operations = self.live.total("ok")
         if operations != self._reported_operations:
             self._reported_operations = operations

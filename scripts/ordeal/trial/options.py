@@ -16,6 +16,9 @@ from ordeal.config.settings import DEFAULTS, MAX_NODES, WORKLOAD_WITH_APP, plan_
 from ordeal.config.spec import PAGE_CACHE as PAGE_CACHE  # users' targets import both from here
 from ordeal.config.spec import Spec as Spec
 from ordeal.errors import USAGE, OrdealError, meant, usage
+from ordeal.injection import command, security
+from ordeal.targets import consent
+from ordeal.trial import availability
 
 CLUSTER_PROMISES = ("declared", "durable", "ordered", "idempotent", "exactly-once", "client")
 PROMISES = (*CLUSTER_PROMISES, *declaration.PROMISES[1:])
@@ -26,7 +29,10 @@ PLAN_WORKLOAD, PLAN_CLUSTER = plan_keys("workload"), plan_keys("cluster")
 
 def add_trial_options(p) -> None:
     """Options without a default here have one in DEFAULTS; None means `not given`, so that a plan may decide."""
-    targets.add_options(p)
+    targets.add_options(p, for_trials=True)
+    p.add_argument("--during", metavar="COMMAND", help="with --target external: run this shell command as the fault, such as a rolling update; the "
+                        "trial lasts until it has exited")
+    consent.add_options(p)
     p.add_argument("--upgrade-to", metavar="BUILD", help="the build that the fault node.upgrade switches a broker to, which may be older: a Kafka version or "
                         "directory, or a binary of Ordeal's broker (default plan: upgrade)")
     p.add_argument("--seed", type=int, metavar="N", help="the seed that generates the faults and the workload (default: random, and printed)")
@@ -56,9 +62,10 @@ def add_trial_options(p) -> None:
     p.add_argument("--workers", type=int, metavar="N", help="the total number of workers, members or clients in each workload other than log (default 4 to 8)")
     p.add_argument("--durability", choices=("fsync", "page-cache"), help="whether brokers fsync before they acknowledge a write (default fsync; page-cache for Apache Kafka)")
     p.add_argument("--security", type=str.lower, choices=credentials.PROTOCOLS, help="the security protocol of all listeners, with generated certificates and "
-                        "passwords (default plaintext); ssl uses client certificates, and SASL uses PLAIN")
+                        "passwords (default plaintext, or sasl_ssl if the plan has security faults); ssl uses client certificates, and SASL uses PLAIN")
     p.add_argument("--promise", "--guarantee", choices=PROMISES, help="the set of guarantees to check (default: those that the configuration provides); with --app, "
                         f"{', '.join(declaration.PROMISES)} apply to the application (default: report the strongest one that it upholds)")
+    p.add_argument("--max-unavailable", metavar="T", help="fail if a partition acknowledges no write, or delivers no record, for longer than this, such as 15s")
     p.add_argument("--mutate", action="append", default=[], metavar="NAME", help="enable a mutation, which injects a known bug into every broker, or into the clients (cli.*, with --client "
                         "native); can be repeated")
     p.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", dest="settings", help="set a broker setting, by its Kafka name; can be repeated")
@@ -72,7 +79,7 @@ def add_trial_options(p) -> None:
 def _plan(arguments, target) -> plans.Plan:
     """The plan that the user named, with the default faults if it names none and does not ask for a run without them."""
     def default(with_app: bool) -> plans.Plan:
-        return plans.read("upgrade" if arguments.upgrade_to else "app" if with_app else target.defaults.get("plan", DEFAULTS["plan"]))
+        return plans.read("during" if arguments.during else "upgrade" if arguments.upgrade_to else "app" if with_app else target.defaults.get("plan", DEFAULTS["plan"]))
 
     plan = default(declaration.named(arguments)) if arguments.plan is None else plans.read(arguments.plan)
     return plan.with_faults_of(default(declaration.wanted(arguments, plan.fields))) if plan.needs_default_faults else plan
@@ -84,7 +91,7 @@ def resolve(arguments) -> Spec:
     scenario = _scenario(arguments, targets.find(target))
     source = scenario.as_plan(ours=targets.find(target).traces) if scenario else _plan(arguments, targets.find(target))
     plan, plan_name = source.fields, source.name
-    app = _app(arguments, source, targets.find(target)) if declaration.wanted(arguments, plan) else None
+    app = _app(arguments, source) if declaration.wanted(arguments, plan) else None
     workload, cluster = plan.get("workload", {}), plan.get("cluster", {})
     _check_names(source)
     if app:
@@ -131,11 +138,20 @@ def resolve(arguments) -> Spec:
                     "wait for an event instead, or use --target ordeal or kafka")
     if arguments.upgrade_to:
         spec.upgrade_to = os.path.abspath(arguments.upgrade_to) if os.path.exists(arguments.upgrade_to) else arguments.upgrade_to
-    spec.security = getattr(arguments, "security", None) or spec.security
+    secured = [verb for verb in spec.all_faults if verb in security.NEEDS and targets.find(target).controlled]
+    spec.security = getattr(arguments, "security", None) or ("sasl_ssl" if secured else spec.security)
+    for verb in secured:
+        if not targets.find(target).secures:
+            raise usage(f"plan {plan_name}: {verb} is not supported with --target {target}", "use --target ordeal or kafka")
+        if security.NEEDS[verb] not in spec.security.split("_"):
+            raise usage(f"plan {plan_name}: {verb} is not supported with --security {spec.security}", "use --security sasl_ssl")
     if spec.security != "plaintext" and not targets.find(target).secures:
         raise usage(f"--security is not supported with --target {target}", "use --target ordeal or kafka, or --target external with --client-config")
-    if spec.security != "plaintext" and app and app.image:
-        raise usage("--security is not supported with --app-image", "run the application as a command")
+    spec.consented = arguments.yes
+    if arguments.max_unavailable is not None:
+        spec.max_unavailable_s = seconds_of(arguments.max_unavailable, "--max-unavailable")
+        if spec.max_unavailable_s < availability.LIMIT_MIN_S:
+            raise usage(f"--max-unavailable must be at least {availability.LIMIT_MIN_S * 1000:.0f}ms")
     if arguments.librdkafka:
         spec.librdkafka = str(Path(arguments.librdkafka).resolve())
     if scenario:
@@ -158,11 +174,9 @@ def resolve(arguments) -> Spec:
     return spec
 
 
-def _app(arguments, plan: plans.Plan, target) -> declaration.App:
+def _app(arguments, plan: plans.Plan) -> declaration.App:
     if getattr(arguments, "scenario", None):
         raise usage("--scenario defines its own clients and cannot run an application", "use --plan with --app")
-    if not target.controlled:
-        raise usage(f"an application cannot be tested with --target {target.name}: the trial must start the cluster", "use --target ordeal or kafka")
     beside = Path(arguments.plan).parent if arguments.plan and Path(arguments.plan).is_file() else Path.cwd()
     try:
         return declaration.read(arguments, plan.fields.get("app", {}), beside)
@@ -268,6 +282,8 @@ def _check(spec: Spec, arguments) -> None:
              range_rule("workers", spec.workers, zero_allowed=True),
              ("", bool(spec.upgrade_to) or "node.upgrade" not in spec.all_faults, f"plan {spec.plan_name}: node.upgrade needs a second build; add --upgrade-to"),
              ("", not spec.upgrade_to or "node.upgrade" in spec.all_faults, f"--upgrade-to: plan {spec.plan_name} has no node.upgrade; leave out --plan, or add that fault"),
+             ("", "during" in spec.target_options or command.VERB not in spec.all_faults, f"plan {spec.plan_name}: {command.VERB} needs --during COMMAND"),
+             ("", "during" not in spec.target_options or command.VERB in spec.all_faults, f"--during: plan {spec.plan_name} has no {command.VERB}; leave out --plan, or add that fault"),
              ("time", 1 <= spec.time_s <= 86400, "--time must be 1s to 24h"),
              ("seed", 0 <= spec.seed < 18 * 10**15, "--seed must be at least 0 and less than 18,000,000,000,000,000"),  # workloads get seed * 1000 + host
              ("", not any("\n" in key + value for key, value in spec.settings.items()), "--set: a setting cannot contain a line break"),

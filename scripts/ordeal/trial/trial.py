@@ -19,7 +19,7 @@ from ordeal.tail import last_lines
 from ordeal.targets.base import STATE, WATCH_FOLDER
 from ordeal.terminal import Terminal, clock, count, seconds
 from ordeal.testbed.nemesis import Pending, Refused
-from ordeal.trial import document, effective, failfast, machines, preflight, verdict
+from ordeal.trial import availability, document, effective, failfast, machines, preflight, verdict
 from ordeal.trial.app_phases import AppPhases
 from ordeal.trial.client_hosts import ORDERS, ClientHosts
 from ordeal.trial.monitor import Monitor
@@ -63,6 +63,7 @@ class Trial:
             self._start()
             self._drive()
             unhealthy = self._heal()
+            self.unmet += self.monitor.unmet()
             if self.app:
                 self.app.end(unhealthy)
             self._drain()
@@ -70,7 +71,7 @@ class Trial:
         except Refused as refused:
             raise OrdealError(f"the nemesis rejected a command: {refused}", "./ordeal doctor") from refused
         finally:
-            for part in (self._live_check, self.monitor, self.app, self.target):
+            for part in (self._live_check, self.monitor, self.app, *self.target.injectors, self.target):
                 if part:
                     part.close()
             runs.point_latest(self.folder)
@@ -118,6 +119,8 @@ class Trial:
             except Refused as refused:
                 raise self._broker_error(node, f"did not start: {refused}") from refused
         self._start_watcher()
+        for injector in target.injectors:
+            injector.prepare()
         up = f"up in {seconds(time.monotonic() - began_nodes)} (network {seconds(began_nodes - began)})"
         monitor.wait_for(lambda: monitor.live.controller[0] > 0, 5 if target.quorum else 0)
         controller = f" · controller n{monitor.live.controller[0]}" if monitor.live.controller[0] else ""
@@ -141,12 +144,16 @@ class Trial:
             "partitions": {topic["name"]: topic.get("partitions", TOPIC_PARTITIONS) for topic in topics},
             **machines.setup_fields(target, self.folder, self.clients, self.app.instances if self.app else None),
             "controllers": target.controllers,
+            "delegated": [verb for injector in target.injectors for verb in injector.verbs],
+            **{name: value for injector in target.injectors for name, value in injector.setup_fields(self.folder).items()},
             "mover": [str(paths.binary("ordeal-workload")), "move", target.bootstrap()],
         }
         try:
             reply = self.monitor.nemesis.call("setup", 120, **setup, **self._topology())
         except Refused as refused:
             raise OrdealError(f"the hosts for plan {s.plan_name} could not be set up: {refused}", "./ordeal doctor") from refused
+        for injector in target.injectors:
+            injector.attach(self.monitor.nemesis, self.folder)
         self.disks = " and ".join(sorted(set(reply.get("env", {}).get("disks", {}).values())))
         if self.disks:
             self.terminal.phase("disks", f"{self.disks} · a test power cut kept synced data and dropped unsynced data")
@@ -180,7 +187,11 @@ class Trial:
             self._start_plan()
         began = time.monotonic()
         check = self._live_check = failfast.Watch(s, self.folder) if s.fail_fast else None
-        while (now := time.monotonic()) - began < s.time_s and not (check and check.alarmed()) and not (script and script.done()):
+
+        def has_time(now: float) -> bool:
+            return now - began < s.time_s or any(injector.extends_trial() for injector in self.target.injectors)
+
+        while has_time(now := time.monotonic()) and not (check and check.alarmed()) and not (script and script.done()):
             self.monitor.tick()
             self.terminal.live("drive", f"{clock(now - began)}  {self.app.line() if self.app else live.line(now)}", live.below(now))
             time.sleep(TICK_S)
@@ -250,7 +261,7 @@ class Trial:
         if not left_down and not self.target.traces:  # a dead broker stays in the ISR until its session ends, so it must also respond
             self._wait_for_responses(began + limit)
         monitor.wait_while(monitor.nemesis.send("converge", timeout_ms=limit * 1000), "heal", "waiting for full ISRs", limit + 10)
-        healed = "all links open" if self.target.controlled else "all clients resumed"
+        healed = "all links open" if self.target.controlled or self.target.only_for_trials else "all clients resumed"
         self.terminal.phase("heal", f"{healed}, verified · ISR full after {seconds(time.monotonic() - began)}")
 
     def _wait_for_responses(self, deadline: float) -> None:
@@ -295,6 +306,8 @@ class Trial:
         verdict.draw(self.folder, self.terminal)
         found = verdict.load(self.folder)
         self.terminal.phase("check", verdict.checked_line(found))
+        if outages := availability.longest(verdict.availability_of(self.folder)):
+            self.terminal.phase("outage", " · ".join(outages))
         name = self.folder.name if self.folder.parent == paths.runs_dir().resolve() else paths.shown(self.folder)
         verdict.show(self.terminal, self.folder, found, f"./ordeal replay {shlex.quote(name)}   (same plan; timing may differ)")
         if code == PASS and not self.spec.keep:

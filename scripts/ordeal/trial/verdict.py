@@ -13,6 +13,7 @@ from ordeal.app.evidence import Evidence
 from ordeal.errors import HARNESS, USAGE, VERDICT_CODES, OrdealError, usage
 from ordeal.reports.files import unlinked
 from ordeal.terminal import Terminal, seconds
+from ordeal.trial import availability
 
 COLOURS = {"pass": "green", "fail": "red", "unknown": "yellow"}
 STORY_WIDTH = 100
@@ -32,8 +33,23 @@ def judge(folder: Path, promise: str | None = None) -> int:
         raise usage(f"--promise {promise} applies to an application, but this trial ran without one", "./ordeal run --app COMMAND")
     _migrate(folder)
     found = _with_application(folder, None if app_promise else promise, app_promise) if has_app else _of_cluster(folder, promise)
+    if limit_s := _limit_s(folder):
+        availability.apply_limit(found, availability_of(folder), limit_s)
     _replace(folder / "verdict.json", found)
     return VERDICT_CODES[found["verdict"]]
+
+
+def availability_of(folder: Path) -> dict:
+    return json.loads((folder / "aggregates.json").read_bytes()).get("availability", availability.NOT_MEASURED)
+
+
+def _limit_s(folder: Path) -> float:
+    trial = folder / "trial.json"
+    spec = json.loads(trial.read_bytes()).get("spec") if trial.is_file() else None
+    limit_s = spec.get("max_unavailable_s", 0) if isinstance(spec, dict) else 0
+    if not isinstance(limit_s, int | float):
+        raise OrdealError(f"{paths.shown(trial)}: spec.max_unavailable_s is not a number")
+    return limit_s
 
 
 def _with_application(folder: Path, promise: str | None, app_promise: str | None) -> dict:

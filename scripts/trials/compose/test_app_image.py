@@ -66,6 +66,18 @@ def test_a_container_has_its_directories_its_template_and_its_variables(docker, 
     assert (run / "app" / "shared" / "made").is_dir() and "sesame" not in (run / "trial.json").read_text()
 
 
+def test_a_container_gets_the_security_settings(docker, tmp_path):
+    base = containers.broker_image(containers.Docker(), Terminal())
+    (tmp_path / "Dockerfile").write_text(f'FROM {base}\nENTRYPOINT ["/bin/sh", "-c"]\n')
+    run_docker(docker, "build", "--network", "none", "-t", "ordeal-test-shell", str(tmp_path))
+    script = 'cat "$ORDEAL_SSL_CA_LOCATION" "$ORDEAL_JAVA_PROPERTIES" > "$0"; echo "is $ORDEAL_SASL_PASSWORD" >> "$0"; exit 9'
+    done = apps.trial(tmp_path, f"'{script}' {{state_dir}}/seen", "--security", "sasl_ssl", image="ordeal-test-shell", instances=1)
+    run_docker(docker, "image", "rm", "ordeal-test-shell")
+    assert done.returncode == 64 and "with code 9" in done.stderr, told(done)
+    seen = (tmp_path / "latest" / "app" / "instance-1" / "state" / "seen").read_text()
+    assert "BEGIN CERTIFICATE" in seen and f'password="{seen.split()[-1]}"' in seen
+
+
 def test_a_missing_image_is_reported_and_not_pulled(tmp_path):
     done = ordeal(tmp_path, "run", "--app-image", "no-such-image")
     assert done.returncode == 64 and "Docker has no image no-such-image" in done.stderr, told(done)

@@ -67,4 +67,4 @@ def test_testcontainers_starts_it_in_place_of_kafkas_image(run, tmp_path):
     # Testcontainers would pull images for its reaper and its checks.
     how = {"TESTCONTAINERS_RYUK_DISABLED": "true", "TESTCONTAINERS_CHECKS_DISABLE": "true", "TESTCONTAINERS_HOST_OVERRIDE": "localhost"}
     done = run("java", f"-Duser.home={tmp_path}", "-cp", f"{tmp_path}/*", source / "WriteAndRead.java", f"{NAME}:latest", NAME, **how)
-    assert done.stdout == "hello from one of 4\n", told(done)
+    assert done.stdout == "the added listener advertises ('kafka', 19092)\nhello from one of 4\n", told(done)

@@ -3,6 +3,8 @@
 import dataclasses
 import functools
 import http.server
+import json
+import os
 import re
 import shutil
 import socket
@@ -19,16 +21,14 @@ from pki import Authority, Issuer, openssl
 from ordeal import Broker, OrdealError, paths
 from ordeal.kafka import admin
 from ordeal.kafka.connection import Connection
-from ordeal.kafka.security import ClientSecurity, _authenticate, _exchange
+from ordeal.kafka.security import AUTHORIZER, ClientSecurity, _authenticate, _exchange
 from ordeal.throwaway.container import broker_of
 
-AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 JWKS = "sasl.oauthbearer.jwks.endpoint.url"
 
 
 @pytest.fixture(autouse=True)
-def built(monkeypatch, tmp_path):
-    monkeypatch.setenv("ORDEAL_BIN", str(paths.binary("ordeal-broker").parent))
+def private_directory(built, monkeypatch, tmp_path):
     monkeypatch.setenv("TMPDIR", str(tmp_path))
 
 
@@ -209,6 +209,14 @@ def test_commands_read_the_properties_of_either_client(tmp_path, client):
         assert done.returncode == 3 and "Invalid username or password" in done.stderr and "barley" not in told(done), told(done)
 
 
+def test_the_load_generator_logs_in_on_its_own_connections():
+    with Broker(tls=True, users={"alice": "sesame"}, topics={"t": 2}) as broker:
+        where = ["--bootstrap", broker.bootstrap, "--topic", "t", "--partitions", "2"]
+        command = [paths.binary("ordeal-load"), "produce", *where, "--size", "100", "--seconds", "0.5", "--mb-max", "5", "--prebuilt"]
+        done = subprocess.run(command, env=os.environ | broker.credentials.environment, capture_output=True, text=True)
+        assert done.returncode == 0 and json.loads(done.stdout.splitlines()[-1])["acked"] > 0, told(done)
+
+
 def scrape(url):
     with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=10) as response:
         return response.read().decode()
@@ -224,6 +232,17 @@ def test_metrics_report_requests_and_the_lag_of_a_group():
         assert re.findall(r'consumer_lag_records\{group="g\\"1",.*\} (\d+)', text) == ["7"]
         assert re.search(r'requests_total\{api="Produce"\} [1-9]', text)
         assert all(scrape(url.replace("metrics", "health")) for url in broker.metrics)
-        if shutil.which("promtool"):
-            for url in broker.metrics:
-                subprocess.run(["promtool", "check", "metrics"], input=scrape(url), text=True, check=True)
+
+
+@pytest.mark.long
+def test_promtool_accepts_the_metrics(tmp_path):
+    """Installing the package would start a Prometheus server, so it is only unpacked."""
+    subprocess.run("apt-get download prometheus && dpkg-deb --extract prometheus_*.deb .", shell=True, cwd=tmp_path, check=True)
+
+    def accepts(text):
+        return subprocess.run([tmp_path / "usr" / "bin" / "promtool", "check", "metrics"], input=text, text=True).returncode == 0
+
+    with Broker(3, metrics_port=0, topics={"t": 1}) as broker:
+        write(broker.librdkafka_config, 10)
+        for text in map(scrape, broker.metrics):
+            assert accepts(text) and not accepts(text.replace("requests_total", "requests"))

@@ -12,14 +12,13 @@ import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 from harness import command, environment, ordeal, processes_of, told, until
 
-from ordeal import Broker, OrdealError, paths
+from ordeal import Broker, OrdealError
 from ordeal.bench import abilities
 from ordeal.throwaway.container import unknown_variables
 
 
 @pytest.fixture(autouse=True)
-def built(monkeypatch, tmp_path):
-    monkeypatch.setenv("ORDEAL_BIN", str(paths.binary("ordeal-broker").parent))
+def private_directory(built, monkeypatch, tmp_path):
     monkeypatch.setenv("TMPDIR", str(tmp_path))
 
 

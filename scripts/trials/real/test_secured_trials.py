@@ -1,20 +1,21 @@
 """Trials over TLS and SASL, and that their secrets stay out of the run directory."""
 
+import http.server
 import json
 import re
+import threading
 from pathlib import Path
 
 import apps
 import pytest
 from harness import ordeal, processes_of, row, start, told, until, until_driving, verdict
+from pki import Issuer
+from user_clusters import healed, write_plan
 
-from ordeal import Broker, paths
+from ordeal import Broker
 from ordeal.kafka import admin
 
-
-@pytest.fixture(autouse=True)
-def built(monkeypatch):
-    monkeypatch.setenv("ORDEAL_BIN", str(paths.binary("ordeal-broker").parent))
+pytestmark = pytest.mark.usefixtures("built")
 
 
 def passes(runs, *arguments):
@@ -24,10 +25,12 @@ def passes(runs, *arguments):
 
 
 def secrets_in(directory):
-    password = re.search("sasl.password=(.*)", (directory / "librdkafka.properties").read_text())[1]
+    passwords = [
+        found for file in directory.rglob("librdkafka.properties") for found in re.findall("(?:password|secret)=(.*)", file.read_text())
+    ]
     keys = [line for file in directory.glob("*.pem") for line in re.findall("BEGIN PRIVATE KEY-+\n.*\n(.*)", file.read_text())]
-    assert keys
-    return [secret.encode() for secret in (password, *keys)]
+    assert keys and passwords
+    return [secret.encode() for secret in (*passwords, *keys)]
 
 
 @pytest.mark.parametrize("target", ["ordeal", pytest.param("kafka", marks=pytest.mark.long)])
@@ -41,10 +44,12 @@ def test_no_secret_reaches_the_run_directory_or_a_command_line(tmp_path, target)
     run = until_driving(runs)
     secrets = secrets_in(next(private.glob("ordeal-credentials-*")))
     texts = {pid: Path(f"/proc/{pid}/cmdline").read_bytes() for pid in processes_of(run)}
+    planted = run / "nodes" / "1" / "planted.log"
+    planted.write_bytes(b"login with " + secrets[0])
     output = child.communicate(timeout=300)
     assert child.returncode == 0, output
     texts |= {file: file.read_bytes() for file in run.rglob("*") if file.is_file()} | {"output": str(output).encode()}
-    assert len(texts) > 20 and not [name for name, text in texts.items() if any(secret in text for secret in secrets)]
+    assert len(texts) > 20 and [name for name, text in texts.items() if any(secret in text for secret in secrets)] == [planted]
     assert not list(private.glob("ordeal-credentials-*"))
 
 
@@ -100,3 +105,82 @@ def test_faults_on_single_messages_are_rejected_by_name(tmp_path):
     (tmp_path / "plan.yaml").write_text(json.dumps({"steps": [step]}))
     done = ordeal(tmp_path, "run", "--security", "ssl", "--plan", str(tmp_path / "plan.yaml"))
     assert done.returncode == 64 and "net.message" in done.stderr and "TLS" in done.stderr, told(done)
+
+
+@pytest.mark.parametrize(
+    ("target", "client"),
+    [
+        ("ordeal", "librdkafka"),
+        *(
+            pytest.param(*row, marks=pytest.mark.long)
+            for row in [("kafka", "librdkafka"), ("ordeal", "java"), ("ordeal", "python"), ("ordeal", "native")]
+        ),
+    ],
+)
+def test_the_security_faults_take_effect(tmp_path, target, client):
+    passes(tmp_path, "--target", target, "--client", client, "--plan", "security", "--time", "30s" if target == "ordeal" else "90s")
+    assert healed(tmp_path).keys() >= {"rotate", "write", "quota", "token"}
+
+
+@pytest.mark.long
+def test_a_revocation_that_the_brokers_ignore_gives_no_pass(tmp_path):
+    plan = write_plan(tmp_path, [{"id": "deny", "when": "1s", "do": "acl.revoke", "hold": "1s", "required": True}])
+    done = ordeal(tmp_path, "run", *plan, "--time", "4s", "--rate", "300", "--set", "super.users=User:ordeal;User:client")
+    assert done.returncode == 2 and "deny did not take effect" in done.stdout, told(done)
+
+
+@pytest.mark.long
+def test_an_application_gets_tokens_from_the_token_endpoint(tmp_path):
+    file = "open(os.environ['ORDEAL_LIBRDKAFKA_PROPERTIES']).read().splitlines()"
+    secured = f'**dict(line.split("=", 1) for line in {file}), "bootstrap.servers":'
+    command = apps.changed(tmp_path, "transactional.py", ('"bootstrap.servers":', secured))
+    steps = [{"id": "token", "when": "2s", "do": "token.expire", "hold": "1s", "required": True}, *apps.HALFWAY[:2]]
+    apps.passes(tmp_path, command, "exactly-once", steps=steps, time="30s")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("dialect", ["java", "librdkafka"])
+def test_tokens_for_an_external_cluster_come_from_its_identity_provider(tmp_path, dialect):
+    issuer = Issuer(tmp_path / "key")
+    (tmp_path / "keys").write_text(issuer.key_set)
+
+    class Provider(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            form = self.rfile.read(int(self.headers["Content-Length"]))
+            known = self.headers["Authorization"] == "Basic aWQ6c2VzYW1l" and form == b"grant_type=client_credentials&scope=kafka"
+            self.send_response(200 if known else 401)
+            self.end_headers()
+            self.wfile.write(json.dumps({"access_token": issuer.token(), "expires_in": 8}).encode())
+
+    provider = http.server.HTTPServer(("127.0.0.1", 0), Provider)
+    threading.Thread(target=provider.serve_forever, daemon=True).start()
+    login = {
+        "java": 'sasl.jaas.config=Module required clientId="id" clientSecret="sesame" scope="kafka" extension_cluster="a";',
+        "librdkafka": "sasl.oauthbearer.client.id=id\nsasl.oauthbearer.client.secret=sesame\nsasl.oauthbearer.scope=kafka",
+    }[dialect]
+    url, file = f"http://127.0.0.1:{provider.server_port}/token", tmp_path / "client.properties"
+    text = f"security.protocol=SASL_PLAINTEXT\nsasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.token.endpoint.url={url}\n{login}\n"
+    settings = {
+        "listener.security.protocol.map": "CLIENT:SASL_PLAINTEXT,REPLICATION:PLAINTEXT,CONTROLLER:PLAINTEXT",
+        "sasl.enabled.mechanisms": "OAUTHBEARER",
+        "sasl.oauthbearer.jwks.endpoint.url": (tmp_path / "keys").as_uri(),
+    }
+    with Broker(settings=settings) as broker:
+        target = ("--target", "external", "--bootstrap", broker.bootstrap, "--client-config", str(file), "--plan", "none", "--time", "5s")
+        file.write_text(text.replace("sesame", "barley"))
+        done = ordeal(tmp_path, "run", *target)
+        assert done.returncode == 3 and "Unauthorized" in done.stderr and "barley" not in told(done), told(done)
+        file.write_text(text)
+        passes(tmp_path, *target, "--workload", "log", "--client", dialect, "--rf", "1", "--min-isr", "1")
+    provider.shutdown()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("client", ["librdkafka", "python", "java"])
+def test_a_pipeline_stays_exactly_once_while_it_may_not_write(tmp_path, client):
+    """librdkafka rejects records for a topic whose metadata it was denied, and would commit the transaction without them."""
+    steps = [
+        {"when": f"{2 + 8 * n}s", "do": "acl.revoke", "params": {"operation": kind}, "hold": "3s"}
+        for n, kind in enumerate(["all", "write"] * 2)
+    ]
+    passes(tmp_path, *write_plan(tmp_path, steps, min_faults=4), "--workload", "eos", "--client", client, "--time", "35s")

@@ -5,16 +5,12 @@ import dataclasses
 import pytest
 from pki import Issuer
 
-from ordeal import Broker, paths
+from ordeal import Broker
 from ordeal.credentials import properties_text
 
 pytestmark = pytest.mark.long
 OAUTH = "org.apache.kafka.common.security.oauthbearer"
-
-
-@pytest.fixture(autouse=True)
-def built(monkeypatch):
-    monkeypatch.setenv("ORDEAL_BIN", str(paths.binary("ordeal-broker").parent))
+pytestmark = pytest.mark.usefixtures("built")
 
 
 def connecting(broker, file, settings):

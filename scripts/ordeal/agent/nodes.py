@@ -1,0 +1,202 @@
+"""The processes that faults act on: those of a Docker container, or of a service on this host."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import signal
+import subprocess
+import tempfile
+import time
+from abc import ABC, abstractmethod
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+from . import network
+
+SIGNAL_S, COMMAND_S = 10, 300
+CLEAN_CODES = (0, 128 + signal.SIGTERM)
+
+
+class Failure(Exception):
+    """Its message is reported to the harness."""
+
+
+def run(command: list[str] | str, timeout_s: float = COMMAND_S) -> str:
+    """A string is run by the shell."""
+    name = command if isinstance(command, str) else " ".join(command[:2])
+    try:
+        done = subprocess.run(command, shell=isinstance(command, str), input="", capture_output=True, text=True, errors="replace",
+                              timeout=timeout_s)  # fmt: skip
+    except subprocess.TimeoutExpired as error:
+        raise Failure(f"`{name}` did not finish within {timeout_s:g} s") from error
+    if done.returncode != 0:
+        raise Failure(f"`{name}` exited with code {done.returncode}: {done.stderr.strip()[-500:]}")
+    return done.stdout
+
+
+def wait_for(condition: Callable[[], object], timeout_s: float, otherwise: str) -> None:
+    deadline = time.monotonic() + timeout_s
+    while not condition():
+        if time.monotonic() > deadline:
+            raise Failure(f"{otherwise} after {timeout_s:g} s")
+        time.sleep(0.02)
+
+
+class Node(ABC):
+    """Each method that changes something returns only when it has observed the change."""
+
+    @abstractmethod
+    def pid(self) -> int:
+        """Returns the main process, or 0 if the node is not running."""
+
+    @abstractmethod
+    def network_pid(self) -> int:
+        """Returns a process in the node's network namespace, or 0 if the namespace does not exist now."""
+
+    @abstractmethod
+    def sockets(self) -> list[network.Socket]: ...
+
+    @abstractmethod
+    def kill(self) -> None: ...
+
+    @abstractmethod
+    def stop(self, timeout_s: float) -> None: ...
+
+    @abstractmethod
+    def start(self) -> None: ...
+
+    @abstractmethod
+    def set_paused(self, paused: bool) -> None: ...
+
+    @abstractmethod
+    def is_paused(self) -> bool: ...
+
+    def wipe(self) -> None:
+        raise Failure("its data cannot be wiped")
+
+
+class Container(Node):
+    """Docker suspends the restart policy of a container that `docker kill` or `docker stop` has ended."""
+
+    def __init__(self, container: str):
+        self._id = container
+
+    def _state(self) -> dict[str, Any]:
+        return dict(json.loads(run(["docker", "inspect", "--format", "{{json .State}}", self._id])))
+
+    def pid(self) -> int:
+        return int(self._state()["Pid"])
+
+    def network_pid(self) -> int:
+        return self.pid()
+
+    def sockets(self) -> list[network.Socket]:
+        pid = self.pid()
+        return network.tcp_sockets(pid) if pid else []
+
+    def kill(self) -> None:
+        run(["docker", "kill", self._id])
+        wait_for(lambda: not self._state()["Running"], SIGNAL_S, "the container is still running")
+
+    def stop(self, timeout_s: float) -> None:
+        run(["docker", "stop", "-t", str(round(timeout_s)), self._id], timeout_s + COMMAND_S)
+        if (code := self._state()["ExitCode"]) not in CLEAN_CODES:
+            raise Failure(f"the container did not shut down cleanly: it exited with code {code}")
+
+    def start(self) -> None:
+        run(["docker", "start", self._id])
+
+    def set_paused(self, paused: bool) -> None:
+        run(["docker", "pause" if paused else "unpause", self._id])
+
+    def is_paused(self) -> bool:
+        return bool(self._state()["Paused"])
+
+
+class Service(Node):
+    """The process that listens on `port`. `commands` has `start`, and may have `stop`, `killed` and `wipe`."""
+
+    def __init__(self, port: int, commands: dict[str, str]):
+        self._port, self._commands = port, commands
+        self._pid = 0
+
+    def pid(self) -> int:
+        if not _states(self._pid):
+            wanted = {one.inode for one in self._host_sockets() if one.state == network.LISTEN and one.port == self._port}
+            every = sorted(int(name) for name in os.listdir("/proc") if name.isdecimal()) if wanted else []
+            self._pid = next((pid for pid in every if wanted & _socket_inodes(pid)), 0)
+        return self._pid
+
+    def network_pid(self) -> int:
+        return os.getpid()
+
+    def _host_sockets(self) -> list[network.Socket]:
+        return network.tcp_sockets(os.getpid())
+
+    def sockets(self) -> list[network.Socket]:
+        own = _socket_inodes(self.pid())
+        return [one for one in self._host_sockets() if one.inode in own]
+
+    def _signal(self, number: int) -> int:
+        if not (pid := self.pid()):
+            raise Failure(f"no process listens on port {self._port}")
+        os.kill(pid, number)
+        return pid
+
+    def kill(self) -> None:
+        pid = self._signal(signal.SIGKILL)
+        if "killed" in self._commands:
+            run(self._commands["killed"])
+        wait_for(lambda: not _states(pid), SIGNAL_S, f"process {pid} is still running")
+
+    def stop(self, timeout_s: float) -> None:
+        pid = self.pid()
+        if "stop" in self._commands:
+            run(self._commands["stop"])
+        else:
+            self._signal(signal.SIGTERM)
+        wait_for(lambda: not _states(pid), timeout_s, f"process {pid} has not shut down")
+
+    def start(self) -> None:
+        """The command may stay in the foreground. It outlives the agent, and a file takes its errors, so that it never blocks."""
+        with tempfile.TemporaryFile() as errors:
+            child = subprocess.Popen(self._commands["start"], shell=True, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
+                                     stderr=errors, start_new_session=True)  # fmt: skip
+            wait_for(lambda: self.pid() or child.poll(), COMMAND_S, f"no process listens on port {self._port}")
+            if child.returncode:
+                said = os.pread(errors.fileno(), 500, 0).decode(errors="replace").strip()
+                raise Failure(f"`{self._commands['start']}` exited with code {child.returncode}: {said}")
+
+    def set_paused(self, paused: bool) -> None:
+        self._signal(signal.SIGSTOP if paused else signal.SIGCONT)
+        wait_for(lambda: self.is_paused() == paused, SIGNAL_S, "the process has not " + ("stopped" if paused else "resumed"))
+
+    def is_paused(self) -> bool:
+        return _states(self.pid()) == {"T"}
+
+    def wipe(self) -> None:
+        run(self._commands["wipe"])
+
+
+def _states(pid: int) -> set[str]:
+    """Returns the states of the threads that have not exited."""
+    found = set()
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+        for thread in os.listdir(f"/proc/{pid}/task"):
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                found.add(Path(f"/proc/{pid}/task/{thread}/stat").read_text(errors="replace").rpartition(")")[2].split()[0])
+    return found - {"Z", "X"}
+
+
+def _socket_inodes(pid: int) -> set[int]:
+    """Returns nothing for a process that has exited, or that belongs to another user."""
+    found = set()
+    with contextlib.suppress(OSError):
+        for descriptor in os.listdir(f"/proc/{pid}/fd"):
+            with contextlib.suppress(OSError):
+                if (target := os.readlink(f"/proc/{pid}/fd/{descriptor}")).startswith("socket:["):
+                    found.add(int(target[8:-1]))
+    return found

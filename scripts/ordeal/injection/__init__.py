@@ -1,0 +1,1 @@
+"""The faults that the nemesis schedules and delegates to the harness."""

@@ -1,0 +1,89 @@
+"""Kills, stops and pauses the members of a user's cluster, and brings them back."""
+
+import threading
+import time
+from collections.abc import Callable, Collection
+
+from ordeal.errors import OrdealError
+from ordeal.injection.delegate import Fault, Injector, Missed, Superseded, in_parallel
+from ordeal.injection.member_links import seconds_in
+from ordeal.injection.members import Member
+
+ACTIONS = {"proc.kill": "kill", "proc.restart": "stop", "proc.pause": "pause", "node.amnesia": "wipe"}
+EFFECTS = {"kill": "exited after SIGKILL", "stop": "shut down", "pause": "is paused", "wipe": "was killed, and its data was wiped"}
+AGENT_S = 400  # longer than the agent's own limits
+SERVE_S = 180
+
+
+class MemberProcesses(Injector):
+    def __init__(self, members: list[Member], verbs: Collection[str], changed: Callable[[Member], None], serves: Callable[[Member], bool]):
+        """`changed` is called when a member has gone down or has started."""
+        self.verbs = verbs
+        self._members, self._changed, self._serves = members, changed, serves
+        self._victims: dict[str, list[Member]] = {}
+        self._crashes: list[str] = []
+        self._pids = {member: member.pid for member in members}  # as Ordeal has left them
+        self._lock, self._closed = threading.Lock(), threading.Event()
+
+    def begin(self, fault: Fault) -> str:
+        targets = [member for member in self._members if member.host in fault.targets]
+        if len(targets) < len(fault.targets):
+            raise Missed("one step cannot affect both the cluster's hosts and client hosts")
+        with self._lock:
+            victims = self._victims[fault.id] = [member for member in targets if not member.fault]
+            for member in victims:
+                member.fault = fault.kind
+        if not victims:
+            raise Superseded(", ".join(f"{member.host} is affected by {member.fault}" for member in targets))
+        try:
+            return "; ".join(in_parallel(lambda member: self._take_down(member, fault), victims))
+        except OrdealError:
+            in_parallel(self._restore, victims)
+            raise
+
+    def heal(self, fault: Fault) -> str:
+        if not fault.params.get("restart", True):
+            return "it stays down until the trial ends, as planned"
+        victims = self._victims.pop(fault.id)
+        for member, lasted in zip(victims, in_parallel(self._restore, victims), strict=True):
+            if not lasted:
+                raise OrdealError(f"{member.name} was running again before the fault was healed")
+        return "; ".join(f"{member.host} ({member.name}): pid {member.pid} is serving" for member in victims)
+
+    def unmet(self) -> list[str]:
+        try:
+            in_parallel(self._note_crash, [member for member in self._members if not member.fault])
+        except OrdealError as error:
+            return [*self._crashes, error.message]
+        return self._crashes
+
+    def close(self) -> None:
+        self._closed.set()
+
+    def _note_crash(self, member: Member) -> None:
+        """Other members may be jobs that end by themselves."""
+        member.refresh()
+        if member.is_broker and member.pid != self._pids[member]:
+            self._crashes.append(f"broker {member.host} ({member.name}) exited unexpectedly")
+
+    def _take_down(self, member: Member, fault: Fault) -> str:
+        self._note_crash(member)
+        action, timeout_s = ACTIONS[fault.kind], seconds_in(fault.params.get("timeout", "30s"))
+        member.agent.call("take_down", timeout_s + AGENT_S, how=action, timeout_s=timeout_s)
+        evidence = f"{member.host} ({member.name}): pid {member.pid} {EFFECTS[action]}"
+        if action != "pause":
+            member.refresh()
+            self._changed(member)
+        return evidence
+
+    def _restore(self, member: Member) -> bool:
+        """Returns whether the fault had lasted until now."""
+        lasted, deadline = bool(member.agent.call("restore", AGENT_S)), time.monotonic() + SERVE_S
+        if member.fault != "proc.pause":
+            member.refresh()
+            self._changed(member)
+            while not self._serves(member):
+                if time.monotonic() > deadline or self._closed.wait(0.2):
+                    raise OrdealError(f"{member.name} does not serve {SERVE_S} s after its start")
+        member.fault, self._pids[member] = "", member.pid
+        return lasted

@@ -1,0 +1,100 @@
+"""Leads the clients of a trial to external brokers, whatever name or address those advertise.
+
+In the trial's network, each advertised host name gets an IPv4 loopback address, which is translated to the relay of that broker.
+The relay connects to the address that currently reaches the broker.
+"""
+
+import contextlib
+import ipaddress
+import socket
+import threading
+from collections.abc import Callable, Mapping
+from pathlib import Path
+
+from ordeal.errors import OrdealError
+from ordeal.injection.delegate import Injector
+from ordeal.kafka.admin import Endpoint
+from ordeal.testbed.nemesis import Nemesis
+
+REFRESH_S = 2
+NOWHERE = ("127.77.255.254", 9)  # refuses connections
+
+# Returns the numeric endpoints that may reach an advertised one.
+Locate = Callable[[Endpoint], list[Endpoint]]
+
+
+def ip_version(host: str) -> int:
+    """Returns 0 for a host name."""
+    try:
+        return ipaddress.ip_address(host).version
+    except ValueError:
+        return 0
+
+
+def resolve(at: Endpoint) -> list[Endpoint]:
+    try:
+        return [(str(found[4][0]), at[1]) for found in sorted(socket.getaddrinfo(*at, type=socket.SOCK_STREAM))]  # IPv4 first
+    except (OSError, UnicodeError):
+        return []
+
+
+def connect(candidates: list[Endpoint], timeout_s: float) -> socket.socket:
+    failure: OSError = socket.gaierror(socket.EAI_NONAME, "the name cannot be resolved")
+    for at in candidates:
+        try:
+            return socket.create_connection(at, timeout_s)
+        except OSError as error:
+            failure = error
+    raise failure
+
+
+class Routes(Injector):
+    def __init__(self, brokers: Mapping[int, Endpoint], locate: Locate):
+        self._brokers, self._locate = brokers, locate
+        names = sorted({host for host, _ in brokers.values() if not ip_version(host)})
+        self._names = {name: "127.0.0.1" if name == "localhost" else f"127.77.0.{number}" for number, name in enumerate(names, 1)}
+        self._current: dict[int, Endpoint] = {}
+        self._nemesis: Nemesis | None = None
+        self._closed, self._lock = threading.Event(), threading.Lock()
+
+    def dialled(self, node: int) -> str:
+        """The IPv4 address and port that clients connect to."""
+        host, port = self._brokers[node]
+        return f"{self._names.get(host, host)}:{port}"
+
+    def setup_fields(self, directory: Path) -> dict[str, object]:
+        if not self._names:
+            return {}
+        names = {"localhost": "127.0.0.1", socket.gethostname(): "127.0.0.1"} | self._names
+        (directory / "hosts").write_text("".join(f"{address} {name}\n" for name, address in names.items()))
+        return {"hosts_file": str(directory.resolve() / "hosts")}
+
+    def attach(self, nemesis: Nemesis, directory: Path) -> None:
+        self._nemesis = nemesis
+        self.refresh()
+        threading.Thread(target=self._follow_changes, daemon=True).start()
+
+    def refresh(self) -> None:
+        assert self._nemesis
+        with self._lock:
+            for node, at in self._brokers.items():
+                candidates = self._locate(at) or [NOWHERE]
+                if self._current.get(node) not in candidates:
+                    address, port = self._current[node] = _first_open(candidates)
+                    self._nemesis.tell("relay", id=f"n{node}", address=address, port=port)
+
+    def close(self) -> None:
+        self._closed.set()
+
+    def _follow_changes(self) -> None:
+        with contextlib.suppress(OrdealError):  # the trial notices by itself that the nemesis has exited
+            while not self._closed.wait(REFRESH_S):
+                self.refresh()
+
+
+def _first_open(candidates: list[Endpoint]) -> Endpoint:
+    if len(candidates) > 1:
+        with contextlib.suppress(OSError), connect(candidates, REFRESH_S) as connection:
+            address, port = connection.getpeername()[:2]
+            return address, port
+    return candidates[0]

@@ -1,0 +1,146 @@
+"""An external cluster whose brokers get faults too, from one agent per container or host."""
+
+import atexit
+import itertools
+import re
+import sys
+from typing import Any
+
+from ordeal import layout
+from ordeal.config import plans, scenarios
+from ordeal.errors import OrdealError, usage
+from ordeal.injection import member_links
+from ordeal.injection.delegate import in_parallel
+from ordeal.injection.member_links import MemberLinks
+from ordeal.injection.member_processes import MemberProcesses
+from ordeal.injection.members import Member
+from ordeal.kafka import admin
+from ordeal.targets.base import Target
+from ordeal.targets.external import ExternalCluster
+from ordeal.terminal import Terminal
+
+OTHERS_MAX = 9  # the trial's network has addresses for this many members that are not brokers
+SERVES_S = 2
+BROKER = 4  # the resource type of DescribeConfigs
+
+
+class DisturbedCluster(ExternalCluster):
+    """A subclass fills `members` in discover(), and sets the `node` of each one that is a broker."""
+
+    OPTIONS: tuple[str, ...] = ("bootstrap", "client_config", "dry_run", "allow_data_loss")
+    defaults = {"plan": "mixed"}
+    only_for_trials = True
+    converge_s = 180
+    process_verbs: tuple[str, ...] = ("proc.kill", "proc.pause", "proc.restart")
+
+    def __init__(self, spec: Any):
+        super().__init__(spec)
+        self.members: list[Member] = []
+        self._links: MemberLinks | None = None
+
+    @classmethod
+    def add_options(cls, p: Any) -> None:
+        """ExternalCluster adds the shared options."""
+
+    def agree(self, terminal: Terminal) -> None:
+        """Asks for the user's consent. Nothing has been changed before, except by a target that has already asked."""
+        raise NotImplementedError
+
+    def published_ports(self) -> set[int]:
+        return set()
+
+    def broker_verbs(self) -> tuple[str, ...]:
+        return (*self.process_verbs, *member_links.VERBS)
+
+    def affects_brokers(self, step: dict[str, Any]) -> bool:
+        return step.get("do") in self.broker_verbs() and member_links.supports(step.get("params") or {})
+
+    def make_ready(self, terminal: Terminal) -> None:
+        atexit.register(self.close)  # the trial may fail before it takes charge of the target
+        try:
+            super().make_ready(terminal)
+            self._check_members()
+            self.agree(terminal)
+        except BaseException:
+            self.close()
+            raise
+
+    def _check_members(self) -> None:
+        if self.network != "own":
+            raise OrdealError(f"--target {self.name} cannot be used: {self.why_no_links}", "use --target external with --during")
+        others = [member for member in self.members if not member.is_broker]
+        if len(others) > OTHERS_MAX:
+            raise usage(f"{len(others)} of the containers or hosts are not brokers, and at most {OTHERS_MAX} are supported")
+        free = (node for node in itertools.count(layout.FIRST_METADATA_NODE) if node not in self.nodes())
+        for member in others:
+            member.node = next(free)
+        self._check_names()
+        ports = {port for _, port in self.brokers.values()} | self.published_ports()
+        links = MemberLinks(self.members, ports)
+        if set(self.spec.faults) & set(links.verbs):
+            if "listeners" in self.spec.plan_text:
+                in_parallel(self._read_listeners, self.members)
+            links.survey()
+            self._links = links
+        self.injectors = (*self.injectors, links, MemberProcesses(self.members, self.process_verbs, self._member_changed, self._serves))
+
+    def _read_listeners(self, member: Member) -> None:
+        """A member that is not a broker may be ZooKeeper or a controller, so all its ports count as `control`."""
+        if not member.is_broker:
+            member.listeners = {"control": member.ports}
+            return
+        request = {"Resources": [{"ResourceType": BROKER, "ResourceName": str(member.node), "ConfigurationKeys": None}]}
+        (result,) = admin.call(self.brokers[member.node], "DescribeConfigs", 1, request, dial=self.dial)["Results"]
+        settings = {row["Name"]: row["Value"] or "" for row in result["Configs"]}
+        ports = {name.upper(): int(port) for name, port in re.findall(r"([\w-]+)://[^,]*:(\d+)", settings.get("listeners", ""))}
+        names = [settings.get("inter.broker.listener.name"), "REPLICATION", settings.get("security.inter.broker.protocol")]
+        replication = [ports[name.upper()] for name in names if name and name.upper() in ports][:1]
+        if not replication:
+            raise usage(f"plan {self.spec.plan_name} has `listeners`, but {member.name} does not report its inter-broker listener")
+        control = [ports[name] for name in settings.get("controller.listener.names", "").upper().split(",") if name in ports]
+        member.listeners = {"replication": replication, "control": control}
+
+    def _check_names(self) -> None:
+        known = [member.name for member in self.members]
+        for name in scenarios.named_hosts(plans.parse(self.spec.plan_text.encode(), self.spec.plan_name).fields):
+            if name not in known:
+                raise usage(f"plan {self.spec.plan_name}: there is no host({name})", f"use one of: {', '.join(known)}")
+
+    def listing(self) -> list[str]:
+        ordered = sorted(self.members, key=lambda member: member.node)
+        return [f"{m.host:<6} {m.name}" + (f" (broker at {self.address(m.node)})" if m.is_broker else "") for m in ordered]
+
+    def match(self, node: int, at: admin.Endpoint, found: list[Member], what: str, hint: str) -> None:
+        if len(found) != 1 or found[0].is_broker:
+            names = " and ".join(member.name for member in found) if len(found) > 1 else f"none of the {what}"
+            raise usage(f"broker {node} is advertised as {admin.address_text(at)}, which matches {names}", hint)
+        found[0].node, found[0].is_broker = node, True
+
+    def _member_changed(self, member: Member) -> None:
+        assert self.routes
+        self.routes.refresh()
+        if self._links:
+            self._links.apply()
+
+    def _serves(self, member: Member) -> bool:
+        if not member.is_broker:
+            return bool(member.pid)
+        try:
+            return bool(admin.call(self.brokers[member.node], "Metadata", 1, {"Topics": []}, SERVES_S, self.dial)["Brokers"])
+        except OrdealError:
+            return False
+
+    def hosts(self) -> list[dict[str, Any]]:
+        names = {member.host: member.name for member in self.members}
+        others = enumerate((member for member in self.members if not member.is_broker), layout.FIRST_METADATA_NODE)
+        unused = [{"id": m.host, "ip": layout.node_address(n), "stands_for": f"127.77.1.{n}:9", "broker": False} for n, m in others]
+        return [host | {"name": names[host["id"]]} for host in (*super().hosts(), *unused)]
+
+    def not_covered(self) -> list[str]:
+        return [*Target.not_covered(self), *self.left_out]
+
+    def close(self) -> None:
+        atexit.unregister(self.close)
+        members, self.members = self.members, []
+        for problem in filter(None, in_parallel(lambda member: member.agent.close(), members)):
+            print(f"ordeal: check that this node is running: {problem}", file=sys.stderr)

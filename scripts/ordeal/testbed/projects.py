@@ -1,0 +1,153 @@
+"""Finds a user's containers, and starts and removes their Compose projects."""
+
+import json
+import os
+import re
+import shutil
+import subprocess
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import Any
+
+from ordeal.errors import HARNESS, USAGE, OrdealError, usage
+from ordeal.testbed.containers import BUILD_S, ENGINE, PACKAGES, Docker, owner
+
+PROJECT, SERVICE = "com.docker.compose.project", "com.docker.compose.service"
+OURS = re.compile(r"ordeal-((\d+)-\d+)")  # the name of a project, with its owner
+
+
+def local_engine() -> Docker:
+    docker = Docker()
+    if not docker.program:
+        raise OrdealError("--target docker needs Docker, which is not installed", PACKAGES)
+    done = docker.run("version", "--format", "{{.Server.Version}}", check=False)
+    if done.returncode != 0:
+        raise OrdealError("the Docker engine does not respond", ENGINE, HARNESS, done.stderr.strip())
+    if not docker.run("context", "inspect", "--format", "{{.Endpoints.docker.Host}}").stdout.startswith("unix://"):
+        raise OrdealError("the Docker engine is not on this machine", "unset DOCKER_HOST, or use --target ssh")
+    return docker
+
+
+@dataclass(frozen=True)
+class Container:
+    """A view of the output of `docker inspect`."""
+
+    fields: dict[str, Any]
+
+    @property
+    def id(self) -> str:
+        return str(self.fields["Id"])
+
+    @property
+    def name(self) -> str:
+        return str(self.fields["Name"]).removeprefix("/")
+
+    @property
+    def service(self) -> str:
+        return str((self.fields["Config"]["Labels"] or {}).get(SERVICE, self.name))
+
+    @property
+    def running(self) -> bool:
+        return bool(self.fields["State"]["Running"])
+
+    @property
+    def has_own_network(self) -> bool:
+        """Otherwise its ports and firewall are those of this machine or of another container."""
+        return self.fields["HostConfig"]["NetworkMode"].partition(":")[0] not in ("host", "container")
+
+    @property
+    def dns_names(self) -> set[str]:
+        networks = self.fields["NetworkSettings"]["Networks"]
+        names = {self.name, self.fields["Config"]["Hostname"], *(alias for one in networks.values() for alias in one["Aliases"] or ())}
+        return {name.lower() for name in names | {f"{name}.{network}" for name in names for network in networks}}
+
+    @property
+    def published(self) -> list[tuple[str, int]]:
+        """The addresses on this machine that lead to its TCP ports."""
+        ports = self.fields["NetworkSettings"]["Ports"] or {}
+        bindings = [binding for port in ports if port.endswith("/tcp") for binding in ports[port] or ()]
+        return [({"0.0.0.0": "127.0.0.1", "::": "::1"}.get(one["HostIp"], one["HostIp"]), int(one["HostPort"])) for one in bindings]
+
+    @property
+    def has_tmpfs(self) -> bool:
+        return bool(self.fields["HostConfig"].get("Tmpfs")) or any(mount["Type"] == "tmpfs" for mount in self.fields["Mounts"])
+
+
+def inspect(docker: Docker, ids: Iterable[str]) -> list[Container]:
+    wanted = list(dict.fromkeys(ids))
+    found = json.loads(docker.run("container", "inspect", "--", *wanted).stdout) if wanted else []
+    return sorted(map(Container, found), key=lambda container: container.name)
+
+
+def labelled(docker: Docker, label: str, *options: str) -> list[str]:
+    return docker.run("ps", "--quiet", "--no-trunc", "--filter", f"label={label}", *options).stdout.split()
+
+
+def select(docker: Docker, selectors: str) -> list[Container]:
+    """Each selector is `project=NAME`, `label=KEY[=VALUE]` or the exact name of a container, and must match one that is running."""
+    running = dict(line.split() for line in docker.run("ps", "--no-trunc", "--format", "{{.Names}} {{.ID}}").stdout.splitlines())
+    ids = []
+    for selector in map(str.strip, selectors.split(",")):
+        kind, _, value = selector.partition("=")
+        if kind in ("project", "label") and value:
+            found = labelled(docker, value if kind == "label" else f"{PROJECT}={value}")
+        else:
+            found = [running[selector]] if selector in running else []
+        if not found:
+            raise usage(f"--containers: no running container matches '{selector}'", "docker ps lists them")
+        ids += found
+    return inspect(docker, ids)
+
+
+class Project:
+    """A Compose file under a project name of this process, so that it shares no container or volume with the user's own project."""
+
+    def __init__(self, docker: Docker, file: str):
+        self._docker, self._file = docker, file
+        self.name = f"ordeal-{owner(os.getpid())}"
+        if not os.path.isfile(file):
+            raise usage(f"--compose {file}: there is no such file")
+        if docker.run("compose", "version", check=False).returncode == 0:
+            self._compose = [docker.program, "compose"]
+        elif program := shutil.which("docker-compose"):
+            self._compose = [program]
+        else:
+            raise OrdealError("--compose needs Docker Compose, which is not installed", "apt-get install -y docker-compose")
+
+    def _run(self, code: int, problem: str, *arguments: str) -> str:
+        command = [*self._compose, "--project-name", self.name, "--file", self._file, *arguments]
+        try:
+            done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace", timeout=BUILD_S)
+        except subprocess.TimeoutExpired as error:
+            raise OrdealError(f"Docker Compose did not finish within {BUILD_S} s") from error
+        if done.returncode != 0:
+            raise OrdealError(f"--compose {self._file}: {problem}", "fix the error shown above", code, done.stderr.strip()[-2000:])
+        return done.stdout
+
+    def services(self) -> list[str]:
+        return sorted(self._run(USAGE, "the file is not valid", "config", "--services").split())
+
+    def start(self) -> None:
+        self._run(HARNESS, "the project did not start", "up", "--detach")
+
+    def containers(self) -> list[Container]:
+        return inspect(self._docker, labelled(self._docker, f"{PROJECT}={self.name}", "--all"))
+
+
+def remove_project(docker: Docker, name: str) -> None:
+    """External volumes and networks do not have the project's label, so they stay."""
+    label = f"{PROJECT}={name}"
+    if containers := labelled(docker, label, "--all"):
+        docker.run("rm", "--force", "--volumes", *containers)
+    for kind in ("network", "volume"):
+        if found := docker.run(kind, "ls", "--quiet", "--filter", f"label={label}").stdout.split():
+            docker.run(kind, "rm", *found)
+
+
+def abandoned_projects(docker: Docker) -> list[str]:
+    """Returns the projects of trials that no longer run."""
+    options = ("--filter", f"label={PROJECT}", "--format", '{{.Label "' + PROJECT + '"}}')
+    names = {
+        name for command in (("ps", "--all"), ("network", "ls"), ("volume", "ls")) for name in docker.run(*command, *options).stdout.split()
+    }
+    return sorted(name for name in names if (found := OURS.fullmatch(name)) and owner(int(found[2])) != found[1])

@@ -1,0 +1,83 @@
+"""Checks the outages that the checker has measured against --max-unavailable (docs/reference/verdicts.md)."""
+
+from typing import Any
+
+from ordeal.terminal import seconds
+
+Row = dict[str, Any]
+NAME = "unavailable"
+LIMIT_MIN_S = 0.5  # the clients themselves cause shorter gaps
+EXAMPLES = 8
+LACKING = {"writes": "acknowledged no write", "deliveries": "delivered no record"}
+NOT_MEASURED: Row = {"writes": [], "deliveries": [], "unserved": [], "outages": []}
+AREA = {"title": "Availability", "says": "every partition serves its clients again in time"}
+
+
+def length_s(outage: Row) -> float:
+    return float(outage["to_ns"] - outage["from_ns"]) / 1e9
+
+
+def describe(outage: Row) -> str:
+    during = f" during {', '.join(outage['faults'])}" if outage["faults"] else ", while no fault was active"
+    return f"{outage['partition']} {LACKING[outage['of']]} for {seconds(length_s(outage))}{during}"
+
+
+def longest(measured: Row) -> list[str]:
+    """Describes the longest outage of each kind."""
+    found = {outage["of"]: outage for outage in reversed(measured["outages"])}
+    return [describe(found[kind]) for kind in LACKING if kind in found]
+
+
+def apply_limit(verdict: Row, measured: Row, limit_s: float) -> None:
+    """Adds the property to the verdict, and changes the outcome if it is violated or could not be checked."""
+    limit = seconds(limit_s)
+    too_long = [outage for outage in measured["outages"] if length_s(outage) > limit_s]
+    unchecked = "" if too_long else _why_unchecked(measured)
+    status = "violated" if too_long else "unknown" if unchecked else "held"
+    why = unchecked or f"--max-unavailable is {limit}" + "".join(f"; {text}" for text in longest(measured))
+    says = "While clients are waiting, no partition goes longer than --max-unavailable without an acknowledged write or a delivery."
+    row: Row = {
+        "name": NAME,
+        "title": f"no partition is unavailable for more than {limit}",
+        "says": says,
+        "area": AREA,
+        "promised": "promised",
+    }
+    row |= {"status": status, "checked": not unchecked, "count": len(too_long), "by_client": 0, "violated": len(too_long), "why": why}
+    verdict["properties"].append(row | {"first_violation": len(verdict["violations"]) if too_long else None})
+    verdict["violations"] += [_violation(outage, limit) for outage in too_long[:EXAMPLES]]
+    if too_long:
+        _demote(verdict, "fail", f"{NAME}: {describe(too_long[0])} (guaranteed: at most {limit})", "")
+    elif unchecked:
+        _demote(verdict, "unknown", f"{NAME} was not checked: {unchecked}", "inconclusive: ")
+
+
+def _why_unchecked(measured: Row) -> str:
+    if measured["unserved"]:
+        return f"{measured['unserved'][0]} never acknowledged a write"
+    if not measured["writes"] or not measured["deliveries"]:
+        return "it needs the plain producers and consumers of the log or full workload"
+    consumed = {name.rpartition("/")[0] for name in measured["deliveries"]}
+    unread = [name for name in measured["writes"] if name.rpartition("/")[0] in consumed and name not in measured["deliveries"]]
+    return f"{unread[0]} never delivered a record" if unread else ""
+
+
+def _violation(outage: Row, limit: str) -> Row:
+    story = [f"{describe(outage)}, although clients were waiting", f"guaranteed: --max-unavailable is {limit}"]
+    found = {
+        "property": NAME,
+        "status": "violated",
+        "title": describe(outage),
+        "story": story,
+        "operations": [],
+        "records": [],
+        "trace": [],
+    }
+    return found | {key: outage[key] for key in ("faults", "from_ns", "to_ns")}
+
+
+def _demote(verdict: Row, outcome: str, reason: str, prefix: str) -> None:
+    if verdict["verdict"] in ("fail", outcome):
+        verdict["reasons"].append(reason)
+    else:
+        verdict.update(verdict=outcome, sentence=prefix + reason, reasons=[reason, *verdict["reasons"]])
