@@ -46,7 +46,9 @@ def at_least_once_loses_nothing_and_repeats(runs: Path, *words: str) -> None:
 
 
 def at_most_once_repeats_nothing_and_loses(runs: Path, *words: str) -> None:
-    done = pipeline(runs, "at-most-once", *words)
+    # Only some crashes lose input, and each stalls the group for a session timeout. A short one allows about 20 crashes instead of 5.
+    done = pipeline(runs, "at-most-once", *words, "--set", "group.min.session.timeout.ms=1000",
+                    more=", session_timeout_ms: 2000, slow_s: 2, back_after_s: 0.5")
     assert done.returncode == 0, told(done)
     assert status(runs, "input-processed-twice") == ("held", 0), told(done)
     kind, count = status(runs, "input-skipped")
