@@ -4,6 +4,8 @@ import re
 
 from ordeal.errors import usage
 
+UNIT_S = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1, "m": 60, "h": 3600}
+
 
 def setting(text: str) -> tuple[str, str]:
     key, sign, value = text.partition("=")
@@ -16,4 +18,9 @@ def seconds_of(text: str, option: str = "--time") -> float:
     found = re.fullmatch(r"(\d+(?:\.\d+)?)\s*(ms|s|m|h|)", text.strip())
     if not found:
         raise usage(f"{option} {text}: not a duration", "write 90s, 2m or 500ms")
-    return float(found[1]) * {"ms": 0.001, "s": 1, "": 1, "m": 60, "h": 3600}[found[2]]
+    return float(found[1]) * UNIT_S[found[2] or "s"]
+
+
+def seconds_in(duration: str) -> float:
+    """Converts a duration that the nemesis has validated and printed. An empty string is 0."""
+    return sum(float(number) * UNIT_S[unit] for number, unit in re.findall(r"([\d.]+)([a-z]+)", duration))

@@ -1,11 +1,11 @@
 """Faults of the links between the members of a user's cluster. The nemesis injects those of the clients' links itself."""
 
 import itertools
-import re
 import threading
 import time
 from collections.abc import Collection
 
+from ordeal.arguments import seconds_in
 from ordeal.errors import OrdealError
 from ordeal.injection.delegate import Fault, Injector, Missed, in_parallel
 from ordeal.injection.members import Member
@@ -16,13 +16,8 @@ VERBS = (*BLOCKING, "net.delay", "net.clog", "net.loss", "net.duplicate", "net.r
 LOSSLESS = ("net.delay", "net.duplicate", "net.reorder")
 BLOCKED_S, OPEN_S, EFFECT_S = 0.3, 5, 10
 DATAGRAMS = 100
-SECONDS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1, "m": 60, "h": 3600}
 
 Link = tuple[Member, Member]  # a sender and a receiver
-
-
-def seconds_in(duration: str) -> float:
-    return sum(float(number) * SECONDS[unit] for number, unit in re.findall(r"([\d.]+)([a-z]+)", duration))
 
 
 def supports(params: dict[str, object]) -> bool:

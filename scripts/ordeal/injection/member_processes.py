@@ -4,9 +4,9 @@ import threading
 import time
 from collections.abc import Callable, Collection
 
+from ordeal.arguments import seconds_in
 from ordeal.errors import OrdealError
 from ordeal.injection.delegate import Fault, Injector, Missed, Superseded, in_parallel
-from ordeal.injection.member_links import seconds_in
 from ordeal.injection.members import Member
 
 ACTIONS = {"proc.kill": "kill", "proc.restart": "stop", "proc.pause": "pause", "node.amnesia": "wipe"}
