@@ -190,8 +190,7 @@ env::Task<> load_acls_late(Policy* policy, env::Gate* gate) {
 }  // namespace
 
 void Broker::wire_up(meta::NodeConfig node) {
-  const bool authorizes = !config_text::text_in_force(config_.given, "authorizer.class.name").empty();
-  if (authorizes || security_->authenticator(config_.controller_listener))
+  if (names_authorizer(config_) || security_->authenticator(config_.controller_listener))
     node.admit = [this](security::StreamSlot stream) { return admit_node(services_.get(), stream); };
   node_ = std::make_unique<meta::Node>(security_->to_controllers(), std::move(node), *store_, switches_);
   replicas_ = std::make_unique<replica::ReplicaManager>(security_->to_brokers(), switches_,

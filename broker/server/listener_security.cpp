@@ -44,6 +44,10 @@ bool is_secured(const ListenerAddress& listener) { return listener.protocol != S
 ListenerSecurity::ListenerSecurity(env::Env& env, const BrokerConfig& config)
     : env_(&env), config_(&config), to_brokers_(env), to_controllers_(env) {}
 
+bool names_authorizer(const BrokerConfig& config) {
+  return !config_text::text_in_force(config.given, "authorizer.class.name").empty();
+}
+
 bool ListenerSecurity::needed(const BrokerConfig& config) { return std::ranges::any_of(config.listeners, is_secured); }
 
 Status ListenerSecurity::check(env::Env& env, const BrokerConfig& config) {

@@ -12,6 +12,8 @@
 
 namespace ordeal::server {
 
+bool names_authorizer(const BrokerConfig& config);
+
 class ListenerSecurity {
  public:
   // `config` must outlive this object.

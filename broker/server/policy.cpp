@@ -1,6 +1,7 @@
 #include "broker/server/policy.h"
 
 #include "broker/base/config_text.h"
+#include "broker/server/listener_security.h"
 #include "broker/server/security_records.h"
 
 namespace ordeal::server {
@@ -16,7 +17,7 @@ Duration quota_window(const ConfigMap& given) {
 
 Policy::Policy(const BrokerConfig& config, const meta::Metadata& metadata)
     : metadata_(&metadata),
-      has_authorizer_(!config_text::text_in_force(config.given, "authorizer.class.name").empty()),
+      has_authorizer_(names_authorizer(config)),
       open_without_acls_(config_text::lower_case(
                              config_text::text_in_force(config.given, "allow.everyone.if.no.acl.found")) == "true"),
       throttles_(quota_window(config.given)) {

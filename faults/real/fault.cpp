@@ -20,25 +20,51 @@ void Fault::journal(const std::string& event, nlohmann::json fields) const {
 }
 
 void Fault::delegate() {
-  const bool begins = state == State::beginning;
-  if (begins) {
-    if (const std::string why = why_superseded(resolution); !why.empty()) return missed(why, true);
-    nlohmann::json listeners = nlohmann::json::array();
-    for (const auto listener : step.params.listeners) listeners.push_back(plan::listener_name(listener));
-    invoke({{"listeners", listeners}});
-  }
-  delegated_ = awaits_report_ = true;
-  journal("delegate", {{"phase", begins ? "begin" : "heal"},
+  if (const std::string why = why_superseded(resolution); !why.empty()) return missed(why, true);
+  nlohmann::json listeners = nlohmann::json::array();
+  for (const auto listener : step.params.listeners) listeners.push_back(plan::listener_name(listener));
+  invoke({{"listeners", listeners}});
+  delegated_ = true;
+  request("begin", [this](const Report& report) {
+    if (report.done()) return begin();
+    report.status == "failed" ? failed(report.evidence) : missed(report.evidence, report.status == "superseded");
+  });
+}
+
+// A process cannot exit while a disk fault blocks one of its operations.
+void Fault::request(const char* phase, std::function<void(const Report&)> then) {
+  ORDEAL_CHECK(delegated_ && !awaits_report(), "fault {} cannot expect a report", step.id);
+  const bool kills = state == State::beginning && absent_nodes() == &world().view.killed;
+  on_report_ = std::move(then);
+  if (const Status set = kills ? set_disk_states(DiskState::draining) : Status(); !set)
+    return on_report({.status = "failed", .evidence = set.error().text});
+  journal("delegate", {{"phase", phase},
                        {"params", plan::print_params(step.params, step.verb)},
                        {"resolution", plan::to_json(resolution)}});
 }
 
-void Fault::on_report(const std::string& status, const std::string& observed) {
-  ORDEAL_CHECK(std::exchange(awaits_report_, false), "fault {} expects no report", step.id);
-  report_ = status == "done" ? Result<std::string>(observed) : fail(Errc::io, observed);
-  if (state == State::healing) return heal();
-  if (report_) return begin();
-  status == "failed" ? failed(observed) : missed(observed, status == "superseded");
+void Fault::on_report(const Report& report) {
+  ORDEAL_CHECK(awaits_report(), "fault {} expects no report", step.id);
+  const Status set = absent_nodes() == &world().view.killed ? set_disk_states(DiskState::on) : Status();
+  report_ = set ? report : Report{.status = "failed", .evidence = set.error().text};
+  evidence = report_.evidence;
+  std::exchange(on_report_, nullptr)(Report(report_));  // a copy, because the callback may replace this fault
+}
+
+Status Fault::set_disk_states(DiskState disks) const {
+  for (const std::string& host : resolution.targets) ORDEAL_TRY(world().equipment.set_disk_state(host, disks));
+  return {};
+}
+
+// The view lists the targets of a delegated process fault here, so that later steps choose among the brokers that run.
+std::set<std::string>* Fault::absent_nodes() const {
+  if (!delegated_ || plan::subject_of(step.verb) != plan::Subject::process) return nullptr;
+  return step.verb == plan::Verb::proc_pause ? &world().view.paused : &world().view.killed;
+}
+
+std::vector<pid_t> Fault::pids_on(const std::string& host) const {
+  if (!delegated_) return world().find(host)->pids();
+  return report_.pids.contains(host) ? report_.pids.at(host) : std::vector<pid_t>();
 }
 
 void Fault::invoke(nlohmann::json fields) {
@@ -51,7 +77,8 @@ void Fault::invoke(nlohmann::json fields) {
 void Fault::begun(const std::string& observed, std::optional<Instant> since) {
   state = State::held;
   begin_verified = true;
-  evidence = report_.value();
+  evidence = report_.evidence;
+  if (std::set<std::string>* away = absent_nodes()) away->insert(resolution.targets.begin(), resolution.targets.end());
   if (!observed.empty()) add(evidence, observed);
   if (delegated_) since = invoked;
   nlohmann::json fields{{"targets", resolution.targets},
@@ -101,10 +128,19 @@ void Fault::failed(const std::string& why) {
 }
 
 void Fault::healed(bool verified, const std::string& observed, nlohmann::json more) {
+  if (!delegated_) return record_heal(verified, observed, std::move(more));
+  request("heal", [this, verified, observed, more = std::move(more)](const Report& report) {
+    if (std::set<std::string>* away = absent_nodes(); away != nullptr && step.params.restart) {
+      for (const std::string& node : resolution.targets) away->erase(node);
+    }
+    record_heal(verified && report.done(), observed, more);
+  });
+}
+
+void Fault::record_heal(bool verified, const std::string& observed, nlohmann::json more) {
   state = State::over;
-  verified = verified && report_.has_value();
   heal_verified = verified;
-  evidence = report_ ? *report_ : report_.error().text;
+  evidence = report_.evidence;
   if (!observed.empty()) add(evidence, observed);
   if (outcome == Outcome::open) outcome = verified && begin_verified ? Outcome::verified : Outcome::failed;
   more.update({{"targets", resolution.targets},

@@ -16,6 +16,15 @@ namespace ordeal::nemesis {
 
 class Injector;
 
+// The controlling program's response to the event `delegate`.
+struct Report {
+  std::string status;
+  std::string evidence;
+  std::map<std::string, std::vector<pid_t>> pids;  // by host, the processes of a broker that runs on this machine
+
+  [[nodiscard]] bool done() const { return status == "done"; }
+};
+
 class Fault {
  public:
   enum class State : std::uint8_t { beginning, held, healing, over };
@@ -36,12 +45,12 @@ class Fault {
   [[nodiscard]] virtual std::string why_superseded(const plan::Resolution& /*targets*/) const { return {}; }
   virtual void on_message(const nlohmann::json& /*event*/) {}  // of the message proxy
 
-  // For a fault that the controlling program injects, at least in part (docs/formats/nemesis.md). Its report leads to
-  // begin() or heal(), which do the rest.
+  // For a fault that the controlling program injects, at least in part (docs/formats/nemesis.md). That program acts
+  // before begin() and after heal().
   void delegate();
-  void on_report(const std::string& status, const std::string& observed);
+  void on_report(const Report& report);
   [[nodiscard]] bool is_delegated() const { return delegated_; }
-  [[nodiscard]] bool awaits_report() const { return awaits_report_; }
+  [[nodiscard]] bool awaits_report() const { return on_report_ != nullptr; }
 
   void missed(const std::string& why, bool superseded = false);
   void journal(const std::string& event, nlohmann::json fields) const;
@@ -75,11 +84,14 @@ class Fault {
   void healed(bool verified, const std::string& observed, nlohmann::json more = nlohmann::json::object());
   void healed(const Result<std::string>& observed);
 
+  void request(const char* phase, std::function<void(const Report&)> then);  // of the controlling program
+  [[nodiscard]] std::vector<pid_t> pids_on(const std::string& host) const;
+
   // Returns whether each target has a process and is in `equipped`. If not, the fault is missed.
   template <class Equipped>
   bool targets_have(const Equipped& equipped, std::string_view lacking) {
     for (const std::string& host : resolution.targets) {
-      if (!equipped.contains(host) || world().find(host) == nullptr)
+      if (!equipped.contains(host) || (!delegated_ && world().find(host) == nullptr))
         return missed(host + " " + std::string(lacking)), false;
     }
     return true;
@@ -94,12 +106,15 @@ class Fault {
   [[nodiscard]] Duration planned_duration() const;  // 24 h if it lasts until the plan ends
 
  private:
+  void record_heal(bool verified, const std::string& observed, nlohmann::json more);
   void finish(const std::function<void()>& callback, bool verified);
+  [[nodiscard]] std::set<std::string>* absent_nodes() const;
+  [[nodiscard]] Status set_disk_states(DiskState disks) const;
 
   Injector& injector_;
   bool delegated_ = false;
-  bool awaits_report_ = false;
-  Result<std::string> report_;  // the latest evidence of the controlling program
+  std::function<void(const Report&)> on_report_;
+  Report report_{.status = "done"};  // the latest one
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

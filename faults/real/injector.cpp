@@ -91,7 +91,8 @@ void Injector::begin(const plan::Step& step, FaultEvents events, bool again) {
   json fields = json::object();
   auto resolution = resolve(*slot, again, fields);
   const bool delegated = resolution && world_.delegates(step.verb, *resolution);
-  if (delegated && resolution->cuts.empty()) slot = make_delegated(*this);  // nothing is left to do here
+  // Whether a fault is delegated depends on its targets, and resolving those needs the fault.
+  if (delegated && !world_.has_part_in(step, *resolution)) slot = make_delegated(*this);
   Fault& fault = *slot;
   fault.step = step;
   fault.events = std::move(events);
@@ -114,13 +115,13 @@ void Injector::begin(const plan::Step& step, FaultEvents events, bool again) {
   delegated ? fault.delegate() : fault.begin();
 }
 
-Status Injector::report(const std::string& id, const std::string& status, const std::string& evidence) {
+Status Injector::report(const std::string& id, const Report& report) {
   const auto found = faults_.find(id);
   if (found == faults_.end() || !found->second->awaits_report())
     return fail(Errc::not_found, "fault '" + id + "' expects no report");
-  if (status != "done" && status != "missed" && status != "superseded" && status != "failed")
+  if (!report.done() && report.status != "missed" && report.status != "superseded" && report.status != "failed")
     return fail(Errc::invalid_argument, "`status` must be done, missed, superseded or failed");
-  found->second->on_report(status, evidence);
+  found->second->on_report(report);
   return {};
 }
 
@@ -136,7 +137,7 @@ void Injector::heal(const std::string& id) {
   fault.state = Fault::State::healing;
   fault.heal_invoked = now();
   fault.journal("fault.heal.invoke", {{"targets", fault.resolution.targets}});
-  fault.is_delegated() ? fault.delegate() : fault.heal();
+  fault.heal();
 }
 
 bool Injector::role_changed_before(const std::string& role, Instant time) const {

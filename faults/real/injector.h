@@ -23,7 +23,7 @@ class Injector {
   // what it would do.
   void begin(const plan::Step& step, FaultEvents events, bool again = false);
   void heal(const std::string& id);  // no-op when it is over or healing already
-  Status report(const std::string& id, const std::string& status, const std::string& evidence);  // of a delegated fault
+  Status report(const std::string& id, const Report& report);  // of a delegated fault
   std::vector<std::string> active() const;
   const Fault* find(const std::string& id) const;
   const std::map<std::string, std::unique_ptr<Fault>>& faults() const { return faults_; }

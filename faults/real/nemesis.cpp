@@ -114,7 +114,10 @@ void Nemesis::execute(const std::string& name, const json& command, const json& 
     done ? journal_.reply(re, json::object()) : journal_.refuse(re, done.error().text);
   };
   if (name == "unmount") return reply(world_.equipment.release_volumes());
-  if (name == "report") return reply(injector_.report(command.at("id"), command.at("status"), command.at("evidence")));
+  if (name == "report") {
+    const Report report{command.at("status"), command.at("evidence"), command.value("pids", Report().pids)};
+    return reply(injector_.report(command.at("id"), report));
+  }
   if (name == "relay") return reply(world_.redirect_relay(command.at("id"), command.at("address"), command.at("port")));
   if (name == "follow") {
     follow(command.at("traces"));
@@ -227,9 +230,13 @@ Status Nemesis::equip(const json& command) {
   }
   if (command.value("messages", false)) plan.steps.push_back({.verb = plan::Verb::net_message});
   std::map<plan::Facility, plan::Verb> needed = plan::facilities_of(plan);
+  // A container holds on to its mount, and only a FUSE mount outlives a power cut.
+  if (!world_.owns_brokers() && needed.contains(plan::Facility::volumes))
+    needed.emplace(plan::Facility::file_calls, needed.at(plan::Facility::volumes));
   if (needed.contains(plan::Facility::file_calls)) needed.erase(plan::Facility::volumes);
   for (const auto& [facility, verb] : needed) {
-    if (!plan::why_unsupported(facility, world_.hosting()).empty()) continue;  // the plan is refused when it starts
+    const bool supported = world_.delegated.contains(verb) || plan::why_unsupported(facility, world_.hosting()).empty();
+    if (!supported) continue;  // the plan is refused when it starts
     const Status installed = facility == plan::Facility::message_proxy
                                  ? start_message_proxy(command)
                                  : world_.equipment.install(facility, command, world_.network());

@@ -103,6 +103,14 @@ bool World::delegates(plan::Verb verb, const plan::Resolution& targets) const {
   return std::ranges::any_of(targets.cuts, [&](const plan::Cut& cut) { return is_node(cut.from) && is_node(cut.to); });
 }
 
+bool World::has_part_in(const plan::Step& step, const plan::Resolution& targets) const {
+  if (!targets.cuts.empty()) return true;
+  const auto equipped = [this](const std::string& host) {
+    return equipment.volumes.contains(host) || equipment.clocks.contains(host);
+  };
+  return equipment.has(plan::facility_of(step.verb, step.params)) && std::ranges::any_of(targets.targets, equipped);
+}
+
 std::string_view World::whose() const {
   if (!owns_network()) return "a trial on an external network";
   return owns_brokers() ? "a trial on real processes" : "a trial on an external cluster";

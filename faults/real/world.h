@@ -85,6 +85,8 @@ class World {
   std::vector<std::string> mover;  // the program that asks for moves, but for its last word; empty: none
   std::set<plan::Verb> delegated;  // the controlling program injects these, as far as they affect brokers
   bool delegates(plan::Verb verb, const plan::Resolution& targets) const;
+  // Whether a delegated fault also needs the nemesis, for the clients' links or for a broker's disk or clock.
+  bool has_part_in(const plan::Step& step, const plan::Resolution& targets) const;
   Status redirect_relay(const std::string& host, const std::string& address, std::uint16_t port);
   std::map<std::string, std::int32_t> partitions;  // by topic: the count that partition.add may reach
   const Switch& network() const { return network_; }

@@ -15,6 +15,7 @@ from ordeal.targets import kafka_files
 from ordeal.terminal import Terminal
 
 CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qk"
+LIGHT = ("--workload", "log", "--rate", "300", "--yes")
 PROCESS_FAULTS = {"proc.kill": {}, "proc.pause": {}, "proc.restart": {}}
 LINK_FAULTS = {
     "net.partition": {},
@@ -26,6 +27,8 @@ LINK_FAULTS = {
     "net.reorder": {"percent": 20},
     "net.rate": {"bytes_per_s": 50000},
     "net.corrupt": {"percent": 10},
+    "net.refuse": {},
+    "net.half_open": {},
     "net.reset": {},
 }
 

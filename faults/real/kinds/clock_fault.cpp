@@ -17,10 +17,10 @@ class ClockFault final : public Fault {
   void begin() override {
     if (!targets_have(world().equipment.clocks, "has no clock of its own")) return;
     for (const std::string& host : resolution.targets) {
-      const Managed* const managed = world().find(host);
-      if (!managed->running()) return missed(managed->id + " is not running");
-      const std::string why = clock(host).why_unreached(managed->pids());
-      if (!why.empty()) return missed(fmt::format("the clock of {} cannot be changed: {}", managed->id, why));
+      const std::vector<pid_t> pids = pids_on(host);
+      if (pids.empty()) return missed(host + " is not running");
+      const std::string why = clock(host).why_unreached(pids);
+      if (!why.empty()) return missed(fmt::format("the clock of {} cannot be changed: {}", host, why));
     }
     invoke();
     for (const std::string& host : resolution.targets) clock(host).add(step);

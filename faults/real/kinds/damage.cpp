@@ -97,7 +97,7 @@ class Wipe final : public Fault {
   void begin() override {
     if (!targets_have(world().equipment.volumes, "has no data directory")) return;
     for (const std::string& host : resolution.targets) {
-      if (world().find(host)->running()) return missed(host + " is running, so its disk cannot be wiped");
+      if (!pids_on(host).empty()) return missed(host + " is running, so its disk cannot be wiped");
     }
     invoke();
     for (const std::string& host : resolution.targets) {

@@ -32,6 +32,7 @@ bool Outage::choose_victims(bool may_be_paused) {
 }
 
 void Outage::choose_hosts() {
+  if (is_delegated()) return;  // the controlling program looks after the processes
   for (const std::string& host : resolution.targets) victims[host] = world().find(host)->incarnation;
 }
 
@@ -109,6 +110,7 @@ void Outage::victim_done(const Result<std::string>& result) {
 
 void Outage::restart_victims() {
   if (plan::subject_of(step.verb) == plan::Subject::process) observed.clear();
+  if (is_delegated()) return healed(true, observed);
   if (!step.params.restart) return healed(true, "it stays down, as planned");
   await_victims([this](Managed& managed) { restart(managed); });
 }

@@ -40,11 +40,26 @@ class PowerCut : public Outage {
     return volume(host).wipe();
   }
 
+  // The links of an external broker may be open, so it must be dead before its disk stops. A kill flushes nothing.
   void cut_power() {
     const Instant since = now();
-    const Status done = take_down();
-    if (done) return begun(observed, since);
-    std::string why = done.error().text;
+    Status ready = isolate();
+    if (ready && !is_delegated()) ready = stop_disks();
+    if (!ready) return give_up(ready.error().text);
+    kill_then([this, since](Status done) {
+      if (done && is_delegated()) done = stop_disks();
+      if (done) done = recover_disks();
+      done ? begun(observed, since) : give_up(done.error().text);
+    });
+  }
+
+  void kill_then(const std::function<void(const Status&)>& then) {
+    if (!is_delegated()) return then(kill_victims());
+    request("kill", [then](const Report& report) { then(report.done() ? Status() : fail(Errc::io, report.evidence)); });
+  }
+
+ private:
+  void give_up(std::string why) {
     cuts.clear();
     if (const Status opened = injector().apply_cuts(); !opened) add(why, opened.error().text);
     for (Managed* managed : victim_processes()) {
@@ -54,14 +69,11 @@ class PowerCut : public Outage {
     failed(why);
   }
 
- private:
   // The network goes first. An fsync that races with the shutdown of a file system can succeed for data that is lost,
   // and its acknowledgement must not get out. The links stay blocked until the heal, as a machine without power is
   // silent.
-  Status take_down() {
-    std::set<std::uint32_t> everyone;
+  Status isolate() {
     for (const Host& other : world().network().hosts()) {
-      everyone.insert(other.address);
       for (const std::string& id : resolution.targets) {
         const Host& host = *world().network().find(id);
         if (id != other.id) cuts.insert({{host.port, other.port, 0}, {other.port, host.port, 0}});
@@ -70,8 +82,17 @@ class PowerCut : public Outage {
     ORDEAL_TRY(injector().apply_cuts());
     if (const ProbeReport report = world().probe(); !report.as_expected) return fail(Errc::io, report.evidence);
     for (Managed* managed : victim_processes()) managed->expecting_exit = true;
+    return {};
+  }
+
+  [[nodiscard]] Status stop_disks() const {
     for (const std::string& host : resolution.targets) ORDEAL_TRY(volume(host).cut_power());
-    ORDEAL_TRY(kill_victims());
+    return {};
+  }
+
+  Status recover_disks() {
+    std::set<std::uint32_t> everyone;
+    for (const Host& other : world().network().hosts()) everyone.insert(other.address);
     for (const std::string& host : resolution.targets) {
       // Otherwise the kernel would close the dead process's connections after the heal.
       const auto forgotten = destroy_connections(*world().network().find(host), everyone, {});
@@ -103,22 +124,24 @@ class Crash final : public PowerCut {
     };
     when([this, stopped] { return heal_wanted || std::ranges::all_of(resolution.targets, stopped); },
          injector().scripted ? planned_duration() : 1s,
-         [this, stopped](bool) {
-           const auto during = std::ranges::count_if(resolution.targets, stopped);
-           if (during == 0 && heal_wanted) {
-             const Status undone = disarm();
-             return undone ? missed("no matching file operation was seen") : failed(undone.error().text);
-           }
-           add(observed, fmt::format("{} of {} nodes crashed during a file operation", during, victims.size()));
-           if (!step.params.process) return cut_power();
-           Status killed = kill_victims();
-           if (killed) killed = disarm();
-           killed ? begun(observed) : failed(killed.error().text);
-         });
+         [this, stopped](bool) { crash(std::ranges::count_if(resolution.targets, stopped)); });
   }
 
  private:
   static constexpr std::uint64_t kCallsMax = 20;
+
+  void crash(std::ptrdiff_t stopped) {
+    if (stopped == 0 && heal_wanted) {
+      const Status undone = disarm();
+      return undone ? missed("no matching file operation was seen") : failed(undone.error().text);
+    }
+    add(observed, fmt::format("{} of {} nodes crashed during a file operation", stopped, resolution.targets.size()));
+    if (!step.params.process) return cut_power();
+    kill_then([this](Status killed) {
+      if (killed) killed = disarm();
+      killed ? begun(observed) : failed(killed.error().text);
+    });
+  }
 
   [[nodiscard]] Status disarm() const {
     for (const std::string& host : resolution.targets) ORDEAL_TRY(volume(host).calls()->disarm(step.id));
@@ -134,12 +157,13 @@ class Rollback final : public PowerCut {
 
   void begin() override {
     if (!choose_volumes()) return;
-    for (Managed* managed : victim_processes()) {
-      if (const Status copied = copy_disk(*managed); !copied) return failed(copied.error().text);
+    for (const std::string& host : resolution.targets) {
+      if (const Status copied = copy_disk(host); !copied) return failed(copied.error().text);
     }
     when([this] { return heal_wanted; }, plan::rollback_age(step.params),
          [this](bool) {
            invoke();
+           age_ = now() - copied_;
            cut_power();
          });
   }
@@ -150,21 +174,23 @@ class Rollback final : public PowerCut {
   }
 
   // The process is stopped meanwhile, so that the copy is a state that the disk really had.
-  Status copy_disk(Managed& managed) const {
-    const bool runs = managed.running() && !managed.paused;
-    Status copied = runs ? managed.current().stop_and_verify(kProcessTimeout) : Status();
-    if (copied) copied = copy_contents(volume(managed.host).backing(), copy_of(managed.host));
-    if (runs) ORDEAL_TRY(managed.current().resume_and_verify(kProcessTimeout));
+  [[nodiscard]] Status copy_disk(const std::string& host) const {
+    const TreeScan scan = [pids = pids_on(host)] { return trees_of(pids); };
+    const bool runs = scan().can_run();
+    Status copied = runs ? stop_tree(scan, kProcessTimeout) : Status();
+    if (copied) copied = copy_contents(volume(host).backing(), copy_of(host));
+    if (runs) ORDEAL_TRY(resume_tree(scan, kProcessTimeout));
     return copied;
   }
 
   Status change_disk(const std::string& host) override {
-    add(observed, fmt::format("{}: the disk is a copy from {:.1f} s ago", host, ms(invoked - copied_) / 1000));
+    add(observed, fmt::format("{}: the disk is a copy from {:.1f} s ago", host, ms(age_) / 1000));
     ORDEAL_TRY(volume(host).replace_with(copy_of(host)));
     return run_tool({"rm", "-r", copy_of(host)});
   }
 
   Instant copied_ = now();
+  Duration age_{};
 };
 
 }  // namespace

@@ -1,4 +1,5 @@
 // net.reset and net.half_open: the kernel destroys the sockets at both ends of each connection, or at one.
+// If such a fault begins with evidence, the controlling program has already destroyed connections between brokers.
 #include <fmt/format.h>
 
 #include "faults/real/evidence.h"
@@ -24,7 +25,7 @@ class Reset final : public LinkFault {
     invoke();
     const Result<int> destroyed = destroy_sockets(true);
     if (!destroyed) return failed(destroyed.error().text);
-    if (*destroyed == 0) return missed("there was no connection");
+    if (*destroyed == 0 && evidence.empty()) return missed("there was no connection");
     if (step.params.one_in > 0) {
       const auto rule = world().equipment.links->impair(step, resolution.cuts);
       if (!rule) return failed(rule.error().text);
@@ -59,7 +60,7 @@ class HalfOpen final : public LinkFault {
     if (const Status opened = injector().apply_cuts(); !opened) return failed(opened.error().text);
     if (!destroyed) return failed(destroyed.error().text);
     if (!blocked.as_expected) return failed(blocked.evidence);
-    if (*destroyed == 0) return missed("there was no connection");
+    if (*destroyed == 0 && evidence.empty()) return missed("there was no connection");
     begun(fmt::format("{} connections destroyed at one end, while the resets were blocked", *destroyed));
   }
 };

@@ -14,6 +14,7 @@ from .impairer import Impairer, Rule
 from .nodes import Failure
 
 BEFORE_CONNECTION_TRACKING = -300
+ARRIVING_SYN = "fib daddr type local tcp flags & (syn | ack) == syn"
 
 
 class Firewall:
@@ -38,15 +39,21 @@ class Firewall:
             raise Failure(f"nftables failed, which needs root and Linux 5.12 or later: {cause}")
 
     def set_rules(self, rules: list[Rule]) -> None:
-        own, impairs = network.addresses(self.pid), any(not rule.blocks for rule in rules)
+        own, impairs = network.addresses(self.pid), any(rule.impairs for rule in rules)
         if impairs and not self._impairer:
             self._impairer = network.inside(self.pid, lambda: Impairer(own))
         drops = (f"add rule {self._table} links meta iiftype != loopback {match} drop" for rule in rules for match in _matches(rule, own))
-        self._run("\n".join([f"flush chain {self._table} links", *drops]))
+        refused = ", ".join(str(port) for rule in rules if rule.kind == "net.refuse" for port in rule.ports)
+        refusal = f"add rule {self._table} links {ARRIVING_SYN} tcp dport {{ {refused} }} reject with tcp reset" if refused else ""
+        self._run("\n".join([f"flush chain {self._table} links", *drops, refusal]))
         if self._impairer:
             self._impairer.set_rules(rules)
             if not impairs:
                 self._stop_impairer()
+
+    def silence(self) -> None:
+        """Drops every outgoing packet until close()."""
+        self._run(f"add chain {self._table} silence {{ type filter hook output priority 0; policy drop; }}")
 
     def _stop_impairer(self) -> None:
         if self._impairer:

@@ -39,7 +39,11 @@ class Rule:
 
     @property
     def blocks(self) -> bool:
-        return self.kind in ("net.partition", "net.simplex")
+        return self.kind in ("net.partition", "net.simplex", "net.half_open")
+
+    @property
+    def impairs(self) -> bool:
+        return not self.blocks and self.kind != "net.refuse"
 
     def matches(self, source: str, packet: bytes) -> bool:
         header = 4 * (packet[0] & 15)

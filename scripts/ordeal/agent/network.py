@@ -30,6 +30,17 @@ class Socket(NamedTuple):
     state: int
     inode: int
 
+    @property
+    def serves(self) -> bool:
+        return self.state == LISTEN and not is_loopback(self.address)
+
+
+def libc(function: str, *arguments: object) -> int:
+    result = int(getattr(ctypes.CDLL(None, use_errno=True), function)(*arguments))
+    if result < 0:
+        raise OSError(ctypes.get_errno(), f"{function}: {os.strerror(ctypes.get_errno())}")
+    return result
+
 
 def inside(pid: int, work: Callable[[], Result]) -> Result:
     """Runs `work` on a thread in the network namespace of the process. Its sockets and child processes belong to that namespace."""
@@ -37,8 +48,7 @@ def inside(pid: int, work: Callable[[], Result]) -> Result:
     def run() -> Result:
         if pid != os.getpid():
             with open(f"/proc/{pid}/ns/net") as namespace:
-                if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), CLONE_NEWNET) != 0:
-                    raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()), namespace.name)
+                libc("setns", namespace.fileno(), CLONE_NEWNET)
         return work()
 
     with ThreadPoolExecutor(1) as thread:
@@ -79,19 +89,21 @@ def _family(address: str) -> socket.AddressFamily:
     return socket.AF_INET6 if ":" in address else socket.AF_INET
 
 
-def reaches(endpoints: list[tuple[str, int]], timeout_s: float) -> bool:
-    """Whether any of them accepts or refuses a TCP connection."""
+def connects(endpoints: list[tuple[str, int]], timeout_s: float, wanted: tuple[int, ...]) -> bool:
+    """Whether a TCP connection to any of them has a wanted result, which is 0 or an errno."""
     with contextlib.ExitStack() as stack:
         waiting = []
         for address, port in endpoints:
             probe = stack.enter_context(socket.socket(_family(address)))
             probe.setblocking(False)
-            if probe.connect_ex((address, port)) in (0, errno.EINPROGRESS):
+            if (result := probe.connect_ex((address, port))) in wanted:
+                return True
+            if result == errno.EINPROGRESS:
                 waiting.append(probe)
         deadline = time.monotonic() + timeout_s
         while waiting and time.monotonic() < deadline:
             for probe in select.select([], waiting, [], 0.02)[1]:
-                if probe.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) in (0, errno.ECONNREFUSED):
+                if probe.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) in wanted:
                     return True
                 waiting.remove(probe)
     return False

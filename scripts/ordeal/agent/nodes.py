@@ -56,8 +56,9 @@ class Node(ABC):
     def network_pid(self) -> int:
         """Returns a process in the node's network namespace, or 0 if the namespace does not exist now."""
 
-    @abstractmethod
-    def sockets(self) -> list[network.Socket]: ...
+    def sockets(self) -> list[network.Socket]:
+        pid = self.network_pid()
+        return network.tcp_sockets(pid) if pid else []
 
     @abstractmethod
     def kill(self) -> None: ...
@@ -77,6 +78,10 @@ class Node(ABC):
     def wipe(self) -> None:
         raise Failure("its data cannot be wiped")
 
+    def server_pids(self) -> list[int]:
+        """Returns the processes that other hosts can connect to."""
+        return _owners({one.inode for one in self.sockets() if one.serves})
+
 
 class Container(Node):
     """Docker suspends the restart policy of a container that `docker kill` or `docker stop` has ended."""
@@ -93,12 +98,12 @@ class Container(Node):
     def network_pid(self) -> int:
         return self.pid()
 
-    def sockets(self) -> list[network.Socket]:
-        pid = self.pid()
-        return network.tcp_sockets(pid) if pid else []
-
     def kill(self) -> None:
-        run(["docker", "kill", self._id])
+        try:
+            run(["docker", "kill", self._id])
+        except Failure:
+            if self._state()["Running"]:  # a disk fault may have ended it first
+                raise
         wait_for(lambda: not self._state()["Running"], SIGNAL_S, "the container is still running")
 
     def stop(self, timeout_s: float) -> None:
@@ -124,10 +129,9 @@ class Service(Node):
         self._pid = 0
 
     def pid(self) -> int:
-        if not _states(self._pid):
+        if not thread_states(self._pid):
             wanted = {one.inode for one in self._host_sockets() if one.state == network.LISTEN and one.port == self._port}
-            every = sorted(int(name) for name in os.listdir("/proc") if name.isdecimal()) if wanted else []
-            self._pid = next((pid for pid in every if wanted & _socket_inodes(pid)), 0)
+            self._pid = next(iter(_owners(wanted)), 0)
         return self._pid
 
     def network_pid(self) -> int:
@@ -150,7 +154,7 @@ class Service(Node):
         pid = self._signal(signal.SIGKILL)
         if "killed" in self._commands:
             run(self._commands["killed"])
-        wait_for(lambda: not _states(pid), SIGNAL_S, f"process {pid} is still running")
+        wait_for(lambda: not thread_states(pid), SIGNAL_S, f"process {pid} is still running")
 
     def stop(self, timeout_s: float) -> None:
         pid = self.pid()
@@ -158,7 +162,7 @@ class Service(Node):
             run(self._commands["stop"])
         else:
             self._signal(signal.SIGTERM)
-        wait_for(lambda: not _states(pid), timeout_s, f"process {pid} has not shut down")
+        wait_for(lambda: not thread_states(pid), timeout_s, f"process {pid} has not shut down")
 
     def start(self) -> None:
         """The command may stay in the foreground. It outlives the agent, and a file takes its errors, so that it never blocks."""
@@ -175,13 +179,13 @@ class Service(Node):
         wait_for(lambda: self.is_paused() == paused, SIGNAL_S, "the process has not " + ("stopped" if paused else "resumed"))
 
     def is_paused(self) -> bool:
-        return _states(self.pid()) == {"T"}
+        return thread_states(self.pid()) == {"T"}
 
     def wipe(self) -> None:
         run(self._commands["wipe"])
 
 
-def _states(pid: int) -> set[str]:
+def thread_states(pid: int) -> set[str]:
     """Returns the states of the threads that have not exited."""
     found = set()
     with contextlib.suppress(FileNotFoundError, ProcessLookupError):
@@ -189,6 +193,14 @@ def _states(pid: int) -> set[str]:
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):
                 found.add(Path(f"/proc/{pid}/task/{thread}/stat").read_text(errors="replace").rpartition(")")[2].split()[0])
     return found - {"Z", "X"}
+
+
+def all_pids() -> list[int]:
+    return sorted(int(name) for name in os.listdir("/proc") if name.isdecimal())
+
+
+def _owners(sockets: set[int]) -> list[int]:
+    return [pid for pid in all_pids() if sockets & _socket_inodes(pid)] if sockets else []
 
 
 def _socket_inodes(pid: int) -> set[int]:

@@ -3,19 +3,23 @@
 from __future__ import annotations
 
 import contextlib
+import errno
 import json
 import os
 import select
 import signal
 import sys
 import threading
+from collections.abc import Callable
 from typing import Any
 
-from . import network
+from . import mounts, network
 from .firewall import Firewall
 from .impairer import Rule
 from .nodes import Container, Failure, Node, Service, run
+from .pods import PodContainer
 
+KINDS: dict[str, Callable[..., Node]] = {"container": Container, "pod": PodContainer, "service": Service}
 LEASE_S = 6  # the harness renews it every second
 
 
@@ -27,10 +31,11 @@ class Agent:
         self._down = self._paused = self._ended = False
         self._firewall: Firewall | None = None
         self._rules: list[Rule] = []
+        self._mounts: list[str] = []
         self._process_lock, self._network_lock = threading.RLock(), threading.RLock()
 
-    def adopt(self, container: str = "", port: int = 0, commands: dict[str, str] | None = None) -> None:
-        self._node = Container(container) if container else Service(port, commands or {})
+    def adopt(self, kind: str, **arguments: Any) -> None:
+        self._node = KINDS[kind](**arguments)
 
     def describe(self) -> dict[str, Any]:
         try:
@@ -38,7 +43,7 @@ class Agent:
             addresses = network.addresses(network_pid) if network_pid else []
         except (FileNotFoundError, ProcessLookupError):  # the container has just exited
             sockets, addresses = [], []
-        listening = {one.port for one in sockets if one.state == network.LISTEN and not network.is_loopback(one.address)}
+        listening = {one.port for one in sockets if one.serves}
         connected = {(one.peer, one.peer_port) for one in sockets if one.state == network.ESTABLISHED}
         return {
             "pid": self._node.pid(),
@@ -46,6 +51,18 @@ class Agent:
             "ports": sorted(listening),
             "peers": sorted(peer for peer in connected if not network.is_loopback(peer[0])),
         }
+
+    def server_pids(self) -> list[int]:
+        try:
+            return self._node.server_pids()
+        except (FileNotFoundError, ProcessLookupError):
+            return []
+
+    def share_mount(self, pid: int, source: str, target: str) -> None:
+        with self._process_lock:
+            self._refuse_if_ended()
+            mounts.share(pid, source, target)
+            self._mounts.append(target)
 
     def ping(self) -> None:
         """Renews the lease, as every command does."""
@@ -60,10 +77,23 @@ class Agent:
             self._down = True
             if how == "stop":
                 self._node.stop(timeout_s)
+            elif how == "power":
+                self._kill_silently()
             else:
                 self._node.kill()
             if how == "wipe":
                 self._node.wipe()
+
+    def _kill_silently(self) -> None:
+        """Only for a container, whose connections disappear with its network namespace."""
+        with self._network_lock:
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the container has already exited
+                self._firewall = self._firewall or Firewall(self._node.network_pid())
+                self._firewall.silence()
+            try:
+                self._node.kill()
+            finally:
+                self._remove_firewall()
 
     def restore(self) -> bool:
         """Returns whether the node was still down or paused."""
@@ -75,6 +105,10 @@ class Agent:
                 self._node.start()
             self._down = self._paused = False
             return lasted
+
+    def start(self) -> None:
+        with self._process_lock:
+            self._node.start()
 
     def set_rules(self, rules: list[dict[str, Any]]) -> None:
         """A restarted container has a new network namespace, so it needs this command again."""
@@ -96,7 +130,10 @@ class Agent:
         return sum(one.affected for one in self._rules if one.id == rule)
 
     def reaches(self, endpoints: list[tuple[str, int]], timeout_s: float) -> bool:
-        return network.inside(self._node.network_pid(), lambda: network.reaches(endpoints, timeout_s))
+        return network.inside(self._node.network_pid(), lambda: network.connects(endpoints, timeout_s, (0, errno.ECONNREFUSED)))
+
+    def is_refused(self, endpoint: tuple[str, int], timeout_s: float) -> bool:
+        return network.inside(self._node.network_pid(), lambda: network.connects([endpoint], timeout_s, (errno.ECONNREFUSED,)))
 
     def send_datagrams(self, endpoints: list[tuple[str, int]], count: int) -> None:
         network.inside(self._node.network_pid(), lambda: network.send_datagrams(endpoints, count))
@@ -124,6 +161,9 @@ class Agent:
         self._ended = True
         with self._network_lock:
             self._remove_firewall()
+        with self._process_lock:
+            while self._mounts:
+                mounts.remove(self._mounts.pop())
         self.restore()
 
 

@@ -29,11 +29,12 @@ ALIASES = {
 }
 OPTIONS = {
     "image": ("IMAGE", "run the application from this Docker image; --app then gives its arguments, if any"),
+    "service": ("NAME", "with --compose: the application is this service of the project"),
     "input": ("TOPIC", "the topic that the application reads (default app-in)"),
     "output": ("TOPIC", "the topic that the application writes (default app-out)"),
     "match": ("HOW", f"where an output contains the id of its input: {matching.FORMS} (default: inferred)"),
     "expect": ("N", "the number of outputs per input, or an expression such as 'amount >= 500' (default: inferred)"),
-    "instances": ("N", "the number of instances to run (default 2)"),
+    "instances": ("N", "the number of instances to run (default 2, or 1 of a Compose service)"),
     "bootstrap": (
         "HOST:PORT",
         "a bootstrap address that is hard-coded in the application, such as localhost:9092; Ordeal forwards it to the cluster",
@@ -65,6 +66,7 @@ class Destination:
 class App:
     command: str = ""
     image: str = ""
+    service: str = ""  # the target sets `image` from it
     folder: str = "."
     env: dict[str, str | None] = field(default_factory=dict)  # None passes the variable on from Ordeal's environment
     config: str = ""
@@ -108,7 +110,7 @@ def add_options(p: argparse.ArgumentParser) -> None:
 
 def named(arguments: argparse.Namespace) -> bool:
     """Returns whether the command line specifies an application."""
-    return any(getattr(arguments, name, None) is not None for name in ("app", "app_image"))
+    return any(getattr(arguments, name, None) is not None for name in ("app", "app_image", "app_service"))
 
 
 def wanted(arguments: argparse.Namespace, plan: dict[str, Any]) -> bool:
@@ -139,7 +141,11 @@ def read(arguments: argparse.Namespace, section: object, base: Path) -> App:
     if any(to.command for to in app.outputs):
         raise _invalid("app.outputs: an output topic has no command; use app.sink")
     app.folder = str((base / app.folder).resolve() if "folder" in values or not named(arguments) else Path.cwd())
+    if "instances" not in values and (app.service or arguments.app_service):
+        app.instances = 1  # the file may give the service an identity, such as a transactional id
     _override(app, arguments)
+    if app.service and not getattr(arguments, "compose", None):
+        raise usage(f"the application is the service {app.service}, which needs --target docker with --compose FILE")
     if sink is not None:
         if "topic" in _mapping(sink, "app.sink"):
             raise _invalid("app.sink.topic: a sink has no topic; list topics in app.outputs")
@@ -161,6 +167,7 @@ def _override(app: App, arguments: argparse.Namespace) -> None:
 
     take(app, "command", arguments.app)
     take(app, "image", arguments.app_image)
+    take(app, "service", arguments.app_service)
     take(app, "instances", arguments.app_instances)
     take(app, "bootstrap", arguments.app_bootstrap)
     take(app, "rate", arguments.rate)
@@ -237,7 +244,8 @@ def _check(app: App, spellings: dict[str, str]) -> None:
     wrong = next((name for name in app.topics if not TOPIC.fullmatch(name) or name == "t"), None)
     addresses = [*app.services.values(), app.bootstrap]
     rules = (
-        (app.command.strip() or app.image, "no application was specified; use --app COMMAND, or app.command in the plan"),
+        (app.command.strip() or app.image or app.service, "no application was specified; use --app COMMAND, or app.command in the plan"),
+        (not (app.image and app.service), "the application is either an image or a Compose service, not both"),
         (Path(app.folder).is_dir(), f"app.folder: {app.folder} is not a directory"),
         (not app.config or Path(app.folder, app.config).is_file(), f"app.config: there is no file {Path(app.folder, app.config)}"),
         (1 <= app.instances <= INSTANCES_MAX, f"the number of instances must be 1 to {INSTANCES_MAX}, not {app.instances}"),
@@ -264,7 +272,7 @@ def _check(app: App, spellings: dict[str, str]) -> None:
     for holds, message in rules:
         if not holds:
             raise _invalid(re.sub(r"(?<=^app\.)\w+", lambda key: spellings.get(key[0], key[0]), message))
-    if app.image:
+    if app.image or app.service:
         try:
             shlex.split(app.command)
         except ValueError as error:

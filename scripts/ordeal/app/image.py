@@ -7,8 +7,9 @@ from typing import Any
 from ordeal.app.declaration import App
 from ordeal.app.instances import Instances, host_of
 from ordeal.errors import USAGE, OrdealError
+from ordeal.targets.base import Target
 from ordeal.terminal import Terminal
-from ordeal.testbed.containers import Containers
+from ordeal.testbed.containers import Containers, mount_option
 
 OPTION = "--app-image"
 FILES = ("config", "java_properties", "librdkafka_properties", "ssl_ca_location", "ssl_key_location")
@@ -16,8 +17,9 @@ MOUNTED = {"state_dir": 0o777, "shared_dir": 0o777} | dict.fromkeys(FILES, 0o644
 
 
 class ContainerInstances(Instances):
-    def __init__(self, app: App, directory: Path, bootstrap: str, terminal: Terminal):
+    def __init__(self, app: App, directory: Path, bootstrap: str, terminal: Terminal, target: Target):
         super().__init__(app, directory, bootstrap)
+        self._target = target
         self.containers = Containers()
         self.containers.docker.engine(OPTION)
         found = self.containers.docker.run("image", "inspect", "--format", "{{.Id}}", "--", app.image, check=False)
@@ -34,19 +36,19 @@ class ContainerInstances(Instances):
             for address, instance in self.by_address.items():
                 name = f"instance-{instance}"  # a JVM resolves its host name
                 log = self.log(instance).with_name("holder.log")
-                self.containers.hold(host_of(instance), log, "--hostname", name, "--add-host", f"{name}:{address}")
+                names = (f"--add-host={known}:{at}" for known, at in (self._target.host_names() | {name: address}).items())
+                self.containers.hold(host_of(instance), log, "--hostname", name, *names)
             for instance in self.numbers:
                 arguments = shlex.split(self.line(self.app.command, instance))
                 self.containers.create(host_of(instance), *self._options(instance), self.id, *arguments)
 
     def _options(self, instance: int) -> list[str]:
         """Mounts the instance's directories and configuration at their host paths, accessible to any user that the image runs as."""
-        values, options = self.values(instance), []
+        values, options = self.values(instance), self._target.app_options()
         for name, mode in MOUNTED.items():
             if name in values:
                 Path(values[name]).chmod(mode)
-                quoted = values[name].replace('"', '""')
-                options += ["--mount", f'type=bind,"source={quoted}","target={quoted}"']
+                options.append(mount_option(type="bind", source=values[name], target=values[name]))
         variables = [f"{name}={value}" for name, value in self.environment(instance).items()]
         if self.credentials and (password := self.credentials.client.password):  # it must not be on Docker's command line
             file = self.credentials.directory / f"instance-{instance}.env"

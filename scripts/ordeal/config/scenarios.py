@@ -120,6 +120,10 @@ def named_hosts(plan: dict[str, Any]) -> list[str]:
     return [name for text in targets if isinstance(text, str) for name in NAMED_HOST.findall(text)]
 
 
+def names_listeners(plan: dict[str, Any]) -> bool:
+    return any(part.get("listeners") for part in _mappings([plan.get("steps"), plan.get("random")]))
+
+
 def fault_kinds(plan: dict[str, Any]) -> list[str]:
     """Returns the verb of every fixed and random step."""
     return sorted({part["do"] for part in _mappings([plan.get("steps"), plan.get("random")]) if "do" in part})

@@ -14,7 +14,7 @@ from typing import Any
 from ordeal import paths
 from ordeal.errors import OrdealError
 
-MODULES = ("network", "nodes", "impairer", "firewall", "server")  # each imports only earlier ones
+MODULES = ("network", "mounts", "nodes", "pods", "impairer", "firewall", "server")  # each imports only earlier ones
 START_S, COMMAND_S, RENEW_S, END_S = 30, 60, 1, 330
 # A shell may read ahead, so the sources are sent only after Python has reported that it runs. Nothing is written to the host's disk.
 LOADER = """
@@ -32,7 +32,7 @@ module.serve()
 
 
 class AgentLink:
-    def __init__(self, name: str, shell: Sequence[str], python: str):
+    def __init__(self, name: str, shell: Sequence[str], python: str, start_s: float = START_S):
         """`shell` is a command line that runs `sh` where the agent is needed, and `python` is a shell command."""
         self.name = name
         self._numbers = itertools.count(1)
@@ -50,7 +50,7 @@ class AgentLink:
         threading.Thread(target=self._read, daemon=True).start()
         try:
             self._write(f"exec {python} -c {shlex.quote(LOADER)}")
-            self._result(loaded, START_S)
+            self._result(loaded, start_s)
             self._write(json.dumps([(module, (paths.PACKAGE / "agent" / f"{module}.py").read_text()) for module in MODULES]))
             self._result(ready, START_S)
         except BaseException:

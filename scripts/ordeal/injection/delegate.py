@@ -48,10 +48,18 @@ class Injector:
         """Called when the brokers are running, before the first client starts."""
 
     def begin(self, fault: Fault) -> str:
-        raise Missed("the brokers are external")
+        raise NotImplementedError
+
+    def kill(self, fault: Fault) -> str:
+        """Called between begin() and heal(), when the nemesis is ready to cut the targets' power."""
+        raise NotImplementedError
 
     def heal(self, fault: Fault) -> str:
         raise NotImplementedError
+
+    def pids(self, fault: Fault) -> dict[str, list[int]]:
+        """Returns the processes of each target, if the nemesis's part of the fault needs them."""
+        return {}
 
     def observe(self, trace_event: dict[str, Any]) -> None:
         """Gets every event of the brokers' traces."""
@@ -88,7 +96,7 @@ class Delegate:
             resolved = event["resolution"]
             links = [(sender, receiver) for sender, receiver in resolved.get("cuts", [])]
             fault = Fault(event["id"], event["kind"], event["params"], resolved["targets"], links)
-            self._start(self._report, fault, event["phase"] == "begin")
+            self._start(self._report, fault, event["phase"])
         elif event.get("event") in ("fault.missed", "fault.failed") and not event.get("acted") and event["id"] in self._active:
             self._start(self._heal, self._active[event["id"]])  # the nemesis could not inject its own part
 
@@ -114,13 +122,15 @@ class Delegate:
     def _heal(self, fault: Fault) -> str:
         return self._injectors[fault.kind].heal(self._active.pop(fault.id))
 
-    def _report(self, fault: Fault, begins: bool) -> None:
+    def _report(self, fault: Fault, phase: str) -> None:
+        injector, pids = self._injectors[fault.kind], {}
         try:
-            status, evidence = "done", self._begin(fault) if begins else self._heal(fault)
+            status, evidence = "done", {"begin": self._begin, "kill": injector.kill, "heal": self._heal}[phase](fault)
+            pids = injector.pids(fault) if phase == "begin" else {}
         except OrdealError as error:
             status = "superseded" if isinstance(error, Superseded) else "missed" if isinstance(error, Missed) else "failed"
             evidence = error.message
-        if status == "failed" and not (begins and fault.kind == "proc.restart"):  # other faults can prevent a controlled shutdown
+        if status == "failed" and (phase, fault.kind) != ("begin", "proc.restart"):  # other faults can prevent a controlled shutdown
             self.failures.append(f"the fault {fault.id} ({fault.kind}) failed: {evidence}")
         with contextlib.suppress(OrdealError):  # the trial notices by itself that the nemesis has exited
-            self._nemesis.tell("report", id=fault.id, status=status, evidence=evidence)
+            self._nemesis.tell("report", id=fault.id, status=status, evidence=evidence, pids=pids)

@@ -3,7 +3,7 @@
 import itertools
 import threading
 import time
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 
 from ordeal.arguments import seconds_in
 from ordeal.errors import OrdealError
@@ -12,7 +12,8 @@ from ordeal.injection.members import Member
 from ordeal.terminal import count
 
 BLOCKING = ("net.partition", "net.simplex")
-VERBS = (*BLOCKING, "net.delay", "net.clog", "net.loss", "net.duplicate", "net.reorder", "net.rate", "net.corrupt", "net.reset")
+IMPAIRING = ("net.delay", "net.clog", "net.loss", "net.duplicate", "net.reorder", "net.rate", "net.corrupt")
+VERBS = (*BLOCKING, *IMPAIRING, "net.reset", "net.half_open", "net.refuse")
 LOSSLESS = ("net.delay", "net.duplicate", "net.reorder")
 BLOCKED_S, OPEN_S, EFFECT_S = 0.3, 5, 10
 DATAGRAMS = 100
@@ -46,6 +47,8 @@ class MemberLinks(Injector):
 
     def begin(self, fault: Fault) -> str:
         in_parallel(Member.refresh, [member for member in self._members if not member.is_broker])  # a job may have ended
+        if fault.kind == "net.refuse":
+            return self._activate(fault, self._verify_refused)
         self._check_paths()
         links = self._links_of(fault)
         if not links and _listeners(fault) == ["client"]:
@@ -53,11 +56,18 @@ class MemberLinks(Injector):
         if not links:
             raise Missed("those hosts have no such link to each other")
         if fault.kind == "net.reset":
-            return self._reset(fault, links)
+            return self._reset(fault)
+        if fault.kind == "net.half_open":
+            evidence = self._activate(fault, lambda _: self._reset(fault) + " at one end, while " + self._verify_blocked(fault))
+            self.heal(fault)
+            return evidence
+        return self._activate(fault, self._verify_blocked if fault.kind in BLOCKING else self._verify_impaired)
+
+    def _activate(self, fault: Fault, verify: Callable[[Fault], str]) -> str:
         self._active[fault.id] = fault
         try:
             self.apply()
-            return self._verify_blocked(fault) if fault.kind in BLOCKING else self._verify_impaired(fault)
+            return verify(fault)
         except OrdealError:
             del self._active[fault.id]
             self.apply()
@@ -67,6 +77,8 @@ class MemberLinks(Injector):
         if not self._active.pop(fault.id, None):
             return "nothing is left to heal"
         self.apply()
+        if fault.kind == "net.refuse":
+            return self._verify_accepted(fault)
         return f"TCP probes pass on {count(self._verify_open(fault, OPEN_S), 'link')} between the cluster's hosts"
 
     def _verify_open(self, fault: Fault, timeout_s: float) -> int:
@@ -91,6 +103,8 @@ class MemberLinks(Injector):
     def _rules_for(self, receiver: Member, faults: list[Fault]) -> list[dict[str, object]]:
         rules: list[dict[str, object]] = []
         for fault in faults:
+            if fault.kind == "net.refuse" and receiver.host in fault.targets:
+                rules.append({"id": fault.id, "kind": fault.kind, "sources": [], "ports": _refused_ports(receiver, fault)})
             senders = [sender for sender, to in self._links_of(fault) if to is receiver]
             if sources := [address for sender in senders for address in sender.unique_addresses(self._members)]:
                 given, ports = fault.params, sorted({port for one in (receiver, *senders) for port in one.ports_of(_listeners(fault))})
@@ -102,6 +116,8 @@ class MemberLinks(Injector):
 
     def _links_of(self, fault: Fault) -> list[Link]:
         named = (link for link in self._connected if (link[0].host, link[1].host) in fault.links)
+        if fault.kind == "net.half_open":  # the targets forget their connections, and their peers do not
+            named = (link for link in named if link[0].host in fault.targets)
         return [link for link in named if not _listeners(fault) or any(end.ports_of(_listeners(fault)) for end in link)]
 
     def _probed(self, fault: Fault) -> list[Link]:
@@ -157,9 +173,34 @@ class MemberLinks(Injector):
             time.sleep(0.05)
         raise Missed("no link has a running host with such a listener at its end")
 
-    def _reset(self, fault: Fault, links: list[Link]) -> str:
+    def _refusals(self, fault: Fault, members: list[Member]) -> list[bool]:
+        """Connects to each affected listener of those targets from its own host."""
+        listeners = [(m, port) for m in members if m.host in fault.targets and not m.fault for port in _refused_ports(m, fault)]
+        return [
+            m.agent.call("is_refused", endpoint=(m.unique_addresses(self._members)[0], port), timeout_s=OPEN_S) for m, port in listeners
+        ]
+
+    def _verify_refused(self, fault: Fault) -> str:
+        refusals = self._refusals(fault, self._members)
+        if not refusals:
+            raise Missed("no such listener accepts connections")
+        if not all(refusals):
+            raise OrdealError("a listener still accepts connections")
+        return f"connections to {count(len(refusals), 'listener')} are refused"
+
+    def _verify_accepted(self, fault: Fault) -> str:
+        refusing = {host for other in list(self._active.values()) if other.kind == fault.kind for host in other.targets}
+        members = [member for member in self._members if member.host not in refusing]
+        deadline = time.monotonic() + EFFECT_S  # a broker that is stopping or starting has closed some listeners
+        while any(self._refusals(fault, members)):
+            if time.monotonic() > deadline:
+                raise OrdealError("a listener still refuses connections")
+            time.sleep(0.2)
+        return "no listener refuses connections because of this fault"
+
+    def _reset(self, fault: Fault) -> str:
         destroyed = 0
-        for sender, receiver in filter(_has_network, links):
+        for sender, receiver in filter(_has_network, self._links_of(fault)):
             ports = [*sender.ports_of(_listeners(fault)), *receiver.ports_of(_listeners(fault))]
             destroyed += sender.agent.call("reset", peers=receiver.unique_addresses(self._members), ports=ports)
         if not destroyed:
@@ -169,6 +210,13 @@ class MemberLinks(Injector):
 
 def _listeners(fault: Fault) -> list[str]:
     return list(fault.params.get("listeners", ()))
+
+
+def _refused_ports(member: Member, fault: Fault) -> list[int]:
+    """Every port that is for neither replication nor control counts as one for clients."""
+    named = _listeners(fault) or ["client", "replication", "control"]
+    of_clients = [port for port in member.ports if port not in member.ports_of(member.listeners)] if "client" in named else []
+    return sorted({*member.ports_of(named), *of_clients})
 
 
 def _has_network(link: Link) -> bool:

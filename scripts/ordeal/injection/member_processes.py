@@ -10,9 +10,15 @@ from ordeal.injection.delegate import Fault, Injector, Missed, Superseded, in_pa
 from ordeal.injection.members import Member
 
 ACTIONS = {"proc.kill": "kill", "proc.restart": "stop", "proc.pause": "pause", "node.amnesia": "wipe"}
-EFFECTS = {"kill": "exited after SIGKILL", "stop": "shut down", "pause": "is paused", "wipe": "was killed, and its data was wiped"}
+EFFECTS = {
+    "kill": "exited after SIGKILL",
+    "stop": "shut down",
+    "pause": "is paused",
+    "wipe": "was killed, and its data was wiped",
+    "power": "was silenced and killed",
+}
 AGENT_S = 400  # longer than the agent's own limits
-SERVE_S = 180
+SERVE_S, RESTARTS_S = 180, 45
 
 
 class MemberProcesses(Injector):
@@ -22,24 +28,37 @@ class MemberProcesses(Injector):
         self._members, self._changed, self._serves = members, changed, serves
         self._victims: dict[str, list[Member]] = {}
         self._crashes: list[str] = []
-        self._pids = {member: member.pid for member in members}  # as Ordeal has left them
+        self._pids: dict[Member, int] = {}  # as Ordeal has left them
         self._lock, self._closed = threading.Lock(), threading.Event()
 
+    def prepare(self) -> None:
+        self._pids = {member: member.pid for member in self._members}
+
     def begin(self, fault: Fault) -> str:
-        targets = [member for member in self._members if member.host in fault.targets]
-        if len(targets) < len(fault.targets):
-            raise Missed("one step cannot affect both the cluster's hosts and client hosts")
-        with self._lock:
-            victims = self._victims[fault.id] = [member for member in targets if not member.fault]
-            for member in victims:
-                member.fault = fault.kind
-        if not victims:
-            raise Superseded(", ".join(f"{member.host} is affected by {member.fault}" for member in targets))
+        victims = self._claim(fault, needs_all=False)
         try:
-            return "; ".join(in_parallel(lambda member: self._take_down(member, fault), victims))
+            return "; ".join(in_parallel(lambda member: self._take_down(member, ACTIONS[fault.kind], fault), victims))
         except OrdealError:
             in_parallel(self._restore, victims)
             raise
+
+    def _targets(self, fault: Fault) -> list[Member]:
+        targets = [member for member in self._members if member.host in fault.targets]
+        if len(targets) < len(fault.targets):
+            raise Missed("one step cannot affect both the cluster's hosts and client hosts")
+        return targets
+
+    def _claim(self, fault: Fault, needs_all: bool) -> list[Member]:
+        """Reserves the targets that no other process fault affects."""
+        targets = self._targets(fault)
+        with self._lock:
+            victims = [member for member in targets if not member.fault]
+            if not victims or (needs_all and victims != targets):
+                raise Superseded(", ".join(f"{member.host} is affected by {member.fault}" for member in targets if member.fault))
+            for member in victims:
+                member.fault = fault.kind
+        self._victims[fault.id] = victims
+        return victims
 
     def heal(self, fault: Fault) -> str:
         if not fault.params.get("restart", True):
@@ -66,24 +85,39 @@ class MemberProcesses(Injector):
         if member.is_broker and member.pid != self._pids[member]:
             self._crashes.append(f"broker {member.host} ({member.name}) exited unexpectedly")
 
-    def _take_down(self, member: Member, fault: Fault) -> str:
+    def _take_down(self, member: Member, action: str, fault: Fault) -> str:
         self._note_crash(member)
-        action, timeout_s = ACTIONS[fault.kind], seconds_in(fault.params.get("timeout", "30s"))
+        timeout_s = seconds_in(fault.params.get("timeout", "30s"))
         member.agent.call("take_down", timeout_s + AGENT_S, how=action, timeout_s=timeout_s)
         evidence = f"{member.host} ({member.name}): pid {member.pid} {EFFECTS[action]}"
         if action != "pause":
-            member.refresh()
-            self._changed(member)
+            self._refresh(member)
         return evidence
+
+    def _refresh(self, member: Member) -> None:
+        member.refresh()
+        self._changed(member)
 
     def _restore(self, member: Member) -> bool:
         """Returns whether the fault had lasted until now."""
-        lasted, deadline = bool(member.agent.call("restore", AGENT_S)), time.monotonic() + SERVE_S
+        lasted = bool(member.agent.call("restore", AGENT_S))
         if member.fault != "proc.pause":
-            member.refresh()
-            self._changed(member)
-            while not self._serves(member):
-                if time.monotonic() > deadline or self._closed.wait(0.2):
-                    raise OrdealError(f"{member.name} does not serve {SERVE_S} s after its start")
+            self.await_serving(member)
         member.fault, self._pids[member] = "", member.pid
         return lasted
+
+    def await_serving(self, member: Member) -> None:
+        """A broker exits if ZooKeeper still has its previous session, so it is started again for a while."""
+        began = time.monotonic()
+        self._refresh(member)
+        while not self._serves(member):
+            waited_s, pid = time.monotonic() - began, member.pid
+            if waited_s > SERVE_S or self._closed.wait(0.3):
+                raise OrdealError(f"{member.name} does not serve {SERVE_S} s after its start")
+            member.refresh()
+            if not member.pid and waited_s > RESTARTS_S:
+                raise OrdealError(f"{member.name} has exited after each start for {RESTARTS_S} s")
+            if not member.pid:
+                member.agent.call("start", AGENT_S)
+            if not member.pid or member.pid != pid:
+                self._refresh(member)

@@ -8,7 +8,7 @@ import contextlib
 import ipaddress
 import socket
 import threading
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 
 from ordeal.errors import OrdealError
@@ -49,23 +49,27 @@ def connect(candidates: list[Endpoint], timeout_s: float) -> socket.socket:
 
 
 class Routes(Injector):
-    def __init__(self, brokers: Mapping[int, Endpoint], locate: Locate):
-        self._brokers, self._locate = brokers, locate
-        names = sorted({host for host, _ in brokers.values() if not ip_version(host)})
-        self._names = {name: "127.0.0.1" if name == "localhost" else f"127.77.0.{number}" for number, name in enumerate(names, 1)}
+    def __init__(self, nodes: Mapping[int, Endpoint], locate: Locate, aliases: Callable[[str], Iterable[str]]):
+        """`aliases` returns the other names of a host."""
+        self._nodes, self._locate = nodes, locate
+        names = sorted({host for host, _ in nodes.values() if not ip_version(host)})
+        own = {name: "127.0.0.1" if name == "localhost" else f"127.77.0.{number}" for number, name in enumerate(names, 1)}
+        self.names = {alias: address for name, address in own.items() for alias in aliases(name)} | own
         self._current: dict[int, Endpoint] = {}
         self._nemesis: Nemesis | None = None
         self._closed, self._lock = threading.Event(), threading.Lock()
 
     def dialled(self, node: int) -> str:
-        """The IPv4 address and port that clients connect to."""
-        host, port = self._brokers[node]
-        return f"{self._names.get(host, host)}:{port}"
+        """The IPv4 address and port that clients connect to, or an empty string if they cannot reach the node."""
+        if node not in self._nodes:
+            return ""
+        host, port = self._nodes[node]
+        return f"{self.names.get(host, host)}:{port}"
 
     def setup_fields(self, directory: Path) -> dict[str, object]:
-        if not self._names:
+        if not self.names:
             return {}
-        names = {"localhost": "127.0.0.1", socket.gethostname(): "127.0.0.1"} | self._names
+        names = {"localhost": "127.0.0.1", socket.gethostname(): "127.0.0.1"} | self.names
         (directory / "hosts").write_text("".join(f"{address} {name}\n" for name, address in names.items()))
         return {"hosts_file": str(directory.resolve() / "hosts")}
 
@@ -77,7 +81,7 @@ class Routes(Injector):
     def refresh(self) -> None:
         assert self._nemesis
         with self._lock:
-            for node, at in self._brokers.items():
+            for node, at in self._nodes.items():
                 candidates = self._locate(at) or [NOWHERE]
                 if self._current.get(node) not in candidates:
                     address, port = self._current[node] = _first_open(candidates)

@@ -110,6 +110,22 @@ class Target:
         """Of the nemesis's `setup`: `own` where hosts are namespaces of ours, `caller` where clients run where we were called."""
         return "own" if self.controlled else "caller"
 
+    @property
+    def has_machines(self) -> bool:
+        """Whether the nemesis can give each broker a disk and a clock of its own."""
+        return self.controlled
+
+    def release_disks(self) -> None:
+        """Ends the brokers that use the nemesis's volumes, if the nemesis has not started them."""
+
+    def host_names(self) -> dict[str, str]:
+        """The names that resolve in the trial's network, with their addresses there."""
+        return {}
+
+    def app_options(self) -> list[str]:
+        """Further options of `docker create` for the instances of an application."""
+        return []
+
     def node(self, run: Path, node: int) -> dict:
         """The words of the nemesis's `spawn` for a node (docs/formats/nemesis.md)."""
         raise NotImplementedError

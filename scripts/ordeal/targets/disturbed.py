@@ -4,6 +4,7 @@ import atexit
 import itertools
 import re
 import sys
+from collections.abc import Iterable
 from typing import Any
 
 from ordeal import layout
@@ -15,13 +16,22 @@ from ordeal.injection.member_links import MemberLinks
 from ordeal.injection.member_processes import MemberProcesses
 from ordeal.injection.members import Member
 from ordeal.kafka import admin
+from ordeal.kafka.security import LoginFailed
 from ordeal.targets.base import Target
 from ordeal.targets.external import ExternalCluster
 from ordeal.terminal import Terminal
 
 OTHERS_MAX = 9  # the trial's network has addresses for this many members that are not brokers
 SERVES_S = 2
+PROBE_S = 2
+DESTROY_DATA = ("node.amnesia", "node.rollback", "disk.wipe", "disk.truncate", "disk.bitflip", "disk.fsync_lie")
 BROKER = 4  # the resource type of DescribeConfigs
+
+
+def unanswered(errors: list[OrdealError], message: str, hint: str) -> OrdealError:
+    """A failed login is the most telling of the reasons that no broker was found."""
+    general = OrdealError(message, hint, detail="\n".join(error.detail for error in errors))
+    return next((error for error in errors if isinstance(error, LoginFailed)), general)
 
 
 class DisturbedCluster(ExternalCluster):
@@ -30,12 +40,12 @@ class DisturbedCluster(ExternalCluster):
     OPTIONS: tuple[str, ...] = ("bootstrap", "client_config", "dry_run", "allow_data_loss")
     defaults = {"plan": "mixed"}
     only_for_trials = True
-    converge_s = 180
-    process_verbs: tuple[str, ...] = ("proc.kill", "proc.pause", "proc.restart")
+    start_s = converge_s = 180
 
     def __init__(self, spec: Any):
         super().__init__(spec)
         self.members: list[Member] = []
+        self.processes: MemberProcesses | None = None
         self._links: MemberLinks | None = None
 
     @classmethod
@@ -49,23 +59,42 @@ class DisturbedCluster(ExternalCluster):
     def published_ports(self) -> set[int]:
         return set()
 
+    def process_verbs(self) -> tuple[str, ...]:
+        return ("proc.kill", "proc.pause", "proc.restart")
+
     def broker_verbs(self) -> tuple[str, ...]:
-        return (*self.process_verbs, *member_links.VERBS)
+        return (*self.process_verbs(), *member_links.VERBS)
 
     def affects_brokers(self, step: dict[str, Any]) -> bool:
         return step.get("do") in self.broker_verbs() and member_links.supports(step.get("params") or {})
+
+    def check_data_loss(self) -> None:
+        for verb in DESTROY_DATA if not self.spec.target_options.get("allow_data_loss") else ():
+            if verb in self.spec.faults:
+                raise usage(f"plan {self.spec.plan_name}: {verb} destroys a broker's data", "add --allow-data-loss")
+
+    def listings(self, candidates: Iterable[admin.Endpoint]) -> tuple[list[dict[int, admin.Endpoint]], list[OrdealError]]:
+        """Returns the brokers that each candidate lists, and the errors of the other candidates."""
+
+        def list_at(at: admin.Endpoint) -> dict[int, admin.Endpoint] | OrdealError:
+            try:
+                return admin.discover_brokers([at], self.dial, PROBE_S)
+            except OrdealError as error:
+                return error
+
+        results = in_parallel(list_at, dict.fromkeys(candidates))
+        return [one for one in results if isinstance(one, dict)], [one for one in results if isinstance(one, OrdealError)]
 
     def make_ready(self, terminal: Terminal) -> None:
         atexit.register(self.close)  # the trial may fail before it takes charge of the target
         try:
             super().make_ready(terminal)
-            self._check_members()
             self.agree(terminal)
         except BaseException:
             self.close()
             raise
 
-    def _check_members(self) -> None:
+    def _add_injectors(self) -> None:
         if self.network != "own":
             raise OrdealError(f"--target {self.name} cannot be used: {self.why_no_links}", "use --target external with --during")
         others = [member for member in self.members if not member.is_broker]
@@ -74,24 +103,33 @@ class DisturbedCluster(ExternalCluster):
         free = (node for node in itertools.count(layout.FIRST_METADATA_NODE) if node not in self.nodes())
         for member in others:
             member.node = next(free)
-        self._check_names()
+        plan = plans.parse(self.spec.plan_text.encode(), self.spec.plan_name).fields
+        self._check_names(plan)
+        super()._add_injectors()
         ports = {port for _, port in self.brokers.values()} | self.published_ports()
         links = MemberLinks(self.members, ports)
         if set(self.spec.faults) & set(links.verbs):
-            if "listeners" in self.spec.plan_text:
+            if scenarios.names_listeners(plan):
                 in_parallel(self._read_listeners, self.members)
             links.survey()
             self._links = links
-        self.injectors = (*self.injectors, links, MemberProcesses(self.members, self.process_verbs, self._member_changed, self._serves))
+        self.processes = self.process_injector()
+        self.injectors = (*self.injectors, links, self.processes)
+
+    def process_injector(self) -> MemberProcesses:
+        return MemberProcesses(self.members, self.process_verbs(), self.member_changed, self.serves)
+
+    def settings_of(self, node: int, at: admin.Endpoint) -> dict[str, str]:
+        request = {"Resources": [{"ResourceType": BROKER, "ResourceName": str(node), "ConfigurationKeys": None}]}
+        (result,) = admin.call(at, "DescribeConfigs", 1, request, dial=self.dial)["Results"]
+        return {row["Name"]: row["Value"] or "" for row in result["Configs"]}
 
     def _read_listeners(self, member: Member) -> None:
         """A member that is not a broker may be ZooKeeper or a controller, so all its ports count as `control`."""
         if not member.is_broker:
             member.listeners = {"control": member.ports}
             return
-        request = {"Resources": [{"ResourceType": BROKER, "ResourceName": str(member.node), "ConfigurationKeys": None}]}
-        (result,) = admin.call(self.brokers[member.node], "DescribeConfigs", 1, request, dial=self.dial)["Results"]
-        settings = {row["Name"]: row["Value"] or "" for row in result["Configs"]}
+        settings = self.settings_of(member.node, self.brokers[member.node])
         ports = {name.upper(): int(port) for name, port in re.findall(r"([\w-]+)://[^,]*:(\d+)", settings.get("listeners", ""))}
         names = [settings.get("inter.broker.listener.name"), "REPLICATION", settings.get("security.inter.broker.protocol")]
         replication = [ports[name.upper()] for name in names if name and name.upper() in ports][:1]
@@ -100,9 +138,9 @@ class DisturbedCluster(ExternalCluster):
         control = [ports[name] for name in settings.get("controller.listener.names", "").upper().split(",") if name in ports]
         member.listeners = {"replication": replication, "control": control}
 
-    def _check_names(self) -> None:
+    def _check_names(self, plan: dict[str, Any]) -> None:
         known = [member.name for member in self.members]
-        for name in scenarios.named_hosts(plans.parse(self.spec.plan_text.encode(), self.spec.plan_name).fields):
+        for name in scenarios.named_hosts(plan):
             if name not in known:
                 raise usage(f"plan {self.spec.plan_name}: there is no host({name})", f"use one of: {', '.join(known)}")
 
@@ -116,13 +154,13 @@ class DisturbedCluster(ExternalCluster):
             raise usage(f"broker {node} is advertised as {admin.address_text(at)}, which matches {names}", hint)
         found[0].node, found[0].is_broker = node, True
 
-    def _member_changed(self, member: Member) -> None:
+    def member_changed(self, member: Member) -> None:
         assert self.routes
         self.routes.refresh()
         if self._links:
             self._links.apply()
 
-    def _serves(self, member: Member) -> bool:
+    def serves(self, member: Member) -> bool:
         if not member.is_broker:
             return bool(member.pid)
         try:
@@ -132,9 +170,12 @@ class DisturbedCluster(ExternalCluster):
 
     def hosts(self) -> list[dict[str, Any]]:
         names = {member.host: member.name for member in self.members}
-        others = enumerate((member for member in self.members if not member.is_broker), layout.FIRST_METADATA_NODE)
-        unused = [{"id": m.host, "ip": layout.node_address(n), "stands_for": f"127.77.1.{n}:9", "broker": False} for n, m in others]
-        return [host | {"name": names[host["id"]]} for host in (*super().hosts(), *unused)]
+        hosts = super().hosts()
+        for number, member in enumerate((member for member in self.members if not member.is_broker), layout.FIRST_METADATA_NODE):
+            assert self.routes
+            dialled = self.routes.dialled(member.node) or f"127.77.1.{number}:9"  # every external host needs an address
+            hosts.append({"id": member.host, "ip": layout.node_address(number), "stands_for": dialled, "broker": False})
+        return [host | {"name": names[host["id"]]} for host in hosts]
 
     def not_covered(self) -> list[str]:
         return [*Target.not_covered(self), *self.left_out]

@@ -6,25 +6,26 @@ import subprocess
 import sys
 import time
 from collections import Counter
+from collections.abc import Collection
 from pathlib import Path
 from typing import Any
 
 from ordeal.agent import network
 from ordeal.errors import OrdealError, usage
-from ordeal.injection import routes
+from ordeal.injection import member_machines, routes
 from ordeal.injection.agent_link import AgentLink
 from ordeal.injection.delegate import in_parallel
+from ordeal.injection.member_processes import MemberProcesses
 from ordeal.injection.members import Member
 from ordeal.kafka import admin
-from ordeal.kafka.security import LoginFailed
 from ordeal.targets import consent
-from ordeal.targets.disturbed import DisturbedCluster
+from ordeal.targets.disturbed import DisturbedCluster, unanswered
 from ordeal.terminal import Terminal, count, seconds
-from ordeal.testbed import projects
+from ordeal.testbed import project_machines, projects
 from ordeal.testbed.containers import Docker
 from ordeal.testbed.projects import Container
 
-PROBE_S, SETTLE_S, START_S = 2, 15, 240
+SETTLE_S, START_S = 15, 240
 LOG_LINES, RESTARTS_MAX = 15, 6
 
 
@@ -38,6 +39,9 @@ class DockerCluster(DisturbedCluster):
         self._docker = Docker()
         self._project: projects.Project | None = None  # once it has been started
         self._containers: dict[Member, Container] = {}
+        self._service: str = (spec.app or {}).get("service", "")
+        self._application: Container | None = None  # of that service; it never runs
+        self._machines: project_machines.ProjectMachines | None = None
         self._run: Path | None = None
         self._since = str(int(time.time()))
 
@@ -47,10 +51,18 @@ class DockerCluster(DisturbedCluster):
         text = "with --target docker: running containers, separated by commas; each is a name, project=NAME or label=KEY=VALUE"
         p.add_argument("--containers", metavar="LIST", help=text)
 
+    @property
+    def has_machines(self) -> bool:
+        return "compose" in self.spec.target_options and os.geteuid() == 0
+
+    def process_verbs(self) -> tuple[str, ...]:
+        return (*super().process_verbs(), *(member_machines.VERBS if self.has_machines else ()))
+
     def discover(self, terminal: Terminal) -> dict[int, admin.Endpoint]:
         given = self.spec.target_options
         if ("compose" in given) == ("containers" in given):
             raise usage("--target docker needs either --compose FILE or --containers LIST")
+        self.check_data_loss()
         self._docker = projects.local_engine()
         if "compose" in given:
             brokers = self._start_project(projects.Project(self._docker, given["compose"]), terminal)
@@ -64,10 +76,16 @@ class DockerCluster(DisturbedCluster):
         return brokers
 
     def _start_project(self, project: projects.Project, terminal: Terminal) -> dict[int, admin.Endpoint]:
-        consent.ask(self.spec, "new containers of these services", project.services(), terminal)
+        services = project.services()
+        if self._service and self._service not in services:
+            raise usage(f"the Compose file has no service {self._service}", f"use one of: {', '.join(services)}")
+        consent.ask(self.spec, "new containers of these services", services, terminal)
         began, self._project = time.monotonic(), project
         terminal.live("compose", "starting the project")
-        project.start()
+        project.start(without=self._service)
+        if self._service:
+            self._application = project.create(self._service)
+            self.spec.app["image"] = self._docker.run("commit", self._application.id).stdout.strip()  # it has the service's settings
         brokers = self._await_brokers(project, terminal)
         terminal.phase(
             "compose", f"{count(len(self.members), 'container')} of project {project.name} in {seconds(time.monotonic() - began)}"
@@ -79,7 +97,7 @@ class DockerCluster(DisturbedCluster):
         began = changed = time.monotonic()
         brokers: dict[int, admin.Endpoint] = {}
         while True:
-            containers = project.containers()
+            containers = [container for container in project.containers() if container.service != self._service]
             self._adopt([container for container in containers if container.running])
             if (found := self._list_brokers(strict=False)) != brokers:
                 brokers, changed = found, time.monotonic()
@@ -99,9 +117,12 @@ class DockerCluster(DisturbedCluster):
             return self._list_brokers(strict=True)
         except OrdealError as error:
             suspect = min(containers, key=lambda container: (container.running, not container.fields["RestartCount"]))
-            logs = self._docker.run("logs", "--tail", str(LOG_LINES), suspect.id, check=False)
-            error.detail = f"{error.detail}\nthe log of {suspect.service} ends with:\n{logs.stdout}{logs.stderr}".strip()
+            error.detail = f"{error.detail}\n{self._end_of_log(suspect)}".strip()
             raise
+
+    def _end_of_log(self, container: Container) -> str:
+        logs = self._docker.run("logs", "--tail", str(LOG_LINES), container.id, check=False)
+        return f"the log of {container.service} ends with:\n{logs.stdout}{logs.stderr}"
 
     def _adopt(self, containers: list[Container]) -> None:
         """Starts an agent for each new container, and ends those of containers that have exited."""
@@ -114,7 +135,7 @@ class DockerCluster(DisturbedCluster):
                 name = container.service if services[container.service] == 1 else container.name
                 member = Member(name, AgentLink(name, ["sh"], shlex.quote(sys.executable) + " -I"))
                 self.members.append(member)
-                member.agent.call("adopt", container=container.id)
+                member.agent.call("adopt", kind="container", container=container.id)
             self._containers[member] = container
         for member in known.values():
             self.members.remove(member)
@@ -122,28 +143,44 @@ class DockerCluster(DisturbedCluster):
         in_parallel(Member.refresh, self.members)
 
     def _list_brokers(self, strict: bool) -> dict[int, admin.Endpoint]:
-        """Tries the published ports first, because those listeners are meant for clients."""
+        """Prefers the listener that the application's service names, and otherwise a published one, which is meant for clients."""
+        candidates = [(member.name, port) for member in self.members for port in member.ports]
         if "bootstrap" in self.spec.target_options:
             candidates = admin.endpoints(self.spec.target_options["bootstrap"])
+        elif self._application:
+            candidates = [at for at in candidates if self._is_used(at)] or candidates
         else:
-            candidates = [("localhost", port) for container in self._containers.values() for _, port in container.published]
-            candidates += [(member.name, port) for member in self.members for port in member.ports]
-
-        def list_at(at: admin.Endpoint) -> dict[int, admin.Endpoint] | OrdealError:
-            try:
-                return admin.discover_brokers([at], self.dial, PROBE_S)
-            except OrdealError as error:
-                return error
-
-        results = in_parallel(list_at, dict.fromkeys(candidates))
-        if found := [result for result in results if isinstance(result, dict)]:
-            return max(found, key=lambda brokers: (all(map(self._owners, brokers.values())), len(brokers)))
+            candidates[:0] = [("localhost", port) for container in self._containers.values() for _, port in container.published]
+        found, errors = self.listings(candidates)
+        if found:
+            return max(found, key=self._rank)
         if not strict:
             return {}
-        errors = [result for result in results if isinstance(result, OrdealError)]
         hint = "with TLS or SASL, add --client-config; containers that use another network stack, such as the host's, are not supported"
-        unanswered = OrdealError("no container responds to the Kafka protocol", hint, detail="\n".join(error.detail for error in errors))
-        raise next((error for error in errors if isinstance(error, LoginFailed)), unanswered)
+        raise unanswered(errors, "no container responds to the Kafka protocol", hint)
+
+    def _rank(self, brokers: dict[int, admin.Endpoint]) -> tuple[bool, bool, int]:
+        internal = all(self._by_name(host) for host, _ in brokers.values())
+        return all(map(self._owners, brokers.values())), bool(self._service) and internal, len(brokers)
+
+    def _is_used(self, at: admin.Endpoint) -> bool:
+        """Whether the application's service names that port of a container."""
+        return bool(self._application and any(self._application.mentions(name, at[1]) for name in self.aliases(at[0])))
+
+    def aliases(self, host: str) -> set[str]:
+        return {name for member in self._by_name(host) for name in self._containers[member].dns_names}
+
+    def relayed(self) -> dict[int, admin.Endpoint]:
+        """An application also reaches one port of each other container."""
+        others = {}
+        for member, container in self._containers.items() if self.spec.app else ():
+            endpoints = [(container.name, port) for port in (*member.ports, *container.exposed_ports)]
+            if endpoints and not member.is_broker:
+                others[member.node] = max(endpoints, key=self._is_used)
+        return self.brokers | others
+
+    def app_options(self) -> list[str]:
+        return self._application.mount_options() if self._application else []
 
     def _by_name(self, host: str) -> list[Member]:
         return [m for m, container in self._containers.items() if host.lower() in container.dns_names or host in m.addresses]
@@ -189,8 +226,47 @@ class DockerCluster(DisturbedCluster):
         images = {container.fields["Config"]["Image"] for member, container in self._containers.items() if member.is_broker}
         return ({} if self._project else super().versions()) | {"broker image": ", ".join(sorted(images))}
 
+    def process_injector(self) -> MemberProcesses:
+        kind = member_machines.MemberMachines if self._needs(member_machines.VERBS) else MemberProcesses
+        return kind(self.members, self.process_verbs(), self.member_changed, self.serves)
+
+    def _needs(self, verbs: Collection[str]) -> bool:
+        return self.has_machines and any(verb in verbs for verb in self.spec.faults)
+
     def prepare(self, run: Path) -> None:
         self._run = run
+        if self._project and self._needs(member_machines.VERBS):
+            machines = [self._machine(member, run.resolve()) for member in self.members if member.is_broker]
+            self._machines = project_machines.ProjectMachines(self._docker, self._project, machines, self._follow)
+            self.injectors = (*self.injectors, self._machines)
+            self._machines.save_data()
+
+    def _machine(self, member: Member, run: Path) -> project_machines.Machine:
+        container, directories = self._containers[member], []
+        if member.name != container.service:
+            raise usage(f"the service {container.service} has several containers, but disk and clock faults need one service per broker")
+        if self._needs(member_machines.OF_DISKS):
+            directories = project_machines.data_directories(self.settings_of(member.node, self.brokers[member.node]), member.pid)
+            if not directories:
+                raise usage(f"{member.name} does not report log.dirs, which disk faults need", "use a plan without them")
+        clock = self.folder(run, member.node) / "clock" if self._needs(member_machines.OF_CLOCKS) else None
+        preload = project_machines.preloaded(container, member.agent.call("server_pids"))
+        return project_machines.Machine(member, container, directories, self.data(run, member.node), clock, preload)
+
+    def _follow(self, member: Member, container: Container) -> None:
+        assert self.processes
+        self._containers[member] = container
+        member.agent.call("adopt", kind="container", container=container.id)
+        try:
+            self.processes.await_serving(member)
+        except OrdealError as error:
+            error.detail = self._end_of_log(container)
+            raise
+
+    def release_disks(self) -> None:
+        if self._machines and self.processes:
+            self.processes.close()
+            self._machines.release()
 
     def close(self) -> None:
         super().close()

@@ -18,7 +18,7 @@ from ordeal import credentials, paths
 from ordeal.config import catalog, plans, scenarios
 from ordeal.errors import usage
 from ordeal.injection import command, routes
-from ordeal.injection.delegate import Injector
+from ordeal.injection.delegate import Fault, Injector, Missed
 from ordeal.kafka import schema
 from ordeal.kafka.admin import address_text, call, discover_brokers, endpoints
 from ordeal.kafka.connection import offered_apis
@@ -33,6 +33,15 @@ OF_CLIENTS = ("client", "clients", "app", "spare")
 OF_INSTANCES = ("proc.kill", "proc.restart", "proc.start")
 NEEDED_FOR_LINKS = ("network namespaces", "network partitions", "nftables translates addresses", "PID namespaces")
 BROKERS_MAX, NODE_ID_MAX = 80, 99999  # that our network has addresses and names for
+
+
+class OnlyInstances(Injector):
+    """The nemesis injects these faults into an application's instances itself, and delegates only those that name a broker."""
+
+    verbs = OF_INSTANCES
+
+    def begin(self, fault: Fault) -> str:
+        raise Missed("the brokers are external")
 
 
 class ExternalCluster(Target):
@@ -121,18 +130,25 @@ class ExternalCluster(Target):
         return "the brokers advertise IPv6 addresses instead of names" if any(routes.ip_version(host) == 6 for host, _ in self.brokers.values()) else ""
 
     def _add_injectors(self) -> None:
-        instances = Injector()  # the nemesis injects these into instances itself, and delegates only those that name a broker
-        instances.verbs = OF_INSTANCES if self.spec.app else ()
-        self.routes = None if self.why_no_links else routes.Routes(self.brokers, self.locate)
+        instances = [OnlyInstances()] if self.spec.app else []
+        self.routes = None if self.why_no_links else routes.Routes(self.relayed(), self.locate, self.aliases)
         during = [command.UserCommand(self.spec.target_options["during"])] if "during" in self.spec.target_options else []
-        self.injectors = (instances, *filter(None, [self.routes]), *during)
+        self.injectors = (*instances, *filter(None, [self.routes]), *during)
+
+    def relayed(self) -> dict[int, tuple[str, int]]:
+        """Returns the address of each node that clients can reach."""
+        return self.brokers
+
+    def aliases(self, host: str) -> set[str]:
+        return set()
+
+    def host_names(self) -> dict[str, str]:
+        return self.routes.names if self.routes else {}
 
     def _check_for_app(self) -> None:
         """The trial copies every topic into the run directory, and the application's topics have names that may be in use."""
         if self.why_no_links:
             raise usage(f"an application cannot be tested on this cluster: {self.why_no_links}", "use --target ordeal or kafka")
-        if self.spec.app.get("image") and any(host != "localhost" and not routes.ip_version(host) for host, _ in self.brokers.values()):
-            raise usage("--app-image is not supported with brokers that advertise host names", "run the application as a command")
         topics = call(self.brokers[min(self.brokers)], "Metadata", 1, {"Topics": None}, dial=self.dial)["Topics"]
         others = sorted(topic["Name"] for topic in topics if not topic["Name"].startswith(("__", "ordeal-")))
         if others and not self.is_disposable():

@@ -21,12 +21,14 @@ class SshCluster(DisturbedCluster):
     name = "ssh"
     title = "a cluster on remote hosts"
     OPTIONS = (*DisturbedCluster.OPTIONS, "inventory")
-    process_verbs = (*DisturbedCluster.process_verbs, WIPE)
 
     @classmethod
     def add_options(cls, p: Any) -> None:
         text = "with --target ssh: the hosts, and the commands that start their brokers"
         p.add_argument("--inventory", metavar="FILE", type=os.path.abspath, help=text)
+
+    def process_verbs(self) -> tuple[str, ...]:
+        return (*super().process_verbs(), WIPE)
 
     def discover(self, terminal: Terminal) -> dict[int, admin.Endpoint]:
         from ordeal.config import inventory
@@ -35,15 +37,14 @@ class SshCluster(DisturbedCluster):
         if "inventory" not in given:
             raise usage("--target ssh needs --inventory FILE", inventory.HELP)
         hosts = inventory.read(given["inventory"])
-        if WIPE in self.spec.faults and not given.get("allow_data_loss"):
-            raise usage(f"plan {self.spec.plan_name}: {WIPE} destroys a broker's data", "add --allow-data-loss")
+        self.check_data_loss()
         if WIPE in self.spec.faults and (lacking := [host.name for host in hosts if "wipe" not in host.commands]):
             raise usage(f"plan {self.spec.plan_name}: {WIPE} needs a `wipe` command for {lacking[0]}", inventory.HELP)
 
         def connect(host: inventory.Host) -> Member:
             member = Member(host.name, AgentLink(host.name, host.shell, host.python))
             self.members.append(member)
-            member.agent.call("adopt", port=host.port, commands=host.commands)
+            member.agent.call("adopt", kind="service", port=host.port, commands=host.commands)
             member.refresh()
             if not member.pid:
                 hint = "start the broker, set its `port` in the inventory, or run the agent as root with `python: sudo -n python3`"

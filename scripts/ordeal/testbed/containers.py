@@ -177,6 +177,11 @@ def broker_image(docker: Docker, terminal: Terminal) -> str:
     return tag
 
 
+def mount_option(**fields: str) -> str:
+    """Docker reads the option's value as CSV."""
+    return "--mount=" + ",".join('"' + f"{key}={value}".replace('"', '""') + '"' for key, value in fields.items())
+
+
 def owner(pid: int) -> str:
     """Identifies a process uniquely, by its pid and start time."""
     try:

@@ -66,6 +66,10 @@ class Nemesis:
         self._reader = threading.Thread(target=self._read, daemon=True)
         self._reader.start()
 
+    @property
+    def pid(self) -> int:
+        return self._child.pid
+
     def alive(self) -> bool:
         return not self._ended
 

@@ -7,10 +7,11 @@ import shutil
 import subprocess
 from collections.abc import Iterable
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 
 from ordeal.errors import HARNESS, USAGE, OrdealError, usage
-from ordeal.testbed.containers import BUILD_S, ENGINE, PACKAGES, Docker, owner
+from ordeal.testbed.containers import BUILD_S, ENGINE, PACKAGES, Docker, mount_option, owner
 
 PROJECT, SERVICE = "com.docker.compose.project", "com.docker.compose.service"
 OURS = re.compile(r"ordeal-((\d+)-\d+)")  # the name of a project, with its owner
@@ -67,6 +68,27 @@ class Container:
         ports = self.fields["NetworkSettings"]["Ports"] or {}
         bindings = [binding for port in ports if port.endswith("/tcp") for binding in ports[port] or ()]
         return [({"0.0.0.0": "127.0.0.1", "::": "::1"}.get(one["HostIp"], one["HostIp"]), int(one["HostPort"])) for one in bindings]
+
+    @property
+    def environment(self) -> dict[str, str]:
+        return dict(variable.partition("=")[::2] for variable in self.fields["Config"]["Env"] or ())
+
+    @property
+    def exposed_ports(self) -> list[int]:
+        return [int(port.removesuffix("/tcp")) for port in self.fields["Config"].get("ExposedPorts") or () if port.endswith("/tcp")]
+
+    def mentions(self, name: str, port: int) -> bool:
+        """Whether its variables or arguments contain that address."""
+        settings = json.dumps([self.fields["Config"][key] for key in ("Env", "Entrypoint", "Cmd")])
+        return bool(re.search(rf"(?<![\w.-]){re.escape(name)}:{port}\b", settings, re.IGNORECASE))
+
+    def mount_options(self) -> list[str]:
+        """Returns the options that give another container the same mounts, except for anonymous volumes."""
+        shared = (mount for mount in self.fields["Mounts"] if not re.fullmatch("[0-9a-f]{64}", mount.get("Name", "")))
+        return [
+            mount_option(type=one["Type"], source=one.get("Name") or one["Source"], target=one["Destination"], readonly=str(not one["RW"]))
+            for one in shared
+        ]
 
     @property
     def has_tmpfs(self) -> bool:
@@ -127,20 +149,30 @@ class Project:
     def services(self) -> list[str]:
         return sorted(self._run(USAGE, "the file is not valid", "config", "--services").split())
 
-    def start(self) -> None:
-        self._run(HARNESS, "the project did not start", "up", "--detach")
+    def start(self, without: str = "") -> None:
+        self._run(HARNESS, "the project did not start", "up", "--detach", *(["--scale", f"{without}=0"] if without else []))
+
+    def create(self, service: str) -> Container:
+        """Returns a container of the service that has never run."""
+        self._run(HARNESS, f"the service {service} could not be created", "up", "--no-start", "--no-deps", service)
+        return next(container for container in self.containers() if container.service == service)
+
+    def recreate(self, changes: dict[str, Any], file: Path) -> None:
+        """Starts new containers of the services in `changes`, which is written to `file` and merged into the user's."""
+        file.write_text(json.dumps({"services": changes}, indent=2).replace("$", "$$") + "\n")
+        self._run(HARNESS, "the brokers did not restart", "--file", str(file), "up", "--detach", "--no-deps", *changes)
 
     def containers(self) -> list[Container]:
         return inspect(self._docker, labelled(self._docker, f"{PROJECT}={self.name}", "--all"))
 
 
 def remove_project(docker: Docker, name: str) -> None:
-    """External volumes and networks do not have the project's label, so they stay."""
+    """External volumes and networks do not have the project's label, so they stay. So do images that have a name."""
     label = f"{PROJECT}={name}"
     if containers := labelled(docker, label, "--all"):
         docker.run("rm", "--force", "--volumes", *containers)
-    for kind in ("network", "volume"):
-        if found := docker.run(kind, "ls", "--quiet", "--filter", f"label={label}").stdout.split():
+    for kind, *only in (("network",), ("volume",), ("image", "--filter", "dangling=true")):
+        if found := docker.run(kind, "ls", "--quiet", "--filter", f"label={label}", *only).stdout.split():
             docker.run(kind, "rm", *found)
 
 

@@ -35,7 +35,7 @@ def check_data_directories(target: Target, run: Path) -> None:
 def setup_fields(target: Target, run: Path, clients: ClientHosts, instances: Instances | None) -> dict[str, Any]:
     """Returns fields of the command `setup`. The nemesis prepares only what the faults need."""
     machines: dict[str, dict[str, Any]] = {}
-    for node in target.nodes() if target.controlled else ():
+    for node in target.nodes() if target.has_machines else ():
         clock = target.folder(run, node).resolve() / "clock"
         machines[f"n{node}"] = {"data": str(target.data(run, node).resolve()), "clock": str(clock), "limits": True}
     for number in instances.numbers if instances and not instances.app.image else ():

@@ -295,6 +295,7 @@ class Trial:
             if slow := [one for one in waiting if monitor.wait_while(one, "stop", "controlled shutdown", limit + 10).get("killed")]:
                 self.terminal.phase("stop", f"{count(len(slow), 'broker')} ignored SIGTERM for {limit} s and had to be killed")
         if self.disks:
+            self.target.release_disks()
             monitor.wait_while(monitor.nemesis.send("unmount"), "stop", "saving the data directories", UNMOUNT_S)
         monitor.tick()
         self.target.finish(self.folder)

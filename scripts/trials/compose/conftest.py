@@ -1,5 +1,12 @@
+import os
+import shutil
+
+import kafka_image
 import pytest
 from engine import Engine
+
+from ordeal.terminal import Terminal
+from ordeal.testbed import containers, projects
 
 
 @pytest.fixture(scope="session")
@@ -10,3 +17,29 @@ def docker():
         pytest.skip(engine.why)
     yield {"DOCKER_HOST": engine.host}
     engine.stop()
+
+
+@pytest.fixture
+def client(docker, monkeypatch):
+    monkeypatch.setenv("DOCKER_HOST", docker["DOCKER_HOST"])
+    return containers.Docker()
+
+
+@pytest.fixture
+def compose(client):
+    if not shutil.which("docker-compose") and client.run("compose", "version", check=False).returncode:
+        pytest.skip("Docker Compose is not installed (docker-compose)")
+    yield client
+    assert not projects.abandoned_projects(client)
+
+
+@pytest.fixture
+def image(client):
+    return containers.broker_image(client, Terminal())
+
+
+@pytest.fixture
+def kafka(image, client, tmp_path_factory):
+    if client.run("image", "inspect", kafka_image.TAG, check=False).returncode:
+        kafka_image.build(tmp_path_factory.mktemp("kafka"), image, os.environ)
+    return kafka_image.TAG

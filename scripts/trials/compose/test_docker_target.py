@@ -1,76 +1,17 @@
 """Trials of a user's own containers: from a Compose file, or running already."""
 
 import json
-import os
-import shutil
 import subprocess
 import sys
 
-import kafka_image
 import pytest
-from cluster import free_ports
+from compose_files import compose_file
 from harness import ordeal, row, start, told, until, verdict
-from user_clusters import LINK_FAULTS, PROCESS_FAULTS, healed, kill_during_fault, one_after_another, write_plan
+from user_clusters import LIGHT, LINK_FAULTS, PROCESS_FAULTS, healed, kill_during_fault, one_after_another, write_plan
 
-from ordeal.terminal import Terminal
-from ordeal.testbed import containers, projects
+from ordeal.testbed import projects
 
-pytestmark = pytest.mark.long
-LIGHT = ("--workload", "log", "--rate", "300", "--yes")
-
-
-@pytest.fixture(autouse=True)
-def engine(docker, monkeypatch):
-    monkeypatch.setenv("DOCKER_HOST", docker["DOCKER_HOST"])
-    found = containers.Docker()
-    if not shutil.which("docker-compose") and found.run("compose", "version", check=False).returncode:
-        pytest.skip("Docker Compose is not installed (docker-compose)")
-    yield found
-    assert not projects.abandoned_projects(found)
-
-
-@pytest.fixture
-def image(engine):
-    return containers.broker_image(engine, Terminal())
-
-
-@pytest.fixture
-def kafka(image, engine, tmp_path_factory):
-    if engine.run("image", "inspect", kafka_image.TAG, check=False).returncode:
-        kafka_image.build(tmp_path_factory.mktemp("kafka"), image, os.environ)
-    return kafka_image.TAG
-
-
-def settings_of(node, port, voters):
-    """With a port, clients use a published listener. Without one, they must use Docker's names."""
-    external = f",EXTERNAL://localhost:{port}" if port else ""
-    return {
-        "node.id": node,
-        "process.roles": "broker,controller" if f"kafka-{node}:" in voters else "broker",
-        "listeners": "INTERNAL://0.0.0.0:19092" + (",CONTROLLER://0.0.0.0:9093" if f"kafka-{node}:" in voters else "")
-        + (",EXTERNAL://0.0.0.0:9092" if port else ""),
-        "advertised.listeners": f"INTERNAL://kafka-{node}:19092{external}",
-        "listener.security.protocol.map": "INTERNAL:PLAINTEXT,EXTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT",
-        "inter.broker.listener.name": "INTERNAL",
-        "controller.listener.names": "CONTROLLER",
-        "controller.quorum.voters": voters,
-    }  # fmt: skip
-
-
-def compose_file(directory, image, published=True, settings=None, others=None):
-    services = dict(others or {})
-    voters = ",".join(f"{node}@kafka-{node}:9093" for node in (1, 2, 3))
-    for node, port in enumerate(free_ports(3) if published else [0] * 3, 1):
-        own = settings_of(node, port, voters) | (settings or {})
-        service = {"image": image, "restart": "always", "ports": [f"127.0.0.1:{port}:9092"] if port else []}
-        if image == kafka_image.TAG:
-            service["environment"] = {"KAFKA_" + key.upper().replace(".", "_"): str(value) for key, value in own.items()}
-        else:
-            options = [word for key, value in own.items() for word in ("--set", f"{key}={value}")]
-            service["entrypoint"] = ["/usr/bin/ordeal-broker", "--config", "/etc/ordeal/broker.properties", *options]
-        services[f"kafka-{node}"] = service
-    (directory / "compose.yaml").write_text(json.dumps({"services": services}))
-    return "--target", "docker", "--compose", str(directory / "compose.yaml")
+pytestmark = [pytest.mark.long, pytest.mark.usefixtures("compose")]
 
 
 @pytest.mark.parametrize("published", [True, False])
@@ -89,10 +30,10 @@ def test_every_fault_reaches_the_containers(image, tmp_path, published):
     assert "ordeal-broker ready" in (tmp_path / "latest" / "nodes" / "1" / "broker.log").read_text()
 
 
-def test_a_killed_harness_leaves_running_containers_which_clean_removes(image, engine, tmp_path):
+def test_a_killed_harness_leaves_running_containers_which_clean_removes(image, compose, tmp_path):
     plan = write_plan(tmp_path, one_after_another({"proc.kill": {}}, hold="5m"))
     kill_during_fault(start(tmp_path, "run", *compose_file(tmp_path, image), *plan, "--time", "5m", *LIGHT), tmp_path)
-    (project,) = projects.abandoned_projects(engine)
+    (project,) = projects.abandoned_projects(compose)
     running = ("run", "--target", "docker", "--containers")
     until(lambda: ordeal(tmp_path, *running, f"project={project}", "--dry-run").returncode == 0, 60, "three brokers")
     for selectors, code, message in (
@@ -107,7 +48,7 @@ def test_a_killed_harness_leaves_running_containers_which_clean_removes(image, e
     assert project in ordeal(tmp_path, "clean").stdout
 
 
-def test_a_dry_run_starts_no_container(image, engine, tmp_path):
+def test_a_dry_run_starts_no_container(image, compose, tmp_path):
     done = ordeal(tmp_path, "run", *compose_file(tmp_path, "no-such-image"), "--dry-run", "--seed", "3")
     assert done.returncode == 0 and "kafka-3" in done.stdout and "do: net.partition" in done.stdout, told(done)
 

@@ -47,7 +47,8 @@ def survives_a_deposed_leader(runs, *arguments):
 
 
 def test_a_leader_that_loses_zookeeper_is_replaced(tmp_path):
-    survives_a_deposed_leader(tmp_path, "--kafka-version", "2.8.2")
+    """From protocol version 2.7, this release can serve a deposed leader's uncommitted records (KAFKA-14704)."""
+    survives_a_deposed_leader(tmp_path, "--kafka-version", "2.8.2", "--set", "inter.broker.protocol.version=2.6")
 
 
 @pytest.mark.long

@@ -5,11 +5,10 @@ import os
 
 import pytest
 from harness import row, told, until, until_driving, verdict
-from user_clusters import LINK_FAULTS, PROCESS_FAULTS, Hosts, healed, kill_during_fault, one_after_another, write_plan
+from user_clusters import LIGHT, LINK_FAULTS, PROCESS_FAULTS, Hosts, healed, kill_during_fault, one_after_another, write_plan
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the hosts' network namespaces need root")
 needs_sshd = pytest.mark.skipif(not os.path.exists("/usr/sbin/sshd"), reason="sshd is not installed (openssh-server)")
-LIGHT = ("--workload", "log", "--rate", "300", "--yes")
 
 
 @pytest.fixture(scope="module")
@@ -55,9 +54,9 @@ def test_nothing_is_changed_without_consent_or_a_usable_inventory(hosts, tmp_pat
 
 @pytest.mark.long
 @needs_sshd
-@pytest.mark.parametrize("verb", ["proc.kill", "proc.pause", "proc.restart", "net.partition", "net.clog"])
+@pytest.mark.parametrize("verb", PROCESS_FAULTS | LINK_FAULTS)
 def test_the_agents_heal_when_the_harness_is_killed(hosts, ssh, tmp_path, verb):
-    plan = write_plan(tmp_path, one_after_another({verb: {}}, hold="5m"))
+    plan = write_plan(tmp_path, one_after_another({verb: (PROCESS_FAULTS | LINK_FAULTS)[verb]}, hold="5m"))
     child = hosts.start(tmp_path, "run", *hosts.inventory(shell=ssh), *plan, "--time", "5m", *LIGHT)
     kill_during_fault(child, tmp_path)
     until(hosts.is_healthy, 60, "a healthy cluster")

@@ -1,7 +1,9 @@
 // libordeal-clock.so: loaded through LD_PRELOAD, it skews a process's clocks as its host's clock page says.
 //
-// The kernel knows only the machine's time. So a deadline is converted into the machine's monotonic time, and a timeout
+// The kernel knows only the machine's time. So a deadline is converted into the machine's time, and a timeout
 // is scaled by the drift. A change of the clock does not wake a thread that already waits.
+//
+// It is also loaded in users' containers, whose C library may be musl or an older glibc.
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -93,10 +95,19 @@ clockid_t clock_of(const timespec& deadline) {
   return nanos(deadline) > middle ? CLOCK_REALTIME : CLOCK_MONOTONIC;
 }
 
-// Converts a deadline on a clock of the host into one on the machine's monotonic clock.
-timespec on_machine(clockid_t clock, const timespec& deadline) {
+// Converts a deadline on a clock of the host into one on a clock of the machine.
+timespec on_machine(clockid_t clock, const timespec& deadline, clockid_t of_machine = CLOCK_MONOTONIC) {
   const std::int64_t left = nanos(deadline) - host_time(clock);
-  return split(machine_time(CLOCK_MONOTONIC) + scaled(std::max<std::int64_t>(left, 0)));
+  return split(machine_time(of_machine) + scaled(std::max<std::int64_t>(left, 0)));
+}
+
+// With RTLD_NEXT, an older glibc's dlsym returns an obsolete version of this function.
+auto real_cond_timedwait() {
+  static std::atomic<void*> found = nullptr;
+  if (found == nullptr && REAL(dlvsym) != nullptr)
+    found = REAL(dlvsym)(RTLD_NEXT, "pthread_cond_timedwait", "GLIBC_2.3.2");
+  return found != nullptr ? reinterpret_cast<decltype(&::pthread_cond_timedwait)>(found.load())
+                          : REAL(pthread_cond_timedwait);
 }
 
 }  // namespace
@@ -133,14 +144,13 @@ int pthread_cond_clockwait(pthread_cond_t* condition, pthread_mutex_t* mutex, cl
 }
 
 int pthread_cond_timedwait(pthread_cond_t* condition, pthread_mutex_t* mutex, const timespec* at) {
-  return pthread_cond_clockwait(condition, mutex, clock_of(*at), at);
+  const timespec deadline = on_machine(clock_of(*at), *at, clock_of(*at));
+  return real_cond_timedwait()(condition, mutex, &deadline);
 }
 
-// In glibc, the types of C11 threads are those of POSIX threads.
 int cnd_timedwait(cnd_t* condition, mtx_t* mutex, const timespec* at) {
-  const int error = pthread_cond_clockwait(reinterpret_cast<pthread_cond_t*>(condition),
-                                           reinterpret_cast<pthread_mutex_t*>(mutex), CLOCK_REALTIME, at);
-  return error == 0 ? thrd_success : error == ETIMEDOUT ? thrd_timedout : thrd_error;
+  const timespec deadline = on_machine(CLOCK_REALTIME, *at, CLOCK_REALTIME);
+  return REAL(cnd_timedwait)(condition, mutex, &deadline);
 }
 
 int pthread_mutex_clocklock(pthread_mutex_t* mutex, clockid_t clock, const timespec* at) noexcept {
@@ -149,7 +159,8 @@ int pthread_mutex_clocklock(pthread_mutex_t* mutex, clockid_t clock, const times
 }
 
 int pthread_mutex_timedlock(pthread_mutex_t* mutex, const timespec* at) noexcept {
-  return pthread_mutex_clocklock(mutex, CLOCK_REALTIME, at);
+  const timespec deadline = on_machine(CLOCK_REALTIME, *at, CLOCK_REALTIME);
+  return REAL(pthread_mutex_timedlock)(mutex, &deadline);
 }
 
 int sem_clockwait(sem_t* semaphore, clockid_t clock, const timespec* at) {
@@ -157,7 +168,10 @@ int sem_clockwait(sem_t* semaphore, clockid_t clock, const timespec* at) {
   return REAL(sem_clockwait)(semaphore, CLOCK_MONOTONIC, &deadline);
 }
 
-int sem_timedwait(sem_t* semaphore, const timespec* at) { return sem_clockwait(semaphore, CLOCK_REALTIME, at); }
+int sem_timedwait(sem_t* semaphore, const timespec* at) {
+  const timespec deadline = on_machine(CLOCK_REALTIME, *at, CLOCK_REALTIME);
+  return REAL(sem_timedwait)(semaphore, &deadline);
+}
 
 int clock_nanosleep(clockid_t clock, int flags, const timespec* time, timespec* left) {
   if (!is_wall(clock) && !is_monotonic(clock)) return REAL(clock_nanosleep)(clock, flags, time, left);
