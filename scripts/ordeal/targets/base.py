@@ -203,7 +203,9 @@ class Target:
         return {"id": node, "client": f"{address}:{layout.CLIENT_PORT}"} | control
 
     def watch_config(self) -> dict:
-        return {"nodes": [self.watched(n) for n in self.nodes()], "topics": workloads.find(self.spec.workload).topics(self.spec), "interval_ms": WATCH_EVERY_MS}
+        of_app = [one["topic"] for side in ("inputs", "outputs") for one in (self.spec.app or {}).get(side, ()) if not one.get("command")]
+        topics = [*workloads.find(self.spec.workload).topics(self.spec), *of_app]
+        return {"nodes": [self.watched(n) for n in self.nodes()], "topics": topics, "interval_ms": WATCH_EVERY_MS}
 
     def watchers(self, run: Path) -> list[dict]:
         """The arguments of `spawn` for every process that writes a trace in place of the brokers. Each id begins with `watch`."""

@@ -54,7 +54,7 @@ class KubernetesCluster(DisturbedCluster):
         if not found:
             hint = "if this machine cannot reach pod addresses, name an external listener with --bootstrap; add --client-config for TLS"
             raise unanswered(errors, "no pod responds to the Kafka protocol", hint)
-        brokers = max(found, key=lambda listed: (all(map(self.locate, listed.values())), len(listed)))
+        brokers = max(found, key=lambda listed: (all(self._owners(host) for host, _ in listed.values()), len(listed)))
         for node, at in brokers.items():
             self.match(node, at, self._owners(at[0]) or self._by_other_listener(node, at), "pods", "select every broker's pod")
         return brokers
@@ -79,7 +79,7 @@ class KubernetesCluster(DisturbedCluster):
 
     def locate(self, at: admin.Endpoint) -> list[admin.Endpoint]:
         """This machine may have a route to the pods without resolving their names."""
-        return routes.resolve(at) or [(address, at[1]) for member in self._owners(at[0]) for address in member.addresses]
+        return [(address, at[1]) for member in self._owners(at[0]) for address in member.addresses] or routes.resolve(at)
 
     def agree(self, terminal: Terminal) -> None:
         terminal.lines(f"    {line}" for line in self.listing())

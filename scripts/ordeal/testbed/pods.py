@@ -30,8 +30,9 @@ class Pod:
         return dict(next((one for one in containers if one["name"] == default), containers[0]))
 
     def has_name(self, host: str) -> bool:
-        """A headless service gives it names that begin with its host name."""
-        return host.lower().partition(".")[0] in (self.name, self.fields["spec"].get("hostname"))
+        """A headless service gives it names that begin with its host name and its subdomain."""
+        spec, labels = self.fields["spec"], host.lower().split(".")[:2]
+        return labels in ([self.name], [spec.get("hostname")], [spec.get("hostname"), spec.get("subdomain")])
 
 
 class Kubectl:

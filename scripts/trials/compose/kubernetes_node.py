@@ -72,7 +72,7 @@ class Node:
             self._holder = subprocess.Popen([*namespaces, "sh", "-exc", START], cwd=directory, stdin=-1, stdout=log, stderr=log)
 
     def _configure(self):
-        bridge = {"type": "bridge", "bridge": "pods", "isGateway": True, "ipam": {"type": "host-local", "subnet": f"{PODS}.0/24"}}
+        bridge = {"type": "bridge", "bridge": "pods", "isDefaultGateway": True, "ipam": {"type": "host-local", "subnet": f"{PODS}.0/24"}}
         files = {
             "tokens": "secret,admin,admin,system:masters\n",
             "containerd.toml": f"""
@@ -127,7 +127,7 @@ class Node:
     def add_pod(self, name, labels, container, aliases):
         """Pods get consecutive addresses from 2."""
         spec = {"nodeName": NODE, "dnsPolicy": "Default", "containers": [container], "hostAliases": aliases}
-        spec["volumes"] = [{"name": "data", "emptyDir": {}}]
+        spec |= {"hostname": name, "subdomain": "brokers", "volumes": [{"name": "data", "emptyDir": {}}]}
         pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "labels": labels}, "spec": spec}
         self.run("kubectl", "create", "--filename=-", input=json.dumps(pod), check=True)
         self.run("kubectl", "wait", "--for=condition=Ready", "--timeout=60s", f"pod/{name}", check=True)

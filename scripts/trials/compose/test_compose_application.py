@@ -21,7 +21,7 @@ runpy.run_path(sys.argv.pop(), run_name="__main__")
 def project(directory, image, program):
     (directory / "start.py").write_text(START)
     mounted = dict.fromkeys(["/usr", "/etc/alternatives", sys.base_prefix, sys.prefix, apps.EXAMPLES, directory])
-    python = {"image": image, "user": "0", "init": True, "volumes": [f"{path}:{path}:ro" for path in mounted]}
+    python = {"image": image, "user": "0", "volumes": [f"{path}:{path}:ro" for path in mounted]}
     others = {
         "store": python | {"entrypoint": [sys.executable, "-m", "http.server"]},
         "billing": python | {
