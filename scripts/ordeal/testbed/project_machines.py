@@ -33,7 +33,7 @@ def data_directories(settings: dict[str, str], pid: int) -> list[str]:
 def preloaded(container: Container, pids: list[int]) -> str:
     """The library needs dlsym, which glibc had in libdl before 2.34. `pids` are the broker's processes."""
     has_libdl = any("/libdl" in Path(f"/proc/{pid}/maps").read_text(errors="replace") for pid in pids)
-    return ":".join(filter(None, [container.environment.get("LD_PRELOAD"), "libdl.so.2" if has_libdl else "", LIBRARY]))
+    return ":".join(filter(None, [container.environment.get("LD_PRELOAD"), LIBRARY, "libdl.so.2" if has_libdl else ""]))
 
 
 @dataclass

@@ -123,10 +123,29 @@ def test_the_security_faults_take_effect(tmp_path, target, client):
 
 
 @pytest.mark.long
-def test_a_revocation_that_the_brokers_ignore_gives_no_pass(tmp_path):
-    plan = write_plan(tmp_path, [{"id": "deny", "when": "1s", "do": "acl.revoke", "hold": "1s", "required": True}])
-    done = ordeal(tmp_path, "run", *plan, "--time", "4s", "--rate", "300", "--set", "super.users=User:ordeal;User:client")
-    assert done.returncode == 2 and "deny did not take effect" in done.stdout, told(done)
+@pytest.mark.parametrize(
+    ("verb", "params", "setting"),
+    [
+        ("acl.revoke", {}, "super.users=User:ordeal;User:client"),
+        ("token.expire", {}, "sasl.oauthbearer.clock.skew.seconds=3600"),
+        ("quota.lower", {"bytes_per_s": 20000}, "quota.window.size.seconds=86400"),
+    ],
+)
+def test_a_fault_that_the_brokers_ignore_gives_no_pass(tmp_path, verb, params, setting):
+    plan = write_plan(tmp_path, [{"id": "ignored", "when": "1s", "do": verb, "params": params, "hold": "1s", "required": True}])
+    done = ordeal(tmp_path, "run", *plan, "--time", "4s", "--rate", "300", "--set", setting)
+    assert done.returncode == 2 and "ignored did not take effect" in done.stdout, told(done)
+
+
+@pytest.mark.long
+def test_a_certificate_that_the_brokers_do_not_load_gives_no_pass(tmp_path):
+    plan = write_plan(tmp_path, [{"id": "ignored", "when": "8s", "do": "tls.rotate", "hold": "0s", "required": True}])
+    child = start(tmp_path, "run", *plan, "--time", "10s", "--rate", "300", TMPDIR=str(tmp_path))
+    until_driving(tmp_path)
+    (spare,) = tmp_path.glob("ordeal-credentials-*/spare.pem")
+    spare.write_text("-----BEGIN CERTIFICATE-----" + spare.read_text().rpartition("-----BEGIN CERTIFICATE-----")[2])  # without its key
+    output = child.communicate(timeout=300)
+    assert child.returncode == 2 and "ignored did not take effect" in verdict(tmp_path)["sentence"], output
 
 
 @pytest.mark.long
