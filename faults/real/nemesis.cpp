@@ -176,6 +176,12 @@ void Nemesis::setup(const json& command, const json& re) {
     if (!from || !to) return journal_.refuse(re, "each alias must map an IPv4 address and port to another");
     aliases[*from] = *to;
   }
+  std::vector<Ipv6Alias> ipv6_aliases;
+  for (const json& alias : command.value("ipv6_aliases", json::array())) {
+    const std::optional<Place> to = place_of(alias.at("to"));
+    if (!to) return journal_.refuse(re, "`to` of an IPv6 alias must be an IPv4 address and a port");
+    ipv6_aliases.push_back({alias.at("address"), alias.at("port"), *to});
+  }
   if (!own && !nodes.empty()) return journal_.refuse(re, "`nodes` requires a network that the nemesis creates");
   const bool own_control = command.contains("congestion_control");
   if (!own && own_control) return journal_.refuse(re,
@@ -203,6 +209,7 @@ void Nemesis::setup(const json& command, const json& re) {
     if (const Status opened = journal_.open_file(path); !opened) return journal_.refuse(re, opened.error().text);
   }
   Status ready = own ? world_.build(nodes, hosts("clients"), profile, aliases) : world_.stay_outside(hosts("clients"));
+  if (ready && own) ready = world_.add_ipv6_aliases(ipv6_aliases);
   if (ready && own_control) ready = world_.network().use_congestion_control(congestion_control_);
   if (ready && command.contains("hosts_file")) ready = replace_hosts_file(command["hosts_file"]);
   if (ready) ready = equip(command);

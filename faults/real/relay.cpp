@@ -1,13 +1,17 @@
 #include "faults/real/relay.h"
 
+#include <linux/sockios.h>
 #include <netdb.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 
 #include <array>
 #include <memory>
 #include <vector>
+
+#include "faults/real/netns.h"
 
 namespace ordeal::nemesis {
 
@@ -39,6 +43,7 @@ struct Connection {
 struct Listener {
   Fd socket;
   Place to;
+  Fd netns;                        // from which it connects; none: the relay's own
   sockaddr_storage destination{};  // `to`, until it is redirected
 };
 
@@ -70,6 +75,8 @@ std::unique_ptr<Connection> accept_one(const Listener& listener) {
   auto made = std::make_unique<Connection>();
   made->client = Fd(::accept4(listener.socket.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
   if (!made->client) return nullptr;
+  std::optional<InNetns> inside;
+  if (listener.netns) inside.emplace(listener.netns.get());
   made->broker = begin_connect(listener.destination);
   if (!made->broker) {
     reset_on_close(made->client);
@@ -107,6 +114,7 @@ struct RelayOrder {
   struct {
     Place to;
     sockaddr_storage destination{};
+    bool within = false;
   } route;
   iovec bytes{&route, sizeof route};
   alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> space{};
@@ -122,7 +130,8 @@ bool take_order(int control, std::vector<Listener>& listeners) {
   if (header != nullptr) {
     int fd = -1;
     std::memcpy(&fd, CMSG_DATA(header), sizeof fd);
-    listeners.push_back({Fd(fd), order.route.to});
+    listeners.push_back({Fd(fd), order.route.to, Fd(order.route.within ? ::ioctl(fd, SIOCGSKNS) : -1)});
+    if (order.route.within && !listeners.back().netns) return false;
   }
   for (Listener& listener : listeners) {
     if (listener.to == order.route.to) listener.destination = order.route.destination;
@@ -194,9 +203,13 @@ Status Relay::redirect(Place to, const std::string& address, std::uint16_t port)
   return {};
 }
 
-Status Relay::carry(const Fd& listener, Place to) {
+Status Relay::carry(const Fd& listener, Place to) { return pass(listener, to, false); }
+
+Status Relay::carry_within(const Fd& listener, Place to) { return pass(listener, to, true); }
+
+Status Relay::pass(const Fd& listener, Place to, bool within) {
   RelayOrder order;
-  order.route = {to, stored_address(to)};
+  order.route = {to, stored_address(to), within};
   cmsghdr* header = CMSG_FIRSTHDR(&order.message);
   header->cmsg_level = SOL_SOCKET;
   header->cmsg_type = SCM_RIGHTS;

@@ -22,11 +22,15 @@ class Relay {
   static Result<Relay> start();
 
   Status carry(const Fd& listener, Place to);   // from now on; the relay has its own copy of the descriptor
+  // For a listener in a host's namespace: its connections go on from that namespace. Call start() in one of ours.
+  Status carry_within(const Fd& listener, Place to);
   // New connections for `to` go to this IPv4 or IPv6 address instead.
   Status redirect(Place to, const std::string& address, std::uint16_t port);
   const Fd& alive() const { return control_; }  // hung up when the process is gone
 
  private:
+  Status pass(const Fd& listener, Place to, bool within);
+
   Fd control_;
 };
 

@@ -143,13 +143,7 @@ Status World::build(const Hosts& nodes, const Hosts& clients, TcpProfile profile
   brokers_elsewhere_ = elsewhere != 0;
   if (brokers_elsewhere_ && elsewhere != std::ssize(nodes)) return fail(Errc::invalid_argument, "the nodes must be either all external or all local");
   if (std::ranges::any_of(all, [](const HostSpec& host) { return host.stands_for.has_value(); })) {
-    auto relay = Relay::start();  // while this is still the caller's network
-    if (!relay) return fail(relay.error());
-    relay_ = std::move(*relay);
-    loop_.watch(relay_->alive().get(), [this] {
-      journal_.event("relay.gone", nlohmann::json::object());
-      loop_.stop();
-    });
+    ORDEAL_TRY(start_relay(relay_));  // while this is still the caller's network
   }
   ORDEAL_TRY(enter_new_netns());
   auto network = Switch::build(all, profile);

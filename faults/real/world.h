@@ -13,6 +13,7 @@
 #include "faults/plan/roles.h"
 #include "faults/real/equipment.h"
 #include "faults/real/firewall.h"
+#include "faults/real/ipv6_alias.h"
 #include "faults/real/journal.h"
 #include "faults/real/loop.h"
 #include "faults/real/messages/message_faults.h"
@@ -68,6 +69,7 @@ class World {
   // Clients that stand for something are services of a user's program. `aliases`: addresses that clients may dial in
   // place of others.
   Status build(const Hosts& nodes, const Hosts& clients, TcpProfile profile, std::map<Place, Place> aliases = {});
+  Status add_ipv6_aliases(const std::vector<Ipv6Alias>& aliases);  // right after build()
   // Right after build(), for trials with faults on single messages. `controllers`: what their listener speaks.
   Status carry_messages(sim::Protocol controllers);
   // No network of ours: clients run in the caller's, the brokers are somebody else's.
@@ -135,6 +137,7 @@ class World {
   void ended(Managed& managed);
   void update_view(const Managed& managed);
   void poll_port(const std::shared_ptr<PortWait>& wait);
+  Status start_relay(std::optional<Relay>& relay);
   Status lead_outside(std::map<Place, Place> moved);
 
   Loop& loop_;
@@ -146,6 +149,7 @@ class World {
   std::unique_ptr<Firewall> firewall_;
   std::unique_ptr<Prober> prober_;
   std::optional<Relay> relay_;
+  std::optional<Relay> ipv6_relay_;
   std::vector<NftTable> translations_;  // of clients and the harness's host
   std::unique_ptr<MessageFaults> messages_;
   std::map<std::string, std::unique_ptr<Managed>> processes_;

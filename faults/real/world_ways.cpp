@@ -40,6 +40,32 @@ Status World::carry_messages(sim::Protocol controllers) {
   return {};
 }
 
+Status World::start_relay(std::optional<Relay>& relay) {
+  auto started = Relay::start();
+  if (!started) return fail(started.error());
+  relay = std::move(*started);
+  loop_.watch(relay->alive().get(), [this] {
+    journal_.event("relay.gone", nlohmann::json::object());
+    loop_.stop();
+  });
+  return {};
+}
+
+Status World::add_ipv6_aliases(const std::vector<Ipv6Alias>& aliases) {
+  if (aliases.empty()) return {};
+  ORDEAL_TRY(start_relay(ipv6_relay_));
+  for (const Host& host : network_.hosts()) {
+    if (host.stands_for) continue;
+    const InNetns inside(host.netns.get());
+    for (const Ipv6Alias& alias : aliases) {
+      const Result<Fd> listener = listen_for(alias);
+      if (!listener) return fail(listener.error());
+      ORDEAL_TRY(ipv6_relay_->carry_within(*listener, alias.to));
+    }
+  }
+  return {};
+}
+
 Status World::redirect_relay(const std::string& host, const std::string& address, std::uint16_t port) {
   const Host* const found = network_.find(host);
   if (found == nullptr || !found->stands_for) return fail(Errc::not_found, "'" + host + "' has no relay");

@@ -88,12 +88,15 @@ class Container(Node):
 
     def __init__(self, container: str):
         self._id = container
+        self._pid = 0
 
     def _state(self) -> dict[str, Any]:
         return dict(json.loads(run(["docker", "inspect", "--format", "{{json .State}}", self._id])))
 
     def pid(self) -> int:
-        return int(self._state()["Pid"])
+        if not thread_states(self._pid):
+            self._pid = int(self._state()["Pid"])
+        return self._pid
 
     def network_pid(self) -> int:
         return self.pid()

@@ -1,7 +1,7 @@
 """Leads the clients of a trial to external brokers, whatever name or address those advertise.
 
-In the trial's network, each advertised host name gets an IPv4 loopback address, which is translated to the relay of that broker.
-The relay connects to the address that currently reaches the broker.
+In the trial's network, each advertised host name or IPv6 address gets an IPv4 loopback address, which is translated to the relay of
+that broker. The relay connects to the address that currently reaches the broker.
 """
 
 import contextlib
@@ -52,8 +52,9 @@ class Routes(Injector):
     def __init__(self, nodes: Mapping[int, Endpoint], locate: Locate, aliases: Callable[[str], Iterable[str]]):
         """`aliases` returns the other names of a host."""
         self._nodes, self._locate = nodes, locate
-        names = sorted({host for host, _ in nodes.values() if not ip_version(host)})
-        own = {name: "127.0.0.1" if name == "localhost" else f"127.77.0.{number}" for number, name in enumerate(names, 1)}
+        hosts = sorted({host for host, _ in nodes.values() if ip_version(host) != 4})
+        self._addresses = {host: "127.0.0.1" if host == "localhost" else f"127.77.0.{number}" for number, host in enumerate(hosts, 1)}
+        own = {host: address for host, address in self._addresses.items() if not ip_version(host)}
         self.names = {alias: address for name, address in own.items() for alias in aliases(name)} | own
         self._current: dict[int, Endpoint] = {}
         self._nemesis: Nemesis | None = None
@@ -64,14 +65,15 @@ class Routes(Injector):
         if node not in self._nodes:
             return ""
         host, port = self._nodes[node]
-        return f"{self.names.get(host, host)}:{port}"
+        return f"{self._addresses.get(host, host)}:{port}"
 
     def setup_fields(self, directory: Path) -> dict[str, object]:
+        ipv6 = [{"address": at[0], "port": at[1], "to": self.dialled(node)} for node, at in self._nodes.items() if ip_version(at[0]) == 6]
         if not self.names:
-            return {}
+            return {"ipv6_aliases": ipv6}
         names = {"localhost": "127.0.0.1", socket.gethostname(): "127.0.0.1"} | self.names
         (directory / "hosts").write_text("".join(f"{address} {name}\n" for name, address in names.items()))
-        return {"hosts_file": str(directory.resolve() / "hosts")}
+        return {"hosts_file": str(directory.resolve() / "hosts"), "ipv6_aliases": ipv6}
 
     def attach(self, nemesis: Nemesis, directory: Path) -> None:
         self._nemesis = nemesis

@@ -10,7 +10,7 @@ from typing import Any
 from ordeal import layout
 from ordeal.config import plans, scenarios
 from ordeal.errors import OrdealError, usage
-from ordeal.injection import member_links
+from ordeal.injection import member_links, routes
 from ordeal.injection.delegate import in_parallel
 from ordeal.injection.member_links import MemberLinks
 from ordeal.injection.member_processes import MemberProcesses
@@ -100,9 +100,10 @@ class DisturbedCluster(ExternalCluster):
         others = [member for member in self.members if not member.is_broker]
         if len(others) > OTHERS_MAX:
             raise usage(f"{len(others)} of the containers or hosts are not brokers, and at most {OTHERS_MAX} are supported")
-        free = (node for node in itertools.count(layout.FIRST_METADATA_NODE) if node not in self.nodes())
+        voters = self._voter_ids() if others else {}
+        free = (node for node in itertools.count(layout.FIRST_METADATA_NODE) if node not in (*self.nodes(), *voters.values()))
         for member in others:
-            member.node = next(free)
+            member.node = voters[member] if member in voters else next(free)
         plan = plans.parse(self.spec.plan_text.encode(), self.spec.plan_name).fields
         self._check_names(plan)
         super()._add_injectors()
@@ -115,6 +116,21 @@ class DisturbedCluster(ExternalCluster):
             self._links = links
         self.processes = self.process_injector()
         self.injectors = (*self.injectors, links, self.processes)
+
+    def _voter_ids(self) -> dict[Member, int]:
+        """Dedicated controllers keep their node ids, so that the role `controller` selects one of them."""
+        node = min(self.brokers)
+        try:
+            listed = self.settings_of(node, self.brokers[node]).get("controller.quorum.voters", "")
+        except OrdealError:  # not every broker serves DescribeConfigs, and the role is then empty
+            return {}
+        voters = ((int(number), self.owners(host)) for number, host in re.findall(r"(\d{1,5})@\[?([^,\]]+)\]?:\d+", listed))
+        return {found[0]: number for number, found in voters if len(found) == 1 and number not in self.brokers}
+
+    def owners(self, host: str) -> list[Member]:
+        """Returns the members with that name or address."""
+        addresses = {address for address, _ in routes.resolve((host, 0))}
+        return [member for member in self.members if member.name == host or addresses & set(member.unique_addresses(self.members))]
 
     def process_injector(self) -> MemberProcesses:
         return MemberProcesses(self.members, self.process_verbs(), self.member_changed, self.serves)

@@ -71,7 +71,7 @@ class DockerCluster(DisturbedCluster):
             brokers = self._list_brokers(strict=True)
         for node, at in brokers.items():
             hint = "select every broker's container, or name another listener with --bootstrap"
-            self.match(node, at, self._owners(at), "containers by name, address or published port", hint)
+            self.match(node, at, self._advertisers(at), "containers by name, address or published port", hint)
         self._check_containers()
         return brokers
 
@@ -101,7 +101,7 @@ class DockerCluster(DisturbedCluster):
             self._adopt([container for container in containers if container.running])
             if (found := self._list_brokers(strict=False)) != brokers:
                 brokers, changed = found, time.monotonic()
-            images = {self._containers[member].fields["Image"] for at in brokers.values() for member in self._owners(at)}
+            images = {self._containers[member].fields["Image"] for at in brokers.values() for member in self._advertisers(at)}
             alike = sum(container.fields["Image"] in images for container in self._containers.values())
             settled = time.monotonic() - changed > SETTLE_S and len(brokers) >= min(self.spec.rf, alike)
             if brokers and (len(brokers) >= alike or settled):
@@ -160,15 +160,15 @@ class DockerCluster(DisturbedCluster):
         raise unanswered(errors, "no container responds to the Kafka protocol", hint)
 
     def _rank(self, brokers: dict[int, admin.Endpoint]) -> tuple[bool, bool, int]:
-        internal = all(self._by_name(host) for host, _ in brokers.values())
-        return all(map(self._owners, brokers.values())), bool(self._service) and internal, len(brokers)
+        internal = all(self.owners(host) for host, _ in brokers.values())
+        return all(map(self._advertisers, brokers.values())), bool(self._service) and internal, len(brokers)
 
     def _is_used(self, at: admin.Endpoint) -> bool:
         """Whether the application's service names that port of a container."""
         return bool(self._application and any(self._application.mentions(name, at[1]) for name in self.aliases(at[0])))
 
     def aliases(self, host: str) -> set[str]:
-        return {name for member in self._by_name(host) for name in self._containers[member].dns_names}
+        return {name for member in self.owners(host) for name in self._containers[member].dns_names}
 
     def relayed(self) -> dict[int, admin.Endpoint]:
         """An application also reaches one port of each other container."""
@@ -182,7 +182,7 @@ class DockerCluster(DisturbedCluster):
     def app_options(self) -> list[str]:
         return self._application.mount_options() if self._application else []
 
-    def _by_name(self, host: str) -> list[Member]:
+    def owners(self, host: str) -> list[Member]:
         return [m for m, container in self._containers.items() if host.lower() in container.dns_names or host in m.addresses]
 
     def _by_published_port(self, at: admin.Endpoint) -> list[Member]:
@@ -191,12 +191,12 @@ class DockerCluster(DisturbedCluster):
             return []
         return [member for member, container in self._containers.items() if any(port == at[1] for _, port in container.published)]
 
-    def _owners(self, at: admin.Endpoint) -> list[Member]:
-        return self._by_name(at[0]) or self._by_published_port(at)
+    def _advertisers(self, at: admin.Endpoint) -> list[Member]:
+        return self.owners(at[0]) or self._by_published_port(at)
 
     def locate(self, at: admin.Endpoint) -> list[admin.Endpoint]:
         """This machine cannot resolve Docker's names. A container that is down has no address."""
-        if named := self._by_name(at[0]):
+        if named := self.owners(at[0]):
             return [(address, at[1]) for address in named[0].addresses]
         published = [found for member in self._by_published_port(at) for found in self._containers[member].published]
         return [found for found in published if found[1] == at[1]] or routes.resolve(at)

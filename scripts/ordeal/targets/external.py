@@ -127,7 +127,7 @@ class ExternalCluster(Target):
     def _why_no_relay(self) -> str:
         if len(self.brokers) > BROKERS_MAX or max(self.brokers) > NODE_ID_MAX:
             return f"the trial's network supports {BROKERS_MAX} brokers with ids up to {NODE_ID_MAX}"
-        return "the brokers advertise IPv6 addresses instead of names" if any(routes.ip_version(host) == 6 for host, _ in self.brokers.values()) else ""
+        return ""
 
     def _add_injectors(self) -> None:
         instances = [OnlyInstances()] if self.spec.app else []

@@ -54,9 +54,9 @@ class KubernetesCluster(DisturbedCluster):
         if not found:
             hint = "if this machine cannot reach pod addresses, name an external listener with --bootstrap; add --client-config for TLS"
             raise unanswered(errors, "no pod responds to the Kafka protocol", hint)
-        brokers = max(found, key=lambda listed: (all(self._owners(host) for host, _ in listed.values()), len(listed)))
+        brokers = max(found, key=lambda listed: (all(self.owners(host) for host, _ in listed.values()), len(listed)))
         for node, at in brokers.items():
-            self.match(node, at, self._owners(at[0]) or self._by_other_listener(node, at), "pods", "select every broker's pod")
+            self.match(node, at, self.owners(at[0]) or self._by_other_listener(node, at), "pods", "select every broker's pod")
         return brokers
 
     def _connect(self, pod: Pod) -> Member:
@@ -69,17 +69,17 @@ class KubernetesCluster(DisturbedCluster):
         member.refresh()
         return member
 
-    def _owners(self, host: str) -> list[Member]:
+    def owners(self, host: str) -> list[Member]:
         return [member for member, pod in self._pods.items() if host in member.addresses or pod.has_name(host)]
 
     def _by_other_listener(self, node: int, at: admin.Endpoint) -> list[Member]:
         """An external listener names a node or a load balancer, but the listener between the brokers names the pod."""
         hosts = re.findall(r"://\[?([^,\]]*)\]?:\d+", self.settings_of(node, at).get("advertised.listeners", ""))
-        return list({member for host in hosts for member in self._owners(host)})
+        return list({member for host in hosts for member in self.owners(host)})
 
     def locate(self, at: admin.Endpoint) -> list[admin.Endpoint]:
         """This machine may have a route to the pods without resolving their names."""
-        return [(address, at[1]) for member in self._owners(at[0]) for address in member.addresses] or routes.resolve(at)
+        return [(address, at[1]) for member in self.owners(at[0]) for address in member.addresses] or routes.resolve(at)
 
     def agree(self, terminal: Terminal) -> None:
         terminal.lines(f"    {line}" for line in self.listing())

@@ -22,14 +22,17 @@ def settings_of(node, port, voters):
     }  # fmt: skip
 
 
-def compose_file(directory, image, published=True, settings=None, others=None):
+def kafka_variables(settings):
+    return {"KAFKA_" + key.upper().replace(".", "_"): str(value) for key, value in settings.items()}
+
+
+def compose_file(directory, image, published=True, settings=None, others=None, voters="1@kafka-1:9093,2@kafka-2:9093,3@kafka-3:9093"):
     services = dict(others or {})
-    voters = ",".join(f"{node}@kafka-{node}:9093" for node in (1, 2, 3))
     for node, port in enumerate(free_ports(3) if published else [0] * 3, 1):
         own = settings_of(node, port, voters) | (settings or {})
         service = {"image": image, "restart": "always", "ports": [f"127.0.0.1:{port}:9092"] if port else []}
         if image == kafka_image.TAG:
-            service["environment"] = {"KAFKA_" + key.upper().replace(".", "_"): str(value) for key, value in own.items()}
+            service["environment"] = kafka_variables(own)
         else:
             options = [word for key, value in own.items() for word in ("--set", f"{key}={value}")]
             service["entrypoint"] = ["/usr/bin/ordeal-broker", "--config", "/etc/ordeal/broker.properties", *options]

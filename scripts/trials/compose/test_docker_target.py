@@ -5,7 +5,7 @@ import subprocess
 import sys
 
 import pytest
-from compose_files import compose_file
+from compose_files import compose_file, kafka_variables
 from harness import ordeal, row, start, told, until, verdict
 from user_clusters import LIGHT, LINK_FAULTS, PROCESS_FAULTS, healed, kill_during_fault, one_after_another, write_plan
 
@@ -82,6 +82,16 @@ def test_apache_kafka_loses_records_with_unclean_elections(kafka, tmp_path):
         timeout_s=900,
     )
     assert done.returncode == 1 and row(verdict(tmp_path), "lost-write")["violated"] > 0, told(done)
+
+
+def test_a_dedicated_controller_has_its_role(kafka, tmp_path):
+    voters = "100@quorum:9093"
+    settings = {"node.id": 100, "process.roles": "controller", "listeners": "CONTROLLER://0.0.0.0:9093"}
+    settings |= {"controller.listener.names": "CONTROLLER", "controller.quorum.voters": voters}
+    target = compose_file(tmp_path, kafka, others={"quorum": {"image": kafka, "environment": kafka_variables(settings)}}, voters=voters)
+    plan = write_plan(tmp_path, one_after_another({"proc.pause": {}, "net.partition": {}}, on="controller", hold="2s"))
+    done = ordeal(tmp_path, "run", *target, *plan, "--time", "12s", *LIGHT, timeout_s=900)
+    assert done.returncode == 0 and "n100 (quorum)" in healed(tmp_path)["proc.pause"], told(done)
 
 
 def test_a_broker_of_another_vendor_gets_a_verdict(image, tmp_path):

@@ -71,6 +71,11 @@ def test_the_default_plan_passes_through_an_external_listener(node, tmp_path):
     assert verdict(tmp_path)["counts"]["faults_acted"] >= 3 and row(verdict(tmp_path), "lost-write")["status"] == "held"
 
 
+def test_writes_that_only_an_isolated_leader_has_are_lost(node, tmp_path):
+    done = node.ordeal(tmp_path, *TARGET, "app=kafka", "--plan", "acks1-loss", "--promise", "durable", "--time", "25s", *LIGHT)
+    assert done.returncode == 1 and row(verdict(tmp_path), "lost-write")["violated"] > 0, told(done)
+
+
 @pytest.mark.parametrize("verb", ["proc.kill", "proc.pause", "net.partition"])
 def test_the_agents_heal_and_leave_when_the_harness_is_killed(node, tmp_path, verb):
     plan = write_plan(tmp_path, one_after_another({verb: {}}, hold="5m"))

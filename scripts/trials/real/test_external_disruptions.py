@@ -6,12 +6,11 @@ import sys
 import apps
 import pytest
 from harness import ordeal, row, told, verdict
-from user_clusters import healed
+from user_clusters import LIGHT, healed, one_after_another, write_plan
 
 from ordeal import Broker
 
 pytestmark = pytest.mark.usefixtures("built")
-LIGHT = ("--workload", "log", "--rate", "300")
 
 
 def external(broker):
@@ -56,8 +55,9 @@ def test_a_limit_that_cannot_be_measured_gives_no_pass(tmp_path):
 @pytest.mark.parametrize("client", ["librdkafka", "native", "java", "python"])
 def test_brokers_with_ipv6_addresses(tmp_path, client):
     with Broker(3, host="::1") as broker:
-        done = ordeal(tmp_path, "run", *external(broker), "--during", pause_all(broker, 3), "--time", "4s", "--client", client, *LIGHT)
-    assert done.returncode == 0, told(done)
+        plan = write_plan(tmp_path, one_after_another({"net.partition": {}}, on="clients", hold="3s"))
+        done = ordeal(tmp_path, "run", *external(broker), *plan, "--time", "6s", "--client", client, "--max-unavailable", "2s", *LIGHT)
+    assert done.returncode == 1 and healed(tmp_path) and row(verdict(tmp_path), "lost-write")["status"] == "held", told(done)
 
 
 @pytest.mark.long
