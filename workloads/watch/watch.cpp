@@ -38,6 +38,7 @@ ClusterSeen seen_of(const wire::MetadataResponse& reply, NodeId from, Instant as
 }
 
 // Only the leader of the quorum describes it; every other member refuses, which says that it does not lead.
+// A broker's client listener forwards the request, so its response comes from the leader.
 QuorumSeen seen_of(const wire::DescribeQuorumResponse& reply, NodeId from) {
   QuorumSeen seen;
   seen.from = from;
@@ -45,7 +46,8 @@ QuorumSeen seen_of(const wire::DescribeQuorumResponse& reply, NodeId from) {
     return seen;
   }
   const auto& partition = reply.topics[0].partitions[0];
-  seen.leads = partition.error_code == wire::ErrorCode::none && partition.leader_id == from;
+  seen.leads = partition.error_code == wire::ErrorCode::none && partition.leader_id >= 0;
+  if (seen.leads) seen.from = partition.leader_id;
   seen.term = partition.leader_epoch;
   seen.high_watermark = partition.high_watermark;
   for (const auto& voter : partition.current_voters) seen.voters.insert(voter.replica_id);

@@ -125,11 +125,19 @@ class Container(Node):
 
 
 class Service(Node):
-    """The process that listens on `port`. `commands` has `start`, and may have `stop`, `killed` and `wipe`."""
+    """The process that listens on `port`. `commands` has `start`, and may have `stop`, `killed`, `wipe` and `group`."""
 
     def __init__(self, port: int, commands: dict[str, str]):
         self._port, self._commands = port, commands
         self._pid = 0
+        if "group" in commands and self.pid():
+            self._check_unit(run(commands["group"]).strip())
+
+    def _check_unit(self, group: str) -> None:
+        """With another unit, a fault would stop the wrong service, and could not start the broker again."""
+        own = [line.split(":", 2)[2] + "/" for line in Path(f"/proc/{self._pid}/cgroup").read_text().splitlines()]
+        if not group or not any(path.startswith(group + "/") for path in own):
+            raise Failure(f"the process that listens on port {self._port} does not belong to the inventory's unit")
 
     def pid(self) -> int:
         if not thread_states(self._pid):

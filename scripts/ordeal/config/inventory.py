@@ -74,9 +74,10 @@ def _host(file: str, entry: yaml.Node, fields: dict[str, yaml.Node]) -> Host:
     if not name or name.startswith("-"):
         raise _invalid(file, entry.start_mark, "`host` must be the name of a host")
     commands: dict[str, str] = {key: given[key].replace("{host}", name) for key in ("start", "stop", "wipe") if key in given}
-    if unit := given.get("unit"):  # after a kill, stopping the unit prevents its automatic restart
-        stop = f"systemctl stop {shlex.quote(unit)}"
-        commands = {"start": f"systemctl start {shlex.quote(unit)}", "stop": stop, "killed": stop} | commands
+    if "unit" in given:  # after a kill, stopping the unit prevents its automatic restart
+        unit = shlex.quote(given["unit"].replace("{host}", name))
+        stop, group = f"systemctl stop {unit}", f"systemctl show --property ControlGroup --value {unit}"
+        commands = {"start": f"systemctl start {unit}", "stop": stop, "killed": stop, "group": group} | commands
     if "start" not in commands:
         raise _invalid(file, entry.start_mark, f"{name} needs `unit` or `start`")
     try:

@@ -43,6 +43,7 @@ def test_faults_reach_the_brokers(hosts, tmp_path, every):
         (["--yes"], {"hosts": Hosts.names[:2]}, 64, "broker 2 is advertised as 10.79.0.12:9092, which matches none of the hosts"),
         (["--yes"], {"port": 9}, 3, "no process that listens on port 9"),
         (["--yes"], {"python": "setpriv --bounding-set -net_admin python3"}, 3, "nftables failed"),
+        (["--yes"], {"unit": "no-such-unit"}, 3, "unit"),
         (["--yes"], {"python": "python2.1"}, 3, "python2.1: not found"),
     ],
 )
