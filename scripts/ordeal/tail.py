@@ -38,6 +38,6 @@ def append(path: Path, row: dict) -> None:
         file.write(b"\n" * torn + json.dumps(row).encode() + b"\n")
 
 
-def last_lines(path: Path) -> str:
+def last_lines(path: Path, lines: int = LOG_LINES) -> str:
     """The end of a log, for whoever has to say why its program gave up."""
-    return "\n".join(path.read_text(errors="replace").splitlines()[-LOG_LINES:]) if path.exists() else ""
+    return "\n".join(path.read_text(errors="replace").splitlines()[-lines:]) if path.exists() else ""

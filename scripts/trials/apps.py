@@ -65,10 +65,10 @@ def _build(language, tool, *arguments):
     assert done.returncode == 0, told(done)
 
 
-def java(*arguments):
-    _build("java", "mvn", "-q", "-B", f"-DbuildDirectory={BUILT}/java", "process-classes")
+def java(*arguments, project="java"):
+    _build(project, "mvn", "-q", "-B", f"-DbuildDirectory={BUILT}/{project}", "process-classes")
     return shlex.join(
-        ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{BUILT}/java/classes:{BUILT}/java/lib/*", *arguments]
+        ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{BUILT}/{project}/classes:{BUILT}/{project}/lib/*", *arguments]
     )
 
 

@@ -2,7 +2,7 @@ name: failovers
 description: >-
   Kills, restarts, pauses and isolates a leader, one at a time, with time to recover in between. It suits brokers that
   start slowly, and limits with `--max-unavailable`, because a majority is always available.
-time: 3m
+time: 4m
 min_faults: 4
 steps:
   - {id: kill, when: 5s, do: proc.kill, on: leader, hold: 20s}

@@ -7,10 +7,10 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from ordeal.app import coverage, properties
-from ordeal.app.causes import Causes
+from ordeal.app.causes import STOPS, Causes
 from ordeal.app.checks import Finding
 from ordeal.app.declaration import PROMISES, SINK
-from ordeal.app.disruptions import Disruptions, Row, with_instance_names
+from ordeal.app.disruptions import Disruption, Disruptions, Row, with_instance_names
 from ordeal.app.evidence import Evidence
 from ordeal.app.explanations import Explainer, Explanation
 from ordeal.app.logs import VISIBLE
@@ -25,8 +25,10 @@ AROUND_NS = (500 * 10**6, 2 * 10**9)  # how long before and after a finding a fa
 RECENT_OUTPUT_MS, RECENT_COMMIT_MS = 1500, 6000
 CLUSTER_LOSSES = ("lost-write", "vanished-read", "inconsistent-offsets")  # after any of these, even if allowed, no application is blamed
 FAULT_INDEPENDENT = (WITHOUT_COMMIT, OF_ABORTED, AHEAD)  # these can be violated without a fault
-OF_ANY_GUARANTEE = (LOST, DUPLICATED, DUPLICATED_IN_SINK, STUCK)  # a trial without --promise can fail by these
+LOSSES, DUPLICATES = {LOST, properties.STATE_LOW}, {DUPLICATED, DUPLICATED_IN_SINK, properties.STATE_HIGH}
+OF_ANY_GUARANTEE = (*LOSSES, *DUPLICATES, STUCK)  # a trial without --promise can fail by these
 NO_FAULT = "no fault was injected while the application was processing records"
+NO_KILL = "no instance was killed while it was processing records, so its recovery from its own state was not tested"
 
 
 @dataclass
@@ -50,9 +52,13 @@ class Assessment:
 
     def __init__(self, evidence: Evidence, disruptions: Disruptions, wants_faults: bool, cluster_verdict: str = "pass"):
         self.evidence, self.disruptions, self.cluster_verdict = evidence, disruptions, cluster_verdict
-        self.faults_in_processing = self._count_faults_in_processing()
-        self.untested = [NO_FAULT] if wants_faults and not self.faults_in_processing else []
-        self.results = [self._check(one) for one in properties.ALL]
+        in_processing = self._faults_in_processing()
+        self.faults_in_processing = len(in_processing)
+        self.untested = [NO_FAULT] if wants_faults and not in_processing else []
+        stops = in_processing if any(output.time_ms for output in evidence.outputs) else disruptions.faults
+        stopped = disruptions.exits or any(fault.instances and fault.kind in STOPS and fault.kind != "proc.restart" for fault in stops)
+        self.untested += [NO_KILL] if evidence.checkpoints and wants_faults and in_processing and not stopped else []
+        self.results = [self._check(one) for one in properties.ALL if one.listed(evidence)]
         findings = {result.of: result.findings for result in self.results}
         self.explainer = Explainer(evidence, disruptions, Causes(evidence, disruptions, findings[LOST], findings[AHEAD]))
         self.upheld = [promise for promise in PROMISES if self._is_upheld(promise)]
@@ -90,17 +96,16 @@ class Assessment:
             return self.promise in of.guarantees
         # No guarantee was requested and none was upheld. Only what every guarantee forbids is a violation.
         found = {result.of for result in self.results if result.findings}
-        return of is STUCK or (
-            of in (LOST, DUPLICATED, DUPLICATED_IN_SINK) and LOST in found and bool(found & {DUPLICATED, DUPLICATED_IN_SINK})
-        )
+        return of is STUCK or (of in LOSSES | DUPLICATES and bool(found & LOSSES) and bool(found & DUPLICATES))
 
-    def _count_faults_in_processing(self) -> int:
-        written = [output.time_ms for output in self.evidence.outputs if output.time_ms]
-        times = sorted(map(self.evidence.monotonic_ns, written or [commit.time_ms for commit in self.evidence.commits]))
+    def _faults_in_processing(self) -> list[Disruption]:
+        """If there are neither output times nor commits, only the end of the warm-up shows that the application was processing."""
+        evidence = self.evidence
+        written = [output.time_ms for output in evidence.outputs if output.time_ms]
+        others = [evidence.faults_from_ms] if evidence.checkpoints else [commit.time_ms for commit in evidence.commits]
+        times = sorted(map(evidence.monotonic_ns, written or others))
         within_ns = (RECENT_OUTPUT_MS if written else RECENT_COMMIT_MS) * 10**6
-        return sum(
-            bisect.bisect(times, fault.from_ns) > bisect.bisect(times, fault.from_ns - within_ns) for fault in self.disruptions.faults
-        )
+        return [one for one in self.disruptions.faults if bisect.bisect(times, one.from_ns) > bisect.bisect(times, one.from_ns - within_ns)]
 
     def sentence(self) -> str:
         under = f"for {len(self.evidence.visible_inputs):,} inputs under {self.disruptions.summary()}"
@@ -133,6 +138,10 @@ class Assessment:
             notes += [f"exactly-once was not checked: {doubt}" for doubt in self._doubts_of_exactly_once()[:1]]
         if self.disruptions.exits:
             notes.append(f"the application exited unexpectedly {count(len(self.disruptions.exits), 'time')} and was restarted")
+        if evidence.sign_of_state and not evidence.states and not evidence.windows:
+            notes.append(
+                f"the application keeps state ({evidence.sign_of_state}), but no value that depends on it was checked (--app-state)"
+            )
         notes += self.explainer.shared_ids
         if 2 * self.faults_in_processing < len(self.disruptions.faults):
             session = f"; after a kill, its consumer group waits for the session timeout of {evidence.session_timeout_ms / 1000:g} s"

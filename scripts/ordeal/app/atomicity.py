@@ -87,7 +87,9 @@ def _link(evidence: Evidence, one: Input, output: Output, downstream: dict[str, 
     # An application with several stages commits the offset with a write to an intermediate topic, and the output with that topic's offset.
     if any(downstream.get(topic, {topic}).intersection(last.reads) for topic in first.writes):
         return Link.ATOMIC if ordered else Link.UNORDERED
-    return Link.IN_STATE if set(first.writes) - set(evidence.destinations) else Link.SEPARATE
+    if not set(first.writes) - set(evidence.destinations):
+        return Link.SEPARATE
+    return Link.ATOMIC if output.destination in evidence.windows else Link.IN_STATE  # a window shows what its state store has kept
 
 
 def _downstream(evidence: Evidence) -> dict[str, set[str]]:

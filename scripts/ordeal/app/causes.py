@@ -1,6 +1,7 @@
 """Derives the cause of a finding from the logs and the faults. A method returns an empty result unless the evidence shows the cause."""
 
 import bisect
+import itertools
 import re
 from collections import defaultdict
 from functools import cached_property
@@ -48,7 +49,10 @@ class Causes:
 
     def of_loss(self, finding: Finding) -> str:
         commit = finding.commit
-        assert commit
+        if not commit:  # the application has its own checkpoints
+            return (
+                "its output was in a transaction that was aborted, and the application did not process it again" if finding.outputs else ""
+            )
         if finding.outputs and commit.producer < 0:
             return "its output was in a transaction that was aborted, and its offset was committed outside of that transaction"
         if any(output.producer == commit.producer for output in finding.outputs):
@@ -62,6 +66,9 @@ class Causes:
     def of_duplicate(self, one: Input, first: Output, second: Output) -> str:
         if not self.evidence.comparable(first.time_ms, second.time_ms):
             return ""
+        if self.evidence.checkpoints:
+            stop = self._stop_of(0, self._during(first.time_ms, second.time_ms))
+            return "the application was stopped, and resumed from a point before an output that was already visible" if stop else ""
         if first.outcome != "plain":
             return self._not_fenced(one, first, second) or self._not_fenced(one, second, first) or self._read_again(one, first, second)
         commit = self.evidence.passing(one)
@@ -75,6 +82,31 @@ class Causes:
         if other_producer or stopped:
             return "there is no transaction around the output and the offset commit, and the application was interrupted between the two"
         return ""
+
+    def of_wrong_state(self, finding: Finding) -> str:
+        assert finding.state
+        evidence, excess, earlier = self.evidence, finding.state[1].excess, self._earlier_of_key(finding.input)
+        counts = [evidence.count(one, finding.destination) for one in earlier]
+        if excess < 0 and all(counts):
+            return "every earlier input of the key has its output, so the application has lost state that it had already used"
+        ids = {one.id for one in (*earlier, finding.input)}
+        if excess > 0 and max(counts, default=0) < 2 and any(o.outcome == "aborted" and ids & set(o.ids or ()) for o in evidence.outputs):
+            return "inputs were processed again after their transaction was aborted, and the state was not rolled back"
+        return ""
+
+    def inputs_in_difference(self, finding: Finding) -> list[Input]:
+        """Returns the latest consecutive inputs of the key whose amounts add up to the error of a sum."""
+        assert finding.state
+        state, wrong = finding.state
+        earlier = [*self._earlier_of_key(finding.input), finding.input] if state.how == "sum" and wrong.excess else []
+        totals = list(itertools.accumulate(map(_amount, earlier), initial=0))
+        starts = {total: at for at, total in enumerate(totals)}
+        runs = ((starts.get(total - abs(wrong.excess)), end) for end, total in reversed(list(enumerate(totals))))
+        return next((earlier[start:end] for start, end in runs if start is not None), [])
+
+    def _earlier_of_key(self, one: Input) -> list[Input]:
+        before = (other for other in self.evidence.visible_inputs if other.key == one.key and other.places[0] < one.places[0])
+        return [other for other in before if not self.evidence.before_first_commit(other) or self.evidence.count(other, 0)]
 
     def of_separation(self, one: Input, output: Output) -> str:
         """Describes why the output's transaction does not include the offset of its input."""
@@ -161,7 +193,8 @@ class Causes:
 
     def _while_in_flight(self, finding: Finding) -> list[Disruption]:
         """Returns the disruptions between the write of a lost input and the time by which its output was due."""
-        assert finding.commit
+        if not finding.commit:
+            return self._during(finding.input.time_ms, finding.input.time_ms + self.evidence.settle_s * 1000)
         times = self._commit_times[finding.commit.place[:2]]
         following = times[bisect.bisect_right(times, finding.commit.time_ms) :][:1]
         found = self._during(finding.input.time_ms, max([finding.commit.time_ms + SLACK_MS, *following]))

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from ordeal.app.declaration import SINK
-from ordeal.app.evidence import Committed, Evidence, Input, Output
+from ordeal.app.evidence import Committed, Evidence, Input, Output, StateCheck, WrongValue
 
 
 @dataclass(frozen=True)
@@ -18,6 +18,7 @@ class Finding:
     outputs: Sequence[Output] = ()
     commit: Committed | None = None
     other: Input | None = None
+    state: tuple[StateCheck, WrongValue] | None = None
 
 
 def written_at(output: Output, one: Input) -> int:
@@ -35,10 +36,13 @@ def missing_outputs(evidence: Evidence) -> Iterator[tuple[Input, int, bool]]:
     tail_ms = max((one.time_ms for one in evidence.visible_inputs), default=0) - evidence.settle_s * 1000
     # An open transaction blocks a later stage, or the restoration of a state store, after the first stage has committed.
     blocked = bool(evidence.held_up) and (evidence.stages or any(set(t.writes) - set(evidence.destinations) for t in evidence.transactions))
+    # A window is closed once a later input of its key has an output.
+    of_key = {(to, one.key): one.id for one in evidence.visible_inputs for to in evidence.windows if evidence.count(one, to)}
     for one in evidence.visible_inputs:
         for to in evidence.lacking(one) if evidence.passed(one) else ():
             if not evidence.before_first_commit(one):
                 held_back = one.time_ms > tail_ms and newest.get((to, *one.places[0][:2]), 0) <= one.id
+                held_back = of_key.get((to, one.key), 0) <= one.id if to in evidence.windows else held_back
                 yield one, to, not (held_back or blocked or to in unmatched or (to, one.id) in open_ones)
             elif 0 < evidence.faults_from_ms < one.time_ms:
                 yield one, to, False  # the partition had no committed offset yet when the faults began
@@ -50,8 +54,19 @@ def lost(evidence: Evidence) -> Iterator[Finding]:
         for number in (output.ids or ()) if output.outcome == "aborted" else ():
             aborted[output.destination, number].append(output)
     for one, to, certain in missing_outputs(evidence):
-        if certain and (commit := evidence.passing(one)):
-            yield Finding(one, commit.time_ms, commit.time_ms, to, aborted[to, one.id], commit)
+        commit = evidence.passing(one)
+        if certain and (commit or evidence.checkpoints):
+            yield Finding(one, (commit or one).time_ms, (commit or one).time_ms, to, aborted[to, one.id], commit)
+
+
+def wrong_state(evidence: Evidence, sign: int) -> Iterator[Finding]:
+    """Yields the running values that are too low (-1), too high (1), or wrong in another way (0)."""
+    by_id = {one.id: one for one in evidence.inputs} if evidence.states else {}
+    for state in evidence.states:
+        for wrong in state.wrong:
+            output = evidence.outputs[wrong.output]
+            if (wrong.excess > 0) - (wrong.excess < 0) == sign and output.ids and (one := by_id.get(output.ids[0])):
+                yield Finding(one, written_at(output, one), written_at(output, one), state.destination, [output], state=(state, wrong))
 
 
 def _too_many(evidence: Evidence, in_sink: bool) -> Iterator[Finding]:

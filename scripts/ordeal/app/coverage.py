@@ -5,7 +5,7 @@ A `doubts_*` function returns the reasons why a violation could have gone unnoti
 """
 
 from ordeal.app import checks
-from ordeal.app.declaration import SINK
+from ordeal.app.declaration import FEED, SINK
 from ordeal.app.evidence import Evidence
 from ordeal.app.logs import VISIBLE
 
@@ -19,6 +19,8 @@ def no_sink(evidence: Evidence) -> str:
 
 
 def no_aborted_inputs(evidence: Evidence) -> str:
+    if any(one.places[0].topic == FEED for one in evidence.inputs[:1]):
+        return "the inputs do not come from a topic"
     disabled = not evidence.aborted and all(one.state != "aborted" for one in evidence.inputs)
     return "the plan disables aborted inputs (app.aborted)" if disabled else ""
 
@@ -29,7 +31,24 @@ def no_order(evidence: Evidence) -> str:
     return "no two inputs with the same key have separate outputs in one partition"
 
 
+def no_offsets(evidence: Evidence) -> str:
+    return "the application does not resume from Kafka's offsets" if evidence.checkpoints else ""
+
+
+def doubts_of_state(evidence: Evidence) -> list[str]:
+    return [
+        f"no output could be compared with the {state.how} in its field {state.field}" for state in evidence.states if not state.checked
+    ]
+
+
+def undirected_state(evidence: Evidence) -> list[str]:
+    wrong = sum(not one.excess for state in evidence.states for one in state.wrong)
+    return [f"{wrong:,} running values are wrong, and may either omit or repeat inputs"] if wrong else []
+
+
 def no_plain_commits(evidence: Evidence) -> str:
+    if evidence.checkpoints:
+        return no_offsets(evidence)
     if no_topic(evidence) or next(checks.commits_and_first_outputs(evidence), None):
         return no_topic(evidence)
     if all(commit.producer >= 0 for commit in evidence.commits):
@@ -41,6 +60,8 @@ def doubts_of_loss(evidence: Evidence) -> list[str]:
     doubts = []
     if undecided := sum(not certain for _, _, certain in checks.missing_outputs(evidence)):
         doubts.append(f"{undecided:,} missing outputs may be delayed, unmatched or in an open transaction, or precede the first commit")
+    if evidence.checkpoints and not any(map(evidence.passed, evidence.visible_inputs)):
+        return ["no input that was written after the faults has an output, so the application may not have caught up"]
     done = [one for one in evidence.visible_inputs if evidence.passed(one) and not evidence.before_first_commit(one)]
     for to, name in enumerate(evidence.destinations):
         if evidence.visible_inputs and all(one.expected[to][0] == 0 for one in evidence.visible_inputs):

@@ -8,13 +8,14 @@ from dataclasses import dataclass, field, fields
 from pathlib import Path
 from typing import Any
 
-from ordeal.app import inputs, matching
+from ordeal.app import aggregates, feeds, inputs, matching
 from ordeal.config.plans import Scalar
 from ordeal.errors import OrdealError, meant, usage
 
 PROMISES = ("exactly-once", "effectively-once", "at-least-once", "at-most-once")  # the strongest first
 INSTANCES_MAX = 20
 SINK = "the sink"  # the name of this destination; it is not a valid topic name
+FEED = "the feed"  # likewise, for inputs that do not go to a topic
 GROUP = "ordeal-app"
 TOPIC = re.compile(r"(?!__)[A-Za-z0-9._-]{1,249}")
 # Plainer names for keys of `app:`. Both spellings are accepted, and a run directory stores the one on the right.
@@ -33,7 +34,11 @@ OPTIONS = {
     "input": ("TOPIC", "the topic that the application reads (default app-in)"),
     "output": ("TOPIC", "the topic that the application writes (default app-out)"),
     "match": ("HOW", f"where an output contains the id of its input: {matching.FORMS} (default: inferred)"),
-    "expect": ("N", "the number of outputs per input, or an expression such as 'amount >= 500' (default: inferred)"),
+    "expect": ("N", "the number of outputs per input, an expression such as 'amount >= 500', `window` or `last` (default: inferred)"),
+    "alternative": ("TOPIC,...", "topics, such as a dead-letter topic, where an input may end instead (default: inferred)"),
+    "state": ("FIELD=HOW,...", f"output fields with a running value per key: {aggregates.FORMS} (default: inferred)"),
+    "resume": ("FROM", "what the application resumes from: Kafka's `offsets`, or its own `checkpoints` (default: inferred)"),
+    "feed": ("HOW", f"give the inputs to a producer through {feeds.FORMS}, instead of a topic"),
     "instances": ("N", "the number of instances to run (default 2, or 1 of a Compose service)"),
     "bootstrap": (
         "HOST:PORT",
@@ -44,12 +49,13 @@ OPTIONS = {
 
 @dataclass
 class Source:
-    """A topic that Ordeal writes inputs to."""
+    """A topic that Ordeal writes inputs to, or the feed of a producer."""
 
     topic: str = "app-in"
     key: str | None = "{key}"
     value: str = '{"id":{id},"key":"{key}","n":{n},"amount":{amount}}'
     python: str = ""  # a file whose make(input) returns the key, value and headers, instead of the templates
+    feed: str = ""
 
 
 @dataclass
@@ -60,6 +66,8 @@ class Destination:
     command: str = ""
     match: str = ""
     expect: str = ""
+    alternatives: list[str] = field(default_factory=list)  # a record in one of these topics counts as an output here
+    state: dict[str, str] = field(default_factory=dict)  # how each field aggregates the inputs of its key
 
 
 @dataclass
@@ -74,6 +82,7 @@ class App:
     spare: int = 1
     group: str = ""
     promise: str = ""
+    resume: str = ""
     ordered: bool = True
     inputs: list[Source] = field(default_factory=lambda: [Source()])
     outputs: list[Destination] = field(default_factory=lambda: [Destination()])
@@ -96,7 +105,16 @@ class App:
 
     @property
     def topics(self) -> list[str]:
-        return [*(source.topic for source in self.inputs), *(to.topic for to in self.outputs if to.topic != SINK)]
+        return [*(source.topic for source in self.inputs if not source.feed), *self.output_topics]
+
+    @property
+    def output_topics(self) -> list[str]:
+        alternatives = dict.fromkeys(name for to in self.outputs for name in to.alternatives)
+        return [*(to.topic for to in self.outputs if to.topic != SINK), *alternatives]
+
+    @property
+    def is_fed(self) -> bool:
+        return any(source.feed for source in self.inputs)
 
 
 def add_options(p: argparse.ArgumentParser) -> None:
@@ -149,7 +167,9 @@ def read(arguments: argparse.Namespace, section: object, base: Path) -> App:
     if sink is not None:
         if "topic" in _mapping(sink, "app.sink"):
             raise _invalid("app.sink.topic: a sink has no topic; list topics in app.outputs")
-        app.outputs.append(Destination(**_fields(Destination, _mapping(sink, "app.sink"), "app.sink") | {"topic": SINK}))
+        app.outputs.append(Destination(topic=SINK, **_fields(Destination, _mapping(sink, "app.sink"), "app.sink")))
+    if app.is_fed:
+        app.inputs[0].topic, app.resume, app.aborted = FEED, app.resume or "checkpoints", False
     own_keys = any(isinstance(one, dict) and "key" in one for one in lists.get("inputs", []))
     if not own_keys and (app.joined or any(to.match == "key" for to in app.outputs)):
         for source in app.inputs:
@@ -170,13 +190,18 @@ def _override(app: App, arguments: argparse.Namespace) -> None:
     take(app, "service", arguments.app_service)
     take(app, "instances", arguments.app_instances)
     take(app, "bootstrap", arguments.app_bootstrap)
+    take(app, "resume", arguments.app_resume)
     take(app, "rate", arguments.rate)
     take(app, "promise", arguments.promise if arguments.promise in PROMISES else None)
     for source in app.inputs[:1]:
         take(source, "topic", arguments.app_input)
+        take(source, "feed", arguments.app_feed)
     if arguments.app_output is not None:
         app.outputs = app.outputs or [Destination()]
         app.outputs[0].topic = arguments.app_output
+    for to in app.outputs[:1]:
+        take(to, "alternatives", arguments.app_alternative and arguments.app_alternative.split(","))
+        take(to, "state", arguments.app_state and dict(part.partition("=")[::2] for part in arguments.app_state.split(",")))
     for to in app.outputs:
         take(to, "match", arguments.app_match)
         take(to, "expect", arguments.app_expect)
@@ -213,6 +238,8 @@ def _fields(kind: type, given: dict[str, Any], where: str) -> dict[str, Any]:
                 k: None if (name, v) == ("env", None) else _text(v, f"{where}.{key}.{k}")
                 for k, v in _mapping(value, f"{where}.{key}").items()
             }
+        elif form is list:
+            value = [_text(one, f"{where}.{key}") for one in (value if isinstance(value, list) else [value])]
         elif isinstance(value, Scalar) and (form is str or type(value.value) is form):
             value = _text(value, f"{where}.{key}") if form is str else value.value
         elif type(value) is not form and (name, value) != ("key", None):
@@ -254,6 +281,13 @@ def _check(app: App, spellings: dict[str, str]) -> None:
         (1 <= app.keys <= 100_000, "app.keys must be 1 to 100,000"),
         *((getattr(app, name) >= 1, f"app.{name} must be at least 1") for name in ("start_s", "settle_s", "patience_s")),
         (app.promise in ("", *PROMISES), f"app.promise: '{app.promise}' is not one of {', '.join(PROMISES)}"),
+        (app.resume in ("", "offsets", "checkpoints"), f"app.resume: '{app.resume}' is neither offsets nor checkpoints"),
+        (not app.is_fed or len(app.inputs) == 1, "app.inputs: a feed must be the only input"),
+        (not app.is_fed or app.resume == "checkpoints", "app.resume: an application with a feed has no offsets to resume from"),
+        (
+            len(app.inputs) < 2 or not any(to.state for to in app.outputs),
+            "app.outputs: `state` needs a single input, which defines the order",
+        ),
         (app.inputs, "app.inputs: at least one input topic is required"),
         (app.outputs, "app.outputs: at least one output topic or a sink is required"),
         (
@@ -279,7 +313,11 @@ def _check(app: App, spellings: dict[str, str]) -> None:
             raise _invalid(f"the image's arguments cannot be parsed ({error}): {app.command}") from error
     for source in app.inputs:  # run the user's code once, so that an error in it appears before the trial starts
         inputs.maker(source, Path(app.folder))(inputs.Fields.of(inputs.make_id(0), app.keys))
+        if source.feed:
+            feeds.parse(source.feed)
     for to in app.outputs:
+        for name, how in to.state.items():
+            aggregates.fold(name, how, Path(app.folder))
         if to.match:
             matching.matcher(to.match, Path(app.folder))
         if to.expect:

@@ -54,6 +54,21 @@ class Committed(NamedTuple):
     transaction: int = UNIDENTIFIED
 
 
+class WrongValue(NamedTuple):
+    output: int  # index into Evidence.outputs
+    found: str
+    expected: str
+    excess: int  # by how much a count or a sum is too high; 0 if the values cannot be compared
+
+
+class StateCheck(NamedTuple):
+    destination: int
+    field: str
+    how: str
+    checked: int  # the number of outputs
+    wrong: Sequence[WrongValue]
+
+
 @dataclass
 class Evidence:
     destinations: list[str]
@@ -67,7 +82,12 @@ class Evidence:
     members: list[int] = field(default_factory=list)  # the instances that were assigned partitions
     session_timeout_ms: int = 0
     skewed_from_ms: int = 0  # when a broker's clock was first changed, or 0
+    checkpoints: bool = False  # the application resumes from its own state, so `commits` is empty and only the outputs count
+    markers_from_ms: int = 0  # later inputs were written after all faults had been healed
+    windows: list[int] = field(default_factory=list)  # the destinations whose outputs are windows that list their inputs
     # The trial sets the remaining fields.
+    states: list[StateCheck] = field(default_factory=list)
+    sign_of_state: str = ""  # what shows that the application keeps state
     promise: str = ""
     ordered: bool = True
     aborted: bool = True  # whether the plan enables aborted inputs
@@ -116,6 +136,19 @@ class Evidence:
     def visible_inputs(self) -> list[Input]:
         return [one for one in self.inputs if one.state == "there"]
 
+    @cached_property
+    def _processed(self) -> dict[Partition, tuple[int, int]]:
+        """The first offset that has an output, and the last one that is also a marker, or -1."""
+        found: dict[Partition, tuple[int, int]] = {}
+        for one in filter(self._is_complete, self.visible_inputs):
+            for place in one.places:
+                first, last = found.get(place[:2], (place.offset, -1))
+                found[place[:2]] = min(first, place.offset), max(last, place.offset if one.time_ms >= self.markers_from_ms else -1)
+        return found
+
+    def _is_complete(self, one: Input) -> bool:
+        return not self.lacking(one) and any(self.count(one, to) for to in range(len(self.destinations)))
+
     def monotonic_ns(self, wall_ms: int) -> int:
         return wall_ms * 10**6 + self.wall_to_monotonic_ns
 
@@ -134,11 +167,15 @@ class Evidence:
         return None if None in commits else max(filter(None, commits), key=lambda commit: commit.time_ms)
 
     def passed(self, one: Input) -> bool:
-        """Returns whether the group's latest committed offsets are past the input."""
+        """Returns whether the group's latest committed offsets are past the input, or else whether a later marker has its output."""
+        if self.checkpoints:
+            return all(self._processed.get(place[:2], (0, -1))[1] >= place.offset for place in one.places)
         return all(place[:2] in self.commits_of and self.commits_of[place[:2]][-1].place.offset > place.offset for place in one.places)
 
     def before_first_commit(self, one: Input) -> bool:
         """A group without a committed offset may start at the end of the log, so inputs before its first commit need no output."""
+        if self.checkpoints:
+            return any(self._processed.get(place[:2], (0, -1))[0] > place.offset for place in one.places)
         return any(place[:2] in self.commits_of and self.commits_of[place[:2]][0].place.offset > place.offset for place in one.places)
 
     def count(self, one: Input, destination: int) -> int:

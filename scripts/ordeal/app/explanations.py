@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from functools import cached_property
 from typing import NamedTuple
 
+from ordeal.app.aggregates import BUILT_IN
 from ordeal.app.causes import Causes
 from ordeal.app.checks import Finding
 from ordeal.app.disruptions import Disruptions
@@ -39,6 +40,8 @@ class Explainer:
         return f"{output.place}{f' at {self._at(output.time_ms)}' if output.time_ms else ''}{by}"
 
     def _commit(self, finding: Finding) -> str:
+        if self.evidence.checkpoints:
+            return "a later input, which was written after the faults, has its output"
         if not finding.commit:
             return "its offset was never committed"
         owner = f", while instance {finding.commit.instance} owned the partition" if finding.commit.instance else ""
@@ -70,6 +73,17 @@ class Explainer:
         rows = " and ".join(f"{output.place.offset:,}" for output in finding.outputs[:4])
         return Explanation(f"{self._input(finding.input)} is in rows {rows} of the sink; {self._commit(finding)}.")
 
+    def wrong_state(self, finding: Finding) -> Explanation:
+        assert finding.state
+        state, wrong = finding.state
+        reference = f"the {state.how} of its key's inputs" if state.how in BUILT_IN else f"the result of {state.how.partition(':')[2]}"
+        what = (
+            f"the output of {self._input(finding.input)}, {self._output(finding.outputs[0])}, has {wrong.found} in its field {state.field}"
+        )
+        run = self.causes.inputs_in_difference(finding)
+        notes = [f"The difference equals the amounts of this key's inputs from {run[0].id} to {run[-1].id}."] if run else []
+        return Explanation(f"{what}, but {reference} is {wrong.expected}.", self.causes.of_wrong_state(finding), notes)
+
     def without_commit(self, finding: Finding) -> Explanation:
         what = f"{self._input(finding.input)} has its output at {self._output(finding.outputs[0])}; {self._commit(finding)}."
         return Explanation(what, self.causes.of_separation(finding.input, finding.outputs[0]))
@@ -96,7 +110,8 @@ class Explainer:
         return Explanation(what, notes=self._periodic_commits)
 
     def stuck(self, finding: Finding) -> Explanation:
-        what = f"{self._input(finding.input)}, written at {self._at(finding.input.time_ms)}, has no output and was not committed."
+        what = f"{self._input(finding.input)}, written at {self._at(finding.input.time_ms)}, has no output"
+        what += "." if self.evidence.checkpoints else " and was not committed."
         waited = f"The cluster was healthy, and the application made no progress for {seconds(self.evidence.waited_s)}."
         ends = [f"It exited unexpectedly {count(len(self.disruptions.exits), 'time')}."] if self.disruptions.exits else []
         return Explanation(f"{what} {waited}", notes=[*ends, *self.shared_ids])

@@ -22,6 +22,7 @@ if TYPE_CHECKING:
 HEADER = "ordeal-id"
 AMOUNTS = 1000  # this many consecutive inputs contain every amount once
 ABORTED_EVERY = 100
+WINDOW, LAST = "window", "last"  # expectations that depend on other inputs; the collector completes their bounds
 InputRecord = tuple[bytes | None, bytes, dict[str, bytes]]  # key, value, headers
 Bounds = tuple[int, int | None]  # the minimum and maximum number of outputs of an input
 
@@ -113,7 +114,7 @@ def expectation(text: str) -> Callable[[Fields, str], Bounds]:
         raise usage(f"expect '{text}' evaluates to {found!r}, which is not a number of outputs", "see docs/reference/application.md")
 
     try:
-        code = compile(text.strip(), "expect", "eval")
+        code = compile({WINDOW: "1", LAST: "(0, 1)"}.get(text, text).strip(), "expect", "eval")
     except (SyntaxError, ValueError) as error:
         raise usage(f"expect '{text}' is not a Python expression: {error}", "valid examples are 1 and amount >= 500") from error
     return expect
@@ -124,13 +125,13 @@ class Feed:
 
     def __init__(self, app: "App", file: Path):
         self.app, self.file = app, file
-        self.makers = [(source.topic, maker(source, Path(app.folder))) for source in app.inputs]
+        self.makers = [(source.topic, maker(source, Path(app.folder))) for source in app.inputs if not source.feed]
         self.lines = self.serial = 0
         self.lines_per_second = app.rate * (len(app.inputs) if app.joined else 1)
 
     def keep_ahead(self, taken: int, seconds: int = 10) -> None:
         rows: list[str] = []
-        while self.lines + len(rows) < taken + seconds * self.lines_per_second:
+        while self.makers and self.lines + len(rows) < taken + seconds * self.lines_per_second:
             makers = self.makers if self.app.joined else [self.makers[self.serial % len(self.makers)]]
             rows += [self._line(topic, make, False) for topic, make in makers]
             if self.app.aborted and self.serial % (ABORTED_EVERY + 1) == ABORTED_EVERY:

@@ -50,7 +50,10 @@ class Instances:
     def values(self, instance: int) -> dict[str, str]:
         own = self.log(instance).parent
         private = self.credentials.directory / own.name if self.credentials else own  # the configuration may contain a password
-        inputs, outputs = [source.topic for source in self.app.inputs], [to.topic for to in self.app.outputs if to.topic != SINK]
+        inputs, outputs = (
+            ["" if source.feed else source.topic for source in self.app.inputs],
+            [to.topic for to in self.app.outputs if to.topic != SINK],
+        )
         return {
             "bootstrap": self.bootstrap,
             "input_topic": inputs[0],
@@ -98,17 +101,17 @@ class Instances:
                 raise OrdealError(f"{{{name}}} would put the password on a command line", f"use the variable ORDEAL_{name.upper()}", USAGE)
         return fill(command, {name: shlex.quote(value) for name, value in self.values(instance).items()})
 
-    def _shell(self, command: str, instance: int) -> tuple[list[str], dict[str, str]]:
+    def shell(self, command: str, instance: int) -> tuple[list[str], dict[str, str]]:
         return ["/bin/sh", "-c", self.line(command, instance)], self.environment(instance)
 
     def spawn(self, instance: int) -> dict[str, Any]:
         """Returns the arguments of the nemesis command `spawn`."""
-        argv, env = self._shell(self.app.command, instance)
+        argv, env = self.shell(self.app.command, instance)
         kind = "app" if instance <= self.app.instances else "spare"
         return {"id": host_of(instance), "kind": kind, "argv": argv, "env": env, "cwd": self.app.folder, "stdout": str(self.log(instance))}
 
     def read_sink(self, command: str) -> list[bytes]:
-        argv, env = self._shell(command, 1)
+        argv, env = self.shell(command, 1)
         try:
             done = subprocess.run(argv, cwd=self.app.folder, env=os.environ | env, input=b"", capture_output=True, timeout=SINK_S)
         except subprocess.TimeoutExpired as error:

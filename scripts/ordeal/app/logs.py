@@ -1,7 +1,9 @@
 """Parses the output of `ordeal-workload follow` and `transcript` into records, transaction outcomes and committed offsets."""
 
 import base64
+import re
 from collections import Counter, defaultdict
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -9,7 +11,9 @@ from ordeal.kafka.primitives import Malformed, Reader
 
 OFFSETS, TRANSACTIONS = "__consumer_offsets", "__transaction_state"
 VISIBLE = ("plain", "committed")  # the outcomes that a read_committed consumer sees; the others are "aborted" and "open"
+CONSUMER_GROUP_MEMBER = 5  # a kind of key in __consumer_offsets
 PREPARE_COMMIT = 2  # a state in TransactionLogValue
+OURS = re.compile(r"__|ordeal-\d+-\d{8}T\d{6}")  # internal topics, and those of the workload on an external cluster
 Partition = tuple[str, int]
 
 
@@ -83,12 +87,16 @@ class Logs:
         self.sizes: Counter[str] = Counter()  # record counts per topic, including topics whose records are not stored
         self.commits: list[Commit] = []
         self.generations: dict[str, list[Generation]] = defaultdict(list)
+        self.joined: set[str] = set()  # the groups that have had members, with any protocol
         self.transactional_ids: dict[int, str] = {}
         self.gaps: dict[Partition, str] = {}  # the partitions whose log is incomplete, with the reason
         self.spans: dict[tuple[int, str, int], list[Span]] = defaultdict(list)  # committed and open ones, by producer and partition
         self.decisions: list[Decision] = []
         self._open: dict[tuple[int, str, int], Span] = {}
         self._states: dict[int, int] = {}  # the latest transaction state, by producer id
+
+    def count(self, topics: Iterable[str]) -> int:
+        return sum(self.sizes[topic] for topic in topics)
 
     def open_topics(self) -> set[str]:
         """Returns the topics that have an open transaction."""
@@ -97,7 +105,7 @@ class Logs:
     def other_topics(self, declared: list[str]) -> dict[str, int]:
         """Counts the records of the topics that the application writes without declaring them, and that no group reads."""
         known = {"t", *declared, *(commit.of[0] for commit in self.commits)}
-        return {topic: many for topic, many in sorted(self.sizes.items()) if topic not in known and not topic.startswith("__")}
+        return {topic: many for topic, many in sorted(self.sizes.items()) if topic not in known and not OURS.match(topic)}
 
     def add(self, line: dict[str, Any]) -> None:
         topic, partition = line["topic"], line["partition"]
@@ -163,8 +171,12 @@ class Logs:
             group, of = _text(key), (_text(key), key.number("int32"))
             owners = self.generations[group][-1].owners if self.generations[group] else {}
             self.commits.append(Commit(batch, group, of, value.number("int64"), owners.get(of, ""), offset))
-        elif kind == 2:  # records of KIP-848 groups are skipped, since they would only add the partition owners
-            self.generations[_text(key)].append(_generation(batch.time_ms, version, value))
+        elif kind == 2:
+            group, generation = _text(key), _generation(batch.time_ms, version, value)
+            self.generations[group].append(generation)
+            self.joined |= {group} if generation.session_timeout_ms else set()
+        elif kind == CONSUMER_GROUP_MEMBER:  # the other records of KIP-848 groups would only add the partition owners
+            self.joined.add(_text(key))
 
 
 def _bytes(text: str | None) -> bytes | None:

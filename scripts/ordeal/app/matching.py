@@ -21,7 +21,7 @@ def matcher(how: str, directory: Path) -> Matcher:
     if kind == "header" and argument:
         return lambda record: ids_in(record.headers.get(argument)) or None
     if kind == "json" and argument:
-        return lambda record: ids_in(json.dumps(_field(_json(record), argument)).encode()) or None
+        return lambda record: ids_in(json.dumps(field_of(json_of(record), argument)).encode()) or None
     if kind == "regex" and argument:
         return _by_pattern(argument)
     if kind == "python" and argument:
@@ -29,18 +29,23 @@ def matcher(how: str, directory: Path) -> Matcher:
     raise usage(f"match '{how}' is not valid; use {FORMS}", "see docs/reference/application.md")
 
 
-def _json(record: Record) -> object:
+def anywhere(record: Record) -> list[int] | None:
+    """Matches a record of unknown format. A copied header may name only one of its inputs, so it comes last."""
+    return ids_in(record.value) or ids_in(record.key) or ids_in(b" ".join(value or b"" for value in record.headers.values())) or None
+
+
+def json_of(record: Record) -> object:
     try:
         return json.loads(record.value or b"")
     except (ValueError, RecursionError):
         return None
 
 
-def _field(value: object, path: str) -> object:
+def field_of(value: object, path: str) -> object:
     if isinstance(value, dict) and path in value:
         return value[path]
     first, _, rest = path.partition(".")
-    return _field(value.get(first), rest) if isinstance(value, dict) and rest else None
+    return field_of(value.get(first), rest) if isinstance(value, dict) and rest else None
 
 
 def _by_pattern(text: str) -> Matcher:
@@ -72,13 +77,13 @@ def _by_function(file: Path) -> Matcher:
     return match
 
 
-def _paths(value: object, before: str = "") -> Iterator[str]:
+def paths_in(value: object, before: str = "") -> Iterator[str]:
     for name, inner in value.items() if isinstance(value, dict) else ():
-        yield from _paths(inner, f"{before}{name}.") if isinstance(inner, dict) else [before + name]
+        yield from paths_in(inner, f"{before}{name}.") if isinstance(inner, dict) else [before + name]
 
 
 def propose(records: Sequence[Record]) -> str | None:
     """Returns the first method that matches all records. Headers come last, because frameworks copy them from the triggering record."""
     first = records[0]
-    ways = [*(f"json:{path}" for path in _paths(_json(first))), "key", "value", *(f"header:{name}" for name in first.headers)]
+    ways = [*(f"json:{path}" for path in paths_in(json_of(first))), "key", "value", *(f"header:{name}" for name in first.headers)]
     return next((how for how in ways if all(map(matcher(how, Path()), records))), None)

@@ -23,10 +23,15 @@ class Property:
     explain: Callable[[Explainer, Finding], Explanation]
     doubts: Callable[[Evidence], list[str]] = lambda _: []  # why a violation could have gone unnoticed
     absent: Callable[[Evidence], str] = lambda _: ""  # why there is nothing to check
+    listed: Callable[[Evidence], bool] = lambda _: True  # whether the verdict has a row for it
 
 
 def _commits_first(evidence: Evidence) -> bool:
     return evidence.promise == "at-most-once"
+
+
+def _has_state(evidence: Evidence) -> bool:
+    return bool(evidence.states)
 
 
 LOST = Property(
@@ -70,6 +75,7 @@ WITHOUT_COMMIT = Property(
     atomicity.without_commit,
     Explainer.without_commit,
     lambda evidence: atomicity.doubts(evidence) + coverage.doubts_of_naming(evidence),
+    coverage.no_offsets,
 )
 OF_ABORTED = Property(
     "app-aborted-input",
@@ -113,4 +119,38 @@ STUCK = Property(
     Explainer.stuck,
     coverage.doubts_of_recovery,
 )
-ALL = (LOST, DUPLICATED, DUPLICATED_IN_SINK, WITHOUT_COMMIT, OF_ABORTED, REORDERED, AHEAD, STUCK)
+STATE_LOW = Property(
+    "app-state-lost",
+    "the state includes every input",
+    "A running count or sum in an output is at least that of its key's inputs so far.",
+    "with a running value that omits earlier inputs",
+    LOST.guarantees,
+    lambda evidence: checks.wrong_state(evidence, -1),
+    Explainer.wrong_state,
+    lambda evidence: coverage.doubts_of_state(evidence) + coverage.undirected_state(evidence),
+    listed=_has_state,
+)
+STATE_HIGH = Property(
+    "app-state-doubled",
+    "the state includes no input twice",
+    "A running count or sum in an output is at most that of its key's inputs so far.",
+    "with a running value that includes inputs twice",
+    DUPLICATED_IN_SINK.guarantees,
+    lambda evidence: checks.wrong_state(evidence, 1),
+    Explainer.wrong_state,
+    lambda evidence: coverage.doubts_of_state(evidence) + coverage.undirected_state(evidence),
+    listed=_has_state,
+)
+STATE_WRONG = Property(
+    "app-state-wrong",
+    "the state matches its reference",
+    "A running value in an output equals the one that the declared function computes from its key's inputs so far.",
+    "with a running value that differs from its reference",
+    ("exactly-once", "effectively-once"),
+    lambda evidence: checks.wrong_state(evidence, 0),
+    Explainer.wrong_state,
+    coverage.doubts_of_state,
+    listed=_has_state,
+)
+OF_STATE = (STATE_LOW, STATE_HIGH, STATE_WRONG)
+ALL = (LOST, DUPLICATED, DUPLICATED_IN_SINK, *OF_STATE, WITHOUT_COMMIT, OF_ABORTED, REORDERED, AHEAD, STUCK)

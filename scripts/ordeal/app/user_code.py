@@ -9,7 +9,7 @@ from typing import Any
 from ordeal.errors import OrdealError, usage
 
 
-def function(file: Path, name: str) -> Callable[[Any], Any]:
+def function(file: Path, name: str) -> Callable[..., Any]:
     try:
         found = runpy.run_path(str(file)).get(name)
     except Exception as error:
@@ -17,9 +17,9 @@ def function(file: Path, name: str) -> Callable[[Any], Any]:
     if not callable(found):
         raise usage(f"{file} has no function {name}()", "see docs/reference/application.md")
 
-    def guarded(argument: object) -> object:
+    def guarded(*arguments: object) -> object:
         try:
-            return found(argument)
+            return found(*arguments)
         except Exception as error:
             raise _failed(file, error) from error
 

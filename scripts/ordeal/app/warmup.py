@@ -6,26 +6,32 @@ from ordeal.app import inputs, matching
 from ordeal.app.collector import Collector
 from ordeal.app.declaration import SINK, Destination
 from ordeal.app.evidence import Evidence, Input, Output
-from ordeal.app.logs import VISIBLE, Logs, Record
-from ordeal.errors import OrdealError, usage
+from ordeal.app.logs import OURS, VISIBLE, Logs, Record
+from ordeal.app.state import States
+from ordeal.errors import USAGE, OrdealError, usage
 
 SAMPLE_MIN = 20  # the smallest number of outputs or inputs to infer a setting from
 IN_FLIGHT_MS = 1000  # the outputs of a more recent input may still be in flight
 DOCS = "see docs/reference/application.md for the application's environment and settings"
 
 
+class Silent(OrdealError):
+    """The application has shown no sign of work, so the cause must be sought in its processes."""
+
+
 class Warmup:
-    """Completes the collector's declaration: group, match and expect."""
+    """Completes the collector's declaration: group, resume, match, expect and state."""
 
     def __init__(self, collector: Collector):
         self.collector, self.app = collector, collector.app
         self.proposed: list[str] = []
         self.repeating: list[str] = []  # destinations whose inferred number of outputs may count duplicates
+        self.guessed: set[str] = set()  # destinations whose number of outputs was inferred
 
     def poll(self, logs: Logs, now_ms: int, last: bool) -> bool:
         """Returns whether the faults can begin. On the `last` poll it raises an error instead of returning False."""
         records = self.collector.records(logs)
-        visible = [[record for record in some if record.batch.outcome in VISIBLE] for some in records]
+        visible = [[r for r in some if r.batch.outcome in VISIBLE and r.topic == to.topic] for to, some in zip(self.app.outputs, records)]
         for to, some in zip(self.app.outputs, visible):
             if len(some) >= (1 if last else SAMPLE_MIN):
                 self._settle_match(to, some)
@@ -37,9 +43,23 @@ class Warmup:
             return False
         evidence = self.collector.collect(logs, records)
         # The last poll does not require a commit for every partition, because the application may filter out all inputs of one.
-        if not last and {place[:2] for one in evidence.visible_inputs for place in one.places} - set(evidence.commits_of):
+        started = {place[:2] for one in filter(evidence.passed, evidence.visible_inputs) for place in one.places} | set(evidence.commits_of)
+        if not last and (not started or {place[:2] for one in evidence.visible_inputs for place in one.places} - started):
             return False
-        return self._settle_expectations(evidence, records, now_ms, last)
+        if not self._settle_expectations(evidence, records, now_ms, last):
+            return False
+        self._settle_state(States(self.app, evidence, records), evidence)
+        return True
+
+    def _settle_state(self, states: States, evidence: Evidence) -> None:
+        for state in states.check():
+            for wrong in state.wrong[:1]:
+                found = f"the output at {evidence.outputs[wrong.output].place} has {wrong.found} instead of {wrong.expected}"
+                raise usage(f"the field {state.field} is not the declared {state.how}: even without faults, {found}", DOCS)
+        for number, to in enumerate(self.app.outputs):
+            if not to.state:
+                to.state = states.infer(number)
+                self.proposed += [f"the field {name} in {to.topic} is a running {how} per key" for name, how in to.state.items()]
 
     def _settle_match(self, to: Destination, records: list[Record]) -> None:
         if not to.match and (how := matching.propose(records[-500:])):
@@ -56,12 +76,19 @@ class Warmup:
 
     def _settle_group(self, logs: Logs, last: bool) -> bool:
         groups = self.collector.groups(logs)
+        if last and not (groups or logs.joined or self.app.resume):
+            self.app.resume = "checkpoints"
+            self.proposed.append("the application commits no offsets and joins no group; --app-resume checkpoints saves this wait")
+        if self.app.resume == "checkpoints":
+            self.app.group = self.app.group or next(iter(sorted(logs.joined) + groups), "")
+            return True
         if not self.app.group and len(groups) > 1:
             raise usage(f"several groups commit offsets of the inputs: {', '.join(groups)}", "select one with app.group in a plan")
         self.app.group = self.app.group or next(iter(groups), "")
         if last and self.app.group not in groups:
             others = f" for group {self.app.group}, only for {', '.join(groups)}" if groups else ""
-            raise usage(f"the application wrote outputs but committed no offset of its inputs within {self.app.start_s} s{others}", DOCS)
+            message = f"the application wrote outputs but committed no offset of its inputs within {self.app.start_s} s{others}"
+            raise usage(message, "if it stores its position elsewhere, add --app-resume checkpoints")
         return self.app.group in groups
 
     def _no_output(self, logs: Logs, to: Destination, records: list[Record]) -> OrdealError:
@@ -70,7 +97,7 @@ class Warmup:
             return usage(f"the application wrote to {to.topic} but committed none of its transactions {within}", DOCS)
         if to.topic == SINK:
             return usage(f"the sink's command printed no row {within}", DOCS)
-        others = sorted(topic for topic in logs.sizes if topic not in ("t", *self.app.topics) and not topic.startswith("__"))
+        others = sorted(topic for topic in logs.sizes if topic not in ("t", *self.app.topics) and not OURS.match(topic))
         if others:
             return usage(
                 f"the application wrote nothing to {to.topic} {within}, only to {', '.join(others)}", "set the topic with --app-output"
@@ -78,13 +105,14 @@ class Warmup:
         if any(logs.sizes[other.topic] for other in self.app.outputs):
             return usage(f"the application wrote nothing to {to.topic} {within}", DOCS)
         reads = "committed offsets" if self.collector.groups(logs) else f"committed no offset of {self.app.inputs[0].topic}"
-        return usage(f"the application {reads} and wrote to no topic {within}", DOCS)
+        return Silent(f"the application {reads + ' and ' if not self.app.is_fed else ''}wrote to no topic {within}", DOCS, USAGE)
 
     def _settle_expectations(self, evidence: Evidence, records: list[list[Record]], now_ms: int, last: bool) -> bool:
         open_ones = [(n, to) for n, to in enumerate(self.app.outputs) if not to.expect]
         if not open_ones:
             return True
-        sample = _sample(evidence, now_ms)
+        windows = [n for n, _ in open_ones if any(len(output.ids or ()) > 1 for output in evidence.outputs if output.destination == n)]
+        sample = _sample(evidence, now_ms, [] if self.app.joined else windows)
         counts = [Counter(evidence.count(one, n) for one in sample) for n, _ in open_ones]
         if not last and (len(sample) < inputs.AMOUNTS or any(len(seen) > 1 or 0 in seen for seen in counts)):
             return False
@@ -100,10 +128,18 @@ class Warmup:
                     f"the number of outputs per input in {to.topic} cannot be inferred: without faults, {found}",
                     "specify it with --app-expect",
                 )
+            self.guessed.add(to.topic)
+            if n in windows and not self.app.joined and list(seen) == [1]:
+                to.expect = inputs.WINDOW
+                self.proposed.append(f"the outputs in {to.topic} are windows or batches, and each input is listed in one of them")
+                continue
             to.expect = str(max(seen)) if len(seen) == 1 else "(0, 1)"
             outputs = "one output or none" if len(seen) > 1 else "one output" if max(seen) == 1 else f"{max(seen)} outputs"
             self.proposed.append(f"each input has {outputs} in {to.topic} (observed for {len(sample):,} consecutive inputs without faults)")
             if max(seen) > 1 and _look_alike(evidence.visible_outputs[n, sample[-1].id], records[n]):
+                if evidence.checkpoints and max(seen) == self.app.instances:
+                    message = f"each of the {max(seen)} instances seems to process every input"
+                    raise usage(message, "add --app-instances 1, or --app-expect if this is intended")
                 self.repeating.append(to.topic)
         return True
 
@@ -115,13 +151,15 @@ def _look_alike(outputs: list[Output], records: list[Record]) -> bool:
     return len(contents) < len(outputs) or len({output.producer for output in outputs}) > 1
 
 
-def _sample(evidence: Evidence, now_ms: int) -> list[Input]:
-    """Returns the most recent consecutive inputs that the group has committed."""
+def _sample(evidence: Evidence, now_ms: int, windows: list[int]) -> list[Input]:
+    """Returns the most recent consecutive inputs that the group has committed, and whose windows have been closed."""
+    closed = {(to, one.key): one.id for one in evidence.visible_inputs for to in windows if evidence.count(one, to)}
     done = 0
     while (
         done < len(evidence.visible_inputs)
         and evidence.passed(evidence.visible_inputs[done])
         and evidence.visible_inputs[done].time_ms < now_ms - IN_FLIGHT_MS
+        and all(closed.get((to, evidence.visible_inputs[done].key), 0) >= evidence.visible_inputs[done].id for to in windows)
     ):
         done += 1
     return evidence.visible_inputs[max(0, done - inputs.AMOUNTS) : done]

@@ -203,8 +203,9 @@ class Target:
         return {"id": node, "client": f"{address}:{layout.CLIENT_PORT}"} | control
 
     def watch_config(self) -> dict:
-        of_app = [one["topic"] for side in ("inputs", "outputs") for one in (self.spec.app or {}).get(side, ()) if not one.get("command")]
-        topics = [*workloads.find(self.spec.workload).topics(self.spec), *of_app]
+        from ordeal.app.declaration import App
+
+        topics = [*workloads.find(self.spec.workload).topics(self.spec), *(App.of(self.spec.app).topics if self.spec.app else ())]
         return {"nodes": [self.watched(n) for n in self.nodes()], "topics": topics, "interval_ms": WATCH_EVERY_MS}
 
     def watchers(self, run: Path) -> list[dict]:

@@ -8,29 +8,34 @@ from pathlib import Path
 from typing import Any
 
 from ordeal import paths
-from ordeal.app import inputs
+from ordeal.app import alternatives, inputs, startup
 from ordeal.app.clocks import BrokerClocks
 from ordeal.app.collector import Collector
 from ordeal.app.declaration import App
 from ordeal.app.drain import Drain
 from ordeal.app.evidence import Evidence
+from ordeal.app.feeds import Feeder
 from ordeal.app.image import ContainerInstances
-from ordeal.app.instances import Instances, SinkFailed, host_of, instance_on
+from ordeal.app.instances import Instances, SinkFailed, instance_on
 from ordeal.app.logs import OFFSETS, Logs
-from ordeal.app.warmup import Warmup
+from ordeal.app.state import States
+from ordeal.app.warmup import Silent, Warmup
 from ordeal.errors import UNKNOWN, USAGE, OrdealError
+from ordeal.kafka import admin
 from ordeal.layout import CLIENT_PORT
 from ordeal.tail import Tail, last_lines
 from ordeal.targets.base import Target
 from ordeal.terminal import Terminal, count, seconds
 from ordeal.testbed.nemesis import exit_words
+from ordeal.trial import app_resumption
+from ordeal.trial.app_processes import READ_S, AppProcesses
 from ordeal.trial.monitor import Monitor
 
 NOT_STARTED = (126, 127)  # the shell's codes for a command that it cannot run or find
 EXITS_MAX = 3  # exits of one instance before the first output or commit
 POLL_EVERY_S = 0.5
-STOP_S = 30
-READ_S = 120
+MARKERS_S = 2  # how long inputs continue after the cluster has recovered, at least
+LOG_LINES = 200  # that are searched for the cause of a failed start
 
 
 class AppPhases:
@@ -46,6 +51,9 @@ class AppPhases:
         self.logs = Logs()
         self.exits: Counter[int] = Counter()  # unexpected exits per instance
         self._followed, self._fed = Tail(self.directory / "followed.jsonl"), Tail(self.directory / "feed.log")
+        self._feeder: Feeder | None = None
+        self._processes = AppProcesses(self.instances, monitor)
+        self._pids: dict[int, int] = {}  # of the instances' first processes
         self._topics_ready = False
         self._faults_from_ms = 0
         self._wall_to_monotonic_ns = time.monotonic_ns() - time.time_ns()
@@ -63,16 +71,21 @@ class AppPhases:
         s = self.spec
         self.instances.prepare()
         self.feed.keep_ahead(0)
-        stamped = {to.topic: {"message.timestamp.type": "LogAppendTime"} for to in self.app.outputs}
+        stamped = {name: {"message.timestamp.type": "LogAppendTime"} for name in self.app.output_topics}
         configs = {name: {"min.insync.replicas": str(s.min_isr)} | stamped.get(name, {}) for name in self.app.topics}
         topics = [{"name": name, "partitions": s.partitions, "replication": s.rf, "configs": own} for name, own in configs.items()]
         config = {"run_id": self.run_id, "bootstrap": self.instances.bootstrap, "topics": topics, "rate": self.feed.lines_per_second}
         (self.directory / "workload.json").write_text(json.dumps(config | {"audit_budget_s": READ_S}, indent=2) + "\n")
 
     def close(self) -> None:
+        if self._feeder:
+            self._feeder.stop()
+        self._processes.close()
         self.instances.close()
 
     def tick(self) -> None:
+        if self._feeder:
+            self._feeder.check()
         for line in self._followed.read():
             self.logs.add(self.clocks.dated(line))
         for row in self._fed.read():
@@ -83,10 +96,12 @@ class AppPhases:
     def event(self, event: dict[str, Any]) -> None:
         kind, name = event.get("event"), event.get("id", "")
         self.clocks.event(event)
+        if kind == "app.start":
+            self._pids[instance_on(name)] = event["pid"]
         if kind == "app.failed":
             raise OrdealError(f"instance {instance_on(name)} could not be restarted: {event['why']}")
         if kind == "client.exit" and name in ("feed", "follow") and not event.get("expected"):
-            raise self._helper_failed(name, event)
+            raise self._processes.helper_failed(name, event)
         if kind != "app.exit" or event.get("expected"):
             return
         instance = instance_on(name)
@@ -101,21 +116,24 @@ class AppPhases:
             )
 
     def line(self) -> str:
-        read, written = (sum(self.logs.sizes[one.topic] for one in some) for some in (self.app.inputs, self.app.outputs))
+        read = len(self.collector.sent) + self.logs.count(source.topic for source in self.app.inputs)
+        written = self.logs.count(self.app.output_topics)
         ends = f" · {count(self.exits.total(), 'unexpected exit')}" if self.exits else ""
         return f"{read:,} inputs · {written:,} outputs · {len(self.logs.commits):,} offsets committed{ends}"
 
     def begin(self) -> None:
         """Returns when the application is processing records and all settings needed to check it are known."""
-        self._spawn("feed", "inputs.jsonl")
+        self._processes.start_helper("feed", "inputs.jsonl")
         self.monitor.wait_for(lambda: self._topics_ready, 2 * READ_S, "warm-up", "creating the application's topics")
-        self._spawn("follow", "followed.jsonl")
-        for instance in self.instances.numbers:
-            self.monitor.nemesis.call("spawn", **self.instances.spawn(instance))
-        began = time.monotonic()
+        self._processes.start_helper("follow", "followed.jsonl")
+        self._processes.start_instances()
+        if self.app.is_fed:
+            self._feeder = Feeder(self.instances, self.collector.sent, self._processes.dialer().dial)
+        began, connections = time.monotonic(), startup.Connections(port for _, port in admin.endpoints(self.instances.bootstrap))
 
         def works() -> bool:
             last = time.monotonic() - began > self.app.start_s
+            connections.observe(self._pids.values())
             try:
                 return self.warmup.poll(self.logs, time.time_ns() // 10**6, last)
             except SinkFailed:
@@ -124,19 +142,34 @@ class AppPhases:
                 return False
             except OrdealError as error:
                 error.detail = error.detail or last_lines(self.instances.log(1))
-                raise
+                raise self._diagnosed(error, connections) if isinstance(error, Silent) else error from None
 
         self._until(works, "warm-up", "running the application without faults")
+        # Without a group, an added instance would process every input again.
+        if self.logs.joined or (self.app.resume != "checkpoints" and self.app.instances > 1):
+            self._processes.start_instances(spare=True)
         self._faults_from_ms = time.time_ns() // 10**6
-        took = seconds(time.monotonic() - began)
-        self.terminal.phase("warm-up", f"{count(self.app.instances, 'instance')} ready after {took}, in group {self.app.group}")
+        took, group = seconds(time.monotonic() - began), f", in group {self.app.group}" if self.app.group else ""
+        self.terminal.phase("warm-up", f"{count(self.app.instances, 'instance')} ready after {took}{group}")
         for text in self.warmup.proposed:
             self.terminal.phase("inferred", text)
 
+    def _diagnosed(self, error: OrdealError, connections: startup.Connections) -> OrdealError:
+        if self._feeder and not any(one.acknowledged for one in self.collector.sent):
+            cause, hint = f"it has acknowledged no input: {self._feeder.last_rejection}", "check --app-feed"
+        else:
+            connected = None if self.app.image else connections.seen  # the pid of a container's launcher is in another network
+            output, secured = last_lines(self.instances.log(1), LOG_LINES), bool(self.instances.credentials)
+            cause, hint = startup.diagnose(output, self.exits.total(), connected, secured)
+        return OrdealError(f"{error.message}; {cause}", hint, error.code, error.detail) if cause else error
+
     def end(self, unhealthy: str) -> None:
         """Runs after the faults are healed: stops the inputs, lets the application catch up, stops it, and reads the logs."""
+        self._write_markers()
         drain = Drain(self.app, time.monotonic())
-        self._stop("feed")
+        if self._feeder:
+            self._feeder.stop()
+        self._processes.stop_helper("feed")
 
         def drained() -> bool:
             try:
@@ -148,31 +181,58 @@ class AppPhases:
             return drain.is_finished(evidence, self.logs.open_topics(), time.monotonic())
 
         self._until(drained, "drain", "waiting for the application")
-        for pending in [self.monitor.nemesis.send("stop", id=host_of(n), timeout_ms=STOP_S * 1000) for n in self.instances.numbers]:
-            self.monitor.wait_while(pending, "drain", "stopping the application", STOP_S + 10)
-        self._stop("follow")
-        evidence = self._final_evidence()
+        self._processes.stop_instances()
+        self._processes.stop_helper("follow")
+        final = self._transcript()
+        self.warmup.proposed += alternatives.infer(self.collector, final, self.warmup.guessed, self._faults_from_ms)
+        if not self.app.resume and app_resumption.is_unclear(self.app, final):
+            self.warmup.proposed += app_resumption.settle(self._processes, final, self._target.credentials)
+        evidence = self._final_evidence(final)
         drain.conclude(evidence, unhealthy)
         evidence.write(self.directory.parent)
         self.terminal.phase("drain", f"the application {drain.description()} · {self.line()}")
 
-    def _final_evidence(self) -> Evidence:
-        self._spawn("transcript", "transcript.jsonl")
+    def _write_markers(self) -> None:
+        """Later inputs close the windows of earlier ones, and show that an application without offsets has caught up."""
+        from_ms = self.collector.markers_from_ms = time.time_ns() // 10**6
+
+        def is_accepting() -> bool:
+            return not self._feeder or any(one.acknowledged and one.time_ms >= from_ms for one in self.collector.sent[-1:])
+
+        self.monitor.wait_for(is_accepting, self.app.patience_s, "drain", "waiting until the application acknowledges an input")
+        if any(to.expect == inputs.WINDOW for to in self.app.outputs):
+            self.monitor.wait_for(lambda: False, self.app.settle_s, "drain", "writing inputs that close the windows")
+        elif self.app.resume == "checkpoints" or not self.logs.joined:
+            self.monitor.sleep(MARKERS_S)
+
+    def _transcript(self) -> Logs:
+        """It also has the records of undeclared topics that no group reads."""
+        config = json.loads((self.directory / "workload.json").read_text())
+        others = [config["topics"][0] | {"name": name} for name in self.logs.other_topics(self.app.topics)] if config["topics"] else []
+        (self.directory / "transcript.json").write_text(json.dumps(config | {"topics": config["topics"] + others}, indent=2) + "\n")
+        self._processes.start_helper("transcript", "transcript.jsonl", "transcript.json")
         waiting = self.monitor.nemesis.send("wait", id="transcript", timeout_ms=2 * READ_S * 1000)
         ended = self.monitor.wait_while(waiting, "drain", "reading the application's topics", 2 * READ_S + 10)
         if ended.get("code") not in (0, UNKNOWN):
-            raise self._helper_failed("transcript", ended)
+            raise self._processes.helper_failed("transcript", ended)
         final = Logs(self.clocks.skewed_from_ms)
         for line in Tail(self.directory / "transcript.jsonl").read():
             final.add(self.clocks.dated(line))
-        evidence = self.collector.collect(final, self.collector.records(final))
+        return final
+
+    def _final_evidence(self, final: Logs) -> Evidence:
+        records = self.collector.records(final)
+        evidence = self.collector.collect(final, records)
         log = Tail(self.directory / "transcript.log").read()
         evidence.cluster_doubts = [f"the logs were not read to their ends: {row['text']}" for row in log if row.get("event") == "error"]
         evidence.cluster_doubts += _losses(self.logs, final, [*self.app.topics, OFFSETS])
         evidence.promise, evidence.ordered, evidence.settle_s = self.app.promise, self.app.ordered, self.app.settle_s
         evidence.proposed, evidence.wall_to_monotonic_ns = self.warmup.proposed, self._wall_to_monotonic_ns
         evidence.aborted, evidence.faults_from_ms = self.app.aborted, self._faults_from_ms
-        evidence.repeating = self.warmup.repeating
+        evidence.repeating, evidence.states = self.warmup.repeating, States(self.app, evidence, records).check()
+        evidence.sign_of_state = next((f"the topic {name}" for name in evidence.other_topics if "changelog" in name), "")
+        if not evidence.checkpoints and any(self.directory.glob("instance-*/state/*")):
+            evidence.sign_of_state = evidence.sign_of_state or "files in ORDEAL_STATE_DIR"
         if not evidence.cluster_doubts:
             for name in ("inputs.jsonl", "followed.jsonl"):  # the transcript contains the same records
                 (self.directory / name).unlink()
@@ -188,25 +248,6 @@ class AppPhases:
                 return
             self.terminal.live(phase, f"{text} · {self.line()} · {seconds(before - began)}")
             self.monitor.sleep(max(POLL_EVERY_S, 3 * (time.monotonic() - before)))
-
-    def _spawn(self, command: str, file: str) -> None:
-        """Starts a helper on the harness's host, which network faults do not affect."""
-        arguments = [command, "--config", str(self.directory / "workload.json"), "--out", str(self.directory / file)]
-        argv, log = [str(paths.binary("ordeal-workload")), *arguments], str(self.directory / f"{command}.log")
-        self.monitor.nemesis.call("spawn", id=command, kind="client", host="harness", argv=argv, stdout=log)
-
-    def _stop(self, name: str) -> None:
-        ended = self.monitor.wait_while(
-            self.monitor.nemesis.send("stop", id=name, timeout_ms=READ_S * 1000), "drain", f"stopping {name}", READ_S + 10
-        )
-        if ended.get("code") != 0:
-            raise self._helper_failed(name, ended)
-
-    def _helper_failed(self, name: str, event: dict[str, Any]) -> OrdealError:
-        log = self.directory / f"{name}.log"
-        return OrdealError(
-            f"ordeal-workload {name} exited with {exit_words(event)}", f"see its log, {paths.shown(log)}", detail=last_lines(log)
-        )
 
     def _with_log(self, message: str, instance: int) -> OrdealError:
         log = self.instances.log(instance)

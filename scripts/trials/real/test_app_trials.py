@@ -78,13 +78,12 @@ def test_a_correct_application_is_not_blamed_while_its_transaction_is_open(tmp_p
 
 
 @pytest.mark.long
-def test_dead_lettered_records_are_not_blamed_on_a_pause(tmp_path):
+@pytest.mark.parametrize("declared", [(), ("--app-expect", "1"), ("--app-alternative", "dead")])
+def test_dead_lettered_records_are_not_lost(tmp_path, declared):
     command = apps.changed(tmp_path, "loop.py", ('os.environ["ORDEAL_OUTPUT_TOPIC"]', '"dead" if order["amount"] < 20 else "app-out"'))
     steps = [{"when": "1s", "do": "proc.pause", "on": "one(app)", "hold": "2s"}]
-    explanation = apps.fails(
-        tmp_path, command, "at-least-once", "app-lost-input", "to dead, which", "--app-expect", "1", steps=steps, time="6s", settle_s=2
-    )
-    assert "paused" not in explanation and "Cause" not in explanation
+    apps.passes(tmp_path, command, "at-least-once", *declared, steps=steps, time="6s", settle_s=2, start_s=15)
+    assert ("went to dead instead of app-out" in str(verdict(tmp_path)["reasons"])) != ("--app-alternative" in declared)
 
 
 @pytest.mark.long
@@ -183,13 +182,18 @@ def test_a_service_a_built_in_address_and_a_template_reach_the_application(tmp_p
     assert set(requested) == {"/1", "/2"}
 
 
+SASL = '"security.protocol": "sasl_plaintext", "sasl.mechanism": "PLAIN", "sasl.username": "a", "sasl.password": "b", '
+
+
 @pytest.mark.parametrize(
     ("application", "message"),
     [
         ("no-such-program", "the application could not be started"),
         ("echo my last words; exit 7", "exited 3 times in a row with code 7"),
         (('{"order": order["id"], ', "{"), "cannot be matched"),
-        pytest.param("sleep 100", "committed no offset of app-in and wrote to no topic", marks=pytest.mark.long),
+        pytest.param("sleep 100", "wrote to no topic within 10 s; it was running, but never connected", marks=pytest.mark.long),
+        pytest.param("sleep 6; exit 1", "; it exited 1 time", marks=pytest.mark.long),
+        pytest.param(('"bootstrap.servers":', SASL + '"bootstrap.servers":'), "mentions TLS or SASL", marks=pytest.mark.long),
         pytest.param(("consumer.commit(asynchronous=False)", "pass"), "committed no offset of its inputs", marks=pytest.mark.long),
         pytest.param(('os.environ["ORDEAL_OUTPUT_TOPIC"]', '"bills"'), "only to bills", marks=pytest.mark.long),
     ],

@@ -1,0 +1,27 @@
+"""A running count per key with Quix Streams. With `--no-changelog`, the count is lost when its partition moves to another instance."""
+
+import os
+import sys
+from typing import Any
+
+from quixstreams import Application
+
+
+def counted(order: dict[str, Any], state: Any) -> dict[str, Any]:
+    state.set("seen", state.get("seen", 0) + 1)
+    return order | {"seen": state.get("seen")}
+
+
+app = Application(
+    os.environ["ORDEAL_BOOTSTRAP_SERVERS"],
+    consumer_group=os.environ["ORDEAL_GROUP_ID"],
+    auto_offset_reset="earliest",
+    processing_guarantee="exactly-once",
+    commit_interval=1,
+    state_dir=os.environ["ORDEAL_STATE_DIR"],
+    use_changelog_topics="--no-changelog" not in sys.argv,
+    consumer_extra_config={"session.timeout.ms": 6000, "heartbeat.interval.ms": 1000},
+)
+orders = app.dataframe(app.topic(os.environ["ORDEAL_INPUT_TOPIC"]))
+orders.apply(counted, stateful=True).to_topic(app.topic(os.environ["ORDEAL_OUTPUT_TOPIC"]))
+app.run()

@@ -1,0 +1,49 @@
+// A transactional Spring Kafka listener. It rejects orders with an amount of 7, which then go to a dead-letter topic.
+// With --discard, they are only logged.
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
+import org.springframework.kafka.core.DefaultKafkaProducerFactory;
+import org.springframework.kafka.core.KafkaTemplate;
+import org.springframework.kafka.listener.ConsumerRecordRecoverer;
+import org.springframework.kafka.listener.ContainerProperties;
+import org.springframework.kafka.listener.DeadLetterPublishingRecoverer;
+import org.springframework.kafka.listener.DefaultAfterRollbackProcessor;
+import org.springframework.kafka.listener.KafkaMessageListenerContainer;
+import org.springframework.kafka.listener.MessageListener;
+import org.springframework.kafka.transaction.KafkaTransactionManager;
+import org.springframework.util.backoff.FixedBackOff;
+
+public class Listener {
+  public static void main(String[] arguments) {
+    Map<String, Object> common = Map.of("bootstrap.servers", System.getenv("ORDEAL_BOOTSTRAP_SERVERS"));
+    var producers = new DefaultKafkaProducerFactory<>(common, new StringSerializer(), new StringSerializer());
+    producers.setTransactionIdPrefix(System.getenv("ORDEAL_TRANSACTIONAL_ID") + "-");
+    var template = new KafkaTemplate<>(producers);
+
+    Map<String, Object> reading = new HashMap<>(common);
+    reading.putAll(Map.of("group.id", System.getenv("ORDEAL_GROUP_ID"), "auto.offset.reset", "earliest",
+        "isolation.level", "read_committed", "session.timeout.ms", 6000, "heartbeat.interval.ms", 1000));
+    String output = System.getenv("ORDEAL_OUTPUT_TOPIC");
+    var properties = new ContainerProperties(System.getenv("ORDEAL_INPUT_TOPIC"));
+    properties.setKafkaAwareTransactionManager(new KafkaTransactionManager<>(producers));
+    properties.setMessageListener((MessageListener<String, String>) order -> {
+      if (order.value().contains("\"amount\":7}")) throw new IllegalArgumentException("an invalid amount");
+      template.send(output, order.key(), order.value().toUpperCase(Locale.ROOT));
+    });
+
+    ConsumerRecordRecoverer rejected = List.of(arguments).contains("--discard")
+        ? (order, error) -> System.err.println("discarding " + order.value())
+        : new DeadLetterPublishingRecoverer(template, (order, error) -> new TopicPartition(output + "-dlt", -1));
+    var consumers = new DefaultKafkaConsumerFactory<>(reading, new StringDeserializer(), new StringDeserializer());
+    var container = new KafkaMessageListenerContainer<>(consumers, properties);
+    container.setAfterRollbackProcessor(new DefaultAfterRollbackProcessor<>(rejected, new FixedBackOff(0, 1), template, true));
+    Runtime.getRuntime().addShutdownHook(new Thread(container::stop));
+    container.start();
+  }
+}

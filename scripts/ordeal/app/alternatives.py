@@ -1,0 +1,30 @@
+"""Finds the undeclared topics, such as dead-letter topics, to which an application sends inputs instead of an output."""
+
+from ordeal.app import matching
+from ordeal.app.collector import Collector
+from ordeal.app.logs import VISIBLE, Logs
+from ordeal.terminal import count
+
+OVERLAP_MAX = 0.5  # of a topic's inputs that also have the usual output; a changelog or an audit log has nearly all of them
+FILTER = "(0, 1)"  # the expectation that the warm-up infers if some inputs have no output
+
+
+def infer(collector: Collector, logs: Logs, guessed: set[str], faults_from_ms: int) -> list[str]:
+    """Adds them to the declaration, and returns descriptions. `guessed` has the destinations whose expectation was inferred."""
+    app, proposed = collector.app, []
+    evidence = collector.collect(logs, collector.records(logs))
+    visible = {one.id: one for one in evidence.visible_inputs}
+    for topic in evidence.other_topics:
+        found = {n for record in logs.records[topic] if record.batch.outcome in VISIBLE for n in matching.anywhere(record) or ()}
+        for number, to in enumerate(app.outputs):
+            without = {one.id for one in visible.values() if not evidence.count(one, number)}
+            missing = {n for n in found & without if number in evidence.lacking(visible[n])}
+            early = {n for n in without if visible[n].time_ms < faults_from_ms and not evidence.before_first_commit(visible[n])}
+            explains_filter = to.topic in guessed and to.expect == FILTER and early and early <= found
+            if (missing or explains_filter) and len(found & visible.keys() - without) <= OVERLAP_MAX * len(found):
+                to.alternatives.append(topic)
+                to.expect = "1" if explains_filter else to.expect
+                proposed.append(
+                    f"{count(len(found & without), 'input')} went to {topic} instead of {to.topic}, which counts as their output"
+                )
+    return proposed
