@@ -5,7 +5,7 @@ from ordeal.app.collector import Collector
 from ordeal.app.logs import VISIBLE, Logs
 from ordeal.terminal import count
 
-OVERLAP_MAX = 0.5  # of a topic's inputs that also have the usual output; a changelog or an audit log has nearly all of them
+OVERLAP_MAX = 0.25  # between a topic's inputs and those with the usual output; for a changelog or an audit log it is nearly 1
 FILTER = "(0, 1)"  # the expectation that the warm-up infers if some inputs have no output
 
 
@@ -21,8 +21,9 @@ def infer(collector: Collector, logs: Logs, guessed: set[str], faults_from_ms: i
             missing = {n for n in found & without if number in evidence.lacking(visible[n])}
             early = {n for n in without if visible[n].time_ms < faults_from_ms and not evidence.before_first_commit(visible[n])}
             explains_filter = to.topic in guessed and to.expect == FILTER and early and early <= found
-            if (missing or explains_filter) and len(found & visible.keys() - without) <= OVERLAP_MAX * len(found):
-                to.alternatives.append(topic)
+            usual = visible.keys() - without
+            if (missing or explains_filter) and len(found & usual) <= OVERLAP_MAX * min(len(found), len(usual)):
+                to.alternatives = [*to.alternatives, topic]
                 to.expect = "1" if explains_filter else to.expect
                 proposed.append(
                     f"{count(len(found & without), 'input')} went to {topic} instead of {to.topic}, which counts as their output"

@@ -111,8 +111,11 @@ class Warmup:
         open_ones = [(n, to) for n, to in enumerate(self.app.outputs) if not to.expect]
         if not open_ones:
             return True
-        windows = [n for n, _ in open_ones if any(len(output.ids or ()) > 1 for output in evidence.outputs if output.destination == n)]
-        sample = _sample(evidence, now_ms, [] if self.app.joined else windows)
+        listing = {output.destination for output in evidence.outputs if len(output.ids or ()) > 1 and not self.app.joined}
+        windows = [n for n, _ in open_ones if n in listing]
+        if last and 2 * len(_sample(evidence, now_ms, windows)) < len(_sample(evidence, now_ms, [])):
+            windows = []  # too many inputs are in no output for that to be a delay
+        sample = _sample(evidence, now_ms, windows)
         counts = [Counter(evidence.count(one, n) for one in sample) for n, _ in open_ones]
         if not last and (len(sample) < inputs.AMOUNTS or any(len(seen) > 1 or 0 in seen for seen in counts)):
             return False
@@ -129,7 +132,7 @@ class Warmup:
                     "specify it with --app-expect",
                 )
             self.guessed.add(to.topic)
-            if n in windows and not self.app.joined and list(seen) == [1]:
+            if n in windows and list(seen) == [1]:
                 to.expect = inputs.WINDOW
                 self.proposed.append(f"the outputs in {to.topic} are windows or batches, and each input is listed in one of them")
                 continue
