@@ -142,6 +142,8 @@ class Assessment:
             notes.append(
                 f"the application keeps state ({evidence.sign_of_state}), but no value that depends on it was checked (--app-state)"
             )
+        if messages := self.disruptions.messages_at_kills():
+            notes.append(f"an instance was killed before each of these messages had arrived: {', '.join(dict.fromkeys(messages))}")
         notes += self.explainer.shared_ids
         if 2 * self.faults_in_processing < len(self.disruptions.faults):
             session = f"; after a kill, its consumer group waits for the session timeout of {evidence.session_timeout_ms / 1000:g} s"

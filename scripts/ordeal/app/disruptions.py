@@ -11,6 +11,7 @@ from ordeal.terminal import count
 from ordeal.testbed.nemesis import exit_words
 
 Row = dict[str, Any]
+AT_ONCE_NS = 10**9
 VERBS = {"proc.kill": "killed", "proc.pause": "paused", "proc.restart": "stopped with SIGTERM", "proc.start": "added"}
 NOUNS = {"proc.kill": "kill", "proc.pause": "pause", "proc.restart": "restart", "proc.start": "added instance"}
 FAMILIES = {"net": "network fault", "node": "power failure", "disk": "disk fault", "clock": "clock fault"}
@@ -33,6 +34,7 @@ class Disruption:
     kind: str  # the kind of fault, or an empty string for an unexpected exit
     instances: tuple[int, ...]
     fault: str = ""
+    message: str = ""  # the request or response that a message fault has affected
 
 
 class Disruptions:
@@ -54,9 +56,20 @@ class Disruptions:
             description = f"{targets[0]} partitioned from {' and '.join(targets[1:])}" if targets[1:] else f"{targets[0]} isolated"
         else:
             description = f"{kind} on {' and '.join(targets) or 'any host'}"
-        return Disruption(
-            fault["begin_ns"], fault.get("heal_ns") or self.t1, description, kind, tuple(filter(None, map(instance_on, hosts))), fault["id"]
-        )
+        found = re.match(r"(\w+)(?: v\d+)?( reply)? ", fault.get("evidence", "")) if kind == "net.message" else None
+        message = f"{found[1]} {'response' if found[2] else 'request'}" if found else ""
+        instances = tuple(filter(None, map(instance_on, hosts)))
+        return Disruption(fault["begin_ns"], fault.get("heal_ns") or self.t1, description, kind, instances, fault["id"], message)
+
+    def messages_at_kills(self) -> list[str]:
+        """Returns the messages that a fault had just intercepted when their instance was killed."""
+        kills = [one for one in self.faults if one.kind == "proc.kill"]
+        return [
+            fault.message
+            for fault in sorted(self.faults, key=lambda one: one.from_ns)
+            if fault.message
+            and any(0 <= kill.from_ns - fault.from_ns < AT_ONCE_NS and {*kill.instances} & {*fault.instances} for kill in kills)
+        ]
 
     def moment(self, t_ns: int) -> str:
         since = max(0, t_ns - self.t0) / 1e9

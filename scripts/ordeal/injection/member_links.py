@@ -174,10 +174,12 @@ class MemberLinks(Injector):
         raise Missed("no link has a running host with such a listener at its end")
 
     def _refusals(self, fault: Fault, members: list[Member]) -> list[bool]:
-        """Connects to each affected listener of those targets from its own host."""
-        listeners = [(m, port) for m in members if m.host in fault.targets and not m.fault for port in _refused_ports(m, fault)]
+        """Connects to each affected listener of those targets from its own host, at each of its addresses."""
         return [
-            m.agent.call("is_refused", endpoint=(m.unique_addresses(self._members)[0], port), timeout_s=OPEN_S) for m, port in listeners
+            all(member.agent.call("is_refused", endpoint=(at, port), timeout_s=OPEN_S) for at in member.unique_addresses(self._members))
+            for member in members
+            if member.host in fault.targets and not member.fault
+            for port in _refused_ports(member, fault)
         ]
 
     def _verify_refused(self, fault: Fault) -> str:
@@ -186,7 +188,7 @@ class MemberLinks(Injector):
             raise Missed("no such listener accepts connections")
         if not all(refusals):
             raise OrdealError("a listener still accepts connections")
-        return f"connections to {count(len(refusals), 'listener')} are refused"
+        return f"connections to {count(len(refusals), 'listener')} on the cluster's hosts are refused"
 
     def _verify_accepted(self, fault: Fault) -> str:
         refusing = {host for other in list(self._active.values()) if other.kind == fault.kind for host in other.targets}

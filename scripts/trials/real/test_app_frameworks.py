@@ -83,3 +83,13 @@ def test_bytewax_gets_a_verdict_without_offsets(tmp_path):
     recovery = f"[ -e {{state_dir}}/part-0.sqlite3 ] || {python} -m bytewax.recovery {{state_dir}} 1"
     command = f"{recovery}; {python} -m bytewax.run {tmp_path}/flow.py:flow -r {{state_dir}} -s 2 -b 0"
     check(tmp_path, command, "--promise", "at-least-once", *ONE_INSTANCE, inferred="commits no offsets")
+
+
+def test_a_transactional_loop_is_killed_at_each_step_of_its_protocol(tmp_path):
+    hit = "Produce response, SyncGroup response, EndTxn request, EndTxn response, TxnOffsetCommit request"
+    check(tmp_path, apps.python("transactional.py"), *EXACTLY_ONCE, "--plan", "app-commits", "--time", "100s", inferred=hit)
+
+
+def test_a_kill_before_the_offset_commit_duplicates_outputs(tmp_path):
+    command, plan = apps.python("loop.py"), ("--plan", "app-commits", "--time", "60s")
+    check(tmp_path, command, "--promise", "at-most-once", *plan, violated="app-doubled-output", inferred="OffsetCommit request")

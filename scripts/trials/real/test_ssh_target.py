@@ -30,7 +30,7 @@ def test_faults_reach_the_brokers(hosts, tmp_path, every):
     done = hosts.ordeal(tmp_path, "run", *hosts.inventory(), *plan, "--time", "30s" if every else "15s", *LIGHT)
     assert done.returncode == 0 and "n0     10.79.0.10 (broker at 10.79.0.10:9092)" in done.stdout, told(done)
     evidence = healed(tmp_path)
-    assert all("between the cluster's hosts" in evidence[verb] for verb in links), evidence
+    assert all("the cluster's hosts" in evidence[verb] for verb in links), evidence
     assert all("(10.79.0.10): pid" in evidence[verb] for verb in PROCESS_FAULTS), evidence
     assert row(verdict(tmp_path), "lost-write")["status"] == "held" and hosts.is_healthy()
 

@@ -21,6 +21,8 @@ app = Application(
     state_dir=os.environ["ORDEAL_STATE_DIR"],
     use_changelog_topics="--no-changelog" not in sys.argv,
     consumer_extra_config={"session.timeout.ms": 6000, "heartbeat.interval.ms": 1000},
+    # A killed instance's transaction must end before its session does, or the next owner restores only part of the changelog.
+    producer_extra_config={"transaction.timeout.ms": 4000},
 )
 orders = app.dataframe(app.topic(os.environ["ORDEAL_INPUT_TOPIC"]))
 orders.apply(counted, stateful=True).to_topic(app.topic(os.environ["ORDEAL_OUTPUT_TOPIC"]))
