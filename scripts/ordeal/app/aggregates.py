@@ -27,6 +27,10 @@ def fold(name: str, how: str, directory: Path) -> Fold:
     return lambda value, one: function(copy.deepcopy(value), one)
 
 
+def described(name: str) -> str:
+    return "the value" if name == WHOLE_VALUE else f"the field {name}"
+
+
 def fields_in(record: Record) -> list[str]:
     return list(matching.paths_in(matching.json_of(record))) or [WHOLE_VALUE]
 

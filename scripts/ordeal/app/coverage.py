@@ -5,6 +5,7 @@ A `doubts_*` function returns the reasons why a violation could have gone unnoti
 """
 
 from ordeal.app import checks
+from ordeal.app.aggregates import described
 from ordeal.app.declaration import FEED, SINK
 from ordeal.app.evidence import Evidence
 from ordeal.app.logs import VISIBLE
@@ -37,7 +38,7 @@ def no_offsets(evidence: Evidence) -> str:
 
 def doubts_of_state(evidence: Evidence) -> list[str]:
     return [
-        f"no output could be compared with the {state.how} in its field {state.field}" for state in evidence.states if not state.checked
+        f"no output could be compared with the {state.how} in {described(state.field)}" for state in evidence.states if not state.checked
     ]
 
 

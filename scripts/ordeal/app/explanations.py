@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from functools import cached_property
 from typing import NamedTuple
 
-from ordeal.app.aggregates import BUILT_IN
+from ordeal.app.aggregates import BUILT_IN, described
 from ordeal.app.causes import Causes
 from ordeal.app.checks import Finding
 from ordeal.app.disruptions import Disruptions
@@ -78,7 +78,7 @@ class Explainer:
         state, wrong = finding.state
         reference = f"the {state.how} of its key's inputs" if state.how in BUILT_IN else f"the result of {state.how.partition(':')[2]}"
         what = (
-            f"the output of {self._input(finding.input)}, {self._output(finding.outputs[0])}, has {wrong.found} in its field {state.field}"
+            f"the output of {self._input(finding.input)}, {self._output(finding.outputs[0])}, has {wrong.found} as {described(state.field)}"
         )
         run = self.causes.inputs_in_difference(finding)
         notes = [f"The difference equals the amounts of this key's inputs from {run[0].id} to {run[-1].id}."] if run else []

@@ -3,6 +3,7 @@
 from collections import Counter
 
 from ordeal.app import inputs, matching
+from ordeal.app.aggregates import described
 from ordeal.app.collector import Collector
 from ordeal.app.declaration import SINK, Destination
 from ordeal.app.evidence import Evidence, Input, Output
@@ -55,11 +56,11 @@ class Warmup:
         for state in states.check():
             for wrong in state.wrong[:1]:
                 found = f"the output at {evidence.outputs[wrong.output].place} has {wrong.found} instead of {wrong.expected}"
-                raise usage(f"the field {state.field} is not the declared {state.how}: even without faults, {found}", DOCS)
+                raise usage(f"{described(state.field)} is not the declared {state.how}: even without faults, {found}", DOCS)
         for number, to in enumerate(self.app.outputs):
             if not to.state:
                 to.state = states.infer(number)
-                self.proposed += [f"the field {name} in {to.topic} is a running {how} per key" for name, how in to.state.items()]
+                self.proposed += [f"{described(name)} in {to.topic} is a running {how} per key" for name, how in to.state.items()]
 
     def _settle_match(self, to: Destination, records: list[Record]) -> None:
         if not to.match and (how := matching.propose(records[-500:])):
