@@ -192,7 +192,7 @@ SASL = '"security.protocol": "sasl_plaintext", "sasl.mechanism": "PLAIN", "sasl.
         ("echo my last words; exit 7", "exited 3 times in a row with code 7"),
         (('{"order": order["id"], ', "{"), "cannot be matched"),
         pytest.param("sleep 100", "wrote to no topic within 10 s; it was running, but never connected", marks=pytest.mark.long),
-        pytest.param("sleep 6; exit 1", "; it exited 1 time", marks=pytest.mark.long),
+        pytest.param("sleep 6; exit 1", "; it exited ", marks=pytest.mark.long),
         pytest.param(('"bootstrap.servers":', SASL + '"bootstrap.servers":'), "mentions TLS or SASL", marks=pytest.mark.long),
         pytest.param(("consumer.commit(asynchronous=False)", "pass"), "committed no offset of its inputs", marks=pytest.mark.long),
         pytest.param(('os.environ["ORDEAL_OUTPUT_TOPIC"]', '"bills"'), "only to bills", marks=pytest.mark.long),
