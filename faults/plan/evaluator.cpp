@@ -103,9 +103,11 @@ Result<Set> Evaluator::hosts_in(const Value& value) const {
   const auto* one = std::get_if<std::int64_t>(&value.is);
   const auto* several = std::get_if<Nodes>(&value.is);
   if (one == nullptr && several == nullptr) return fail(Errc::invalid_argument, "expected hosts, not " + value.to_string());
+  const std::string twin = node_name(kClients);  // a user's cluster may have a node with the number of `clients`
+  const bool is_node = std::ranges::count(view_.nodes, twin) != 0 || view_.metadata.contains(twin) || view_.controller == twin;
   Set hosts;
   for (const std::int64_t host : one != nullptr ? Nodes{*one} : *several) {
-    if (host == kClients && std::ranges::count(view_.nodes, node_name(kClients)) == 0) {
+    if (host == kClients && !is_node) {
       hosts.insert(view_.clients.begin(), view_.clients.end());
     } else {
       hosts.insert(host == kHarness ? "harness" : host > kHarness ? fmt::format("c{}", host - kHarness) : fmt::format("n{}", host));

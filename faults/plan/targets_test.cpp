@@ -89,6 +89,14 @@ TEST_CASE("a coordinator leads the partition of its internal topic that keeps th
   CHECK(any == std::set<std::string>{"n2", "n3"});
 }
 
+TEST_CASE("a dedicated controller with the id 100 is not taken for the clients") {
+  WorldView view = three_nodes();
+  const Names clients = hosts("clients", view);
+  view.controller = "n100";
+  CHECK(hosts("controller", view) == Names{"n100"});
+  CHECK(hosts("clients", view) == clients);
+}
+
 TEST_CASE("roles come from the traces") {
   const WorldView view = three_nodes();
   CHECK(hosts("controller", view) == Names{"n3"});

@@ -46,7 +46,7 @@ class MemberLinks(Injector):
         self._connected = set(itertools.compress(links, in_parallel(lambda link: self._is_open(link, OPEN_S, ()), links)))
 
     def begin(self, fault: Fault) -> str:
-        in_parallel(Member.refresh, [member for member in self._members if not member.is_broker])  # a job may have ended
+        self._refresh_jobs()
         if fault.kind == "net.refuse":
             return self._activate(fault, self._verify_refused)
         self._check_paths()
@@ -62,6 +62,10 @@ class MemberLinks(Injector):
             self.heal(fault)
             return evidence
         return self._activate(fault, self._verify_blocked if fault.kind in BLOCKING else self._verify_impaired)
+
+    def _refresh_jobs(self) -> None:
+        """A member that is not a broker may end by itself."""
+        in_parallel(Member.refresh, [member for member in self._members if not member.is_broker])
 
     def _activate(self, fault: Fault, verify: Callable[[Fault], str]) -> str:
         self._active[fault.id] = fault
@@ -90,6 +94,8 @@ class MemberLinks(Injector):
 
         links = [link for link in self._probed(fault) if not is_excused(link)]
         for link, is_open in zip(links, in_parallel(lambda link: self._is_open(link, timeout_s, _listeners(fault)), links), strict=True):
+            if not is_open:
+                self._refresh_jobs()
             if not is_open and not is_excused(link):
                 raise OrdealError(f"{link[0].name} cannot reach {link[1].name}")
         return len(links)
@@ -128,6 +134,7 @@ class MemberLinks(Injector):
         try:
             return bool(link[0].agent.call("reaches", endpoints=link[1].probed_endpoints(self._members, listeners), timeout_s=timeout_s))
         except OrdealError:
+            self._refresh_jobs()
             if _has_network(link):
                 raise
             return False

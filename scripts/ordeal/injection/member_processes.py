@@ -45,7 +45,8 @@ class MemberProcesses(Injector):
     def _targets(self, fault: Fault) -> list[Member]:
         targets = [member for member in self._members if member.host in fault.targets]
         if len(targets) < len(fault.targets):
-            raise Missed("one step cannot affect both the cluster's hosts and client hosts")
+            unknown = ", ".join(sorted(set(fault.targets) - {member.host for member in targets}))
+            raise Missed(f"{unknown} is none of the cluster's hosts that Ordeal may disturb")
         return targets
 
     def _claim(self, fault: Fault, needs_all: bool) -> list[Member]:
