@@ -20,6 +20,7 @@ def test_a_host_overrides_the_shared_settings(tmp_path):
         tmp_path, "unit: kafka\nhosts:\n- a\n- {host: b, node: 0, port: 19092, start: 'run {host}', shell: 'docker exec -i {host}'}"
     )
     assert (first.shell[0], first.shell[-2:], first.port, first.node) == ("ssh", ["a", "sh"], 9092, None)
+    assert first.commands.pop("group").endswith(" kafka")
     assert first.commands == {"start": "systemctl start kafka", "stop": "systemctl stop kafka", "killed": "systemctl stop kafka"}
     assert (second.shell, second.port, second.node, second.commands["start"]) == (["docker", "exec", "-i", "b", "sh"], 19092, 0, "run b")
 

@@ -7,7 +7,6 @@ from typing import Any
 from ordeal.app.declaration import App
 from ordeal.app.instances import Instances, host_of
 from ordeal.errors import USAGE, OrdealError
-from ordeal.targets.base import Target
 from ordeal.terminal import Terminal
 from ordeal.testbed.containers import Containers, mount_option
 
@@ -17,9 +16,10 @@ MOUNTED = {"state_dir": 0o777, "shared_dir": 0o777} | dict.fromkeys(FILES, 0o644
 
 
 class ContainerInstances(Instances):
-    def __init__(self, app: App, directory: Path, bootstrap: str, terminal: Terminal, target: Target):
+    def __init__(self, app: App, directory: Path, bootstrap: str, terminal: Terminal, names: dict[str, str], options: list[str]):
+        """`names` has the addresses of host names, and `options` are for `docker create`."""
         super().__init__(app, directory, bootstrap)
-        self._target = target
+        self._names, self._given_options = names, options
         self.containers = Containers()
         self.containers.docker.engine(OPTION)
         found = self.containers.docker.run("image", "inspect", "--format", "{{.Id}}", "--", app.image, check=False)
@@ -36,7 +36,7 @@ class ContainerInstances(Instances):
             for address, instance in self.by_address.items():
                 name = f"instance-{instance}"  # a JVM resolves its host name
                 log = self.log(instance).with_name("holder.log")
-                names = (f"--add-host={known}:{at}" for known, at in (self._target.host_names() | {name: address}).items())
+                names = (f"--add-host={known}:{at}" for known, at in (self._names | {name: address}).items())
                 self.containers.hold(host_of(instance), log, "--hostname", name, *names)
             for instance in self.numbers:
                 arguments = shlex.split(self.line(self.app.command, instance))
@@ -44,7 +44,7 @@ class ContainerInstances(Instances):
 
     def _options(self, instance: int) -> list[str]:
         """Mounts the instance's directories and configuration at their host paths, accessible to any user that the image runs as."""
-        values, options = self.values(instance), self._target.app_options()
+        values, options = self.values(instance), list(self._given_options)
         for name, mode in MOUNTED.items():
             if name in values:
                 Path(values[name]).chmod(mode)

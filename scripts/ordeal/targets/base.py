@@ -203,9 +203,9 @@ class Target:
         return {"id": node, "client": f"{address}:{layout.CLIENT_PORT}"} | control
 
     def watch_config(self) -> dict:
-        from ordeal.app.declaration import App
-
-        topics = [*workloads.find(self.spec.workload).topics(self.spec), *(App.of(self.spec.app).topics if self.spec.app else ())]
+        declared = [one for side in ("inputs", "outputs") for one in (self.spec.app or {}).get(side, ())]
+        of_app = [one["topic"] for one in declared if not one.get("feed") and not one.get("command")]  # those two are not topics
+        topics = [*workloads.find(self.spec.workload).topics(self.spec), *of_app]
         return {"nodes": [self.watched(n) for n in self.nodes()], "topics": topics, "interval_ms": WATCH_EVERY_MS}
 
     def watchers(self, run: Path) -> list[dict]:

@@ -12,7 +12,7 @@ from typing import Any
 
 from ordeal.agent import network
 from ordeal.errors import OrdealError, usage
-from ordeal.injection import member_machines, routes
+from ordeal.injection import member_machines, project_machines, routes
 from ordeal.injection.agent_link import AgentLink
 from ordeal.injection.delegate import in_parallel
 from ordeal.injection.member_processes import MemberProcesses
@@ -21,7 +21,7 @@ from ordeal.kafka import admin
 from ordeal.targets import consent
 from ordeal.targets.disturbed import DisturbedCluster, unanswered
 from ordeal.terminal import Terminal, count, seconds
-from ordeal.testbed import project_machines, projects
+from ordeal.testbed import projects
 from ordeal.testbed.containers import Docker
 from ordeal.testbed.projects import Container
 

@@ -44,7 +44,8 @@ class AppPhases:
         self._target = target
         self.app, self.directory = App.of(target.spec.app), run_directory / "app"
         placement = (self.app, self.directory, target.bootstrap())
-        self.instances = ContainerInstances(*placement, terminal, target) if self.app.image else Instances(*placement)
+        for_image = (terminal, target.host_names(), target.app_options())
+        self.instances = ContainerInstances(*placement, *for_image) if self.app.image else Instances(*placement)
         self.collector = Collector(self.app, self.instances.by_address, self.instances.read_sink)
         self.warmup = Warmup(self.collector)
         self.feed = inputs.Feed(self.app, self.directory / "inputs.jsonl")
