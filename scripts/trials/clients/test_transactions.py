@@ -101,6 +101,7 @@ def test_many_transactions_in_a_row(cluster):
             made.commit_transaction(30)
             kept += values
         else:
+            made.flush(30)  # librdkafka can send EndTxn before its AddPartitionsToTxn has succeeded (librdkafka #4849)
             made.abort_transaction(30)
     sees(cluster, "row", kept)
 
