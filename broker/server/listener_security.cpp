@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "broker/base/config_listeners.h"
+#include "broker/base/config_text.h"
 
 namespace ordeal::server {
 namespace {
