@@ -36,8 +36,7 @@ def missing_outputs(evidence: Evidence) -> Iterator[tuple[Input, int, bool]]:
     tail_ms = max((one.time_ms for one in evidence.visible_inputs), default=0) - evidence.settle_s * 1000
     # An open transaction blocks a later stage, or the restoration of a state store, after the first stage has committed.
     blocked = bool(evidence.held_up) and (evidence.stages or any(set(t.writes) - set(evidence.destinations) for t in evidence.transactions))
-    # A window is closed once a later input of its key has an output.
-    of_key = {(to, one.key): one.id for one in evidence.visible_inputs for to in evidence.windows if evidence.count(one, to)}
+    of_key = evidence.last_with_output(evidence.windows)
     for one in evidence.visible_inputs:
         for to in evidence.lacking(one) if evidence.passed(one) else ():
             if not evidence.before_first_commit(one):

@@ -3,7 +3,7 @@
 import bisect
 import itertools
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
@@ -180,6 +180,10 @@ class Evidence:
 
     def count(self, one: Input, destination: int) -> int:
         return len(self.visible_outputs.get((destination, one.id), ()))
+
+    def last_with_output(self, destinations: Iterable[int]) -> dict[tuple[int, str | None], int]:
+        """Returns the last input that has an output, by destination and key. The windows of the key's earlier inputs are closed."""
+        return {(to, one.key): one.id for to in destinations for one in self.visible_inputs if self.count(one, to)}
 
     def lacking(self, one: Input) -> list[int]:
         """Returns the destinations that have too few outputs for the input."""

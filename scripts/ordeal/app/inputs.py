@@ -22,6 +22,7 @@ if TYPE_CHECKING:
 HEADER = "ordeal-id"
 AMOUNTS = 1000  # this many consecutive inputs contain every amount once
 ABORTED_EVERY = 100
+ONE_OR_NONE = "(0, 1)"
 WINDOW, LAST = "window", "last"  # expectations that depend on other inputs; the collector completes their bounds
 InputRecord = tuple[bytes | None, bytes, dict[str, bytes]]  # key, value, headers
 Bounds = tuple[int, int | None]  # the minimum and maximum number of outputs of an input
@@ -114,7 +115,7 @@ def expectation(text: str) -> Callable[[Fields, str], Bounds]:
         raise usage(f"expect '{text}' evaluates to {found!r}, which is not a number of outputs", "see docs/reference/application.md")
 
     try:
-        code = compile({WINDOW: "1", LAST: "(0, 1)"}.get(text, text).strip(), "expect", "eval")
+        code = compile({WINDOW: "1", LAST: ONE_OR_NONE}.get(text, text).strip(), "expect", "eval")
     except (SyntaxError, ValueError) as error:
         raise usage(f"expect '{text}' is not a Python expression: {error}", "valid examples are 1 and amount >= 500") from error
     return expect

@@ -137,7 +137,7 @@ class Warmup:
                 to.expect = inputs.WINDOW
                 self.proposed.append(f"the outputs in {to.topic} are windows or batches, and each input is listed in one of them")
                 continue
-            to.expect = str(max(seen)) if len(seen) == 1 else "(0, 1)"
+            to.expect = str(max(seen)) if len(seen) == 1 else inputs.ONE_OR_NONE
             outputs = "one output or none" if len(seen) > 1 else "one output" if max(seen) == 1 else f"{max(seen)} outputs"
             self.proposed.append(f"each input has {outputs} in {to.topic} (observed for {len(sample):,} consecutive inputs without faults)")
             if max(seen) > 1 and _look_alike(evidence.visible_outputs[n, sample[-1].id], records[n]):
@@ -157,7 +157,7 @@ def _look_alike(outputs: list[Output], records: list[Record]) -> bool:
 
 def _sample(evidence: Evidence, now_ms: int, windows: list[int]) -> list[Input]:
     """Returns the most recent consecutive inputs that the group has committed, and whose windows have been closed."""
-    closed = {(to, one.key): one.id for one in evidence.visible_inputs for to in windows if evidence.count(one, to)}
+    closed = evidence.last_with_output(windows)
     done = 0
     while (
         done < len(evidence.visible_inputs)
