@@ -42,8 +42,8 @@ def assess(recording, promise):
     [
         ([1, 2, 3, 4], {"exactly-once": {}, "at-least-once": {}, "at-most-once": {}}),
         ([1, 2, 1, 2], {"exactly-once": {"app-state-lost": 2}, "at-least-once": {"app-state-lost": 2}, "at-most-once": {}}),
-        ([1, 2, 3, 5], {"exactly-once": {"app-state-doubled": 1}, "at-least-once": {}, "at-most-once": {"app-state-doubled": 1}}),
-        ([1, 3, 1, 4], {"": {"app-state-lost": 1, "app-state-doubled": 1}}),
+        ([1, 2, 3, 5], {"exactly-once": {"app-state-duplicated": 1}, "at-least-once": {}, "at-most-once": {"app-state-duplicated": 1}}),
+        ([1, 3, 1, 4], {"": {"app-state-lost": 1, "app-state-duplicated": 1}}),
         ([1, 2, "3", 4], {"exactly-once": {"app-state-wrong": 1}}),
     ],
 )

@@ -131,7 +131,7 @@ STATE_LOW = Property(
     listed=_has_state,
 )
 STATE_HIGH = Property(
-    "app-state-doubled",
+    "app-state-duplicated",
     "the state includes no input twice",
     "A running count or sum in an output is at most that of its key's inputs so far.",
     "with a running value that includes inputs twice",
