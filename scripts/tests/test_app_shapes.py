@@ -57,6 +57,15 @@ def test_a_value_that_is_wrong_in_no_direction_gives_no_pass():
     assert assess(with_values([1, 2, "3", 4]), "at-least-once").verdict == "unknown"
 
 
+def test_state_that_is_checked_only_at_the_start_gives_no_pass():
+    recording = with_values([1, 2, 3, 1])
+    recording.input(2)  # it is in the log twice, so the later counts are not known
+    recording.commit(5, **TXN)
+    recording.end(1)
+    assessment = assess(recording, "at-least-once")
+    assert assessment.verdict == "unknown" and "up to the last input" in assessment.sentence()
+
+
 def test_a_wrong_sum_names_the_inputs_that_it_omits():
     sums = [sum(AMOUNTS[: n + 1]) for n in range(4)] + [sum(AMOUNTS[:2]) + AMOUNTS[4]]
     text = explanation(assess(with_values(sums, "sum"), "exactly-once"))

@@ -38,7 +38,9 @@ def no_offsets(evidence: Evidence) -> str:
 
 def doubts_of_state(evidence: Evidence) -> list[str]:
     return [
-        f"no output could be compared with the {state.how} in {described(state.field)}" for state in evidence.states if not state.checked
+        f"the {state.how} in {described(state.field)} could not be checked up to the last input of any key"
+        for state in evidence.states
+        if not state.checked
     ]
 
 

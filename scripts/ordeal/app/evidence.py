@@ -65,7 +65,7 @@ class StateCheck(NamedTuple):
     destination: int
     field: str
     how: str
-    checked: int  # the number of outputs
+    checked: int  # the number of outputs of the keys that could be followed to their last input
     wrong: Sequence[WrongValue]
 
 

@@ -35,7 +35,7 @@ class States:
     def infer(self, to: int) -> dict[str, str]:
         """Returns the fields whose values are all explained by a built-in aggregate. Call it before any fault."""
         first = next((indexes[0] for (destination, _), indexes in self._outputs.items() if destination == to), None)
-        longest = max((sum((to, one.id) in self._outputs for one in run) for run in self._runs(to)), default=0)
+        longest = max((sum((to, one.id) in self._outputs for one in run) for run, _ in self._runs(to)), default=0)
         if first is None or longest < RUN_MIN or len(self._app.inputs) > 1:
             return {}
         return {
@@ -44,17 +44,17 @@ class States:
 
     def _check(self, to: int, name: str, how: str) -> StateCheck:
         fold, checked, wrong = aggregates.fold(name, how, Path(self._app.folder)), 0, []
-        for run in self._runs(to):
+        for run, is_complete in self._runs(to):
             for one, expected in self._values(run[self._start(run, to, name, fold) :], fold):
                 for index in self._outputs.get((to, one.id), ()):
-                    checked, found = checked + 1, aggregates.value_in(self._records[index], name)
+                    checked, found = checked + is_complete, aggregates.value_in(self._records[index], name)
                     if found != expected:
                         excess = found - expected if how in BUILT_IN and type(found) is int else 0
                         wrong.append(WrongValue(index, _shown(found), _shown(expected), max(-(2**62), min(2**62, excess))))
         return StateCheck(to, name, how, checked, wrong)
 
-    def _runs(self, to: int) -> Iterator[list[Input]]:
-        """Yields the inputs that count for each key, in order, up to the first one of which that is not known."""
+    def _runs(self, to: int) -> Iterator[tuple[list[Input], bool]]:
+        """Yields the inputs that count for each key, up to the first one of which that is not known, and whether those are all."""
         by_key: dict[str, list[Input]] = defaultdict(list)
         for one in sorted(self._evidence.inputs, key=lambda one: one.places[0]):
             if one.key is not None and (one.state != "aborted" or (to, one.id) in self._outputs):
@@ -63,7 +63,9 @@ class States:
         def is_clear(one: Input) -> bool:
             return one.state != "unclear" and ((to, one.id) in self._outputs or not self._evidence.count(one, to))
 
-        return (list(itertools.takewhile(is_clear, run)) for run in by_key.values())
+        for every in by_key.values():
+            run = list(itertools.takewhile(is_clear, every))
+            yield run, len(run) == len(every)
 
     def _start(self, run: list[Input], to: int, name: str, fold: Fold) -> int:
         """A consumer may have started at the end of the log, so a key's state may omit the inputs before its first output."""
