@@ -49,6 +49,9 @@ class Warmup:
             return False
         if not self._settle_expectations(evidence, records, now_ms, last):
             return False
+        undeclared = any(to.expect == inputs.LAST and not to.state for to in self.app.outputs)
+        if undeclared and not last and len(_sample(evidence, now_ms, [])) < inputs.AMOUNTS:
+            return False  # a running value is inferred only from several outputs of one key
         self._settle_state(States(self.app, evidence, records), evidence)
         return True
 
