@@ -37,6 +37,7 @@ nav:
       - start/glossary.md
   - Guides:
       - guides/application.md
+      - guides/recipes.md
       - guides/cluster.md
       - guides/client.md
       - guides/fault-plan.md

@@ -144,7 +144,7 @@ Result<Set> Evaluator::bound(const std::string& word, const std::string& step) {
 Result<Set> Evaluator::host(const std::string& name) {
   if (view_.named.contains(name)) return Set{view_.named.at(name)};
   const bool known = name == "harness" || to_set(view_.nodes).contains(name) || view_.metadata.contains(name) ||
-                     to_set(view_.clients).contains(name);
+                     to_set(view_.clients).contains(name) || view_.services.contains(name);
   if (!known) return fail(Errc::not_found, "there is no host " + name);
   return Set{name};
 }

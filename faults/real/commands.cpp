@@ -49,10 +49,11 @@ void Nemesis::spawn(const json& command, const json& re) {
   const std::string kind = command.value("kind", managed.host.starts_with('n') ? "node" : "client");
   managed.node = kind == "node";
   managed.spare = kind == "spare";
-  managed.supervised = kind == "app";
-  managed.app = managed.supervised || managed.spare;
-  if (!managed.node && !managed.app && kind != "client") {
-    return journal_.refuse(re, "`kind` must be node, client, app or spare, not '" + kind + "'");
+  managed.service = kind == "service";
+  managed.supervised = kind == "app" || managed.service;
+  managed.app = kind == "app" || managed.spare;
+  if (!managed.node && !managed.app && !managed.service && kind != "client") {
+    return journal_.refuse(re, "`kind` must be node, client, app, spare or service, not '" + kind + "'");
   }
   if (managed.node && !world_.view.metadata.contains(managed.host) &&
       std::find(world_.view.nodes.begin(), world_.view.nodes.end(), managed.host) == world_.view.nodes.end()) {
@@ -65,7 +66,7 @@ void Nemesis::spawn(const json& command, const json& re) {
   managed.spec = spec_of(command);
   managed.other_argv = command.value("other_argv", managed.other_argv);
   // Clients are Ordeal's own programs, and a launcher lives as long as its container.
-  if ((managed.node || managed.app) && !managed.launcher) managed.spec.lifetime = Lifetime::all_processes;
+  if (kind != "client" && !managed.launcher) managed.spec.lifetime = Lifetime::all_processes;
   if (const std::string trace = command.value("trace", ""); !trace.empty()) follow({{managed.id, trace}});
   auto added = world_.add(std::move(managed));
   if (!added) return journal_.refuse(re, added.error().text);

@@ -192,6 +192,10 @@ void Nemesis::setup(const json& command, const json& re) {
     if (node.contains("name")) world_.view.named[node["name"]] = node.at("id");
     if (!node.value("broker", true)) world_.view.metadata.insert(node.at("id").get<std::string>());
   }
+  for (const json& client : command.value("clients", json::array())) {
+    if (client.contains("name")) world_.view.named[client["name"]] = client.at("id");
+    if (client.value("service", false)) world_.view.services.insert(client.at("id").get<std::string>());
+  }
   world_.view.zookeeper = command.value("controllers", "") == "zookeeper";
   world_.mover = command.value("mover", std::vector<std::string>());
   for (const std::string& name : command.value("delegated", std::vector<std::string>())) {

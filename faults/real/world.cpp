@@ -22,7 +22,7 @@ constexpr Duration kLauncherPoll = 50ms;
 constexpr Duration kSupervisorDelay = 1s;
 
 std::string event_of(const Managed& managed, std::string_view what) {
-  return fmt::format("{}.{}", managed.node ? "node" : managed.app ? "app" : "client", what);
+  return fmt::format("{}.{}", managed.node ? "node" : managed.app ? "app" : managed.service ? "service" : "client", what);
 }
 
 bool is_host_name(const std::string& id, char prefix) {
@@ -161,7 +161,7 @@ Status World::build(const Hosts& nodes, const Hosts& clients, TcpProfile profile
   }
   for (const HostSpec& client : clients) {
     if (client.stands_for) view.services.insert(client.id);
-    if (!client.stands_for) view.clients.push_back(client.id);
+    if (!view.services.contains(client.id)) view.clients.push_back(client.id);
   }
   const ProbeReport report = probe(2s);
   if (!report.as_expected) return fail(Errc::io, "the new network does not work: " + report.evidence);
@@ -257,7 +257,7 @@ void World::ended(Managed& managed) {
   // A client that finished its work has every right to leave; a broker has not.
   // No fault excuses a segmentation fault, though.
   const bool harmed = (managed.harmed || managed.harmful_faults > 0) && !managed.expecting_exit && status.signal != SIGSEGV;
-  const bool expected = managed.expecting_exit || (harmed && managed.node) || (!managed.node && !managed.app && status.clean());
+  const bool expected = managed.expecting_exit || (harmed && managed.node) || (!managed.node && !managed.app && !managed.service && status.clean());
   nlohmann::json fields = {{"id", managed.id},
                            {"pid", managed.process->pid()},
                            {"incarnation", managed.incarnation},

@@ -31,6 +31,7 @@ struct Managed {
   bool node = false;  // a broker; else a client
   bool app = false;         // an instance of a user's program
   bool spare = false;       // ... that runs only while a fault says so
+  bool service = false;     // what a user's program depends on, such as its database
   bool supervised = false;  // started again when it ends by itself
   SpawnSpec spec;
   std::vector<std::string> other_argv;  // node.upgrade swaps it with spec.argv
@@ -52,7 +53,7 @@ struct Managed {
   Process& current() { return process.value(); }
   std::vector<pid_t> pids() const { return process ? process->acting() : std::vector<pid_t>(); }
   bool stopped_cleanly(const ExitStatus& status) const {
-    return app || (status.signal == 0 && clean_codes.contains(status.code));  // a user's program leaves as it likes
+    return app || service || (status.signal == 0 && clean_codes.contains(status.code));  // a user's program may use any code
   }
 };
 

@@ -18,6 +18,7 @@ from typing import Any
 
 from ordeal import paths, tokens
 from ordeal.errors import USAGE, OrdealError, usage
+from ordeal.kafka import admin
 from ordeal.kafka.security import LOGIN_MODULES, OAUTH, OAUTH_CLASSES, ClientSecurity, jaas_entry
 
 PROTOCOLS = ("plaintext", "ssl", "sasl_plaintext", "sasl_ssl")
@@ -235,3 +236,8 @@ def _run(program: str, *arguments: str) -> str:
             usage(done.stderr.strip()) if done.returncode == USAGE else OrdealError(f"{program} {arguments[0]} failed", detail=done.stderr)
         )
     return done.stdout
+
+
+def secured(dial: admin.Dial, credentials: Credentials | None) -> admin.Dial:
+    """Returns a function that connects with `dial`, and then logs in as the client of `credentials`."""
+    return (lambda at, timeout_s: credentials.client.secure(dial(at, timeout_s), at)) if credentials else dial

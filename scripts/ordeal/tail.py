@@ -1,9 +1,11 @@
 """Growing files of JSON lines: reads what was added, and adds. A half-written last line waits for its rest."""
 
 import json
+from collections.abc import Iterator
 from pathlib import Path
 
 LOG_LINES = 15
+PART = 1 << 20  # bytes
 
 
 class Tail:
@@ -12,13 +14,13 @@ class Tail:
         self._file = None
         self._rest = b""
 
-    def read(self) -> list[dict]:
+    def read(self, size: int = -1) -> list[dict]:
         if self._file is None:
             try:
                 self._file = open(self.path, "rb")
             except FileNotFoundError:
                 return []
-        *lines, self._rest = (self._rest + self._file.read()).split(b"\n")
+        *lines, self._rest = (self._rest + self._file.read(size)).split(b"\n")
         rows = []
         for line in lines:
             try:
@@ -28,6 +30,12 @@ class Tail:
             if isinstance(row, dict):
                 rows.append(row)
         return rows
+
+    def rows(self) -> Iterator[dict]:
+        """Yields the new rows, and reads only a part of the file at a time."""
+        yield from self.read(PART)
+        while self._file and self._file.peek(1):
+            yield from self.read(PART)
 
 
 def append(path: Path, row: dict) -> None:

@@ -94,7 +94,8 @@ class Recording:
         return self.collector.collect(self.logs, self.collector.records(self.logs))
 
     def assess(self, promise="", faults=(), wants_faults=False, **more):
-        evidence = replace(self.evidence(), promise=promise, settle_s=1, **{"aborted": False} | more)
+        final = self.collector.collect_final(self.logs, self.collector.records(self.logs), [])
+        evidence = replace(final, promise=promise, settle_s=1, **{"aborted": False} | more)
         return Assessment(evidence, Disruptions({"t0_ns": 0, "t1_ns": 10**12, "faults": [*self.faults, *faults]}, []), wants_faults)
 
 

@@ -2,18 +2,23 @@
 
 import base64
 import json
+import venv
 from dataclasses import replace
 
 import pytest
 from app_recording import DECLARED, ID, Recording, explanation, violated
 
-from ordeal.app import inputs, matching
+from ordeal.app import matching
 from ordeal.app.assessment import Assessment
-from ordeal.app.declaration import ALIASES, SINK, App, Destination, Source
+from ordeal.app.declaration import SINK, App, Destination, Source
 from ordeal.app.disruptions import Disruptions
 from ordeal.app.drain import Drain
 from ordeal.app.evidence import Evidence
+from ordeal.app.flags import ALIASES
 from ordeal.app.logs import Batch, Record
+from ordeal.app.pacing import Pacer
+from ordeal.app.topic_feed import TopicFeed
+from ordeal.app.user_code import Hooks
 from ordeal.app.warmup import Warmup
 from ordeal.commands import run
 from ordeal.errors import USAGE, OrdealError
@@ -236,13 +241,13 @@ def test_a_filter_is_watched_to_the_end_and_varying_numbers_must_be_declared():
 )
 def test_each_match_method_finds_the_input_id(tmp_path, how, key, value, headers):
     (tmp_path / "mine.py").write_text("def match(record):\n    return record.value[::-1]\n")
-    match = matching.matcher(how, tmp_path)
-    assert match(Record(Batch("t"), 0, key, value, headers)) == [ID(5)]
+    match = matching.matcher(how, Hooks(tmp_path))
+    assert match(Record(Batch("t"), 0, key, value, sum(headers.items(), ()))) == [ID(5)]
     assert match(Record(Batch("t"), 0, b"k", b"[" * 100_000 + b"%d" % (ID(5) + 1))) is None
 
 
 def test_the_feed_has_every_amount_and_some_aborted_inputs(tmp_path):
-    inputs.Feed(App(rate=101), tmp_path / "feed").keep_ahead(0)
+    TopicFeed(App(rate=101), tmp_path / "feed").keep_ahead(0)
     rows = [json.loads(line) for line in (tmp_path / "feed").read_text().splitlines()]
     values = [json.loads(base64.b64decode(row["value"])) for row in rows if not row["aborted"]]
     assert {value["amount"] for value in values[:1000]} == set(range(1000))
@@ -271,6 +276,49 @@ def test_the_command_line_overrides_the_plan_and_other_guarantee_sets_apply_to_t
     assert options.resolve(run.parser().parse_args(["--promise", "exactly-once"])).promises == "exactly-once"
 
 
+def test_any_key_can_be_set_on_the_command_line(tmp_path):
+    settings = ("start_timeout_s=7", "ordered=false", "env.B=2", "group=12", "services.db=localhost:5432")
+    app = App.of(spec_of(tmp_path, "{command: a, start_s: 1, env: {A: x}}", *(f"--app-set={one}" for one in settings)).app)
+    assert (app.start_s, app.ordered, app.env, app.group) == (7, False, {"A": "x", "B": "2"}, "12")
+    assert app.services == {"db": "127.0.0.1:5432"}
+    for setting, message in (("keys", "KEY=VALUE is expected"), ("kyes=3", "did you mean keys"), ("keys=many", "an integer")):
+        with pytest.raises(OrdealError, match=message):
+            spec_of(tmp_path, "{command: a}", "--app-set", setting)
+
+
+def test_only_a_default_rate_adapts_and_only_default_faults_reach_the_services(tmp_path):
+    section = "{command: a, services: {cache: 'localhost:25', db: {command: b, port: 1}}}"
+    spec = spec_of(tmp_path, section)
+    assert spec.app["adaptive_rate"] and [step["on"] for step in json.loads(spec.plan_text)["steps"]][-1] == "c202"
+    spec = spec_of(tmp_path, section + "\nsteps: []", "--rate", "5")
+    assert not spec.app["adaptive_rate"] and not spec.faults
+
+
+def test_hooks_can_use_the_libraries_of_another_interpreter(tmp_path):
+    venv.create(tmp_path / "own")
+    (next(tmp_path.glob("own/lib/*/site-packages")) / "codec.py").write_text("def decode(data): return int(data[::-1])")
+    (tmp_path / "hooks.py").write_text("import codec\ndef match(r): print('noise'); return codec.decode(r.value) if r.value else codec")
+    with pytest.raises(OrdealError, match="No module named 'codec'") as missing:
+        matching.matcher("python:hooks.py", Hooks(tmp_path))
+    assert "--app-python" in missing.value.hint
+    match = matching.matcher("python:hooks.py", Hooks(tmp_path, "own/bin/python"))
+    with pytest.raises(OrdealError, match="the result contains a module"):
+        match(Record(Batch("t"), 0, None, None))
+    assert match(Record(Batch("t"), 0, None, (b"%d" % ID(5))[::-1])) == [ID(5)]
+
+
+@pytest.mark.parametrize(("per_second", "rate"), [(5, 2), (20, 20)])
+def test_the_rate_is_lowered_only_for_an_application_that_falls_behind(per_second, rate):
+    recording = Recording(100, rate=20)
+    pacer = Pacer(recording.app)
+    for second in range(10):
+        for serial in range(20):
+            recording.input(100 + 20 * second + serial)
+        recording.output((second + 1) * per_second)
+        found = pacer.rate(recording.logs, second)
+    assert found == rate and not pacer.is_undecided and bool(pacer.proposed) == (rate < 20)
+
+
 @pytest.mark.parametrize(
     ("section", "message"),
     [
@@ -296,6 +344,24 @@ def test_the_command_line_overrides_the_plan_and_other_guarantee_sets_apply_to_t
         ("{command: a, outputs: [{expect: key}]}", "not a number of outputs"),
         ("{command: a, promise: effectively-once}", "app.sink"),
         ("{command: a, services: {db: 5432}}", "app.services.db: HOST:PORT"),
+        ("{command: a, services: {db: {command: b}}}", "app.services.db: .* needs a `command` and a `port`"),
+        ("{command: a, services: {db: {command: b, prot: 1}}}", "did you mean port"),
+        ("{command: a, services: {sink: 'localhost:1'}, sink: {http: true}}", "name of the HTTP sink"),
+        ("{command: a, service_commands: {}}", "there is no field"),
+        ("{command: a, sink: {http: true, command: b}}", "either the command"),
+        ("{command: a, hosts: {'a b': 1.2.3.4}}", "app.hosts must map"),
+        ("{command: a, hosts: {db: localhost}}", "app.hosts must map"),
+        ("{command: a, oracle: twin}", "the only oracle is baseline"),
+        ("{command: a, ignore: [at]}", "only with --app-oracle"),
+        ("{command: a, oracle: baseline, poison: 5}", "cannot be combined"),
+        ("{command: a, oracle: baseline, sink: {command: b}, services: {db: 'localhost:1'}}", "rows of the baseline"),
+        ("{command: a, outputs: [{match: none, expect: 2}]}", "the only expectation is window"),
+        ("{command: a, outputs: [{match: none, expect: window, state: {v: latest}}]}", "a count or a sum"),
+        ("{command: a, poison: 1}", "at least 2"),
+        ("{command: a, python: no-such-python, inputs: [{python: bad.py}]}", "no-such-python cannot be started"),
+        ("{command: a, python: 'true', inputs: [{python: bad.py}]}", "did not respond"),
+        ("{command: a, python: python3, inputs: [{python: bad.py}]}", "bad.py:2: KeyError"),
+        ("{command: a, python: python3, outputs: [{match: 'python:bad.py'}]}", r"has no function match\(\)"),
     ],
 )
 def test_a_wrong_declaration_is_rejected_with_its_key(tmp_path, section, message):

@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 from app_recording import DECLARED, ID, Recording, explanation, violated
 
-from ordeal.app import inputs
 from ordeal.app.assessment import combine
 from ordeal.app.declaration import SINK, App, Destination, Source
 from ordeal.app.drain import Drain
 from ordeal.app.evidence import Evidence
 from ordeal.app.logs import OFFSETS
+from ordeal.app.topic_feed import TopicFeed
 from ordeal.app.warmup import Warmup
 from ordeal.errors import OrdealError
 from ordeal.trial import verdict as trial_verdict
@@ -428,7 +428,7 @@ def test_exactly_once_is_unknown_if_no_aborted_input_could_have_had_an_output(wh
 
 
 def test_a_join_gets_aborted_inputs_in_each_of_its_topics(tmp_path):
-    inputs.Feed(App(rate=101, inputs=[Source(), Source("right")], joined=True), tmp_path / "feed").keep_ahead(0)
+    TopicFeed(App(rate=101, inputs=[Source(), Source("right")], joined=True), tmp_path / "feed").keep_ahead(0)
     aborted = [row for row in map(json.loads, (tmp_path / "feed").read_text().splitlines()) if row["aborted"]]
     assert [row["topic"] for row in aborted] == ["app-in", "right"] * 9
 

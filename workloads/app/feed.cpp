@@ -94,6 +94,12 @@ std::optional<std::string> next_line(std::ifstream& file, std::string& begun) {
   return std::nullopt;
 }
 
+// The harness replaces this file while the feed runs.
+int current_rate(const std::string& file, int otherwise) {
+  int rate = 0;
+  return std::ifstream(file + ".rate") >> rate ? rate : otherwise;
+}
+
 }  // namespace
 
 Result<Input> parse_input(std::string_view line) {
@@ -132,7 +138,6 @@ Status feed(const workload::LogConfig& config, const std::string& file, const st
   std::unique_ptr<client::RdProducer> producer;
   Aborter aborter(config);
   const client::Time& time = client::kernel_time();
-  const Duration gap = Duration(1s) / std::max(1, config.rate);
   std::string begun;
   for (Instant due = time.now(); !stop;) {
     const Instant next_tick = time.now() + std::chrono::milliseconds(kTickMs);
@@ -141,6 +146,7 @@ Status feed(const workload::LogConfig& config, const std::string& file, const st
       if (!made) return fail(made.error());
       producer = std::move(*made);
     }
+    const Duration gap = Duration(1s) / std::max(1, current_rate(file, config.rate));
     for (; due <= time.now(); due += gap) {
       const std::optional<std::string> line = next_line(lines, begun);
       if (!line) continue;

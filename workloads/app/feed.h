@@ -33,6 +33,7 @@ struct FeedProgress {
 };
 
 // Runs until `stop` is set, then waits `stop_grace_s` for records in flight.
+// If there is a file named `file` + ".rate", the number in it replaces the configured rate.
 Status feed(const workload::LogConfig& config, const std::string& file, const std::atomic<bool>& stop,
             FeedProgress& progress);
 

@@ -55,7 +55,7 @@ class Assessment:
         in_processing = self._faults_in_processing()
         self.faults_in_processing = len(in_processing)
         self.untested = [NO_FAULT] if wants_faults and not in_processing else []
-        stops = in_processing if any(output.time_ms for output in evidence.outputs) else disruptions.faults
+        stops = in_processing if evidence.sink_times_ms or any(output.time_ms for output in evidence.outputs) else disruptions.faults
         stopped = disruptions.exits or any(fault.instances and fault.kind in STOPS and fault.kind != "proc.restart" for fault in stops)
         self.untested += [NO_KILL] if evidence.checkpoints and wants_faults and in_processing and not stopped else []
         self.results = [self._check(one) for one in properties.ALL if one.listed(evidence)]
@@ -101,7 +101,7 @@ class Assessment:
     def _faults_in_processing(self) -> list[Disruption]:
         """If there are neither output times nor commits, only the end of the warm-up shows that the application was processing."""
         evidence = self.evidence
-        written = [output.time_ms for output in evidence.outputs if output.time_ms]
+        written = [output.time_ms for output in evidence.outputs if output.time_ms] + evidence.sink_times_ms
         others = [evidence.faults_from_ms] if evidence.checkpoints else [commit.time_ms for commit in evidence.commits]
         times = sorted(map(evidence.monotonic_ns, written or others))
         within_ns = (RECENT_OUTPUT_MS if written else RECENT_COMMIT_MS) * 10**6
@@ -129,7 +129,7 @@ class Assessment:
         return [doubt for one in parts for doubt in one.doubts if doubt not in self.doubts]
 
     def notes(self) -> list[str]:
-        evidence, notes = self.evidence, []
+        evidence, notes = self.evidence, list(self.evidence.notes)
         if not evidence.promise:
             seen = [result for result in self.results if result.findings and result not in self.required and result.of.guarantees]
             for result in seen:
@@ -142,6 +142,8 @@ class Assessment:
             notes.append(
                 f"the application keeps state ({evidence.sign_of_state}), but no value that depends on it was checked (--app-state)"
             )
+        if unchecked := max((state.unchecked_keys for state in evidence.states), default=0):
+            notes.append(f"the state of {count(unchecked, 'key')} was not checked to its end, because it is not known which inputs count")
         if messages := self.disruptions.messages_at_kills():
             notes.append(f"an instance was killed before each of these messages had arrived: {', '.join(dict.fromkeys(messages))}")
         notes += self.explainer.shared_ids

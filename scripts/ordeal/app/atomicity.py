@@ -70,6 +70,8 @@ def _link(evidence: Evidence, one: Input, output: Output, downstream: dict[str, 
         return Link.UNIDENTIFIED
     if any(evidence.transactions[number].pending for number in numbers):
         return Link.PENDING
+    if output.destination in evidence.by_content:  # its input is known only roughly
+        return Link.ATOMIC if evidence.transactions[output.transaction].reads else Link.IN_STATE
     if not passing:
         return Link.SEPARATE
     if output.transaction == passing.transaction:
@@ -89,7 +91,8 @@ def _link(evidence: Evidence, one: Input, output: Output, downstream: dict[str, 
         return Link.ATOMIC if ordered else Link.UNORDERED
     if not set(first.writes) - set(evidence.destinations):
         return Link.SEPARATE
-    return Link.ATOMIC if output.destination in evidence.windows else Link.IN_STATE  # a window shows what its state store has kept
+    shows_state = output.destination in evidence.windows + evidence.totals
+    return Link.ATOMIC if shows_state else Link.IN_STATE
 
 
 def _downstream(evidence: Evidence) -> dict[str, set[str]]:

@@ -85,7 +85,10 @@ class Causes:
 
     def of_wrong_state(self, finding: Finding) -> str:
         assert finding.state
-        evidence, excess, earlier = self.evidence, finding.state[1].excess, self._earlier_of_key(finding.input)
+        evidence, excess, earlier = self.evidence, finding.state[1].excess, self._earlier_of_key(finding)
+        if finding.destination in evidence.totals:
+            lost = excess < 0 and finding.state[1].decreased
+            return "the total decreased and never caught up, so the application has lost state that it had already used" if lost else ""
         counts = [evidence.count(one, finding.destination) for one in earlier]
         if excess < 0 and all(counts):
             return "every earlier input of the key has its output, so the application has lost state that it had already used"
@@ -98,15 +101,25 @@ class Causes:
         """Returns the latest consecutive inputs of the key whose amounts add up to the error of a sum."""
         assert finding.state
         state, wrong = finding.state
-        earlier = [*self._earlier_of_key(finding.input), finding.input] if state.how == "sum" and wrong.excess else []
+        earlier = [*self._earlier_of_key(finding), finding.input] if state.how == "sum" and wrong.excess else []
         totals = list(itertools.accumulate(map(_amount, earlier), initial=0))
         starts = {total: at for at, total in enumerate(totals)}
         runs = ((starts.get(total - abs(wrong.excess)), end) for end, total in reversed(list(enumerate(totals))))
         return next((earlier[start:end] for start, end in runs if start is not None), [])
 
-    def _earlier_of_key(self, one: Input) -> list[Input]:
-        before = (other for other in self.evidence.visible_inputs if other.key == one.key and other.places[0] < one.places[0])
-        return [other for other in before if not self.evidence.before_first_commit(other) or self.evidence.count(other, 0)]
+    def _earlier_of_key(self, finding: Finding) -> list[Input]:
+        evidence, one, poisoned = self.evidence, finding.input, set(self.evidence.poisoned)
+        before = (other for other in evidence.visible_inputs if other.key == one.key and other.places[0] < one.places[0])
+        counted = (other for other in before if not evidence.before_first_commit(other) or evidence.count(other, finding.destination))
+        return [other for other in counted if other.id not in poisoned]
+
+    def of_stall(self, finding: Finding) -> str:
+        """Recognizes a poison record after which nothing in its partition has an output."""
+        evidence, poisoned = self.evidence, set(self.evidence.poisoned)
+        own = [one for one in evidence.visible_inputs if one.places[0][:2] == finding.input.places[0][:2]]
+        unanswered = itertools.takewhile(lambda one: not evidence.count(one, finding.destination), reversed(own))
+        waiting = [one for one in unanswered if one.id in poisoned and not evidence.passed(one)]
+        return f"the application did not get past the poison record at {waiting[-1].places[0]}" if waiting else ""
 
     def of_separation(self, one: Input, output: Output) -> str:
         """Describes why the output's transaction does not include the offset of its input."""

@@ -40,8 +40,11 @@ def missing_outputs(evidence: Evidence) -> Iterator[tuple[Input, int, bool]]:
     for one in evidence.visible_inputs:
         for to in evidence.lacking(one) if evidence.passed(one) else ():
             if not evidence.before_first_commit(one):
-                held_back = one.time_ms > tail_ms and newest.get((to, *one.places[0][:2]), 0) <= one.id
-                held_back = of_key.get((to, one.key), 0) <= one.id if to in evidence.windows else held_back
+                is_newest = newest.get((to, *one.places[0][:2]), 0) <= one.id
+                if to not in evidence.windows:
+                    held_back = is_newest and one.time_ms > tail_ms
+                else:  # the keys of totals are retired, so they have no later windows
+                    held_back = is_newest if to in evidence.totals else of_key.get((to, one.key), 0) <= one.id
                 yield one, to, not (held_back or blocked or to in unmatched or (to, one.id) in open_ones)
             elif 0 < evidence.faults_from_ms < one.time_ms:
                 yield one, to, False  # the partition had no committed offset yet when the faults began
@@ -65,7 +68,8 @@ def wrong_state(evidence: Evidence, sign: int) -> Iterator[Finding]:
         for wrong in state.wrong:
             output = evidence.outputs[wrong.output]
             if (wrong.excess > 0) - (wrong.excess < 0) == sign and output.ids and (one := by_id.get(output.ids[0])):
-                yield Finding(one, written_at(output, one), written_at(output, one), state.destination, [output], state=(state, wrong))
+                when = one.time_ms if state.destination in evidence.totals else written_at(output, one)
+                yield Finding(one, when, when, state.destination, [output], state=(state, wrong))
 
 
 def _too_many(evidence: Evidence, in_sink: bool) -> Iterator[Finding]:
@@ -87,9 +91,9 @@ def duplicated_in_sink(evidence: Evidence) -> Iterator[Finding]:
 
 
 def _in_topics(evidence: Evidence, one: Input) -> list[Output]:
-    return [
-        output for to, name in enumerate(evidence.destinations) if name != SINK for output in evidence.visible_outputs.get((to, one.id), ())
-    ]
+    """Returns the outputs that have a time and an order, and that certainly belong to the input."""
+    topics = (to for to, name in enumerate(evidence.destinations) if name != SINK and to not in evidence.by_content)
+    return [output for to in topics for output in evidence.visible_outputs.get((to, one.id), ())]
 
 
 def commits_and_first_outputs(evidence: Evidence) -> Iterator[tuple[Input, Committed, Output]]:
@@ -131,13 +135,16 @@ def _writer(evidence: Evidence, one: Input, output: Output) -> tuple[int, int] |
 
 def _keyed(evidence: Evidence, by_writer: bool) -> Iterator[list[tuple[Input, list[Output]]]]:
     """Yields, per input key and output partition, the inputs in offset order with their outputs in that partition."""
-    runs: dict[tuple[object, ...], dict[int, tuple[Input, list[Output]]]] = defaultdict(dict)
+    by_key: dict[str, list[Input]] = defaultdict(list)
     for one in evidence.visible_inputs:
-        for output in _in_topics(evidence, one) if one.key is not None and len(one.places) == 1 else ():
+        if one.key is not None and len(one.places) == 1:
+            by_key[one.key].append(one)
+    for of_key in by_key.values():
+        runs: dict[tuple[object, ...], dict[int, tuple[Input, list[Output]]]] = defaultdict(dict)
+        for one, output in ((each, output) for each in of_key for output in _in_topics(evidence, each)):
             if len(output.ids or ()) == 1 and (writer := _writer(evidence, one, output) if by_writer else "any"):
-                run = (one.key, *one.places[0][:2], *output.place[:2], writer)
-                runs[run].setdefault(one.places[0].offset, (one, []))[1].append(output)
-    return ([run[offset] for offset in sorted(run)] for run in runs.values() if len(run) > 1)
+                runs[*one.places[0][:2], *output.place[:2], writer].setdefault(one.places[0].offset, (one, []))[1].append(output)
+        yield from ([run[offset] for offset in sorted(run)] for run in runs.values() if len(run) > 1)
 
 
 def order_shows(evidence: Evidence, by_writer: bool) -> bool:

@@ -23,12 +23,14 @@ def no_aborted_inputs(evidence: Evidence) -> str:
     if any(one.places[0].topic == FEED for one in evidence.inputs[:1]):
         return "the inputs do not come from a topic"
     disabled = not evidence.aborted and all(one.state != "aborted" for one in evidence.inputs)
-    return "the plan disables aborted inputs (app.aborted)" if disabled else ""
+    return "aborted inputs are disabled (app.aborted, or a baseline)" if disabled else ""
 
 
 def no_order(evidence: Evidence) -> str:
     if no_topic(evidence) or checks.order_shows(evidence, by_writer=False):
         return no_topic(evidence)
+    if evidence.by_content:
+        return "the outputs name no input"
     return "no two inputs with the same key have separate outputs in one partition"
 
 
@@ -39,6 +41,8 @@ def no_offsets(evidence: Evidence) -> str:
 def doubts_of_state(evidence: Evidence) -> list[str]:
     return [
         f"the {state.how} in {described(state.field)} could not be checked up to the last input of any key"
+        if state.field
+        else f"no output in {evidence.destinations[state.destination]} could be compared with the baseline"
         for state in evidence.states
         if not state.checked
     ]
@@ -46,7 +50,7 @@ def doubts_of_state(evidence: Evidence) -> list[str]:
 
 def undirected_state(evidence: Evidence) -> list[str]:
     wrong = sum(not one.excess for state in evidence.states for one in state.wrong)
-    return [f"{wrong:,} running values are wrong, and may either omit or repeat inputs"] if wrong else []
+    return [f"{wrong:,} values differ from their reference, and may either omit or repeat inputs"] if wrong else []
 
 
 def no_plain_commits(evidence: Evidence) -> str:

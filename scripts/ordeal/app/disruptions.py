@@ -6,7 +6,8 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import Any
 
-from ordeal.app.instances import FIRST_SERVICE, instance_on
+from ordeal.app.instances import instance_on
+from ordeal.app.services import FIRST_SERVICE
 from ordeal.terminal import count
 from ordeal.testbed.nemesis import exit_words
 
@@ -35,6 +36,7 @@ class Disruption:
     instances: tuple[int, ...]
     fault: str = ""
     message: str = ""  # the request or response that a message fault has affected
+    of_service: bool = False
 
 
 class Disruptions:
@@ -59,7 +61,10 @@ class Disruptions:
         found = re.match(r"(\w+)(?: v\d+)?( reply)? ", fault.get("evidence", "")) if kind == "net.message" else None
         message = f"{found[1]} {'response' if found[2] else 'request'}" if found else ""
         instances = tuple(filter(None, map(instance_on, hosts)))
-        return Disruption(fault["begin_ns"], fault.get("heal_ns") or self.t1, description, kind, instances, fault["id"], message)
+        of_service = not brokers and any(re.fullmatch(r"c2\d\d", host) for host in hosts)
+        return Disruption(
+            fault["begin_ns"], fault.get("heal_ns") or self.t1, description, kind, instances, fault["id"], message, of_service
+        )
 
     def messages_at_kills(self) -> list[str]:
         """Returns the messages that a fault had just intercepted when their instance was killed."""
@@ -88,8 +93,8 @@ class Disruptions:
         nouns = Counter(_noun(fault.kind) for fault in self.faults if fault.instances)
         parts = [count(many, noun) for noun, many in nouns.most_common()]
         own = [f"{', '.join(parts[:-1])}{' and ' * (len(parts) > 1)}{parts[-1]} of the application"] if parts else []
-        others = len(self.faults) - nouns.total()
-        return ", and ".join(own + [f"{count(others, 'fault')} of the cluster"] * bool(others)) or "no fault"
+        others = Counter("its services" if fault.of_service else "the cluster" for fault in self.faults if not fault.instances)
+        return ", and ".join(own + [f"{count(many, 'fault')} of {whose}" for whose, many in sorted(others.items())]) or "no fault"
 
     def lanes(self) -> list[Row]:
         """Returns one lane per instance, in the format of the brokers' lanes in aggregates.json."""

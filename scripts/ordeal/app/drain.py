@@ -37,7 +37,8 @@ class Drain:
             return self._idle_s >= self._timeout_s
         if any(evidence.lacking(one) and not evidence.before_first_commit(one) for one in evidence.visible_inputs):
             # A later stage may be waiting for a rebalance, although the first stage has committed its inputs.
-            return self._idle_s >= max(self.app.settle_s, self._timeout_s if evidence.stages else 0)
+            # A share group delivers a record again only when its lock has expired.
+            return self._idle_s >= max(self.app.settle_s, self._timeout_s if evidence.stages or self.app.resume == "shares" else 0)
         wait = self.app.patience_s if open_topics else LATE_DUPLICATES_S if passed == len(evidence.visible_inputs) else self.app.settle_s
         return now - self.progress_at >= wait
 
@@ -50,10 +51,15 @@ class Drain:
     def _too_long(self) -> bool:
         return self.polled_at - self.began >= TIMEOUTS_MAX * self.app.patience_s + self._session_s
 
+    @property
+    def blocking_topics(self) -> list[str]:
+        """The topics whose open transactions may explain a missing output."""
+        return self._last_held_up if self._too_long and self._idle_s < self._timeout_s else self.held_up
+
     def conclude(self, evidence: Evidence, unhealthy: str) -> None:
         """Records the result in the evidence. `unhealthy` is the reason why the cluster is not healthy, or an empty string."""
         evidence.recovery_s, evidence.waited_s = self.progress_at - self.began, self.polled_at - self.progress_at
-        evidence.held_up = self._last_held_up if self._too_long and self._idle_s < self._timeout_s else self.held_up
+        evidence.held_up = self.blocking_topics
         if self._too_long and evidence.waited_s < self.app.patience_s:
             evidence.cluster_doubts.append(
                 f"the application was still processing records {seconds(self.polled_at - self.began)} after the faults (try a lower --rate)"

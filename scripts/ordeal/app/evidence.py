@@ -5,7 +5,7 @@ import itertools
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
-from functools import cached_property
+from functools import cached_property, lru_cache
 from pathlib import Path
 from typing import NamedTuple
 
@@ -59,6 +59,7 @@ class WrongValue(NamedTuple):
     found: str
     expected: str
     excess: int  # by how much a count or a sum is too high; 0 if the values cannot be compared
+    decreased: bool = False  # a total was lower than in the previous output of its key
 
 
 class StateCheck(NamedTuple):
@@ -67,6 +68,13 @@ class StateCheck(NamedTuple):
     how: str
     checked: int  # the number of outputs of the keys that could be followed to their last input
     wrong: Sequence[WrongValue]
+    unchecked_keys: int = 0
+
+
+@lru_cache(maxsize=1000)
+def shared(expected: tuple[Bounds, ...]) -> tuple[Bounds, ...]:
+    """Returns one object for all equal expectations, to save memory."""
+    return expected
 
 
 @dataclass
@@ -85,6 +93,9 @@ class Evidence:
     checkpoints: bool = False  # the application resumes from its own state, so `commits` is empty and only the outputs count
     markers_from_ms: int = 0  # later inputs were written after all faults had been healed
     windows: list[int] = field(default_factory=list)  # the destinations whose outputs are windows that list their inputs
+    totals: list[int] = field(default_factory=list)  # those whose outputs have a total per key and name no input
+    by_content: list[int] = field(default_factory=list)  # those whose outputs name no input and are looked up in the baseline
+    poisoned: list[int] = field(default_factory=list)  # the inputs that cannot be parsed
     # The trial sets the remaining fields.
     states: list[StateCheck] = field(default_factory=list)
     sign_of_state: str = ""  # what shows that the application keeps state
@@ -99,9 +110,21 @@ class Evidence:
     waited_s: float = 0  # how long the trial waited after the last progress
     held_up: list[str] = field(default_factory=list)  # the topics with an open transaction when the wait ended
     proposed: list[str] = field(default_factory=list)
+    sink_times_ms: list[int] = field(default_factory=list)  # when the HTTP sink stored rows
+    notes: list[str] = field(default_factory=list)
     repeating: list[str] = field(default_factory=list)  # destinations whose inferred number of outputs may count duplicates
     doubts: list[str] = field(default_factory=list)  # reasons that rule out a pass
     cluster_doubts: list[str] = field(default_factory=list)  # reasons that rule out both a pass and a violation
+
+    def expect(self, at: int, destination: int, bounds: Bounds) -> None:
+        """Changes the expectation of inputs[at]. This and attribute() must be called before any result is cached."""
+        assert "visible_inputs" not in vars(self)
+        one = self.inputs[at]
+        self.inputs[at] = one._replace(expected=shared((*one.expected[:destination], bounds, *one.expected[destination + 1 :])))
+
+    def attribute(self, at: int, ids: Sequence[int] | None) -> None:
+        assert "visible_outputs" not in vars(self)
+        self.outputs[at] = self.outputs[at]._replace(ids=None if ids is None else tuple(ids))
 
     @cached_property
     def visible_outputs(self) -> dict[tuple[int, int], list[Output]]:

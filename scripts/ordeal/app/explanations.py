@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from functools import cached_property
 from typing import NamedTuple
 
+from ordeal.app import baseline
 from ordeal.app.aggregates import BUILT_IN, described
 from ordeal.app.causes import Causes
 from ordeal.app.checks import Finding
@@ -47,6 +48,10 @@ class Explainer:
         owner = f", while instance {finding.commit.instance} owned the partition" if finding.commit.instance else ""
         return f"the group committed offset {finding.commit.place.offset:,} at {self._at(finding.commit.time_ms)}{owner}"
 
+    def _by_position(self, finding: Finding) -> list[str]:
+        is_rough = finding.destination in self.evidence.by_content
+        return ["The outputs name no input, so this input was derived from the order of the baseline's outputs."] * is_rough
+
     def lost(self, finding: Finding) -> Explanation:
         evidence = self.evidence
         have, least = evidence.count(finding.input, finding.destination), finding.input.expected[finding.destination][0]
@@ -55,7 +60,7 @@ class Explainer:
         if not finding.outputs and (signs := self.causes.signs_of_routing(finding)):
             return Explanation(what, notes=signs, regardless_of_faults=True)
         aborted = [f"An output at {self._output(output)} was aborted." for output in finding.outputs[-1:]]
-        return Explanation(what, self.causes.of_loss(finding), [*aborted, *self._periodic_commits])
+        return Explanation(what, self.causes.of_loss(finding), [*aborted, *self._periodic_commits, *self._by_position(finding)])
 
     def duplicated(self, finding: Finding) -> Explanation:
         first, second = finding.outputs[0], finding.outputs[finding.input.expected[finding.destination][1] or 1]
@@ -67,7 +72,7 @@ class Explainer:
             notes.append(f"Before the second output was written, {self._commit(finding)}.")
         if first.producer < 0:
             notes.append("The producer is not idempotent, so its own retries can duplicate a record too (enable.idempotence).")
-        return Explanation(what, cause, [*notes, *self._periodic_commits, *self.shared_ids])
+        return Explanation(what, cause, [*notes, *self._periodic_commits, *self.shared_ids, *self._by_position(finding)])
 
     def duplicated_in_sink(self, finding: Finding) -> Explanation:
         rows = " and ".join(f"{output.place.offset:,}" for output in finding.outputs[:4])
@@ -76,7 +81,12 @@ class Explainer:
     def wrong_state(self, finding: Finding) -> Explanation:
         assert finding.state
         state, wrong = finding.state
-        reference = f"the {state.how} of its key's inputs" if state.how in BUILT_IN else f"the result of {state.how.partition(':')[2]}"
+        if state.how == baseline.HOW:
+            what = f"the output at {self._output(finding.outputs[0])} is {wrong.found}, but the baseline has {wrong.expected}"
+            notes = [*self._by_position(finding), "If the difference is intended, leave the field out with --app-ignore."]
+            return Explanation(f"{what} for {self._input(finding.input)}.", notes=notes)
+        how = "latest amount" if state.how == "latest" else state.how
+        reference = f"the {how} of its key's inputs" if state.how in BUILT_IN else f"the result of {state.how.partition(':')[2]}"
         what = (
             f"the output of {self._input(finding.input)}, {self._output(finding.outputs[0])}, has {wrong.found} as {described(state.field)}"
         )
@@ -114,7 +124,7 @@ class Explainer:
         what += "." if self.evidence.checkpoints else " and was not committed."
         waited = f"The cluster was healthy, and the application made no progress for {seconds(self.evidence.waited_s)}."
         ends = [f"It exited unexpectedly {count(len(self.disruptions.exits), 'time')}."] if self.disruptions.exits else []
-        return Explanation(f"{what} {waited}", notes=[*ends, *self.shared_ids])
+        return Explanation(f"{what} {waited}", self.causes.of_stall(finding), [*ends, *self.shared_ids])
 
     @cached_property
     def _periodic_commits(self) -> list[str]:

@@ -1,7 +1,6 @@
 """Gives inputs to an application that is a producer, and records which of them it has acknowledged."""
 
 import http.client
-import os
 import re
 import socket
 import subprocess
@@ -12,12 +11,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
 from ordeal.app import inputs
+from ordeal.app.pipes import Pipes
 from ordeal.errors import usage
 
 if TYPE_CHECKING:
     from ordeal.app.instances import Instances
 
-FORMS = "command:COMMAND, file:PATH or http:PORT/PATH"
+FORMS = "command:COMMAND, file:PATH, http:PORT/PATH or stdin"
 BATCH_S, TIMEOUT_S, HTTP_TIMEOUT_S = 0.1, 30, 2
 Dial = Callable[[tuple[str, int], float], socket.socket]
 
@@ -36,7 +36,9 @@ class Rejected(Exception):
 def parse(how: str) -> tuple[str, str]:
     kind, _, argument = how.partition(":")
     port = re.fullmatch(r"(\d{1,5})(/[!-~]*)?", argument)
-    if not (argument.strip() and (kind in ("command", "file") or (kind == "http" and port and 0 < int(port[1]) < 65536))):
+    if how != "stdin" and not (
+        argument.strip() and (kind in ("command", "file") or (kind == "http" and port and 0 < int(port[1]) < 65536))
+    ):
         raise usage(f"feed '{how}' is not valid; use {FORMS}", "see docs/reference/application.md")
     return kind, argument
 
@@ -48,8 +50,9 @@ class Feeder:
         """`dial` connects within the trial's network."""
         self.app, self._instances, self._sent, self._dial = instances.app, instances, sent, dial
         self._kind, self._argument = parse(self.app.inputs[0].feed)
-        self._make = inputs.maker(self.app.inputs[0], Path(self.app.folder))
-        self.last_rejection = ""
+        self._make = inputs.maker(self.app.inputs[0], self.app.hooks)
+        self._pipes = Pipes([instances.pipes(n) for n in instances.numbers]) if self._kind == "stdin" else None
+        self.last_rejection = "it has not printed the id of any input" if self._pipes else ""
         self._error: Exception | None = None
         self._stopped = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
@@ -58,6 +61,14 @@ class Feeder:
     def check(self) -> None:
         if self._error:
             raise self._error
+        for number in self._pipes.printed() if self._pipes else ():
+            if (at := inputs.serial_of(number)) < len(self._sent):
+                self._sent[at] = self._sent[at]._replace(acknowledged=True)
+
+    def close(self) -> None:
+        self.stop()
+        if self._pipes:
+            self._pipes.close()
 
     def stop(self) -> None:
         self._stopped.set()
@@ -65,7 +76,7 @@ class Feeder:
 
     def _run(self) -> None:
         """If the application is slow to accept inputs, the rate drops."""
-        size = 1 if self._kind == "http" else max(1, round(self.app.rate * BATCH_S))
+        size = 1 if self._kind in ("http", "stdin") else max(1, round(self.app.rate * BATCH_S))
         due = time.monotonic()
         try:
             while not self._stopped.wait(max(0.0, due - time.monotonic())):
@@ -75,7 +86,12 @@ class Feeder:
             self._error = error
 
     def _send_batch(self, ids: list[int]) -> None:
-        made, time_ms = [self._make(inputs.Fields.of(number, self.app.keys)) for number in ids], time.time_ns() // 10**6
+        made, time_ms = [self._make(self.app.fields_of(number)) for number in ids], time.time_ns() // 10**6
+        if self._pipes:
+            if instance := self._pipes.idle(self.app.instances):
+                self._sent.append(Sent(ids[0], made[0][0], time_ms, False))  # before the instance can acknowledge it
+                self._pipes.write(instance, made[0][1])
+            return
         send = {"command": self._run_command, "file": self._append, "http": self._post}[self._kind]
         try:
             send(made[0][1] if self._kind == "http" else b"".join(value + b"\n" for _, value, _ in made))
@@ -85,11 +101,8 @@ class Feeder:
         self._sent += [Sent(number, key, time_ms, acknowledged) for number, (key, _, _) in zip(ids, made, strict=True)]
 
     def _run_command(self, lines: bytes) -> None:
-        argv, variables = self._instances.shell(self._argument, 1)
         try:
-            done = subprocess.run(
-                argv, cwd=self.app.folder, env=os.environ | variables, input=lines, capture_output=True, timeout=TIMEOUT_S
-            )
+            done = self._instances.run(self._argument, lines, TIMEOUT_S)
         except subprocess.TimeoutExpired as error:
             raise Rejected(f"the command did not finish within {TIMEOUT_S} s") from error
         if done.returncode != 0:

@@ -36,10 +36,10 @@ class ContainerInstances(Instances):
             for address, instance in self.by_address.items():
                 name = f"instance-{instance}"  # a JVM resolves its host name
                 log = self.log(instance).with_name("holder.log")
-                names = (f"--add-host={known}:{at}" for known, at in (self._names | {name: address}).items())
+                names = (f"--add-host={known}:{at}" for known, at in (self._names | self.app.hosts | {name: address}).items())
                 self.containers.hold(host_of(instance), log, "--hostname", name, *names)
             for instance in self.numbers:
-                arguments = shlex.split(self.line(self.app.command, instance))
+                arguments = shlex.split(self.line(self.app.command, self.values(instance)))
                 self.containers.create(host_of(instance), *self._options(instance), self.id, *arguments)
 
     def _options(self, instance: int) -> list[str]:
@@ -49,7 +49,7 @@ class ContainerInstances(Instances):
             if name in values:
                 Path(values[name]).chmod(mode)
                 options.append(mount_option(type="bind", source=values[name], target=values[name]))
-        variables = [f"{name}={value}" for name, value in self.environment(instance).items()]
+        variables = [f"{name}={value}" for name, value in self.environment(values).items()]
         if self.credentials and (password := self.credentials.client.password):  # it must not be on Docker's command line
             file = self.credentials.directory / f"instance-{instance}.env"
             file.write_text("".join(f"{variable}\n" for variable in variables if password in variable))
@@ -58,7 +58,7 @@ class ContainerInstances(Instances):
         variables += [name for name, value in self.app.env.items() if value is None]
         return options + [argument for variable in variables for argument in ("--env", variable)]
 
-    def hosts(self) -> list[dict[str, str]]:
+    def hosts(self) -> list[dict[str, Any]]:
         own = set(map(host_of, self.numbers))
         return [host | self.containers.place(host["id"]) if host["id"] in own else host for host in super().hosts()]
 

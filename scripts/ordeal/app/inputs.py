@@ -4,24 +4,22 @@ An id has twelve digits: a 7 (an 8 in an aborted transaction), a serial number a
 conversion, splitting into words and conversion to a JSON number, and other numbers are rarely mistaken for it.
 """
 
-import base64
-import json
 import re
 import zlib
 from collections.abc import Callable
 from dataclasses import dataclass
-from pathlib import Path
 from typing import TYPE_CHECKING
 
-from ordeal.app import user_code
+from ordeal.app.user_code import Hooks
 from ordeal.errors import usage
 
 if TYPE_CHECKING:
-    from ordeal.app.declaration import App, Source
+    from ordeal.app.declaration import Source
 
-HEADER = "ordeal-id"
+HEADER, POISON_HEADER = "ordeal-id", "ordeal-poison"
+KEY_LIFETIME = 20  # the number of inputs after which a key is retired, if keys are retired
 AMOUNTS = 1000  # this many consecutive inputs contain every amount once
-ABORTED_EVERY = 100
+ANY = (0, None)  # the bounds of an input that may have any number of outputs
 ONE_OR_NONE = "(0, 1)"
 WINDOW, LAST = "window", "last"  # expectations that depend on other inputs; the collector completes their bounds
 InputRecord = tuple[bytes | None, bytes, dict[str, bytes]]  # key, value, headers
@@ -58,9 +56,14 @@ class Fields:
     amount: int
 
     @classmethod
-    def of(cls, number: int, keys: int) -> "Fields":
+    def of(cls, number: int, keys: int, retiring: bool = False) -> "Fields":
+        """Keys are retired in turn, so that at any time some are new and some are near their end."""
         serial = serial_of(number)
-        return cls(number, f"k{serial % keys}", serial // keys, serial * 373 % AMOUNTS)
+        n, key = divmod(serial, keys)
+        if retiring:
+            generation, age = divmod(n + key % KEY_LIFETIME, KEY_LIFETIME)
+            n, key = min(n, age), key + generation * keys
+        return cls(number, f"k{key}", n, serial * 373 % AMOUNTS)
 
 
 def fill(template: str, values: dict[str, str]) -> str:
@@ -68,14 +71,14 @@ def fill(template: str, values: dict[str, str]) -> str:
     return re.sub(r"(?<!\$)\{(\w+)\}", lambda found: values.get(found[1], found[0]), template)
 
 
-def maker(source: "Source", directory: Path) -> Callable[[Fields], InputRecord]:
+def maker(source: "Source", hooks: Hooks) -> Callable[[Fields], InputRecord]:
     def from_templates(fields: Fields) -> InputRecord:
         values = {name: str(value) for name, value in vars(fields).items()}
         return None if source.key is None else fill(source.key, values).encode(), fill(source.value, values).encode(), {}
 
     if not source.python:
         return from_templates
-    make = user_code.function(directory / source.python, "make")
+    make = hooks.function(source.python, "make")
 
     def as_bytes(value: object) -> bytes:
         if not isinstance(value, str | bytes):
@@ -119,35 +122,3 @@ def expectation(text: str) -> Callable[[Fields, str], Bounds]:
     except (SyntaxError, ValueError) as error:
         raise usage(f"expect '{text}' is not a Python expression: {error}", "valid examples are 1 and amount >= 500") from error
     return expect
-
-
-class Feed:
-    """Writes the file that `ordeal-workload feed` reads, and stays a few seconds ahead of the reader."""
-
-    def __init__(self, app: "App", file: Path):
-        self.app, self.file = app, file
-        self.makers = [(source.topic, maker(source, Path(app.folder))) for source in app.inputs if not source.feed]
-        self.lines = self.serial = 0
-        self.lines_per_second = app.rate * (len(app.inputs) if app.joined else 1)
-
-    def keep_ahead(self, taken: int, seconds: int = 10) -> None:
-        rows: list[str] = []
-        while self.makers and self.lines + len(rows) < taken + seconds * self.lines_per_second:
-            makers = self.makers if self.app.joined else [self.makers[self.serial % len(self.makers)]]
-            rows += [self._line(topic, make, False) for topic, make in makers]
-            if self.app.aborted and self.serial % (ABORTED_EVERY + 1) == ABORTED_EVERY:
-                rows += [self._line(topic, make, True) for topic, make in makers]
-            self.serial += 1
-        with self.file.open("a") as file:
-            file.writelines(rows)
-        self.lines += len(rows)
-
-    def _line(self, topic: str, make: Callable[[Fields], InputRecord], aborted: bool) -> str:
-        def text(data: bytes) -> str:
-            return base64.b64encode(data).decode()
-
-        number = make_id(self.serial, aborted)
-        key, value, headers = make(Fields.of(number, self.app.keys))
-        named = {name: text(data) for name, data in (headers | {HEADER: b"%d" % number}).items()}
-        row = {"topic": topic, "key": None if key is None else text(key), "value": text(value), "headers": named, "aborted": aborted}
-        return json.dumps(row) + "\n"

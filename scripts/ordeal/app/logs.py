@@ -2,16 +2,17 @@
 
 import base64
 import re
+import sys
 from collections import Counter, defaultdict
-from collections.abc import Iterable
-from dataclasses import dataclass, field
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
 from typing import Any
 
 from ordeal.kafka.primitives import Malformed, Reader
 
 OFFSETS, TRANSACTIONS = "__consumer_offsets", "__transaction_state"
 VISIBLE = ("plain", "committed")  # the outcomes that a read_committed consumer sees; the others are "aborted" and "open"
-CONSUMER_GROUP_MEMBER = 5  # a kind of key in __consumer_offsets
+CONSUMER_GROUP_MEMBER, SHARE_GROUP_MEMBER = 5, 10  # kinds of key in __consumer_offsets
 PREPARE_COMMIT = 2  # a state in TransactionLogValue
 OURS = re.compile(r"__|ordeal-\d+-\d{8}T\d{6}")  # internal topics, and those of the workload on an external cluster
 Partition = tuple[str, int]
@@ -39,7 +40,13 @@ class Record:
     offset: int
     key: bytes | None
     value: bytes | None
-    headers: dict[str, bytes | None] = field(default_factory=dict)
+    flat_headers: tuple[Any, ...] = ()  # names and values in turn; a dict per record would double the memory of a trial
+    ids: Sequence[int] | None = None  # cached by the collector
+    matched_by: str = ""  # the method that has found them
+
+    @property
+    def headers(self) -> dict[str, bytes | None]:
+        return dict(zip(self.flat_headers[::2], self.flat_headers[1::2], strict=True))
 
     @property
     def topic(self) -> str:
@@ -81,13 +88,17 @@ class Decision:
 
 
 class Logs:
-    def __init__(self, skewed_from_ms: int = 0) -> None:
+    def __init__(self, skewed_from_ms: int = 0, input_topics: Iterable[str] = ()) -> None:
+        """The values of the records in `input_topics` are not stored."""
+        self._input_topics = set(input_topics)
+        self._keys: dict[str | None, bytes | None] = {}  # so that equal keys share their memory
         self.skewed_from_ms = skewed_from_ms  # see clocks.py
         self.records: dict[str, list[Record]] = defaultdict(list)  # by topic, in offset order within a partition
         self.sizes: Counter[str] = Counter()  # record counts per topic, including topics whose records are not stored
         self.commits: list[Commit] = []
         self.generations: dict[str, list[Generation]] = defaultdict(list)
         self.joined: set[str] = set()  # the groups that have had members, with any protocol
+        self.share_groups: set[str] = set()
         self.transactional_ids: dict[int, str] = {}
         self.gaps: dict[Partition, str] = {}  # the partitions whose log is incomplete, with the reason
         self.spans: dict[tuple[int, str, int], list[Span]] = defaultdict(list)  # committed and open ones, by producer and partition
@@ -108,7 +119,7 @@ class Logs:
         return {topic: many for topic, many in sorted(self.sizes.items()) if topic not in known and not OURS.match(topic)}
 
     def add(self, line: dict[str, Any]) -> None:
-        topic, partition = line["topic"], line["partition"]
+        topic, partition = sys.intern(line["topic"]), line["partition"]
         if "moved_to" in line:
             self.gaps[topic, partition] = f"offset {line['moved_from']} no longer exists"
             self._open = {key: span for key, span in self._open.items() if key[1:] != (topic, partition)}  # the gap may hold their markers
@@ -129,7 +140,9 @@ class Logs:
             self._open[key].batches.append(batch)
         self.sizes[topic] += line["count"]
         for row in line["records"]:
-            record = Record(batch, row["offset"], _bytes(row["key"]), _bytes(row["value"]), {k: _bytes(v) for k, v in row["headers"]})
+            headers = tuple(part for name, value in row["headers"] for part in (sys.intern(name), _bytes(value)))
+            record_key = self._keys.setdefault(row["key"], _bytes(row["key"]))
+            record = Record(batch, row["offset"], record_key, None if topic in self._input_topics else _bytes(row["value"]), headers)
             if topic not in (OFFSETS, TRANSACTIONS):
                 self.records[topic].append(record)
             elif record.key and record.value:  # tombstones are skipped
@@ -177,6 +190,9 @@ class Logs:
             self.joined |= {group} if generation.session_timeout_ms else set()
         elif kind == CONSUMER_GROUP_MEMBER:  # the other records of KIP-848 groups would only add the partition owners
             self.joined.add(_text(key))
+        elif kind == SHARE_GROUP_MEMBER:
+            self.share_groups.add(_text(key))
+            self.joined |= self.share_groups
 
 
 def _bytes(text: str | None) -> bytes | None:

@@ -4,17 +4,18 @@ import json
 import re
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
+from typing import Any
 
-from ordeal.app import user_code
 from ordeal.app.inputs import ids_in, is_id
 from ordeal.app.logs import Record
+from ordeal.app.user_code import Hooks
 from ordeal.errors import usage
 
 FORMS = "key, value, header:NAME, json:FIELD, regex:PATTERN or python:FILE"
 Matcher = Callable[[Record], list[int] | None]  # None if the ids cannot be found; an empty list if the output has no input by design
 
 
-def matcher(how: str, directory: Path) -> Matcher:
+def matcher(how: str, hooks: Hooks) -> Matcher:
     kind, _, argument = how.partition(":")
     if how in ("key", "value"):
         return lambda record: ids_in(getattr(record, how)) or None
@@ -25,7 +26,7 @@ def matcher(how: str, directory: Path) -> Matcher:
     if kind == "regex" and argument:
         return _by_pattern(argument)
     if kind == "python" and argument:
-        return _by_function(directory / argument)
+        return _by_function(hooks.function(argument, "match"))
     raise usage(f"match '{how}' is not valid; use {FORMS}", "see docs/reference/application.md")
 
 
@@ -63,9 +64,7 @@ def _by_pattern(text: str) -> Matcher:
     return match
 
 
-def _by_function(file: Path) -> Matcher:
-    function = user_code.function(file, "match")
-
+def _by_function(function: Callable[[Record], Any]) -> Matcher:
     def match(record: Record) -> list[int] | None:
         found = function(record)
         try:
@@ -86,4 +85,4 @@ def propose(records: Sequence[Record]) -> str | None:
     """Returns the first method that matches all records. Headers come last, because frameworks copy them from the triggering record."""
     first = records[0]
     ways = [*(f"json:{path}" for path in paths_in(json_of(first))), "key", "value", *(f"header:{name}" for name in first.headers)]
-    return next((how for how in ways if all(map(matcher(how, Path()), records))), None)
+    return next((how for how in ways if all(map(matcher(how, Hooks(Path())), records))), None)

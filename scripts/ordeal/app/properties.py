@@ -144,8 +144,8 @@ STATE_HIGH = Property(
 STATE_WRONG = Property(
     "app-state-wrong",
     "the state matches its reference",
-    "A running value in an output equals the one that the declared function computes from its key's inputs so far.",
-    "with a running value that differs from its reference",
+    "A value in an output equals the one that follows from its key's inputs so far, or the one in the baseline.",
+    "with a value that differs from its reference",
     ("exactly-once", "effectively-once"),
     lambda evidence: checks.wrong_state(evidence, 0),
     Explainer.wrong_state,

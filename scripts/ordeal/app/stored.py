@@ -1,8 +1,11 @@
 """Writes an application's evidence into the run directory and reads it back, also from runs of earlier versions."""
 
+import contextlib
+import itertools
 import json
+import sys
 import typing
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from types import NoneType, UnionType
 from typing import TYPE_CHECKING, Any
@@ -15,24 +18,56 @@ if TYPE_CHECKING:
     from ordeal.app.evidence import Evidence
 
 SCHEMA = 2
+FIRST_LINE = f'{{"schema":{SCHEMA}\n'
 TRANSCRIPT = "app/transcript.jsonl"
 MALFORMED = (OSError, ValueError, LookupError, TypeError, AttributeError, RecursionError)
 
 
 def write(evidence: "Evidence", file: Path) -> None:
-    fields = {name: getattr(evidence, name) for name in evidence.__dataclass_fields__}
-    file.write_text(json.dumps({"schema": SCHEMA} | fields, separators=(",", ":")) + "\n")
+    """Each item of a list is on its own line, so that neither writing nor reading needs the whole text in memory."""
+    encode = json.JSONEncoder(separators=(",", ":")).encode
+    with file.open("w") as out:
+        out.write(FIRST_LINE)
+        for name in evidence.__dataclass_fields__:
+            if isinstance(value := getattr(evidence, name), list):
+                out.write(f',"{name}":[\n')
+                out.writelines(f"{',' * bool(at)}{encode(item)}\n" for at, item in enumerate(value))
+                out.write("]\n")
+            else:
+                out.write(f',"{name}":{encode(value)}\n')
+        out.write("}\n")
+
+
+def _fields(file: Path, readers: dict[str, Callable[[Any], Any]]) -> tuple[int, dict[str, Any]]:
+    """Returns the schema and the fields. A file that is not laid out as write() does it is parsed as a whole."""
+    with contextlib.suppress(*MALFORMED), file.open() as lines:  # the second attempt reports the error
+        if lines.readline() == FIRST_LINE:
+            return SCHEMA, dict(_by_line(lines, readers))
+    fields: dict[str, Any] = json.loads(file.read_bytes())
+    if (schema := fields.pop("schema")) not in (1, SCHEMA):
+        raise ValueError(f"schema {schema} is not supported by this version")
+    if schema == 1:
+        fields.pop("offsets_in_transactions", None)
+    return schema, {name: readers[name](value) for name, value in fields.items()}
+
+
+def _by_line(lines: Iterator[str], readers: dict[str, Callable[[Any], Any]]) -> Iterator[tuple[str, Any]]:
+    for line in lines:
+        if line == "}\n" and next(lines, None) is None:
+            return
+        name, _, text = line.removeprefix(',"').partition('":')
+        if text == "[\n":
+            items = itertools.takewhile("]\n".__ne__, lines)
+            yield name, [readers[name]([json.loads(item.removeprefix(","))])[0] for item in items]
+        else:
+            yield name, readers[name](json.loads(text))
+    raise ValueError("the file is incomplete")
 
 
 def read(kind: type["Evidence"], file: Path, run: Path) -> "Evidence":
     try:
-        fields: dict[str, Any] = json.loads(file.read_bytes())
-        if (schema := fields.pop("schema")) not in (1, SCHEMA):
-            raise ValueError(f"schema {schema} is not supported by this version")
-        if schema == 1:
-            fields.pop("offsets_in_transactions", None)
-        forms = typing.get_type_hints(kind)
-        evidence = kind(**{name: _reader(forms[name], name)(value) for name, value in fields.items()})
+        schema, fields = _fields(file, {name: _reader(form, name) for name, form in typing.get_type_hints(kind).items()})
+        evidence = kind(**fields)
         _check_references(evidence)
     except MALFORMED as error:
         raise _unreadable(file, error) from error
@@ -55,12 +90,12 @@ def _reader(form: Any, name: str) -> Callable[[Any], Any]:
             raise ValueError(f"{name} has {value!r:.40} where {kinds[0].__name__} is expected")
         if type(value) in (int, float) and not abs(value) <= 2**63:
             raise ValueError(f"{name} has a number beyond 64 bits")
-        return value
+        return sys.intern(value) if type(value) is str else value
 
     if origin in (UnionType, typing.Union):
         return lambda value: None if value is None else inner[0](value)
     if origin in (list, Sequence):
-        return lambda value: list(map(inner[0], expect(value, list)))
+        return lambda value: (list if origin is list else tuple)(map(inner[0], expect(value, list)))
     if origin is dict:
         return lambda value: {key: inner[1](one) for key, one in expect(value, dict).items()}
     if origin is tuple:
@@ -80,7 +115,10 @@ def _check_references(evidence: "Evidence") -> None:
         raise ValueError("an output names a destination that does not exist")
     if not all(0 <= one.output < len(evidence.outputs) and evidence.outputs[one.output].ids for s in evidence.states for one in s.wrong):
         raise ValueError("a wrong value names an output that does not exist or has no input")
-    if not all(0 <= to < len(evidence.destinations) for to in (*evidence.windows, *(one.destination for one in evidence.states))):
+    if not all(
+        0 <= to < len(evidence.destinations)
+        for to in (*evidence.windows, *evidence.totals, *evidence.by_content, *(one.destination for one in evidence.states))
+    ):
         raise ValueError("a window or a state names a destination that does not exist")
     numbers = [output.transaction for output in evidence.outputs] + [commit.transaction for commit in evidence.commits]
     if not all(transactions.UNIDENTIFIED <= number < len(evidence.transactions) for number in numbers):

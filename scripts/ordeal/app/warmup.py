@@ -2,13 +2,14 @@
 
 from collections import Counter
 
-from ordeal.app import inputs, matching
+from ordeal.app import baseline, inputs, matching
 from ordeal.app.aggregates import described
-from ordeal.app.collector import Collector
-from ordeal.app.declaration import SINK, Destination
+from ordeal.app.collector import Collector, indexed
+from ordeal.app.declaration import BY_CONTENT, SINK, TOTALS, Destination
 from ordeal.app.evidence import Evidence, Input, Output
 from ordeal.app.logs import OURS, VISIBLE, Logs, Record
 from ordeal.app.state import States
+from ordeal.app.totals import Totals
 from ordeal.errors import USAGE, OrdealError, usage
 
 SAMPLE_MIN = 20  # the smallest number of outputs or inputs to infer a setting from
@@ -42,17 +43,53 @@ class Warmup:
             return False
         if not self._settle_group(logs, last):
             return False
+        if not self._settle_totals(logs, records, last):
+            return False
         evidence = self.collector.collect(logs, records)
         # The last poll does not require a commit for every partition, because the application may filter out all inputs of one.
         started = {place[:2] for one in filter(evidence.passed, evidence.visible_inputs) for place in one.places} | set(evidence.commits_of)
+        if evidence.checkpoints and evidence.by_content and not self.collector.baseline:
+            return True  # this is the baseline, and nothing shows which inputs it has processed
         if not last and (not started or {place[:2] for one in evidence.visible_inputs for place in one.places} - started):
             return False
-        if not self._settle_expectations(evidence, records, now_ms, last):
+        if not (self._is_like_baseline(evidence, last) if self.app.oracle else self._settle_expectations(evidence, records, now_ms, last)):
             return False
-        undeclared = any(to.expect == inputs.LAST and not to.state for to in self.app.outputs)
-        if undeclared and not last and len(_sample(evidence, now_ms, [])) < inputs.AMOUNTS:
+        states = States(self.app, evidence, records)
+        undecided = any(not (to.state or to.match == BY_CONTENT or states.can_infer(number)) for number, to in enumerate(self.app.outputs))
+        if undecided and not last and len(_sample(evidence, now_ms, [])) < inputs.AMOUNTS:
             return False  # a running value is inferred only from several outputs of one key
-        self._settle_state(States(self.app, evidence, records), evidence)
+        self._settle_state(states, evidence)
+        return True
+
+    def _settle_totals(self, logs: Logs, records: list[list[Record]], last: bool) -> bool:
+        for number, to in enumerate(self.app.outputs):
+            if to.match != TOTALS or number in self.collector.totals_from:
+                continue
+            declared, totals = to.state, Totals(self.app, self.collector.collect(logs, records), number, indexed(records, number))
+            if (first := totals.settle()) is None:
+                if not last:
+                    return False
+                what = "the declared state" if declared else "a count or a sum per key"
+                hint = "declare the value with --app-state; if the application is slow, raise app.start_timeout_s or lower app.keys"
+                raise usage(f"even without faults, the outputs in {to.topic} are not {what}: {totals.example()}", hint)
+            self.collector.totals_from[number] = first
+            per = "key and window" if to.expect == inputs.WINDOW else "key"
+            self.proposed += [f"{described(name)} in {to.topic} is a {how} per {per}" for name, how in to.state.items() if not declared]
+        return True
+
+    def _is_like_baseline(self, evidence: Evidence, last: bool) -> bool:
+        """The rows of a sink may be updated later, so only some of them have to be in the baseline."""
+        for number, comparison in self.collector.comparisons.items():
+            assert isinstance(comparison, baseline.Comparison)
+            name, is_alike = evidence.destinations[number], comparison.equal >= (1 if last else SAMPLE_MIN)
+            if comparison.different and (name != SINK or (last and not is_alike)):
+                example = baseline.content(comparison.different[0][1], self.app.ignore)
+                raise usage(
+                    f"the application is not deterministic: without faults, {name} has an output that the baseline lacks: {example:.300}",
+                    "leave out fields with --app-ignore; for outputs that depend on time, as windows do, use --app-expect or --app-state",
+                )
+            if not (is_alike or last):
+                return False
         return True
 
     def _settle_state(self, states: States, evidence: Evidence) -> None:
@@ -61,7 +98,7 @@ class Warmup:
                 found = f"the output at {evidence.outputs[wrong.output].place} has {wrong.found} instead of {wrong.expected}"
                 raise usage(f"{described(state.field)} is not the declared {state.how}: even without faults, {found}", DOCS)
         for number, to in enumerate(self.app.outputs):
-            if not to.state:
+            if not to.state and to.match != BY_CONTENT:
                 to.state = states.infer(number)
                 self.proposed += [f"{described(name)} in {to.topic} is a running {how} per key" for name, how in to.state.items()]
 
@@ -69,21 +106,30 @@ class Warmup:
         if not to.match and (how := matching.propose(records[-500:])):
             to.match = how
             self.proposed.append(f"outputs in {to.topic} are matched to inputs by {how}")
+        if not to.match and self.app.oracle:
+            to.match = BY_CONTENT
+            self.proposed.append(f"outputs in {to.topic} name no input, so they are looked up in the baseline")
+        if to.match in (TOTALS, BY_CONTENT):
+            return
         if to.match and any(self.collector.match(to.match, record) for record in records[-500:]):
             return
         first, way = records[0], f"in {to.match}" if to.match else "in a consistent place"
         shown = f"key {first.key!r:.80}, value {first.value!r:.200}" + (f", headers {first.headers!r:.200}" if first.headers else "")
         raise usage(
             f"the outputs in {to.topic} cannot be matched: they do not contain an input id, such as {inputs.make_id(0)}, {way}",
-            f"the first output has {shown}; specify where the id is with --app-match (with 'key', Ordeal uses ids as input keys)",
+            f"the first output has {shown}; specify where the id is with --app-match (with 'key', Ordeal uses ids as input keys). "
+            "For totals per key, use --app-match none; for any other deterministic output, --app-oracle baseline",
         )
 
     def _settle_group(self, logs: Logs, last: bool) -> bool:
         groups = self.collector.groups(logs)
+        if logs.share_groups and not (groups or self.app.resume):
+            self.app.resume = "shares"
+            self.proposed.append(f"the application is a member of the share group {min(logs.share_groups)}, which does not preserve order")
         if last and not (groups or logs.joined or self.app.resume):
             self.app.resume = "checkpoints"
             self.proposed.append("the application commits no offsets and joins no group; --app-resume checkpoints saves this wait")
-        if self.app.resume == "checkpoints":
+        if self.app.is_without_offsets:
             self.app.group = self.app.group or next(iter(sorted(logs.joined) + groups), "")
             return True
         if not self.app.group and len(groups) > 1:

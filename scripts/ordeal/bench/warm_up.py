@@ -1,9 +1,9 @@
 """Warms up a cluster before it is measured. For its first minute, a JVM spends most of its CPU time on compiling."""
 
-import socket
 from collections.abc import Callable
 
 from ordeal.bench.field import NODES, Field
+from ordeal.credentials import secured
 from ordeal.errors import OrdealError
 from ordeal.kafka import admin
 from ordeal.testbed import dialer_process
@@ -39,14 +39,11 @@ def warm_up(field: Field, rounds_max: int) -> list[float]:
         field.load("fetch", *where, "--seconds", SECONDS / 6, "--prebuilt")
         field.load("latency", *where, "--size", SIZE, "--rate", 1000, "--linger-ms", 0, "--seconds", SECONDS / 2)
         request = {"TopicNames": [topic], "TimeoutMs": 1000 * admin.TIMEOUT_S}
+        dial = secured(dialer.dial, field.target.credentials)
         (deleted,) = admin.call(admin.endpoints(field.bootstrap())[0], "DeleteTopics", 3, request, dial=dial)["Responses"]
         if deleted["ErrorCode"]:
             raise OrdealError(f"{field.target.title} did not delete {topic}: error {deleted['ErrorCode']}")
         return cost
-
-    def dial(at: admin.Endpoint, timeout_s: float) -> socket.socket:
-        sock = dialer.dial(at, timeout_s)
-        return field.target.credentials.client.secure(sock, at) if field.target.credentials else sock
 
     if not rounds_max:
         return []

@@ -5,7 +5,7 @@ import time
 from collections import Counter
 
 from ordeal import facts, paths, runs
-from ordeal.app import declaration
+from ordeal.app import flags as app_flags
 from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, usage, worst
 from ordeal.errors import OUTCOME_WORDS as WORDS
 from ordeal.simulation import ledger, simulator, sweeps
@@ -15,7 +15,7 @@ from ordeal.toolchain import build
 
 BATCH = 200  # worlds between two looks at --hours, and between two entries of the ledger
 FOREIGN = ("seed", "acks", "idempotence", "min_isr", "rf", "partitions", "producers", "consumers", "clients", "rate", "compression", "client", "client_version", "durability",
-           "promise", "out", "order", "workers", "librdkafka", "app", *(f"app_{name}" for name in declaration.OPTIONS))
+           "promise", "out", "order", "workers", "librdkafka", "app", *(f"app_{name}" for name in app_flags.OPTIONS))
 
 
 def main(arguments, terminal) -> int:

@@ -6,6 +6,7 @@ heal, reap and leave.
 """
 
 import collections
+import itertools
 import json
 import os
 import subprocess
@@ -61,7 +62,7 @@ class Nemesis:
         self.changed = threading.Condition()
         self._events = collections.deque()
         self.on_event = lambda event: None  # is called on the reading thread, so it must not block
-        self._next = 0
+        self._numbers = itertools.count(1)
         self._ended = False
         self._reader = threading.Thread(target=self._read, daemon=True)
         self._reader.start()
@@ -74,9 +75,9 @@ class Nemesis:
         return not self._ended
 
     def send(self, cmd: str, **fields) -> Pending:
-        self._next += 1
-        self._write({"cmd": cmd, "re": self._next, **fields})
-        return Pending(self, self._next, cmd)
+        number = next(self._numbers)  # several threads send commands
+        self._write({"cmd": cmd, "re": number, **fields})
+        return Pending(self, number, cmd)
 
     def call(self, cmd: str, timeout: float = 30, **fields) -> dict:
         return self.send(cmd, **fields).wait(timeout)

@@ -1,5 +1,6 @@
 """Runs the application in a trial: a warm-up before the faults, then the drain and the collection of evidence after them."""
 
+import itertools
 import json
 import time
 from collections import Counter
@@ -8,26 +9,29 @@ from pathlib import Path
 from typing import Any
 
 from ordeal import paths
-from ordeal.app import alternatives, inputs, startup
+from ordeal.app import alternatives, http_sink, inputs, services, startup
+from ordeal.app.baseline import Baseline
 from ordeal.app.clocks import BrokerClocks
 from ordeal.app.collector import Collector
-from ordeal.app.declaration import App
+from ordeal.app.declaration import HTTP_SINK, App
 from ordeal.app.drain import Drain
 from ordeal.app.evidence import Evidence
 from ordeal.app.feeds import Feeder
 from ordeal.app.image import ContainerInstances
 from ordeal.app.instances import Instances, SinkFailed, instance_on
-from ordeal.app.logs import OFFSETS, Logs
+from ordeal.app.logs import Logs
+from ordeal.app.pacing import Pacer
 from ordeal.app.state import States
+from ordeal.app.topic_feed import TopicFeed
 from ordeal.app.warmup import Silent, Warmup
-from ordeal.errors import UNKNOWN, USAGE, OrdealError
+from ordeal.errors import USAGE, OrdealError, usage
 from ordeal.kafka import admin
 from ordeal.layout import CLIENT_PORT
 from ordeal.tail import Tail, last_lines
 from ordeal.targets.base import Target
 from ordeal.terminal import Terminal, count, seconds
 from ordeal.testbed.nemesis import exit_words
-from ordeal.trial import app_resumption
+from ordeal.trial import app_evidence, app_resumption
 from ordeal.trial.app_processes import READ_S, AppProcesses
 from ordeal.trial.monitor import Monitor
 
@@ -43,23 +47,44 @@ class AppPhases:
         self.spec, self.run_id, self.monitor, self.terminal = target.spec, run_id, monitor, terminal
         self._target = target
         self.app, self.directory = App.of(target.spec.app), run_directory / "app"
+        if self.app.service_commands and target.network != "own":
+            raise usage("Ordeal cannot start services or an HTTP sink with this cluster, because the trial has no network of its own")
+        if self.app.oracle and not target.controlled:
+            raise usage("--app-oracle baseline needs a second, empty cluster", "use a target whose brokers Ordeal starts, such as kafka")
         placement = (self.app, self.directory, target.bootstrap())
         for_image = (terminal, target.host_names(), target.app_options())
         self.instances = ContainerInstances(*placement, *for_image) if self.app.image else Instances(*placement)
         self.collector = Collector(self.app, self.instances.by_address, self.instances.read_sink)
         self.warmup = Warmup(self.collector)
-        self.feed = inputs.Feed(self.app, self.directory / "inputs.jsonl")
-        self.logs = Logs()
+        self.feed = TopicFeed(self.app, self.directory / "inputs.jsonl")
+        self.logs = Logs(input_topics=(source.topic for source in self.app.inputs))
         self.exits: Counter[int] = Counter()  # unexpected exits per instance
         self._followed, self._fed = Tail(self.directory / "followed.jsonl"), Tail(self.directory / "feed.log")
         self._feeder: Feeder | None = None
-        self._processes = AppProcesses(self.instances, monitor)
+        self.processes = AppProcesses(self.instances, monitor)
         self._pids: dict[int, int] = {}  # of the instances' first processes
         self._topics_ready = False
         self._faults_from_ms = 0
         self._wall_to_monotonic_ns = time.monotonic_ns() - time.time_ns()
         self.clocks = BrokerClocks(self._wall_to_monotonic_ns)
         monitor.observers.append(self)
+
+    def compare_with(self, baseline: Baseline) -> None:
+        """The last inputs are held back until the faults have been healed."""
+        app, self.collector.baseline = self.app, baseline
+        app.rate, app.resume, app.adaptive_rate = baseline.app.rate, baseline.app.resume, False
+        for to, known in zip(app.outputs, baseline.app.outputs, strict=True):
+            to.match, to.state = known.match, known.state
+        self.warmup.proposed += baseline.inferred
+        self.feed.limit = baseline.inputs - MARKERS_S * app.rate
+
+    def setup_fields(self, of_trial: dict[str, Any]) -> dict[str, Any]:
+        """Adds the application's host names to those that the trial's processes know anyway."""
+        if not self.app.hosts or self._target.network != "own":
+            return of_trial
+        own = "".join(f"{address} {name}\n" for name, address in self.app.hosts.items())
+        (self.directory / "hosts").write_bytes(own.encode() + Path(of_trial.get("hosts_file", "/etc/hosts")).read_bytes())
+        return of_trial | {"hosts_file": str(self.instances.directory / "hosts")}
 
     def topology(self, of_trial: dict[str, Any]) -> dict[str, Any]:
         relays = {node["stands_for"]: f"{node['ip']}:{CLIENT_PORT}" for node in of_trial["nodes"] if "stands_for" in node}
@@ -80,8 +105,8 @@ class AppPhases:
 
     def close(self) -> None:
         if self._feeder:
-            self._feeder.stop()
-        self._processes.close()
+            self._feeder.close()
+        self.processes.close()
         self.instances.close()
 
     def tick(self) -> None:
@@ -99,10 +124,12 @@ class AppPhases:
         self.clocks.event(event)
         if kind == "app.start":
             self._pids[instance_on(name)] = event["pid"]
+        if kind == "service.failed":
+            raise OrdealError(f"the service {services.started(self.app)[name]} could not be restarted: {event['why']}")
         if kind == "app.failed":
             raise OrdealError(f"instance {instance_on(name)} could not be restarted: {event['why']}")
         if kind == "client.exit" and name in ("feed", "follow") and not event.get("expected"):
-            raise self._processes.helper_failed(name, event)
+            raise self.processes.helper_failed(name, event)
         if kind != "app.exit" or event.get("expected"):
             return
         instance = instance_on(name)
@@ -118,22 +145,28 @@ class AppPhases:
 
     def line(self) -> str:
         read = len(self.collector.sent) + self.logs.count(source.topic for source in self.app.inputs)
-        written = self.logs.count(self.app.output_topics)
+        written = f" · {self.logs.count(self.app.output_topics):,} outputs" if self.app.output_topics else ""
         ends = f" · {count(self.exits.total(), 'unexpected exit')}" if self.exits else ""
-        return f"{read:,} inputs · {written:,} outputs · {len(self.logs.commits):,} offsets committed{ends}"
+        return f"{read:,} inputs{written} · {len(self.logs.commits):,} offsets committed{ends}"
 
     def begin(self) -> None:
         """Returns when the application is processing records and all settings needed to check it are known."""
-        self._processes.start_helper("feed", "inputs.jsonl")
+        self.processes.start_services()
+        self.processes.start_helper("feed", "inputs.jsonl")
         self.monitor.wait_for(lambda: self._topics_ready, 2 * READ_S, "warm-up", "creating the application's topics")
-        self._processes.start_helper("follow", "followed.jsonl")
-        self._processes.start_instances()
+        self.processes.start_helper("follow", "followed.jsonl")
+        self.processes.start_instances()
         if self.app.is_fed:
-            self._feeder = Feeder(self.instances, self.collector.sent, self._processes.dialer().dial)
+            self._feeder = Feeder(self.instances, self.collector.sent, self.processes.dialer().dial)
         began, connections = time.monotonic(), startup.Connections(port for _, port in admin.endpoints(self.instances.bootstrap))
+        pacer = Pacer(self.app) if self.app.adaptive_rate and not self.app.is_fed else None
 
         def works() -> bool:
             last = time.monotonic() - began > self.app.start_s
+            if pacer:
+                self.feed.set_rate(pacer.rate(self.logs, time.monotonic()))
+                if pacer.is_undecided and not last:
+                    return False
             connections.observe(self._pids.values())
             try:
                 return self.warmup.poll(self.logs, time.time_ns() // 10**6, last)
@@ -145,15 +178,26 @@ class AppPhases:
                 error.detail = error.detail or last_lines(self.instances.log(1))
                 raise self._diagnosed(error, connections) if isinstance(error, Silent) else error from None
 
-        self._until(works, "warm-up", "running the application without faults")
+        self.until(works, "warm-up", "running the application without faults")
+        self.feed.set_rate(self.app.rate)
+        self.warmup.proposed += pacer.proposed if pacer else []
+        self.feed.with_poison = bool(self.app.poison)
+        self._let_sink_fail(bool(self.spec.faults))
         # Without a group, an added instance would process every input again.
         if self.logs.joined or (self.app.resume != "checkpoints" and self.app.instances > 1):
-            self._processes.start_instances(spare=True)
+            self.processes.start_instances(spare=True)
         self._faults_from_ms = time.time_ns() // 10**6
         took, group = seconds(time.monotonic() - began), f", in group {self.app.group}" if self.app.group else ""
         self.terminal.phase("warm-up", f"{count(self.app.instances, 'instance')} ready after {took}{group}")
         for text in self.warmup.proposed:
             self.terminal.phase("inferred", text)
+
+    def _let_sink_fail(self, failing: bool) -> None:
+        switch = services.directory_of(self.instances, HTTP_SINK) / http_sink.FAILING
+        if failing and self.app.has_http_sink:
+            switch.touch()
+        else:
+            switch.unlink(missing_ok=True)
 
     def _diagnosed(self, error: OrdealError, connections: startup.Connections) -> OrdealError:
         if self._feeder and not any(one.acknowledged for one in self.collector.sent):
@@ -166,11 +210,12 @@ class AppPhases:
 
     def end(self, unhealthy: str) -> None:
         """Runs after the faults are healed: stops the inputs, lets the application catch up, stops it, and reads the logs."""
+        self._let_sink_fail(False)
         self._write_markers()
         drain = Drain(self.app, time.monotonic())
         if self._feeder:
             self._feeder.stop()
-        self._processes.stop_helper("feed")
+        self.processes.stop_helper("feed")
 
         def drained() -> bool:
             try:
@@ -181,15 +226,15 @@ class AppPhases:
                 return False
             return drain.is_finished(evidence, self.logs.open_topics(), time.monotonic())
 
-        self._until(drained, "drain", "waiting for the application")
-        self._processes.stop_instances()
-        self._processes.stop_helper("follow")
-        final = self._transcript()
+        self.until(drained, "drain", "waiting for the application")
+        final, doubts = self.read_to_end()
         self.warmup.proposed += alternatives.infer(self.collector, final, self.warmup.guessed, self._faults_from_ms)
         if not self.app.resume and app_resumption.is_unclear(self.app, final):
-            self.warmup.proposed += app_resumption.settle(self._processes, final, self._target.credentials)
-        evidence = self._final_evidence(final)
+            self.warmup.proposed += app_resumption.settle(self.processes, final, self._target.credentials)
+        evidence = self._final_evidence(final, drain.blocking_topics)
+        evidence.cluster_doubts[:0] = doubts
         drain.conclude(evidence, unhealthy)
+        self.processes.stop_services()
         evidence.write(self.directory.parent)
         self.terminal.phase("drain", f"the application {drain.description()} · {self.line()}")
 
@@ -198,48 +243,43 @@ class AppPhases:
         from_ms = self.collector.markers_from_ms = time.time_ns() // 10**6
 
         def is_accepting() -> bool:
-            return not self._feeder or any(one.acknowledged and one.time_ms >= from_ms for one in self.collector.sent[-1:])
+            markers = itertools.takewhile(lambda one: one.time_ms >= from_ms, reversed(self.collector.sent))
+            return not self._feeder or any(one.acknowledged for one in markers)
 
         self.monitor.wait_for(is_accepting, self.app.patience_s, "drain", "waiting until the application acknowledges an input")
-        if any(to.expect == inputs.WINDOW for to in self.app.outputs):
+        if self.collector.baseline:
+            self.feed.limit = self.collector.baseline.inputs
+            self.until(lambda: self.feed.is_exhausted, "drain", "writing the remaining inputs of the baseline")
+        elif any(to.expect == inputs.WINDOW for to in self.app.outputs):
             self.monitor.wait_for(lambda: False, self.app.settle_s, "drain", "writing inputs that close the windows")
-        elif self.app.resume == "checkpoints" or not self.logs.joined:
+        elif self.app.is_without_offsets or not self.logs.joined:
             self.monitor.sleep(MARKERS_S)
 
-    def _transcript(self) -> Logs:
-        """It also has the records of undeclared topics that no group reads."""
-        config = json.loads((self.directory / "workload.json").read_text())
-        others = [config["topics"][0] | {"name": name} for name in self.logs.other_topics(self.app.topics)] if config["topics"] else []
-        (self.directory / "transcript.json").write_text(json.dumps(config | {"topics": config["topics"] + others}, indent=2) + "\n")
-        self._processes.start_helper("transcript", "transcript.jsonl", "transcript.json")
-        waiting = self.monitor.nemesis.send("wait", id="transcript", timeout_ms=2 * READ_S * 1000)
-        ended = self.monitor.wait_while(waiting, "drain", "reading the application's topics", 2 * READ_S + 10)
-        if ended.get("code") not in (0, UNKNOWN):
-            raise self._processes.helper_failed("transcript", ended)
-        final = Logs(self.clocks.skewed_from_ms)
-        for line in Tail(self.directory / "transcript.jsonl").read():
-            final.add(self.clocks.dated(line))
-        return final
+    def read_to_end(self) -> tuple[Logs, list[str]]:
+        """Stops the application. Returns the final logs, and the reasons to distrust them."""
+        self.processes.stop_instances()
+        self.processes.stop_helper("follow")
+        self.monitor.tick()
+        transcript, self.collector.comparisons = app_evidence.Transcript(self.processes, self.logs), {}
+        self.logs.records.clear()  # a long trial has no memory for two copies
+        self.logs.spans.clear()
+        final, doubts = transcript.read(self.clocks)
+        for name in () if doubts else ("inputs.jsonl", "followed.jsonl"):  # the transcript contains the same records
+            (self.directory / name).unlink()
+        return final, doubts
 
-    def _final_evidence(self, final: Logs) -> Evidence:
+    def _final_evidence(self, final: Logs, held_up: list[str]) -> Evidence:
         records = self.collector.records(final)
-        evidence = self.collector.collect(final, records)
-        log = Tail(self.directory / "transcript.log").read()
-        evidence.cluster_doubts = [f"the logs were not read to their ends: {row['text']}" for row in log if row.get("event") == "error"]
-        evidence.cluster_doubts += _losses(self.logs, final, [*self.app.topics, OFFSETS])
-        evidence.promise, evidence.ordered, evidence.settle_s = self.app.promise, self.app.ordered, self.app.settle_s
-        evidence.proposed, evidence.wall_to_monotonic_ns = self.warmup.proposed, self._wall_to_monotonic_ns
-        evidence.aborted, evidence.faults_from_ms = self.app.aborted, self._faults_from_ms
-        evidence.repeating, evidence.states = self.warmup.repeating, States(self.app, evidence, records).check()
-        evidence.sign_of_state = next((f"the topic {name}" for name in evidence.other_topics if "changelog" in name), "")
-        if not evidence.checkpoints and any(self.directory.glob("instance-*/state/*")):
-            evidence.sign_of_state = evidence.sign_of_state or "files in ORDEAL_STATE_DIR"
-        if not evidence.cluster_doubts:
-            for name in ("inputs.jsonl", "followed.jsonl"):  # the transcript contains the same records
-                (self.directory / name).unlink()
+        evidence = self.collector.collect_final(final, records, held_up)
+        evidence.states += States(self.app, evidence, records).check()
+        evidence.proposed, evidence.repeating = self.warmup.proposed, self.warmup.repeating
+        evidence.faults_from_ms, evidence.wall_to_monotonic_ns = self._faults_from_ms, self._wall_to_monotonic_ns
+        app_evidence.describe(evidence, self.instances)
+        if self.collector.baseline and len(evidence.visible_inputs) != self.collector.baseline.inputs:
+            evidence.cluster_doubts.append("the inputs in the log are not those of the baseline")
         return evidence
 
-    def _until(self, ready: Callable[[], bool], phase: str, text: str) -> None:
+    def until(self, ready: Callable[[], bool], phase: str, text: str) -> None:
         """Polls `ready`. A poll takes longer as the logs grow, so the pause grows too, to leave CPU time for the application."""
         began = time.monotonic()
         while True:
@@ -253,16 +293,3 @@ class AppPhases:
     def _with_log(self, message: str, instance: int) -> OrdealError:
         log = self.instances.log(instance)
         return OrdealError(message, f"see its output in {paths.shown(log)}", USAGE, last_lines(log))
-
-
-def _losses(followed: Logs, final: Logs, topics: list[str]) -> list[str]:
-    """Reports gaps in the final logs, and records that were read during the trial but are missing from them."""
-
-    def contents(logs: Logs, topic: str) -> set[tuple[object, ...]]:
-        if topic == OFFSETS:
-            return {(commit.log_offset, commit.group, commit.of, commit.offset) for commit in logs.commits}
-        return {(record.batch.partition, record.offset, record.key, record.value) for record in logs.records[topic]}
-
-    gaps = [f"{topic}/{partition} is incomplete: {why}" for (topic, partition), why in sorted(final.gaps.items()) if topic in topics]
-    gone = {topic: len(contents(followed, topic) - contents(final, topic)) for topic in topics}
-    return gaps[:3] + [f"the cluster lost {count(many, 'record')} of {topic} that had been read" for topic, many in gone.items() if many]

@@ -4,12 +4,13 @@ import contextlib
 from typing import Any
 
 from ordeal import paths
+from ordeal.app import services
 from ordeal.app.instances import Instances, host_of
-from ordeal.errors import OrdealError
+from ordeal.errors import USAGE, OrdealError
 from ordeal.tail import last_lines
 from ordeal.testbed import dialer_process
 from ordeal.testbed.dialer import Dialer
-from ordeal.testbed.nemesis import exit_words
+from ordeal.testbed.nemesis import Refused, exit_words
 from ordeal.trial.monitor import Monitor
 
 STOP_S = 30
@@ -21,6 +22,26 @@ class AppProcesses:
         self.instances, self.monitor, self._directory = instances, monitor, instances.directory
         self._started: set[int] = set()
         self._dialers = contextlib.ExitStack()
+
+    def start_services(self) -> None:
+        """Starts them in the order of their names, each when the previous one accepts connections."""
+        app = self.instances.app
+        for host, name in services.started(app).items():
+            self.instances.network = self.monitor.nemesis
+            pending = self.monitor.nemesis.send("spawn", **services.spawn(self.instances, host))
+            try:
+                self.monitor.wait_while(pending, "warm-up", f"starting the service {name}", app.start_s + 10)
+            except Refused as refused:
+                log = services.directory_of(self.instances, name) / "output.log"
+                hint = f"it must stay in the foreground and listen on all addresses; see its output in {paths.shown(log)}"
+                raise OrdealError(
+                    f"the service {name} did not start: {str(refused).replace(host, 'it')}", hint, USAGE, last_lines(log)
+                ) from refused
+
+    def stop_services(self) -> None:
+        for host in reversed(services.started(self.instances.app)):
+            pending = self.monitor.nemesis.send("stop", id=host, timeout_ms=STOP_S * 1000)
+            self.monitor.wait_while(pending, "drain", "stopping the services", STOP_S + 10)
 
     def start_instances(self, spare: bool = False) -> None:
         """A spare instance runs only when a fault starts it."""

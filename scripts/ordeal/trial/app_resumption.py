@@ -4,11 +4,9 @@ Frameworks such as Flink commit offsets only for monitoring, outside of their tr
 In the logs, they look like an application that has forgotten sendOffsetsToTransaction.
 """
 
-import socket
-
 from ordeal.app.declaration import App
 from ordeal.app.logs import Logs, Partition
-from ordeal.credentials import Credentials
+from ordeal.credentials import Credentials, secured
 from ordeal.errors import OrdealError
 from ordeal.kafka import admin
 from ordeal.tail import Tail
@@ -27,18 +25,14 @@ def is_unclear(app: App, logs: Logs) -> bool:
 
 def settle(processes: AppProcesses, final: Logs, credentials: Credentials | None) -> list[str]:
     """Sets `resume`, and returns what to report. `final` was read before, so what the application writes now does not count."""
-    app, dialer = processes.instances.app, processes.dialer()
+    app, dial = processes.instances.app, secured(processes.dialer().dial, credentials)
     ends = _latest_offsets(final, app.group)
     rewound = {of: max(0, end - REWIND) for of, end in ends.items()}
-
-    def dial(at: admin.Endpoint, timeout_s: float) -> socket.socket:
-        return credentials.client.secure(dialer.dial(at, timeout_s), at) if credentials else dialer.dial(at, timeout_s)
-
     try:
         _commit(app.group, rewound, admin.endpoints(processes.instances.bootstrap)[0], dial)
+        logs = _restart(processes, final, rewound)
     except OrdealError as error:
         return [f"the application resumes from its offsets, which could not be tested: {error.message} (--app-resume)"]
-    logs = _restart(processes, final, rewound)
     if logs.count(app.output_topics) > final.count(app.output_topics):
         return []
     if _latest_offsets(logs, app.group) != ends:
@@ -53,13 +47,20 @@ def _restart(processes: AppProcesses, final: Logs, rewound: dict[Partition, int]
     logs, lines, ends = Logs(), Tail(file), _latest_offsets(final, app.group)
 
     def further_outputs() -> int:
-        for line in lines.read():
+        for line in lines.rows():
             logs.add(line)
+            logs.records.clear()  # only their number matters
         return logs.count(app.output_topics) - final.count(app.output_topics)
+
+    def is_rewound() -> bool:
+        return further_outputs() >= 0 and _latest_offsets(logs, app.group) == rewound
 
     text = "testing what the application resumes from"
     processes.start_helper("follow", FILE)
-    monitor.wait_for(lambda: further_outputs() >= 0 and _latest_offsets(logs, app.group) == rewound, READ_S, "drain", text)
+    monitor.wait_for(is_rewound, READ_S, "drain", text)
+    if not is_rewound():
+        processes.stop_helper("follow")
+        raise OrdealError(f"the rewound offsets were not in the log after {READ_S} s")
     processes.start_instances()
     monitor.wait_for(lambda: further_outputs() > 0 or _latest_offsets(logs, app.group) == ends, app.start_s, "drain", text)
     processes.stop_instances()

@@ -5,6 +5,7 @@ from pathlib import Path
 from typing import Any
 
 from ordeal import paths
+from ordeal.app import services
 from ordeal.app.instances import Instances, host_of
 from ordeal.config.spec import Spec
 from ordeal.errors import usage
@@ -42,6 +43,10 @@ def setup_fields(target: Target, run: Path, clients: ClientHosts, instances: Ins
         assert instances
         state = _state(instances, number)
         machines[host_of(number)] = {"data": str(state), "clock": str(state.with_name("clock")), "limits": True}
+    for host, name in services.started(instances.app).items() if instances else ():
+        assert instances
+        own = services.directory_of(instances, name)
+        machines[host] = {"data": str(own / "state"), "clock": str(own / "clock"), "limits": True}
     for host in clients.workload_hosts:
         machines[host] = {"channel": {"orders": str(clients.file(host, ORDERS)), "state": str(clients.file(host, STATE))}}
     library = {"clock_library": str(paths.binary(paths.CLOCK_LIBRARY))} if uses(target.spec, OF_CLOCKS) else {}

@@ -9,7 +9,9 @@ import sys
 from pathlib import Path
 
 from ordeal import confinement, credentials, paths, targets
-from ordeal.app import declaration
+from ordeal.app import declaration, services
+from ordeal.app import flags as app_flags
+from ordeal.app import section as app_section
 from ordeal.arguments import seconds_of, setting
 from ordeal.config import clients, group_protocol, plans, scenarios, workloads
 from ordeal.config.settings import DEFAULTS, MAX_NODES, WORKLOAD_WITH_APP, plan_keys, range_rule
@@ -73,7 +75,7 @@ def add_trial_options(p) -> None:
     p.add_argument("--keep", action="store_true", help="keep the brokers' data even if the trial passes")
     p.add_argument("--out", metavar="DIR", help="the run directory (default runs/<time>-<name>)")
     p.add_argument("--json", action="store_true", help="print the verdict as JSON on stdout; progress goes to stderr")
-    declaration.add_options(p)
+    app_flags.add_options(p)
 
 
 def _plan(arguments, target) -> plans.Plan:
@@ -81,8 +83,12 @@ def _plan(arguments, target) -> plans.Plan:
     def default(with_app: bool) -> plans.Plan:
         return plans.read("during" if arguments.during else "upgrade" if arguments.upgrade_to else "app" if with_app else target.defaults.get("plan", DEFAULTS["plan"]))
 
-    plan = default(declaration.named(arguments)) if arguments.plan is None else plans.read(arguments.plan)
-    return plan.with_faults_of(default(declaration.wanted(arguments, plan.fields))) if plan.needs_default_faults else plan
+    plan = default(app_flags.named(arguments)) if arguments.plan is None else plans.read(arguments.plan)
+    has_default_faults = arguments.plan is None or plan.needs_default_faults
+    plan = plan.with_faults_of(default(app_flags.wanted(arguments, plan.fields))) if plan.needs_default_faults else plan
+    if has_default_faults and not (arguments.during or arguments.upgrade_to) and app_flags.wanted(arguments, plan.fields):
+        return services.with_faults(plan, _app(arguments, plan))
+    return plan
 
 
 def resolve(arguments) -> Spec:
@@ -91,7 +97,7 @@ def resolve(arguments) -> Spec:
     scenario = _scenario(arguments, targets.find(target))
     source = scenario.as_plan(ours=targets.find(target).traces) if scenario else _plan(arguments, targets.find(target))
     plan, plan_name = source.fields, source.name
-    app = _app(arguments, source) if declaration.wanted(arguments, plan) else None
+    app = _app(arguments, source) if app_flags.wanted(arguments, plan) else None
     workload, cluster = plan.get("workload", {}), plan.get("cluster", {})
     _check_names(source)
     if app:
@@ -179,7 +185,7 @@ def _app(arguments, plan: plans.Plan) -> declaration.App:
         raise usage("--scenario defines its own clients and cannot run an application", "use --plan with --app")
     beside = Path(arguments.plan).parent if arguments.plan and Path(arguments.plan).is_file() else Path.cwd()
     try:
-        return declaration.read(arguments, plan.fields.get("app", {}), beside)
+        return app_section.read(arguments, plan.fields.get("app", {}), beside)
     except OrdealError as error:
         raise OrdealError(plans.located(plan.places, "app", error.message), error.hint, error.code, error.detail) from error
 
@@ -249,7 +255,7 @@ def _usual_workload(arguments, workload: dict) -> str:
     is the native one."""
     client = arguments.client or workload.get("client") or DEFAULTS["client"]
     plain = workload or arguments.acks in ("0", "1") or arguments.idempotence is False or client == "native"
-    if plain and not declaration.named(arguments) and (arguments.group_protocol or group_protocol.FIELD in workload):
+    if plain and not app_flags.named(arguments) and (arguments.group_protocol or group_protocol.FIELD in workload):
         return "group"
     return "log" if plain else DEFAULTS["workload"]
 

@@ -12,6 +12,7 @@ import time
 from typing import Any
 
 from ordeal import layout, paths, runs, targets
+from ordeal.app.baseline import Baseline
 from ordeal.config import clients, group_protocol, librdkafka
 from ordeal.config.spec import Spec
 from ordeal.errors import PASS, OrdealError, usage
@@ -19,7 +20,7 @@ from ordeal.tail import last_lines
 from ordeal.targets.base import STATE, WATCH_FOLDER
 from ordeal.terminal import Terminal, clock, count, seconds
 from ordeal.testbed.nemesis import Pending, Refused
-from ordeal.trial import availability, document, effective, failfast, machines, preflight, verdict
+from ordeal.trial import app_baseline, availability, document, effective, failfast, machines, preflight, verdict
 from ordeal.trial.app_phases import AppPhases
 from ordeal.trial.client_hosts import ORDERS, ClientHosts
 from ordeal.trial.monitor import Monitor
@@ -32,7 +33,7 @@ AFTER_HEAL_S = 2  # writes continue this long after the cluster has recovered, b
 
 
 class Trial:
-    def __init__(self, spec: Spec, terminal: Terminal):
+    def __init__(self, spec: Spec, terminal: Terminal, app_phases: type[AppPhases] = AppPhases):
         self.spec, self.terminal = spec, terminal
         client_env = librdkafka.environment(group_protocol.librdkafka_for(spec, terminal))
         self.target = targets.find(spec.target)(spec)
@@ -50,12 +51,25 @@ class Trial:
         script_hosts = [f"c{2 + i}" for i in range(len(spec.script.get("clients", ())))]
         self.monitor = Monitor(self.target, self.folder, terminal, workload_hosts, script_hosts)
         self.clients = ClientHosts(self.target, self.folder, self.monitor, workload_hosts, script_hosts, client_env)
-        self.app = AppPhases(self.target, self.folder, self.run_id, self.monitor, terminal) if spec.app else None
+        self.app = app_phases(self.target, self.folder, self.run_id, self.monitor, terminal) if spec.app else None
         self._live_check: failfast.Watch | None = None
         self._upgraded: dict[int, list[str]] = {}  # the command lines of the second build
         self._watchers: list[dict[str, Any]] = []
 
     def run(self) -> int:
+        if self.app and self.app.app.oracle:
+            self.app.compare_with(self._baseline())
+        self._record()
+        return self._check()
+
+    def _baseline(self) -> Baseline:
+        trial = Trial(app_baseline.spec_for(self.spec, self.folder), self.terminal, app_baseline.BaselinePhases)
+        trial._record()
+        trial.target.tidy(trial.folder)
+        assert isinstance(trial.app, app_baseline.BaselinePhases)
+        return trial.app.result
+
+    def _record(self) -> None:
         self._headline()
         runs.check_space(self.folder, layout.expected_bytes(self.spec))
         self._prepare()
@@ -75,7 +89,6 @@ class Trial:
                 if part:
                     part.close()
             runs.point_latest(self.folder)
-        return self._check()
 
     def _headline(self) -> None:
         s, target = self.spec, self.target
@@ -148,6 +161,7 @@ class Trial:
             **{name: value for injector in target.injectors for name, value in injector.setup_fields(self.folder).items()},
             "mover": [str(paths.binary("ordeal-workload")), "move", target.bootstrap()],
         }
+        setup = self.app.setup_fields(setup) if self.app else setup
         try:
             reply = self.monitor.nemesis.call("setup", 120, **setup, **self._topology())
         except Refused as refused:

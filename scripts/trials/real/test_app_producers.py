@@ -29,6 +29,13 @@ class Handler(http.server.BaseHTTPRequestHandler):
 socketserver.TCPServer.allow_reuse_address = True
 socketserver.TCPServer(("", 8080), Handler).serve_forever()
 """
+PIPE = """
+for line in sys.stdin:
+    producer.produce("app-out", line)
+    if "--early" not in sys.argv:
+        producer.flush()
+    print(line, flush=True)
+"""
 
 
 def outbox(*arguments):
@@ -65,12 +72,21 @@ def test_a_program_that_follows_a_file_from_its_end_loses_inputs(tmp_path):
     apps.fails(tmp_path, command, "at-least-once", "app-lost-input", "of the feed", "--app-feed", "file:{shared_dir}/log", **SHORT)
 
 
+@pytest.mark.long
+def test_a_program_that_reads_its_standard_input_may_print_only_what_it_has_published(tmp_path):
+    (tmp_path / "pipe.py").write_text(PRODUCER + PIPE)
+    command = f"{sys.executable} {tmp_path}/pipe.py"
+    apps.passes(tmp_path, command, "at-least-once", "--app-feed", "stdin", **SHORT)
+    apps.fails(tmp_path, f"{command} --early", "at-least-once", "app-lost-input", "of the feed", "--app-feed", "stdin", **SHORT)
+    assert not (tmp_path / "latest" / "app" / "instance-1" / "stdin").exists()
+
+
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
         (["--app-feed", "http:eighty"], "feed 'http:eighty' is not valid"),
         (["--app-feed", "file:x", "--app-resume", "offsets"], "has no offsets"),
-        (["--app-resume", "snapshots"], "neither offsets nor checkpoints"),
+        (["--app-resume", "snapshots"], "is not one of offsets"),
         (["--app-state", "total"], "state 'total=' is not valid"),
         (["--app-alternative", "app-out"], "listed twice"),
     ],

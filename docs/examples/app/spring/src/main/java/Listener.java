@@ -1,5 +1,5 @@
 // A transactional Spring Kafka listener. It rejects orders with an amount of 7, which then go to a dead-letter topic.
-// With --discard, they are only logged.
+// With --discard, they are only logged. With --local-transactions, each output has a transaction without its offset.
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -31,10 +31,13 @@ public class Listener {
         "isolation.level", "read_committed", "session.timeout.ms", 6000, "heartbeat.interval.ms", 1000));
     String output = System.getenv("ORDEAL_OUTPUT_TOPIC");
     var properties = new ContainerProperties(System.getenv("ORDEAL_INPUT_TOPIC"));
-    properties.setKafkaAwareTransactionManager(new KafkaTransactionManager<>(producers));
+    boolean local = List.of(arguments).contains("--local-transactions");
+    if (!local) properties.setKafkaAwareTransactionManager(new KafkaTransactionManager<>(producers));
     properties.setMessageListener((MessageListener<String, String>) order -> {
       if (order.value().contains("\"amount\":7}")) throw new IllegalArgumentException("an invalid amount");
-      template.send(output, order.key(), order.value().toUpperCase(Locale.ROOT));
+      String bill = order.value().toUpperCase(Locale.ROOT);
+      if (local) template.executeInTransaction(own -> own.send(output, order.key(), bill));
+      else template.send(output, order.key(), bill);
     });
 
     ConsumerRecordRecoverer rejected = List.of(arguments).contains("--discard")

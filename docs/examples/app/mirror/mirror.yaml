@@ -1,0 +1,10 @@
+# ordeal run --plan docs/examples/app/mirror/mirror.yaml
+name: mirror
+app:
+  command: java -cp 'target/lib/*' org.apache.kafka.connect.mirror.MirrorMaker {config} --clusters target
+  config: mm2.properties
+  instances: 1
+  promise: exactly-once
+  resume: checkpoints
+  outputs: [source.app-in]
+  start_timeout_s: 120
