@@ -14,7 +14,7 @@ extra_css:
   - site.css
 
 exclude_docs: |
-  /examples/app/java/target/
+  /examples/app/*/target/
   /examples/app/go/service
   __pycache__/
 

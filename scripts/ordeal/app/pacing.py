@@ -2,7 +2,7 @@
 
 from ordeal.app import inputs, matching
 from ordeal.app.declaration import App
-from ordeal.app.logs import Logs, Partition
+from ordeal.app.logs import Logs, Partition, Record
 
 SILENT_S = 10  # after so many seconds' worth of inputs without a reaction, only a tenth of the rate is written
 BEHIND_S = 2  # a smaller backlog, in seconds of inputs, counts as keeping up
@@ -26,11 +26,11 @@ class Pacer:
     def _is_observed(self) -> bool:
         return len(self._steps) >= STEPS_MIN and self._steps[-1][0] - self._steps[0][0] >= OBSERVE_S
 
-    def rate(self, logs: Logs, now: float) -> int:
+    def rate(self, logs: Logs, outputs: list[list[Record]], now: float) -> int:
         """Returns the rate to use from now on. A lasting change is also stored in the declaration."""
         app = self.app
-        done, written = _progress(app, logs)
-        if not (done or logs.count(app.output_topics) or logs.commits or len(app.output_topics) < len(app.outputs)):
+        done, written = _progress(app, logs, outputs)
+        if not (any(outputs) or logs.commits):
             return app.rate if written < SILENT_S * app.rate else max(1, app.rate // 10)
         if done > self._done:
             self._done, self._steps = done, [*self._steps, (now, done)] if written - done > BEHIND_S * app.rate else []
@@ -42,9 +42,9 @@ class Pacer:
         return app.rate
 
 
-def _progress(app: App, logs: Logs) -> tuple[int, int]:
+def _progress(app: App, logs: Logs, outputs: list[list[Record]]) -> tuple[int, int]:
     """Returns the number of inputs up to the last one of each partition that is committed or has an output, and the number of all."""
-    answered = {n for topic in app.output_topics for record in logs.records[topic] for n in matching.anywhere(record) or ()}
+    answered = {n for some in outputs for record in some for n in matching.anywhere(record) or ()}
     committed = {commit.of: commit.offset for commit in logs.commits}
     written: dict[Partition, int] = {}
     done: dict[Partition, int] = {}

@@ -163,12 +163,12 @@ class AppPhases:
 
         def works() -> bool:
             last = time.monotonic() - began > self.app.start_s
-            if pacer:
-                self.feed.set_rate(pacer.rate(self.logs, time.monotonic()))
-                if pacer.is_undecided and not last:
-                    return False
             connections.observe(self._pids.values())
             try:
+                if pacer:
+                    self.feed.set_rate(pacer.rate(self.logs, self.collector.records(self.logs), time.monotonic()))
+                    if pacer.is_undecided and not last:
+                        return False
                 return self.warmup.poll(self.logs, time.time_ns() // 10**6, last)
             except SinkFailed:
                 if last:

@@ -86,7 +86,7 @@ def test_the_rate_adapts_to_a_slow_application(tmp_path):
 )
 def test_poison_records_must_not_stop_the_application_or_miss_its_dead_letter_topic(tmp_path, handling, violated, why):
     guarded = f"        try: {PARSE.strip()}\n        except ValueError: {handling}\n"
-    command, plan = apps.changed(tmp_path, "loop.py", (PARSE, guarded)), {"steps": [], "time": "8s", "patience_s": 10, "settle_s": 2}
+    command, plan = apps.changed(tmp_path, "loop.py", (PARSE, guarded)), {"steps": [], "time": "8s", "patience_s": 25, "settle_s": 2}
     if violated:
         apps.fails(tmp_path, command, "at-least-once", violated, why, "--app-poison", "50", **plan)
     else:
