@@ -315,8 +315,9 @@ def test_the_rate_is_lowered_only_for_an_application_that_falls_behind(per_secon
         for serial in range(20):
             recording.input(100 + 20 * second + serial)
         recording.output((second + 1) * per_second)
-        found = pacer.rate(recording.logs, recording.collector.records(recording.logs), second)
-    assert found == rate and not pacer.is_undecided and bool(pacer.proposed) == (rate < 20)
+        now = pacer.rate(recording.logs, recording.collector.records(recording.logs), second)
+    assert now == 1  # until the backlog is gone
+    assert recording.app.rate == rate and not pacer.is_undecided and bool(pacer.proposed) == (rate < 20)
 
 
 @pytest.mark.parametrize(

@@ -4,8 +4,9 @@ from ordeal.app import inputs, matching
 from ordeal.app.declaration import App
 from ordeal.app.logs import Logs, Partition, Record
 
-SILENT_S = 10  # after so many seconds' worth of inputs without a reaction, only a tenth of the rate is written
-BEHIND_S = 2  # a smaller backlog, in seconds of inputs, counts as keeping up
+# Backlogs, in seconds' worth of inputs. Below the first, the application keeps up. Above the second, inputs only trickle.
+BEHIND_S, THROTTLE_S = 2, 3
+TRICKLE = 1 / 30  # of the rate
 OBSERVE_S, STEPS_MIN = 6, 3
 SLOW = 0.7  # of the rate
 LOAD = 0.4  # the share of its throughput that a slow application gets, so that it can catch up after a fault
@@ -29,9 +30,8 @@ class Pacer:
     def rate(self, logs: Logs, outputs: list[list[Record]], now: float) -> int:
         """Returns the rate to use from now on. A lasting change is also stored in the declaration."""
         app = self.app
-        done, written = _progress(app, logs, outputs)
-        if not (any(outputs) or logs.commits):
-            return app.rate if written < SILENT_S * app.rate else max(1, app.rate // 10)
+        answered = {number for some in outputs for record in some for number in matching.anywhere(record) or ()}
+        done, written = _progress(app, logs, answered)
         if done > self._done:
             self._done, self._steps = done, [*self._steps, (now, done)] if written - done > BEHIND_S * app.rate else []
         if self._is_observed:
@@ -39,12 +39,12 @@ class Pacer:
             if throughput < SLOW * app.rate:
                 app.rate = max(1, round(throughput * LOAD))
                 self.proposed = [f"the application processes about {throughput:.0f} inputs per second, so it gets {app.rate} (--rate)"]
-        return app.rate
+        is_blind = any(outputs) and not answered  # commits alone may be too rare to steer by
+        return app.rate if is_blind or written - done <= THROTTLE_S * app.rate else max(1, round(app.rate * TRICKLE))
 
 
-def _progress(app: App, logs: Logs, outputs: list[list[Record]]) -> tuple[int, int]:
+def _progress(app: App, logs: Logs, answered: set[int]) -> tuple[int, int]:
     """Returns the number of inputs up to the last one of each partition that is committed or has an output, and the number of all."""
-    answered = {n for some in outputs for record in some for n in matching.anywhere(record) or ()}
     committed = {commit.of: commit.offset for commit in logs.commits}
     written: dict[Partition, int] = {}
     done: dict[Partition, int] = {}
