@@ -206,8 +206,8 @@ class Assessment:
         from_ns, to_ns = self.evidence.monotonic_ns(first.from_ms), self.evidence.monotonic_ns(max(first.from_ms, first.to_ms))
         with_faults = part.of not in FAULT_INDEPENDENT and not explanation.regardless_of_faults
         then = self.disruptions.during(from_ns - AROUND_NS[0], from_ns + AROUND_NS[1]) if with_faults else []
-        if with_faults and not then and part.of in (DUPLICATED, DUPLICATED_IN_SINK):
-            then = self.disruptions.during(from_ns, to_ns)  # the duplicate may be much later than the first output
+        if with_faults and not then and part.of in (DUPLICATED, DUPLICATED_IN_SINK, *properties.OF_STATE):
+            then = self.disruptions.during(from_ns, to_ns)  # a duplicate or a total may be written much later
         done = "; ".join(f"{one.description} at {self.disruptions.moment(one.from_ns)}" for one in then)
         around = [f"Faults at that time: {done}." if then else "No fault was active at that time."] if with_faults else []
         cause = [f"Cause: {explanation.cause}."] if explanation.cause else []

@@ -69,7 +69,7 @@ def wrong_state(evidence: Evidence, sign: int) -> Iterator[Finding]:
             output = evidence.outputs[wrong.output]
             if (wrong.excess > 0) - (wrong.excess < 0) == sign and output.ids and (one := by_id.get(output.ids[0])):
                 when = one.time_ms if state.destination in evidence.totals else written_at(output, one)
-                yield Finding(one, when, when, state.destination, [output], state=(state, wrong))
+                yield Finding(one, when, written_at(output, one), state.destination, [output], state=(state, wrong))
 
 
 def _too_many(evidence: Evidence, in_sink: bool) -> Iterator[Finding]:

@@ -21,14 +21,15 @@ import org.springframework.util.backoff.FixedBackOff;
 
 public class Listener {
   public static void main(String[] arguments) {
-    Map<String, Object> common = Map.of("bootstrap.servers", System.getenv("ORDEAL_BOOTSTRAP_SERVERS"));
+    // Each record has its own transaction, and the first request of a transaction is often retried.
+    Map<String, Object> common = Map.of("bootstrap.servers", System.getenv("ORDEAL_BOOTSTRAP_SERVERS"), "retry.backoff.ms", 10);
     var producers = new DefaultKafkaProducerFactory<>(common, new StringSerializer(), new StringSerializer());
     producers.setTransactionIdPrefix(System.getenv("ORDEAL_TRANSACTIONAL_ID") + "-");
     var template = new KafkaTemplate<>(producers);
 
     Map<String, Object> reading = new HashMap<>(common);
     reading.putAll(Map.of("group.id", System.getenv("ORDEAL_GROUP_ID"), "auto.offset.reset", "earliest",
-        "isolation.level", "read_committed", "session.timeout.ms", 6000, "heartbeat.interval.ms", 1000));
+        "isolation.level", "read_committed", "session.timeout.ms", 6000, "heartbeat.interval.ms", 1000, "max.poll.records", 50));
     String output = System.getenv("ORDEAL_OUTPUT_TOPIC");
     var properties = new ContainerProperties(System.getenv("ORDEAL_INPUT_TOPIC"));
     boolean local = List.of(arguments).contains("--local-transactions");
