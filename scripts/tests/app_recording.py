@@ -24,7 +24,7 @@ class Recording:
 
     def __init__(self, count=0, **declared):
         self.app = App(**{"group": "g", "outputs": [replace(DECLARED)], "settle_s": 1} | declared)
-        self.logs, self.ends, self.now, self.rows = Logs(), {}, 1000, []
+        self.logs, self.ends, self.now, self.rows = Logs(input_topics=[source.topic for source in self.app.inputs]), {}, 1000, []
         self.lines, self.touched, self.faults = [], {}, []
         self.collector = Collector(self.app, {"10.0.0.1": 1, "10.0.0.2": 2}, lambda _: self.rows)
         self.commit(0)

@@ -69,7 +69,7 @@ class Collector:
         counted = [commit for commit in logs.commits if commit.batch.outcome in VISIBLE]
         identified = transactions.identify(logs)
         written = (record for topic in topics for record in logs.records[topic] if app.poison)
-        poisoned = {number for record in written if inputs.POISON_HEADER in record.flat_headers for number in _ids_of_input(record)}
+        poisoned = {number for record in written if inputs.POISON_HEADER in record.flat_headers for number in record.ids or ()}
         return Evidence(
             destinations=[to.topic for to in app.outputs],
             inputs=self._with_last_required(self._fed() if app.is_fed else self._inputs(logs, poisoned)),
@@ -120,7 +120,7 @@ class Collector:
         parts: dict[int, list[Record]] = defaultdict(list)
         for source in self.app.inputs:
             for record in logs.records[source.topic]:
-                for number in _ids_of_input(record):
+                for number in record.ids or ():
                     parts[number].append(record)
         return [self._input(number, parts.pop(number), number in poisoned) for number in sorted(parts)]
 
@@ -164,12 +164,6 @@ class Collector:
 def indexed(records: list[list[Record]], to: int) -> list[tuple[int, Record]]:
     """Returns the records of a destination with the indexes of their outputs in the evidence."""
     return list(zip(itertools.count(sum(map(len, records[:to]))), records[to]))
-
-
-def _ids_of_input(record: Record) -> Sequence[int]:
-    if record.ids is None:
-        record.ids = tuple(inputs.ids_in(record.headers.get(inputs.HEADER)))
-    return record.ids
 
 
 def _text(key: bytes | None) -> str | None:

@@ -129,11 +129,14 @@ class Evidence:
     @cached_property
     def visible_outputs(self) -> dict[tuple[int, int], list[Output]]:
         """The visible outputs, by destination and input id."""
-        found = defaultdict(list)
+        found: dict[tuple[int, int], list[Output]] = {}
         for output in self.outputs:
             for number in (output.ids or ()) if output.outcome in VISIBLE else ():
-                found[output.destination, number].append(output)
-        return dict(found)
+                if (output.destination, number) in found:
+                    found[output.destination, number].append(output)
+                else:
+                    found[output.destination, number] = [output]  # appending to an empty list would reserve room for four
+        return found
 
     @cached_property
     def commits_of(self) -> dict[Partition, list[Committed]]:

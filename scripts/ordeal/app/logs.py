@@ -8,6 +8,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ordeal.app.inputs import HEADER, POISON_HEADER, ids_in
 from ordeal.kafka.primitives import Malformed, Reader
 
 OFFSETS, TRANSACTIONS = "__consumer_offsets", "__transaction_state"
@@ -41,7 +42,7 @@ class Record:
     key: bytes | None
     value: bytes | None
     flat_headers: tuple[Any, ...] = ()  # names and values in turn; a dict per record would double the memory of a trial
-    ids: Sequence[int] | None = None  # cached by the collector
+    ids: Sequence[int] | None = None  # of an input, or those that the collector has found in an output
     matched_by: str = ""  # the method that has found them
 
     @property
@@ -89,7 +90,7 @@ class Decision:
 
 class Logs:
     def __init__(self, skewed_from_ms: int = 0, input_topics: Iterable[str] = ()) -> None:
-        """The values of the records in `input_topics` are not stored."""
+        """Of the records in `input_topics`, only the keys and ids are stored."""
         self._input_topics = set(input_topics)
         self._keys: dict[str | None, bytes | None] = {}  # so that equal keys share their memory
         self.skewed_from_ms = skewed_from_ms  # see clocks.py
@@ -142,7 +143,10 @@ class Logs:
         for row in line["records"]:
             headers = tuple(part for name, value in row["headers"] for part in (sys.intern(name), _bytes(value)))
             record_key = self._keys.setdefault(row["key"], _bytes(row["key"]))
-            record = Record(batch, row["offset"], record_key, None if topic in self._input_topics else _bytes(row["value"]), headers)
+            record = Record(batch, row["offset"], record_key, _bytes(row["value"]), headers)
+            if topic in self._input_topics:
+                poison = (POISON_HEADER, None) * (POISON_HEADER in headers)
+                record = Record(batch, record.offset, record_key, None, poison, tuple(ids_in(record.headers.get(HEADER))))
             if topic not in (OFFSETS, TRANSACTIONS):
                 self.records[topic].append(record)
             elif record.key and record.value:  # tombstones are skipped

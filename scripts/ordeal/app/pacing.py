@@ -1,6 +1,6 @@
 """Lowers the rate of inputs during the warm-up, if the application cannot keep up with it."""
 
-from ordeal.app import inputs, matching
+from ordeal.app import matching
 from ordeal.app.declaration import App
 from ordeal.app.logs import Logs, Partition, Record
 
@@ -51,7 +51,7 @@ def _progress(app: App, logs: Logs, answered: set[int]) -> tuple[int, int]:
     for record in (record for source in app.inputs for record in logs.records[source.topic]):
         of = record.topic, record.batch.partition
         written[of] = written.get(of, 0) + 1
-        if record.offset < committed.get(of, 0) or answered.intersection(inputs.ids_in(record.headers.get(inputs.HEADER))):
+        if record.offset < committed.get(of, 0) or answered.intersection(record.ids or ()):
             done[of] = written[of]
     parts = len(app.inputs) if app.joined else 1
     return sum(done.values()) // parts, sum(written.values()) // parts

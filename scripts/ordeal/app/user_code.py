@@ -9,10 +9,10 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from ordeal.app import hook_process
-from ordeal.app.logs import Record
 from ordeal.errors import OrdealError, usage
 
 DOCS = "see docs/reference/application.md"
+ATTRIBUTES = ("topic", "offset", "key", "value", "headers", "id", "n", "amount")  # of records and inputs
 
 
 class Hooks(NamedTuple):
@@ -66,6 +66,6 @@ def _unusable(hooks: Hooks, file: Path) -> OrdealError:
 
 def _plain(argument: Any) -> tuple[bool, Any]:
     """Returns whether the argument is an object, and its attributes or its value. The other interpreter lacks Ordeal's classes."""
-    if isinstance(argument, Record):
-        return True, {name: getattr(argument, name) for name in ("topic", "offset", "key", "value", "headers")}
-    return (True, vars(argument)) if dataclasses.is_dataclass(argument) else (False, argument)
+    if not dataclasses.is_dataclass(argument):
+        return False, argument
+    return True, {name: getattr(argument, name) for name in ATTRIBUTES if hasattr(argument, name)}

@@ -54,7 +54,8 @@ class Transcript:
 def _digests(logs: Logs, topic: str) -> Iterator[int]:
     if topic == OFFSETS:
         return (hash((commit.log_offset, commit.group, commit.of, commit.offset)) for commit in logs.commits)
-    return (hash((record.batch.partition, record.offset, record.key, record.value, record.flat_headers)) for record in logs.records[topic])
+    # The value of an input is not stored, and its id stands in for it.
+    return (hash((r.batch.partition, r.offset, r.key, None if r.matched_by else r.ids, r.value)) for r in logs.records[topic])
 
 
 def describe(evidence: Evidence, instances: Instances) -> None:

@@ -37,7 +37,7 @@ from ordeal.trial.monitor import Monitor
 
 NOT_STARTED = (126, 127)  # the shell's codes for a command that it cannot run or find
 EXITS_MAX = 3  # exits of one instance before the first output or commit
-POLL_EVERY_S = 0.5
+POLL_EVERY_S, PAUSE_MAX_S = 0.5, 5
 MARKERS_S = 2  # how long inputs continue after the cluster has recovered, at least
 LOG_LINES = 200  # that are searched for the cause of a failed start
 
@@ -64,6 +64,7 @@ class AppPhases:
         self.processes = AppProcesses(self.instances, monitor)
         self._pids: dict[int, int] = {}  # of the instances' first processes
         self._topics_ready = False
+        self._last_line = ""
         self._faults_from_ms = 0
         self._wall_to_monotonic_ns = time.monotonic_ns() - time.time_ns()
         self.clocks = BrokerClocks(self._wall_to_monotonic_ns)
@@ -134,7 +135,7 @@ class AppPhases:
             return
         instance = instance_on(name)
         self.exits[instance] += 1
-        if any(self.logs.sizes[to.topic] for to in self.app.outputs) or self.logs.commits:
+        if self._faults_from_ms or any(self.logs.sizes[to.topic] for to in self.app.outputs) or self.logs.commits:
             return
         if event.get("code") in NOT_STARTED:
             raise self._with_log(f"the application could not be started: {self.app.image or self.app.command}", instance)
@@ -144,6 +145,8 @@ class AppPhases:
             )
 
     def line(self) -> str:
+        if self._last_line:
+            return self._last_line
         read = len(self.collector.sent) + self.logs.count(source.topic for source in self.app.inputs)
         written = f" · {self.logs.count(self.app.output_topics):,} outputs" if self.app.output_topics else ""
         ends = f" · {count(self.exits.total(), 'unexpected exit')}" if self.exits else ""
@@ -261,8 +264,7 @@ class AppPhases:
         self.processes.stop_helper("follow")
         self.monitor.tick()
         transcript, self.collector.comparisons = app_evidence.Transcript(self.processes, self.logs), {}
-        self.logs.records.clear()  # a long trial has no memory for two copies
-        self.logs.spans.clear()
+        self._last_line, self.logs = self.line(), Logs()  # a long trial has no memory for two copies
         final, doubts = transcript.read(self.clocks)
         for name in () if doubts else ("inputs.jsonl", "followed.jsonl"):  # the transcript contains the same records
             (self.directory / name).unlink()
@@ -288,7 +290,7 @@ class AppPhases:
             if ready():
                 return
             self.terminal.live(phase, f"{text} · {self.line()} · {seconds(before - began)}")
-            self.monitor.sleep(max(POLL_EVERY_S, 3 * (time.monotonic() - before)))
+            self.monitor.sleep(min(max(POLL_EVERY_S, 3 * (time.monotonic() - before)), PAUSE_MAX_S))
 
     def _with_log(self, message: str, instance: int) -> OrdealError:
         log = self.instances.log(instance)
