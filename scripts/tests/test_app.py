@@ -2,6 +2,7 @@
 
 import base64
 import json
+import socket
 import venv
 from dataclasses import replace
 
@@ -310,7 +311,7 @@ def test_hooks_can_use_the_libraries_of_another_interpreter(tmp_path):
 @pytest.mark.parametrize(("per_second", "rate"), [(5, 2), (20, 20)])
 def test_the_rate_is_lowered_only_for_an_application_that_falls_behind(per_second, rate):
     recording = Recording(100, rate=20)
-    pacer = Pacer(recording.app)
+    pacer = Pacer(recording.app, 0)
     for second in range(10):
         for serial in range(20):
             recording.input(100 + 20 * second + serial)
@@ -318,6 +319,27 @@ def test_the_rate_is_lowered_only_for_an_application_that_falls_behind(per_secon
         now = pacer.rate(recording.logs, recording.collector.records(recording.logs), second)
     assert now == 1  # until the backlog is gone
     assert recording.app.rate == rate and not pacer.is_undecided and bool(pacer.proposed) == (rate < 20)
+
+
+def test_an_application_that_waits_for_full_batches_is_not_starved():
+    recording = Recording(100, rate=20)
+    pacer = Pacer(recording.app, 0)
+
+    def rates(*times):
+        return [pacer.rate(recording.logs, recording.collector.records(recording.logs), now) for now in times]
+
+    assert rates(1, 21) == [1, 20]
+    recording.output(5)
+    assert rates(22, 33, 40) == [1, 20, 20] and not pacer.is_undecided
+
+
+def test_a_built_in_bootstrap_host_needs_no_address_on_this_machine(tmp_path, monkeypatch):
+    def unknown(_):
+        raise socket.gaierror("unknown")
+
+    monkeypatch.setattr(socket, "gethostbyname", unknown)
+    app = App.of(spec_of(tmp_path, "{command: a, bootstrap: 'kafka:9092'}").app)
+    assert app.bootstrap == app.hosts["kafka"] + ":9092"
 
 
 @pytest.mark.parametrize(

@@ -96,6 +96,18 @@ def test_a_total_that_is_only_late_is_not_wrong():
     assert recording.assess("at-least-once").verdict == "unknown"
 
 
+@pytest.mark.parametrize(
+    ("serials", "verdict"), [(range(INPUTS), "pass"), ([n for n in range(INPUTS) if n not in (FAULT, FAULT + 2)], "fail")]
+)
+def test_a_total_must_include_the_inputs_that_certainly_count(serials, verdict):
+    recording = with_inputs(Destination(match="none"))
+    recording.input(FAULT, key=recording.app.fields_of(ID(FAULT)).key.encode())  # it is in the log twice
+    process(recording, RENDERINGS["every count"][0], serials)
+    warm_up(recording)
+    found = recording.assess("at-least-once")
+    assert found.verdict == verdict and ("the state of 1 key was not checked" in str(found.notes())) == (verdict == "pass")
+
+
 def test_a_repeated_total_is_a_duplicate():
     recording = with_inputs(Destination(match="none"))
     process(recording, RENDERINGS["every count"][0])

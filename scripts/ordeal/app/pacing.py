@@ -7,21 +7,23 @@ from ordeal.app.logs import Logs, Partition, Record
 # Backlogs, in seconds' worth of inputs. Below the first, the application keeps up. Above the second, inputs only trickle.
 BEHIND_S, THROTTLE_S = 2, 3
 TRICKLE = 1 / 30  # of the rate
+# An application may wait for a full batch, so throttling stops after this long without its first progress, or without further progress.
+START_S, STALL_S = 20, 10
 OBSERVE_S, STEPS_MIN = 6, 3
 SLOW = 0.7  # of the rate
 LOAD = 0.4  # the share of its throughput that a slow application gets, so that it can catch up after a fault
 
 
 class Pacer:
-    def __init__(self, app: App):
+    def __init__(self, app: App, now: float):
         self.app = app
         self.proposed: list[str] = []
-        self._done = 0
+        self._done, self._progress_at, self._gave_up = 0, now, False
         self._steps: list[tuple[float, int]] = []  # the times of its progress since the application fell behind
 
     @property
     def is_undecided(self) -> bool:
-        return bool(self._steps) and not self.proposed and not self._is_observed
+        return bool(self._steps) and not (self.proposed or self._gave_up or self._is_observed)
 
     @property
     def _is_observed(self) -> bool:
@@ -32,7 +34,11 @@ class Pacer:
         app = self.app
         answered = {number for some in outputs for record in some for number in matching.anywhere(record) or ()}
         done, written = _progress(app, logs, answered)
+        self._gave_up |= self._done > 0 and now - self._progress_at > STALL_S
+        if self._gave_up or (not done and now - self._progress_at > START_S):
+            return app.rate
         if done > self._done:
+            self._progress_at = now
             self._done, self._steps = done, [*self._steps, (now, done)] if written - done > BEHIND_S * app.rate else []
         if self._is_observed:
             throughput = (done - self._steps[0][1]) / (self._steps[-1][0] - self._steps[0][0])

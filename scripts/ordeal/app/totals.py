@@ -73,12 +73,13 @@ class Totals:
         evidence = self._evidence
         for at, _ in self._strays.outputs:
             evidence.attribute(at, None)
-        for group in self._groups.values():
-            own = [evidence.inputs[at] for at in group.inputs]
-            is_unclear, runs = any(one.state == "unclear" for one in own), self._runs(group)
+        for every in self._groups.values():
+            own = [evidence.inputs[at] for at in every.inputs]
+            group = Group([at for at in every.inputs if evidence.inputs[at].state != "unclear"], every.outputs)
+            is_unclear, runs = len(group.inputs) < len(own) and not self._is_too_low(group), self._runs(group)
             may_be_open = self._windowed and runs is None and 0 < evidence.markers_from_ms <= max(one.time_ms for one in own)
             self._unclear += is_unclear
-            if is_unclear or may_be_open or self._serial(group) < from_serial:
+            if is_unclear or may_be_open or self._serial(every) < from_serial:
                 self._release(group.inputs)
                 continue
             self._checked += 1
@@ -105,6 +106,13 @@ class Totals:
                 self._evidence.attribute(one.output, [last.id])
                 wrong[name].append(one)
         return [StateCheck(self._to, name, how, self._checked, tuple(wrong[name]), self._unclear) for name, how in self._state.items()]
+
+    def _is_too_low(self, group: Group) -> bool:
+        """This can be decided even if the key has further inputs that may or may not count."""
+        path, observed = self._path(group), self._observed(group) if group.inputs else []
+        if not (path and observed):
+            return bool(path)
+        return any(aggregates.excess(how, *pair) < 0 for how, *pair in zip(self._state.values(), observed[-1][1], path[-1], strict=True))
 
     def _differences(self, group: Group) -> Iterator[tuple[str, WrongValue]]:
         """Compares the last values. If they are right, it compares the first ones that the key cannot have had."""

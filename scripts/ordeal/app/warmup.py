@@ -86,7 +86,7 @@ class Warmup:
                 example = baseline.content(comparison.different[0][1], self.app.ignore)
                 raise usage(
                     f"the application is not deterministic: without faults, {name} has an output that the baseline lacks: {example:.300}",
-                    "leave out fields with --app-ignore; for outputs that depend on time, as windows do, use --app-expect or --app-state",
+                    "leave out fields with --app-ignore; for outputs that depend on time, as windows do, use --app-match none instead",
                 )
             if not (is_alike or last):
                 return False

@@ -162,7 +162,7 @@ class AppPhases:
         if self.app.is_fed:
             self._feeder = Feeder(self.instances, self.collector.sent, self.processes.dialer().dial)
         began, connections = time.monotonic(), startup.Connections(port for _, port in admin.endpoints(self.instances.bootstrap))
-        pacer = Pacer(self.app) if self.app.adaptive_rate and not self.app.is_fed else None
+        pacer = Pacer(self.app, began) if self.app.adaptive_rate and not self.app.is_fed else None
 
         def works() -> bool:
             last = time.monotonic() - began > self.app.start_s

@@ -84,7 +84,7 @@ def _plan(arguments, target) -> plans.Plan:
         return plans.read("during" if arguments.during else "upgrade" if arguments.upgrade_to else "app" if with_app else target.defaults.get("plan", DEFAULTS["plan"]))
 
     plan = default(app_flags.named(arguments)) if arguments.plan is None else plans.read(arguments.plan)
-    has_default_faults = arguments.plan is None or plan.needs_default_faults
+    has_default_faults = arguments.plan in (None, "app") or plan.needs_default_faults
     plan = plan.with_faults_of(default(app_flags.wanted(arguments, plan.fields))) if plan.needs_default_faults else plan
     if has_default_faults and not (arguments.during or arguments.upgrade_to) and app_flags.wanted(arguments, plan.fields):
         return services.with_faults(plan, _app(arguments, plan))

@@ -64,7 +64,16 @@ def test_a_service_that_does_not_start_is_reported_with_its_output(tmp_path):
 @pytest.mark.long
 def test_a_built_in_host_name_resolves(tmp_path):
     command = apps.changed(tmp_path, "loop.py", ('os.environ["ORDEAL_BOOTSTRAP_SERVERS"]', '"kafka.invalid:29092"'))
-    apps.passes(tmp_path, command, "at-least-once", "--app-bootstrap", "kafka.invalid:29092", steps=[], time="2s")
+    apps.passes(
+        tmp_path,
+        command,
+        "at-least-once",
+        "--app-bootstrap",
+        "kafka.invalid:29092",
+        hosts={"kafka.invalid": "127.78.0.1"},
+        steps=[],
+        time="2s",
+    )
 
 
 @pytest.mark.long
