@@ -96,6 +96,19 @@ def test_running_values_are_inferred(values, found):
     assert states(with_values(values, how="")).infer(0) == found
 
 
+@pytest.mark.parametrize(("moved", "inferred"), [("producer", True), ("rebalance", True), ("", False)])
+def test_a_count_is_inferred_although_it_is_lost_when_its_partition_moves(moved, inferred):
+    recording = Recording(6)
+    for serial, value in enumerate([1, 2, 3, 1, 2, 3]):
+        producer = 2 if moved == "producer" and serial >= 3 else 1
+        recording.batch("app-out", b"k", json.dumps({"order": ID(serial), "total": value}).encode(), producer=producer)
+        if (moved, serial) == ("rebalance", 2):
+            recording.assign(2)
+    recording.commit(6)
+    assert Warmup(recording.collector).poll(recording.logs, 10**9, True)
+    assert violated(assess(recording, "at-least-once")) == ({"app-state-lost": 3} if inferred else {})
+
+
 def test_a_whole_value_may_be_a_long():
     recording = Recording(3, outputs=[Destination(match="header:id", expect="1")])
     for serial in range(3):
@@ -183,6 +196,14 @@ def test_with_checkpoints_only_the_outputs_count(serials, expected):
 def test_a_gap_is_no_loss_until_a_marker_has_its_output():
     assessment = with_checkpoints(0, 1, 3).assess("at-least-once")
     assert assessment.verdict == "unknown" and "may not have caught up" in assessment.sentence()
+
+
+def test_the_kill_of_a_stalled_instance_tests_its_checkpoints():
+    recording = with_checkpoints(0, 1, 2, 3, 4, 5)
+    stall = recording.faults[0]
+    stall.update(kind="net.partition", heal_ns=10**11)
+    kill = stall | {"id": "late", "kind": "proc.kill", "begin_ns": 10**10}
+    assert recording.assess("exactly-once", [kill], wants_faults=True).verdict == "pass"
 
 
 def test_checkpoints_are_not_tested_without_a_kill():

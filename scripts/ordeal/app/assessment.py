@@ -55,7 +55,9 @@ class Assessment:
         in_processing = self._faults_in_processing()
         self.faults_in_processing = len(in_processing)
         self.untested = [NO_FAULT] if wants_faults and not in_processing else []
-        stops = in_processing if evidence.sink_times_ms or any(output.time_ms for output in evidence.outputs) else disruptions.faults
+        has_times = evidence.sink_times_ms or any(output.time_ms for output in evidence.outputs)
+        # An instance that a fault has stalled in the middle of its work is still processing records.
+        stops = [one for one in disruptions.faults if not has_times or any(one.begins_during(other) for other in in_processing)]
         stopped = disruptions.exits or any(fault.instances and fault.kind in STOPS and fault.kind != "proc.restart" for fault in stops)
         self.untested += [NO_KILL] if evidence.checkpoints and wants_faults and in_processing and not stopped else []
         self.results = [self._check(one) for one in properties.ALL if one.listed(evidence)]

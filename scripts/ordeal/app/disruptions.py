@@ -38,6 +38,9 @@ class Disruption:
     message: str = ""  # the request or response that a message fault has affected
     of_service: bool = False
 
+    def begins_during(self, other: "Disruption") -> bool:
+        return other.from_ns <= self.from_ns <= other.to_ns and bool({*self.instances} & {*other.instances})
+
 
 class Disruptions:
     def __init__(self, aggregates: Row, events: list[Row]):

@@ -38,14 +38,27 @@ class States:
     def can_infer(self, to: int) -> bool:
         return any(sum((to, one.id) in self._outputs for one in run) >= RUN_MIN for run, _ in self._runs(to))
 
-    def infer(self, to: int) -> dict[str, str]:
-        """Returns the fields whose values are all explained by a built-in aggregate. Call it before any fault."""
+    def infer(self, to: int, rebalances_ms: Sequence[int] = ()) -> dict[str, str]:
+        """Returns the fields whose values are explained by a count or a sum. Call it before any fault."""
         if not self.can_infer(to) or len(self._app.inputs) > 1:
             return {}
         first = next(indexes[0] for (destination, _), indexes in self._outputs.items() if destination == to)
-        return {
-            name: how for name in aggregates.fields_in(self._records[first]) for how in ADDITIVE if not self._check(to, name, how).wrong
-        }
+        checks = (self._check(to, name, how) for name in aggregates.fields_in(self._records[first]) for how in ADDITIVE)
+        return {check.field: check.how for check in checks if not self.unexplained(check, rebalances_ms)}
+
+    def unexplained(self, check: StateCheck, rebalances_ms: Sequence[int]) -> WrongValue | None:
+        """Returns a value that refutes the declaration. A key that goes wrong when its partition moves shows a bug instead."""
+        wrong, outputs, longest = {one.output: one for one in check.wrong}, self._evidence.outputs, 0
+        for run, _ in self._runs(check.destination):
+            indexes = [index for one in run for index in self._outputs.get((check.destination, one.id), ())]
+            right = list(itertools.takewhile(lambda index: index not in wrong, indexes))
+            longest = max(longest, len(right))
+            if len(right) < len(indexes):
+                before, after = outputs[indexes[max(0, len(right) - 1)]], outputs[indexes[len(right)]]
+                moved = before.producer != after.producer or any(before.time_ms < at < after.time_ms for at in rebalances_ms)
+                if not moved:
+                    return wrong[indexes[len(right)]]
+        return None if longest >= RUN_MIN else next(iter(check.wrong), None)
 
     def _check(self, to: int, name: str, how: str) -> StateCheck:
         fold, checked, unchecked_keys, wrong = aggregates.fold(name, how, self._app.hooks), 0, 0, []

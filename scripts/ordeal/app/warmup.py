@@ -58,7 +58,7 @@ class Warmup:
         undecided = any(not (to.state or to.match == BY_CONTENT or states.can_infer(number)) for number, to in enumerate(self.app.outputs))
         if undecided and not last and len(_sample(evidence, now_ms, [])) < inputs.AMOUNTS:
             return False  # a running value is inferred only from several outputs of one key
-        self._settle_state(states, evidence)
+        self._settle_state(states, evidence, [one.time_ms for one in logs.generations[self.app.group]])
         return True
 
     def _settle_totals(self, logs: Logs, records: list[list[Record]], last: bool) -> bool:
@@ -92,14 +92,14 @@ class Warmup:
                 return False
         return True
 
-    def _settle_state(self, states: States, evidence: Evidence) -> None:
+    def _settle_state(self, states: States, evidence: Evidence, rebalances_ms: list[int]) -> None:
         for state in states.check():
-            for wrong in state.wrong[:1]:
+            if wrong := states.unexplained(state, rebalances_ms):
                 found = f"the output at {evidence.outputs[wrong.output].place} has {wrong.found} instead of {wrong.expected}"
                 raise usage(f"{described(state.field)} is not the declared {state.how}: even without faults, {found}", DOCS)
         for number, to in enumerate(self.app.outputs):
             if not to.state and to.match != BY_CONTENT:
-                to.state = states.infer(number)
+                to.state = states.infer(number, rebalances_ms)
                 self.proposed += [f"{described(name)} in {to.topic} is a running {how} per key" for name, how in to.state.items()]
 
     def _settle_match(self, to: Destination, records: list[Record]) -> None:
