@@ -42,7 +42,7 @@ def streams(_, *arguments):
 
 
 def flink(_, guarantee):
-    return "--app", apps.java("Job", guarantee, project="flink"), *EXACTLY_ONCE, *ONE_INSTANCE
+    return "--app", apps.java("Job", guarantee, project="flink"), *EXACTLY_ONCE, *ONE_INSTANCE, "--app-set", "start_timeout_s=120"
 
 
 def spring(_, *arguments):

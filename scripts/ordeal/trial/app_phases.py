@@ -163,9 +163,13 @@ class AppPhases:
             self._feeder = Feeder(self.instances, self.collector.sent, self.processes.dialer().dial)
         began, connections = time.monotonic(), startup.Connections(port for _, port in admin.endpoints(self.instances.bootstrap))
         pacer = Pacer(self.app, began) if self.app.adaptive_rate and not self.app.is_fed else None
+        deadline, has_written = began + self.app.start_s, False
 
         def works() -> bool:
-            last = time.monotonic() - began > self.app.start_s
+            nonlocal deadline, has_written
+            if not has_written and (has_written := self.logs.count(self.app.output_topics) > 0):
+                deadline = max(deadline, time.monotonic() + self.app.start_s / 3)  # a slow start must leave time to observe it
+            last = time.monotonic() > deadline
             connections.observe(self._pids.values())
             try:
                 if pacer:
