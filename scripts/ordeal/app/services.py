@@ -59,7 +59,8 @@ def with_faults(default: plans.Plan, app: App) -> plans.Plan:
     if not (hosts := " | ".join(started(app))):
         return default
     link = {"on": {"from": "app", "to": hosts}, "params": {"shape": "link"}}
-    steps = [{"id": "service-dies", "when": "11s", "do": "proc.kill", "on": hosts, "hold": "500ms"}]
+    # An application may exit when its service dies, so this comes after the fixed steps, which need a running instance.
+    steps = [{"id": "service-dies", "when": "32s", "do": "proc.kill", "on": hosts, "hold": "500ms"}]
     choices = [
         {"do": "proc.kill", "on": f"one({hosts})", "weight": 2},
         {"do": "proc.pause", "on": f"one({hosts})", "weight": 1},
