@@ -187,6 +187,21 @@ def test_any_lost_state_differs_from_the_baseline(named):
     assert recording.assess("at-least-once").verdict == "unknown"
 
 
+def test_a_value_that_the_baseline_has_only_for_another_input_is_wrong():
+    def recorded(values):
+        recording = Recording(len(values), outputs=[Destination(match="header:id")], oracle="baseline")
+        for serial, value in enumerate(values):
+            recording.batch("app-out", b"k", value, [("id", b"%d" % ID(serial))], **TXN)
+        recording.commit(len(values), **TXN)
+        recording.end(1)
+        return recording
+
+    first, second = recorded([b"a", b"ab", b"abc"]), recorded([b"a", b"ab", b"a"])
+    outputs = Outputs.of(first.app, first.evidence(), 0, indexed(first.collector.records(first.logs), 0))
+    second.collector.baseline = Baseline(first.app, 3, 0, [outputs], [])
+    assert violated(second.assess("exactly-once")) == {"app-state-wrong": 1}
+
+
 def test_an_application_that_is_not_deterministic_is_rejected_unless_the_field_is_ignored():
     def render(one, *_):
         return {"price": one.amount, "by": {"host": uuid.uuid4().hex}}

@@ -86,12 +86,13 @@ class Comparison:
             evidence.expect(at, self._to, self._bounds(one.id))
         for at, record in self._outputs:
             text, is_visible = content(record, self._app.ignore), record.batch.outcome in VISIBLE
-            if owners := self._known.owners.get(text):
+            owners, named = self._known.owners.get(text), evidence.outputs[at].ids or ()
+            if owners and all(text in self._known.contents.get(number, ()) for number in named):  # a header may name the input
                 if self._by_content:
                     evidence.attribute(at, [owners[-max(1, self._missing[text])]])
                 self._missing[text] -= is_visible
                 self.equal += is_visible
-            elif is_visible and (self._by_content or any(self._bounds(n) != inputs.ANY for n in evidence.outputs[at].ids or ())):
+            elif is_visible and (self._by_content or any(self._bounds(n) != inputs.ANY for n in named)):
                 self.different.append((at, record))
 
     def _bounds(self, number: int) -> inputs.Bounds:
