@@ -40,6 +40,11 @@ def content(record: Record, ignored: list[str]) -> str:
     return VOLATILE.sub(masked, (record.key + b": " if record.key else b"") + value).decode(errors="backslashreplace")
 
 
+def _candidates(evidence: Evidence, group: keys.Group) -> list[int]:
+    """Returns the inputs that a group's outputs may belong to: those of its key, or all if it has no key."""
+    return [one.id for one in [evidence.inputs[at] for at in group.inputs] or evidence.inputs]
+
+
 @dataclass
 class Outputs:
     """What the baseline has written to one destination."""
@@ -52,7 +57,7 @@ class Outputs:
         found, visible = cls(), [(at, record) for at, record in outputs if record.batch.outcome in VISIBLE]
         owned = [(number, record) for at, record in visible for number in evidence.outputs[at].ids or ()]
         for group in keys.grouped(app, evidence, visible).values() if app.outputs[to].match == BY_CONTENT else ():
-            ids = [one.id for one in ([evidence.inputs[at] for at in group.inputs] or evidence.inputs)]
+            ids = _candidates(evidence, group)
             records = sorted((record for _, record in group.outputs), key=lambda record: record.batch.time_ms)
             owned += [(ids[(n * len(ids) - 1) // len(records)], record) for n, record in enumerate(records, 1)]
         for number, record in owned:
@@ -106,7 +111,7 @@ class Comparison:
         evidence, wrong = self._evidence, []
         missing = Counter(number for text, many in self._missing.items() if many > 0 for number in self._known.owners[text][-many:])
         for group in keys.grouped(self._app, evidence, self.different).values() if self._by_content else ():
-            ids = [one.id for one in ([evidence.inputs[at] for at in group.inputs] or evidence.inputs)] if group.outputs else []
+            ids = _candidates(evidence, group) if group.outputs else []
             gaps = [number for number in ids for _ in range(missing[number])]
             for n, (at, _) in enumerate(group.outputs):
                 number = gaps[n] if n < len(gaps) else ids[-1]

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 
 from ordeal.app.declaration import App
 from ordeal.app.evidence import Evidence
+from ordeal.app.inputs import serial_of
 from ordeal.app.logs import Record
 
 KEY = re.compile(rb"(?<![A-Za-z0-9])k\d+")
@@ -23,7 +24,7 @@ def grouped(app: App, evidence: Evidence, outputs: Iterable[tuple[int, Record]])
     """The groups are in the order of their first inputs. The last one, NO_KEY, has the outputs that name no known key."""
     groups: dict[str, Group] = defaultdict(Group)
     names: dict[str | None, str] = {}  # a template or a hook may have changed the key
-    for at, one in sorted(enumerate(evidence.inputs), key=lambda pair: pair[1].id % 10**11):
+    for at, one in sorted(enumerate(evidence.inputs), key=lambda pair: serial_of(pair[1].id)):
         names[one.key] = app.fields_of(one.id).key
         groups[names[one.key]].inputs.append(at)
     for group in groups.values():

@@ -15,15 +15,8 @@ from ordeal.trial.app_phases import AppPhases
 
 
 def spec_for(spec: Spec, run: Path) -> Spec:
-    plan = {
-        "plan_name": "baseline",
-        "plan_text": json.dumps({"steps": []}),
-        "min_faults": 0,
-        "required": [],
-        "faults": [],
-        "conditions": False,
-    }
-    return replace(spec, **plan, topic_changes=[], upgrade_to="", fail_fast=False, out=str(run / "app" / "baseline"))  # type: ignore[arg-type]
+    without_faults = replace(spec, min_faults=0, required=[], faults=[], conditions=False, topic_changes=[], upgrade_to="", fail_fast=False)
+    return replace(without_faults, plan_name="baseline", plan_text=json.dumps({"steps": []}), out=str(run / "app" / "baseline"))
 
 
 class BaselinePhases(AppPhases):
