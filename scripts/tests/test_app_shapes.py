@@ -122,6 +122,15 @@ def test_a_declared_value_that_is_wrong_without_faults_is_a_usage_error():
         Warmup(recording.collector).poll(recording.logs, 10**9, True)
 
 
+@pytest.mark.parametrize(("topic", "hint"), [("g-totals-changelog", "start_timeout_s"), ("bills", "--app-output")])
+def test_only_a_topic_that_is_not_internal_is_suggested_as_the_output(topic, hint):
+    recording = Recording(3)
+    recording.output(0, 1, 2, topic=topic)
+    with pytest.raises(OrdealError, match=topic) as error:
+        Warmup(recording.collector).poll(recording.logs, 10**9, True)
+    assert hint in error.value.hint
+
+
 def test_only_the_last_input_of_a_key_needs_an_output():
     for values, expected in (([None, 2, None, 4], "pass"), ([None, 2, 3, None], "unknown")):
         recording = with_values(values)

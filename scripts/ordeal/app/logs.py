@@ -143,10 +143,12 @@ class Logs:
         for row in line["records"]:
             headers = tuple(part for name, value in row["headers"] for part in (sys.intern(name), _bytes(value)))
             record_key = self._keys.setdefault(row["key"], _bytes(row["key"]))
-            record = Record(batch, row["offset"], record_key, _bytes(row["value"]), headers)
+            record = Record(batch, row["offset"], record_key, None, headers)
             if topic in self._input_topics:
-                poison = (POISON_HEADER, None) * (POISON_HEADER in headers)
-                record = Record(batch, record.offset, record_key, None, poison, tuple(ids_in(record.headers.get(HEADER))))
+                record.ids = tuple(ids_in(record.headers.get(HEADER)))
+                record.flat_headers = (POISON_HEADER, None) * (POISON_HEADER in headers)
+            else:
+                record.value = _bytes(row["value"])
             if topic not in (OFFSETS, TRANSACTIONS):
                 self.records[topic].append(record)
             elif record.key and record.value:  # tombstones are skipped

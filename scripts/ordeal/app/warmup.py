@@ -14,6 +14,7 @@ from ordeal.errors import USAGE, OrdealError, usage
 
 SAMPLE_MIN = 20  # the smallest number of outputs or inputs to infer a setting from
 IN_FLIGHT_MS = 1000  # the outputs of a more recent input may still be in flight
+INTERNAL = ("-changelog", "-repartition")  # the suffixes of Kafka Streams' internal topics
 DOCS = "see docs/reference/application.md for the application's environment and settings"
 
 
@@ -30,9 +31,9 @@ class Warmup:
         self.repeating: list[str] = []  # destinations whose inferred number of outputs may count duplicates
         self.guessed: set[str] = set()  # destinations whose number of outputs was inferred
 
-    def poll(self, logs: Logs, now_ms: int, last: bool) -> bool:
+    def poll(self, logs: Logs, now_ms: int, last: bool, records: list[list[Record]] | None = None) -> bool:
         """Returns whether the faults can begin. On the `last` poll it raises an error instead of returning False."""
-        records = self.collector.records(logs)
+        records = records or self.collector.records(logs)
         visible = [[r for r in some if r.batch.outcome in VISIBLE and r.topic == to.topic] for to, some in zip(self.app.outputs, records)]
         for to, some in zip(self.app.outputs, visible):
             if len(some) >= (1 if last else SAMPLE_MIN):
@@ -148,6 +149,9 @@ class Warmup:
         if to.topic == SINK:
             return usage(f"the sink's command printed no row {within}", DOCS)
         others = sorted(topic for topic in logs.sizes if topic not in ("t", *self.app.topics) and not OURS.match(topic))
+        if others and all(topic.endswith(INTERNAL) for topic in others):
+            message = f"the application wrote nothing to {to.topic} {within}, only to its internal topics {', '.join(others)}"
+            return usage(message, "if it starts slowly or has long windows, raise app.start_timeout_s with --app-set")
         if others:
             return usage(
                 f"the application wrote nothing to {to.topic} {within}, only to {', '.join(others)}", "set the topic with --app-output"

@@ -172,11 +172,12 @@ class AppPhases:
             last = time.monotonic() > deadline
             connections.observe(self._pids.values())
             try:
+                records = self.collector.records(self.logs)
                 if pacer:
-                    self.feed.set_rate(pacer.rate(self.logs, self.collector.records(self.logs), time.monotonic()))
+                    self.feed.set_rate(pacer.rate(self.logs, records, time.monotonic()))
                     if pacer.is_undecided and not last:
                         return False
-                return self.warmup.poll(self.logs, time.time_ns() // 10**6, last)
+                return self.warmup.poll(self.logs, time.time_ns() // 10**6, last, records)
             except SinkFailed:
                 if last:
                     raise

@@ -78,26 +78,30 @@ def add_trial_options(p) -> None:
     app_flags.add_options(p)
 
 
-def _plan(arguments, target) -> plans.Plan:
-    """The plan that the user named, with the default faults if it names none and does not ask for a run without them."""
+def _plan(arguments, target) -> tuple[plans.Plan, declaration.App | None]:
+    """The plan that the user named, with the default faults if it names none and does not ask for a run without them, and its application."""
     def default(with_app: bool) -> plans.Plan:
         return plans.read("during" if arguments.during else "upgrade" if arguments.upgrade_to else "app" if with_app else target.defaults.get("plan", DEFAULTS["plan"]))
 
     plan = default(app_flags.named(arguments)) if arguments.plan is None else plans.read(arguments.plan)
     has_default_faults = arguments.plan in (None, "app") or plan.needs_default_faults
     plan = plan.with_faults_of(default(app_flags.wanted(arguments, plan.fields))) if plan.needs_default_faults else plan
-    if has_default_faults and not (arguments.during or arguments.upgrade_to) and app_flags.wanted(arguments, plan.fields):
-        return services.with_faults(plan, _app(arguments, plan))
-    return plan
+    app = _app(arguments, plan)
+    if app and has_default_faults and not (arguments.during or arguments.upgrade_to):
+        return services.with_faults(plan, app), app
+    return plan, app
 
 
 def resolve(arguments) -> Spec:
     target = arguments.target or targets.DEFAULT
     target = str(Path(target).resolve()) if target.endswith(".py") else target  # so that a replay finds it from anywhere
     scenario = _scenario(arguments, targets.find(target))
-    source = scenario.as_plan(ours=targets.find(target).traces) if scenario else _plan(arguments, targets.find(target))
+    if scenario:
+        source = scenario.as_plan(ours=targets.find(target).traces)
+        app = _app(arguments, source)
+    else:
+        source, app = _plan(arguments, targets.find(target))
     plan, plan_name = source.fields, source.name
-    app = _app(arguments, source) if app_flags.wanted(arguments, plan) else None
     workload, cluster = plan.get("workload", {}), plan.get("cluster", {})
     _check_names(source)
     if app:
@@ -180,7 +184,9 @@ def resolve(arguments) -> Spec:
     return spec
 
 
-def _app(arguments, plan: plans.Plan) -> declaration.App:
+def _app(arguments, plan: plans.Plan) -> declaration.App | None:
+    if not app_flags.wanted(arguments, plan.fields):
+        return None
     if getattr(arguments, "scenario", None):
         raise usage("--scenario defines its own clients and cannot run an application", "use --plan with --app")
     beside = Path(arguments.plan).parent if arguments.plan and Path(arguments.plan).is_file() else Path.cwd()
