@@ -29,5 +29,6 @@ foreach(folder IN ITEMS
     add_subdirectory(${folder})
   endif()
 endforeach()
+include(cmake/Edges.cmake)
 get_property(tests GLOBAL PROPERTY ORDEAL_TESTS)
 file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/tests.txt CONTENT "${tests}" @ONLY)

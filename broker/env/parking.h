@@ -5,8 +5,8 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
+#include <vector>
 
 #include "broker/env/task.h"
 
@@ -21,11 +21,11 @@ class ParkingLot {
   ParkingLot(const ParkingLot&) = delete;
   ParkingLot& operator=(const ParkingLot&) = delete;
 
-  Token reserve();            // a token for one park(); tokens are never reused
+  Token reserve();            // a token for one park(); none repeats within 2^40 calls
   Task<> park(Token token);   // suspends until release(token); returns at once if that has happened already
   void release(Token token);  // resumes through the executor, never inline; unknown tokens are ignored
   void drop_all();            // destroys parked frames without resuming them; their clean-up runs on the executor
-  std::size_t parked() const { return slots_.size(); }
+  std::size_t parked() const { return slots_.size() - free_.size(); }
 
   struct Frame {  // a type-erased, move-only completion handler; public for the implementation's templates only
     virtual ~Frame() = default;
@@ -34,12 +34,17 @@ class ParkingLot {
 
  private:
   struct Slot {
+    Token token = 0;  // 0 while the slot is free
     std::unique_ptr<Frame> frame;
     bool released = false;
   };
 
+  Slot* find(Token token);  // null if the token is unknown
+  std::unique_ptr<Frame> vacate(Slot& slot);
+
   Executor executor_;
-  std::map<Token, Slot> slots_;  // ordered: drop order must not depend on addresses
+  std::vector<Slot> slots_;  // a token is a sequence number followed by the index of its slot
+  std::vector<std::uint32_t> free_;
   Token next_ = 1;
 };
 

@@ -50,6 +50,7 @@ void Replica::trace_high_watermark(bool force) {
                                            {"partition", at_.partition},
                                            {"leader_epoch", partition_.leader_epoch()},
                                            {"hw", hw},
+                                           {"min_isr", partition_.min_isr()},
                                            {"log_start", ends_.start},
                                            {"end", ends_.end}});
 }

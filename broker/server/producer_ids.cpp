@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "broker/base/invariant.h"
 #include "broker/meta/control.pb.h"
 
 namespace ordeal::server {
@@ -36,6 +37,7 @@ env::Task<Result<ProducerId>> ProducerIds::next(Instant deadline) {
     changed_.notify_all();
     if (!refilled) co_return fail(refilled.error());
   }
+  if (invariants_observed()) InvariantObserver::current()->issued("producer id", next_);
   co_return next_++;
 }
 

@@ -76,6 +76,7 @@ bool SimLoop::run_one_ready() {
   const std::uint64_t draws = node->watched_ != nullptr ? node->watched_->draws() : 0;
   begin_step(*node);
   running_ = node;
+  last_node_ = node->node_;
   {
     Job job = node->take();
     job();

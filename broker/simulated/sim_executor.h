@@ -84,6 +84,7 @@ class SimLoop final : public boost::asio::execution_context {
   bool step(Instant limit);  // one task, or one jump of time up to `limit`; false when idle until then
   void run_until(Instant limit);
   SimScheduler* running() const { return running_; }  // whose task is executing; null between steps
+  NodeId last_node() const { return last_node_; }     // of the current or the latest task; not positive for a client
 
   // The world's own work within a node's step.
   class Aside {
@@ -126,6 +127,7 @@ class SimLoop final : public boost::asio::execution_context {
   std::map<DueKey, Due> due_;
   std::vector<SimScheduler*> schedulers_;  // alive ones, in order of creation
   SimScheduler* running_ = nullptr;
+  NodeId last_node_ = kNoNode;
   std::function<void()> after_step_;
 };
 

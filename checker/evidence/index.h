@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <span>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include "broker/base/result.h"
@@ -97,10 +98,13 @@ struct Partition {
   RecordRef audit_end;
 
   // Whether the audit decides about this offset: present there, or not in the log.
+  std::unordered_set<std::uint64_t> uncommitted;  // with compaction: values of transactions not known to have committed
   bool decides(std::int64_t offset) const { return log_start >= 0 && offset >= log_start && offset < position; }
   bool removed(std::int64_t offset) const { return log_start > 0 && offset >= 0 && offset < log_start; }
   // Compaction may have taken the record: a later one of its key is there. The newest of each key stays for ever.
+  // The records of an aborted transaction may go at any time.
   bool superseded(std::uint64_t value, std::int64_t offset) const {
+    if (uncommitted.contains(value)) return true;
     const auto newest = newest_of_key.find(own_keys ? value : history::hot_key(value));
     return newest != newest_of_key.end() && newest->second > offset;
   }

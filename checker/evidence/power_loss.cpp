@@ -9,6 +9,7 @@ struct Incomplete {
   std::int32_t node = 0;
   std::uint64_t from_ns = 0;
   std::uint64_t to_ns = UINT64_MAX;
+  bool lost_power = true;  // or only its process was killed, which the controller cannot tell apart
 };
 
 // Only an expansion within one leader epoch proves that the replica has caught up. An election does not.
@@ -25,14 +26,16 @@ std::uint64_t caught_up_ns(const std::vector<IsrState>& states, std::int32_t nod
 // The begin of the latest power failure that matters, if the ISR is lost at that time.
 std::optional<std::uint64_t> lost_at(std::uint64_t time_ns, const std::set<std::int32_t>& isr,
                                      const std::vector<Incomplete>& periods, std::size_t min_isr) {
-  std::set<std::int32_t> nodes;
+  std::set<std::int32_t> nodes, unclean;
   std::uint64_t latest_ns = 0;
   for (const Incomplete& period : periods) {
     if (time_ns < period.from_ns || time_ns >= period.to_ns) continue;
+    unclean.insert(period.node);
+    if (!period.lost_power) continue;
     nodes.insert(period.node);
     latest_ns = std::max(latest_ns, period.from_ns);
   }
-  if (nodes.empty() || nodes.size() < min_isr || !std::ranges::includes(nodes, isr)) return std::nullopt;
+  if (nodes.empty() || unclean.size() < min_isr || !std::ranges::includes(nodes, isr)) return std::nullopt;
   return latest_ns;
 }
 
@@ -48,9 +51,9 @@ std::vector<std::uint64_t> total_power_losses(const PartitionStory* story, std::
   const std::vector<IsrState>& states = story == nullptr || story->isr.empty() ? unknown : story->isr;
   std::vector<Incomplete> periods;
   for (const FaultSpan& fault : faults) {
-    if (!is_power_failure(fault)) continue;
+    if (!is_power_failure(fault) && !(fault.acted() && fault.kind == "proc.kill")) continue;
     for (const std::int32_t node : fault.nodes) {
-      periods.push_back({node, fault.begin_ns, caught_up_ns(states, node, fault.begin_ns)});
+      periods.push_back({node, fault.begin_ns, caught_up_ns(states, node, fault.begin_ns), is_power_failure(fault)});
     }
   }
   std::set<std::uint64_t> losses;

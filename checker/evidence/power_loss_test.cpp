@@ -33,6 +33,10 @@ TEST_CASE("a power failure of the last in-sync replica explains no loss while an
   const std::vector<IsrState> alone{{.t_ns = 1, .epoch = 0, .isr = {1, 2, 3}}, {.t_ns = 5, .epoch = 0, .isr = {1}}};
   CHECK(losses_with(alone, {power_cut_at(10, {1})}).empty());
   CHECK(losses_with(alone, {power_cut_at(10, {1})}, 1) == Times{10});
+  // A killed replica has the records too, but is no longer eligible.
+  const FaultSpan kill{.kind = "proc.kill", .nodes = {2}, .took_hold = true, .begin_ns = 12};
+  CHECK(losses_with(alone, {power_cut_at(10, {1}), kill}) == Times{10});
+  CHECK(losses_with(alone, {kill}, 1).empty());
 }
 
 TEST_CASE("without a trace, every power failure of a broker can explain a loss") {

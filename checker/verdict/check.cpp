@@ -136,6 +136,9 @@ Result<Verdict> check(const history::History& history, const Context& given, con
   Journal journal = index->has_more_than_log || context.settings.delivery != Delivery::none
                         ? build_journal(*index, context.settings)
                         : Journal{};
+  for (const Txn& txn : journal.txns)
+    if (context.settings.compaction && txn.ended != Ended::committed)
+      for (const std::uint64_t value : txn.sends) index->partitions[index->sends[value].object].uncommitted.insert(value);
   journal.has_moves = std::ranges::any_of(
       index->partitions, [&](const Partition& partition) { return !evidence.removals(partition.name).empty(); });
   journal.has_moves |= std::ranges::any_of(

@@ -33,16 +33,19 @@ COMMANDS = {
     "truth": "test the checker against configurations with known outcomes",
     "bench": "run benchmarks",
     "soak": "run many trials or simulations, resumably",
+    "merge": "merge the shards of a soak test",
+    "trends": "show verdicts, coverage and recovery times over many runs",
     "clean": "remove the containers, topics and groups that earlier trials have left",
     "report": "render the report of a run again",
     "test": "run Ordeal's tests",
     "doctor": "check whether this machine can run trials",
     "build": "build the programs",
+    "mutate": "measure the simulator's search with random changes of the broker",
     "lint": "run the formatters, linters and type checker",
     "docs": "regenerate the reference pages of the manual",
     "package": "build the wheel",
 }
-OF_A_CHECKOUT = ("test", "build", "lint", "docs", "package")
+OF_A_CHECKOUT = ("test", "build", "mutate", "lint", "docs", "package")
 WRITING_TO_IT = ("record", "ledger", "document", "describe")  # options
 
 TOP_HELP = """ordeal {version}: Jepsen-style fault injection for Kafka-protocol clusters

@@ -17,13 +17,13 @@ LAYERS = (
     "_moved errors printable capacity locks tail agent",
     "paths arguments confinement kafka tokens",
     "terminal facts runs reports credentials",
-    "toolchain testbed cli",
+    "toolchain testbed cli workers",
     "config throwaway balance lint __main__",
     "layout api package injection",
     "targets app fixtures",
     "trial conform bench",
     "simulation compare",
-    "validation dev",
+    "validation dev campaign",
     "commands __init__",
 )
 LAYER = {part: number for number, parts in enumerate(LAYERS) for part in parts.split()}

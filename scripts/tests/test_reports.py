@@ -222,6 +222,8 @@ def test_every_invariant_of_the_simulator_has_words():
     root = render.HERE.parent
     sources = [p for folder in ("invariants", "trial") for p in (root / "simulator" / folder).glob("*.cpp") if not p.name.endswith("_test.cpp")]
     reported = {name for p in sources for name in re.findall(r'(?:report|violate)\w*\(\s*"([A-Z][A-Za-z]+)"', p.read_text())}
+    asserted = (re.findall(r'ORDEAL_INVARIANT\(\s*"(\w+)"', p.read_text()) for p in (root / "broker").rglob("*.cpp"))
+    reported.update(*asserted)
     assert len(reported) > 10 and reported <= TITLES.keys(), reported - TITLES.keys()
 
 

@@ -134,6 +134,8 @@ std::vector<cli::Option> options_into(Arguments& into, std::optional<std::string
       cli::flag("--twice", into.twice),
       cli::flag("--trace", into.trace),
       cli::flag("--keep", into.keep),
+      cli::flag("--points", into.points),
+      {"--follow", [&into](const std::string& value) { return cli::number("--follow", into.follow.emplace_back()).take(value); }},
   });
   return options;
 }
@@ -150,6 +152,7 @@ std::string check(const Arguments& given) {
   if (given.mode == Mode::search && !mutation::find_bug(given.search))
     return fmt::format("--search: {} is not a known bug; --list bugs lists them", given.search);
   if (given.variant > 0 && given.mutations.size() != 1) return "--variant needs one --mutate NAME";
+  if (!given.follow.empty() && given.mode != Mode::scenario) return "--follow needs --scenario";
   if (given.keep && given.out.empty()) return "--keep needs --out DIR";
   return "";
 }
@@ -166,7 +169,8 @@ void print_usage(std::FILE* to) {
       "       ordeal-sim --shrink FILE --out FILE [--budget 120s] [--mutate NAME]  shrink a failing scenario\n"
       "       ordeal-sim --search BUG [--budget 120s] [--first N]  run simulations until one catches the bug\n"
       "       ordeal-sim --bench [--seeds N]              measure the simulator's speed on a fixed configuration\n"
-      "       ordeal-sim --list bugs|scenarios|plans\n"
+      "       ordeal-sim --list bugs|scenarios|plans|features|edges\n"
+      "       ordeal-sim --scenario FILE --follow POINT... [--seeds K] [--first N]  print K futures that diverge at a point\n"
       "  --time D        simulated duration of the workload, such as 60s or 2m (default: random)\n"
       "  --plan P        fault plan: a file, or one of: sim {} (default: random)\n"
       "  --workload W    client workload: {} (default: random)\n"
@@ -181,6 +185,7 @@ void print_usage(std::FILE* to) {
       "  --twice         run every simulation twice to check determinism (default: one in twenty)\n"
       "  --trace         print one line per event\n"
       "  --json          print one JSON line per simulation\n"
+      "  --points        with --json: include the edges and abstract states that were reached\n"
       "  --out DIR       store each simulation that did not pass in DIR/seed-N; with --keep, store all of them\n"
       "  --marks FILE    write which rare branches were reached, and how often\n"
       "example: ordeal-sim --seeds 20 --time 30s\n",
@@ -192,6 +197,7 @@ std::string parse_arguments(int argc, const char* const* argv, Arguments& into) 
   const auto words = cli::parse(argc, argv, options_into(into, plan));
   if (!words) return words.error().text;
   if (std::string wrong = check(into); !wrong.empty()) return wrong;
+  if (!into.follow.empty()) into.mode = Mode::futures;
   return plan ? take_plan(into, *plan) : "";  // last, because the command line overrides the plan
 }
 

@@ -11,7 +11,7 @@
 
 namespace ordeal::sim {
 
-enum class Mode { seeds, scenario, show_world, list, shrink, search, bench };
+enum class Mode { seeds, scenario, show_world, list, shrink, search, bench, futures };
 
 struct Arguments {
   Mode mode = Mode::seeds;
@@ -36,6 +36,8 @@ struct Arguments {
   bool twice = false;
   bool trace = false;
   bool keep = false;
+  bool points = false;              // JSON lines also have the coverage (search/coverage.h)
+  std::vector<std::size_t> follow;  // the points that futures are aimed at
   Watched watched;                 // not given: who plays this watches how it goes
   std::vector<std::string> words;  // what a person types to see one seed again, but for the seed
 };

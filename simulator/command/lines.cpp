@@ -56,6 +56,8 @@ nlohmann::ordered_json world_json(const Played& played, const std::vector<std::s
   line["named"] = played.named;
   line["caught"] = played.caught;
   line["replay"] = words;
+  line["features"] = played.features;
+  if (!played.points.empty()) line["points"] = played.points;
   return line;
 }
 

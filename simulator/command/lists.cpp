@@ -1,8 +1,11 @@
 // What there is: bugs, scenarios, plans.
+#include <dlfcn.h>
 #include <fmt/format.h>
 
+#include "broker/mutation/edges.h"
 #include "simulator/command/modes.h"
 #include "simulator/command/play.h"
+#include "simulator/search/features.h"
 
 namespace ordeal::sim {
 namespace {
@@ -51,6 +54,22 @@ Json plans() {
   return list;
 }
 
+Json features() {
+  Json list = Json::array();
+  for (const std::string_view name : feature_names()) list.push_back({{"name", name}});
+  return list;
+}
+
+// The addresses are those in this program's file, as addr2line takes them.
+Json edges() {
+  Dl_info program{};
+  ::dladdr(mutation::edge_addresses().data(), &program);
+  Json list = Json::array();
+  for (const mutation::EdgeAddress& edge : mutation::edge_addresses())
+    list.push_back(edge.address - reinterpret_cast<std::uintptr_t>(program.dli_fbase));
+  return list;
+}
+
 void print_for_people(const Json& list) {
   for (const Json& one : list) {
     const std::string id = one.value("id", "");
@@ -69,10 +88,14 @@ int show_list(const Arguments& arguments) {
     list = scenarios();
   } else if (arguments.list == "plans") {
     list = plans();
+  } else if (arguments.list == "features") {
+    list = features();
+  } else if (arguments.list == "edges") {
+    list = edges();
   } else {
-    return exit_with(kExitUsage, "--list takes bugs, scenarios or plans, not " + arguments.list);
+    return exit_with(kExitUsage, "--list takes bugs, scenarios, plans, features or edges, not " + arguments.list);
   }
-  if (arguments.json)
+  if (arguments.json || arguments.list == "edges")
     fmt::print("{}\n", list.dump(1));
   else
     print_for_people(list);

@@ -30,6 +30,8 @@ int run(const Arguments& arguments) {
       return run_shrink(arguments);
     case Mode::search:
       return run_search(arguments);
+    case Mode::futures:
+      return show_futures(arguments);
     case Mode::bench:
       return run_bench(arguments);
   }

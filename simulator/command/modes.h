@@ -11,6 +11,7 @@ int run_search(const Arguments& arguments);     // seeds until a switched-on bug
 int run_shrink(const Arguments& arguments);     // a smaller scenario that still fails
 int run_bench(const Arguments& arguments);      // figures of speed
 int show_world(const Arguments& arguments);
+int show_futures(const Arguments& arguments);
 int show_list(const Arguments& arguments);
 
 Status write_marks(const std::string& path);  // every coverage mark of this process, zeros included

@@ -9,6 +9,8 @@
 #include "faults/plan/draw.h"
 #include "faults/plan/plan_file.h"
 #include "simulator/scripts/play_script.h"
+#include "simulator/search/coverage.h"
+#include "simulator/search/features.h"
 #include "simulator/trial/sim_setup.h"
 
 namespace ordeal::sim {
@@ -82,12 +84,27 @@ Result<Played> play(const scenario::Scenario& scenario, PlayOptions options) {
   if (faults.random) faults = plan::draw(faults, scenario.seed, scenario.time);
   ORDEAL_TRY(plan::check_step_count(faults));
   Played played;
+  std::optional<Coverage> coverage;
+  if (options.points) {
+    coverage.emplace();
+    made->on_trace = [&coverage, also = std::move(made->on_trace)](const TraceEvent& event) {
+      coverage->observe(event);
+      if (also) also(event);
+    };
+    made->on_phase = [&](std::string_view phase) {
+      if (phase == "drive" || phase == "heal") played.points.push_back(coverage->take());
+    };
+  }
   const auto began = std::chrono::steady_clock::now();
   const std::int64_t cpu_began = cpu_ms();
   played.trial = scenario.script.empty()
                      ? Trial::run(std::move(*made), std::move(faults), scenario.time)
                      : play_script(std::move(*made), scenario);
   played.cpu_ms = cpu_ms() - cpu_began;
+  if (coverage) played.points.push_back(coverage->take());
+  played.features = features_of(scenario, [&trial = played.trial](std::string_view kind) {
+    return trial.event_kinds.contains(kind) || trial.fault_kinds.contains(std::string(kind));
+  });
   played.real_ms =
       std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began).count();
   const std::vector<std::string> names = broken_names(played.trial);

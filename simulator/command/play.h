@@ -20,6 +20,7 @@ struct PlayOptions {
   bool keep_evidence = false;            // also of a world that passed
   bool keep_messages = false;            // for a folder or a comparison; what the world does is the same
   bool log_draws = false;
+  bool points = false;
   Watched watched;  // apart.h
   std::function<void(const TraceEvent&)> on_trace;
   std::function<void(const MessageSeen&)> on_message;
@@ -29,6 +30,9 @@ struct Played {
   TrialResult trial;
   std::string named;    // the property or invariant that was broken; of several the expected one. Empty: none
   bool caught = false;  // a switch was on, decided something, and `named` is what its registry entry says
+  std::vector<std::string_view> features;
+  // With PlayOptions::points: the coverage before, during and after the plan.
+  std::vector<std::string> points;
   std::int64_t real_ms = 0;
   std::int64_t cpu_ms = 0;
 };

@@ -56,6 +56,7 @@ int run_one(const Arguments& arguments, const scenario::Scenario& scenario) {
   options.watched = arguments.watched;
   options.keep_evidence = arguments.keep;
   options.keep_messages = !arguments.out.empty();
+  options.points = arguments.points;
   if (arguments.trace) options.on_trace = [](const TraceEvent& event) { fmt::print("{}\n", trace_line(event)); };
   const auto played = play(scenario, options);
   if (!played) return exit_with(kExitUsage, fmt::format("{}: {}", scenario.name, played.error().text));

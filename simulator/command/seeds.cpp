@@ -78,6 +78,7 @@ int run_seed(const Arguments& arguments, std::uint64_t seed) {
   const scenario::Scenario& world = *drawn;
   const std::vector<std::string> words = replay_words(arguments, seed);
   PlayOptions options = play_options(arguments);
+  options.points = arguments.points;
   if (arguments.trace) {
     options.on_trace = [](const TraceEvent& event) { fmt::print("{}\n", trace_line(event)); };
     options.on_message = [](const MessageSeen& seen) { fmt::print("{}\n", message_line(seen)); };

@@ -13,6 +13,9 @@
 
 namespace ordeal::sim {
 
+// The topic of simulator/trial/topic_probe.h. The invariants ignore it, because they identify partitions by name.
+inline constexpr std::string_view kRecreatedTopic = "ordeal-recreated";
+
 struct Violation {
   std::string invariant;  // "LeaderInIsr"
   std::string text;

@@ -35,6 +35,8 @@ void ControllerInvariants::committed_partition(const TraceEvent& event, const To
   now.partition_epoch = static_cast<PartitionEpoch>(event.number("partition_epoch").value_or(-1));
   now.isr = parse_nodes(event.text("isr").value_or(""));
   now.elr = parse_nodes(event.text("elr").value_or(""));
+  now.replicas = parse_nodes(event.text("replicas").value_or(""));
+  now.adding = parse_nodes(event.text("adding").value_or(""));
   now.told_by = event.node;
   const auto known = partitions_.find(at);
   const CommittedPartition before = known == partitions_.end() ? CommittedPartition{} : known->second;
@@ -44,7 +46,37 @@ void ControllerInvariants::committed_partition(const TraceEvent& event, const To
   isr_and_elr_disjoint(at, now);
   leader_in_isr(at, now);
   no_fenced_in_isr(at, before, now);
+  if (!now.replicas.empty()) replicas_cover(at, now);
+  if (before.partition_epoch >= 0 && now.partition_epoch == before.partition_epoch + 1) legal_change(at, before, now);
   partitions_[at] = std::move(now);
+}
+
+void ControllerInvariants::replicas_cover(const TopicPartition& at, const CommittedPartition& now) {
+  for (const std::set<NodeId>* nodes : {&now.isr, &now.elr, &now.adding})
+    if (!std::ranges::includes(now.replicas, *nodes))
+      breaches_.report("OnlyReplicas", fmt::format("{}: the replicas {} do not include ISR {}, ELR {} and new replicas {}",
+                                                   at.to_string(), joined(now.replicas), joined(now.isr),
+                                                   joined(now.elr), joined(now.adding)));
+}
+
+// `now` directly follows `before`. These rules hold even if the replicas happen to have the same records.
+void ControllerInvariants::legal_change(const TopicPartition& at, const CommittedPartition& before,
+                                        const CommittedPartition& now) {
+  const bool removes = !std::ranges::includes(now.replicas, before.replicas);
+  if ((removes || now.leader != before.leader) && now.leader_epoch == before.leader_epoch)
+    breaches_.report("NewLeaderEpoch", fmt::format("{}: the leader changed or a replica was removed within leader epoch {}",
+                                                   at.to_string(), now.leader_epoch));
+  // One change can disqualify one candidate, and a leader may hand over to a replica that it adds to the ISR.
+  std::set<NodeId> candidates = before.isr;
+  candidates.insert(before.elr.begin(), before.elr.end());
+  const auto remains = [&](NodeId id) { return now.isr.contains(id) || now.elr.contains(id); };
+  if (now.leader > 0 && candidates.size() > 1 && !promises_.unclean && std::ranges::none_of(candidates, remains))
+    breaches_.report("CleanElection", fmt::format("{}: node {} was elected from outside ISR {} and ELR {}", at.to_string(),
+                                                  now.leader, joined(before.isr), joined(before.elr)));
+  for (const NodeId id : before.adding)
+    if (removes && now.adding.empty() && now.replicas.contains(id) && !before.isr.contains(id))
+      breaches_.report("MoveAwaitsReplicas", fmt::format("{}: the reassignment to {} ended before node {} was in sync",
+                                                         at.to_string(), joined(now.replicas), id));
 }
 
 // One partition epoch is one state, and a later state has no earlier leader epoch.

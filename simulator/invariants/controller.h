@@ -14,12 +14,15 @@ struct CommittedPartition {
   PartitionEpoch partition_epoch = -1;
   std::set<NodeId> isr;
   std::set<NodeId> elr;
+  std::set<NodeId> replicas;
+  std::set<NodeId> adding;
   NodeId told_by = kNoNode;  // none after that node's restart
 };
 
 class ControllerInvariants {
  public:
-  ControllerInvariants(World& world, Breaches& breaches) : world_(world), breaches_(breaches) {}
+  ControllerInvariants(World& world, const WorldPromises& promises, Breaches& breaches)
+      : world_(world), promises_(promises), breaches_(breaches) {}
   void observe(const TraceEvent& event);
 
  private:
@@ -36,8 +39,11 @@ class ControllerInvariants {
   void isr_and_elr_disjoint(const TopicPartition& at, const CommittedPartition& now);
   void leader_in_isr(const TopicPartition& at, const CommittedPartition& now);
   void no_fenced_in_isr(const TopicPartition& at, const CommittedPartition& before, const CommittedPartition& now);
+  void replicas_cover(const TopicPartition& at, const CommittedPartition& now);
+  void legal_change(const TopicPartition& at, const CommittedPartition& before, const CommittedPartition& now);
 
   World& world_;
+  const WorldPromises& promises_;
   Breaches& breaches_;
   std::map<TopicPartition, CommittedPartition> partitions_;
   std::map<NodeId, BrokerView> brokers_;

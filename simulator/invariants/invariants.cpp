@@ -18,7 +18,7 @@ Invariants::Invariants(World& world, std::string log_dir, WorldPromises promises
     : promises_(promises),
       breaches_(world),
       models_(world, std::move(log_dir)),
-      controller_(world, breaches_),
+      controller_(world, promises_, breaches_),
       transactions_(promises_, breaches_),
       partitions_(promises_, models_, transactions_, breaches_),
       raft_(world, promises_, breaches_),
@@ -32,6 +32,7 @@ Invariants::Invariants(World& world, std::string log_dir, WorldPromises promises
 }
 
 void Invariants::observe(const TraceEvent& event) {
+  if (event.text("topic") == kRecreatedTopic) return;
   if (event.kind == "broker.start") models_.attach(event.node);
   controller_.observe(event);
   partitions_.observe(event);

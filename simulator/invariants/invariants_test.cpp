@@ -362,6 +362,34 @@ TEST_CASE("fenced joiners, overlapping ELR and ISR, and falling epochs of the co
   CHECK(test.broken() == "NoFencedInIsr IsrElrDisjoint LeaderInIsr EpochsRise ");
 }
 
+TEST_CASE("an election that passes over the ISR and the ELR is named") {
+  Fixture test;
+  test.committed(1, 1, 1, 1, "1", "2");
+  test.committed(1, 3, 2, 2, "3", "1,2");  // the leader hands over to a replica that has caught up
+  CHECK(test.broken() == "");
+  test.committed(1, 4, 3, 3, "4", "");
+  CHECK(test.broken() == "CleanElection ");
+}
+
+TEST_CASE("a reassignment must await its new replicas, raise the leader epoch and keep the ISR among the replicas") {
+  const auto after_completion = [](std::string_view isr_before, LeaderEpoch epoch, std::string_view isr) {
+    Fixture test;
+    const auto commit = [&](PartitionEpoch number, LeaderEpoch leader_epoch, std::string_view in_sync,
+                            std::string_view replicas, std::string_view adding) {
+      test.say(1, "controller.partition",
+               {{"topic", "t"}, {"partition", 0}, {"leader", 1}, {"leader_epoch", leader_epoch}, {"partition_epoch", number},
+                {"isr", in_sync}, {"replicas", replicas}, {"adding", adding}});
+    };
+    commit(1, 1, isr_before, "1,2,3", "3");
+    commit(2, epoch, isr, "1,3", "");
+    return test.broken();
+  };
+  CHECK(after_completion("1,2,3", 2, "1,3") == "");
+  CHECK(after_completion("1,2", 2, "1") == "MoveAwaitsReplicas ");
+  CHECK(after_completion("1,2,3", 1, "1,3") == "NewLeaderEpoch ");
+  CHECK(after_completion("1,2,3", 2, "1,2,3") == "OnlyReplicas ");
+}
+
 TEST_CASE("metadata that differs, is undone, or is applied too early is named") {
   Fixture test;
   test.say(1, "raft.commit", {{"term", 1}, {"index", 5}, {"hash", 50}});

@@ -91,15 +91,19 @@ void PartitionInvariants::observe_controller(const TraceEvent& event, const Topi
   if (!outdated) isr_complete(at, isr, Whose::controllers);
 }
 
+void PartitionInvariants::PartitionView::note_min_isr(const TraceEvent& event) {
+  const auto reported = event.number("min_isr");
+  if (!reported) return;
+  min_isr = static_cast<int>(*reported);
+  least_min_isr = std::min(least_min_isr, min_isr);
+}
+
 void PartitionInvariants::observe_leader(const TraceEvent& event, const TopicPartition& at, LeaderEpoch epoch) {
   monotonic_epoch(at, event.node, epoch);
   if (event.kind != "partition.leader") return;
   single_leader(at, event.node, epoch);
   PartitionView& view = partitions_[at];
-  if (const auto min_isr = event.number("min_isr")) {
-    view.min_isr = static_cast<int>(*min_isr);
-    view.least_min_isr = std::min(view.least_min_isr, view.min_isr);
-  }
+  view.note_min_isr(event);
   if (view.leaders.rbegin()->first != epoch) return;
   view.unchecked_leader = kNoNode;
   if (may_lead_incomplete(view, event.node, nodes_[event.node].isr[at]))
@@ -122,6 +126,7 @@ void PartitionInvariants::observe_high_watermark(const TraceEvent& event, const 
   if (leads == view.leaders.end() || leads->second != event.node) return;
   Offset& own = nodes_[event.node].own_high_watermark[at];
   own = std::max(own, hw);
+  view.note_min_isr(event);  // the setting may have changed within the epoch
   if (raised_from) high_watermark_needs_min_isr(at, event.node, *raised_from, hw);
   view.high_watermark = std::max(view.high_watermark, hw);
   extend_truth(view, at, event.node, hw);

@@ -4,6 +4,8 @@
 #include <charconv>
 #include <utility>
 
+#include "simulator/invariants/breach.h"
+
 namespace ordeal::sim {
 namespace {
 
@@ -22,9 +24,8 @@ Offset base_of(const std::string& path) {
 // ---- one replica
 
 Offset ReplicaModel::synced_end() const {
-  const auto first = std::ranges::find_if(batches_, [](const Placed& placed) { return !placed.synced; });
-  if (first == batches_.begin()) return start();
-  return std::prev(first)->id.last_offset + 1;
+  while (known_synced_ < batches_.size() && batches_[known_synced_].synced) ++known_synced_;
+  return known_synced_ == 0 ? start() : batches_[known_synced_ - 1].id.last_offset + 1;
 }
 
 std::size_t ReplicaModel::find(Offset offset) const {
@@ -100,7 +101,7 @@ std::optional<TopicPartition> ReplicaModels::partition_of(const std::string& pat
   const std::size_t from = log_dir_.size() + 1;
   const std::string folder = path.substr(from, path.find('/', from) - from);
   const std::size_t dash = folder.rfind('-');
-  if (dash == std::string::npos || dash == 0) return std::nullopt;
+  if (dash == std::string::npos || dash == 0 || folder.substr(0, dash) == kRecreatedTopic) return std::nullopt;
   PartitionId number = 0;
   const auto [end, error] = std::from_chars(folder.data() + dash + 1, folder.data() + folder.size(), number);
   if (error != std::errc() || end != folder.data() + folder.size()) return std::nullopt;
@@ -150,6 +151,7 @@ void ReplicaModels::read_on(NodeId node, ReplicaModel& model, const std::string&
     model.cut_unsynced_ = true;
   }
   batches.resize(keep);
+  model.known_synced_ = std::min(model.known_synced_, keep);
   std::size_t at = keep > 0 && batches[keep - 1].file == path ? batches[keep - 1].end_in_file : 0;
   BatchId id;
   while (at < content->size() && read_batch(*content, at, id)) batches.push_back({id, path, at, false});
@@ -180,6 +182,7 @@ void ReplicaModels::mark_renamed(const SimDisk& disk, ReplicaModel& model) {
 void ReplicaModels::rescan(NodeId node, const TopicPartition& at, ReplicaModel& model, bool synced) {
   const std::vector<ReplicaModel::Placed> before = std::exchange(model.batches_, {});
   model.empty_at_ = 0;
+  model.known_synced_ = 0;
   std::optional<std::string> first;
   const SimDisk& disk = world_.disk(node);
   std::erase_if(model.corrupt_segments_, [&](const std::string& path) { return disk.peek(path) == nullptr; });

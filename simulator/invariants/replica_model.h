@@ -55,6 +55,7 @@ class ReplicaModel {
   Offset valid_below_ = kUntouched;
   Offset deleted_to_ = 0;
   bool cut_unsynced_ = false;
+  mutable std::size_t known_synced_ = 0;  // at least this many leading batches are synced
   std::set<std::string> corrupt_segments_;
 };
 

@@ -132,8 +132,7 @@ constexpr Move kOfMembers[] = {
 };
 
 // Those that suit the bug's group more often.
-const Move& draw_move(Random& random, mutation::Bug bug) {
-  const char group = mutation::info_of(bug).id.front();
+const Move& draw_move(Random& random, char group) {
   std::vector<const Move*> bag;
   for (const Move& move : kMoves) bag.insert(bag.end(), move.suits.contains(group) ? 3 : 1, &move);
   if (std::string_view("BCDG").contains(group))
@@ -142,12 +141,22 @@ const Move& draw_move(Random& random, mutation::Bug bug) {
   return *bag[random.below(bag.size())];
 }
 
+// The moment that further faults are aimed at.
+struct Aim {
+  std::string groups;  // the groups of known bugs whose faults suit it
+  NodeId node = kNoNode;
+  Duration at{};
+  std::uint64_t run = 0;  // the run of a mutated branch to wait for; 0: the steps have fixed times
+  std::string id;         // the prefix of the steps' ids
+};
+
 class Draft {
  public:
-  Draft(Random random, const BranchRun& run, std::uint64_t variant) : random_(random), run_(run), variant_(variant) {}
+  Draft(Random random, const Aim& aim) : random_(random), aim_(aim) {}
 
   std::string add_move() {
-    const std::string_view steps = draw_move(random_, run_.bug).steps;
+    const char group = aim_.groups.size() == 1 ? aim_.groups.front() : aim_.groups[random_.below(aim_.groups.size())];
+    const std::string_view steps = draw_move(random_, group).steps;
     ++moves_;
     std::string text;
     for (std::size_t i = 0; i < steps.size(); ++i)
@@ -161,15 +170,16 @@ class Draft {
   std::string filled(char what) {
     switch (what) {
       case 'n':  // what a client did concerns whom it spoke to: who leads
-        return run_.node == kClientsNode ? "leader" : plan::node_name(run_.node);
+        return aim_.node == kClientsNode ? "leader" : plan::node_name(aim_.node);
       case 'w':
-        return fmt::format("{{event: mutation.ran, where: {{run: {}}}, delay: {}}}", run_.run, time(drawn('h') / 2));
+        if (aim_.run == 0) return time(aim_.at + drawn('h') / 2);
+        return fmt::format("{{event: mutation.ran, where: {{run: {}}}, delay: {}}}", aim_.run, time(drawn('h') / 2));
       case 'p':
-        return time(std::max<Duration>(run_.at.time_since_epoch() - drawn('m') * 2 - 1us, 1us));
+        return time(std::max<Duration>(aim_.at - drawn('m') * 2 - 1us, 1us));
       case 'a':
       case 'b':
       case 'c':
-        return fmt::format("v{}.{}{}", variant_, moves_, what);
+        return fmt::format("{}.{}{}", aim_.id, moves_, what);
       default:
         return time(drawn(what));
     }
@@ -186,8 +196,7 @@ class Draft {
   static std::string time(Duration duration) { return plan::format_duration(duration); }
 
   Random random_;
-  const BranchRun& run_;
-  std::uint64_t variant_;
+  const Aim& aim_;
   int moves_ = 0;
   Duration last_{};
 };
@@ -219,23 +228,15 @@ void forget_after(Duration time, std::vector<plan::Step>& steps) {
 
 bool waits_for_branch(const plan::Step& step) { return step.id.starts_with("v"); }
 
-}  // namespace
-
-scenario::Scenario aftermath(const scenario::Scenario& world, std::span<const BranchRun> runs, std::uint64_t variant) {
-  ORDEAL_CHECK(!runs.empty() && world.plan.has_value(),
-      "{}: a variant needs a plan and a simulation in which the mutated branch ran",
-               world.name);
-  Random random = Random(world.seed).fork("aftermath").fork(std::to_string(variant));
-  const BranchRun& run = choose(runs, random);
-  const Duration ran_at = run.at.time_since_epoch();
-  Draft draft(random.fork("moves"), run, variant);
+scenario::Scenario with_aimed_faults(const scenario::Scenario& world, const Aim& aim, Random random) {
+  const Duration ran_at = aim.at;
+  Draft draft(random.fork("moves"), aim);
   std::string text = "name: aftermath\nsteps:\n";
   for (std::uint64_t i = one_of<std::uint64_t>(random, {1, 1, 2, 2, 3}); i > 0; --i) text += draft.add_move();
   Result<plan::Plan> parsed = plan::parse_plan(text, "the faults of the variant");
   ORDEAL_CHECK(parsed.has_value(), "{}:\n{}", parsed.error().to_string(), text);
 
   scenario::Scenario out = world;
-  out.name = fmt::format("{}-variant-{}", world.name, variant);
   // In half of the variants the plan's own faults end with the run, so that nothing else repairs or hides what it did.
   if (random.chance(1, 2)) forget_after(ran_at, out.plan->steps);
   for (plan::Step& step : parsed->steps) {
@@ -245,6 +246,32 @@ scenario::Scenario aftermath(const scenario::Scenario& world, std::span<const Br
   // Long enough for all of it, and not much longer: a variant costs what its time costs.
   out.time = ran_at + draft.last_event() + Duration(1ms) * random.between(2'000, 8'000);
   out.plan->time = out.time;
+  return out;
+}
+
+}  // namespace
+
+scenario::Scenario aftermath(const scenario::Scenario& world, std::span<const BranchRun> runs, std::uint64_t variant) {
+  ORDEAL_CHECK(!runs.empty() && world.plan.has_value(),
+      "{}: a variant needs a plan and a simulation in which the mutated branch ran",
+               world.name);
+  Random random = Random(world.seed).fork("aftermath").fork(std::to_string(variant));
+  const BranchRun& run = choose(runs, random);
+  const Aim aim{std::string(mutation::info_of(run.bug).id.substr(0, 1)), run.node, run.at.time_since_epoch(), run.run,
+                fmt::format("v{}", variant)};
+  scenario::Scenario out = with_aimed_faults(world, aim, random);
+  out.name = fmt::format("{}-variant-{}", world.name, variant);
+  return out;
+}
+
+scenario::Scenario future_of(const scenario::Scenario& past, NodeId node, Duration at, std::uint64_t number) {
+  ORDEAL_CHECK(past.plan.has_value(), "{} has no plan", past.name);
+  Aim aim{"AEF", node, at, 0, fmt::format("f{}.{}", past.plan->steps.size(), number)};
+  for (const auto& [workload, groups] : {std::pair("txn", "CC"), {"eos", "CD"}, {"group", "DH"}, {"register", "D"}, {"share", "II"}})
+    if (past.workload.contains(workload)) aim.groups += groups;
+  scenario::Scenario out = with_aimed_faults(past, aim, Random(past.seed).fork("future").fork(aim.id));
+  out.name = fmt::format("future-{}-of-seed", number);
+  out.plan->min_faults = 0;  // it may have lost every fault of its past, and its own may find no target
   return out;
 }
 

@@ -22,6 +22,10 @@ namespace ordeal::sim {
 // Variants are numbered from 1.
 scenario::Scenario aftermath(const scenario::Scenario& world, std::span<const BranchRun> runs, std::uint64_t variant);
 
+// A simulation that equals `past` up to the time `at` of its plan, and then has other faults, aimed at `node`. It needs no
+// mutation. Each number gives another future.
+scenario::Scenario future_of(const scenario::Scenario& past, NodeId node, Duration at, std::uint64_t number);
+
 // What happened in a variant, as a world of its own: the steps that waited for the branch stand at the times at which
 // they began in `events` (the plan's zero is `zero`), and those that never began are left out. The same happens to it
 // whether the bug is on or off, so it can be compared with itself.

@@ -224,8 +224,9 @@ void draw_rounds(Random random, std::string_view focus, std::string_view workloa
 
 }  // namespace
 
-plan::Plan draw_faults(Random random, int nodes, bool small, std::string_view focus, std::string_view workload,
-                       bool keyed) {
+plan::Plan draw_faults(Random random, int nodes, bool small, std::string_view focus,
+                       const std::vector<std::string>& workloads, bool keyed) {
+  const std::string& workload = workloads.front();
   Drawn drawn;
   Random classes = random.fork("classes");
   const std::size_t at_least = classes.below(std::size(kClasses) - 1);  // never damage alone
@@ -244,7 +245,8 @@ plan::Plan draw_faults(Random random, int nodes, bool small, std::string_view fo
     if (kClasses[i].name == "partition" && nodes >= 4) drawn.choices += kWide;
   }
   draw_manoeuvres(moves, nodes, focus, workload, drawn);
-  draw_coordinator_faults(random.fork("coordinators"), workload, drawn);
+  Random coordinators = random.fork("coordinators");
+  for (const std::string& name : workloads) draw_coordinator_faults(std::exchange(coordinators, coordinators.fork(name)), name, drawn);
   draw_rounds(random.fork("rounds"), focus, workload, drawn);
   if (drawn.choices.empty()) drawn.take(kClasses[0]);
   if (kReplicaMoves.suits.contains(focus) && random.fork(kReplicaMoves.name).chance(1, kReplicaMoves.one_in))

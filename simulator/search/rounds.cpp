@@ -1,7 +1,7 @@
 // Manoeuvres of worlds in which bugs of producers, transactions, groups or clients are looked for: what the literature
 // and the trackers of such brokers know to be dangerous. Mostly something old arrives when the next round has begun.
 //
-// Legal for a correct broker like any mix. Worlds without a focus never have them.
+// Legal for a correct broker like any mix. Only a focus, given or generated, adds them.
 #include "simulator/search/settings.h"
 
 namespace ordeal::sim {

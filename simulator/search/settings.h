@@ -38,6 +38,12 @@ void draw_timeouts(Random random, ConfigMap& set, std::string_view focus);
 void draw_limits(Random random, ConfigMap& set);  // tiny segments, indexes, fetches, snapshots
 void draw_clients(Random random, workload::LogConfig& workload, bool small, std::string_view focus);
 std::string draw_workload(Random random, std::string_view focus);
+// Returns the focus of a seed that was given none, or an empty string. The odds follow the amount of code in each area.
+std::string generate_focus(Random random);
+// Returns a workload that runs beside `first` on the same topics, if any.
+std::optional<std::string> generate_companion(Random random, const std::string& first);
+// Lowers the traffic between faults, which costs the most and reveals the least.
+void lighten(workload::LogConfig& workload, ConfigMap& set);
 // Makes of a drawn log workload another one: its section, its topics, and the settings of its coordinators.
 void draw_workers(Random random, const std::string& name, workload::LogConfig& workload, ConfigMap& set,
                   std::string_view focus);
@@ -46,7 +52,7 @@ void draw_racks(Random random, int nodes, std::string_view focus, bool asked_for
                 ConfigMap& set);
 scenario::NetworkSpec draw_network(Random random);
 // A plan with a random section, not drawn yet.
-plan::Plan draw_faults(Random random, int nodes, bool small, std::string_view focus, std::string_view workload,
-                       bool keyed);
+plan::Plan draw_faults(Random random, int nodes, bool small, std::string_view focus,
+                       const std::vector<std::string>& workloads, bool keyed);
 
 }  // namespace ordeal::sim

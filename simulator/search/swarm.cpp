@@ -1,10 +1,12 @@
 #include "simulator/search/swarm.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
 #include "faults/plan/draw.h"
+#include "simulator/search/features.h"
 #include "simulator/search/group_protocol.h"
 #include "simulator/search/settings.h"
 #include "simulator/trial/sim_setup.h"
@@ -78,56 +80,90 @@ bool wants_racks(const Overrides& overrides) {
          (overrides.plan && overrides.plan->workload.contains("racks"));
 }
 
-Duration draw_time(Random random, bool small) {
-  return std::chrono::seconds(small ? random.between(20, 30) : random.between(20, 60));
+// One simulation in eight is long and has heavy traffic. The others are short, with frequent faults.
+bool is_brief(const Random& root, const Overrides& given) { return given.focus.empty() && !root.fork("length").chance(1, 8); }
+
+Duration draw_time(Random random, bool small, bool brief) {
+  return std::chrono::seconds(small ? random.between(20, 30) : brief ? random.between(12, 24) : random.between(20, 60));
+}
+
+struct Workloads {
+  std::vector<std::string> names;
+  Members members;  // of the first that has any
+};
+
+Workloads draw_workloads(const Random& root, const Overrides& overrides, bool several, workload::LogConfig& workload,
+                         ConfigMap& set) {
+  Workloads drawn{{overrides.workload_name.value_or(draw_workload(root.fork("workload"), overrides.focus))}};
+  if (const auto second = generate_companion(root.fork("companion"), drawn.names.front()); second && several)
+    drawn.names.push_back(*second);
+  Random streams = root;
+  for (const std::string& name : drawn.names) {
+    if (name != "log") draw_workers(streams.fork("workers"), name, workload, set, overrides.focus);
+    Members members = generate_members(streams.fork("protocol"), overrides, name, workload, set);
+    if (drawn.members.protocol == "classic") drawn.members = std::move(members);
+    streams = root.fork("second workload");
+  }
+  if (workload.sections.contains("eos")) set.erase("group.consumer.max.size");  // it fits only the other workload's group
+  return drawn;
 }
 
 }  // namespace
 
+// A search for a known bug gives its group as the focus. Any other seed generates its own, and adds features to that.
 scenario::Scenario draw_world(std::uint64_t seed, const Overrides& given) {
   const Random root = Random(seed).fork("swarm");
-  const Overrides overrides = with_protocol_settled(root.fork("members"), given);
+  const bool varied = given.focus.empty();
+  const bool brief = is_brief(root, given);
+  const Features features = varied ? Features::generate(root.fork("features")) : Features{};
+  Overrides overrides = given;
+  if (varied) overrides.focus = generate_focus(root.fork("focus"));
+  overrides = with_protocol_settled(root.fork("members"), overrides);
+  const std::string& focus = overrides.focus;
   scenario::Scenario world = world_named(seed, overrides);
-  world.cluster.nodes = overrides.nodes.value_or(draw_nodes(root.fork("nodes"), overrides.small, overrides.focus));
-  const int nodes = world.cluster.nodes;
+  const int drawn_nodes = draw_nodes(root.fork("nodes"), given.small || brief, given.focus);
+  const int nodes = world.cluster.nodes = given.nodes.value_or(std::max(drawn_nodes, features.needs_spare_node() ? 4 : 3));
   ConfigMap& set = world.cluster.set;
   workload::LogConfig workload = workload::default_workload(nodes);
-  workload.topics = draw_topics(root.fork("topics"), nodes, overrides.small);
-  forget_topic_settings(overrides, workload.topics);
-  draw_guarantees(root.fork("guarantees"), set, workload, overrides.focus);
-  draw_timeouts(root.fork("timeouts"), set, overrides.focus);
-  if (overrides.focus == "J") {
+  workload.topics = draw_topics(root.fork("topics"), nodes, given.small || (brief && root.fork("few topics").chance(2, 3)));
+  draw_guarantees(root.fork("guarantees"), set, workload, focus);
+  draw_timeouts(root.fork("timeouts"), set, focus);
+  if (focus == "J" || features.acls) {
     set["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
     set["offsets.topic.num.partitions"] = "1";
   }
-  draw_voters(root.fork("voters"), nodes, overrides.focus, set);
+  draw_voters(root.fork("voters"), nodes, focus, set);
   draw_limits(root.fork("limits"), set);
-  draw_clients(root.fork("clients"), workload, overrides.small, overrides.focus);
-  const std::string name = overrides.workload_name.value_or(draw_workload(root.fork("workload"), overrides.focus));
-  if (name != "log") {
-    draw_workers(root.fork("workers"), name, workload, set, overrides.focus);
-  } else {
-    draw_compaction(root.fork("compaction"), workload, set);
-    forget_topic_settings(overrides, workload.topics);
-  }
-  const Members members = generate_members(root.fork("protocol"), overrides, name, workload, set);
-  draw_racks(root.fork("racks"), nodes, overrides.focus, wants_racks(overrides), workload, set);
-  fit_segments(workload, name != "log", set, workload.topics);
+  draw_clients(root.fork("clients"), workload, given.small || brief, focus);
+  const Workloads workloads = draw_workloads(root, overrides, varied && !given.workload_name && !given.plan, workload, set);
+  if (!varied && workloads.names.front() == "log") draw_compaction(root.fork("compaction"), workload, set);
+  if (brief) lighten(workload, set);
+  features.configure(root.fork("configured features"), nodes, workload, set);
+  forget_topic_settings(overrides, workload.topics);
+  draw_racks(root.fork("racks"), nodes, focus, features.follower_reads || wants_racks(overrides), workload, set);
+  fit_segments(workload, !workload.sections.empty(), set, workload.topics);
   world.cluster.network = draw_network(root.fork("network"));
   fit_fetches(world.cluster.network, workload, set);
   for (const auto& [key, value] : overrides.set) set.insert_or_assign(key, value);
   world.cluster.shuffle = root.fork("shuffle").chance(3, 4);
   world.cluster.buggify = overrides.buggify.value_or(root.fork("buggify").chance(1, 2));
-  world.time = overrides.time.value_or(draw_time(root.fork("time"), overrides.small));
+  world.time = overrides.time.value_or(draw_time(root.fork("time"), given.small, brief));
   world.workload = workload::workload_json(workload);
+  if (features.recreation) world.workload["recreate_topic"] = true;
+  if (auto protocol = generate_protocol(root.fork("client protocol"), workload); varied && !protocol.empty())
+    world.workload["client_protocol"] = std::move(protocol);
   world.workload.update(overrides.workload);
   plan::Plan mix = overrides.plan ? *overrides.plan
-                                  : draw_faults(root.fork("faults"), nodes, overrides.small, overrides.focus, name,
+                                  : draw_faults(root.fork("faults"), nodes, given.small || brief, focus, workloads.names,
                                                 workload.keys != workload::KeyMode::none);
-  if (!overrides.plan) target_member_requests(root.fork("unheard"), members, mix);
+  if (!overrides.plan) {
+    target_member_requests(root.fork("unheard"), workloads.members, mix);
+    features.schedule(root.fork("scheduled features"), workload, world.time, mix);
+  }
   world.plan = plan::draw(mix, seed, world.time);
-  world.title = title_of(world, workload,
-                         members.protocol == "classic" ? name : fmt::format("{} ({} protocol)", name, members.protocol));
+  const std::string names = fmt::format("{}", fmt::join(workloads.names, " and "));
+  const std::string& protocol = workloads.members.protocol;
+  world.title = title_of(world, workload, protocol == "classic" ? names : fmt::format("{} ({} protocol)", names, protocol));
   return world;
 }
 

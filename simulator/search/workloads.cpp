@@ -88,6 +88,26 @@ std::string draw_workload(Random random, std::string_view focus) {
   return lots[random.below(lots.size())];
 }
 
+std::string generate_focus(Random random) {
+  // Every workload also exercises the log, replication and the controller (A, E and F).
+  constexpr std::string_view kLots = "    AAABCCCDDDEFFGHHHHIIII";
+  const char lot = kLots[random.below(kLots.size())];
+  return lot == ' ' ? "" : std::string(1, lot);
+}
+
+std::optional<std::string> generate_companion(Random random, const std::string& first) {
+  auto second = one_of<std::string>(random, {"txn", "txn", "eos", "group", "group", "share", "share", "register"});
+  if (first == "log" || second == first || !random.chance(1, 3)) return std::nullopt;
+  return second;
+}
+
+void lighten(workload::LogConfig& workload, ConfigMap& set) {
+  workload.rate = std::max(5, workload.rate / 3);
+  if (workload.list_end_interval_ms > 0) workload.list_end_interval_ms = std::max(workload.list_end_interval_ms, 500);
+  if (const auto wait = set.find("replica.fetch.wait.max.ms"); wait != set.end() && std::stoi(wait->second) < 200)
+    wait->second = "200";
+}
+
 void draw_workers(Random random, const std::string& name, workload::LogConfig& workload, ConfigMap& set,
                   std::string_view focus) {
   // What a world forgets by its settings is forgotten in the log workload: here it would only hide what workers do.
@@ -116,7 +136,8 @@ void draw_workers(Random random, const std::string& name, workload::LogConfig& w
     workload.topics.back().name = section["sink"];
     workload.topics.back().partitions = static_cast<std::int32_t>(random.between(1, 3));
   }
-  workload.audit_stable_s = static_cast<double>(timeout + scan) / 1000 + 20;
+  workload.audit_stable_s = std::max(workload.audit_stable_s, static_cast<double>(timeout + scan) / 1000 + 20);
+  if (workload.sections.contains("eos")) workload.producers = std::max(workload.producers, 1);
 
   for (const auto& [key, value] : workload::quick_coordinators(workload)) set.try_emplace(key, value);
   set["offsets.topic.num.partitions"] = std::to_string(random.between(1, 4));

@@ -172,6 +172,8 @@ class Shrinker {
     halve("producers", 1);
     try_workload("list_end_interval_ms", 0);
     halve("rate", 5);
+    if (now().workload.contains("recreate_topic")) try_workload("recreate_topic", false);
+    if (now().workload.contains("client_protocol")) try_workload("client_protocol", json::object());
     try_workload("compression", "none");
     try_workload("keys", "none");
     try_workload("value_size", 40);

@@ -5,7 +5,9 @@
 #include <algorithm>
 
 #include "broker/meta/topic_config.h"
+#include "broker/wire/api.h"
 #include "faults/scenario/refusals.h"
+#include "workloads/config/fields.h"
 #include "workloads/program/kinds.h"
 
 namespace ordeal::sim {
@@ -30,6 +32,39 @@ Status check_topics(const BrokerConfig& broker, const workload::LogConfig& workl
                   fmt::format("topic {}: {} replicas on {} nodes", topic.name, topic.replication, nodes));
     if (const auto parsed = topic_config(broker, topic); !parsed) return fail(parsed.error().at("topic " + topic.name));
   }
+  return {};
+}
+
+void read_versions(client::ProtocolOptions& into, const nlohmann::json& given) {
+  using workload::fields::FieldError;
+  if (!given.is_object()) throw FieldError{"must map API names to versions"};
+  for (const auto& [name, version] : given.items()) {
+    const auto api = std::ranges::find(wire::all_apis(), name, &wire::ApiVersionRange::name);
+    if (api == wire::all_apis().end()) throw FieldError{fmt::format("has the unknown API {}", name)};
+    if (!version.is_number_integer() || version < api->supported.from || version > api->supported.to)
+      throw FieldError{fmt::format("must have a version of {} from {} to {}", name, api->supported.from, api->supported.to)};
+    into.versions[name] = version.get<std::int16_t>();
+  }
+}
+
+// Reads the workload of a scenario, including the keys that only simulations have.
+Status read_workload(nlohmann::json given, TrialOptions& into) {
+  namespace fields = workload::fields;
+  const nlohmann::json protocol = given.value("client_protocol", nlohmann::json::object());
+  const nlohmann::json probes{{"recreate_topic", given.value("recreate_topic", nlohmann::json(false))}};
+  given.erase("client_protocol");
+  given.erase("recreate_topic");
+  auto workload = workload::workload_of(given, into.cluster.nodes, true);
+  if (!workload) return fail(workload.error());
+  const fields::Table<client::ProtocolOptions> options{
+      {"versions", read_versions},
+      {"fetch_sessions", fields::flag(&client::ProtocolOptions::fetch_sessions)},
+      {"piggybacked_acks", fields::flag(&client::ProtocolOptions::piggybacked_acks)}};
+  ORDEAL_TRY(fields::read(workload->protocol, protocol.dump(), options, "workload: client_protocol"));
+  ORDEAL_TRY(fields::read(into, probes.dump(), {{"recreate_topic", fields::flag(&TrialOptions::recreate_topic)}}, "workload"));
+  for (const auto& [name, section] : workload->sections)
+    if (const auto chosen = workload::choose_workload(name, *workload, "workload"); !chosen) return fail(chosen.error());
+  into.workload = std::move(*workload);
   return {};
 }
 
@@ -61,19 +96,16 @@ Result<TrialOptions> trial_options(const scenario::Scenario& scenario, bool with
       cluster.mutations.push_back(*bug);
     }
   }
-  auto workload = workload::workload_of(scenario.workload, cluster.nodes);
-  if (!workload) return fail(workload.error());
+  ORDEAL_TRY(read_workload(scenario.workload, options));
+  std::optional<workload::LogConfig>& workload = options.workload;
   const plan::Plan faults = scenario.plan ? *scenario.plan : scenario::faults_as_plan(scenario.script);
   workload->grow_topics |= std::ranges::count(plan::verbs_of(faults), plan::Verb::partition_add) > 0;
-  const auto chosen = workload::choose_workload(workload::workload_name(*workload), *workload, "workload");
-  if (!chosen) return fail(chosen.error());
-  if ((*chosen)->name != "log") {
+  if (!workload->sections.empty() || options.recreate_topic) {
     for (const auto& [key, value] : workload::quick_coordinators(*workload)) cluster.config.try_emplace(key, value);
   }
   const auto broker = cluster_config(1, cluster.nodes, cluster.config);
   if (!broker) return fail(broker.error());
   ORDEAL_TRY(check_topics(*broker, *workload, cluster.nodes));
-  options.workload = std::move(*workload);
   return options;
 }
 
@@ -85,6 +117,7 @@ std::map<std::string, std::string> effective_settings(const TrialOptions& option
   bool unclean = false;
   bool retention = false;
   bool compact = false;
+  bool compact_sink = false;
   std::int64_t min_isr = 1 << 15;
   std::int64_t replication = 1 << 15;
   constexpr std::int64_t kLongerThanAnyWorld = 3600 * 1000;
@@ -94,6 +127,7 @@ std::map<std::string, std::string> effective_settings(const TrialOptions& option
     fsync = fsync && config->fsync();
     unclean = unclean || config->unclean_leader_election;
     compact = compact || config->cleanup_compact;
+    compact_sink = compact_sink || (config->cleanup_compact && !workload.produce_to.empty() && topic.name != workload.produce_to);
     retention = retention || config->retention_bytes >= 0 ||
                 (config->retention_ms >= 0 && config->retention_ms < kLongerThanAnyWorld);
     min_isr = std::min<std::int64_t>(min_isr, config->min_insync_replicas);
@@ -114,8 +148,8 @@ std::map<std::string, std::string> effective_settings(const TrialOptions& option
       {"log.retention.acts", truth(retention)},
       {"transaction.abort.timed.out.transaction.cleanup.interval.ms",
        std::to_string(broker->transactions.abort_check_interval / 1ms)}};
-  // The workers of the others have keys of their own.
-  if (workload.sections.empty()) effective["record.keys"] = workload::key_mode_name(workload.keys);
+  // The outputs of a pipeline have keys of their own.
+  if (!compact_sink) effective["record.keys"] = workload::key_mode_name(workload.keys);
   if (workload.retries >= 0) effective["retries"] = std::to_string(workload.retries);
   if (!workload.sections.empty()) {
     effective["transaction.version"] = std::to_string(workload.transaction_version);

@@ -7,9 +7,11 @@
 #include "broker/base/check.h"
 #include "broker/meta/control.pb.h"
 #include "simulator/trial/acl_probe.h"
+#include "simulator/trial/asserted.h"
 #include "simulator/trial/sim_setup.h"
 #include "simulator/trial/sim_stage.h"
 #include "simulator/trial/sim_workers.h"
+#include "simulator/trial/topic_probe.h"
 #include "workloads/audit/audit.h"
 #include "workloads/log/env_clients.h"
 
@@ -98,20 +100,41 @@ Trial::Trial(TrialOptions options)
   workload_.seed = options_.cluster.seed;
   workload_.bootstrap = cluster_->bootstrap();
   workload_.switches = &cluster_->client_switches();
-  auto chosen = workload::choose_workload(workload::workload_name(workload_), workload_, "workload");
-  ORDEAL_CHECK(chosen.has_value(), "{}", chosen.error().to_string());
-  chosen_ = std::move(*chosen);
-  workload_ = chosen_->config;
+  choose_workloads();
   progress_.demands = workload::Progress::Demands{};
   evidence_.effective = effective_settings({.cluster = options_.cluster, .workload = workload_});
   cluster_->invariants().promise(promises_of(evidence_.effective));
   client_ = &world().add_client(client_host(1));
 }
 
+// Several workloads share the topics, but each has process numbers, record values and random streams of its own.
+void Trial::choose_workloads() {
+  constexpr std::uint16_t kProcessesEach = 1000;
+  const bool two_senders = workload_.sections.contains("eos") && workload_.sections.contains("txn");
+  if (two_senders) workload_.value_stride = 2;
+  for (const std::string& name : workload::section_names()) {
+    if (!workload_.sections.contains(name)) continue;
+    auto chosen = workload::choose_workload(name, workload_, "workload");
+    ORDEAL_CHECK(chosen.has_value(), "{}", chosen.error().to_string());
+    workload_ = (*chosen)->config;
+    workload::LogConfig& own = (*chosen)->config;
+    own.process_base += kProcessesEach * chosen_.size();
+    own.seed += chosen_.size() << 48;
+    if (two_senders && name == "txn") {  // a pipeline's source must end with a record, or its drain never completes
+      own.value_offset = 1;
+      std::erase_if(own.topics, [this](const workload::TopicSpec& topic) { return topic.name == workload_.produce_to; });
+      std::erase((*chosen)->workers.group.topics, workload_.produce_to);
+    }
+    chosen_.push_back(std::move(*chosen));
+  }
+  ORDEAL_CHECK(std::ranges::is_partitioned(chosen_, [](const auto& one) { return one->workers.send; }));
+}
+
 // Frames of client tasks refer to the driver, and the driver to the world: frames first, the world last.
 Trial::~Trial() {
   world().drop_clients();
-  workers_.reset();
+  workers_.clear();
+  topic_probe_.reset();
   auditor_.reset();
   guests_.clear();
   driver_.reset();
@@ -126,33 +149,43 @@ Status Trial::prepare() {
     return history::Recorder::in_memory(std::move(header));
   };
   driver_ = std::make_unique<workload::EnvDriver>(*client_, workload_, "c1", make, progress_);
-  if (chosen_->name != "log") workers_ = std::make_unique<SimWorkers>(
-        world(), *chosen_, make, progress_,
-        [this](const TopicPartition& at) { return cluster_->invariants().high_watermark(at); });
-  ORDEAL_TRY(driver_->open(true, workers_ ? workers_->senders() : 0));
+  int next_host = 2;  // producers and readers are on the first
+  for (const auto& chosen : chosen_) {
+    workers_.push_back(std::make_unique<SimWorkers>(
+        world(), *chosen, next_host, make, progress_,
+        [this](const TopicPartition& at) { return cluster_->invariants().high_watermark(at); }));
+    next_host += static_cast<int>(workers_.back()->hosts().size());
+  }
+  ORDEAL_TRY(driver_->open(true, workers_.empty() ? 0 : workers_.front()->senders()));
   const auto created =
       cluster_->result_of(*client_, driver_->create_topics(world().now() + kReadyBound), "topics", kReadyBound + 1s);
   if (!created) return fail(Errc::timed_out, "the topics were not created in time");
   ORDEAL_TRY(*created);
-  if (workers_) ORDEAL_TRY(prepare_workers());
+  if (!workers_.empty()) ORDEAL_TRY(prepare_workers());
   if (!cluster_->wait_whole(kReadyBound))
     return fail(Errc::timed_out, "the topics did not become fully replicated: " + cluster_->why_not_whole());
+  if (options_.recreate_topic) {
+    topic_probe_ = std::make_unique<TopicProbe>(*cluster_);
+    ORDEAL_TRY(topic_probe_->start());
+  }
   if (!AclProbe::wanted(options_.cluster.config)) return {};
   acl_probe_ = std::make_unique<AclProbe>(*cluster_, workload_.topics.at(0).name);
   return acl_probe_->start();
 }
 
 Status Trial::prepare_workers() {
-  const auto found = cluster_->result_of(workers_->env(), workers_->find_coordinators(world().now() + kReadyBound),
+  SimWorkers& first = *workers_.front();
+  const auto found = cluster_->result_of(first.env(), first.find_coordinators(world().now() + kReadyBound),
                                          "coordinators", kReadyBound + 5s);
   if (!found) return fail(Errc::timed_out, "no coordinator was found in time");
   if (!*found) return fail(found->error().at("coordinators"));
-  return workers_->open(workload_.producers + 1);
+  for (const auto& workers : workers_) ORDEAL_TRY(workers->open(workload_.producers + 1));
+  return {};
 }
 
 void Trial::pause_clients(bool paused) {
   driver_->pause_sending(paused);
-  if (workers_) workers_->pause(paused);
+  for (const auto& workers : workers_) workers->pause(paused);
 }
 
 void Trial::start_clients() {
@@ -161,7 +194,7 @@ void Trial::start_clients() {
   driven_ = world().now();
   driver_->watch_growth();
   driver_->start();
-  if (workers_) workers_->start();
+  for (const auto& workers : workers_) workers->start();
   watching_ = true;
   watch_files();
 }
@@ -277,7 +310,7 @@ void Trial::drive(plan::Plan drawn, Duration time) {
       effective_settings({.cluster = options_.cluster, .workload = with_settings_of(drawn, workload_)});
   cluster_->invariants().promise(promises_of(evidence_.effective));
   std::vector<std::string> hosts{client_host(1)};
-  for (const std::string& host : workers_ ? workers_->hosts() : std::vector<std::string>{}) hosts.push_back(host);
+  for (const auto& workers : workers_) std::ranges::copy(workers->hosts(), std::back_inserter(hosts));
   const std::vector<mutation::Bug>& bugs = options_.cluster.mutations;
   set_stage(hosts, bugs.empty() ? std::nullopt : std::optional(bugs.front()), [this](NodeId node) {
     if (world().state(node) == NodeState::running) cluster_->stop(node);
@@ -297,6 +330,7 @@ TrialResult Trial::give_up(std::string why) {
 
 // The rest of the world would have to go on with a broker whose state nobody knows, so it is not played.
 TrialResult Trial::to_the_end(const std::function<TrialResult()>& course) {
+  const AssertedInvariants asserted(world(), cluster_->invariants().breaches());
   try {
     return course();
   } catch (const NodeEnded& ended) {

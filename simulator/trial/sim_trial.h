@@ -6,6 +6,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,7 @@ namespace ordeal::sim {
 
 class AclProbe;
 class SimWorkers;
+class TopicProbe;
 
 struct TrialOptions {
   ClusterOptions cluster;
@@ -39,6 +41,8 @@ struct TrialOptions {
   std::function<void(const MessageSeen&)> on_message;  // each message once it arrived or was lost
   bool keep_evidence = false;                          // also of a world that passed
   bool keep_messages = false;
+  bool recreate_topic = false;                        // topic_probe.h
+  std::function<void(std::string_view)> on_phase;  // before each phase begins
 };
 
 // What a world leaves behind: everything that a run's folder holds (docs/formats/sim.md).
@@ -69,6 +73,7 @@ struct TrialResult {
   std::map<std::string, std::uint64_t> mutations_ran;  // by name, those switched on
   std::vector<BranchRun> branch_runs;                  // those told, while the world was driven; from its begin on
   std::map<std::string, std::int64_t> fault_kinds;     // verified, by verb
+  std::set<std::string, std::less<>> event_kinds;      // of the traces about the workload's topics
   std::uint64_t steps = 0;                             // tasks and deliveries that the world executed
   std::shared_ptr<const Evidence> evidence;            // null for a world that passed, unless it was asked for
 
@@ -122,8 +127,11 @@ class Trial {
   void demand_served_workers();
   void demand_stable_ends();
   void demand_liveness();
+  void demand_progress();
+  void demand_replicas_current();
   bool end_guests();
   Status prepare_workers();
+  void choose_workloads();
   void end_clients();
   bool end_workers();
   void let_retention_rest();
@@ -137,7 +145,7 @@ class Trial {
 
   TrialOptions options_;
   workload::LogConfig workload_;
-  std::unique_ptr<workload::Chosen> chosen_;
+  std::vector<std::unique_ptr<workload::Chosen>> chosen_;  // the workloads that have workers; those that send come first
   workload::Progress progress_;
   TrialResult result_;
   Evidence evidence_;
@@ -147,7 +155,8 @@ class Trial {
   env::Env* client_ = nullptr;
   std::unique_ptr<workload::EnvDriver> driver_;
   std::vector<std::shared_ptr<workload::ScriptedClient>> guests_;
-  std::unique_ptr<SimWorkers> workers_;  // null with the log workload
+  std::vector<std::unique_ptr<SimWorkers>> workers_;  // one per chosen workload
+  std::unique_ptr<TopicProbe> topic_probe_;
   std::unique_ptr<AclProbe> acl_probe_;  // null without an authorizer
   std::unique_ptr<history::Recorder> audit_recorder_;
   std::unique_ptr<workload::Auditor> auditor_;

@@ -7,7 +7,7 @@
 #include "broker/server/coordinators.h"
 #include "simulator/trial/sim_setup.h"
 #include "simulator/trial/sim_trial.h"
-#include "simulator/trial/sim_workers.h"
+#include "workloads/program/kinds.h"
 
 namespace ordeal::sim {
 namespace {
@@ -136,16 +136,54 @@ void Trial::demand_liveness() {
     if (!demand(kBounds.whole, missing, Patience::while_replicas_grow)) return;
   }
   pause_clients(false);
-  const bool all_led = cluster_->why_not_whole().empty();  // else some writes wait, and hold up those behind them
-  const bool anyone_sends = workload_.producers > 0 || (workers_ && workers_->senders() > 0);
-  if (!anyone_sends || !all_led) return;
+  if (cluster_->why_not_whole().empty()) demand_progress();  // else some writes wait, and hold up those behind them
+}
+
+// Some write must be acknowledged, and plain producers must reach every partition that they write to.
+void Trial::demand_progress() {
+  Duration bound = kBounds.progress;
+  bool anyone_sends = workload_.producers > 0;
+  for (const auto& chosen : chosen_) {
+    anyone_sends |= chosen->workers.send && chosen->workers.count > 0;
+    bound += 2ms * static_cast<std::int64_t>(chosen->workers.longest_rest_s * 1000);  // one pause may follow another
+  }
+  if (!anyone_sends) return;
+  const auto committed = [this](const TopicPartition& at) { return cluster_->invariants().high_watermark(at); };
+  std::map<TopicPartition, Offset> stalled;
+  for (const TopicPartition& at : workload_.objects())
+    if (workload_.producers > 0 && (workload_.produce_to.empty() || at.topic == workload_.produce_to))
+      stalled[at] = committed(at);
   const std::uint64_t before = progress_.ok;
-  // Who has just come to from one rest may take another.
-  const Duration rests = workers_ ? 2 * workers_->longest_rest() : Duration{0};
-  demand(kBounds.progress + rests, [this, before]() -> std::optional<Violation> {
-    if (progress_.ok > before) return std::nullopt;
-    return Violation{"NoProgress", "no write was acknowledged after the cluster became healthy", world().now()};
-  });
+  const auto missing = [&]() -> std::optional<Violation> {
+    cluster_->start_all();  // a clean stop begun by the plan may end only now
+    std::erase_if(stalled, [&](const auto& entry) { return committed(entry.first) != entry.second; });
+    if (progress_.ok > before && stalled.empty()) return std::nullopt;
+    const std::string where = progress_.ok > before ? " to " + stalled.begin()->first.to_string() : "";
+    return Violation{"NoProgress", fmt::format("no write{} was acknowledged after the cluster became healthy", where), world().now()};
+  };
+  if (auto found = await_none(*cluster_, bound, missing)) result_.violations.push_back(std::move(*found));
+}
+
+// A follower in the ISR serves consumers and may be elected, so it must learn both ends of its leader's committed log.
+void Trial::demand_replicas_current() {
+  std::vector<replica::PartitionStatus> leaders;
+  for (const TopicPartition& at : workload_.objects())
+    if (const NodeId leader = cluster_->leader(at); leader != kNoNode)
+      if (auto status = cluster_->status(leader, at); status && status->leading) leaders.push_back(std::move(*status));
+  const auto behind = [&]() -> std::optional<Violation> {
+    for (const replica::PartitionStatus& leader : leaders) {
+      for (const NodeId id : cluster_->isr(leader.at)) {
+        const auto own = cluster_->status(id, leader.at);
+        if (!own || (own->high_watermark >= leader.high_watermark && own->log_start >= leader.log_start)) continue;
+        return Violation{"FollowerCurrent",
+                         fmt::format("{}: node {} has offsets {} to {}, but its leader has committed {} to {}", leader.at.to_string(),
+                                     id, own->log_start, own->high_watermark, leader.log_start, leader.high_watermark),
+                         world().now()};
+      }
+    }
+    return std::nullopt;
+  };
+  if (auto found = await_none(*cluster_, kBounds.progress, behind)) result_.violations.push_back(std::move(*found));
 }
 
 }  // namespace ordeal::sim

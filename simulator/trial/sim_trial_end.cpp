@@ -7,10 +7,12 @@
 #include "broker/base/check.h"
 #include "broker/base/json.h"
 #include "checker/evidence/settings.h"
+#include "checker/evidence/sort.h"
 #include "simulator/trial/acl_probe.h"
 #include "simulator/trial/sim_setup.h"
 #include "simulator/trial/sim_trial.h"
 #include "simulator/trial/sim_workers.h"
+#include "simulator/trial/topic_probe.h"
 #include "workloads/audit/audit.h"
 #include "workloads/log/env_clients.h"
 #include "workloads/log/growth.h"
@@ -90,18 +92,20 @@ bool Trial::end_guests() {
 bool Trial::end_workers() {
   const Duration grace = std::chrono::milliseconds(static_cast<std::int64_t>(workload_.stop_grace_s * 1000)) + 30s;
   if (!cluster_->finish(*client_, driver_->stop_sending(), "stop producers", grace)) return false;
-  workers_->finish();
-  if (!cluster_->wait_until([this] { return workers_->finished(); }, workers_->longest_finish())) return false;
-  const Status worked = workers_->failure();
-  if (!worked) result_.trouble = worked.error().to_string();
+  for (const auto& workers : workers_) {
+    workers->finish();
+    if (!cluster_->wait_until([&] { return workers->finished(); }, workers->longest_finish())) return false;
+    const Status worked = workers->failure();
+    if (!worked) result_.trouble = worked.error().to_string();
+    for (history::Recorder* recorder : workers->recorders()) evidence_.history.files.push_back(recorder->to_memory());
+  }
   demand_served_workers();
-  for (history::Recorder* recorder : workers_->recorders()) evidence_.history.files.push_back(recorder->to_memory());
   return true;
 }
 
 void Trial::end_clients() {
   if (!end_guests()) return;
-  if (workers_ && !end_workers()) {
+  if (!workers_.empty() && !end_workers()) {
     result_.trouble = "the workers did not finish";
     result_.violations.push_back({"ClientsStuck", result_.trouble, world().now()});
     return;
@@ -135,7 +139,7 @@ void Trial::audit() {
     result_.violations.push_back({"AuditStuck", result_.trouble, world().now()});
     return;
   }
-  if (workers_) audit_offsets();
+  audit_offsets();
   evidence_.history.files.push_back(audit_recorder_->to_memory());
 }
 
@@ -143,8 +147,10 @@ void Trial::audit() {
 void Trial::audit_offsets() {
   constexpr Duration kSlack = 60s;
   const auto stable = std::chrono::milliseconds(static_cast<std::int64_t>(workload_.audit_stable_s * 1000));
-  env::Task<> task = workers_->audit(kAuditProcess, audit_recorder_.get());
-  if (cluster_->finish(workers_->env(), std::move(task), "audit offsets", stable + kSlack)) return;
+  const auto is_audited = [&](const auto& workers) {
+    return cluster_->finish(workers->env(), workers->audit(workload_, kAuditProcess, audit_recorder_.get()), "audit offsets", stable + kSlack);
+  };
+  if (std::ranges::all_of(workers_, is_audited)) return;
   result_.trouble = "the audit of committed offsets did not finish";
   result_.violations.push_back({"AuditStuck", result_.trouble, world().now()});
 }
@@ -187,6 +193,12 @@ void Trial::close_books() {
   const std::vector<Violation>& broken = cluster_->invariants().violations();
   result_.violations.insert(result_.violations.end(), broken.begin(), broken.end());
   if (acl_probe_) std::ranges::copy(acl_probe_->violations(), std::back_inserter(result_.violations));
+  if (topic_probe_) std::ranges::copy(topic_probe_->violations(), std::back_inserter(result_.violations));
+  if (topic_probe_ && topic_probe_->has_recreated()) result_.event_kinds.emplace("topic.recreated");
+  checker::sort_stably(result_.violations, &Violation::at);  // the first one is the closest to the cause
+  for (const TraceEvent& event : world().trace().events())
+    if (!result_.event_kinds.contains(event.kind) && std::ranges::count(workload_.topics, event.text("topic"), &workload::TopicSpec::name) > 0)
+      result_.event_kinds.insert(event.kind);
   for (const FaultEvent& event : result_.events) {
     if (event.event != "fault.begin" || !event.verified) continue;
     ++result_.faults;
@@ -201,7 +213,10 @@ void Trial::close_books() {
   result_.steps = world().loop().steps();
 }
 
-void Trial::begin_phase(std::string name) { evidence_.phases.emplace_back(std::move(name), world().now()); }
+void Trial::begin_phase(std::string name) {
+  if (options_.on_phase) options_.on_phase(name);
+  evidence_.phases.emplace_back(std::move(name), world().now());
+}
 
 // After the verdict: nothing here may change what the world did.
 void Trial::keep_evidence() {
@@ -221,8 +236,10 @@ TrialResult Trial::finish() {
     if (run.at >= Instant{}) result_.branch_runs.push_back(run);
   }
   if (acl_probe_) acl_probe_->stop_revoking();
+  if (topic_probe_) topic_probe_->stop_recreating();
   end_faults();
   demand_liveness();
+  if (topic_probe_) topic_probe_->finish(coordinators_kept());
   if (const Status probed = acl_probe_ ? acl_probe_->finish() : Status{}; !probed) result_.trouble = probed.error().text;
   end_clients();
   watching_ = false;
@@ -231,6 +248,7 @@ TrialResult Trial::finish() {
   let_retention_rest();
   if (result_.trouble.empty()) audit();
   if (result_.trouble.empty()) demand_stable_ends();
+  if (result_.trouble.empty() && result_.violations.empty()) demand_replicas_current();
   cluster_->invariants().check_leaders_complete();
   close_books();
   if (result_.trouble.empty()) judge();

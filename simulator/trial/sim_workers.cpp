@@ -14,23 +14,23 @@ namespace ordeal::sim {
 
 namespace {
 
-constexpr int kFirstHost = 2;  // producers and readers are on the first
 constexpr Duration kPause = 100ms;
 
 }  // namespace
 
-SimWorkers::SimWorkers(World& world, const workload::Chosen& chosen, workload::MakeRecorder make_recorder,
-                       workload::Progress& progress, EndOf end_of)
-    : world_(world), chosen_(chosen), progress_(progress), end_of_(std::move(end_of)) {
+SimWorkers::SimWorkers(World& world, const workload::Chosen& chosen, int first_host,
+                       workload::MakeRecorder make_recorder, workload::Progress& progress, EndOf end_of)
+    : world_(world), chosen_(chosen), first_host_(first_host), progress_(progress), end_of_(std::move(end_of)) {
   client::NativeFamilyOptions options;
   options.switches = chosen.config.switches;
+  options.protocol = chosen.config.protocol;
   options.transaction_version = static_cast<std::int16_t>(chosen.config.transaction_version);
   for (std::int32_t i = 0; i < std::max(1, chosen.workers.count); ++i) {
     Host host;
-    host.name = client_host(kFirstHost + i);
+    host.name = client_host(first_host + i);
     host.env = &world.add_client(host.name);
     host.workers = std::make_unique<workload::EnvWorkers>(*host.env, chosen.config, options,
-                                                          fmt::format("c{}", kFirstHost + i), make_recorder);
+                                                          fmt::format("c{}", first_host + i), make_recorder);
     host.ended = std::make_shared<std::optional<Status>>();
     hosts_.push_back(std::move(host));
   }
@@ -63,7 +63,7 @@ Status SimWorkers::open(std::int32_t senders_before) {
   for (std::int32_t i = 0; i < static_cast<std::int32_t>(hosts_.size()); ++i) {
     workload::EnvWorkers& workers = *hosts_[static_cast<std::size_t>(i)].workers;
     workload::HostPlan plan =
-        workload::plan_of(chosen_, workers.family(), fmt::format("c{}", kFirstHost + i), progress_);
+        workload::plan_of(chosen_, workers.family(), fmt::format("c{}", first_host_ + i), progress_);
     drains_ = plan.left != nullptr;
     if (drains_) plan.left = [this] { return left_; };
     ORDEAL_TRY(workers.open(std::move(plan), i, std::min(1, all - i), senders_before));
@@ -124,12 +124,11 @@ Status SimWorkers::failure() const {
   return {};
 }
 
-env::Task<> SimWorkers::audit(std::uint16_t process, history::Recorder* into) {
+env::Task<> SimWorkers::audit(const workload::LogConfig& whole, std::uint16_t process, history::Recorder* into) {
   workload::EnvWorkers* const asking = hosts_.front().workers.get();
-  return asking->fibers().run([this, asking, process, into] {
-    const auto groups = workload::audited_groups(chosen_.config, "workload");
-    for (const workload::AuditedGroup& group : groups.value_or(std::vector<workload::AuditedGroup>{}))
-      (void)workload::audit_committed(chosen_.config, group, asking->family(), process, *into);  // it notes a failure
+  return asking->fibers().run([this, &whole, asking, process, into] {
+    if (const workload::AuditedGroup& group = chosen_.workers.group; !group.topics.empty())
+      (void)workload::audit_committed(whole, group, asking->family(), process, *into);  // it notes a failure
   });
 }
 
@@ -140,10 +139,6 @@ std::vector<std::string> SimWorkers::hosts() const {
 }
 
 std::int32_t SimWorkers::senders() const { return chosen_.workers.send ? chosen_.workers.count : 0; }
-
-Duration SimWorkers::longest_rest() const {
-  return std::chrono::milliseconds(static_cast<std::int64_t>(chosen_.workers.longest_rest_s * 1000));
-}
 
 std::vector<history::Recorder*> SimWorkers::recorders() const {
   std::vector<history::Recorder*> all;

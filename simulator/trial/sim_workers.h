@@ -15,8 +15,9 @@ namespace ordeal::sim {
 class SimWorkers {
  public:
   using EndOf = std::function<Offset(const TopicPartition&)>;  // of what is committed there
-  // `chosen` is neither the log workload nor several at once; everything outlives the workers.
-  SimWorkers(World& world, const workload::Chosen& chosen, workload::MakeRecorder make_recorder,
+  // `chosen` is neither the log workload nor several at once; everything outlives the workers. Their hosts are numbered
+  // from `first_host`.
+  SimWorkers(World& world, const workload::Chosen& chosen, int first_host, workload::MakeRecorder make_recorder,
              workload::Progress& progress, EndOf end_of);
 
   env::Env& env() { return *hosts_.front().env; }  // where the two tasks below run
@@ -24,7 +25,7 @@ class SimWorkers {
   // The internal topics are there when this has ended: else the first faults would decide how many replicas they have.
   env::Task<Status> find_coordinators(Instant deadline);
   // What the group has committed, once everything is stable.
-  env::Task<> audit(std::uint16_t process, history::Recorder* into);
+  env::Task<> audit(const workload::LogConfig& whole, std::uint16_t process, history::Recorder* into);
 
   Status open(std::int32_t senders_before);
   void start();
@@ -36,7 +37,6 @@ class SimWorkers {
   Status failure() const;  // the first error any of them met
   std::vector<std::string> hosts() const;
   std::int32_t senders() const;
-  Duration longest_rest() const;  // that a sender takes of its own accord
   std::vector<history::Recorder*> recorders() const;
 
  private:
@@ -51,6 +51,7 @@ class SimWorkers {
 
   World& world_;
   const workload::Chosen& chosen_;
+  int first_host_;
   workload::Progress& progress_;
   EndOf end_of_;
   bool drains_ = false;  // the workers end when their group has committed everything

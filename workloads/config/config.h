@@ -10,6 +10,7 @@
 #include "broker/base/result.h"
 #include "broker/base/types.h"
 #include "broker/mutation/mutation.h"
+#include "workloads/client/protocol_options.h"
 
 namespace ordeal::workload {
 
@@ -79,6 +80,7 @@ struct LogConfig {
   // sets it, and it outlives them. Null: nothing is wrong with them.
   std::vector<mutation::Bug> mutations;
   const mutation::Switches* switches = nullptr;
+  client::ProtocolOptions protocol;  // of the native client; only simulations set it
 
   std::map<std::string, SpokenVersions> spoken;  // by client kind
 

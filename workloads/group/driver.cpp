@@ -9,7 +9,7 @@ HostPlan group_plan(const LogConfig& config, const GroupConfig& group, client::C
                     const std::string& host, Progress& progress) {
   HostPlan plan = client_plan<MemberLoop>(config, group, family, host, progress);
   plan.worker = "member";
-  plan.drain_s = progress.demands && group.protocol != "classic" ? 2 * kFirstWord_s : kFirstWord_s;
+  plan.drain_s = progress.demands ? 2 * kFirstWord_s : kFirstWord_s;
   plan.workers_send = false;
   return plan;
 }

@@ -65,7 +65,7 @@ Status MemberLoop::round() {
 // Where it can be demanded: every member is in the group, and every partition has an owner.
 bool MemberLoop::served() {
   auto& demands = context_.progress.demands;
-  if (!demands || group_.protocol == "classic") return true;
+  if (!demands) return true;
   demands->owned.erase(context_.index);
   if (member_ && member_->joined()) demands->owned[context_.index] = member_->owned().size();
   std::size_t owned = 0;

@@ -80,7 +80,7 @@ EnvDriver::EnvDriver(env::Env& env, LogConfig config, std::string host, MakeReco
       make_recorder_(std::move(make_recorder)),
       progress_(progress),
       fibers_(env),
-      family_(env, fibers_, {config_.switches}),
+      family_(env, fibers_, {.switches = config_.switches, .protocol = config_.protocol}),
       producing_(std::make_unique<env::Gate>(env.scheduler)),
       reading_(std::make_unique<env::Gate>(env.scheduler)) {}
 

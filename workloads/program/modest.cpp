@@ -84,17 +84,15 @@ nlohmann::ordered_json workload_json(const LogConfig& config) {
   return json;
 }
 
-Result<LogConfig> workload_of(const nlohmann::json& given, int nodes) {
-  std::string name = "log";
-  for (const std::string& other : section_names()) {
-    if (!given.contains(other)) continue;
-    if (name != "log")
-      return fail(Errc::invalid_argument, fmt::format("workload: {} and {} cannot be combined", name, other));
-    name = other;
-  }
-  nlohmann::json whole = workload_json(default_workload(nodes, name));
+Result<LogConfig> workload_of(const nlohmann::json& given, int nodes, bool several) {
+  std::vector<std::string> names = section_names();
+  std::erase_if(names, [&](const std::string& name) { return !given.contains(name); });
+  if (names.size() > 1 && !several)
+    return fail(Errc::invalid_argument, fmt::format("workload: {} and {} cannot be combined", names[0], names[1]));
+  nlohmann::json whole = workload_json(default_workload(nodes, names.empty() ? "log" : names.front()));
+  for (const std::string& name : names) whole[name] = parse_json(default_workload(nodes, name).sections.at(name));
   for (const auto& [key, value] : given.items()) {
-    if (key == name && value.is_object())
+    if (std::ranges::count(names, key) > 0 && value.is_object())
       whole[key].update(value);
     else
       whole[key] = value;

@@ -23,6 +23,7 @@ ConfigMap modest_brokers(int nodes);
 ConfigMap quick_coordinators(const LogConfig& config);
 
 // The modest defaults with `given` over them; its section chooses the workload. invalid_argument names the field.
-Result<LogConfig> workload_of(const nlohmann::json& given, int nodes);
+// Only a simulation can run the workloads of `several` sections on the same topics.
+Result<LogConfig> workload_of(const nlohmann::json& given, int nodes, bool several = false);
 
 }  // namespace ordeal::workload

@@ -140,8 +140,10 @@ std::vector<Taken> GroupMember::poll(int timeout_ms, std::size_t max, std::int64
     lost_.insert(*error.object);
     if (const auto tried = tried_.find(*error.object); tried != tried_.end()) beyond_[tried->first] = tried->second;
   }
-  for (const client::Position& position : batch.moved)
+  for (const client::Position& position : batch.moved) {
+    lost_.erase(position.object);  // the client has reset the position itself
     recorder_.assign(time_->now(), process_, static_cast<std::uint16_t>(position.object), position.offset);
+  }
   progress_.reads.fetch_add(batch.records.size(), std::memory_order_relaxed);
   if (!batch.records.empty() && !std::exchange(seen_record_, true)) progress_.connected.fetch_add(1);
   return taken;

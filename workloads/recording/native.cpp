@@ -15,6 +15,7 @@ client::ClusterOptions native_cluster_options(const LogConfig& config, const std
 client::ClusterOptions tested_cluster_options(const LogConfig& config, const std::string& client_id) {
   client::ClusterOptions options = native_cluster_options(config, client_id);
   options.switches = config.switches;
+  options.protocol = config.protocol;
   return options;
 }
 

@@ -18,6 +18,7 @@ struct Progress {
   std::atomic<std::uint64_t> fail{0};
   std::atomic<std::uint64_t> reads{0};
   std::atomic<std::uint64_t> member_commits{0};  // offsets accepted in the name of a group's member
+  std::atomic<bool> has_txn_offsets = false;  // a client of the txn workload has committed offsets as a member
   std::atomic<std::uint32_t> connected{0};  // clients that completed at least one operation
   PartitionCounts partitions;
 

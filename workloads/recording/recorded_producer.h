@@ -35,6 +35,7 @@ class RecordedProducer {
 
   // The value's id. It may have been refused.
   std::uint64_t send(const TopicPartition& to, std::uint16_t object, ByteView key, std::optional<Input> made_of);
+  std::uint64_t next_value() const { return recorder_.value_id(next_value_); }  // the id that send() uses next
   int poll(int timeout_ms) { return client_->poll(timeout_ms); }
   bool settled(Instant deadline);  // outside of transactions: every outcome is known, and all are acknowledged
   void forget_failures() { failed_ = 0; }

@@ -86,7 +86,8 @@ std::vector<Taken> TxnClient::steps() {
       continue;
     }
     const auto object = context_.progress.partitions.existing(objects_, random_.below(objects_.size()));
-    (void)producer_->send(objects_[object], object, {}, std::nullopt);
+    const std::string key = key_of(context_.config.keys, producer_->next_value());
+    (void)producer_->send(objects_[object], object, as_bytes(key), std::nullopt);
   }
   return taken;
 }
@@ -106,7 +107,10 @@ void TxnClient::transact() {
   const auto fate = wanted ? producer_->commit() : producer_->abort();
   if (producer_->finished()) return end("the outcome of its transaction is unknown, or it was fenced");
   if (fate == RecordedProducer::Fate::committed) {
-    if (subscribed_ && !taken.empty()) context_.progress.member_commits.fetch_add(1, std::memory_order_relaxed);
+    if (subscribed_ && !taken.empty()) {
+      context_.progress.has_txn_offsets = true;
+      context_.progress.member_commits.fetch_add(1, std::memory_order_relaxed);
+    }
     for (const client::Position& position : positions_after(taken)) read_to_[position.object] = position.offset;
     return;
   }
@@ -142,7 +146,7 @@ Status TxnClient::run(const Stage& stage) {
   const double rate = txn_.workers > 0 ? static_cast<double>(context_.config.rate) / txn_.workers : 0;
   const Instant start = context_.now();
   std::uint64_t done = 0;
-  const auto heard = [this] { return txn_.subscribe_share <= 0 || group_was_heard(context_.progress); };
+  const auto heard = [this] { return txn_.subscribe_share <= 0 || context_.progress.has_txn_offsets; };
   while (!stage.draining || (!heard() && !stage.ended)) {
     if (stage.paused) {
       context_.time().sleep_for(20ms);

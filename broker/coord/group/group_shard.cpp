@@ -5,6 +5,7 @@
 
 #include "broker/base/check.h"
 #include "broker/base/mark.h"
+#include "broker/coord/group/group_invariants.h"
 
 namespace ordeal::coord::group {
 
@@ -31,6 +32,7 @@ void GroupShard::settle(const std::string& group_id) {
   const auto at = groups_.find(group_id);
   if (at == groups_.end()) return;
   Group& group = at->second;
+  assert_consistent(group);
   const std::optional<Instant> next = group.next_deadline();
   if (group.scheduled != next) {
     if (group.scheduled) timers_.erase({*group.scheduled, group_id});

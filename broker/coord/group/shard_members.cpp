@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "broker/base/mark.h"
+#include "broker/coord/group/group_invariants.h"
 #include "broker/coord/group/group_shard.h"
 
 namespace ordeal::coord::group {
@@ -94,6 +95,7 @@ Effects GroupShard::heartbeat(const wire::HeartbeatRequest& request, Token token
   } else if (group == nullptr || group->is(State::empty)) {
     response.error_code = Code::unknown_member_id;
   } else {
+    assert_persisted(*group);
     response.error_code = check_member(*group, request.member_id, request.group_instance_id);
     if (response.error_code == Code::none && request.generation_id != group->generation) {
       response.error_code = Code::illegal_generation;

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "broker/base/mark.h"
+#include "broker/coord/group/group_invariants.h"
 #include "broker/coord/group/group_shard.h"
 #include "broker/wire/consumer_protocol.h"
 
@@ -133,6 +134,7 @@ Effects GroupShard::commit(const wire::OffsetCommitRequest& request, Token token
   const ConsumerMember* consumer = group != nullptr && group->is_consumer() ? group->consumer.member(request.member_id) : nullptr;
   if (consumer != nullptr && !consumer->classic && version < kKnowsConsumerGroups) refusal = Code::unsupported_version;
   if (group == nullptr && refusal != Code::none && version >= kKnowsConsumerGroups) refusal = Code::group_id_not_found;
+  if (refusal == Code::none) assert_may_commit(group, request.member_id, request.generation_id_or_member_epoch);
   std::optional<WallMs> expires;
   if (request.retention_time_ms >= 0) expires = now.wall + request.retention_time_ms;
   auto response = take_offsets<wire::OffsetCommitResponse>(out, request, refusal, expires, now);
@@ -146,6 +148,7 @@ Effects GroupShard::commit(const wire::OffsetCommitRequest& request, Token token
 Effects GroupShard::commit(const wire::TxnOffsetCommitRequest& request, Token token, const Now& now) {
   Effects out;
   const Code refusal = check_commit(request, request.generation_id, true);
+  if (refusal == Code::none) assert_may_commit(find(request.group_id), request.member_id, request.generation_id);
   out.batch.producer_id = request.producer_id;
   out.batch.producer_epoch = request.producer_epoch;
   auto response = take_offsets<wire::TxnOffsetCommitResponse>(out, request, refusal, std::nullopt, now);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "broker/base/invariant.h"
 #include "broker/base/mark.h"
 
 namespace ordeal::coord::share {
@@ -73,7 +74,12 @@ void SharePartition::change(Offset first, Offset last, const Change& to) {
   if (first > last) return;
   auto run = split(first);
   const auto behind = split(last + 1);
-  for (auto each = run; each != behind; ++each) to(each->second.status);
+  for (auto each = run; each != behind; ++each) {
+    const RecordStatus before = each->second.status;
+    const std::uint64_t version = version_;
+    to(each->second.status);
+    assert_transition(before, each->second, version);
+  }
   if (run != runs_.begin()) --run;
   for (auto next = std::next(run); next != runs_.end() && next->first <= last + 1; next = std::next(run)) {
     if (next->second.status == run->second.status) {
@@ -90,6 +96,42 @@ void SharePartition::advance() {
     start_ = runs_.begin()->second.last + 1;
     runs_.erase(runs_.begin());
   }
+  assert_consistent();
+}
+
+void SharePartition::assert_transition(const RecordStatus& before, const Run& after,
+                                       std::uint64_t version_before) const {
+  const RecordStatus& now = after.status;
+  if (!invariants_observed() || now == before) return;
+  ORDEAL_INVARIANT("SettledStays", before.state <= DeliveryState::acquired, "the settled offset {} changed",
+                   after.last);
+  const bool is_locked = now.state == DeliveryState::acquired;
+  const bool was_locked = before.state == DeliveryState::acquired;
+  ORDEAL_INVARIANT("SingleHolder", !is_locked || !was_locked || now.holder == before.holder,
+                   "offset {} was locked for a second member", after.last);
+  ORDEAL_INVARIANT("SingleHolder", was_locked || now.state != DeliveryState::acknowledged,
+                   "offset {} was accepted without a lock", after.last);
+  const int expected = before.deliveries + (is_locked && !was_locked ? 1 : 0);
+  ORDEAL_INVARIANT("DeliveryCount", now.state > DeliveryState::acquired || now.deliveries == expected,
+                   "offset {} has {} deliveries instead of {}", after.last, now.deliveries, expected);
+  ORDEAL_INVARIANT("DeliveryCount", now.state != DeliveryState::available || now.deliveries < config_->delivery_limit,
+                   "offset {} is available again after {} deliveries", after.last, now.deliveries);
+  ORDEAL_INVARIANT("ShareStatePersisted", is_locked || version_ > version_before,
+                   "the change of offset {} will not be persisted", after.last);
+}
+
+void SharePartition::assert_consistent() const {
+  if (!invariants_observed()) return;
+  Offset next = start_;
+  for (const auto& [first, run] : runs_) {
+    ORDEAL_INVARIANT("RunsCover", first == next && first <= run.last, "offset {} has no state, or two", next);
+    next = run.last + 1;
+    const Instant ends = run.status.lock_ends;
+    ORDEAL_INVARIANT("LockExpires",
+                     run.status.state != DeliveryState::acquired || (next_expiry_ <= ends && ends != kForever),
+                     "no timer ends the lock of offset {}", first);
+  }
+  ORDEAL_INVARIANT("RunsCover", next == end_, "the states end at offset {} instead of {}", next, end_);
 }
 
 std::optional<Offset> SharePartition::next_offset() {
@@ -109,7 +151,11 @@ std::vector<wire::AcquiredRecords> SharePartition::acquire(Offset from, std::spa
   Taking taking{options, now, options.max_records, end_, {}};
   for (const Batch& batch : batches) {
     if (taking.left <= 0 || (batch.first >= end_ && !has_room())) break;
-    if (batch.last >= end_ && has_room()) extend(batch.last, {});
+    if (batch.last >= end_ && has_room()) {
+      ORDEAL_INVARIANT("LockLimit", end_ < persisted_start_ + config_->max_locks,
+                       "offset {} is delivered, too far from the persisted start {}", end_, persisted_start_);
+      extend(batch.last, {});
+    }
     archive_available(from, batch.first - 1);  // compaction removed them
     from = batch.last + 1;
     if (batch.aborted) {
@@ -120,6 +166,9 @@ std::vector<wire::AcquiredRecords> SharePartition::acquire(Offset from, std::spa
     if (cut && switches_->active(Bug::share_acquires_below_start)) taking.add(batch.first, start_ - 1, 1);
     take(std::max(batch.first, start_), std::min(batch.last, end_ - 1), taking);
   }
+  for (const wire::AcquiredRecords& range : taking.taken)
+    ORDEAL_INVARIANT("SettledStays", range.first_offset >= start_, "offset {} is delivered, although the start is {}",
+                     range.first_offset, start_);
   advance();
   return std::move(taking.taken);
 }
@@ -204,8 +253,11 @@ ErrorCode SharePartition::acknowledge(Holder holder, std::span<const wire::Ackno
     for (auto type = types.begin(); type != types.end();) {
       const auto other = std::find_if(type, types.end(), [&](AcknowledgeType next) { return next != *type; });
       const Offset last = other == types.end() ? batch.last_offset : batch.first_offset + (other - types.begin()) - 1;
-      change(batch.first_offset + (type - types.begin()), last,
-             [&](RecordStatus& status) { apply(status, *type, now); });
+      change(batch.first_offset + (type - types.begin()), last, [&](RecordStatus& status) {
+        ORDEAL_INVARIANT("SingleHolder", status.state == DeliveryState::acquired && status.holder == holder,
+                         "a member acknowledges offset {} without its lock", last);
+        apply(status, *type, now);
+      });
       type = other;
     }
   }
@@ -284,6 +336,8 @@ SharePartition::State SharePartition::state() const {
 }
 
 void SharePartition::on_persisted(std::uint64_t version, Offset start) {
+  ORDEAL_INVARIANT("ShareStatePersisted", persisted_version_ <= version && version <= version_ && start <= start_,
+                   "version {} with start offset {} cannot have been persisted", version, start);
   persisted_version_ = version;
   persisted_start_ = start;
   start_known_ = true;

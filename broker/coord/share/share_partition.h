@@ -94,6 +94,8 @@ class SharePartition {
   [[nodiscard]] wire::ErrorCode check(Holder holder, const wire::AcknowledgementBatch& batch) const;
   [[nodiscard]] bool has_room() const { return end_ - persisted_start_ < config_->max_locks; }
   void advance();
+  void assert_transition(const RecordStatus& before, const Run& after, std::uint64_t version_before) const;
+  void assert_consistent() const;
 
   const ShareGroupConfig* config_;
   const mutation::Switches* switches_;

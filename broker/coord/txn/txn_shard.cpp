@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "broker/base/invariant.h"
 #include "broker/base/mark.h"
 
 namespace ordeal::coord::txn {
@@ -246,7 +247,30 @@ Effects TxnShard::answer(Token token, std::any body) const {
   return effects;
 }
 
+namespace {
+
+bool may_follow(State before, State next) {
+  if (before == State::prepare_commit) return next == State::complete_commit;
+  if (before == State::prepare_abort) return next == State::complete_abort;
+  if (before == State::ongoing) return next == State::ongoing || ending(next);
+  return !ending(next) && next != State::complete_commit;  // version 2 aborts an empty transaction in one step
+}
+
+void assert_transition(const std::string& id, const Transaction& before, const Transaction& next) {
+  ORDEAL_INVARIANT("TxnTransition", may_follow(before.state, next.state), "{} went from {} to {}", id,
+                   state_name(before.state), state_name(next.state));
+  ORDEAL_INVARIANT("TxnTransition", before.state != State::ongoing || std::ranges::includes(next.partitions, before.partitions),
+                   "the open transaction of {} lost a partition", id);
+  const bool must_bump = ending(next.state) && next.client_version >= kEpochPerTransaction;
+  ORDEAL_INVARIANT("ProducerEpochRises",
+                   next.producer_id != before.producer_id || next.producer_epoch >= before.producer_epoch + (must_bump ? 1 : 0),
+                   "{} went from epoch {} to {} in state {}", id, before.producer_epoch, next.producer_epoch, state_name(next.state));
+}
+
+}  // namespace
+
 void TxnShard::write(Effects& effects, const std::string& id, Transaction next, const Now& now) {
+  if (const Transaction* before = invariants_observed() ? find(id) : nullptr) assert_transition(id, *before, next);
   effects.batch.records.push_back(to_record(id, next));
   if (ending(next.state)) {  // its deadline finds nothing to do
     effects.actions.emplace_back(due(id, next));

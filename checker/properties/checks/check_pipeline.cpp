@@ -180,6 +180,7 @@ class Pipeline {
       const Fate fate = journal_.fate[object].empty() ? Fate::plain : journal_.fate[object][at];
       if (fate == Fate::aborted || fate == Fate::open) continue;
       const std::int64_t offset = partition.map.offset_at(at);
+      if (partition.removed(offset)) continue;  // deleted, although its batch is still there
       ++scope_.index.counts.inputs;
       for (const Prop prop : {&kInputSkipped, &kCommitWithoutOutput, &kOutputWithoutCommit})
         scope_.findings.looked(prop);

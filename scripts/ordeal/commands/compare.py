@@ -2,6 +2,7 @@
 
 import argparse
 
+from ordeal import workers
 from ordeal.cli import Parser
 from ordeal.compare import campaign
 from ordeal.terminal import Terminal
@@ -25,6 +26,7 @@ def parser() -> Parser:
         "options of `ordeal run` in quotes, or default",
     )
     p.add_argument("b", metavar="B", help="the candidate, in the same forms")
+    p.add_argument("--cluster", metavar="ADDRESS", help="run the trials on the workers of the Dask scheduler at this address")
     campaign.add_options(p)
     return p
 
@@ -33,4 +35,6 @@ def parser() -> Parser:
 def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     trials = campaign.Campaign("compare", arguments, terminal)
     a, b = trials.series(arguments.a, "a"), trials.series(arguments.b, "b")
-    return trials.conclude(trials.describe(trials.compare(a, b), a, b))
+    with workers.connect(arguments.cluster, 1) as pool:
+        comparison = trials.compare(a, b, pool if pool.remote else None)
+    return trials.conclude(trials.describe(comparison, a, b))

@@ -1,22 +1,26 @@
 """`ordeal sim`: simulated worlds by seed, with progress, a folder for each world that did not pass, and how to see it again."""
 
+import itertools
 import json
 import os
 import shlex
+import time
 from pathlib import Path
 
-from ordeal import facts, paths, runs
+from ordeal import facts, paths, runs, workers
 from ordeal.arguments import seconds_of
 from ordeal.cli import Parser
 from ordeal.config import group_protocol, workloads
 from ordeal.errors import OUTCOME_WORDS as WORDS
-from ordeal.errors import PASS, usage, worst
-from ordeal.simulation import marks, simulator, sweeps
+from ordeal.errors import PASS, UNKNOWN, usage, worst
+from ordeal.simulation import changed, findings, guided, marks, pairs, search, simulator, sweeps
 from ordeal.terminal import count
 from ordeal.toolchain import build
 from ordeal.trial import verdict
 
 DEFAULT_SEEDS = 10
+DEFAULT_BUDGET = "90s"
+FUTURES_OF_CHANGES = 0.6  # their share of the CPU time
 
 
 def parser() -> Parser:
@@ -24,16 +28,21 @@ def parser() -> Parser:
                       "clock, network and disk. The seed generates the cluster, workload and faults, unless --plan or --scenario "
                       "provides them, and the same seed always gives the same run. One seed in twenty runs twice to verify this. The "
                       f"first {sweeps.MOST_STORED} runs that do not pass are stored under runs/, with the command that replays them.",
-               "  ./ordeal sim --seeds 1000 --jobs 2\n  ./ordeal sim 7 100-120 --marks\n  ./ordeal sim --seeds 20 --mutate repl.truncate_to_hw\n"
+               "  ./ordeal sim --seeds 1000 --jobs 2\n  ./ordeal sim --budget 10m --corpus corpus\n  ./ordeal sim --changed main\n  ./ordeal sim 7 100-120 --marks\n  ./ordeal sim --seeds 20 --mutate repl.truncate_to_hw\n"
                "  ./ordeal sim --scenario repl.truncate_to_hw --mutate repl.truncate_to_hw")
     p.add_argument("given", nargs="*", metavar="SEED", help="the seeds to run, such as 7 or 100-120 (default: --seeds seeds, starting at --first)")
     p.add_argument("--seeds", type=int, metavar="N", help=f"the number of seeds to run (default {DEFAULT_SEEDS})")
     p.add_argument("--first", "--first-seed", type=int, metavar="N", help="the first seed (default: the seed in the plan, or 1)")
     p.add_argument("--jobs", type=int, metavar="N", help="the number of parallel processes (default: one per CPU)")
     p.add_argument("--scenario", metavar="FILE|NAME", help="run this scenario instead of a generated one, with its own seed unless seeds are given (see docs/formats/scenario.md)")
+    p.add_argument("--budget", metavar="T", help="search for this much CPU time, with new seeds and with futures of those that reached rare code "
+                                                 f"(default with --corpus or --changed: {DEFAULT_BUDGET})")
+    guided.add_corpus_option(p)
+    p.add_argument("--changed", nargs="?", const="HEAD", metavar="REV", help="aim the search at the broker's lines that differ from this commit (default HEAD)")
+    p.add_argument("--no-futures", action="store_true", help="with --budget: run only new seeds")
     add_world_options(p)
     p.add_argument("--twice", "--check-determinism", action="store_true", help="run every seed twice and compare the runs (default: a random one in twenty)")
-    p.add_argument("--marks", "--coverage", action="store_true", help="list the rare code branches that were reached and those that were not")
+    p.add_argument("--marks", "--coverage", action="store_true", help="list the rare code branches that were reached and those that were not, and the pairs of features that did not occur")
     p.add_argument("--until-fail", action="store_true", help="stop at the first run that does not pass")
     p.add_argument("--keep", action="store_true", help="also store the runs that pass")
     p.add_argument("--limit", "--timeout", default="180s", metavar="T", help="the wall-clock time after which an unresponsive simulation counts as a harness failure (default 180s)")
@@ -72,6 +81,8 @@ def main(arguments, terminal) -> int:
     if arguments.scenario and (more := [w for w in ("time", "plan", "workload", "group_protocol", "nodes", "plain", "small", "settings") if getattr(arguments, w)]):
         raise usage(f"--{'set' if more[0] == 'settings' else more[0].replace('_', '-')} cannot be combined with --scenario, which sets it", f"edit {arguments.scenario}, or omit --scenario")
     limit_s = seconds_of(arguments.limit, "--limit")
+    if arguments.budget or arguments.corpus or arguments.changed or arguments.no_futures:
+        return _search(arguments, limit_s, terminal)
     own_seed = arguments.scenario and not (arguments.given or arguments.seeds or arguments.first)
     seeds = [] if own_seed else seeds_of(arguments)
     build.ensure(terminal, ("ordeal-sim",))
@@ -86,6 +97,39 @@ def main(arguments, terminal) -> int:
     return finish(arguments, terminal, rows, sweep.counts, folder)
 
 
+def _search(arguments, limit_s: float, terminal) -> int:
+    for name in ("given", "scenario", "keep", "twice"):
+        if getattr(arguments, name):
+            raise usage(f"{'a list of seeds' if name == 'given' else f'--{name}'} cannot be combined with a search")
+    if arguments.no_futures and (arguments.corpus or arguments.changed):
+        raise usage("--corpus and --changed need futures", "omit --no-futures")
+    if (budget_s := seconds_of(arguments.budget or DEFAULT_BUDGET, "--budget")) <= 0:
+        raise usage("--budget must be positive")
+    arguments.first = int(time.time()) * 1000 if arguments.first is None else arguments.first
+    seeds = seeds_of(arguments) if arguments.seeds is not None else itertools.count(seeds_of(arguments)[0])
+    build.ensure(terminal, ("ordeal-sim",))
+    changes = changed.Changes(arguments.changed) if arguments.changed else None
+    targets = changes.points if changes else 0
+    share = 0 if arguments.no_futures else FUTURES_OF_CHANGES if targets else search.Strategy.futures
+    folder, rows = runs.create("sim", arguments.out), []
+    run = guided.GuidedRun(sweeps.arguments_of(arguments), seeds, search.Strategy(share, targets, limit_s), arguments.corpus, folder, terminal)
+    with workers.connect(None, arguments.jobs or build.jobs()) as pool:
+        for row in run.rows(pool, lambda: run.search.cpu_s >= budget_s or (arguments.until_fail and bool(run.met))):
+            rows.append(row)
+            if arguments.json:
+                print(json.dumps(row), flush=True)
+    terminal.line(f"search: {run.summary()}")
+    if not changes:
+        return finish(arguments, terminal, rows, run.search.marks, folder)
+    missed = changes.missed(run.search.reached)
+    changes.show(terminal, run.search.reached)
+    code = finish(arguments, terminal, rows, run.search.marks, folder, {"changed_lines": changes.lines, "changed_lines_not_reached": missed})
+    if code == PASS and missed and len(missed) == len(changes.lines):
+        terminal.line("UNKNOWN: no simulation reached any changed line")
+        return UNKNOWN
+    return code
+
+
 def _one(arguments, words: list[str], folder: Path, limit_s: float, terminal) -> int:
     """A scenario with its own seed."""
     terminal.live("sim", arguments.scenario)
@@ -96,7 +140,7 @@ def _one(arguments, words: list[str], folder: Path, limit_s: float, terminal) ->
     return finish(arguments, terminal, [row], {}, folder)
 
 
-def finish(arguments, terminal, rows: list[dict], counts: dict, folder: Path) -> int:
+def finish(arguments, terminal, rows: list[dict], counts: dict, folder: Path, more: dict | None = None) -> int:
     from ordeal.reports import simulation
 
     codes = [row["exit"] for row in rows]
@@ -105,7 +149,9 @@ def finish(arguments, terminal, rows: list[dict], counts: dict, folder: Path) ->
         row["again"] = sweeps.replay_command(row, words)
         _render(row, terminal)
     document = {"schema": 1, "command": f"{paths.COMMAND} sim " + shlex.join(_typed(arguments, words)), "words": words, "versions": facts.versions(),
-                "machine": facts.machine(folder), "worlds": [_small(row) for row in rows], "marks": counts}
+                "machine": facts.machine(folder), "worlds": [_small(row) for row in rows], "marks": counts,
+                "started": time.strftime("%Y-%m-%dT%H:%M:%S"), "features": {} if arguments.scenario else pairs.coverage(rows),
+                "findings": findings.grouped(rows), **(more or {})}
     (folder / "sim.json").write_text(json.dumps(document, indent=1) + "\n")
     page = simulation.render_sweep(folder, document)
     if counts:
@@ -113,6 +159,9 @@ def finish(arguments, terminal, rows: list[dict], counts: dict, folder: Path) ->
         terminal.line(f"marks: {reached} of {len(counts)} rare branches reached" + ("" if arguments.marks else "; --marks lists them"))
         if arguments.marks:
             marks.show(terminal, counts)
+    pairs.show(terminal, document["features"], arguments.marks)
+    if len(rows) - codes.count(PASS) > 1:
+        findings.show(terminal, document["findings"])
     tally = ", ".join(f"{codes.count(code)} {word}" for code, word in WORDS.items() if codes.count(code))
     bad = next((row for row in rows if row["exit"] == worst(codes)), None) if worst(codes) != PASS else None
     terminal.line(f"{count(len(codes), 'simulation')}: {tally} · {paths.shown(page)}")
@@ -122,7 +171,7 @@ def finish(arguments, terminal, rows: list[dict], counts: dict, folder: Path) ->
 
 
 def _typed(arguments, words: list[str]) -> list[str]:
-    seeds = [] if arguments.given else [w for name in ("seeds", "first") if getattr(arguments, name) is not None
+    seeds = [] if arguments.given else [w for name in ("seeds", "first", "budget", "corpus", "changed") if getattr(arguments, name) is not None
                                         for w in (f"--{name}", str(getattr(arguments, name)))]
     return [*arguments.given, *seeds, *words]
 
@@ -140,4 +189,4 @@ def _render(row: dict, terminal) -> None:
 def _small(row: dict) -> dict:
     return {key: row[key] for key in ("seed", "digest", "outcome", "exit", "sentence", "operations", "sends_ok", "faults", "events", "simulated_s",
                                       "real_ms", "cpu_ms", "violations", "mutations_ran", "scenario", "caught", "named", "folder", "report", "again",
-                                      "said") if row.get(key) not in (None, "", [])}
+                                      "said", "origin") if row.get(key) not in (None, "", [])}

@@ -5,6 +5,7 @@ the ledger are not run again, unless the harness failed on them or the commit ch
 """
 
 import copy
+import functools
 import json
 import shutil
 import sys
@@ -12,23 +13,25 @@ import time
 from collections import Counter
 from pathlib import Path
 
-from ordeal import facts, paths, runs
+from ordeal import facts, paths, runs, workers
 from ordeal.cli import Parser
 from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, OrdealError, usage, worst
 from ordeal.errors import OUTCOME_WORDS as WORDS
+from ordeal.simulation import findings, guided, shards
 from ordeal.tail import Tail, append
-from ordeal.terminal import count, seconds
+from ordeal.terminal import Terminal, count, seconds
 from ordeal.toolchain import build
-from ordeal.trial import options
+from ordeal.trial import options, verdict
 from ordeal.trial.trial import Trial
 
-OWN_OPTIONS = ("--trials", "--hours", "--first", "--first-seed", "--name", "--seed")  # no part of the command that repeats one trial
+OWN_OPTIONS = ("--trials", "--hours", "--first", "--first-seed", "--name", "--seed", "--cluster", "--shard")  # no part of the command that repeats one trial
 
 
 def parser() -> Parser:
     p = Parser("soak", "Run many trials with consecutive seeds, or many simulations with --sim. Every option of `ordeal run` is "
                        "accepted. Results are recorded in a ledger, so an interrupted soak test resumes where it stopped.",
-               "  ./ordeal soak --trials 10 --time 90s\n  ./ordeal soak --name night --hours 8 --plan kills\n  ./ordeal soak --sim --seeds 1000 --jobs 2 --ledger")
+               "  ./ordeal soak --trials 10 --time 90s\n  ./ordeal soak --name night --hours 8 --plan kills\n  ./ordeal soak --sim --seeds 1000 --jobs 2 --ledger\n"
+               "  ./ordeal soak --sim --seeds 100000 --cluster tcp://scheduler:8786 --corpus corpus\n  ./ordeal soak --trials 40 --shard 2/4")
     p.add_argument("--trials", type=int, default=10, metavar="N", help="the number of trials (default 10)")
     p.add_argument("--hours", type=float, metavar="H", help="start no new trial after this many hours")
     p.add_argument("--first", "--first-seed", type=int, metavar="N", help="the first seed (default 1; with --ledger, the seed after the last one recorded for this commit)")
@@ -37,6 +40,9 @@ def parser() -> Parser:
     p.add_argument("--seeds", type=int, metavar="N", help="with --sim: the number of seeds (default 1000)")
     p.add_argument("--jobs", type=int, metavar="N", help="with --sim: the number of parallel processes (default: one per CPU)")
     p.add_argument("--ledger", action="store_true", help="with --sim: record the seeds for this commit in docs/ledger.json")
+    p.add_argument("--cluster", metavar="ADDRESS", help="run on the workers of the Dask scheduler at this address (see docs/guides/campaigns.md)")
+    p.add_argument("--shard", metavar="I/N", help="run only the I-th of N equal parts of the seeds; `ordeal merge` combines the results")
+    guided.add_corpus_option(p)
     options.add_trial_options(p)
     return p
 
@@ -48,7 +54,7 @@ def main(arguments, terminal) -> int:
         from ordeal.simulation import soak
 
         return soak.main(arguments, terminal)
-    for name in ("seeds", "jobs", "ledger"):
+    for name in ("seeds", "jobs", "ledger", "corpus"):
         if getattr(arguments, name):
             raise usage(f"--{name} needs --sim")
     return trials(arguments, terminal)
@@ -59,30 +65,49 @@ def trials(arguments, terminal) -> int:
     folder = runs.of_soak(arguments.name)
     ledger, commit = folder / "ledger.jsonl", facts.versions().get("commit", "")
     done = {row["seed"]: row for row in Tail(ledger).read() if row.get("commit") == commit and row["exit"] != HARNESS}
+    every = range(arguments.first, arguments.first + arguments.trials)
+    seeds = shards.of(arguments.shard, every)
+    if every:
+        shards.describe(folder, ledger.name, commit, options.without(sys.argv[2:], *OWN_OPTIONS), every)
     build.ensure(terminal)
-    began, rows = time.monotonic(), []
-    for seed in range(arguments.first, arguments.first + arguments.trials):
-        if seed in done:
-            rows.append(done[seed])
-            terminal.line(f"{line_of(done[seed])} (from the ledger)")
-            continue
-        if arguments.hours and time.monotonic() - began > arguments.hours * 3600:
-            break
-        row = one(arguments, seed, folder, commit, terminal)
-        append(ledger, row)
+    began, rows = time.monotonic(), [done[seed] for seed in seeds if seed in done]
+    terminal.lines(f"{line_of(row)} (from the ledger)" for row in rows)
+    specs = (spec_of(arguments, seed, folder) for seed in seeds
+             if seed not in done and not (arguments.hours and time.monotonic() - began > arguments.hours * 3600))
+    for row in on_cluster(arguments.cluster, specs) if arguments.cluster else (one(spec, terminal) for spec in specs):
+        append(ledger, row | {"commit": commit})
         rows.append(row)
         terminal.line(line_of(row))
-    return finish(arguments, terminal, rows, folder)
+    return finish(arguments, terminal, sorted(rows, key=lambda row: row["seed"]), folder)
 
 
-def one(arguments, seed: int, folder: Path, commit: str, terminal) -> dict:
+def spec_of(arguments, seed: int, folder: Path):
     given = copy.copy(arguments)
     given.seed, given.out = seed, None
     spec = options.resolve(given)  # Bad usage is reported before an earlier trial is deleted.
-    spec.out = given.out = str(runs.vacate(folder / f"seed-{seed}"))
+    spec.out = str(runs.vacate(folder / f"seed-{seed}"))
     spec.command = options.command_line(["run", *options.without(sys.argv[2:], *OWN_OPTIONS)], seed)
+    return spec
+
+
+def on_cluster(address: str, specs):
+    def next_job():
+        spec = next(specs, None)
+        return spec and workers.trial_job(functools.partial(on_worker, spec.command, spec.out))
+
+    with workers.connect(address, 1) as pool:
+        for row, archive in pool.results(next_job):
+            workers.unpack(archive, Path(row["folder"]))
+            yield row
+
+
+def on_worker(command: str, destination: str, run: Path) -> dict:
+    return one(options.of_command(command, run), Terminal()) | {"folder": destination}
+
+
+def one(spec, terminal) -> dict:
     began = time.monotonic()
-    row = {"seed": seed, "commit": commit, "started": time.strftime("%Y-%m-%dT%H:%M:%S"), "folder": given.out}
+    row = {"seed": spec.seed, "started": time.strftime("%Y-%m-%dT%H:%M:%S"), "folder": spec.out}
     trial = None
     try:
         trial = Trial(spec, terminal)
@@ -98,8 +123,11 @@ def one(arguments, seed: int, folder: Path, commit: str, terminal) -> dict:
     if trial:
         live = trial.monitor.live
         row |= {"faults": live.kinds, "ok": live.total("ok"), "info": live.total("info"), "fail": live.total("fail")}
-    if row["exit"] == PASS and not arguments.keep:
-        shutil.rmtree(Path(given.out) / "history", ignore_errors=True)
+    if row["exit"] in (VIOLATION, UNKNOWN):
+        found = verdict.load(Path(spec.out))
+        row |= {"sentence": found["sentence"], "named": next((p["name"] for p in found["properties"] if p["status"] == "violated"), "")}
+    if row["exit"] == PASS and not spec.keep:
+        shutil.rmtree(Path(spec.out) / "history", ignore_errors=True)
     return row
 
 
@@ -119,6 +147,7 @@ def finish(arguments, terminal, rows: list[dict], folder: Path) -> int:
         print(json.dumps({"exit": worst(codes), "trials": len(rows), **tally, "faults": faults, "ledger": str(folder / "ledger.jsonl")}))
     kinds = ", ".join(f"{n} {kind}" for kind, n in sorted(faults.items()))
     terminal.line()
+    findings.show(terminal, findings.grouped(rows))
     terminal.line(f"{count(len(rows), 'trial')}: {tally['passed']} passed, {tally['failed']} failed, {tally['unknown']} unknown, "
                   f"{tally['harness failed']} harness failed · {count(sum(faults.values()), 'fault')} took effect ({kinds or 'none'})")
     bad = next((row for row in rows if row["exit"] in (VIOLATION, HARNESS, UNKNOWN)), None)

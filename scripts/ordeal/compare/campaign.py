@@ -12,7 +12,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from ordeal import facts, paths, runs, targets
+from ordeal import facts, paths, runs, targets, workers
 from ordeal.arguments import seconds_of
 from ordeal.cli import Parser
 from ordeal.compare import document, sides
@@ -86,11 +86,11 @@ class Campaign:
                 return
             yield seed
 
-    def compare(self, a: Series, b: Series) -> Comparison:
+    def compare(self, a: Series, b: Series, cluster: workers.Workers | None = None) -> Comparison:
         from ordeal.reports.compare import write_all  # --help must work before Jinja is installed
 
         comparison = Comparison(self._arguments.resolution / 100)
-        for pair in alternate(a, b, self.seeds(a, b)):
+        for pair in alternate(a, b, self._started_ahead(a, b, cluster) if cluster else self.seeds(a, b)):
             comparison.pairs.append(pair)
             interim = self.describe(comparison, a, b)
             self._terminal.phase("compare", interim["sentence"])
@@ -98,6 +98,13 @@ class Campaign:
             if comparison.finished:
                 break
         return comparison
+
+    def _started_ahead(self, a: Series, b: Series, cluster: workers.Workers) -> Iterator[int]:
+        for seed in self.seeds(a, b):
+            for ahead in range(seed, min(seed + (cluster.slots() + 1) // 2, self._first_seed + self._arguments.trials)):
+                for side in (a, b) if ahead % 2 else (b, a):
+                    side.start(ahead, cluster)
+            yield seed
 
     def describe(self, comparison: Comparison, a: Series, b: Series) -> dict[str, Any]:
         return document.describe(comparison, a, b) | self._facts

@@ -1,13 +1,14 @@
 """Runs the trials of one side, once per seed, and reads their outcomes."""
 
 import dataclasses
+import functools
 import json
 import shutil
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from ordeal import runs
+from ordeal import runs, workers
 from ordeal.compare import availability
 from ordeal.compare.comparison import Outcome
 from ordeal.errors import PASS, meant, usage
@@ -21,6 +22,13 @@ class Series:
         self.title, self.command = title, command
         self._directory_of, self._properties, self._terminal = directory_of, properties, terminal
         self._outcomes: dict[int, Outcome] = {}
+        self._started: dict[int, Callable[[], tuple[Outcome, bytes]]] = {}  # on a cluster; each waits for its trial
+
+    def start(self, seed: int, cluster: workers.Workers) -> None:
+        """Starts a trial ahead of its turn. Outcomes are still taken in the order of their seeds, as the statistics require."""
+        if seed not in self._started:
+            future = cluster.submit(workers.trial_job(functools.partial(_on_worker, self.command, self._properties, seed)))
+            self._started[seed] = functools.partial(cluster.result, future)
 
     def has_run(self, seed: int) -> bool:
         return seed in self._outcomes
@@ -29,13 +37,18 @@ class Series:
         if seed not in self._outcomes:
             self._terminal.lines(["", f"{self.title}:"])
             run = self._directory_of(seed)
-            found, error = runs.attempt(lambda: self._run(run, seed))
+            found, error = runs.attempt(lambda: self._fetch(run, seed) if seed in self._started else self.run(run, seed))
             if error:
                 self._terminal.phase("error", error)
             self._outcomes[seed] = dataclasses.replace(found or Outcome(seed, excluded=error, undecided=True), directory=str(run))
         return self._outcomes[seed]
 
-    def _run(self, run: Path, seed: int) -> Outcome:
+    def _fetch(self, run: Path, seed: int) -> Outcome:
+        outcome, archive = self._started[seed]()
+        workers.unpack(archive, run)
+        return outcome
+
+    def run(self, run: Path, seed: int) -> Outcome:
         spec = options.of_command(f"{self.command} --seed {seed}", run)
         trial = Trial(spec, self._terminal)
         if trial.run() == PASS and not spec.keep:
@@ -65,3 +78,7 @@ class Series:
             if name not in known:
                 raise usage(f"--property {name}: this workload has no such property{meant(name, known)}", f"one of: {', '.join(known)}")
         return [row for row in rows if not self._properties or row["name"] in self._properties]
+
+
+def _on_worker(command: str, properties: list[str], seed: int, run: Path) -> Outcome:
+    return Series("", command, lambda _: run, properties, Terminal()).run(run, seed)

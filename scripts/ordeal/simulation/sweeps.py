@@ -4,6 +4,7 @@ import argparse
 import json
 import shlex
 import time
+from collections.abc import Callable
 from pathlib import Path
 
 from ordeal import paths, runs
@@ -27,7 +28,14 @@ def arguments_of(arguments: argparse.Namespace) -> list[str]:
     return options
 
 
-def run(sweep: simulator.Sweep, terminal: Terminal, as_json: bool = False, until_fail: bool = False, most: int = MOST_STORED) -> list[dict]:
+def run(
+    sweep: simulator.Sweep,
+    terminal: Terminal,
+    as_json: bool = False,
+    until_fail: bool = False,
+    most: int = MOST_STORED,
+    on_row: Callable[[dict], None] = lambda row: None,
+) -> list[dict]:
     """Runs the sweep. Simulations that do not pass are printed as they finish, and the first `most` stay stored."""
     rows: list[dict] = []
     began, total, stored = time.monotonic(), len(sweep.seeds), 0
@@ -50,6 +58,7 @@ def run(sweep: simulator.Sweep, terminal: Terminal, as_json: bool = False, until
             stored += 1
             if stored > most:
                 runs.discard(Path(row.pop("folder")))
+        on_row(row)
         if as_json:
             print(json.dumps(row), flush=True)
         elif row["exit"] != PASS:
@@ -66,6 +75,8 @@ def replay_command(row: dict, options: list[str]) -> str:
     """Returns the command that replays a simulation: from its directory if it was stored, otherwise from its seed and options."""
     if row.get("folder"):
         return f"{paths.COMMAND} replay {shlex.quote(paths.shown(Path(row['folder'])))}"
+    if row.get("origin", "seed") != "seed":
+        return f"{paths.COMMAND} sim --scenario {shlex.quote(row['file'])}" if "file" in row else ""
     if "--scenario" in options:
         return f"{paths.COMMAND} sim " + shlex.join(([str(row["seed"])] if row.get("seed") else []) + options)
     return f"{paths.COMMAND} replay " + shlex.join([str(row["seed"]), *options])

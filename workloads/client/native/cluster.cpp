@@ -39,6 +39,8 @@ void NativeCluster::disconnect(NodeId node, Lane lane) {
 std::int16_t NativeCluster::negotiated(const Link& link, wire::ApiKey key, std::int16_t ceiling) const {
   const wire::ApiVersionRange& ours = wire::api_of(key);
   std::int16_t version = std::min(ours.supported.to, ceiling);
+  const auto& limits = options_.protocol.versions;
+  if (const auto limit = limits.find(ours.name); limit != limits.end()) version = std::min(version, limit->second);
   const auto theirs = link.versions.find(std::to_underlying(key));
   if (theirs != link.versions.end()) version = std::min(version, theirs->second.second);
   return std::max(version, ours.supported.from);

@@ -20,6 +20,7 @@
 #include "broker/wire/messages/offsets.h"
 #include "broker/wire/messages/topics.h"
 #include "broker/mutation/mutation.h"
+#include "workloads/client/protocol_options.h"
 
 namespace ordeal::client {
 
@@ -30,6 +31,7 @@ struct ClusterOptions {
   Duration connect_timeout = 2s;
   Duration retry_backoff = 50ms;
   const mutation::Switches* switches = nullptr;  // what is wrong with this client; null: nothing. Outlives the cluster object
+  ProtocolOptions protocol;
 };
 
 // A client's connections to one broker.

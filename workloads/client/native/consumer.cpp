@@ -6,6 +6,7 @@
 #include <set>
 
 #include "broker/wire/error_codes.h"
+#include "workloads/client/native/fetch_session.h"
 #include "workloads/client/native/legacy_messages.h"
 
 namespace ordeal::client {
@@ -243,6 +244,10 @@ wire::FetchRequest NativeConsumer::make_request(NodeId node, std::map<TopicParti
 }
 
 Task<> NativeConsumer::run_node(NodeId node) {
+  const ProtocolOptions& protocol = cluster_.options().protocol;
+  // Version 12 addresses topics by name; from 13 on a deleted and re-created topic would need a new id first.
+  const std::int16_t ceiling = protocol.versions.contains("Fetch") ? INT16_MAX : 12;
+  FetchSession session;
   while (!gate_.closing()) {
     std::map<TopicPartition, std::uint64_t> asked;
     wire::FetchRequest request;
@@ -258,8 +263,9 @@ Task<> NativeConsumer::run_node(NodeId node) {
       continue;
     }
     const Instant deadline = now() + options_.max_wait + cluster_.options().request_timeout;
-    // Version 12 addresses topics by name; from 13 on a deleted and re-created topic would need a new id first.
-    auto reply = co_await cluster_.call(node, std::move(request), deadline, 12);
+    if (protocol.fetch_sessions) session.reduce(request);
+    auto reply = co_await cluster_.call(node, std::move(request), deadline, ceiling);
+    session.complete(reply ? &*reply : nullptr);
     if (!reply) {
       release(asked, node, true);
       continue;
@@ -283,8 +289,9 @@ void NativeConsumer::release(const std::map<TopicPartition, std::uint64_t>& aske
 void NativeConsumer::take_reply(NodeId node, const wire::FetchResponse& reply,
                                 const std::map<TopicPartition, std::uint64_t>& asked) {
   for (const auto& topic : reply.responses) {
+    const std::string name = topic.topic.empty() ? cluster_.topic_name(topic.topic_id).value_or("") : topic.topic;
     for (const auto& data : topic.partitions) {
-      const TopicPartition tp{topic.topic, data.partition_index};
+      const TopicPartition tp{name, data.partition_index};
       const auto mine = asked.find(tp);
       if (mine != asked.end() && current(tp, mine->second)) take_partition(node, tp, data);
     }

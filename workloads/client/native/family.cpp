@@ -11,6 +11,7 @@ ClusterOptions NativeFamily::cluster_options(const ClientSettings& settings) con
   options.client_id = settings.client_id;
   options.request_timeout = std::chrono::milliseconds(settings.request_timeout_ms);
   options.switches = options_.switches;
+  options.protocol = options_.protocol;
   return options;
 }
 

@@ -14,13 +14,14 @@ namespace ordeal::client {
 struct NativeFamilyOptions {
   const mutation::Switches* switches = nullptr;  // what is wrong with these clients; outlives them
   std::int16_t transaction_version = 0;          // 1 or 2, whatever the brokers have agreed on; 0: as they have
+  ProtocolOptions protocol;
 };
 
 // Its clients may be used within bodies of `fibers` only, on whose Env they are.
 class NativeFamily final : public ClientFamily {
  public:
   NativeFamily(env::Env& env, Fibers& fibers, NativeFamilyOptions options = {})
-      : env_(env), fibers_(fibers), options_(options) {}
+      : env_(env), fibers_(fibers), options_(std::move(options)) {}
 
   std::string kind() const override { return "native"; }
   std::string version() const override { return ORDEAL_VERSION; }

@@ -271,7 +271,9 @@ std::map<std::size_t, CallResult> NativeSharer::send(NodeId node, const Types& t
     for (const auto& [offset, type] : by_offset) request.is_renew_ack |= type == wire::AcknowledgeType::renew;
   }
   const std::int16_t version = cluster_.version_for(node, wire::ApiKey::share_acknowledge, 2, Lane::joining);
-  const auto response = fibers_->wait(session.channel->call(std::move(request), version, in_time()));
+  const auto response = cluster_.options().protocol.piggybacked_acks && !closing
+                            ? piggyback(node, std::move(request))
+                            : fibers_->wait(session.channel->call(std::move(request), version, in_time()));
   if (!response || response->error_code != wire::ErrorCode::none) {
     lose_session(node);
     return each(response ? CallResult{name_of(response->error_code), ""}
@@ -288,6 +290,25 @@ std::map<std::size_t, CallResult> NativeSharer::send(NodeId node, const Types& t
     }
   }
   return results;
+}
+
+// The fetch acquires nothing, so that the history still shows exactly when each record was acquired.
+Result<wire::ShareAcknowledgeResponse> NativeSharer::piggyback(NodeId node,
+                                                               wire::ShareAcknowledgeRequest acknowledgements) {
+  wire::ShareFetchRequest request{.group_id = acknowledgements.group_id,
+                                  .member_id = acknowledgements.member_id,
+                                  .share_session_epoch = acknowledgements.share_session_epoch,
+                                  .max_bytes = 0,
+                                  .is_renew_ack = acknowledgements.is_renew_ack,
+                                  .topics = std::move(acknowledgements.topics)};
+  const std::int16_t version = cluster_.version_for(node, wire::ApiKey::share_fetch, 2, Lane::joining);
+  const auto fetched = fibers_->wait(sessions_.at(node).channel->call(std::move(request), version, in_time()));
+  if (!fetched) return fail(fetched.error());
+  wire::ShareAcknowledgeResponse response{.error_code = fetched->error_code};
+  for (const auto& topic : fetched->responses)
+    for (const auto& one : topic.partitions)
+      listed_under(response.responses, topic.topic_id).push_back({one.partition_index, one.acknowledge_error_code});
+  return response;
 }
 
 void NativeSharer::leave() {

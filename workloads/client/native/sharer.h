@@ -50,6 +50,7 @@ class NativeSharer final : public ShareClient {
   void fetch(NodeId node, const std::set<std::size_t>& objects, int wait_ms, SharedBatch& batch);
   void take(std::size_t object, const wire::ShareFetchResponse::Partition& response, SharedBatch& batch);
   std::map<std::size_t, CallResult> send(NodeId node, const Types& types, bool closing);
+  Result<wire::ShareAcknowledgeResponse> piggyback(NodeId node, wire::ShareAcknowledgeRequest acknowledgements);
   void lose_session(NodeId node);
   [[nodiscard]] std::optional<std::size_t> object_of(const Uuid& topic, PartitionId partition) const;
   [[nodiscard]] Uuid topic_of(std::size_t object) const;

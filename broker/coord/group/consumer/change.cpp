@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "broker/base/check.h"
+#include "broker/base/invariant.h"
 #include "broker/base/mark.h"
+#include "broker/coord/group/group_invariants.h"
 
 namespace ordeal::coord::group {
 namespace {
@@ -57,8 +59,12 @@ void ConsumerChange::set(Kind kind, const std::string& member_id, const std::opt
 void ConsumerChange::write(Effects& out) {
   for (const ConsumerKey& key : touched_) {
     std::optional<Bytes> value = group_->value_of(key);
-    if (value != before_.at(key)) out.batch.records.push_back({key.bytes(), std::move(value)});
+    if (value == before_.at(key)) continue;
+    assert_advances(*group_, key, before_.at(key));
+    out.batch.records.push_back({key.bytes(), std::move(value)});
   }
+  assert_consistent(group_id_, *group_);
+  ORDEAL_INVARIANT("MemberEpochs", !new_epoch_due_ || !group_->exists(), "{} changed without a new epoch", group_id_);
   watch_->topics_seen = topics_seen_;
 }
 

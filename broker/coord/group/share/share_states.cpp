@@ -1,7 +1,9 @@
 // Share-partition state: leaders read and write it, and tools describe, alter and delete it.
 #include <algorithm>
 
+#include "broker/base/invariant.h"
 #include "broker/base/mark.h"
+#include "broker/coord/group/group_invariants.h"
 #include "broker/coord/group/share/share_groups.h"
 
 namespace ordeal::coord::group {
@@ -79,6 +81,11 @@ wire::WriteShareGroupStateResponse ShareGroups::write(Batch& out,
       if (written.start_offset < state->start && switches_->active(mutation::Bug::share_start_regresses))
         next.start = written.start_offset;
       next.join(written.start_offset, written.state_batches);
+      ORDEAL_INVARIANT("ShareStateGrows",
+                       next.leader_epoch >= state->leader_epoch && written.state_epoch == state->state_epoch,
+                       "{}: a write with an outdated epoch is accepted", state->topic);
+      assert_includes(next, state->start, state->batches);
+      assert_includes(next, written.start_offset, written.state_batches);
       if (next != *state) out.records.push_back(state_record(request.group_id, at, next));
     }
   }

@@ -20,7 +20,8 @@ app = Application(
     commit_interval=1,
     state_dir=os.environ["ORDEAL_STATE_DIR"],
     use_changelog_topics="--no-changelog" not in sys.argv,
-    consumer_extra_config={"session.timeout.ms": 6000, "heartbeat.interval.ms": 1000},
+    # An instance that hangs keeps its partitions for the poll interval, five minutes by default.
+    consumer_extra_config={"session.timeout.ms": 6000, "heartbeat.interval.ms": 1000, "max.poll.interval.ms": 30000},
     # A killed instance's transaction must end before its session does, or the next owner restores only part of the changelog.
     producer_extra_config={"transaction.timeout.ms": 4000},
 )

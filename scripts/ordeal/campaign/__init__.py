@@ -1,0 +1,1 @@
+"""Combines the results of many runs: the shards of a soak test, and trends over time."""

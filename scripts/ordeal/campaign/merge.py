@@ -1,0 +1,74 @@
+"""Merges the shards of a soak test into one directory, with one verdict."""
+
+import json
+import shutil
+from collections import Counter
+from pathlib import Path
+
+from ordeal import paths
+from ordeal.campaign import documents
+from ordeal.campaign.documents import Row
+from ordeal.errors import HARNESS, OUTCOME_WORDS, UNKNOWN, usage, worst
+from ordeal.simulation import findings, shards
+
+LEDGERS = ("ledger.jsonl", "sim-ledger.jsonl")
+MISSING_SHOWN = 1000
+
+
+def shards_in(directories: list[Path]) -> tuple[Row, list[Path]]:
+    """Returns what the shards have in common, and their directories."""
+    found: dict[Path, Row] = {}
+    for directory in directories:
+        if not (files := sorted(directory.rglob(shards.FILE))):
+            raise usage(f"{directory} holds no soak test: it has no {shards.FILE}", "name the directories that `ordeal soak` has written")
+        for file in files:
+            found[file.parent.resolve()] = documents.document(file, ledger=str, commit=str, options=list, first=int, seeds=int)
+    first, whole = next(iter(found.items()))
+    for directory, own in found.items():
+        if own["ledger"] not in LEDGERS:
+            raise usage(f"{paths.shown(directory / shards.FILE)} names an unknown ledger")
+        if different := [key for key in whole if own.get(key) != whole[key]]:
+            values = f"{different[0]} {own.get(different[0])} instead of {whole[different[0]]}"
+            raise usage(f"{paths.shown(directory)} is not of the same soak test as {paths.shown(first)}: it has {values}")
+    return whole, list(found)
+
+
+def _relocated(row: Row, shard: Path, out: Path) -> Row:
+    """A ledger has the paths of the machine that wrote it, and a stored run is always directly in its directory."""
+    name = Path(row.pop("folder", None) or "").name
+    was_shrunk = row.pop("shrunk", None)
+    if name in ("", "..") or not (shard / name).is_dir():
+        return row
+    run = Path(shutil.copytree(shard / name, out / name, symlinks=True, dirs_exist_ok=True))
+    shrunk = {"shrunk": str(run / "shrunk.yaml")} if was_shrunk else {}
+    return row | {"folder": str(run), "again": f"{paths.COMMAND} replay {paths.shown(run)}"} | shrunk
+
+
+def merge(whole: Row, directories: list[Path], out: Path) -> Row:
+    seeds = range(whole["first"], whole["first"] + whole["seeds"])
+    runs: dict[object, tuple[Row, Path]] = {}
+    for shard in directories:
+        file = shard / whole["ledger"]
+        for row in documents.ledger(file) if file.exists() else ():
+            if row["commit"] != whole["commit"] or row.get("words", whole["options"]) != whole["options"]:
+                continue  # an earlier soak test of the same name
+            is_seed = row.get("origin", "seed") == "seed"
+            key = row["seed"] if is_seed else (row["seed"], row.get("digest"))
+            # Only a harness failure is superseded by a later run of its seed.
+            if (not is_seed or key in seeds) and (key not in runs or worst([runs[key][0]["exit"]]) in (0, HARNESS)):
+                runs[key] = row, shard
+    rows = [_relocated(row, shard, out) for row, shard in runs.values()]
+    (out / whole["ledger"]).write_text("".join(json.dumps(row) + "\n" for row in rows))
+    shards.describe(out, whole["ledger"], whole["commit"], whole["options"], seeds)
+    missing = [seed for seed in seeds if seed not in runs]
+    codes = [row["exit"] for row in rows]
+    tally = Counter(OUTCOME_WORDS[code] for code in codes)
+    return {
+        "exit": worst(codes + [UNKNOWN] * bool(missing)),
+        "runs": len(rows),
+        **{word: tally[word] for word in OUTCOME_WORDS.values()},
+        "missing": len(missing),
+        "missing_seeds": missing[:MISSING_SHOWN],
+        "findings": findings.grouped(rows),
+        "directory": str(out),
+    }

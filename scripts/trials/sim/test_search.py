@@ -1,0 +1,146 @@
+"""The guided search and its campaigns, with the real simulator: futures, the corpus, shards, and a cluster of two workers."""
+
+import json
+import signal
+import subprocess
+import sys
+import time
+from contextlib import ExitStack
+from pathlib import Path
+
+import pytest
+from harness import environment, ordeal, start, told
+
+from ordeal.simulation import changed, jobs, simulator
+from ordeal.simulation.search import members
+from ordeal.tail import Tail
+
+SHORT = ("--workload", "log", "--time", "4s", "--nodes", "3")
+ALWAYS_CAUGHT = ("--mutate", "repl.hw_over_empty_replica_map", "--mutate", "raft.apply_uncommitted")
+
+
+def rows(done):
+    return [json.loads(line) for line in done.stdout.splitlines()]
+
+
+def trace_of(tmp_path, scenario):
+    (tmp_path / "traced.yaml").write_text(scenario)
+    done = subprocess.run([simulator.program(), "--scenario", tmp_path / "traced.yaml", "--trace"], capture_output=True, text=True)
+    return [line for line in done.stdout.splitlines() if line.startswith(" ") and " --- " not in line]
+
+
+def test_a_future_shares_its_past_up_to_a_changed_line_and_then_diverges(tmp_path):
+    past = jobs.simulate(jobs.Source(("--plain", "--time", "12s"), 1), True, 60)
+    source = Path(changed.paths.ROOT, "broker/meta/controller_elections.cpp")
+    points = 0
+    for (file, _), edges in changed.edges_by_line().items():
+        points |= edges if source.match(file) else 0
+    assert points & past.under_faults
+    [future] = jobs.futures_of(past, members(points & past.under_faults)[:5], 1, 1).scenarios
+    before, after = trace_of(tmp_path, past.source.as_scenario()), trace_of(tmp_path, future)
+    differing = next(theirs for ours, theirs in zip(before, after, strict=False) if ours != theirs)
+    assert float(differing.split()[0]) > 2  # the first fault comes after 2 s
+
+
+def test_a_search_runs_futures_and_continues_from_its_corpus(tmp_path):
+    corpus = tmp_path / "corpus"
+    first = ordeal(tmp_path, "sim", "--first", "1", "--seeds", "26", "--corpus", str(corpus), "--json", *SHORT)
+    assert first.returncode == 0 and {row["origin"] for row in rows(first)} == {"seed", "future"}, told(first)
+    assert list(corpus.glob("rare-*.yaml"))
+    (corpus / "mine.yaml").write_text("name: mine\ncluster: {nodes: 9}\n")
+    for file in sorted(corpus.glob("rare-*.yaml"))[1:]:
+        file.unlink()
+    again = ordeal(tmp_path, "sim", "--first", "50", "--seeds", "12", "--corpus", str(corpus), "--json", *SHORT)
+    assert sorted(row["exit"] for row in rows(again) if row["origin"] == "corpus") == [0, 3], told(again)
+    assert again.returncode == 3 and "mine.yaml" in again.stderr and (corpus / "mine.yaml").exists()
+
+
+def test_shards_are_merged_and_a_missing_one_makes_the_verdict_unknown(tmp_path):
+    for index in (1, 2):
+        done = ordeal(tmp_path / "all" / str(index), "soak", "--sim", "--seeds", "5", "--shard", f"{index}/2", *SHORT)
+        assert done.returncode == 0, told(done)
+    part = ordeal(tmp_path, "merge", str(tmp_path / "all" / "2"), "--json")
+    assert part.returncode == 2 and json.loads(part.stdout)["missing_seeds"] == [1, 2], told(part)
+    whole = ordeal(tmp_path, "merge", str(tmp_path / "all"), "--json")
+    assert whole.returncode == 0 and json.loads(whole.stdout)["passed"] == 5, told(whole)
+    ordeal(tmp_path / "all" / "3", "soak", "--sim", "--seeds", "2", "--shard", "1/2", *SHORT)
+    mixed = ordeal(tmp_path, "merge", str(tmp_path / "all"))
+    assert mixed.returncode == 64 and "seeds 2 instead of 5" in mixed.stderr, told(mixed)
+
+
+@pytest.fixture
+def cluster(tmp_path):
+    """A scheduler and two workers on the loopback interface."""
+    with ExitStack() as stack:
+
+        def spawn(*words):
+            command = [sys.executable, "-m", "dask", *words, "--host", "127.0.0.1", "--no-dashboard", "--scheduler-file", file]
+            process = stack.enter_context(subprocess.Popen(command, env=environment(tmp_path), cwd=tmp_path))
+            stack.callback(process.kill)
+            return process
+
+        file = tmp_path / "scheduler.json"
+        spawn("scheduler", "--port", "0", "--dashboard-address", "127.0.0.1:0")
+        processes = [spawn("worker", "--nthreads", "1", "--no-nanny", "--dashboard-address", "127.0.0.1:0") for _ in range(2)]
+        until(lambda: file.exists() and file.read_text().endswith("}"))
+        yield json.loads(file.read_text())["address"], processes
+
+
+def until(condition):
+    deadline = time.monotonic() + 120
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.05)
+
+
+def test_neither_a_killed_worker_nor_an_interrupted_driver_loses_a_result(tmp_path, cluster):
+    address, processes = cluster
+    command, ledger = ("soak", "--sim", "--seeds", "30", "--cluster", address, *SHORT), tmp_path / "soak-default" / "sim-ledger.jsonl"
+    with start(tmp_path, *command) as driver:
+        until(lambda: len(Tail(ledger).read()) >= 6 or driver.poll() is not None)
+        processes[0].kill()
+        until(lambda: len(Tail(ledger).read()) >= 12 or driver.poll() is not None)
+        driver.send_signal(signal.SIGKILL)
+        assert len(Tail(ledger).read()) >= 12, driver.communicate()[0]
+    done = ordeal(tmp_path, *command, "--json")
+    assert done.returncode == 0 and json.loads(done.stdout)["passed"] == 30, told(done)
+    assert sorted(row["seed"] for row in Tail(ledger).read()) == list(range(1, 31))
+
+
+@pytest.mark.slow
+def test_a_finding_of_many_seeds_is_listed_once_and_shrunk(tmp_path, cluster):
+    done = ordeal(tmp_path, "soak", "--sim", "--seeds", "12", "--cluster", cluster[0], "--json", *SHORT, *ALWAYS_CAUGHT)
+    finding = json.loads(done.stdout)["findings"][0]
+    assert done.returncode == 1 and finding["runs"] > 1 and len(list(tmp_path.glob("soak-*/*/shrunk.yaml"))) < finding["runs"], told(done)
+    assert ordeal(tmp_path, "sim", "--scenario", finding["shrunk"], *ALWAYS_CAUGHT).returncode == 1
+    merged = ordeal(tmp_path, "merge", str(tmp_path / "soak-default"), "--out", str(tmp_path / "merged"), "--json")
+    assert merged.returncode == 1 and Path(json.loads(merged.stdout)["findings"][0]["shrunk"]).is_relative_to(tmp_path / "merged")
+
+
+@pytest.mark.slow
+def test_trials_and_comparisons_run_on_the_workers(tmp_path, cluster):
+    options = ("--cluster", cluster[0], "--workload", "log", "--rate", "200", "--time", "8s", "--plan", "kills", "--json")
+    done = ordeal(tmp_path, "soak", "--trials", "2", *options)
+    assert done.returncode == 0 and len(list(tmp_path.glob("soak-default/seed-*/report.html"))) == 2, told(done)
+    done = ordeal(tmp_path, "compare", "default", "log.segment.bytes=65536", "--trials", "1", *options)
+    assert done.returncode == 0 and json.loads(done.stdout)["counted"] == 1, told(done)
+    [commit] = json.loads(ordeal(tmp_path, "trends", str(tmp_path), "--json").stdout)["commits"]
+    assert commit["trials"]["passed"] == 4 and commit["recovery_s"]["proc.kill"]["faults"] > 0
+
+
+@pytest.mark.parametrize(
+    ("bug", "invariant"),
+    [
+        ("txn.double_bump", "ProducerEpochRises"),
+        ("grp.no_sync_timeout", "GroupResponds"),
+        ("grp.accept_old_generation_commit", "CommitOfMember"),
+        ("cgrp.regained_is_nobodys", "SingleOwner"),
+        ("share.start_regresses", "ShareStateGrows"),
+        ("share.timer_after_ack", "SettledStays"),
+        ("share.lock_without_timer", "LockExpires"),
+        ("share.no_limit_on_expiry", "DeliveryCount"),
+    ],
+)
+def test_an_assertion_names_the_first_wrong_state_of_a_known_bug(bug, invariant):
+    row = simulator.world(["--scenario", bug, "--mutate", bug])
+    assert row["violations"][0].get("invariant") == invariant and ".cpp:" in row["sentence"], row
