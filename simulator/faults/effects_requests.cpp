@@ -137,7 +137,8 @@ Result<std::string> Effects::request_settings(const plan::Step& step) {
   std::map<std::string, std::optional<std::string>> set;
   for (const auto& [key, value] : step.params.set) set[key] = value;
   ORDEAL_TRY(send_request(step, settings_request(topic, set)));
-  settings_before_[step.id] = before;
+  // Faults may overlap, so each restores what the topic had before the first. No step id contains a space.
+  settings_before_[step.id] = settings_before_.try_emplace("topic " + topic, before).first->second;
   return "requested new settings for " + topic;
 }
 

@@ -89,7 +89,8 @@ void TransactionInvariants::stable(const TopicPartition& at, NodeId node, Leader
         "{}: node {} has last stable offset {} above its high watermark {}",
                                                           at.to_string(), node, last_stable, high_watermark));
   for (const auto& [id, producer] : partition.producers) {
-    if (!producer.open || std::max(*producer.open, log_start) >= last_stable || promises_.unclean) continue;
+    if (!producer.open || *producer.open >= last_stable || promises_.unclean) continue;
+    if (*producer.open < log_start) continue;  // a replica that copied the log from there knows only the later batches
     breaches_.report("StableBelowOpen",
                      fmt::format("{}: node {} has last stable offset {}, but producer {} has a transaction open since offset {}",
                                  at.to_string(), node, last_stable, id, *producer.open));

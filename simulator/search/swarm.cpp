@@ -87,6 +87,10 @@ Duration draw_time(Random random, bool small, bool brief) {
   return std::chrono::seconds(small ? random.between(20, 30) : brief ? random.between(12, 24) : random.between(20, 60));
 }
 
+bool drops_batches(const plan::Step& step) {
+  return step.params.api == "Produce" && !step.params.reply && step.params.action == plan::MessageAction::drop;
+}
+
 struct Workloads {
   std::vector<std::string> names;
   Members members;  // of the first that has any
@@ -161,6 +165,8 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& given) {
     features.schedule(root.fork("scheduled features"), workload, world.time, mix);
   }
   world.plan = plan::draw(mix, seed, world.time);
+  // The protocol lets a producer's second batch overtake its first if that is lost (KAFKA-14359).
+  if (varied && !overrides.plan && std::ranges::any_of(world.plan->steps, drops_batches)) world.workload["max_in_flight"] = 1;
   const std::string names = fmt::format("{}", fmt::join(workloads.names, " and "));
   const std::string& protocol = workloads.members.protocol;
   world.title = title_of(world, workload, protocol == "classic" ? names : fmt::format("{} ({} protocol)", names, protocol));

@@ -191,6 +191,8 @@ Task<AuditReport> Auditor::run(OnProgress on_progress) {
       recorder_.note(fmt::format("audit of {}: position moved from {} to {}: {}", event.tp.to_string(), event.position,
                                  event.offset, event.text));
       drains_[object_of_.at(event.tp)].position = event.offset;
+      if (event.kind == client::ConsumerEvent::Kind::out_of_range && event.offset > event.position)  // the log start has risen
+        recorder_.audit_start(env_.scheduler.now(), process_, object_of_.at(event.tp), event.offset);
     }
     for (std::size_t i = 0; i < objects_.size(); ++i) {
       Drain& drain = drains_[i];

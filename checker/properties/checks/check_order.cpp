@@ -57,6 +57,8 @@ class Order {
   void next(std::uint64_t value) {
     const Send& send = index_.sends[value];
     if (send.state != Sent::ok || !stands(index_.partitions[send.object], value, send)) return;
+    // It was read, but it may have been lost before the log start passed it.
+    if (index_.partitions[send.object].removed(send.offset) && findings_.promise_of(&kLostWrite, send.object) == Promise::allowed) return;
     Highest& highest = row(send);
     const bool together = highest.end_ns >= send.invoke_ns;
     if (highest.offset >= 0) (together ? pipelined_ : sequential_) = true;

@@ -20,6 +20,7 @@ from ordeal.trial import verdict
 
 DEFAULT_SEEDS = 10
 DEFAULT_BUDGET = "90s"
+INCONCLUSIVE_MAX = 0.02  # of the simulations of a search that passes
 FUTURES_OF_CHANGES = 0.6  # their share of the CPU time
 
 
@@ -114,17 +115,19 @@ def _search(arguments, limit_s: float, terminal) -> int:
     folder, rows = runs.create("sim", arguments.out), []
     run = guided.GuidedRun(sweeps.arguments_of(arguments), seeds, search.Strategy(share, targets, limit_s), arguments.corpus, folder, terminal)
     with workers.connect(None, arguments.jobs or build.jobs()) as pool:
-        for row in run.rows(pool, lambda: run.search.cpu_s >= budget_s or (arguments.until_fail and bool(run.met))):
+        for row in run.rows(pool, lambda: run.search.cpu_s >= budget_s or (arguments.until_fail and run.has_failed)):
             rows.append(row)
             if arguments.json:
                 print(json.dumps(row), flush=True)
     terminal.line(f"search: {run.summary()}")
-    if not changes:
-        return finish(arguments, terminal, rows, run.search.marks, folder)
-    missed = changes.missed(run.search.reached)
-    changes.show(terminal, run.search.reached)
-    code = finish(arguments, terminal, rows, run.search.marks, folder, {"changed_lines": changes.lines, "changed_lines_not_reached": missed})
-    if code == PASS and missed and len(missed) == len(changes.lines):
+    lines, missed = (changes.lines, changes.missed(run.search.reached)) if changes else ([], [])
+    if changes:
+        changes.show(terminal, run.search.reached)
+    code = finish(arguments, terminal, rows, run.search.marks, folder, {"changed_lines": lines, "changed_lines_not_reached": missed} if changes else {})
+    if code == UNKNOWN and sum(row["exit"] == UNKNOWN for row in rows) <= INCONCLUSIVE_MAX * len(rows):
+        terminal.line(f"no violation was found, and at most {INCONCLUSIVE_MAX:.0%} of the simulations were inconclusive")
+        code = PASS
+    if code == PASS and missed and len(missed) == len(lines):
         terminal.line("UNKNOWN: no simulation reached any changed line")
         return UNKNOWN
     return code

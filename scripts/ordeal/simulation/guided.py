@@ -32,6 +32,7 @@ class GuidedRun:
         self.search = Search(options, seeds, strategy, self._corpus.scenarios(time.time_ns()) if self._corpus else ())
         self.origins: Counter[str] = Counter()
         self.met: Counter[str] = Counter()  # by finding
+        self.has_failed = False  # an inconclusive simulation is no failure
 
     def rows(self, workers: Workers, is_over: Callable[[], bool], shrink_s: float = 0) -> Iterator[dict[str, Any]]:
         try:
@@ -41,6 +42,7 @@ class GuidedRun:
                     self._corpus.observe(result)
                 if result.row["exit"] != PASS:
                     self._record(result, workers, shrink_s)
+                self.has_failed |= result.row["exit"] in (VIOLATION, HARNESS)
                 yield result.row | {"found_after_cpu_s": self.search.cpu_s}
         finally:
             self._terminal.clear()

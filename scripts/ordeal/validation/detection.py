@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from ordeal import paths
-from ordeal.errors import PASS, USAGE, VIOLATION, OrdealError
+from ordeal.errors import HARNESS, USAGE, VIOLATION, OrdealError
 
 
 @dataclass(frozen=True)
@@ -37,7 +37,7 @@ class Measurement:
                 raise OrdealError(f"the search for {bug.name} failed", detail=done.stderr)
             ran = sum(sum(row.get("mutations_ran", {}).values()) for row in rows)
             result: dict[str, Any] = {"name": bug.name, "group": bug.group, "simulations": len(rows), "differed": ran > 0}
-            if not (bad := next((row for row in rows if row["exit"] != PASS), None)):
+            if not (bad := next((row for row in rows if row["exit"] in (VIOLATION, HARNESS)), None)):
                 return result
             is_found = bad["exit"] == VIOLATION and self._passes_without(Path(bad["folder"], "scenario.yaml"))
             found = {"cpu_s": bad["found_after_cpu_s"], "origin": bad["origin"], "seed": bad["seed"], "sentence": bad["sentence"]}

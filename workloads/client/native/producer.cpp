@@ -85,6 +85,7 @@ NativeProducer::BatchPtr NativeProducer::next_to_send(Partition& partition, Inst
 }
 
 Task<> NativeProducer::run_partition(Partition* partition) {
+  std::shared_ptr<channel::KafkaChannel> previous;
   while (true) {
     expire(*partition);
     Instant wake_at = kForever;
@@ -104,6 +105,9 @@ Task<> NativeProducer::run_partition(Partition* partition) {
       continue;
     }
     std::shared_ptr<channel::KafkaChannel> link = *opened;
+    // With acks=0 a broker reports an error, such as that it no longer leads, only by closing the connection.
+    if (options_.acks == 0 && previous && previous != link) cluster_.mark_stale(partition->tp, leader->node);
+    if (options_.acks == 0) previous = link;
     co_await transmit(partition, *leader, std::move(link));
   }
 }
