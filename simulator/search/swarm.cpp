@@ -87,8 +87,17 @@ Duration draw_time(Random random, bool small, bool brief) {
   return std::chrono::seconds(small ? random.between(20, 30) : brief ? random.between(12, 24) : random.between(20, 60));
 }
 
-bool drops_batches(const plan::Step& step) {
-  return step.params.api == "Produce" && !step.params.reply && step.params.action == plan::MessageAction::drop;
+// Removes the settings with which the protocol itself fails under the generated faults.
+void avoid_allowed_failures(scenario::Scenario& world) {
+  const auto has_fault = [&](std::string_view api, plan::MessageAction action) {
+    return std::ranges::any_of(world.plan->steps, [&](const plan::Step& step) {
+      return step.params.api == api && !step.params.reply && step.params.action == action;
+    });
+  };
+  // A producer's second batch can overtake its first if that is lost (KAFKA-14359).
+  if (has_fault("Produce", plan::MessageAction::drop)) world.workload["max_in_flight"] = 1;
+  // A leader that has expired a producer cannot fence a deposed coordinator's marker.
+  if (has_fault("WriteTxnMarkers", plan::MessageAction::hold)) world.cluster.set.erase("producer.id.expiration.ms");
 }
 
 struct Workloads {
@@ -148,7 +157,6 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& given) {
   fit_segments(workload, !workload.sections.empty(), set, workload.topics);
   world.cluster.network = draw_network(root.fork("network"));
   fit_fetches(world.cluster.network, workload, set);
-  for (const auto& [key, value] : overrides.set) set.insert_or_assign(key, value);
   world.cluster.shuffle = root.fork("shuffle").chance(3, 4);
   world.cluster.buggify = overrides.buggify.value_or(root.fork("buggify").chance(1, 2));
   world.time = overrides.time.value_or(draw_time(root.fork("time"), given.small, brief));
@@ -156,7 +164,6 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& given) {
   if (features.recreation) world.workload["recreate_topic"] = true;
   if (auto protocol = generate_protocol(root.fork("client protocol"), workload); varied && !protocol.empty())
     world.workload["client_protocol"] = std::move(protocol);
-  world.workload.update(overrides.workload);
   plan::Plan mix = overrides.plan ? *overrides.plan
                                   : draw_faults(root.fork("faults"), nodes, given.small || brief, focus, workloads.names,
                                                 workload.keys != workload::KeyMode::none);
@@ -165,8 +172,9 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& given) {
     features.schedule(root.fork("scheduled features"), workload, world.time, mix);
   }
   world.plan = plan::draw(mix, seed, world.time);
-  // The protocol lets a producer's second batch overtake its first if that is lost (KAFKA-14359).
-  if (varied && !overrides.plan && std::ranges::any_of(world.plan->steps, drops_batches)) world.workload["max_in_flight"] = 1;
+  if (varied && !overrides.plan) avoid_allowed_failures(world);
+  for (const auto& [key, value] : overrides.set) set.insert_or_assign(key, value);
+  world.workload.update(overrides.workload);
   const std::string names = fmt::format("{}", fmt::join(workloads.names, " and "));
   const std::string& protocol = workloads.members.protocol;
   world.title = title_of(world, workload, protocol == "classic" ? names : fmt::format("{} ({} protocol)", names, protocol));

@@ -89,7 +89,7 @@ def test_a_simulation_without_a_fault_passes_only_on_request(tmp_path, option, t
 
 
 def test_a_generated_simulation_that_is_too_short_for_a_fault_is_unknown():
-    done = subprocess.run([paths.binary("ordeal-sim"), "--seed", "1", "--time", "150ms"], capture_output=True, text=True)
+    done = subprocess.run([paths.binary("ordeal-sim"), "--seed", "1", "--time", "150ms", "--focus", "A"], capture_output=True, text=True)
     assert done.returncode == 2 and "0 faults took effect, but the plan requires at least 1" in done.stdout, told(done)
 
 

@@ -377,6 +377,8 @@ Task<> NativeConsumer::find_start(NodeId node, TopicPartition tp, std::uint64_t 
                         reply->topics[0].partitions[0].error_code == ErrorCode::none;
   const Offset start = answered ? reply->topics[0].partitions[0].offset : kNoOffset;
   if (start <= assigned.position) co_return back_off(node, tp, assigned, ErrorCode::offset_out_of_range);
+  // These follow an earlier move that is not reported yet, and would be delivered after this one.
+  std::erase_if(later_, [&tp](const Fetched& chunk) { return chunk.tp == tp; });
   add_event({ConsumerEvent::Kind::out_of_range, tp, assigned.position, start, "below the log start offset"});
   assigned.position = start;
   assigned.last_epoch = kNoEpoch;
