@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
@@ -184,15 +185,16 @@ Ended run(const std::function<std::string(const Watched&)>& work, const Watched&
 
 // Returns "broker/log/segment.cpp:12: condition: text", with a path that is relative to the source root.
 std::string_view failed_check(std::string_view stderr_text) {
-  static constexpr std::string_view kHere = __FILE__;
-  static constexpr std::string_view kRoot =
-      kHere.substr(0, kHere.size() - std::string_view("simulator/command/apart.cpp").size());
   const auto at = stderr_text.rfind(kCheckFailed);
   if (at == std::string_view::npos) return {};
   std::string_view check = stderr_text.substr(at + kCheckFailed.size());
   check = check.substr(0, check.find('\n'));
-  if (check.starts_with(kRoot)) check.remove_prefix(kRoot.size());
-  return check;
+  // Objects from a compiler cache may have been compiled in different checkouts, so the root is not known.
+  const std::string_view path = check.substr(0, check.find(':'));
+  std::size_t root = 0;
+  for (const std::string_view top : {"/broker/", "/checker/", "/faults/", "/simulator/", "/workloads/"})
+    if (const auto found = path.rfind(top); found != std::string_view::npos) root = std::max(root, found + 1);
+  return check.substr(root);
 }
 
 // Returns the last line of stderr, which is where a library explains why it aborted.

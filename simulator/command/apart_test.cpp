@@ -24,11 +24,11 @@ namespace {
 using Mischief = env::Task<> (*)(env::Env*);
 
 env::Task<> fail_own_check(env::Env*) {
-  check_failed("broker/log/segment.cpp", 12, "sorted", "3 after 5");
+  check_failed("/another/simulator/broker/log/segment.cpp", 12, "sorted", "3 after 5");
   co_return;
 }
 env::Task<> fail_check_of_harness(env::Env*) {
-  check_failed("workloads/log/sends.cpp", 7, "open", "");
+  check_failed("/my/broker/workloads/log/sends.cpp", 7, "open", "");
   co_return;
 }
 env::Task<> fail_check_while_looked_at(env::Env* env) {

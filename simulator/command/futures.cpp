@@ -5,6 +5,7 @@
 
 #include "simulator/command/load.h"
 #include "simulator/command/modes.h"
+#include "simulator/command/play.h"
 #include "simulator/search/aftermath.h"
 #include "simulator/search/coverage.h"
 #include "simulator/trial/sim_setup.h"

@@ -56,7 +56,7 @@ std::string Coverage::take() {
   return text;
 }
 
-void Coverage::locate(World& world, std::vector<std::size_t> wanted) {
+void Coverage::locate(World& world, const std::vector<std::size_t>& wanted) {
   struct Watched {
     std::size_t point;
     bool* flag;

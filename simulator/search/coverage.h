@@ -31,7 +31,7 @@ class Coverage {
   // Returns the points since the previous call as a bit set in Base64, with the lowest bit first.
   std::string take();
   // From now on, records a sample of the moments at which these points are reached. Points must be below points().
-  void locate(World& world, std::vector<std::size_t> wanted);
+  void locate(World& world, const std::vector<std::size_t>& wanted);
   [[nodiscard]] const std::vector<Moment>& moments() const { return moments_; }
 
  private:

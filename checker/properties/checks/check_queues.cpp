@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <span>
 
+#include "checker/properties/checks/checks.h"
 #include "checker/properties/checks/checks_groups.h"
 #include "checker/properties/checks/starvation.h"
 #include "checker/properties/checks/unseen_deliveries.h"
