@@ -42,8 +42,8 @@ def html(run: model.Run) -> str:
         diagrams=[Markup(diagram(run, v, i)) for i, v in enumerate(run.violations)], facts=facts.facts(run),
         messages=lanes, messages_data=Markup(_inside_script(lanes)) if lanes else "",
         availability=availability.rows(run), not_covered=run.trial.get("not_covered", []),
-        style=Markup((assets / "style.css").read_text()),
-        script=Markup("\n".join((assets / name).read_text() for name in SCRIPTS)),
+        style=Markup((assets / "style.css").read_text(encoding="utf-8")),
+        script=Markup("\n".join((assets / name).read_text(encoding="utf-8") for name in SCRIPTS)),
         data=Markup(embedded(run)))
 
 

@@ -26,7 +26,7 @@ def environment() -> jinja2.Environment:
 def write(page: Path, template: str, **values) -> Path:
     assets = HERE / "assets"
     page.write_text(environment().get_template(template).render(
-        style=Markup((assets / "style.css").read_text()), script=Markup((assets / "plain.js").read_text()), **values), encoding="utf-8")
+        style=Markup((assets / "style.css").read_text(encoding="utf-8")), script=Markup((assets / "plain.js").read_text(encoding="utf-8")), **values), encoding="utf-8")
     return page
 
 

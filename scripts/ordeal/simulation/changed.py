@@ -67,6 +67,8 @@ class Changes:
             nearest = known[max(0, bisect.bisect_right(known, line) - 1)]
             if nearest[0] == line[0] and 0 <= line[1] - nearest[1] <= BLOCK_LINES:
                 self.points_of[line] = edges[nearest]
+        # The nearest edge is good enough for aiming, but often belongs to another branch.
+        self.lines = [line for line in self.lines if line in edges] or self.lines
         self.points = 0
         for points in self.points_of.values():
             self.points |= points
@@ -79,7 +81,7 @@ class Changes:
             terminal.line(f"changes: no code in {', '.join(COVERED)} differs from {self.revision}")
             return
         missed = self.missed(reached)
-        terminal.line(f"changes: {len(self.lines) - len(missed)} of {count(len(self.lines), 'changed line')} reached")
+        terminal.line(f"changes: {len(self.lines) - len(missed)} of {count(len(self.lines), 'changed line')} with a branch reached")
         terminal.lines(f"  not reached: {file}:{number}" for file, number in missed[:SHOWN])
         if len(missed) > SHOWN:
             terminal.line(f"  and {len(missed) - SHOWN} more, which sim.json lists")

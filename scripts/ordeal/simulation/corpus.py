@@ -42,7 +42,7 @@ class Corpus:
         for text in wanted - self._files.keys():
             file = self._directory / f"rare-{hashlib.sha256(text.encode()).hexdigest()[:16]}.yaml"
             partial = file.with_suffix(".partial")
-            partial.write_text(text)
+            partial.write_text(text, encoding="utf-8")
             partial.replace(file)
         for file in (self._files[text] for text in self._passed - wanted):
             if OWN_FILE.fullmatch(file.name):

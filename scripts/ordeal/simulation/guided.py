@@ -74,4 +74,4 @@ class GuidedRun:
             self._terminal.live("shrink", name)
             if text := workers.result(workers.submit(functools.partial(jobs.shrunk, result.source, shrink_s))):
                 row["shrunk"] = str(Path(row["folder"], "shrunk.yaml"))
-                Path(row["shrunk"]).write_text(text)
+                Path(row["shrunk"]).write_text(text, encoding="utf-8")

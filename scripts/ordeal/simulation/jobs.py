@@ -25,13 +25,13 @@ class Source:
     def arguments(self, scratch: str) -> list[str]:
         if not self.scenario:
             return ["--seed", str(self.seed), *self.options]
-        Path(scratch, "scenario.yaml").write_text(self.scenario)
+        Path(scratch, "scenario.yaml").write_text(self.scenario, encoding="utf-8")
         return ["--scenario", f"{scratch}/scenario.yaml", *self.options]
 
     def as_scenario(self) -> str:
         if self.scenario:
             return self.scenario
-        done = subprocess.run([simulator.program(), "--show-world", *self.arguments("")], capture_output=True, text=True)
+        done = subprocess.run([simulator.program(), "--show-world", *self.arguments("")], capture_output=True, encoding="utf-8")
         if done.returncode != 0:
             raise OrdealError(f"the scenario of seed {self.seed} cannot be generated", detail=done.stderr)
         return done.stdout
@@ -87,7 +87,7 @@ def shrunk(source: Source, budget_s: float) -> str:
     """Returns the smallest scenario found that fails in the same way, or an empty string if it does not fail."""
     with tempfile.TemporaryDirectory(prefix="ordeal-shrink-") as scratch:
         given, small = Path(scratch, "given.yaml"), Path(scratch, "small.yaml")
-        given.write_text(source.as_scenario())
+        given.write_text(source.as_scenario(), encoding="utf-8")
         options = ["--shrink", str(given), "--out", str(small), "--budget", f"{budget_s:g}s", *mutations_in(list(source.options))]
         subprocess.run([simulator.program(), *options], capture_output=True)
-        return small.read_text() if small.is_file() else ""
+        return small.read_text(encoding="utf-8") if small.is_file() else ""

@@ -119,7 +119,8 @@ def test_a_finding_of_many_seeds_is_listed_once_and_shrunk(tmp_path, cluster):
 
 @pytest.mark.slow
 def test_trials_and_comparisons_run_on_the_workers(tmp_path, cluster):
-    options = ("--cluster", cluster[0], "--workload", "log", "--rate", "200", "--time", "8s", "--plan", "kills", "--json")
+    (plan := tmp_path / "kill.yaml").write_text("name: kill\nsteps: [{id: k, when: 2s, do: proc.kill, on: leader, hold: 1s}]\n")
+    options = ("--cluster", cluster[0], "--workload", "log", "--rate", "200", "--time", "12s", "--plan", str(plan), "--json")
     done = ordeal(tmp_path, "soak", "--trials", "2", *options)
     assert done.returncode == 0 and len(list(tmp_path.glob("soak-default/seed-*/report.html"))) == 2, told(done)
     done = ordeal(tmp_path, "compare", "default", "log.segment.bytes=65536", "--trials", "1", *options)
