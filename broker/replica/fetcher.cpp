@@ -329,10 +329,16 @@ void ReplicaFetcher::mend(const Asked& asked, const wire::FetchResponse::Partiti
   switch (replica.partition().repair_for(misfit)) {
     case Repair::cut:
       if (const auto entry = followed_.find(key_of(replica)); entry != followed_.end()) entry->second.pause = {};
+      // After a loss of committed records, the logs can diverge below this one's start.
+      if (leader.end < replica.ends().start)
+        return repair(repairs, asked.replica, replica.start_over_at(leader.end, asked.epoch, asked.offset));
       return repair(repairs, asked.replica, replica.truncate_diverging(leader, asked.epoch, asked.offset));
     case Repair::start_over:
       return repair(repairs, asked.replica, replica.start_over_at(data.log_start_offset, asked.epoch, asked.offset));
     case Repair::look_up:
+      // An empty log has no epoch to look up, and nothing to lose.
+      if (replica.ends().start == replica.ends().end && data.log_start_offset >= 0)
+        return repair(repairs, asked.replica, replica.start_over_at(data.log_start_offset, asked.epoch, asked.offset));
       lookups_.push_back(asked);
       return postpone(replica);
   }
