@@ -161,7 +161,7 @@ Effects TxnShard::add_partitions(const AddRequest& request, Token token, const N
   if (request.producer.id != old->producer_id) {
     return answer(token, AddAnswer{ErrorCode::invalid_producer_id_mapping});
   }
-  if (request.producer.epoch != old->producer_epoch) {
+  if (request.producer.epoch != old->producer_epoch || request.producer.epoch > kLastProducerEpoch) {
     ORDEAL_MARK("txn.add_fenced");
     return answer(token, AddAnswer{ErrorCode::producer_fenced});
   }

@@ -52,7 +52,17 @@ Effects TxnShard::end_explicit(const EndRequest& request, const Transaction& old
 // The epoch is the transaction's: a repeated request names the last one, and is told what it was told before.
 Effects TxnShard::end_with_bump(const EndRequest& request, const Transaction& old, Token token, const Now& now) {
   if (old.state != State::ongoing && old.state != State::empty && held_last(old, request.producer)) {
-    return answer(token, EndAnswer{.error = repeated(old, request.commit), .next = old.successor()});
+    const ErrorCode error = repeated(old, request.commit);
+    if (error != ErrorCode::none || old.successor().epoch <= kLastProducerEpoch)
+      return answer(token, EndAnswer{.error = error, .next = old.successor()});
+    // A timeout has fenced the last epoch, so the producer continues with a new id.
+    if (request.fresh == kNoProducerId) return answer(token, EndAnswer{.needs_id = true});
+    Transaction next = old;
+    next.next_producer_id = request.fresh;
+    next = completed(std::move(next), now);
+    Effects effects = answer(token, EndAnswer{.next = next.identity()});
+    write(effects, request.transactional_id, std::move(next), now);
+    return effects;
   }
   if (ending(old.state) && request.producer == old.successor()) {
     return answer(token, EndAnswer{.error = ErrorCode::concurrent_transactions});

@@ -126,6 +126,16 @@ TEST_CASE("v2: the last epoch's end moves on to a new producer id, repeated or n
     CHECK(bench.end(me, false, kV2).next == Identity{101, 0});
     CHECK(bench.due.empty());
   }
+  SUBCASE("when its producer aborts after a timeout") {
+    bench.add(me, {{"t", 0}}, kV2);
+    bench.pass(1min);
+    bench.tick();
+    bench.settle();
+    CHECK(bench.add({100, 32767}, {{"t", 0}}, kV2) == ErrorCode::producer_fenced);
+    CHECK(bench.end(me, false, kV2).next == Identity{101, 0});
+    CHECK(bench.end(me, false, kV2).next == Identity{101, 0});
+    CHECK(bench.add({101, 0}, {{"t", 0}}, kV2) == ErrorCode::none);
+  }
   SUBCASE("when a time limit ended it") {
     bench.add(me, {{"t", 0}}, kV2);
     bench.pass(1min);
