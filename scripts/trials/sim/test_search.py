@@ -107,7 +107,7 @@ def test_neither_a_killed_worker_nor_an_interrupted_driver_loses_a_result(tmp_pa
     assert sorted(row["seed"] for row in Tail(ledger).read()) == list(range(1, 31))
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_a_finding_of_many_seeds_is_listed_once_and_shrunk(tmp_path, cluster):
     done = ordeal(tmp_path, "soak", "--sim", "--seeds", "12", "--cluster", cluster[0], "--json", *SHORT, *ALWAYS_CAUGHT)
     finding = json.loads(done.stdout)["findings"][0]
@@ -117,7 +117,7 @@ def test_a_finding_of_many_seeds_is_listed_once_and_shrunk(tmp_path, cluster):
     assert merged.returncode == 1 and Path(json.loads(merged.stdout)["findings"][0]["shrunk"]).is_relative_to(tmp_path / "merged")
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_trials_and_comparisons_run_on_the_workers(tmp_path, cluster):
     (plan := tmp_path / "kill.yaml").write_text("name: kill\nsteps: [{id: k, when: 2s, do: proc.kill, on: leader, hold: 1s}]\n")
     options = ("--cluster", cluster[0], "--workload", "log", "--rate", "200", "--time", "12s", "--plan", str(plan), "--json")
