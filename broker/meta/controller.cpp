@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "broker/base/check.h"
+#include "broker/meta/controller_invariants.h"
 #include "broker/meta/error_code.h"
 
 namespace ordeal::meta {
@@ -83,10 +84,17 @@ Decision Controller::handle(const ControllerRequest& request, Instant now) {
       decision.response.set_error_code(error_code::kInvalidRequest);
       decision.response.set_error_message("a request without a body");
   }
+  assert_legal(config_, image(), request, decision.records, decision.response);
   return decision;
 }
 
 MetadataBatch Controller::tick(Instant now) {
+  MetadataBatch records = decide_by_time(now);
+  assert_legal(config_, image(), {}, records);
+  return records;
+}
+
+MetadataBatch Controller::decide_by_time(Instant now) {
   // When this process itself stood still, heartbeats are waiting unread: the brokers are not to blame.
   const Duration gap = now - last_tick_;
   last_tick_ = now;

@@ -99,6 +99,8 @@ class Controller {
     bool any = false;  // nothing speaks for it but that it is there
   };
 
+  MetadataBatch decide_by_time(Instant now);
+
   // controller_brokers.cpp
   void on_registration(const BrokerRegistrationRequest& request, Instant now, Decision& decision);
   void on_heartbeat(const BrokerHeartbeatRequest& request, Instant now, Decision& decision);

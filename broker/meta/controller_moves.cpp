@@ -13,6 +13,7 @@
 #include "broker/base/mark.h"
 #include "broker/meta/controller.h"
 #include "broker/meta/controller_configs.h"
+#include "broker/meta/controller_invariants.h"
 #include "broker/meta/error_code.h"
 #include "broker/meta/node_lists.h"
 #include "broker/meta/placement.h"
@@ -111,6 +112,7 @@ MetadataBatch Controller::end_moves() const {
     const TopicPtr topic = image().topic(id);
     if (has_arrived(*topic, *topic->partition(number))) end_move(*topic, number, records);
   }
+  assert_legal(config_, image(), {}, records);
   return records;
 }
 

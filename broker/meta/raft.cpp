@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "broker/base/check.h"
+#include "broker/base/invariant.h"
 #include "broker/base/mark.h"
 
 namespace ordeal::meta::raft {
@@ -31,6 +32,10 @@ Raft::Raft(Config config, Restored restored, Random random, Instant now, const m
   ORDEAL_CHECK(!config_.voters.empty());
   ORDEAL_CHECK(config_.heartbeat_interval < config_.election_timeout);
   restore(std::move(restored.entries));
+  if (invariants_observed()) {
+    persisted_.emplace(hard_state_);
+    for (const Entry& one : log_) persisted_->terms[one.index] = one.term;
+  }
   ORDEAL_CHECK(restored.applied >= base_.index && restored.applied <= last_index(), "applied {} outside [{}, {}]",
                restored.applied, base_.index, last_index());
   // What was applied was committed, so the commit index starts there.
@@ -222,6 +227,7 @@ Effects Raft::take_effects() {
   hard_state_changed_ = false;
   unpersisted_from_ = 0;
   truncated_ = false;
+  assert_persisted(effects_);
   return std::exchange(effects_, Effects{});
 }
 

@@ -231,6 +231,12 @@ class Raft {
   bool trusted(NodeId peer, const Progress& progress) const;
   Index counted_match(NodeId voter) const;
 
+  // raft_invariants.cpp
+  void assert_persisted(const Effects& effects);
+  void assert_may_commit(Index index) const;
+  void assert_may_vote(const Message& message, const VoteRequest& request) const;
+  void assert_elected() const;
+
   const Config config_;
   const mutation::Switches& switches_;
   Random random_;
@@ -268,6 +274,12 @@ class Raft {
   std::optional<Incoming> incoming_;  // a snapshot being received
 
   VoterSet guides_;
+
+  struct Persisted {
+    HardState hard_state;
+    std::map<Index, Term> terms;
+  };
+  std::optional<Persisted> persisted_;  // according to the effects so far; only while invariants are observed
 
   Effects effects_;
   Index unpersisted_from_ = 0;  // lowest index changed since the last take_effects(); 0: none

@@ -58,6 +58,7 @@ void Raft::on_vote_request(const Message& message, const VoteRequest& request, I
   if (response.granted) {
     ORDEAL_CHECK(role_ == Role::follower || role_ == Role::pre_candidate);
     if (hard_state_.vote == kNoNode) grant(message.from);
+    assert_may_vote(message, request);
     role_ = Role::follower;
     votes_.clear();
     reset_election_deadline(now);
@@ -90,6 +91,7 @@ void Raft::on_vote_response(const Message& message, const VoteResponse& response
 
 void Raft::become_leader(Instant now) {
   ORDEAL_CHECK(role_ == Role::candidate && hard_state_.vote == config_.id);
+  assert_elected();
   set_blank(false);  // the first leader of a new cluster
   take_lead(now);
 }

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "broker/base/check.h"
+#include "broker/base/invariant.h"
 #include "broker/base/mark.h"
 #include "broker/meta/raft.h"
 
@@ -36,6 +37,8 @@ void Raft::on_append_request(const Message& message, AppendRequest request, Inst
   if (request.trusted) set_blank(false);
   const Index commit = std::min(request.commit, response.match_index);
   if (commit > commit_) {
+    ORDEAL_INVARIANT("RaftCommit", commit <= request.commit && commit <= response.match_index,
+                     "entry {} is committed, but is not known to match the leader's", commit);
     commit_ = commit;
   }
   advance_applied();
@@ -131,6 +134,8 @@ void Raft::install(Snapshot snapshot, NodeId from) {
 
 void Raft::append_own(EntryKind kind, std::string data) {
   mark_unpersisted(last_index() + 1);
+  ORDEAL_INVARIANT("OneVoterChangeAtATime", kind != EntryKind::voters || std::max(term_start_, voters_index()) <= commit_,
+                   "the voters change before the previous change and the first entry of term {} are committed", hard_state_.term);
   push({last_index() + 1, hard_state_.term, kind, std::move(data)});
   advance_applied();
 }
@@ -284,6 +289,7 @@ void Raft::advance_commit(Instant now) {
   // Only an entry of this term commits by counting; it takes the earlier ones along (figure 8, KAFKA-12619).
   if (held_by_majority <= commit_) return;
   if (term_at(held_by_majority) != hard_state_.term && !switches_.active(mutation::Bug::raft_commit_old_term)) return;
+  assert_may_commit(held_by_majority);
   commit_ = held_by_majority;
   advance_applied();
   // Followers apply what they know committed: tell them now rather than with the next heartbeat.

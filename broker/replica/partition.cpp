@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/base/check.h"
+#include "broker/base/invariant.h"
 #include "broker/base/mark.h"
 #include "broker/replica/node_sets.h"
 
@@ -83,6 +84,9 @@ RoleChange Partition::lead(const Assignment& to, const LogEnds& ends, Instant no
     // Members get a full lag period to be heard of; the others must first catch up in this epoch.
     if (contains(isr_, replica)) fresh.caught_up = fresh.last_fetch = now;
   }
+  ORDEAL_INVARIANT("FollowerProgress",
+                   std::ranges::all_of(progress_, [](const auto& entry) { return entry.second.position == kNoOffset; }),
+                   "a follower's position in an earlier epoch counts in epoch {}", leader_epoch_);
   change.new_epoch = change.isr_changed = true;
   // At once, not with the first record: a follower may have to ask before anything is written (KAFKA-7415).
   if (!switches_.active(Bug::repl_epoch_start_on_first_append)) change.epoch_start = epoch_start_;
@@ -137,7 +141,7 @@ FetchVerdict Partition::on_follower_fetch(const FollowerFetch& fetch, const Epoc
     if (switches_.active(Bug::repl_ignore_fetch_leader_epoch)) {
       verdict.error = ErrorCode::none;
     } else if (switches_.active(Bug::repl_hw_counts_old_epoch_fetch)) {
-      count(fetch, ends, now);
+      count(fetch, asked, ends, now);
       verdict.hw_advanced = advance_high_watermark();
     }
   }
@@ -162,7 +166,7 @@ FetchVerdict Partition::on_follower_fetch(const FollowerFetch& fetch, const Epoc
     verdict.diverging = parted;
     // Its end says nothing about how much of this log it holds.
     if (switches_.active(Bug::repl_count_diverging_fetch)) {
-      count(fetch, ends, now);
+      count(fetch, asked, ends, now);
       verdict.hw_advanced = advance_high_watermark();
     }
     return verdict;
@@ -172,7 +176,7 @@ FetchVerdict Partition::on_follower_fetch(const FollowerFetch& fetch, const Epoc
     verdict.error = ErrorCode::offset_out_of_range;
     return verdict;
   }
-  count(fetch, ends, now);
+  count(fetch, asked, ends, now);
   verdict.hw_advanced = advance_high_watermark();
   verdict.isr_proposed = maybe_expand(fetch);
   return verdict;
@@ -192,7 +196,7 @@ std::optional<EpochEnd> Partition::divergence_of(const FollowerFetch& fetch, Epo
   return asked;
 }
 
-void Partition::count(const FollowerFetch& fetch, const LogEnds& ends, Instant now) {
+void Partition::count(const FollowerFetch& fetch, const EpochEnd& asked, const LogEnds& ends, Instant now) {
   ReplicaProgress& progress = progress_[fetch.replica];
   progress.position = fetch.fetch_offset;
   if (const auto before = remembered_.extract(fetch.replica)) progress.position = before.mapped();
@@ -207,6 +211,7 @@ void Partition::count(const FollowerFetch& fetch, const LogEnds& ends, Instant n
   progress.last_fetch = now;
   progress.log_start = fetch.log_start;
   progress.may_join = fetch.may_join;
+  assert_may_count(fetch, asked);
 }
 
 void Partition::on_idle_fetch(NodeId follower, Instant at) {
@@ -270,6 +275,7 @@ bool Partition::advance_high_watermark() {
     ORDEAL_MARK("partition.hw_frozen_below_min_isr");
     return false;
   }
+  assert_may_commit(least);
   high_watermark_ = least;
   return true;
 }
@@ -308,6 +314,8 @@ bool Partition::on_leader_high_watermark(Offset leader_hw, const LogEnds& ends) 
   own_position_ = position_of(ends);
   const Offset known = std::max(std::min(leader_hw, ends.end), ends.start);
   if (known <= high_watermark_) return false;
+  ORDEAL_INVARIANT("MonotonicHighWatermark", high_watermark_ <= known && known <= std::max(leader_hw, ends.start),
+                   "a follower's high watermark goes from {} to {}, while its leader's is {}", high_watermark_, known, leader_hw);
   high_watermark_ = known;
   return true;
 }

@@ -264,7 +264,7 @@ class Partition {
   RoleChange follow(const Assignment& to, const LogEnds& ends);
   RoleChange commit_isr(PartitionEpoch epoch, const std::vector<NodeId>& isr);
   std::optional<EpochEnd> divergence_of(const FollowerFetch& fetch, EpochEnd asked) const;
-  void count(const FollowerFetch& fetch, const LogEnds& ends, Instant now);
+  void count(const FollowerFetch& fetch, const EpochEnd& asked, const LogEnds& ends, Instant now);
   bool advance_high_watermark();
   Offset least_position(const std::vector<NodeId>& members) const;
   bool about_to_join(NodeId replica, const ReplicaProgress& progress) const;
@@ -276,6 +276,11 @@ class Partition {
     return role_ == Role::leader && since >= leading_since_ && since <= leader_epoch_;
   }
   void propose(std::vector<NodeId> isr);
+  // partition_invariants.cpp
+  void assert_may_count(const FollowerFetch& fetch, const EpochEnd& asked) const;
+  void assert_may_commit(Offset end) const;
+  void assert_may_propose(const std::vector<NodeId>& isr) const;
+  void assert_still_counts(const Pending& proposed, AlterOutcome outcome) const;
   // partition_provisional.cpp
   void update_completeness(const Assignment& to);
   void update_provisional();

@@ -77,6 +77,7 @@ bool Partition::maybe_shrink(Instant now) {
 }
 
 void Partition::propose(std::vector<NodeId> isr) {
+  assert_may_propose(isr);
   Pending next;
   next.isr = sorted(std::move(isr));
   for (const NodeId member : next.isr) {
@@ -105,6 +106,7 @@ RoleChange Partition::on_alter_result(const IsrProposal& sent, const AlterResult
     return commit_isr(result.partition_epoch, result.isr);
   }
   if (!pending_ || sent.partition_epoch != partition_epoch_) return {};
+  const Pending proposed = *pending_;
   switch (result.outcome) {
     case AlterOutcome::committed:
       if (result.leader_epoch == leader_epoch_) {  // at our partition epoch: it held already
@@ -127,6 +129,7 @@ RoleChange Partition::on_alter_result(const IsrProposal& sent, const AlterResult
     case AlterOutcome::not_sent:
       break;
   }
+  assert_still_counts(proposed, result.outcome);
   RoleChange change;
   change.hw_advanced = advance_high_watermark();
   return change;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/base/check.h"
+#include "broker/base/invariant.h"
 #include "broker/base/mark.h"
 
 namespace ordeal::replica {
@@ -269,6 +270,8 @@ void Replica::on_high_watermark() {
 }
 
 FetchVerdict Replica::on_follower_fetch(const FollowerFetch& fetch) {
+  ORDEAL_INVARIANT("DerivedState", !partition_.leading() || log_->latest_epoch() == partition_.leader_epoch(),
+                   "{} is led in epoch {}, which its epoch history lacks", at_.to_string(), partition_.leader_epoch());
   const EpochEnd asked = log_->end_offset_for_epoch(fetch.last_fetched_epoch);
   const FetchVerdict verdict = partition_.on_follower_fetch(fetch, asked, ends_, context_.env.scheduler.now());
   if (verdict.hw_advanced) on_high_watermark();

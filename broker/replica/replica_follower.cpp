@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/base/check.h"
+#include "broker/base/invariant.h"
 #include "broker/base/mark.h"
 #include "broker/replica/replica.h"
 
@@ -75,6 +76,8 @@ env::Task<Status> Replica::truncate_diverging(EpochEnd leader, LeaderEpoch epoch
   Status done;
   if (!retired_ && partition_.may_cut(epoch, offset, log_->log_end())) {
     ORDEAL_MARK("replica.cut_by_epoch");
+    ORDEAL_INVARIANT("FollowerProgress", partition_.following() && epoch == partition_.leader_epoch() && offset == ends_.end,
+                     "{} is truncated because of a response in epoch {} for offset {}", at_.to_string(), epoch, offset);
     const Offset to = divergence_point(leader, log_->end_offset_for_epoch(leader.epoch), ends_);
     done = co_await cut(to);
     if (!done) fail(done.error());

@@ -91,6 +91,13 @@ std::optional<PartitionStatus> ReplicaManager::status(const TopicPartition& at) 
   return found->second->status();
 }
 
+const log::PartitionLog* ReplicaManager::idle_log(const TopicPartition& at) const {
+  const auto found = impl_->replicas.find(at);
+  if (found == impl_->replicas.end()) return nullptr;
+  Replica& replica = *found->second;
+  return replica.busy() || replica.retired() || replica.failed() || replica.corrupt() ? nullptr : &replica.log();
+}
+
 bool ReplicaManager::leads(const Uuid& topic_id, PartitionId partition, LeaderEpoch epoch) const {
   const auto found = impl_->by_id.find({topic_id, partition});
   return found != impl_->by_id.end() && found->second->partition().check_leader(epoch) == ErrorCode::none;

@@ -306,6 +306,7 @@ class ReplicaManager final : public Partitions {
 
   std::vector<PartitionStatus> status() const override;  // by topic and partition
   std::optional<PartitionStatus> status(const TopicPartition& at) const;
+  const log::PartitionLog* idle_log(const TopicPartition& at) const;  // null if it is missing, busy or unusable
   bool leads(const Uuid& topic_id, PartitionId partition, LeaderEpoch epoch) const override;
   env::Task<> await_roles(Offset image_offset, Instant deadline) override;
 

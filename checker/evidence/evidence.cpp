@@ -198,8 +198,21 @@ Evidence::Evidence(const Context& context, std::uint64_t t0_ns)
     lost_power_ |= is_power_failure(fault) && !fault.nodes.empty();
     if (kDamage.contains(fault.kind)) damaged_.insert(fault.nodes.begin(), fault.nodes.end());
   }
-  for (const TraceEvent& event : context.traces)
+  for (const TraceEvent& event : context.traces) {
     if (event.kind == "trace.dropped") dropped_ += static_cast<std::uint64_t>(number_of(event.body, "count", 1));
+    if (event.kind != "log.retention") continue;
+    const TopicPartition name{text_of(event.body, "topic"), static_cast<PartitionId>(number_of(event.body, "partition", -1))};
+    log_starts_[name] = std::max(log_starts_[name], number_of(event.body, "to", 0));
+  }
+}
+
+std::int64_t Evidence::transient_log_start(const TopicPartition& partition) const {
+  const auto is_deletion = [](const FaultSpan& fault) { return fault.acted() && fault.kind == "records.delete"; };
+  const auto deletion = std::ranges::find_if(faults_, is_deletion);
+  const auto is_later_stop = [&](const FaultSpan& fault) { return is_unclean_stop(fault) && fault.overlaps(deletion->begin_ns, UINT64_MAX); };
+  if (deletion == faults_.end() || std::ranges::none_of(faults_, is_later_stop)) return 0;
+  if (log_starts_.empty()) return INT64_MAX;
+  return log_starts_.contains(partition) ? log_starts_.at(partition) : 0;
 }
 
 std::uint64_t Evidence::acted() const {

@@ -96,6 +96,9 @@ class Evidence {
   std::map<NodeId, LeaderEpoch> first_led(const TopicPartition& partition) const;
   std::vector<Removal> removals(const TopicPartition& partition) const;
   std::vector<std::uint64_t> power_losses(const TopicPartition& partition) const;  // see power_loss.h
+  // A log start offset is checkpointed lazily, so a broker that stops after a deletion may serve the records again.
+  // Returns how high it may have been meanwhile: 0 without such a stop, and INT64_MAX if no trace shows it.
+  std::int64_t transient_log_start(const TopicPartition& partition) const;
   std::uint64_t dropped_trace_events() const { return dropped_; }
 
  private:
@@ -112,6 +115,7 @@ class Evidence {
   std::vector<FaultSpan> faults_;
   std::map<TopicPartition, PartitionStory> stories_;
   std::vector<Removal> removals_;
+  std::map<TopicPartition, std::int64_t> log_starts_;  // the highest of any replica
   bool lost_power_ = false;
   std::set<std::int32_t> damaged_;
   std::uint64_t dropped_ = 0;

@@ -84,6 +84,7 @@ struct Partition {
   std::vector<std::uint8_t> seen;   // kSlot* bits
   std::vector<std::uint64_t> ack;   // value acknowledged there; kEmptySlot for none
   std::int64_t log_start = -1;      // from the audit; -1: not audited
+  std::int64_t highest_start = -1;  // at any time; consumers may have skipped the records below it
   std::int64_t position = -1;       // the auditor read everything in [log_start, position)
   bool drained = false;             // and that is the proven end
   std::uint64_t audit_began_ns = 0;
@@ -94,11 +95,11 @@ struct Partition {
   std::vector<history::AuditBatch> batches;  // by base offset
   std::unordered_map<std::uint64_t, std::int64_t> newest_of_key;  // of a compacted log: where each was found last
   std::unordered_map<std::uint64_t, std::int64_t> resent;  // the first offset of each value that its client duplicated
+  std::unordered_set<std::uint64_t> uncommitted;  // with compaction: values of transactions not known to have committed
   bool own_keys = false;                                          // every value has one of its own
   RecordRef audit_end;
 
   // Whether the audit decides about this offset: present there, or not in the log.
-  std::unordered_set<std::uint64_t> uncommitted;  // with compaction: values of transactions not known to have committed
   bool decides(std::int64_t offset) const { return log_start >= 0 && offset >= log_start && offset < position; }
   bool removed(std::int64_t offset) const { return log_start > 0 && offset >= 0 && offset < log_start; }
   // Compaction may have taken the record: a later one of its key is there. The newest of each key stays for ever.

@@ -45,13 +45,17 @@ bool is_power_failure(const FaultSpan& fault) {
   return fault.acted() && (fault.kind == "node.power_cut" || fault.kind == "node.crash");
 }
 
+bool is_unclean_stop(const FaultSpan& fault) {
+  return is_power_failure(fault) || (fault.acted() && fault.kind == "proc.kill");
+}
+
 std::vector<std::uint64_t> total_power_losses(const PartitionStory* story, std::span<const FaultSpan> faults,
                                               std::size_t min_isr) {
   const std::vector<IsrState> unknown(1);
   const std::vector<IsrState>& states = story == nullptr || story->isr.empty() ? unknown : story->isr;
   std::vector<Incomplete> periods;
   for (const FaultSpan& fault : faults) {
-    if (!is_power_failure(fault) && !(fault.acted() && fault.kind == "proc.kill")) continue;
+    if (!is_unclean_stop(fault)) continue;
     for (const std::int32_t node : fault.nodes) {
       periods.push_back({node, fault.begin_ns, caught_up_ns(states, node, fault.begin_ns), is_power_failure(fault)});
     }

@@ -8,6 +8,7 @@
 namespace ordeal::checker {
 
 bool is_power_failure(const FaultSpan& fault);
+bool is_unclean_stop(const FaultSpan& fault);  // a power failure or a kill
 
 // A replica is incomplete from a power failure until a leader adds it to the ISR again. Returns the times at which
 // every in-sync replica was incomplete, and at least `min_isr` replicas were incomplete or killed (KIP-966), each as

@@ -131,6 +131,7 @@ Result<Verdict> check(const history::History& history, const Context& given, con
   for (Partition& partition : index->partitions) {
     partition.leader_moved_ns = evidence.leader_moved_ns(partition.name);
     partition.durable_again_ns = durable_again_ns(evidence, partition.name, context.promise_set);
+    partition.highest_start = std::max(partition.log_start, evidence.transient_log_start(partition.name));
     partition.first_led = evidence.first_led(partition.name);
   }
   Journal journal = index->has_more_than_log || context.settings.delivery != Delivery::none

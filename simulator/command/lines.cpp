@@ -57,6 +57,7 @@ nlohmann::ordered_json world_json(const Played& played, const std::vector<std::s
   line["caught"] = played.caught;
   line["replay"] = words;
   line["features"] = played.features;
+  if (!result.probe_bursts.empty()) line["probe_bursts"] = result.probe_bursts;
   if (!played.points.empty()) line["points"] = played.points;
   return line;
 }

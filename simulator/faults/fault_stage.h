@@ -46,6 +46,7 @@ class FaultStage : public scenario::Stage {
   void heal_and_verify(const scenario::Cue& cue) override;
 
   void revive();  // ends a plan: heals the network, resumes paused nodes and starts those that are down
+  [[nodiscard]] bool has_active_fault() const { return !active_.empty(); }
   [[nodiscard]] const std::vector<FaultEvent>& events() const { return events_; }  // of a plan's steps
 
  protected:

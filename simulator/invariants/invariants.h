@@ -40,6 +40,7 @@ class Invariants {
   void check_leaders_complete();
 
   const std::vector<Violation>& violations() const { return breaches_.all(); }
+  const ReplicaModels& models() const { return models_; }
   Breaches& breaches() { return breaches_; }
   Offset high_watermark(const TopicPartition& at) const { return partitions_.high_watermark(at); }
   std::vector<TopicPartition> partitions() const { return partitions_.all(); }

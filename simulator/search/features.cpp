@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "broker/base/check.h"
+#include "simulator/trial/probes/kinds.h"
 #include "simulator/trial/sim_cluster.h"
 
 namespace ordeal::sim {
@@ -194,6 +195,17 @@ nlohmann::json generate_protocol(Random random, const workload::LogConfig& workl
   if (random.chance(1, 2)) protocol["fetch_sessions"] = true;
   if (workload.sections.contains("share") && random.chance(1, 2)) protocol["piggybacked_acks"] = true;
   return protocol;
+}
+
+nlohmann::json generate_probes(Random random, ConfigMap& set) {
+  nlohmann::json probes = nlohmann::json::array();
+  const bool may_lose_records =
+      set.contains("log.flush.interval.messages") || set.contains("unclean.leader.election.enable");
+  if (may_lose_records || random.chance(1, 2)) return probes;
+  for (const std::string_view kind : kProbeKinds)
+    if (random.chance(1, 3)) probes.push_back(kind);
+  set.insert({{"offsets.topic.num.partitions", "1"}, {"transaction.state.log.num.partitions", "1"}});
+  return probes;
 }
 
 std::vector<std::string_view> feature_names() {

@@ -173,6 +173,8 @@ class Shrinker {
     try_workload("list_end_interval_ms", 0);
     halve("rate", 5);
     if (now().workload.contains("recreate_topic")) try_workload("recreate_topic", false);
+    if (now().workload.contains("probes")) try_workload("probes", json::array());
+    for (const json& kind : now().workload.value("probes", json::array())) try_workload("probes", json::array({kind}));
     if (now().workload.contains("client_protocol")) try_workload("client_protocol", json::object());
     try_workload("compression", "none");
     try_workload("keys", "none");

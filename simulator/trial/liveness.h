@@ -30,12 +30,14 @@ struct LivenessBounds {
   Duration leaders = 45s;       // from the heal
   Duration whole = 60s;         // from the moment the writers rest
   Duration progress = 20s;
+  Duration between_faults = 6s;  // beyond a request timeout
   Duration core = 30s;
 };
 
 // What is missing, with the name of what is violated by it; none: nothing.
 std::optional<Violation> missing_leader(SimCluster& cluster);
 std::optional<Violation> missing_member(SimCluster& cluster);
+std::optional<Violation> hanging_transaction(SimCluster& cluster);
 
 // A replica that is far behind on a slow link is on its way, not stuck: while one of them grows the bound may begin
 // anew, up to ten times. Meaningful while nothing new is written.

@@ -1,4 +1,5 @@
 #include "simulator/trial/sim_setup.h"
+#include "simulator/trial/probes/kinds.h"
 
 #include <fmt/format.h>
 
@@ -47,13 +48,24 @@ void read_versions(client::ProtocolOptions& into, const nlohmann::json& given) {
   }
 }
 
+void read_probes(TrialOptions& into, const nlohmann::json& given) {
+  using workload::fields::FieldError;
+  if (!given.is_array()) throw FieldError{"must be a list"};
+  for (const nlohmann::json& kind : given) {
+    if (!kind.is_string() || std::ranges::count(kProbeKinds, kind.get<std::string>()) == 0)
+      throw FieldError{fmt::format("has the unknown probe {}; choose from: {}", kind.dump(), fmt::join(kProbeKinds, ", "))};
+    if (std::ranges::count(given, kind) > 1) throw FieldError{fmt::format("has {} twice", kind.dump())};
+    into.probes.push_back(kind);
+  }
+}
+
 // Reads the workload of a scenario, including the keys that only simulations have.
 Status read_workload(nlohmann::json given, TrialOptions& into) {
   namespace fields = workload::fields;
   const nlohmann::json protocol = given.value("client_protocol", nlohmann::json::object());
-  const nlohmann::json probes{{"recreate_topic", given.value("recreate_topic", nlohmann::json(false))}};
-  given.erase("client_protocol");
-  given.erase("recreate_topic");
+  const nlohmann::json probes{{"recreate_topic", given.value("recreate_topic", nlohmann::json(false))},
+                              {"probes", given.value("probes", nlohmann::json::array())}};
+  for (const char* key : {"client_protocol", "recreate_topic", "probes"}) given.erase(key);
   auto workload = workload::workload_of(given, into.cluster.nodes, true);
   if (!workload) return fail(workload.error());
   const fields::Table<client::ProtocolOptions> options{
@@ -61,7 +73,8 @@ Status read_workload(nlohmann::json given, TrialOptions& into) {
       {"fetch_sessions", fields::flag(&client::ProtocolOptions::fetch_sessions)},
       {"piggybacked_acks", fields::flag(&client::ProtocolOptions::piggybacked_acks)}};
   ORDEAL_TRY(fields::read(workload->protocol, protocol.dump(), options, "workload: client_protocol"));
-  ORDEAL_TRY(fields::read(into, probes.dump(), {{"recreate_topic", fields::flag(&TrialOptions::recreate_topic)}}, "workload"));
+  const fields::Table<TrialOptions> of_probes{{"recreate_topic", fields::flag(&TrialOptions::recreate_topic)}, {"probes", read_probes}};
+  ORDEAL_TRY(fields::read(into, probes.dump(), of_probes, "workload"));
   for (const auto& [name, section] : workload->sections)
     if (const auto chosen = workload::choose_workload(name, *workload, "workload"); !chosen) return fail(chosen.error());
   into.workload = std::move(*workload);
@@ -100,9 +113,9 @@ Result<TrialOptions> trial_options(const scenario::Scenario& scenario, bool with
   std::optional<workload::LogConfig>& workload = options.workload;
   const plan::Plan faults = scenario.plan ? *scenario.plan : scenario::faults_as_plan(scenario.script);
   workload->grow_topics |= std::ranges::count(plan::verbs_of(faults), plan::Verb::partition_add) > 0;
-  if (!workload->sections.empty() || options.recreate_topic) {
-    for (const auto& [key, value] : workload::quick_coordinators(*workload)) cluster.config.try_emplace(key, value);
-  }
+  if (!workload->sections.empty() || options.recreate_topic || !options.probes.empty())
+    cluster.config.merge(workload::quick_coordinators(*workload));
+  if (!options.probes.empty()) cluster.config.merge(probe_settings());
   const auto broker = cluster_config(1, cluster.nodes, cluster.config);
   if (!broker) return fail(broker.error());
   ORDEAL_TRY(check_topics(*broker, *workload, cluster.nodes));

@@ -8,6 +8,7 @@
 #include "broker/meta/control.pb.h"
 #include "simulator/trial/acl_probe.h"
 #include "simulator/trial/asserted.h"
+#include "simulator/trial/probes/probe.h"
 #include "simulator/trial/sim_setup.h"
 #include "simulator/trial/sim_stage.h"
 #include "simulator/trial/sim_workers.h"
@@ -134,6 +135,7 @@ void Trial::choose_workloads() {
 Trial::~Trial() {
   world().drop_clients();
   workers_.clear();
+  probes_.clear();
   topic_probe_.reset();
   auditor_.reset();
   guests_.clear();
@@ -164,6 +166,7 @@ Status Trial::prepare() {
   if (!workers_.empty()) ORDEAL_TRY(prepare_workers());
   if (!cluster_->wait_whole(kReadyBound))
     return fail(Errc::timed_out, "the topics did not become fully replicated: " + cluster_->why_not_whole());
+  ORDEAL_TRY(start_probes());
   if (options_.recreate_topic) {
     topic_probe_ = std::make_unique<TopicProbe>(*cluster_);
     ORDEAL_TRY(topic_probe_->start());
@@ -171,6 +174,17 @@ Status Trial::prepare() {
   if (!AclProbe::wanted(options_.cluster.config)) return {};
   acl_probe_ = std::make_unique<AclProbe>(*cluster_, workload_.topics.at(0).name);
   return acl_probe_->start();
+}
+
+Status Trial::start_probes() {
+  for (const std::string& kind : options_.probes) {
+    const int version = workload_.sections.empty() ? 1 + static_cast<int>(workload_.seed % 2) : workload_.transaction_version;
+    Probe& probe = *probes_.emplace_back(std::make_unique<Probe>(*cluster_, kind, version));
+    probe.start();
+    if (!cluster_->wait_until([&] { return probe.bursts() > 0 || probe.violation(); }, kReadyBound))
+      return fail(Errc::timed_out, fmt::format("the {} probe completed nothing on a healthy cluster", kind));
+  }
+  return {};
 }
 
 Status Trial::prepare_workers() {
@@ -208,12 +222,18 @@ void Trial::watch_files() {
 }
 
 // Plans may count completed operations; the clients count them in Progress.
-void Trial::count_operations() {
-  world().at(world().now() + 50ms, [this] {
+void Trial::count_operations(std::int64_t tick) {
+  constexpr Duration kTick = 50ms;
+  constexpr std::int64_t kTicksPerLook = 10;
+  world().at(world().now() + kTick, [=, this] {
     if (!watching_) return;
     for (const std::uint64_t done = progress_.ok + progress_.fail + progress_.info; counted_ < done;)
       player_->operations(static_cast<std::int64_t>(++counted_));
-    count_operations();
+    if (tick % kTicksPerLook == 0 && evidence_.phases.back().first == "drive") {
+      compare_derived_state();
+      demand_progress_between_faults(kTicksPerLook * kTick);
+    }
+    count_operations(tick + 1);
   });
 }
 

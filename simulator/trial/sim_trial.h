@@ -30,6 +30,7 @@ struct Chosen;
 namespace ordeal::sim {
 
 class AclProbe;
+class Probe;
 class SimWorkers;
 class TopicProbe;
 
@@ -42,6 +43,7 @@ struct TrialOptions {
   bool keep_evidence = false;                          // also of a world that passed
   bool keep_messages = false;
   bool recreate_topic = false;                        // topic_probe.h
+  std::vector<std::string> probes;                    // probes/kinds.h
   std::function<void(std::string_view)> on_phase;  // before each phase begins
 };
 
@@ -74,6 +76,7 @@ struct TrialResult {
   std::vector<BranchRun> branch_runs;                  // those told, while the world was driven; from its begin on
   std::map<std::string, std::int64_t> fault_kinds;     // verified, by verb
   std::set<std::string, std::less<>> event_kinds;      // of the traces about the workload's topics
+  std::map<std::string, std::uint64_t> probe_bursts;   // by kind; only of probes whose findings count
   std::uint64_t steps = 0;                             // tasks and deliveries that the world executed
   std::shared_ptr<const Evidence> evidence;            // null for a world that passed, unless it was asked for
 
@@ -117,11 +120,19 @@ class Trial {
   const plan::Plan* plan() const { return player_ ? player_->plan() : nullptr; }
   std::vector<FaultEvent> fault_events() const;
   void watch_files();
-  void count_operations();
+  void count_operations(std::int64_t tick = 1);
   void end_faults();
   void demand_of_core();
   bool any_wiped() const;
   bool any_disk_damaged() const;
+  bool any_disk_corrupted() const;
+  bool has_had(std::string_view fault) const;
+  void compare_derived_state();
+  std::map<std::string, std::int64_t> progress_counts();  // by the description of a stall
+  void demand_progress_between_faults(Duration elapsed);
+  Status start_probes();
+  bool probes_apply() const;
+  void end_probes();
   void compare_coordinators();
   bool coordinators_kept() const;  // no fault was allowed to cost them what they had committed
   void demand_served_workers();
@@ -156,6 +167,12 @@ class Trial {
   std::unique_ptr<workload::EnvDriver> driver_;
   std::vector<std::shared_ptr<workload::ScriptedClient>> guests_;
   std::vector<std::unique_ptr<SimWorkers>> workers_;  // one per chosen workload
+  std::vector<std::unique_ptr<Probe>> probes_;
+  struct Stall {
+    std::int64_t count = -1;
+    Duration length{};
+  };
+  std::map<std::string, Stall> stalls_;  // of the progress counts, since the last fault
   std::unique_ptr<TopicProbe> topic_probe_;
   std::unique_ptr<AclProbe> acl_probe_;  // null without an authorizer
   std::unique_ptr<history::Recorder> audit_recorder_;

@@ -5,6 +5,7 @@
 
 #include "broker/coord/placement.h"
 #include "broker/server/coordinators.h"
+#include "simulator/trial/probes/probe.h"
 #include "simulator/trial/sim_setup.h"
 #include "simulator/trial/sim_trial.h"
 #include "workloads/program/kinds.h"
@@ -29,6 +30,26 @@ bool Trial::any_disk_damaged() const {
     return event.kind.starts_with("disk.") || event.kind == "node.amnesia" || event.kind == "node.rollback";
   };
   return std::ranges::any_of(fault_events(), damaged);
+}
+
+bool Trial::any_disk_corrupted() const {
+  constexpr std::array kCorrupting{"disk.bitflip", "disk.torn", "disk.fsync_lie", "disk.truncate", "node.rollback"};
+  return std::ranges::any_of(kCorrupting, [this](const char* kind) { return has_had(kind); });
+}
+
+// The models assume that nothing acknowledged is lost, and that no clock jumps past a timeout.
+bool Trial::probes_apply() const { return coordinators_kept() && !has_had("clock.jump") && !has_had("clock.strobe"); }
+
+// One more burst compares each model with what has survived the faults.
+void Trial::end_probes() {
+  for (const auto& probe : probes_) {
+    const std::uint64_t before = probe->bursts();
+    const auto is_done = [&] { return probe->bursts() > before || probe->violation(); };
+    const bool is_due = probes_apply() && result_.violations.empty() && cluster_->why_not_whole().empty();
+    if (is_due && !cluster_->wait_until(is_done, kBounds.progress))
+      result_.violations.push_back({"NoProgress", fmt::format("the {} probe completed nothing on a healthy cluster", probe->kind()), world().now()});
+    probe->stop();
+  }
 }
 
 // What a coordinator holds is what its log says, however it came to lead.
@@ -64,20 +85,11 @@ void Trial::demand_served_workers() {
 // The auditor has waited for longer than transactions last, so readers of committed data come to every end by now.
 // What an unclean election took from a partition its leader makes up for (KIP-704); what a coordinator lost nobody does.
 void Trial::demand_stable_ends() {
-  const meta::ImagePtr image = cluster_->newest_image();
-  if (workload_.audit_stable_s == 0 || !coordinators_kept() || !image) return;
-  for (const auto& [name, topic] : image->topics()) {
-    for (std::size_t i = 0; i < topic->partitions.size(); ++i) {
-      const TopicPartition at{name, static_cast<PartitionId>(i)};
-      const NodeId leader = topic->partitions[i].leader;
-      const auto seen = leader == kNoNode ? std::nullopt : cluster_->status(leader, at);
-      if (!seen || seen->last_stable >= seen->high_watermark) continue;
-      result_.violations.push_back({"NoHangingTxn",
-                                    fmt::format("{}: a transaction is still open since offset {}, although the log is committed up to {}",
-                                                at.to_string(), seen->last_stable, seen->high_watermark),
-                                    world().now()});
-    }
-  }
+  const bool is_probed = std::ranges::count(options_.probes, "transactions") > 0;  // its last transactions time out
+  if ((workload_.audit_stable_s == 0 && !is_probed) || !coordinators_kept()) return;
+  const auto hanging = [this] { return hanging_transaction(*cluster_); };
+  if (auto found = is_probed ? await_none(*cluster_, kBounds.progress, hanging) : hanging())
+    result_.violations.push_back(std::move(*found));
 }
 
 // Some worlds first heal a core only: a majority, linked and up, which must lead what it can before the others return.

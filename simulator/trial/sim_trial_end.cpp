@@ -9,6 +9,7 @@
 #include "checker/evidence/settings.h"
 #include "checker/evidence/sort.h"
 #include "simulator/trial/acl_probe.h"
+#include "simulator/trial/probes/probe.h"
 #include "simulator/trial/sim_setup.h"
 #include "simulator/trial/sim_trial.h"
 #include "simulator/trial/sim_workers.h"
@@ -194,6 +195,11 @@ void Trial::close_books() {
   result_.violations.insert(result_.violations.end(), broken.begin(), broken.end());
   if (acl_probe_) std::ranges::copy(acl_probe_->violations(), std::back_inserter(result_.violations));
   if (topic_probe_) std::ranges::copy(topic_probe_->violations(), std::back_inserter(result_.violations));
+  for (const auto& probe : probes_) {
+    if (!probes_apply()) break;
+    result_.probe_bursts[probe->kind()] = probe->bursts();
+    if (const auto& violation = probe->violation()) result_.violations.push_back(*violation);
+  }
   if (topic_probe_ && topic_probe_->has_recreated()) result_.event_kinds.emplace("topic.recreated");
   checker::sort_stably(result_.violations, &Violation::at);  // the first one is the closest to the cause
   for (const TraceEvent& event : world().trace().events())
@@ -237,8 +243,10 @@ TrialResult Trial::finish() {
   }
   if (acl_probe_) acl_probe_->stop_revoking();
   if (topic_probe_) topic_probe_->stop_recreating();
+  for (const auto& probe : probes_) probe->stop_reconfiguring();
   end_faults();
   demand_liveness();
+  end_probes();
   if (topic_probe_) topic_probe_->finish(coordinators_kept());
   if (const Status probed = acl_probe_ ? acl_probe_->finish() : Status{}; !probed) result_.trouble = probed.error().text;
   end_clients();
@@ -249,6 +257,7 @@ TrialResult Trial::finish() {
   if (result_.trouble.empty()) audit();
   if (result_.trouble.empty()) demand_stable_ends();
   if (result_.trouble.empty() && result_.violations.empty()) demand_replicas_current();
+  compare_derived_state();
   cluster_->invariants().check_leaders_complete();
   close_books();
   if (result_.trouble.empty()) judge();

@@ -153,6 +153,7 @@ class TxnShard : public Shard {
   // txn_shard_end.cpp
   Effects end_explicit(const EndRequest& request, const Transaction& old, Token token, const Now& now);
   Effects end_with_bump(const EndRequest& request, const Transaction& old, Token token, const Now& now);
+  Effects complete_at_once(const EndRequest& request, Transaction next, Token token, const Now& now);
   Effects prepare(const EndRequest& request, const Transaction& old, Token token, const Now& now);
   static Transaction completed(Transaction transaction, const Now& now);
 

@@ -56,13 +56,7 @@ Effects TxnShard::end_with_bump(const EndRequest& request, const Transaction& ol
     if (error != ErrorCode::none || old.successor().epoch <= kLastProducerEpoch)
       return answer(token, EndAnswer{.error = error, .next = old.successor()});
     // A timeout has fenced the last epoch, so the producer continues with a new id.
-    if (request.fresh == kNoProducerId) return answer(token, EndAnswer{.needs_id = true});
-    Transaction next = old;
-    next.next_producer_id = request.fresh;
-    next = completed(std::move(next), now);
-    Effects effects = answer(token, EndAnswer{.next = next.identity()});
-    write(effects, request.transactional_id, std::move(next), now);
-    return effects;
+    return complete_at_once(request, old, token, now);
   }
   if (ending(old.state) && request.producer == old.successor()) {
     return answer(token, EndAnswer{.error = ErrorCode::concurrent_transactions});
@@ -78,18 +72,23 @@ Effects TxnShard::end_with_bump(const EndRequest& request, const Transaction& ol
   if (request.commit) return answer(token, EndAnswer{.error = ErrorCode::invalid_txn_state});
 
   // An abort before anything was added: nothing needs a marker, but the epoch is used up.
-  if (exhausted(old.producer_epoch) && request.fresh == kNoProducerId) {
-    return answer(token, EndAnswer{.needs_id = true});
-  }
   ORDEAL_MARK("txn.end_of_nothing");
   Transaction next = old;
   next.state = State::prepare_abort;
   next.partitions.clear();
   next.last_producer_epoch = old.producer_epoch;
   next.producer_epoch = static_cast<ProducerEpoch>(old.producer_epoch + 1);
-  if (exhausted(old.producer_epoch)) next.next_producer_id = request.fresh;
   next.started_at = now.wall;
   next.client_version = request.version;
+  return complete_at_once(request, std::move(next), token, now);
+}
+
+// Completes an abort that needs no markers. A producer that has no epoch left gets a new id.
+Effects TxnShard::complete_at_once(const EndRequest& request, Transaction next, Token token, const Now& now) {
+  if (next.producer_epoch > kLastProducerEpoch) {
+    if (request.fresh == kNoProducerId) return answer(token, EndAnswer{.needs_id = true});
+    next.next_producer_id = request.fresh;
+  }
   next = completed(std::move(next), now);
   Effects effects = answer(token, EndAnswer{.next = next.identity()});
   write(effects, request.transactional_id, std::move(next), now);

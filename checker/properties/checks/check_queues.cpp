@@ -359,7 +359,8 @@ class ShareGroupCheck {
 
   // Determines the outcome of a record that is in the log.
   void ending(std::int64_t offset, std::uint64_t value, std::span<const Acquisition> all) {
-    if (may_be_deleted(scope_->index.partitions[object_], value, offset)) return;
+    const Partition& partition = scope_->index.partitions[object_];
+    if (offset < partition.highest_start || partition.superseded(value, offset)) return;
     const std::uint64_t sent_ns = value < scope_->index.sends.size() ? scope_->index.sends[value].invoke_ns : 0;
     Unsettled record{.offset = offset, .limit = lowest_limit(), .since_ns = sent_ns};
     const Unsettled if_skipped = record;

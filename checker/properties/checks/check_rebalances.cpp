@@ -36,8 +36,7 @@ class Rebalances {
     } else if (gain.first < bounds.low) {
       return tell(&kNonmonotonicPoll, gain, bounds, gain.first, bounds.low);
     }
-    if (may_have_deleted(gain)) return;
-    from = std::max(from, partition.log_start);
+    from = std::max(from, partition.highest_start);
     for (std::size_t at = partition.map.lower_bound(from); at < partition.slot.size(); ++at) {
       const std::int64_t offset = partition.map.offset_at(at);
       if (offset >= gain.first) return;
@@ -47,17 +46,6 @@ class Rebalances {
   }
 
  private:
-  // A log start offset is checkpointed lazily. So it can have been higher then than in the final read, if a broker stopped.
-  bool may_have_deleted(const Gain& gain) const {
-    const auto& faults = scope_.evidence.faults();
-    return std::ranges::any_of(faults, [&](const FaultSpan& deletion) {
-      return deletion.kind == "records.delete" && deletion.acted() && deletion.begin_ns <= gain.read_ns &&
-             std::ranges::any_of(faults, [&](const FaultSpan& stop) {
-               return (stop.kind == "proc.kill" || stop.kind.starts_with("node.")) && stop.overlaps(deletion.begin_ns, kForever);
-             });
-    });
-  }
-
   void tell(Prop prop, const Gain& gain, const Bounds& bounds, std::int64_t offset, std::int64_t other) {
     const bool doubted = std::ranges::any_of(doubts_[gain.group], [&](const Evidence::Span& doubt) {
       return doubt.from_ns <= gain.read_ns && gain.at_ns <= doubt.to_ns;

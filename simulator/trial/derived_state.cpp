@@ -1,0 +1,108 @@
+#include "simulator/trial/derived_state.h"
+
+#include <algorithm>
+
+namespace ordeal::sim {
+namespace {
+
+struct ProducerOnDisk {
+  ProducerEpoch epoch = -1;
+  Offset last_offset = kNoOffset;  // of its data in that epoch
+  Offset open_since = kNoOffset;
+  bool has_marker = false;  // without one, its transaction may have begun in a deleted segment
+};
+
+struct LogOnDisk {
+  std::map<ProducerId, ProducerOnDisk> producers;
+  std::map<Offset, Offset> aborted;  // the first offset of each transaction, by that of its marker
+  std::set<Offset> abort_markers;
+  bool has_gaps = false;
+};
+
+LogOnDisk scan(const ReplicaModel& disk) {
+  LogOnDisk found;
+  for (std::size_t i = 0; i < disk.size(); ++i) {
+    const BatchId& batch = disk.batch(i);
+    found.has_gaps |= i > 0 && batch.base_offset != disk.batch(i - 1).last_offset + 1;
+    if (batch.producer_id == kNoProducerId) continue;
+    ProducerOnDisk& producer = found.producers[batch.producer_id];
+    if (std::exchange(producer.epoch, batch.producer_epoch) != batch.producer_epoch) producer.last_offset = kNoOffset;
+    if (!batch.control) {
+      producer.last_offset = batch.last_offset;
+      if (batch.transactional && producer.open_since == kNoOffset) producer.open_since = batch.base_offset;
+      continue;
+    }
+    producer.has_marker = true;
+    const Offset first = std::exchange(producer.open_since, kNoOffset);
+    if (batch.commit) continue;
+    found.abort_markers.insert(batch.last_offset);
+    if (first != kNoOffset) found.aborted[batch.last_offset] = first;
+  }
+  return found;
+}
+
+std::optional<std::string> epochs_difference(const ReplicaModel& disk, const log::PartitionLog& log) {
+  if (!log.epochs().empty() && log.epochs().entries().back().start > log.log_end())
+    return fmt::format("has epoch {} begin after the end of its log", log.latest_epoch());
+  for (std::size_t i = disk.find(log.log_start()); i < disk.size(); ++i)
+    if (const BatchId& batch = disk.batch(i); log.epochs().epoch_of(batch.last_offset) != batch.leader_epoch)
+      return fmt::format("has the batch {} in epoch {}", batch.to_string(), log.epochs().epoch_of(batch.last_offset));
+  return std::nullopt;
+}
+
+std::optional<std::string> producers_difference(const LogOnDisk& disk, Offset disk_start, const log::PartitionLog& log,
+                                                bool may_expire) {
+  for (const auto& [id, entry] : log.producers().entries()) {
+    const Offset last =
+        std::max(entry.txn_first_offset, entry.batches.empty() ? kNoOffset : entry.batches.back().last_offset);
+    if (last >= disk_start && !disk.producers.contains(id))
+      return fmt::format("has producer {} at offset {}, but no batch of it", id, last);
+  }
+  for (const auto& [id, expected] : disk.producers) {
+    const log::ProducerEntry* entry = log.producers().find(id);
+    if (entry == nullptr && may_expire && expected.open_since == kNoOffset) continue;
+    if (entry == nullptr) return fmt::format("has forgotten producer {}", id);
+    const bool began_earlier =
+        !expected.has_marker && entry->txn_first_offset != kNoOffset && entry->txn_first_offset < disk_start;
+    if (entry->epoch != expected.epoch || (entry->txn_first_offset != expected.open_since && !began_earlier))
+      return fmt::format(
+          "has producer {} in epoch {} with a transaction open at {}, but its batches show epoch {} and {}", id,
+          entry->epoch, entry->txn_first_offset, expected.epoch, expected.open_since);
+    // The batches that a coordinator writes have no sequence numbers.
+    const Offset last = entry->batches.empty() ? expected.last_offset : entry->batches.back().last_offset;
+    if (last != expected.last_offset && last >= disk_start)
+      return fmt::format("has the last batch of producer {} at offset {} instead of {}", id, last,
+                         expected.last_offset);
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> aborted_difference(const LogOnDisk& disk, const log::PartitionLog& log) {
+  const Offset stable = log.last_stable(log.log_end());
+  if (stable <= log.log_start()) return std::nullopt;
+  for (const log::AbortedTxn& indexed : log.aborted_between(log.log_start(), stable))
+    if (!disk.abort_markers.contains(indexed.last))
+      return fmt::format("has an aborted transaction that ends at offset {}, where there is no abort marker",
+                         indexed.last);
+  for (const auto& [marker, first] : disk.aborted) {
+    const Offset from = std::max(first, log.log_start());
+    if (from < std::min(marker, stable) &&
+        std::ranges::count(log.aborted_between(from, from + 1), marker, &log::AbortedTxn::last) == 0)
+      return fmt::format("does not report the transaction from offset {} to {} as aborted", first, marker);
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<std::string> derived_state_difference(const ReplicaModel& disk, const log::PartitionLog& log,
+                                                    bool may_expire) {
+  if (disk.empty() || disk.end() != log.log_end()) return std::nullopt;  // a write is under way
+  if (auto difference = epochs_difference(disk, log)) return difference;
+  const LogOnDisk found = scan(disk);
+  if (found.has_gaps || log.config().compacted) return std::nullopt;  // the state outlives the batches
+  if (auto difference = producers_difference(found, disk.start(), log, may_expire)) return difference;
+  return aborted_difference(found, log);
+}
+
+}  // namespace ordeal::sim

@@ -1,0 +1,17 @@
+// The names of the probes, and the broker settings that they need.
+#pragma once
+
+#include <array>
+#include <string_view>
+
+#include "broker/base/config.h"
+
+namespace ordeal::sim {
+
+inline constexpr auto kProbeKinds = std::to_array<std::string_view>(
+    {"classic-group", "consumer-group", "share-group", "share-partition", "log", "transactions"});
+
+// Timeouts that pass within a simulation. A scenario's own settings take precedence.
+ConfigMap probe_settings();
+
+}  // namespace ordeal::sim

@@ -1,0 +1,81 @@
+#include "simulator/trial/probes/offsets.h"
+
+#include "broker/coord/placement.h"
+#include "broker/wire/messages/group_admin.h"
+#include "broker/wire/messages/group_offsets.h"
+#include "simulator/trial/probes/admin.h"
+
+namespace ordeal::sim {
+namespace {
+
+constexpr const char* kCommittedOffsets = "CommittedOffsets";
+
+}  // namespace
+
+env::Task<> GroupOffsets::find_coordinator() {
+  coordinator_ = co_await sim::find_coordinator(client_, coord::kOffsetsTopic, group_);
+}
+
+env::Task<ErrorCode> GroupOffsets::commit(Committer committer, TopicPartition at) {
+  const Offset offset = next_offset();
+  const meta::TopicPtr topic = client_->image_at(coordinator_)->topic(at.topic);
+  if (!topic) throw Inconclusive{};
+  wire::OffsetCommitRequest request{group_, committer.generation, committer.member_id, committer.instance_id};
+  request.topics.push_back({at.topic, topic->id, {{at.partition, offset}}});
+  const auto response = co_await client_->call(coordinator_, std::move(request), client_->version(9, 10));
+  const ErrorCode error = response.topics.at(0).partitions.at(0).error_code;
+  if (error == ErrorCode::none) committed_[at] = offset;
+  co_return error;
+}
+
+env::Task<> GroupOffsets::delete_offset(TopicPartition at, bool is_subscribed) {
+  const wire::OffsetDeleteRequest request{group_, {{at.topic, {{at.partition}}}}};
+  const auto response = co_await client_->call(coordinator_, request, 0);
+  expect_success(response.error_code, kCommittedOffsets, "OffsetDelete");
+  const ErrorCode expected = is_subscribed ? ErrorCode::group_subscribed_to_topic : ErrorCode::none;
+  expect(response.topics.at(0).partitions.at(0).error_code, {expected}, kCommittedOffsets,
+         "OffsetDelete for " + at.to_string());
+  if (!is_subscribed) committed_.erase(at);
+}
+
+env::Task<> GroupOffsets::delete_group(bool has_members) {
+  const wire::DeleteGroupsRequest request{{group_}};
+  const auto response = co_await client_->call(coordinator_, request, 2);
+  expect(response.results.at(0).error_code, {has_members ? ErrorCode::non_empty_group : ErrorCode::none},
+         kCommittedOffsets, "DeleteGroups");
+  if (has_members) co_return;
+  committed_.clear();
+  co_await compare();
+  throw Inconclusive{};
+}
+
+void GroupOffsets::end_transaction(const TopicPartition& at, bool is_commit) {
+  if (const auto staged = staged_.extract(at); staged && is_commit) committed_[at] = staged.mapped();
+}
+
+env::Task<> GroupOffsets::compare() {
+  const bool is_stable = client_->one_in(2);
+  const wire::OffsetFetchRequest request{.groups = {{.group_id = group_}}, .require_stable = is_stable};
+  const auto response = co_await client_->call(coordinator_, request, client_->version(8, 9));
+  expect_success(response.groups.at(0).error_code, kCommittedOffsets, "OffsetFetch");
+  std::map<TopicPartition, Offset> missing = committed_;
+  for (const auto& topic : response.groups[0].topics) {
+    for (const auto& fetched : topic.partitions) {
+      const TopicPartition at{topic.name, fetched.partition_index};
+      const auto committed = missing.extract(at);
+      const bool is_pending = is_stable && staged_.contains(at);
+      require(fetched.error_code == (is_pending ? ErrorCode::unstable_offset_commit : ErrorCode::none),
+              kCommittedOffsets,
+              fmt::format("OffsetFetch returned {} for {}, which has {} open transaction",
+                          wire::error_name(fetched.error_code), at.to_string(), is_pending ? "an" : "no"));
+      const Offset expected = committed ? committed.mapped() : kNoOffset;
+      require(is_pending || fetched.committed_offset == expected, kCommittedOffsets,
+              fmt::format("OffsetFetch returned offset {} for {} instead of {}", fetched.committed_offset,
+                          at.to_string(), expected));
+    }
+  }
+  for (const auto& [at, offset] : missing)
+    require(false, kCommittedOffsets, fmt::format("the committed offset {} of {} is gone", offset, at.to_string()));
+}
+
+}  // namespace ordeal::sim

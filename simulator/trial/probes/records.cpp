@@ -1,0 +1,89 @@
+#include "simulator/trial/probes/records.h"
+
+#include <map>
+#include <set>
+
+#include "broker/wire/messages/produce.h"
+#include "broker/wire/messages/records.h"
+
+namespace ordeal::sim {
+namespace {
+
+constexpr const char* kLogContent = "LogContent";
+
+}  // namespace
+
+Bytes encode_batch(const std::vector<ProbeRecord>& records, const wire::BatchOptions& options) {
+  wire::BatchBuilder builder(options);
+  for (const ProbeRecord& record : records)
+    builder.append(record.timestamp, as_bytes(record.value), as_bytes(record.value));
+  return builder.build();
+}
+
+Fetched decode_batches(const Slice& batches, const std::vector<wire::FetchResponse::AbortedTransaction>& aborted) {
+  std::multimap<Offset, ProducerId> to_come;
+  for (const auto& transaction : aborted) to_come.emplace(transaction.first_offset, transaction.producer_id);
+  std::set<ProducerId> aborting;
+  Fetched fetched;
+  wire::BatchIterator iterator(batches.view);
+  while (const std::optional<wire::BatchView> batch = iterator.next()) {
+    auto reader = wire::RecordReader::open(*batch);
+    require(reader && batch->crc_ok(), kLogContent,
+            fmt::format("the batch at offset {} is corrupt", batch->base_offset()));
+    fetched.next = batch->last_offset() + 1;
+    while (!to_come.empty() && to_come.begin()->first < fetched.next)
+      aborting.insert(to_come.extract(to_come.begin()).mapped());
+    for (wire::Record record; reader->next(record).value_or(false);) {
+      if (batch->is_control()) {
+        const auto marker = wire::parse_control_record(record);
+        if (marker && marker->type == std::to_underlying(wire::ControlType::abort))
+          aborting.erase(batch->producer_id());
+      } else if (!aborting.contains(batch->producer_id())) {
+        const ByteView value = record.value.value_or(ByteView{});
+        fetched.records.push_back(
+            {record.offset, {value.begin(), value.end()}, record.timestamp, batch->partition_leader_epoch()});
+      }
+    }
+  }
+  return fetched;
+}
+
+Uuid ProbeLog::topic_id() const { return client_->image_at(at_)->topic(at_.topic)->id; }
+
+env::Task<Produced> ProbeLog::produce(Bytes batch, std::int16_t version, std::optional<std::string> transactional_id) {
+  wire::ProduceRequest request{std::move(transactional_id), -1, 5000};
+  request.topic_data.push_back({at_.topic, topic_id(), {{at_.partition, Slice::own(std::move(batch))}}});
+  const auto response = co_await client_->call(at_, std::move(request), version);
+  const auto& result = response.responses.at(0).partition_responses.at(0);
+  co_return Produced{result.error_code, result.base_offset};
+}
+
+env::Task<wire::FetchResponse::PartitionData> ProbeLog::fetch(wire::FetchRequest::FetchPartition from,
+                                                              bool read_committed, bool wait) {
+  from.partition = at_.partition;
+  from.partition_max_bytes = one_of(client_->random(), {1, 400, 1 << 20});
+  wire::FetchRequest request{.max_wait_ms = wait ? 500 : 0, .min_bytes = 1, .isolation_level = read_committed};
+  request.topics.push_back({at_.topic, topic_id(), {from}});
+  auto response = co_await client_->call(at_, std::move(request), client_->version(12, 17));
+  expect_success(response.error_code, kLogContent, "Fetch");
+  co_return std::move(response.responses.at(0).partitions.at(0));
+}
+
+env::Task<wire::ListOffsetsResponse::ListOffsetsPartitionResponse> ProbeLog::list_offset(std::int64_t timestamp,
+                                                                                         bool read_committed) {
+  wire::ListOffsetsRequest request{.isolation_level = read_committed};
+  request.topics.push_back({at_.topic, {{at_.partition, client_->leader_epoch(at_), timestamp}}});
+  const auto response = co_await client_->call(at_, std::move(request), client_->version(7, 9));
+  expect_success(response.topics.at(0).partitions.at(0).error_code, kLogContent, "ListOffsets");
+  co_return response.topics[0].partitions[0];
+}
+
+// The leader has deleted the records even if it does not wait for its followers.
+env::Task<> ProbeLog::delete_records(Offset before) {
+  const wire::DeleteRecordsRequest request{{{at_.topic, {{at_.partition, before}}}}, 0};
+  const auto response = co_await client_->call(at_, request, 2);
+  expect(response.topics.at(0).partitions.at(0).error_code, {ErrorCode::none, ErrorCode::request_timed_out},
+         kLogContent, "DeleteRecords");
+}
+
+}  // namespace ordeal::sim

@@ -1,0 +1,365 @@
+// Transactions over two partitions and a group's offsets: atomicity, retries, timeouts and the fencing of zombies.
+#include <algorithm>
+
+#include "broker/coord/placement.h"
+#include "broker/wire/messages/producer_id.h"
+#include "broker/wire/messages/transactions.h"
+#include "simulator/trial/probes/admin.h"
+#include "simulator/trial/probes/model.h"
+#include "simulator/trial/probes/offsets.h"
+#include "simulator/trial/probes/records.h"
+
+namespace ordeal::sim {
+namespace {
+
+constexpr const char* kTxnResponses = "TxnResponses";
+constexpr const char* kTxnFencing = "TxnFencing";
+constexpr const char* kTxnVisibility = "TxnVisibility";
+constexpr const char* kTransactionalTopic = "probe-transactions";
+constexpr Duration kShortTransaction = 1500ms;
+constexpr Duration kMarkersWithin = 4s;
+
+class TransactionModel final : public Model {
+ public:
+  explicit TransactionModel(const ModelOptions& options)
+      : client_(options.client),
+        name_(options.name),
+        is_v2_(options.transaction_version >= 2),
+        ids_(options.transactional_ids),
+        timeout_(client_->one_in(3) ? kShortTransaction : 8s),
+        offsets_(*client_, name_),
+        logs_{{{{*client_, {kTransactionalTopic, 0}}}, {{*client_, {kTransactionalTopic, 1}}}}} {}
+
+  env::Task<> begin() override {
+    ConfigMap configs{{"segment.bytes", "1024"}};
+    if (client_->one_in(2))
+      configs.insert(
+          {{"cleanup.policy", "compact"}, {"min.cleanable.dirty.ratio", "0.01"}, {"delete.retention.ms", "1500"}});
+    co_await ensure_topic(client_, kTransactionalTopic, 2, 3, configs);
+    co_await offsets_.find_coordinator();
+    while (!ids_->empty()) {  // aborts what earlier models have left open
+      Producer earlier{.id = *ids_->begin()};
+      earlier.coordinator = co_await find_coordinator(client_, coord::kTransactionTopic, earlier.id);
+      co_await request_epoch(&earlier, {});
+      ids_->erase(earlier.id);
+    }
+    for (PartitionId number = 0; Producer & producer : producers_) {
+      producer.id = fmt::format("{}-{}", name_, number);
+      producer.input = {kTransactionalTopic, number++};
+      producer.coordinator = co_await find_coordinator(client_, coord::kTransactionTopic, producer.id);
+      ids_->insert(producer.id);
+      co_await restart(&producer);
+    }
+  }
+
+  env::Task<> observe() override {
+    for (const TopicPartition& at : partitions()) client_->locate(at);
+    for (Log& log : logs_) co_await compare_stable_offset(&log);
+    co_await offsets_.compare();
+  }
+
+  env::Task<> step() override {
+    Producer* producer = &client_->pick(producers_);
+    const std::uint64_t choice = client_->random().below(20);
+    if (choice < 6) return write(producer, &client_->pick(logs_));
+    if (choice < 8) return commit_offset(producer);
+    if (choice < 12 && producer->is_open) return end(producer, client_->random().chance(2, 3));
+    if (choice == 12) return producer->is_open || client_->one_in(2) ? restart(producer) : bump_epoch(producer);
+    if (choice == 13 && timeout_ == kShortTransaction && client_->one_in(3)) return time_out(producer);
+    if (choice > 16 && !producer->fenced.empty()) return act_as_zombie(producer, client_->pick(producer->fenced));
+    return read(&client_->pick(logs_));
+  }
+
+  [[nodiscard]] Instant valid_until() const override {
+    const Duration id_expiration = 1ms * client_->config().transactions.id_expiration_ms;
+    Instant until = kForever;
+    for (const Producer& producer : producers_)
+      if (producer.since)
+        until = std::min(until, *producer.since + earliest(producer.is_open ? timeout_ : id_expiration));
+    return until;
+  }
+
+  [[nodiscard]] std::vector<TopicPartition> partitions() const override {
+    return {logs_[0].requests.at(), logs_[1].requests.at(), offsets_.coordinator(), producers_[0].coordinator,
+            producers_[1].coordinator};
+  }
+
+ private:
+  struct Identity {
+    ProducerId id = kNoProducerId;
+    ProducerEpoch epoch = -1;
+    bool operator==(const Identity&) const = default;
+  };
+  struct Log {
+    ProbeLog requests;
+    std::map<Offset, ProbeRecord> committed;
+  };
+  struct Producer {
+    std::string id;
+    TopicPartition coordinator;
+    TopicPartition input;  // for which it commits offsets
+    Identity identity;
+    std::vector<Identity> fenced;
+    bool is_open = false;
+    std::optional<Instant> since;                         // its transaction began or ended no earlier
+    std::array<std::vector<ProbeRecord>, 2> uncommitted;  // by partition
+  };
+
+  static std::vector<ProbeRecord>& uncommitted_in(Producer& producer, const Log& log) {
+    return producer.uncommitted.at(static_cast<std::size_t>(log.requests.at().partition));
+  }
+
+  void note_open(Producer* producer) {
+    if (!std::exchange(producer->is_open, true)) producer->since = client_->now();
+  }
+
+  void note_end(Producer* producer, bool is_commit) {
+    for (Log& log : logs_)
+      for (const ProbeRecord& record : std::exchange(uncommitted_in(*producer, log), {}))
+        if (is_commit) log.committed[record.offset] = record;
+    offsets_.end_transaction(producer->input, is_commit);
+    producer->is_open = false;
+  }
+
+  // Repeats the request while the coordinator is writing markers.
+  template <class Request>
+  env::Task<typename Request::Response> call_coordinator(const Producer* producer, Request request,
+                                                         std::int16_t version) {
+    for (const Instant until = client_->now() + kMarkersWithin; client_->now() < until;) {
+      const auto response = co_await client_->call(producer->coordinator, request, version);
+      if (response.error_code != ErrorCode::concurrent_transactions) co_return response;
+      co_await client_->sleep(15ms);
+    }
+    throw Inconclusive{};
+  }
+
+  env::Task<wire::InitProducerIdResponse> init(const Producer* producer, Identity claimed) {
+    const wire::InitProducerIdRequest request{producer->id, static_cast<std::int32_t>(timeout_ / 1ms), claimed.id,
+                                              claimed.epoch};
+    return call_coordinator(producer, request, client_->version(4, 5));
+  }
+
+  env::Task<Identity> request_epoch(const Producer* producer, Identity claimed) {
+    const auto response = co_await init(producer, claimed);
+    expect_success(response.error_code, kTxnResponses, "InitProducerId of " + producer->id);
+    co_return Identity{response.producer_id, response.producer_epoch};
+  }
+
+  void advance(Producer* producer, Identity next, Instant since) {
+    const Identity last = std::exchange(producer->identity, next);
+    require(next.id != last.id || next.epoch > last.epoch, kTxnFencing,
+            fmt::format("{} went from epoch {} to {}", producer->id, last.epoch, next.epoch));
+    producer->since = since;
+  }
+
+  // A new instance aborts the open transaction and fences its predecessor.
+  env::Task<> restart(Producer* producer) {
+    const Instant sent = client_->now();
+    if (producer->since) producer->fenced.push_back(producer->identity);
+    const Identity next = co_await request_epoch(producer, Identity());
+    note_end(producer, false);
+    advance(producer, next, sent);
+  }
+
+  env::Task<> bump_epoch(Producer* producer) {
+    const Instant sent = client_->now();
+    const Identity next = co_await request_epoch(producer, producer->identity);
+    const Identity again = co_await request_epoch(producer, producer->identity);
+    require(again == next, kTxnResponses,
+            fmt::format("a retry of InitProducerId returned epoch {} after {}", again.epoch, next.epoch));
+    advance(producer, next, sent);
+  }
+
+  env::Task<ErrorCode> add_partition(const Producer* producer, Identity identity, TopicPartition at) {
+    const wire::AddPartitionsToTxnRequest request{
+        {}, producer->id, identity.id, identity.epoch, {{at.topic, {at.partition}}}};
+    const auto response = co_await client_->call(producer->coordinator, request, 3);
+    co_return response.results_by_topic_v3_and_below.at(0).results_by_partition.at(0).partition_error_code;
+  }
+
+  env::Task<ErrorCode> produce(Producer* producer, Identity identity, Log* log) {
+    std::vector<ProbeRecord>& uncommitted = uncommitted_in(*producer, *log);
+    const std::vector<ProbeRecord> records{
+        {0, fmt::format("{}-{}", name_, ++values_), client_->env().scheduler.wall_ms()}};
+    const auto sequence = static_cast<std::int32_t>(identity == producer->identity ? uncommitted.size() : 0);
+    const wire::BatchOptions options{
+        .producer_id = identity.id, .producer_epoch = identity.epoch, .base_sequence = sequence, .transactional = true};
+    const std::int16_t version = is_v2_ ? client_->version(12, 13) : client_->version(7, 11);
+    const Produced produced = co_await log->requests.produce(encode_batch(records, options), version, producer->id);
+    if (produced.error == ErrorCode::none)
+      uncommitted.push_back(
+          {produced.base_offset, records[0].value, records[0].timestamp, client_->leader_epoch(log->requests.at())});
+    co_return produced.error;
+  }
+
+  env::Task<> write(Producer* producer, Log* log) {
+    if (!is_v2_ && uncommitted_in(*producer, *log).empty()) {
+      if (client_->one_in(4)) {
+        const ErrorCode error = co_await produce(producer, producer->identity, log);
+        expect_refusal(error, kTxnFencing, "a write to a partition that is not in the transaction");
+      }
+      note_open(producer);
+      const ErrorCode error = co_await add_partition(producer, producer->identity, log->requests.at());
+      expect_success(error, kTxnResponses, "AddPartitionsToTxn");
+    }
+    note_open(producer);
+    const ErrorCode error = co_await produce(producer, producer->identity, log);
+    expect_success(error, kTxnResponses, "a write of " + producer->id);
+  }
+
+  env::Task<ErrorCode> send_offset(const Producer* producer, Identity identity) {
+    const Offset offset = offsets_.next_offset();
+    wire::TxnOffsetCommitRequest request{producer->id, name_, identity.id, identity.epoch};
+    request.topics.push_back({producer->input.topic, {{producer->input.partition, offset}}});
+    const auto response =
+        co_await client_->call(offsets_.coordinator(), std::move(request), is_v2_ ? 5 : client_->version(3, 4));
+    const ErrorCode error = response.topics.at(0).partitions.at(0).error_code;
+    if (error == ErrorCode::none) offsets_.stage(producer->input, offset);
+    co_return error;
+  }
+
+  env::Task<> commit_offset(Producer* producer) {
+    note_open(producer);
+    if (!is_v2_) {
+      const wire::AddOffsetsToTxnRequest request{producer->id, producer->identity.id, producer->identity.epoch, name_};
+      const auto response = co_await call_coordinator(producer, request, 3);
+      expect_success(response.error_code, kTxnResponses, "AddOffsetsToTxn");
+    }
+    const ErrorCode error = co_await send_offset(producer, producer->identity);
+    expect_success(error, kTxnResponses, "TxnOffsetCommit");
+  }
+
+  env::Task<wire::EndTxnResponse> send_end(const Producer* producer, Identity identity, bool is_commit) {
+    const wire::EndTxnRequest request{producer->id, identity.id, identity.epoch, is_commit};
+    return call_coordinator(producer, request, is_v2_ ? 5 : client_->version(2, 4));
+  }
+
+  // The retry succeeds only when all markers are written.
+  env::Task<> end(Producer* producer, bool is_commit) {
+    const Instant sent = client_->now();
+    const Identity identity = producer->identity;
+    const auto first = co_await send_end(producer, identity, is_commit);
+    expect_success(first.error_code, kTxnResponses, "EndTxn of " + producer->id);
+    note_end(producer, is_commit);
+    producer->since = sent;
+    if (client_->one_in(4)) {
+      const auto opposite = co_await send_end(producer, identity, !is_commit);
+      expect_refusal(opposite.error_code, kTxnFencing, "a second EndTxn with the opposite outcome");
+    }
+    const auto again = co_await send_end(producer, identity, is_commit);
+    expect_success(again.error_code, kTxnResponses, "a retry of EndTxn");
+    require(again.producer_id == first.producer_id && again.producer_epoch == first.producer_epoch, kTxnResponses,
+            "a retry of EndTxn returned another producer id or epoch");
+    if (client_->one_in(4)) {
+      const ErrorCode error = co_await produce(producer, identity, &client_->pick(logs_));
+      expect_refusal(error, kTxnFencing, "a write after the end of its transaction");
+    }
+    // In version 1, only a new epoch keeps a late marker from ending the next transaction (KAFKA-17754).
+    if (!is_v2_) co_return co_await bump_epoch(producer);
+    const Identity next{first.producer_id, first.producer_epoch};
+    advance(producer, next, sent);
+  }
+
+  env::Task<> time_out(Producer* producer) {
+    for (Producer& other : producers_)
+      if (other.is_open) co_await end(&other, true);
+    Log* log = &client_->pick(logs_);
+    co_await write(producer, log);
+    const Instant began = std::exchange(producer->since, std::nullopt).value_or(Instant{});
+    const Offset first = uncommitted_in(*producer, *log).front().offset;
+    for (Offset stable = first; stable <= first;) {
+      if (client_->now() > began + latest(timeout_) + kMarkersWithin) throw Inconclusive{};
+      co_await client_->sleep(200ms);
+      stable = (co_await log->requests.list_offset(wire::kLatestTimestamp, true)).offset;
+    }
+    require(client_->now() >= began + earliest(timeout_), kTxnResponses,
+            "a transaction was aborted before its timeout");
+    note_end(producer, false);
+    producer->since = began;
+    const auto response = co_await send_end(producer, producer->identity, true);
+    expect_refusal(response.error_code, kTxnFencing, "a commit after the timeout");
+    co_await bump_epoch(producer);
+  }
+
+  env::Task<> act_as_zombie(Producer* producer, Identity zombie) {
+    const std::uint64_t choice = client_->random().below(5);
+    ErrorCode error = ErrorCode::none;
+    if (choice == 0) {
+      error = co_await produce(producer, zombie, &client_->pick(logs_));
+    } else if (choice == 1) {
+      error = co_await send_offset(producer, zombie);
+    } else if (choice == 2) {
+      error = (co_await send_end(producer, zombie, client_->one_in(2))).error_code;
+    } else if (choice == 3 || producer->is_open) {  // as in Kafka, any InitProducerId aborts an open transaction
+      error = co_await add_partition(producer, zombie, logs_[0].requests.at());
+    } else {
+      error = (co_await init(producer, zombie)).error_code;
+    }
+    constexpr std::array kRequests{"Produce", "TxnOffsetCommit", "EndTxn", "AddPartitionsToTxn", "InitProducerId"};
+    expect_refusal(error, kTxnFencing,
+                   fmt::format("{} of {} in the fenced epoch {}", kRequests.at(choice), producer->id, zombie.epoch));
+  }
+
+  [[nodiscard]] Offset first_open_in(const Log& log) {
+    Offset first = std::numeric_limits<Offset>::max();
+    for (Producer& producer : producers_)
+      if (const auto& records = uncommitted_in(producer, log); !records.empty())
+        first = std::min(first, records[0].offset);
+    return first;
+  }
+
+  // A late marker may still arrive, so the end of the log is read first.
+  env::Task<> compare_stable_offset(Log* log) {
+    const Offset end = (co_await log->requests.list_offset(wire::kLatestTimestamp)).offset;
+    const Offset stable = (co_await log->requests.list_offset(wire::kLatestTimestamp, true)).offset;
+    const Offset open = first_open_in(*log);
+    require(stable <= open && stable >= std::min(open, end), kTxnVisibility,
+            fmt::format("the last stable offset of {} is {} instead of {}", log->requests.at().to_string(), stable,
+                        std::min(open, end)));
+  }
+
+  env::Task<> read(Log* log) {
+    if (log->committed.empty()) co_return;
+    const Offset open = first_open_in(*log);
+    wire::FetchRequest::FetchPartition from{
+        .fetch_offset = client_->random().between(log->committed.begin()->first, log->committed.rbegin()->first)};
+    auto expected = log->committed.lower_bound(from.fetch_offset);
+    for (int left = 4; left > 0 && expected != log->committed.end() && expected->first < open; --left) {
+      const auto response = co_await log->requests.fetch(from, true, true);
+      const std::string request =
+          fmt::format("a read_committed fetch of {} at offset {}", log->requests.at().to_string(), from.fetch_offset);
+      expect_success(response.error_code, kTxnVisibility, request);
+      const Fetched fetched = decode_batches(
+          response.records.value_or(Slice{}),
+          response.aborted_transactions.value_or(std::vector<wire::FetchResponse::AbortedTransaction>{}));
+      require(fetched.next <= open, kTxnVisibility, fmt::format("{} passed the open transaction at {}", request, open));
+      for (const ProbeRecord& record : fetched.records) {
+        require(log->committed.contains(record.offset), kTxnVisibility,
+                fmt::format("{} returned the aborted record at {}", request, record.offset));
+        if (expected != log->committed.end() && record == expected->second) ++expected;
+      }
+      if (expected != log->committed.end())
+        require(fetched.next != kNoOffset && expected->first >= fetched.next, kTxnVisibility,
+                fmt::format("{} did not return the committed record at {}", request, expected->first));
+      from.fetch_offset = fetched.next;
+    }
+  }
+
+  ProbeClient* client_;
+  std::string name_;
+  bool is_v2_;
+  std::set<std::string>* ids_;
+  Duration timeout_;
+  GroupOffsets offsets_;
+  std::array<Log, 2> logs_;
+  std::array<Producer, 2> producers_;
+  std::int64_t values_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<Model> make_transaction_model(const ModelOptions& options) {
+  return std::make_unique<TransactionModel>(options);
+}
+
+}  // namespace ordeal::sim
