@@ -1,4 +1,4 @@
-"""`ordeal mutate`: measures the search with bugs that nobody has scripted."""
+"""`ordeal mutate`: measures the search with bugs that have no scenario."""
 
 import argparse
 import dataclasses
@@ -37,6 +37,7 @@ def parser() -> Parser:
     p.add_argument("--sample", type=int, default=1, metavar="N", help="the seed that chooses the mutants (default 1)")
     p.add_argument("--mutants", type=int, default=40, metavar="N", help="the number of mutants (default 40)")
     p.add_argument("--known", nargs="?", const="", metavar="GROUPS", help="search for the known bugs instead, or those of some groups")
+    p.add_argument("--only", action="append", metavar="TEXT", help="search only for the bugs whose names contain this; can be repeated")
     p.add_argument("--budget", default=f"{QUICK_S}s", metavar="T", help=f"the CPU time per bug (default {QUICK_S}s)")
     p.add_argument("--revision", metavar="REV", help="measure the simulator of this commit, with the same mutants")
     p.add_argument("--no-futures", action="store_true", help="run only new seeds")
@@ -54,16 +55,14 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
         raise usage(f"--mutants must be from 1 to {mutant_build.MUTANTS_MAX}, and --jobs and --budget must be positive")
     sample = mutants.sample(paths.ROOT, arguments.sample, arguments.mutants) if arguments.known is None else []
     if arguments.list:
-        terminal.lines(map(str, sample))
+        terminal.lines(_selected(list(map(str, sample)), arguments.only))
         return PASS
     first = int(time.time()) * 1000 if arguments.first is None else arguments.first
     options = ["--budget", arguments.budget, "--first", str(first), *["--no-futures"] * arguments.no_futures]
     out, rows = runs.create("mutate", arguments.out), []
     with ThreadPoolExecutor(arguments.jobs or build.jobs()) as pool:
         for row in (
-            _of_mutants(sample, arguments.revision, options, out, pool, terminal)
-            if sample
-            else _of_known(arguments, options, pool, terminal)
+            _of_mutants(sample, arguments, options, out, pool, terminal) if sample else _of_known(arguments, options, pool, terminal)
         ):
             rows.append(row | {"result": _result(row, budget_s)})
             append(out / "mutate.jsonl", rows[-1] | {"commit": arguments.revision or facts.versions().get("commit"), "options": options})
@@ -77,6 +76,15 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
         )
     terminal.line(f"details: {paths.shown(out / 'mutate.jsonl')}")
     return VIOLATION if any("alarm" in row for row in rows) else PASS
+
+
+def _selected(names: list[str], only: list[str] | None) -> list[str]:
+    for text in only or ():
+        if not any(text in name for name in names):
+            raise usage(
+                f"--only {text}: no bug has that in its name", "--list shows the mutants, and docs/evidence/known-bugs.md the known bugs"
+            )
+    return [name for name in names if not only or any(text in name for text in only)]
 
 
 def _result(row: Row, budget_s: float) -> str:
@@ -101,15 +109,17 @@ def _of_known(arguments: argparse.Namespace, options: list[str], pool: ThreadPoo
     bugs = [Bug(bug["name"], bug["id"][0], ("--mutate", bug["name"])) for bug in known if bug["id"][0] in (arguments.known or bug["id"])]
     if not bugs:
         raise usage(f"--known {arguments.known}: there is no such group", "name groups by their letters, such as DHI")
+    names = _selected([bug.name for bug in bugs], arguments.only)
     programs = mutant_build.prepare([], arguments.revision, terminal)[0] if arguments.revision else Path(simulator.program()).parent
-    return pool.map(Measurement(programs, options).search, bugs)
+    return pool.map(Measurement(programs, options).search, [bug for bug in bugs if bug.name in names])
 
 
 def _of_mutants(
-    sample: list[mutants.Mutant], revision: str | None, options: list[str], out: Path, pool: ThreadPoolExecutor, terminal: Terminal
+    sample: list[mutants.Mutant], arguments: argparse.Namespace, options: list[str], out: Path, pool: ThreadPoolExecutor, terminal: Terminal
 ) -> Iterator[Row]:
     """A first search without a mutant shows which of them it reaches, so that the others cost nothing."""
-    programs, planted = mutant_build.prepare(sample, revision, terminal)
+    names = _selected(list(map(str, sample)), arguments.only)
+    programs, planted = mutant_build.prepare(sample, arguments.revision, terminal)
     measurement = Measurement(programs, options)
 
     def search(number: int, bug: Bug) -> tuple[Row, list[tuple[bool, bool]]]:
@@ -132,4 +142,4 @@ def _of_mutants(
         row, own = search(number, bug)
         return row | {"differed": own[number][1]}
 
-    yield from pool.map(of_mutant, range(len(sample)))
+    yield from pool.map(of_mutant, [number for number, mutant in enumerate(sample) if str(mutant) in names])

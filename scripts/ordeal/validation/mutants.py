@@ -1,6 +1,6 @@
 """Finds the decision points of the broker's state machines, and makes small random changes to them."""
 
-import random
+import hashlib
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -101,7 +101,7 @@ def _sites(text: str) -> Iterator[tuple[int, str, str, str]]:
 
 def every_mutant(root: Path) -> list[Mutant]:
     found = []
-    for file in sorted({file for pattern in DECIDERS for file in root.glob(pattern) if not file.stem.endswith("_test")}):
+    for file in sorted({file for pattern in DECIDERS for file in root.glob(pattern) if not file.stem.endswith(("_test", "_invariants"))}):
         text = file.read_text()
         starts: dict[str, list[int]] = {}
         for start, original, kind, changed in _sites(text):
@@ -112,9 +112,14 @@ def every_mutant(root: Path) -> list[Mutant]:
 
 
 def sample(root: Path, seed: int, size: int) -> list[Mutant]:
-    """The kinds take turns, and no two mutants share a line."""
-    shuffled = every_mutant(root)
-    random.Random(seed).shuffle(shuffled)
+    """The kinds take turns, and no two mutants share a line. A change elsewhere in the broker leaves a mutant in its sample."""
+
+    def rank(mutant: Mutant) -> bytes:
+        return hashlib.sha256(
+            repr((seed, mutant.file, mutant.original.split(), mutant.changed.split(), mutant.occurrence)).encode()
+        ).digest()
+
+    shuffled = sorted(every_mutant(root), key=rank)
     by_kind = [iter([mutant for mutant in shuffled if mutant.kind == kind]) for kind in KINDS]
     chosen: dict[tuple[str, int], Mutant] = {}
     for mutants in zip(*by_kind, strict=False):

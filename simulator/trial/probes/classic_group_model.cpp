@@ -170,7 +170,8 @@ class ClassicGroupModel final : public Model {
   }
 
   env::Task<ProbeClient::Pending<wire::SyncGroupRequest>> send_sync(const Member* member) {
-    wire::SyncGroupRequest request{group_, generation_, member->id, member->instance_id};
+    wire::SyncGroupRequest request{
+        group_, generation_, member->id, member->instance_id, "consumer", leader_response_.protocol_name};
     if (member->is_leader)
       for (const Member& one : members_) request.assignments.push_back({one.id, Slice::own(one.assignment)});
     return client_->send(offsets_.coordinator(), std::move(request), client_->version(3, 5), member->lane);
@@ -384,7 +385,7 @@ class ClassicGroupModel final : public Model {
       error = co_await heartbeat(zombie);
     } else if (name == std::string_view("SyncGroup")) {
       const wire::SyncGroupRequest request{group_, zombie.generation, zombie.member_id, zombie.instance_id};
-      error = (co_await call(request, 5)).error_code;
+      error = (co_await call(request, 4)).error_code;
     } else {
       error = co_await offsets_.commit(zombie, any_partition());
     }
