@@ -19,6 +19,7 @@ namespace ordeal::sim {
 // Gives faults access to the cluster's controller and clients. In a simulation without brokers the hooks are empty, and
 // steps that need them are missed.
 struct ClusterHooks {
+  std::function<bool(const std::string& topic)> is_hidden;  // from the roles of a plan
   // Sends a request through node `via`, or through any serving node if it is kNoNode. The response is not awaited.
   std::function<Status(const meta::ControllerRequest& request, NodeId via)> send_request;
   // Asks the leader to delete the older half of a partition, and returns the new log start offset without waiting.

@@ -66,7 +66,9 @@ void FaultStage::revive() {
 
 void FaultStage::observe(const TraceEvent& event) {
   if (event.kind == "broker.ready") ready_[event.node] = world_.incarnation(event.node);
-  plan::RoleTracker::observe(event, view_);
+  const auto& is_hidden = effects_.hooks().is_hidden;
+  if (const auto topic = event.text("topic"); !topic || !is_hidden || !is_hidden(*topic))
+    plan::RoleTracker::observe(event, view_);
   if (on_event) on_event(event);
 }
 

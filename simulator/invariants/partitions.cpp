@@ -50,7 +50,7 @@ void PartitionInvariants::observe(const TraceEvent& event) {
     nodes_[event.node].own_high_watermark.erase(at);
   }
   if (event.kind == "log.cleaned") partitions_[at].compacted = true;
-  if (event.kind == "log.retention") partitions_[at].begins[event.node] = event.number("to").value_or(0);
+  if (event.kind == "log.retention") partitions_[at].log_start = std::max(partitions_[at].log_start, event.number("to").value_or(0));
 }
 
 // Its topic was deleted, and another has the name now: everything begins anew.

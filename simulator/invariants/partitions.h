@@ -49,7 +49,8 @@ class PartitionInvariants {
     Offset high_watermark = 0;
     std::vector<BatchId> truth;            // committed batches in order
     std::map<NodeId, std::size_t> agrees;  // how many of them the replica is known to hold
-    std::map<NodeId, Offset> begins;       // where retention has moved the replica's start
+    // The highest of any replica. A leader forgets the epochs below it, so a follower cannot detect a divergence there.
+    Offset log_start = 0;
     std::set<NodeId> lossy;   // replicas that lost unsynced or all bytes, or may believe so, and did not rejoin since
     std::set<NodeId> behind;  // of those, the ones whose loss may still be unknown to their leader
     std::set<NodeId> committed_isr;       // the controller's

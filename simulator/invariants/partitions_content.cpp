@@ -29,13 +29,11 @@ PartitionInvariants::Agreement PartitionInvariants::compare(PartitionView& view,
   // Each replica compacts by itself and when it likes: batches go and shrink, but none ends earlier for it.
   if (view.compacted) return model->end() >= view.truth_end() ? Agreement::holds : Agreement::shorter;
   agrees = std::min(agrees, view.truth.size());
-  const auto moved = view.begins.find(node);  // files go as a whole, the log's start moves within them
-  const Offset begins = moved == view.begins.end() ? 0 : moved->second;
   while (agrees > 0 && view.truth[agrees - 1].last_offset >= model->valid_below()) --agrees;
   model->forget_damage();
   for (; agrees < view.truth.size(); ++agrees) {
     const BatchId& wanted = view.truth[agrees];
-    if (wanted.last_offset < std::max(model->deleted_to(), begins)) continue;  // retention took it
+    if (wanted.last_offset < std::max(model->deleted_to(), view.log_start)) continue;  // retention took it
     const std::size_t found = model->find(wanted.base_offset);
     if (found == model->size()) return Agreement::shorter;
     if (model->batch(found) != wanted) return Agreement::differs;

@@ -280,6 +280,11 @@ ClusterHooks Trial::hooks() {
   hooks.send_request = [this](const meta::ControllerRequest& request, NodeId via) {
     return cluster_->tell_controller(request, kRequestBound, via);
   };
+  // A plan's `leader` and `records.delete` mean the workload's partitions, not those that only a probe uses.
+  hooks.is_hidden = [this](const std::string& topic) {
+    const bool is_own = topic.starts_with("__") ? !chosen_.empty() : std::ranges::count(workload_.topics, topic, &workload::TopicSpec::name) > 0;
+    return !is_own && (!options_.probes.empty() || options_.recreate_topic);
+  };
   hooks.delete_records = [this](const TopicPartition& at) { return cluster_->delete_older_half(at); };
   hooks.pause_clients = [this](bool off) { pause_clients(off); };
   hooks.voters = [this] { return cluster_->voters().value_or(world().nodes()); };

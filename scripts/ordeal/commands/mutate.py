@@ -82,7 +82,7 @@ def _selected(names: list[str], only: list[str] | None) -> list[str]:
     for text in only or ():
         if not any(text in name for name in names):
             raise usage(
-                f"--only {text}: no bug has that in its name", "--list shows the mutants, and docs/evidence/known-bugs.md the known bugs"
+                f"--only {text}: matches no bug", "--list shows the mutants, and docs/evidence/known-bugs.md the known bugs"
             )
     return [name for name in names if not only or any(text in name for text in only)]
 

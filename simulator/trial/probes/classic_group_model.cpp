@@ -34,7 +34,7 @@ class ClassicGroupModel final : public Model {
   }
 
   env::Task<> observe() override {
-    client_->locate(offsets_.coordinator());
+    if (client_->locate(offsets_.coordinator())) knows_all_protocols_ = false;
     const wire::DescribeGroupsRequest request{{group_}};
     const auto described = (co_await call(request, client_->version(4, 5))).groups.at(0);
     expect_success(described.error_code, kClassicRebalance, "DescribeGroups");
@@ -106,7 +106,7 @@ class ClassicGroupModel final : public Model {
   void resubscribe(Member* member) {
     const std::string unique = std::to_string(++subscriptions_);
     member->metadata = wire::encode_subscription({{kClassicTopic}, Bytes(unique.begin(), unique.end())});
-    member->prefers_sticky = !client_->one_in(4);
+    member->prefers_sticky = !knows_all_protocols_ || !client_->one_in(4);
   }
 
   void forget(const Member* member) {
@@ -215,6 +215,7 @@ class ClassicGroupModel final : public Model {
       const std::string assignment = fmt::format("{} {}", member.id, generation_);
       member.assignment.assign(assignment.begin(), assignment.end());
     }
+    knows_all_protocols_ = true;
     check_leader();
   }
 
@@ -317,7 +318,8 @@ class ClassicGroupModel final : public Model {
 
   // A follower that repeats its JoinGroup causes no rebalance. The leader does, and so does a new subscription.
   env::Task<> join_again(Member* member) {
-    if (!member->is_leader && client_->one_in(2)) co_return co_await rejoin_without_rebalance(member);
+    if (!member->is_leader && knows_all_protocols_ && client_->one_in(2))
+      co_return co_await rejoin_without_rebalance(member);
     if (!member->is_leader || client_->one_in(2)) resubscribe(member);
     expect_round();
     Member& other = client_->pick(members_);
@@ -402,7 +404,8 @@ class ClassicGroupModel final : public Model {
   std::vector<Committer> former_;
   std::int32_t generation_ = 0;
   wire::JoinGroupResponse leader_response_;
-  Instant round_ends_ = kForever;  // at the earliest, by its timeout
+  Instant round_ends_ = kForever;    // at the earliest, by its timeout
+  bool knows_all_protocols_ = true;  // a new coordinator loads only the chosen one
   int lanes_ = 0;
   int subscriptions_ = 0;
 };

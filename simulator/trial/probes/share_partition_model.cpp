@@ -46,7 +46,9 @@ class SharePartitionModel final : public Model {
     const wire::DescribeShareGroupOffsetsRequest request{{{group_}}};
     const auto described = (co_await client_->call(coordinator_, request, 1)).groups.at(0);
     expect_success(described.error_code, kShareAcknowledgement, "DescribeShareGroupOffsets");
-    const Offset start = described.topics.empty() ? kNoOffset : described.topics[0].partitions.at(0).start_offset;
+    require(!described.topics.empty(), kShareAcknowledgement, "the group has lost its start offset");
+    expect_success(described.topics[0].partitions.at(0).error_code, kShareAcknowledgement, "DescribeShareGroupOffsets");
+    const Offset start = described.topics[0].partitions[0].start_offset;
     const Offset lowest = first_where([](const Record& record) { return !record.is_settled; });
     const Offset highest = first_where([this](const Record& record) { return is_surely_unsettled(record); });
     require(lowest <= start && start <= highest, kShareAcknowledgement,
