@@ -189,6 +189,28 @@ TEST_CASE("forgotten-record: unless its deliveries were, or may have been, used 
   CHECK(Queue("false").get(7, 1, 1).ack(7, 1, accept).get(8, 0, 2).of("forgotten-record") == Standing::allowed);
 }
 
+TEST_CASE("forgotten-record: not below a log start offset that a restart has lowered again") {
+  const auto skipped = [](std::initializer_list<const char*> faults, std::optional<Offset> traced_start) {
+    Queue queue;
+    queue.get(7, 1, 1).ack(7, 1, accept);
+    for (const char* kind : faults) {
+      const nlohmann::json body{{"kind", kind}, {"targets", {"n2"}}, {"verified", true}};
+      queue.context.faults.push_back(testing::fault(queue.now(), "fault.begin", kind, body));
+    }
+    if (traced_start) {
+      TraceEvent deletion = testing::leader(2, 1, 0);
+      deletion.kind = "log.retention";
+      deletion.body["to"] = *traced_start;
+      queue.context.traces.push_back(deletion);
+    }
+    return queue.of("forgotten-record");
+  };
+  CHECK(skipped({"records.delete", "proc.kill"}, 1) == Standing::held);
+  CHECK(skipped({"records.delete", "proc.kill"}, std::nullopt) == Standing::unknown);
+  CHECK(skipped({"records.delete", "proc.kill"}, 0) == Standing::violated);
+  CHECK(skipped({"records.delete"}, 1) == Standing::violated);
+}
+
 TEST_CASE("forgotten-record: past the start offset only if the leader has had nothing to deliver for a long time") {
   CHECK(Queue().get(7, 0, 1).ack(7, 0, accept).wait(5).get(7, kNoOffset, -1).of("forgotten-record", 1) ==
         Standing::unknown);

@@ -100,7 +100,7 @@ class Effects {
   ClusterHooks hooks_;
   Random random_;
   std::map<std::string, std::string> addresses_;                               // n1, c1 -> host
-  std::map<std::string, std::map<std::string, std::string>> settings_before_;  // by step: the topic's overrides
+  std::map<std::string, std::map<std::string, std::string>> settings_before_;  // by topic: its overrides
   std::map<TopicPartition, std::vector<NodeId>> replicas_before_;              // of active reassignments
   std::map<std::string, std::map<NodeId, bool>> timed_;  // active steps that have timers; true: the clock is shifted
   std::string removal_;                                  // the active step of broker.remove

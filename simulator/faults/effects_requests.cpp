@@ -137,13 +137,12 @@ Result<std::string> Effects::request_settings(const plan::Step& step) {
   std::map<std::string, std::optional<std::string>> set;
   for (const auto& [key, value] : step.params.set) set[key] = value;
   ORDEAL_TRY(send_request(step, settings_request(topic, set)));
-  // Faults may overlap, so each restores what the topic had before the first. No step id contains a space.
-  settings_before_[step.id] = settings_before_.try_emplace("topic " + topic, before).first->second;
+  settings_before_.try_emplace(topic, before);  // faults may overlap, so each restores what preceded the first
   return "requested new settings for " + topic;
 }
 
 std::string Effects::restore_settings(const plan::Step& step) {
-  const auto before = settings_before_.find(step.id);
+  const auto before = settings_before_.find(topic_of(step));
   if (before == settings_before_.end()) return "over";
   std::map<std::string, std::optional<std::string>> set;
   for (const auto& [key, value] : step.params.set) {

@@ -27,8 +27,8 @@ class TransactionInvariants {
   // An unclean election chose its leader, which then aborts what it finds open: no coordinator has decided that.
   void recovering(const TopicPartition& at, LeaderEpoch epoch) { recovering_.emplace(at, epoch); }
 
-  // The last stable offset that a leader has together with this HW. Retention may delete what an open transaction wrote;
-  // then it is where the log starts.
+  // The last stable offset that a leader has together with this HW. It may pass an open transaction that began below the
+  // log start.
   void stable(const TopicPartition& at, NodeId node, LeaderEpoch epoch, Offset last_stable, Offset high_watermark,
               Offset log_start = 0);
   // Some transaction has written there: else the two are always the same.

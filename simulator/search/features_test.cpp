@@ -52,6 +52,9 @@ TEST_CASE("invalid options of the simulated clients are rejected by name") {
   CHECK(error_of(R"({"client_protocol": {"sessions": true}})").contains("sessions"));
   CHECK(error_of(R"({"client_protocol": 5})").contains("client_protocol"));
   CHECK(error_of(R"({"recreate_topic": "yes"})").contains("recreate_topic"));
+  CHECK(error_of(R"({"probes": ["log", "lag"]})").contains("unknown probe \"lag\""));
+  CHECK(error_of(R"({"probes": ["log", "log"]})").contains("twice"));
+  CHECK(error_of(R"({"probes": "log"})").contains("must be a list"));
 }
 
 TEST_CASE("a future of a future is a scenario that can be stored and read again") {

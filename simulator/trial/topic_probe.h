@@ -1,8 +1,8 @@
 // Deletes and re-creates one topic throughout a simulation, and checks that nothing of a deleted topic survives.
 //
-//   DeletedTopicGone       A new topic serves a record or a committed offset of a deleted one, or a node retains a
-//   replica. UniqueTopicId          A new topic has the id of an earlier one. AssignmentFollowsTopic After the faults,
-//   a group's only member is not assigned the topic's current partitions.
+//   - DeletedTopicGone: a new topic serves a record or an offset of a deleted one, or a node retains a replica.
+//   - UniqueTopicId: a new topic has the id of an earlier one.
+//   - AssignmentFollowsTopic: after the faults, a group's only member lacks the topic's current partitions.
 #pragma once
 
 #include <set>

@@ -81,9 +81,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
 def _selected(names: list[str], only: list[str] | None) -> list[str]:
     for text in only or ():
         if not any(text in name for name in names):
-            raise usage(
-                f"--only {text}: matches no bug", "--list shows the mutants, and docs/evidence/known-bugs.md the known bugs"
-            )
+            raise usage(f"--only {text}: matches no bug", "--list shows the mutants, and docs/evidence/known-bugs.md the known bugs")
     return [name for name in names if not only or any(text in name for text in only)]
 
 

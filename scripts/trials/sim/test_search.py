@@ -132,6 +132,10 @@ def test_trials_and_comparisons_run_on_the_workers(tmp_path, cluster):
 @pytest.mark.parametrize(
     ("bug", "invariant"),
     [
+        ("repl.count_diverging_fetch", "FollowerProgress"),
+        ("isr.hw_uses_committed_isr_only", "CommitWaitsForIsr"),
+        ("raft.vote_not_persisted", "RaftPersists"),
+        ("raft.commit_old_term", "RaftCommit"),
         ("txn.double_bump", "ProducerEpochRises"),
         ("grp.no_sync_timeout", "GroupResponds"),
         ("grp.accept_old_generation_commit", "CommitOfMember"),

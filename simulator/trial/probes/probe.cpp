@@ -31,6 +31,7 @@ int index_of(std::string_view kind) {
 ConfigMap probe_settings() {
   ConfigMap settings{{"group.share.min.record.lock.duration.ms", "1000"},
                      {"group.share.record.lock.duration.ms", "1500"},
+                     {"group.share.partition.max.record.locks", "100"},
                      {"group.share.delivery.count.limit", "4"},
                      {"log.cleaner.backoff.ms", "1000"}};
   for (const std::string prefix : {"group.consumer.", "group.share."}) {

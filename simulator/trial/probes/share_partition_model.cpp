@@ -199,7 +199,8 @@ class SharePartitionModel final : public Model {
     };
     const Acknowledgements acknowledgements =
         with_acknowledgements ? choose_acknowledgements(*session, false) : Acknowledgements{};
-    const bool is_due = records_.contains(first_where(is_available));
+    const Offset window_end = first_where([](const Record& record) { return !record.is_settled; }) + config_.max_locks;
+    const bool is_due = first_where(is_available) < std::min(window_end, records_.rbegin()->first + 1);
     const bool is_exact = client_->one_in(2);
     const auto max_records = static_cast<std::int32_t>(client_->random().between(1, 8));
     wire::ShareFetchRequest request{group_, session->member_id, session->epoch++, is_due ? 300 : 0, 1};

@@ -1,0 +1,99 @@
+"""Each check of the simulator that no known bug triggers fails plain seeds when a matching bug is planted in the broker."""
+
+import json
+import os
+import re
+import subprocess
+
+import pytest
+
+from ordeal.terminal import Terminal
+from ordeal.validation import mutant_build
+from ordeal.validation.mutants import Mutant
+
+SEEDS_MAX = 400
+
+
+class Plant(Mutant):
+    """Replaces any expression, or drops a statement."""
+
+    def start_in(self, text):
+        return [found.start() for found in re.finditer(re.escape(self.original), text)][self.occurrence]
+
+    def switchable(self, number):
+        return f"(ordeal_mutant({number}) ? ({self.changed}) : ({self.original}))" if self.changed else super().switchable(number)
+
+
+def plant(file, original, changed="", occurrence=0):
+    return Plant(f"broker/{file}", 0, "planted", original, changed, occurrence)
+
+
+# The key is the invariant, and after a colon some of its text.
+PLANTS = {
+    "ActiveLeader": plant("meta/controller_elections.cpp", "partition.leader == kNoNode && partition.has_replica(back)", "false"),
+    "ElectionOrder": plant("meta/controller_elections.cpp", "!assume.unclean && !unclean_allowed(topic)", "false"),
+    "EligibleReplicas": plant("meta/controller_elections.cpp", "std::ssize(isr) >= partition.min_isr(min_isr)", "false"),
+    "Reassignment": plant("meta/controller_moves.cpp", "!partition.moving()", "true", 1),
+    "BrokerEpoch": plant("meta/controller_brokers.cpp", "request.current_metadata_offset() >= broker.epoch", "true"),
+    "UniqueId": plant("meta/controller_topics.cpp", "first + kProducerIdBlock", "first + 1"),
+    "UniqueTopicId": plant(
+        "meta/controller_topics.cpp",
+        "new_topic_id()",
+        'topic.name() == "ordeal-recreated" ? uuid_from_bytes("0123456789abcdef") : new_topic_id()',
+        1,
+    ),
+    "RaftVote": plant("meta/raft_election.cpp", "longer && !(hard_state_.blank && request.last_index > 0)", "true"),
+    "IsrProposal": plant("replica/partition_isr.cpp", "position < high_watermark_", "false"),
+    "FollowerCurrent": plant("replica/partition.cpp", "known <= high_watermark_", "true"),
+    "NoProgress: without a fault": plant("replica/partition.cpp", "high_watermark_ < epoch_start_", "leader_epoch_ > 0"),
+    "DeletedTopicGone": plant(
+        "replica/manager_roles.cpp",
+        "assigned_here(*image, replica.at(), replica.topic_id())",
+        "!image->topic(replica.topic_id()) || assigned_here(*image, replica.at(), replica.topic_id())",
+    ),
+    "LogContent": plant("replica/manager_records.cpp", "offset > high_watermark", "offset >= high_watermark"),
+    "LogLookups": plant("log/lookup.cpp", "record.timestamp >= wanted", "record.timestamp > wanted"),
+    "DerivedState": plant("log/truncate.cpp", "log_end_ == old_end", "true"),
+    "Idempotence": plant("log/producer_state.cpp", "entry.batches.size() > kBatchesRemembered", "entry.batches.size() > 4"),
+    "TxnVisibility": plant("log/producer_state.cpp", "static_cast<std::int16_t>(wire::ControlType::abort)", "7"),
+    "TxnResponses": plant("coord/txn/txn_shard_init.cpp", "!held_last(old, request.expected)", "true"),
+    "TxnFencing": plant("coord/txn/txn_shard_end.cpp", "!same_outcome(transaction, commit)", "false"),
+    "TxnTransition": plant("coord/txn/txn_shard_end.cpp", "transaction.state == State::prepare_commit", "false", 1),
+    "CommittedOffsets": plant("coord/group/shard_offsets.cpp", "consumed.contains(topic.name)", "false"),
+    "ClassicRebalance": plant("coord/group/shard_join.cpp", "member.protocols == protocols_of(request)", "true"),
+    "GroupState": plant("coord/group/shard_join.cpp", "group.is_leader(old_id)", "false"),
+    "UniqueInstance": plant("coord/group/shard_join.cpp", "group.static_members[*request.group_instance_id] = member_id;"),
+    "GenerationPersisted": plant("coord/group/shard_members.cpp", "write(out, *group);"),
+    "MemberFencing": plant("coord/group/shard_members.cpp", "request.generation_id != group->generation", "false"),
+    "Membership": plant("coord/group/shard_consumer.cpp", "request.member_epoch != current.previous_epoch", "true"),
+    "Assignment": plant("coord/group/consumer/change.cpp", "before.pattern != member.pattern", "false"),
+    "AssignmentFollowsTopic": plant("coord/group/consumer/change.cpp", "hash == group_->epoch().topics_hash", "true"),
+    "MemberEpochs": plant("coord/group/consumer/change.cpp", "last.epoch >= group_->epoch().epoch", "false"),
+    "Reconciliation": plant("coord/group/consumer/change.cpp", "target.contains(at)", "true"),
+    "ShareDelivery": plant("coord/share/share_partition.cpp", "status.holder == holder", "true", 2),
+    "ShareAcknowledgement": plant("coord/share/share_sessions.cpp", "epoch != found->second->epoch", "false"),
+    "SingleHolder": plant("coord/share/share_partition.cpp", "status.holder == holder", "true"),
+    "ShareStatePersisted": plant("coord/share/share_partition.cpp", "++version_;", occurrence=1),
+    "RunsCover": plant("coord/share/share_partition.cpp", "holding->second.last = first - 1;"),
+    "LockLimit": plant("coord/share/share_partition.h", "end_ - persisted_start_ < config_->max_locks", "true"),
+}
+
+
+@pytest.fixture(scope="module")
+def program():
+    programs, planted = mutant_build.prepare(list(PLANTS.values()), None, Terminal())
+    assert len(planted) == len(PLANTS)
+    return programs / "ordeal-sim"
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("check", PLANTS)
+def test_a_planted_bug_fails_its_check_in_plain_seeds(program, check):
+    invariant, _, text = check.partition(": ")
+    enabled = os.environ | {mutant_build.ENABLED: str(list(PLANTS).index(check))}
+    for seed in range(1, SEEDS_MAX):
+        done = subprocess.run([program, "--seed", str(seed), "--json"], env=enabled, capture_output=True, text=True)
+        violations = json.loads(done.stdout)["violations"] if done.returncode == 1 else []
+        if any(one.get("invariant") == invariant and text in one["text"] for one in violations):
+            return print(f"seed {seed}")
+    pytest.fail(f"{SEEDS_MAX} seeds did not violate {check}")

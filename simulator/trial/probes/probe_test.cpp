@@ -1,0 +1,40 @@
+#include <doctest/doctest.h>
+
+#include "faults/plan/draw.h"
+#include "simulator/trial/probes/kinds.h"
+#include "simulator/trial/sim_setup.h"
+
+namespace ordeal::sim {
+namespace {
+
+TrialResult run_probes(const nlohmann::json& probes, const std::string& fault, const std::string& bug = "") {
+  const std::string text = fmt::format("name: probed\nsteps: [{{id: f, when: 2s, hold: 1s, {}}}]", fault);
+  const Result<plan::Plan> faults = plan::parse_plan(text, "probed");
+  REQUIRE_MESSAGE(faults.has_value(), faults.error().text);
+  scenario::Scenario scenario;
+  scenario.bug = bug;
+  scenario.workload = {{"probes", probes}, {"rate", 10}};
+  auto options = trial_options(scenario, true);
+  REQUIRE_MESSAGE(options.has_value(), options.error().to_string());
+  return Trial::run(std::move(*options), plan::draw(*faults, scenario.seed, 8s), 8s);
+}
+
+TEST_CASE("every probe runs through a power failure of a correct cluster, and repeats exactly") {
+  const TrialResult result = run_probes(kProbeKinds, "do: node.power_cut, on: all");
+  CHECK_MESSAGE(result.outcome() == checker::Outcome::pass, result.sentence());
+  for (const std::string_view kind : kProbeKinds) CHECK_MESSAGE(result.probe_bursts.at(std::string(kind)) > 5, kind);
+  CHECK(run_probes(kProbeKinds, "do: node.power_cut, on: all").digest == result.digest);
+}
+
+TEST_CASE("a probe finds a bug that the workload does not reach") {
+  const std::string fault = "do: proc.pause, on: follower";
+  CHECK(run_probes(nlohmann::json::array(), fault, "idem.accept_gap").outcome() == checker::Outcome::pass);
+  CHECK(run_probes({"log"}, fault, "idem.accept_gap").sentence().starts_with("Idempotence: probe-log-1: sequence"));
+}
+
+TEST_CASE("a probe whose model does not hold under the faults is not reported as having run") {
+  CHECK(run_probes({"log"}, "do: clock.jump, on: leader, params: {offset: 2h}").probe_bursts.empty());
+}
+
+}  // namespace
+}  // namespace ordeal::sim
