@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "broker/base/invariant.h"
 #include "broker/base/mark.h"
 #include "broker/log/log_files.h"
 #include "broker/log/partition_log.h"
@@ -70,6 +71,8 @@ CleanTicket PartitionLog::prepare_cleaning(WallMs now, Offset high_watermark) co
   ticket.end_ = cleanable_end(now, high_watermark);
   ticket.generation_ = generation_;
   if (ticket.end_ <= ticket.dirty_from_) return ticket;
+  ORDEAL_INVARIANT("OffsetsOrdered", ticket.end_ <= last_stable(high_watermark),
+                   "{} is compacted up to offset {}, which is not stable", partition_.to_string(), ticket.end_);
   for (auto it = segments_.begin(); it != segments_.end() && it->first < ticket.end_; ++it) {
     const Segment& segment = *it->second;
     ticket.sources_.push_back({it->first, std::next(it)->first, segment.size(), segment.name(), segment.file()});

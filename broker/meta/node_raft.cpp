@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "broker/base/invariant.h"
 #include "broker/base/mark.h"
 #include "broker/env/buggify.h"
 #include "broker/meta/control_codec.h"
@@ -199,6 +200,8 @@ void Node::Impl::send_snapshots(const std::vector<NodeId>& peers) {
   if (peers.empty()) return;
   ORDEAL_MARK("raft.snapshot_sent");
   const raft::Snapshot snapshot = encode_snapshot(*image_, raft_->snapshot_base(image_->offset()));
+  ORDEAL_INVARIANT("SnapshotAtLogStart", snapshot.base.index == image_->offset(),
+                   "a snapshot of the entries up to {} is sent as one up to {}", image_->offset(), snapshot.base.index);
   for (const NodeId peer : peers)
     for (const raft::Message& message : raft_->snapshot_messages(peer, snapshot)) send_raft(message);
 }

@@ -50,14 +50,24 @@ std::optional<std::string> epochs_difference(const ReplicaModel& disk, const log
   return std::nullopt;
 }
 
+// Even compaction keeps the last batch of each producer, and its open transaction.
+std::optional<std::string> unfounded_producer(const LogOnDisk& disk, Offset disk_start, const log::PartitionLog& log) {
+  for (const auto& [id, entry] : log.producers().entries()) {
+    const ProducerOnDisk found = disk.producers.contains(id) ? disk.producers.at(id) : ProducerOnDisk{};
+    const Offset last = entry.batches.empty() ? kNoOffset : entry.batches.back().last_offset;
+    if ((last >= disk_start && last != found.last_offset) ||
+        (entry.txn_first_offset >= disk_start && found.open_since == kNoOffset))
+      return fmt::format("has a batch of producer {} at offset {} or its transaction at {}, which the log lacks", id,
+                         last, entry.txn_first_offset);
+    if (entry.txn_first_offset != kNoOffset &&
+        log.last_stable(log.log_end()) > std::max(entry.txn_first_offset, log.log_start()))
+      return fmt::format("has its last stable offset beyond the open transaction at {}", entry.txn_first_offset);
+  }
+  return std::nullopt;
+}
+
 std::optional<std::string> producers_difference(const LogOnDisk& disk, Offset disk_start, const log::PartitionLog& log,
                                                 bool may_expire) {
-  for (const auto& [id, entry] : log.producers().entries()) {
-    const Offset last =
-        std::max(entry.txn_first_offset, entry.batches.empty() ? kNoOffset : entry.batches.back().last_offset);
-    if (last >= disk_start && !disk.producers.contains(id))
-      return fmt::format("has producer {} at offset {}, but no batch of it", id, last);
-  }
   for (const auto& [id, expected] : disk.producers) {
     const log::ProducerEntry* entry = log.producers().find(id);
     if (entry == nullptr && may_expire && expected.open_since == kNoOffset) continue;
@@ -68,11 +78,6 @@ std::optional<std::string> producers_difference(const LogOnDisk& disk, Offset di
       return fmt::format(
           "has producer {} in epoch {} with a transaction open at {}, but its batches show epoch {} and {}", id,
           entry->epoch, entry->txn_first_offset, expected.epoch, expected.open_since);
-    // The batches that a coordinator writes have no sequence numbers.
-    const Offset last = entry->batches.empty() ? expected.last_offset : entry->batches.back().last_offset;
-    if (last != expected.last_offset && last >= disk_start)
-      return fmt::format("has the last batch of producer {} at offset {} instead of {}", id, last,
-                         expected.last_offset);
   }
   return std::nullopt;
 }
@@ -100,6 +105,7 @@ std::optional<std::string> derived_state_difference(const ReplicaModel& disk, co
   if (disk.empty() || disk.end() != log.log_end()) return std::nullopt;  // a write is under way
   if (auto difference = epochs_difference(disk, log)) return difference;
   const LogOnDisk found = scan(disk);
+  if (auto difference = unfounded_producer(found, disk.start(), log)) return difference;
   if (found.has_gaps || log.config().compacted) return std::nullopt;  // the state outlives the batches
   if (auto difference = producers_difference(found, disk.start(), log, may_expire)) return difference;
   return aborted_difference(found, log);

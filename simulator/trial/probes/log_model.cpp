@@ -92,10 +92,14 @@ class LogModel final : public Model {
   env::Task<Produced> produce(Bytes batch) { return log_.produce(std::move(batch), client_->version(7, 13)); }
 
   env::Task<> write(Producer* producer) {
-    if (producer->next.producer_id == kNoProducerId) {
+    const bool is_new = producer->next.producer_id == kNoProducerId;
+    if (is_new) {
       const auto response = co_await client_->call(log_.at(), wire::InitProducerIdRequest(), client_->version(0, 5));
       expect_success(response.error_code, kIdempotence, "InitProducerId");
       producer->next = {.producer_id = response.producer_id, .producer_epoch = 0, .base_sequence = 0};
+      if (client_->one_in(2))
+        producer->next.base_sequence =
+            std::numeric_limits<std::int32_t>::max() - static_cast<std::int32_t>(client_->random().below(10));
     } else if (client_->one_in(15)) {
       ++producer->next.producer_epoch;
       producer->next.base_sequence = 0;
@@ -105,6 +109,11 @@ class LogModel final : public Model {
     const Bytes batch = encode_batch(records, producer->next);
     producer->wrote_at = client_->now();
     const Produced produced = co_await produce(batch);
+    // Only a producer that the leader may have forgotten can begin where its sequence numbers will soon wrap.
+    if (is_new && producer->next.base_sequence > 0 && produced.error == ErrorCode::out_of_order_sequence_number) {
+      *producer = {};
+      co_return co_await write(producer);
+    }
     expect_success(produced.error, kIdempotence,
                    fmt::format("the next batch of producer {}", producer->next.producer_id));
     if (!records_.empty() && produced.base_offset > end()) throw Inconclusive{};  // a late request of an earlier model
@@ -112,7 +121,8 @@ class LogModel final : public Model {
             fmt::format("offset {} was acknowledged twice", produced.base_offset));
     for (Offset offset = produced.base_offset; ProbeRecord & record : records)
       records_.push_back({offset++, record.value, record.timestamp, client_->leader_epoch(log_.at())});
-    producer->next.base_sequence += static_cast<std::int32_t>(records.size());
+    producer->next.base_sequence =
+        wire::add_sequence(producer->next.base_sequence, static_cast<std::int32_t>(records.size()));
     producer->batches.push_back({batch, produced.base_offset});
     if (producer->batches.size() > kRetriableBatches + 1) producer->batches.pop_front();
   }
@@ -133,7 +143,8 @@ class LogModel final : public Model {
     wire::BatchOptions options = producer->next;
     const auto epochs = static_cast<ProducerEpoch>(client_->random().between(options.producer_epoch > 0 ? -1 : 0, 1));
     options.producer_epoch = static_cast<ProducerEpoch>(options.producer_epoch + epochs);
-    options.base_sequence = epochs < 0 ? 0 : options.base_sequence + (epochs == 0 ? 1 : 0);
+    options.base_sequence =
+        epochs < 0 ? 0 : std::max(1, wire::add_sequence(options.base_sequence, epochs == 0 ? 1 : 0));
     const Produced produced = co_await produce(encode_batch(new_records(), options));
     expect(produced.error, {epochs < 0 ? ErrorCode::invalid_producer_epoch : ErrorCode::out_of_order_sequence_number},
            kIdempotence,
@@ -148,7 +159,7 @@ class LogModel final : public Model {
     const auto response = co_await log_.fetch(from, client_->one_in(2), true);
     const std::string request = fmt::format("a fetch at offset {}", first.offset);
     expect_success(response.error_code, kLogReads, request);
-    const Fetched fetched = decode_batches(response.records.value_or(Slice{}));
+    const Fetched fetched = decode_batches(response);
     require(std::ranges::count(fetched.records, first) == 1, kLogReads, request + " did not return that record");
     for (const ProbeRecord& record : fetched.records) {
       if (record.offset < first.offset || record.offset >= end()) continue;

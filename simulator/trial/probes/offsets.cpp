@@ -25,6 +25,7 @@ env::Task<ErrorCode> GroupOffsets::commit(Committer committer, TopicPartition at
   const auto response = co_await client_->call(coordinator_, std::move(request), client_->version(9, 10));
   const ErrorCode error = response.topics.at(0).partitions.at(0).error_code;
   if (error == ErrorCode::none) committed_[at] = offset;
+  if (error == ErrorCode::none && staged_.contains(at)) staged_[at] = offset;  // the later record wins (KAFKA-5247)
   co_return error;
 }
 

@@ -48,6 +48,11 @@ Fetched decode_batches(const Slice& batches, const std::vector<wire::FetchRespon
   return fetched;
 }
 
+Fetched decode_batches(const wire::FetchResponse::PartitionData& response) {
+  using Aborted = std::vector<wire::FetchResponse::AbortedTransaction>;
+  return decode_batches(response.records.value_or(Slice{}), response.aborted_transactions.value_or(Aborted{}));
+}
+
 Uuid ProbeLog::topic_id() const { return client_->image_at(at_)->topic(at_.topic)->id; }
 
 env::Task<Produced> ProbeLog::produce(Bytes batch, std::int16_t version, std::optional<std::string> transactional_id) {
@@ -60,11 +65,21 @@ env::Task<Produced> ProbeLog::produce(Bytes batch, std::int16_t version, std::op
 
 env::Task<wire::FetchResponse::PartitionData> ProbeLog::fetch(wire::FetchRequest::FetchPartition from,
                                                               bool read_committed, bool wait) {
+  auto pending = co_await begin_fetch(from, read_committed, wait, 0);
+  co_return co_await end_fetch(std::move(pending));
+}
+
+env::Task<ProbeClient::Pending<wire::FetchRequest>> ProbeLog::begin_fetch(wire::FetchRequest::FetchPartition from,
+                                                                          bool read_committed, bool wait, int lane) {
   from.partition = at_.partition;
   from.partition_max_bytes = one_of(client_->random(), {1, 400, 1 << 20});
   wire::FetchRequest request{.max_wait_ms = wait ? 500 : 0, .min_bytes = 1, .isolation_level = read_committed};
   request.topics.push_back({at_.topic, topic_id(), {from}});
-  auto response = co_await client_->call(at_, std::move(request), client_->version(12, 17));
+  return client_->send(at_, std::move(request), client_->version(12, 17), lane);
+}
+
+env::Task<wire::FetchResponse::PartitionData> ProbeLog::end_fetch(ProbeClient::Pending<wire::FetchRequest> pending) {
+  auto response = co_await client_->receive(std::move(pending));
   expect_success(response.error_code, kLogContent, "Fetch");
   co_return std::move(response.responses.at(0).partitions.at(0));
 }

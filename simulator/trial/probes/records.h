@@ -32,6 +32,7 @@ struct Fetched {
 
 Bytes encode_batch(const std::vector<ProbeRecord>& records, const wire::BatchOptions& options = {});
 Fetched decode_batches(const Slice& batches, const std::vector<wire::FetchResponse::AbortedTransaction>& aborted = {});
+Fetched decode_batches(const wire::FetchResponse::PartitionData& response);
 
 // The requests of one partition, which must have been located.
 class ProbeLog {
@@ -45,6 +46,9 @@ class ProbeLog {
   // Waits briefly for records if `wait` is set.
   env::Task<wire::FetchResponse::PartitionData> fetch(wire::FetchRequest::FetchPartition from, bool read_committed,
                                                       bool wait);
+  env::Task<ProbeClient::Pending<wire::FetchRequest>> begin_fetch(wire::FetchRequest::FetchPartition from,
+                                                                  bool read_committed, bool wait, int lane);
+  env::Task<wire::FetchResponse::PartitionData> end_fetch(ProbeClient::Pending<wire::FetchRequest> pending);
   env::Task<wire::ListOffsetsResponse::ListOffsetsPartitionResponse> list_offset(std::int64_t timestamp,
                                                                                  bool read_committed = false);
   env::Task<> delete_records(Offset before);

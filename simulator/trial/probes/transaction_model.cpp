@@ -4,6 +4,7 @@
 #include "broker/coord/placement.h"
 #include "broker/wire/messages/producer_id.h"
 #include "broker/wire/messages/transactions.h"
+#include "broker/wire/messages/txn_markers.h"
 #include "simulator/trial/probes/admin.h"
 #include "simulator/trial/probes/model.h"
 #include "simulator/trial/probes/offsets.h"
@@ -63,9 +64,10 @@ class TransactionModel final : public Model {
     const std::uint64_t choice = client_->random().below(20);
     if (choice < 6) return write(producer, &client_->pick(logs_));
     if (choice < 8) return commit_offset(producer);
-    if (choice < 12 && producer->is_open) return end(producer, client_->random().chance(2, 3));
+    if (choice < 12 && producer->is_open) return end_while_read(producer, client_->random().chance(2, 3));
     if (choice == 12) return producer->is_open || client_->one_in(2) ? restart(producer) : bump_epoch(producer);
     if (choice == 13 && timeout_ == kShortTransaction && client_->one_in(3)) return time_out(producer);
+    if (choice == 14 && client_->one_in(2)) return send_late_marker(producer, &client_->pick(logs_));
     if (choice > 16 && !producer->fenced.empty()) return act_as_zombie(producer, client_->pick(producer->fenced));
     return read(&client_->pick(logs_));
   }
@@ -207,9 +209,10 @@ class TransactionModel final : public Model {
     expect_success(error, kTxnResponses, "a write of " + producer->id);
   }
 
-  env::Task<ErrorCode> send_offset(const Producer* producer, Identity identity) {
+  env::Task<ErrorCode> send_offset(const Producer* producer, Identity identity, bool as_stranger = false) {
     const Offset offset = offsets_.next_offset();
     wire::TxnOffsetCommitRequest request{producer->id, name_, identity.id, identity.epoch};
+    if (as_stranger) std::tie(request.generation_id, request.member_id) = std::pair(1, "stranger");
     request.topics.push_back({producer->input.topic, {{producer->input.partition, offset}}});
     const auto response =
         co_await client_->call(offsets_.coordinator(), std::move(request), is_v2_ ? 5 : client_->version(3, 4));
@@ -225,8 +228,31 @@ class TransactionModel final : public Model {
       const auto response = co_await call_coordinator(producer, request, 3);
       expect_success(response.error_code, kTxnResponses, "AddOffsetsToTxn");
     }
-    const ErrorCode error = co_await send_offset(producer, producer->identity);
+    ErrorCode error = co_await send_offset(producer, producer->identity);
     expect_success(error, kTxnResponses, "TxnOffsetCommit");
+    if (client_->one_in(4)) {
+      error = co_await send_offset(producer, producer->identity, true);
+      expect_refusal(error, kTxnFencing, "TxnOffsetCommit for a member that is not in the group");
+    } else if (client_->one_in(4)) {
+      error = co_await offsets_.commit(Committer(), producer->input);
+      expect_success(error, kTxnResponses, "OffsetCommit during a transaction");
+    }
+  }
+
+  // The marker of the previous transaction has the epoch of the open one in version 2, and an older one in version 1.
+  env::Task<> send_late_marker(Producer* producer, Log* log) {
+    const auto epoch = static_cast<ProducerEpoch>(producer->identity.epoch - (is_v2_ ? 0 : 1));
+    if (uncommitted_in(*producer, *log).empty() || epoch < 0) co_return;
+    const TopicPartition& at = log->requests.at();
+    const wire::WriteTxnMarkersRequest request{{{producer->identity.id,
+                                                 epoch,
+                                                 client_->one_in(2),
+                                                 {{at.topic, {at.partition}}},
+                                                 client_->leader_epoch(producer->coordinator),
+                                                 static_cast<std::int8_t>(is_v2_ ? 2 : 1)}}};
+    const auto response = co_await client_->call(at, request, 2);
+    expect_refusal(response.markers.at(0).topics.at(0).partitions.at(0).error_code, kTxnFencing,
+                   "a late marker of the previous transaction");
   }
 
   env::Task<wire::EndTxnResponse> send_end(const Producer* producer, Identity identity, bool is_commit) {
@@ -318,6 +344,29 @@ class TransactionModel final : public Model {
                         std::min(open, end)));
   }
 
+  Fetched committed_in(const wire::FetchResponse::PartitionData& response, const Log& log, const std::string& request) {
+    expect_success(response.error_code, kTxnVisibility, request);
+    Fetched fetched = decode_batches(response);
+    require(fetched.next <= first_open_in(log), kTxnVisibility,
+            fmt::format("{} passed the open transaction at {}", request, first_open_in(log)));
+    for (const ProbeRecord& record : fetched.records)
+      require(log.committed.contains(record.offset), kTxnVisibility,
+              fmt::format("{} returned the aborted record at {}", request, record.offset));
+    return fetched;
+  }
+
+  // A consumer waits at the start of the transaction while it ends.
+  env::Task<> end_while_read(Producer* producer, bool is_commit) {
+    Log& log = client_->pick(logs_);
+    const std::vector<ProbeRecord>& records = uncommitted_in(*producer, log);
+    if (records.empty() || records[0].offset != first_open_in(log)) co_return co_await end(producer, is_commit);
+    const wire::FetchRequest::FetchPartition from{.fetch_offset = records[0].offset};
+    auto pending = co_await log.requests.begin_fetch(from, true, true, 1);
+    co_await end(producer, is_commit);
+    const auto response = co_await log.requests.end_fetch(std::move(pending));
+    committed_in(response, log, "a waiting read_committed fetch of " + log.requests.at().to_string());
+  }
+
   env::Task<> read(Log* log) {
     if (log->committed.empty()) co_return;
     const Offset open = first_open_in(*log);
@@ -328,16 +377,9 @@ class TransactionModel final : public Model {
       const auto response = co_await log->requests.fetch(from, true, true);
       const std::string request =
           fmt::format("a read_committed fetch of {} at offset {}", log->requests.at().to_string(), from.fetch_offset);
-      expect_success(response.error_code, kTxnVisibility, request);
-      const Fetched fetched = decode_batches(
-          response.records.value_or(Slice{}),
-          response.aborted_transactions.value_or(std::vector<wire::FetchResponse::AbortedTransaction>{}));
-      require(fetched.next <= open, kTxnVisibility, fmt::format("{} passed the open transaction at {}", request, open));
-      for (const ProbeRecord& record : fetched.records) {
-        require(log->committed.contains(record.offset), kTxnVisibility,
-                fmt::format("{} returned the aborted record at {}", request, record.offset));
+      const Fetched fetched = committed_in(response, *log, request);
+      for (const ProbeRecord& record : fetched.records)
         if (expected != log->committed.end() && record == expected->second) ++expected;
-      }
       if (expected != log->committed.end())
         require(fetched.next != kNoOffset && expected->first >= fetched.next, kTxnVisibility,
                 fmt::format("{} did not return the committed record at {}", request, expected->first));
