@@ -1,5 +1,6 @@
 """Each check of the simulator that no known bug triggers fails plain seeds when a matching bug is planted in the broker."""
 
+import dataclasses
 import json
 import os
 import re
@@ -15,17 +16,17 @@ SEEDS_MAX = 400
 
 
 class Plant(Mutant):
-    """Replaces any expression, or drops a statement."""
+    """Replaces any expression, or drops a statement. The changes of one bug have its number as their `line`."""
 
     def start_in(self, text):
         return [found.start() for found in re.finditer(re.escape(self.original), text)][self.occurrence]
 
-    def switchable(self, number):
-        return f"(ordeal_mutant({number}) ? ({self.changed}) : ({self.original}))" if self.changed else super().switchable(number)
+    def switchable(self, _):
+        return f"(ordeal_mutant({self.line}) ? ({self.changed}) : ({self.original}))" if self.changed else super().switchable(self.line)
 
 
 def plant(file, original, changed="", occurrence=0):
-    return Plant(f"broker/{file}", 0, "planted", original, changed, occurrence)
+    return [Plant(f"broker/{file}", 0, "planted", original, changed, occurrence)]
 
 
 # The key is the invariant, and after a colon some of its text.
@@ -34,7 +35,7 @@ PLANTS = {
     "ElectionOrder": plant("meta/controller_elections.cpp", "!assume.unclean && !unclean_allowed(topic)", "false"),
     "EligibleReplicas": plant("meta/controller_elections.cpp", "std::ssize(isr) >= partition.min_isr(min_isr)", "false"),
     "Reassignment": plant("meta/controller_moves.cpp", "!partition.moving()", "true", 1),
-    "BrokerEpoch": plant("meta/controller_brokers.cpp", "request.current_metadata_offset() >= broker.epoch", "true"),
+    "BrokerEpoch": plant("meta/controller_brokers.cpp", "!request.want_fence() && caught_up", "true"),
     "UniqueId": plant("meta/controller_topics.cpp", "first + kProducerIdBlock", "first + 1"),
     "UniqueTopicId": plant(
         "meta/controller_topics.cpp",
@@ -46,11 +47,8 @@ PLANTS = {
     "IsrProposal": plant("replica/partition_isr.cpp", "position < high_watermark_", "false"),
     "FollowerCurrent": plant("replica/partition.cpp", "known <= high_watermark_", "true"),
     "NoProgress: without a fault": plant("replica/partition.cpp", "high_watermark_ < epoch_start_", "leader_epoch_ > 0"),
-    "DeletedTopicGone": plant(
-        "replica/manager_roles.cpp",
-        "assigned_here(*image, replica.at(), replica.topic_id())",
-        "!image->topic(replica.topic_id()) || assigned_here(*image, replica.at(), replica.topic_id())",
-    ),
+    "DeletedTopicGone": plant("coord/group/shard_offsets.cpp", "value.topic_id != topic_id", "false")
+    + plant("coord/group/shard_expiry.cpp", "gone_topics_.insert(topic);"),
     "LogContent": plant("replica/manager_records.cpp", "offset > high_watermark", "offset >= high_watermark"),
     "LogLookups": plant("log/lookup.cpp", "record.timestamp >= wanted", "record.timestamp > wanted"),
     "DerivedState": plant("log/truncate.cpp", "log_end_ == old_end", "true"),
@@ -77,13 +75,12 @@ PLANTS = {
     "RunsCover": plant("coord/share/share_partition.cpp", "holding->second.last = first - 1;"),
     "LockLimit": plant("coord/share/share_partition.h", "end_ - persisted_start_ < config_->max_locks", "true"),
 }
+CHANGES = [dataclasses.replace(change, line=number) for number, changes in enumerate(PLANTS.values()) for change in changes]
 
 
 @pytest.fixture(scope="module")
 def program():
-    programs, planted = mutant_build.prepare(list(PLANTS.values()), None, Terminal())
-    assert len(planted) == len(PLANTS)
-    return programs / "ordeal-sim"
+    return mutant_build.prepare(CHANGES, None, Terminal())[0] / "ordeal-sim"
 
 
 @pytest.mark.long

@@ -52,7 +52,7 @@ class LogModel final : public Model {
     if (choice < 15) return read();
     if (choice < 17) return look_up_time();
     if (choice < 19) return look_up_epoch();
-    return client_->one_in(3) ? delete_records() : read_with_wrong_epoch();
+    return client_->one_in(2) ? delete_records() : read_with_wrong_epoch();
   }
 
   [[nodiscard]] std::vector<TopicPartition> partitions() const override { return {log_.at()}; }
@@ -220,7 +220,7 @@ class LogModel final : public Model {
   }
 
   env::Task<> delete_records() {
-    start_ = client_->one_in(8) ? end() : client_->pick(readable()).offset;
+    start_ = client_->one_in(3) ? end() : client_->pick(readable()).offset;
     deleted_ = std::max(deleted_, start_);
     co_await log_.delete_records(start_);
     if (start_ == 0) co_return;

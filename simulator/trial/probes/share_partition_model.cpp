@@ -109,7 +109,8 @@ class SharePartitionModel final : public Model {
   }
 
   env::Task<> write() {
-    std::vector<ProbeRecord> batch(static_cast<std::size_t>(client_->random().between(1, 5)));
+    const std::int64_t size = client_->one_in(40) ? std::min(config_.max_locks, 200) : client_->random().between(1, 5);
+    std::vector<ProbeRecord> batch(static_cast<std::size_t>(size));
     for (std::size_t number = records_.size(); ProbeRecord & record : batch)
       record = {0, fmt::format("{}-{}", group_, number++), client_->env().scheduler.wall_ms()};
     const Produced produced = co_await log_.produce(encode_batch(batch), client_->version(7, 13));
