@@ -197,14 +197,18 @@ nlohmann::json generate_protocol(Random random, const workload::LogConfig& workl
   return protocol;
 }
 
-nlohmann::json generate_probes(Random random, ConfigMap& set) {
+nlohmann::json generate_probes(Random random, const workload::LogConfig& workload, ConfigMap& set) {
   nlohmann::json probes = nlohmann::json::array();
   const bool may_lose_records =
       set.contains("log.flush.interval.messages") || set.contains("unclean.leader.election.enable");
   if (may_lose_records || random.chance(2, 5)) return probes;
   for (const std::string_view kind : kProbeKinds)
     if (random.chance(1, 3)) probes.push_back(kind);
-  set.insert({{"offsets.topic.num.partitions", "1"}, {"transaction.state.log.num.partitions", "1"}});
+  if (probes.empty() || !workload.sections.empty()) return probes;
+  set.insert({{"offsets.topic.num.partitions", "1"},
+              {"transaction.state.log.num.partitions", "1"},
+              {"group.consumer.max.size", "3"},
+              {"group.share.max.size", "4"}});
   return probes;
 }
 

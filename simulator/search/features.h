@@ -37,8 +37,8 @@ struct Features {
 // Returns the `client_protocol` key of a scenario's workload: the API versions and request patterns of its clients.
 nlohmann::json generate_protocol(Random random, const workload::LogConfig& workload);
 
-// Returns the `probes` key, and makes their internal topics small unless the workload has settings for them.
-nlohmann::json generate_probes(Random random, ConfigMap& set);
+// Returns the `probes` key. Unless the workload uses the coordinators too, their topics and groups are made small.
+nlohmann::json generate_probes(Random random, const workload::LogConfig& workload, ConfigMap& set);
 
 std::vector<std::string_view> feature_names();
 // Returns the features that a scenario has configured and that took effect. `occurred` is called with the name of a

@@ -165,7 +165,7 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& given) {
   if (auto protocol = generate_protocol(root.fork("client protocol"), workload); varied && !protocol.empty())
     world.workload["client_protocol"] = std::move(protocol);
   if (varied && !given.workload_name && !given.plan)
-    if (auto probes = generate_probes(root.fork("probes"), set); !probes.empty()) world.workload["probes"] = std::move(probes);
+    if (auto probes = generate_probes(root.fork("probes"), workload, set); !probes.empty()) world.workload["probes"] = std::move(probes);
   plan::Plan mix = overrides.plan ? *overrides.plan
                                   : draw_faults(root.fork("faults"), nodes, given.small || brief, focus, workloads.names,
                                                 workload.keys != workload::KeyMode::none);

@@ -65,7 +65,9 @@ void Trial::end_faults() {
   if (!workload_.grow_topics) return;
   constexpr Duration kBound = 60s;
   const auto grown = cluster_->result_of(*client_, workload::complete_topics(client_, &workload_, world().now() + kBound), "growth", 2 * kBound);
-  if (!grown || !*grown) result_.trouble = grown ? grown->error().text : "the remaining partitions were not added";
+  if (grown && *grown) return;
+  result_.trouble = grown ? grown->error().text : "the remaining partitions were not added";
+  if (!any_wiped()) result_.violations.push_back({"NoProgress", result_.trouble, world().now()});
 }
 
 bool Trial::end_guests() {

@@ -46,7 +46,7 @@ PLANTS = {
     "RaftVote": plant("meta/raft_election.cpp", "longer && !(hard_state_.blank && request.last_index > 0)", "true"),
     "IsrProposal": plant("replica/partition_isr.cpp", "position < high_watermark_", "false"),
     "FollowerCurrent": plant("replica/partition.cpp", "known <= high_watermark_", "true"),
-    "NoProgress: without a fault": plant("replica/partition.cpp", "high_watermark_ < epoch_start_", "leader_epoch_ > 0"),
+    "NoProgress: without a fault": plant("replica/partition.cpp", "delays_clients()", "leader_epoch_ == 1"),
     "DeletedTopicGone": plant("coord/group/shard_offsets.cpp", "value.topic_id != topic_id", "false")
     + plant("coord/group/shard_expiry.cpp", "gone_topics_.insert(topic);"),
     "LogContent": plant("replica/manager_records.cpp", "offset > high_watermark", "offset >= high_watermark"),

@@ -6,8 +6,8 @@
 #include "broker/wire/messages/group_admin.h"
 #include "broker/wire/messages/groups.h"
 #include "simulator/trial/probes/admin.h"
+#include "simulator/trial/probes/group.h"
 #include "simulator/trial/probes/model.h"
-#include "simulator/trial/probes/offsets.h"
 
 namespace ordeal::sim {
 namespace {
@@ -64,6 +64,7 @@ class ClassicGroupModel final : public Model {
     if (choice == 19 && client_->one_in(2)) co_return co_await expire_session();
     if (choice >= 20 && choice < 30) co_return co_await act_as_zombie(member);
     if (choice == 30) co_return co_await offsets_.delete_group(true);
+    if (choice == 32) co_return co_await offsets_.expect_listed("classic");
     if (choice == 31) co_return co_await offsets_.delete_offset(any_partition(), true);
     co_await expect_commit(member, ErrorCode::none);
   }
@@ -398,7 +399,7 @@ class ClassicGroupModel final : public Model {
 
   ProbeClient* client_;
   std::string group_;
-  GroupOffsets offsets_;
+  ProbeGroup offsets_;
   Duration rebalance_timeout_;
   std::list<Member> members_;
   std::vector<Committer> former_;

@@ -7,8 +7,8 @@
 #include "broker/base/config_groups.h"
 #include "broker/wire/messages/share_groups.h"
 #include "simulator/trial/probes/admin.h"
+#include "simulator/trial/probes/group.h"
 #include "simulator/trial/probes/model.h"
-#include "simulator/trial/probes/offsets.h"
 
 namespace ordeal::sim {
 namespace {
@@ -75,6 +75,7 @@ class HeartbeatGroupModel final : public Model {
     if (choice < 25) co_return co_await act_as_zombie(member);
     if (choice < 28) co_return co_await converge();
     if (choice < 30) co_return co_await administer();
+    if (choice == 30) co_return co_await offsets_.expect_listed(kShared ? "share" : "consumer");
     if (choice < 40 && !kShared) co_return co_await commit(member);
     const Habit habit{.is_full = client_->one_in(6), .revokes = !client_->one_in(3)};
     co_await heartbeat(member, habit);
@@ -429,7 +430,7 @@ class HeartbeatGroupModel final : public Model {
   ProbeClient* client_;
   std::string group_;
   std::conditional_t<kShared, ShareGroupConfig, ConsumerGroupConfig> config_;
-  GroupOffsets offsets_;
+  ProbeGroup offsets_;
   std::string assignor_;
   std::list<Member> members_;
   std::vector<Member> former_;

@@ -26,7 +26,8 @@ class SharePartitionModel final : public Model {
 
   // The group starts after the first record, which may be within a batch.
   env::Task<> begin() override {
-    co_await ensure_topic(client_, log_.at().topic, 1, 3);
+    const ConfigMap configs{{"segment.bytes", "16384"}};  // enough for the largest batch
+    co_await ensure_topic(client_, log_.at().topic, 1, 3, configs);
     coordinator_ = co_await find_coordinator(client_, coord::kOffsetsTopic, group_);
     client_->locate(log_.at());
     co_await write();
@@ -40,7 +41,10 @@ class SharePartitionModel final : public Model {
 
   env::Task<> observe() override {
     client_->locate(coordinator_);
-    if (client_->locate(log_.at())) connection_ = 0;
+    if (client_->locate(log_.at())) {
+      connection_ = 0;
+      for (auto& [offset, record] : records_) unlock(record);
+    }
     co_await log_.list_offset(wire::kLatestTimestamp);  // succeeds once the leader's high watermark is current
     if (std::exchange(connection_, client_->connection_to(log_.at())) != connection_) forget_sessions();
     const wire::DescribeShareGroupOffsetsRequest request{{{group_}}};

@@ -6,8 +6,8 @@
 #include "broker/wire/messages/transactions.h"
 #include "broker/wire/messages/txn_markers.h"
 #include "simulator/trial/probes/admin.h"
+#include "simulator/trial/probes/group.h"
 #include "simulator/trial/probes/model.h"
-#include "simulator/trial/probes/offsets.h"
 #include "simulator/trial/probes/records.h"
 
 namespace ordeal::sim {
@@ -236,6 +236,8 @@ class TransactionModel final : public Model {
     } else if (client_->one_in(4)) {
       error = co_await offsets_.commit(Committer(), producer->input);
       expect_success(error, kTxnResponses, "OffsetCommit during a transaction");
+    } else if (client_->one_in(4)) {
+      co_await offsets_.delete_offset(producer->input, false);
     }
   }
 
@@ -392,7 +394,7 @@ class TransactionModel final : public Model {
   bool is_v2_;
   std::set<std::string>* ids_;
   Duration timeout_;
-  GroupOffsets offsets_;
+  ProbeGroup offsets_;
   std::array<Log, 2> logs_;
   std::array<Producer, 2> producers_;
   std::int64_t values_ = 0;

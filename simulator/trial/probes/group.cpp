@@ -1,4 +1,4 @@
-#include "simulator/trial/probes/offsets.h"
+#include "simulator/trial/probes/group.h"
 
 #include "broker/coord/placement.h"
 #include "broker/wire/messages/group_admin.h"
@@ -12,11 +12,11 @@ constexpr const char* kCommittedOffsets = "CommittedOffsets";
 
 }  // namespace
 
-env::Task<> GroupOffsets::find_coordinator() {
+env::Task<> ProbeGroup::find_coordinator() {
   coordinator_ = co_await sim::find_coordinator(client_, coord::kOffsetsTopic, group_);
 }
 
-env::Task<ErrorCode> GroupOffsets::commit(Committer committer, TopicPartition at) {
+env::Task<ErrorCode> ProbeGroup::commit(Committer committer, TopicPartition at) {
   const Offset offset = next_offset();
   const meta::TopicPtr topic = client_->image_at(coordinator_)->topic(at.topic);
   if (!topic) throw Inconclusive{};
@@ -29,17 +29,27 @@ env::Task<ErrorCode> GroupOffsets::commit(Committer committer, TopicPartition at
   co_return error;
 }
 
-env::Task<> GroupOffsets::delete_offset(TopicPartition at, bool is_subscribed) {
+env::Task<> ProbeGroup::delete_offset(TopicPartition at, bool is_subscribed) {
   const wire::OffsetDeleteRequest request{group_, {{at.topic, {{at.partition}}}}};
   const auto response = co_await client_->call(coordinator_, request, 0);
   expect_success(response.error_code, kCommittedOffsets, "OffsetDelete");
   const ErrorCode expected = is_subscribed ? ErrorCode::group_subscribed_to_topic : ErrorCode::none;
   expect(response.topics.at(0).partitions.at(0).error_code, {expected}, kCommittedOffsets,
          "OffsetDelete for " + at.to_string());
-  if (!is_subscribed) committed_.erase(at);
+  if (is_subscribed) co_return;
+  committed_.erase(at);
+  staged_.erase(at);
 }
 
-env::Task<> GroupOffsets::delete_group(bool has_members) {
+env::Task<> ProbeGroup::expect_listed(std::string type) {
+  const wire::ListGroupsRequest request{.types_filter = {type}};
+  const auto response = co_await client_->call(coordinator_, request, 5);
+  expect_success(response.error_code, "Membership", "ListGroups");
+  require(std::ranges::count(response.groups, group_, &wire::ListGroupsResponse::ListedGroup::group_id) == 1,
+          "Membership", fmt::format("ListGroups does not list the {} group once", type));
+}
+
+env::Task<> ProbeGroup::delete_group(bool has_members) {
   const wire::DeleteGroupsRequest request{{group_}};
   const auto response = co_await client_->call(coordinator_, request, 2);
   expect(response.results.at(0).error_code, {has_members ? ErrorCode::non_empty_group : ErrorCode::none},
@@ -50,11 +60,11 @@ env::Task<> GroupOffsets::delete_group(bool has_members) {
   throw Inconclusive{};
 }
 
-void GroupOffsets::end_transaction(const TopicPartition& at, bool is_commit) {
+void ProbeGroup::end_transaction(const TopicPartition& at, bool is_commit) {
   if (const auto staged = staged_.extract(at); staged && is_commit) committed_[at] = staged.mapped();
 }
 
-env::Task<> GroupOffsets::compare() {
+env::Task<> ProbeGroup::compare() {
   const bool is_stable = client_->one_in(2);
   const wire::OffsetFetchRequest request{.groups = {{.group_id = group_}}, .require_stable = is_stable};
   const auto response = co_await client_->call(coordinator_, request, client_->version(8, 9));

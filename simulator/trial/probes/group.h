@@ -1,4 +1,4 @@
-// The committed offsets of a probe's group.
+// What every kind of group has: a coordinator, committed offsets, and the requests of tools.
 #pragma once
 
 #include <map>
@@ -15,9 +15,9 @@ struct Committer {  // by default, a client that is no member
   std::int32_t generation = -1;
 };
 
-class GroupOffsets {
+class ProbeGroup {
  public:
-  GroupOffsets(ProbeClient& client, std::string group) : client_(&client), group_(std::move(group)) {}
+  ProbeGroup(ProbeClient& client, std::string group) : client_(&client), group_(std::move(group)) {}
 
   env::Task<> find_coordinator();
   [[nodiscard]] const TopicPartition& coordinator() const { return coordinator_; }
@@ -25,6 +25,7 @@ class GroupOffsets {
   env::Task<ErrorCode> commit(Committer committer, TopicPartition at);
   env::Task<> delete_offset(TopicPartition at, bool is_subscribed);
   env::Task<> delete_group(bool has_members);  // a successful deletion ends the model
+  env::Task<> expect_listed(std::string type);
   env::Task<> compare();
 
   // For commits in transactions.
