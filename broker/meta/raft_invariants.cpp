@@ -19,6 +19,8 @@ void Raft::assert_persisted(const Effects& effects) {
                    "term {} and the vote for node {} are not persisted", hard_state_.term, hard_state_.vote);
   const bool has_log = terms.size() == log_.size() && (log_.empty() || terms.rbegin()->second == last_term());
   ORDEAL_INVARIANT("RaftPersists", has_log, "the persisted log differs from the one that ends at {}", last_index());
+  ORDEAL_INVARIANT("RaftPersists", voters_.front().set == base_.voters && voters_index() <= last_index(),
+                   "the voters in force are not those of the snapshot and the log that ends at {}", last_index());
   ORDEAL_INVARIANT("RaftCommit", applied_ <= commit_ && commit_ <= last_index(),
                    "entry {} is applied and {} is committed, in a log that ends at {}", applied_, commit_,
                    last_index());

@@ -184,6 +184,8 @@ void SimCluster::start_all() {
 }
 
 void SimCluster::start(NodeId node) {
+  constexpr std::size_t kFatalsMax = 20;  // the run has failed, and a broker that exits at each start would do so for ever
+  if (fatals_.size() >= kFatalsMax) return;
   world_.start(node);
   for (const char* kind : {"proc.kill", "proc.restart", "node.power_cut", "node.crash", "node.amnesia", "node.rollback", "broker.remove"})
     note_heal(kind, node);

@@ -126,8 +126,6 @@ void Trial::demand_liveness() {
   const auto demand = [&](Duration bound, const std::function<std::optional<Violation>()>& missing,
                           Patience patience = Patience::once) {
     const auto still_missing = [&] {
-      constexpr std::size_t kFatalsMax = 20;  // the world has failed, and a broker that ends at each start would for ever
-      if (cluster_->fatals().size() >= kFatalsMax) return missing();
       cluster_->start_all();  // a clean stop begun by the plan may end only now
       return missing();
     };

@@ -1,5 +1,5 @@
 // The members of a consumer group (KIP-848) or a share group (KIP-932): epochs, sessions and assignments. In a consumer
-// group, a partition also has one owner at a time, members may be static, and they commit offsets.
+// group, a partition also has one owner at a time, members may be static or classic, and they commit offsets.
 #include <algorithm>
 #include <list>
 #include <ranges>
@@ -7,6 +7,7 @@
 #include "broker/base/config_groups.h"
 #include "broker/wire/messages/share_groups.h"
 #include "simulator/trial/probes/admin.h"
+#include "simulator/trial/probes/classic_member.h"
 #include "simulator/trial/probes/group.h"
 #include "simulator/trial/probes/model.h"
 
@@ -99,6 +100,7 @@ class HeartbeatGroupModel final : public Model {
     std::optional<std::string> instance_id;
     std::vector<std::string> topics;
     bool uses_pattern = false;
+    bool is_classic = false;
     State state = State::active;
     Instant heard{};
     Duration silence{};  // under one healthy coordinator
@@ -115,6 +117,10 @@ class HeartbeatGroupModel final : public Model {
 
   [[nodiscard]] auto active() {
     return members_ | std::views::filter([](const Member& member) { return member.state == State::active; });
+  }
+  // The group would become a classic one without them.
+  [[nodiscard]] auto modern() {
+    return active() | std::views::filter([](const Member& member) { return !member.is_classic; });
   }
   [[nodiscard]] bool may_have_expired(const Member& member) const {
     return client_->now() > member.heard + earliest(config_.session_timeout);
@@ -134,7 +140,7 @@ class HeartbeatGroupModel final : public Model {
     for (const char* topic : kGroupTopics)
       if (!client_->one_in(4)) member->topics.emplace_back(topic);
     if (member->topics.empty()) member->topics.emplace_back(kGroupTopics[0]);
-    member->uses_pattern = !kShared && client_->one_in(3);
+    member->uses_pattern = !kShared && !member->is_classic && client_->one_in(3);
   }
 
   void forget(const Member* member) {
@@ -174,7 +180,10 @@ class HeartbeatGroupModel final : public Model {
     return request;
   }
 
-  env::Task<typename Request::Response> send(Request request) {
+  env::Task<typename Request::Response> send(const Member& member, Request request) {
+    if constexpr (!kShared)
+      if (member.is_classic)
+        return send_as_classic(client_, offsets_.coordinator(), std::move(request), config_.session_timeout);
     return client_->call(offsets_.coordinator(), std::move(request), 1);
   }
 
@@ -184,11 +193,11 @@ class HeartbeatGroupModel final : public Model {
     const Instant sent = client_->now();
     if (habit.revokes || kShared)
       std::erase_if(member->owned, [&](const auto& entry) { return !member->assigned.contains(entry.first); });
-    auto response = co_await send(request_of(*member, habit.is_full, habit.revokes));
+    auto response = co_await send(*member, request_of(*member, habit.is_full || member->is_classic, habit.revokes));
     expect_success(response.error_code, kMembership, what);
     if (habit.loses_response) {
       const std::int32_t lost_epoch = response.member_epoch;
-      response = co_await send(request_of(*member, true, true));
+      response = co_await send(*member, request_of(*member, true, true));
       expect_success(response.error_code, kMembership, "after a lost response, " + what);
       member->epoch = lost_epoch;
       member->past_epochs.clear();
@@ -246,14 +255,15 @@ class HeartbeatGroupModel final : public Model {
       member.instance_id = away->instance_id;
       forget(&*away);
     } else if (std::cmp_greater_equal(members_.size(), config_.max_size) && is_all_known()) {
-      const auto response = co_await send(request_of(member, true, true));
+      const auto response = co_await send(member, request_of(member, true, true));
       co_return expect(response.error_code, {ErrorCode::group_max_size_reached}, kMembership,
                        "a join to the full group");
     } else if (members_.size() >=
                std::min<std::size_t>(kHeartbeatMembersMax, static_cast<std::size_t>(config_.max_size))) {
       co_return;
     } else {
-      if (!kShared && client_->one_in(2)) member.instance_id = fmt::format("instance-{}", joins_);
+      member.is_classic = !kShared && !member.uses_pattern && !modern().empty() && client_->one_in(4);
+      if (!kShared && !member.is_classic && client_->one_in(2)) member.instance_id = fmt::format("instance-{}", joins_);
       is_new_epoch_due_ = true;
     }
     co_await join(&members_.emplace_back(std::move(member)));
@@ -266,6 +276,9 @@ class HeartbeatGroupModel final : public Model {
   }
 
   env::Task<> leave(Member* member) {
+    if (!member->is_classic && std::ranges::distance(modern()) == 1 &&
+        std::ranges::any_of(members_, &Member::is_classic))
+      co_return co_await downgrade(member);
     if (is_all_known() && client_->one_in(10)) {
       member->state = State::silent;
       co_return;
@@ -273,13 +286,31 @@ class HeartbeatGroupModel final : public Model {
     const bool stays_away = member->instance_id && !client_->one_in(3);
     Request request = request_of(*member, false, false);
     request.member_epoch = stays_away ? wire::kStaticLeaveEpoch : wire::kLeaveEpoch;
-    const auto response = co_await send(request);
+    const auto response = co_await send(*member, request);
     expect_success(response.error_code, kMembership, "the departure of " + member->id);
     is_new_epoch_due_ |= !stays_away;
     if (!stays_away) co_return forget(member);
     member->state = State::away;
     member->epoch = wire::kStaticLeaveEpoch;
     std::erase_if(member->owned, [&](const auto& entry) { return !member->assigned.contains(entry.first); });
+  }
+
+  // When the last member of the consumer protocol leaves, the others must rebalance as a classic group.
+  env::Task<> downgrade(const Member* last) {
+    if (!is_all_known() || !client_->one_in(4)) co_return;
+    Request request = request_of(*last, false, false);
+    request.member_epoch = wire::kLeaveEpoch;
+    const auto response = co_await send(*last, request);
+    expect_success(response.error_code, kMembership, "the departure of " + last->id);
+    forget(last);
+    const Member& member = members_.front();
+    const ErrorCode error =
+        co_await classic_heartbeat(client_, offsets_.coordinator(), group_, member.id, member.epoch);
+    expect(error, {ErrorCode::rebalance_in_progress, ErrorCode::illegal_generation}, kMembership,
+           "a heartbeat after a downgrade");
+    co_await offsets_.expect_listed("classic");
+    co_await offsets_.compare();
+    throw Inconclusive{};
   }
 
   // A former member, a second member with the same instance id, or a member in an epoch that it may not use.
@@ -302,7 +333,13 @@ class HeartbeatGroupModel final : public Model {
     } else {
       zombie.epoch = past.size() > 1 && client_->one_in(2) ? past[past.size() - 2] : zombie.epoch + 1;
     }
-    const auto response = co_await send(request_of(zombie, true, true));
+    if (zombie.is_classic) {  // its JoinGroup is always accepted
+      const ErrorCode error =
+          co_await classic_heartbeat(client_, offsets_.coordinator(), group_, zombie.id, zombie.epoch);
+      co_return expect(error, {ErrorCode::illegal_generation, ErrorCode::unknown_member_id}, kMemberFencing,
+                       fmt::format("a heartbeat of the classic {} in generation {}", zombie.id, zombie.epoch));
+    }
+    const auto response = co_await send(zombie, request_of(zombie, true, true));
     expect_refusal(response.error_code, kMemberFencing,
                    fmt::format("a heartbeat of {} in epoch {}, while {} is in epoch {},", zombie.id, zombie.epoch,
                                member->id, member->epoch));
@@ -314,6 +351,7 @@ class HeartbeatGroupModel final : public Model {
         member->owned.empty() || client_->one_in(3) ? any_partition() : client_->pick(member->owned).first;
     Committer committer{member->id, member->instance_id, member->epoch};
     bool is_allowed = true;
+    if (member->is_classic && !member->owned.contains(at)) co_return;  // that depends on what it claimed last
     if (!member->past_epochs.empty() && client_->one_in(2)) {
       committer.generation = client_->pick(member->past_epochs);
       is_allowed = member->owned.contains(at) && member->owned.at(at) <= committer.generation;
