@@ -140,6 +140,8 @@ void Features::configure(Random random, int nodes, workload::LogConfig& workload
     set_if_classic(workload, "eos", "static_members", false);
     set_if_classic(workload, "group", "static_share", 0);
   }
+  if (workload.sections.contains("share") && random.fork("locks").chance(1, 3))
+    set["group.share.partition.max.record.locks"] = "100";
   if (voters && nodes > static_cast<int>(plan::kVotersMin))
     set["controller.quorum.voters"] = voters_setting(plan::kVotersMin);
 }

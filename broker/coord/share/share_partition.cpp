@@ -150,13 +150,14 @@ std::vector<wire::AcquiredRecords> SharePartition::acquire(Offset from, std::spa
                                                            const AcquireOptions& options, Instant now) {
   Taking taking{options, now, options.max_records, end_, {}};
   for (const Batch& batch : batches) {
-    if (taking.left <= 0 || (batch.first >= end_ && !has_room())) break;
+    if (taking.left <= 0) break;
     if (batch.last >= end_ && has_room()) {
       ORDEAL_INVARIANT("LockLimit", end_ < persisted_start_ + config_->max_locks,
                        "offset {} is delivered, too far from the persisted start {}", end_, persisted_start_);
       extend(batch.last, {});
     }
     archive_available(from, batch.first - 1);  // compaction removed them
+    if (batch.first >= end_) break;
     from = batch.last + 1;
     if (batch.aborted) {
       archive_available(batch.first, batch.last);

@@ -48,6 +48,17 @@ TEST_CASE("only released records are redelivered, with a higher delivery count")
   CHECK(world.fetch(kBob, 2) == Ranges{{2, 3, 2}});
 }
 
+TEST_CASE("records that compaction has removed are archived even if no more may be locked") {
+  QueueWorld world;
+  REQUIRE(world.fetch(kAnn, 100) == Ranges{{0, 99, 1}});
+  world.queue.release_all(kAnn);
+  const std::array survivors{SharePartition::Batch{150, 159}};
+  CHECK(world.queue.acquire(0, survivors, {kBob, 10, 500}, world.now).empty());
+  world.persist();
+  CHECK(world.queue.next_offset() == 100);
+  CHECK(world.queue.acquire(100, survivors, {kBob, 10, 500}, world.now) == Ranges{{150, 159, 1}});
+}
+
 TEST_CASE("an acknowledgement is atomic, and only the lock holder may send it") {
   QueueWorld world;
   world.fetch(kAnn);

@@ -258,6 +258,8 @@ class ClassicGroupModel final : public Model {
     } else if (odd != nullptr) {
       co_await send_leave(odd);
     }
+    // If the log refuses the assignment, only the leader's response shows that.
+    std::ranges::stable_partition(syncs, [](const auto& sync) { return sync.first->is_leader; });
     for (auto& [member, pending] : syncs)
       co_await receive_sync(member, std::move(pending),
                             odd == nullptr ? ErrorCode::none : ErrorCode::rebalance_in_progress);
