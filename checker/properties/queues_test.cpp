@@ -195,7 +195,7 @@ TEST_CASE("forgotten-record: not below a log start offset that a restart has low
     queue.get(7, 1, 1).ack(7, 1, accept);
     for (const char* kind : faults) {
       const nlohmann::json body{{"kind", kind}, {"targets", {"n2"}}, {"verified", true}};
-      queue.context.faults.push_back(testing::fault(queue.now(), "fault.begin", kind, body));
+      queue.context.faults.push_back(testing::fault(1, "fault.begin", kind, body));
     }
     if (traced_start) {
       TraceEvent deletion = testing::leader(2, 1, 0);

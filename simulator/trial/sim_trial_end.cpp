@@ -9,6 +9,7 @@
 #include "checker/evidence/settings.h"
 #include "checker/evidence/sort.h"
 #include "simulator/trial/acl_probe.h"
+#include "simulator/trial/first_cause.h"
 #include "simulator/trial/probes/probe.h"
 #include "simulator/trial/sim_setup.h"
 #include "simulator/trial/sim_trial.h"
@@ -263,6 +264,7 @@ TrialResult Trial::finish() {
   cluster_->invariants().check_leaders_complete();
   close_books();
   if (result_.trouble.empty()) judge();
+  if (const auto& broken = cluster_->invariants().violations(); !broken.empty()) name_first_cause(broken.front(), result_.events, result_.verdict);
   keep_evidence();
   return std::move(result_);
 }

@@ -149,3 +149,16 @@ def test_trials_and_comparisons_run_on_the_workers(tmp_path, cluster):
 def test_an_assertion_names_the_first_wrong_state_of_a_known_bug(bug, invariant):
     row = simulator.world(["--scenario", bug, "--mutate", bug])
     assert row["violations"][0].get("invariant") == invariant and ".cpp:" in row["sentence"], row
+
+
+def test_a_finding_from_the_history_names_the_first_wrong_state_and_only_earlier_faults(tmp_path):
+    bug = "repl.truncate_to_hw"
+    row = simulator.world(["--scenario", bug, "--mutate", bug, "--out", str(tmp_path)])
+    first = row["violations"][0]
+    violations = json.loads(Path(row["folder"], "verdict.json").read_text())["violations"]
+    lost = next(one for one in violations if one["property"] == "lost-write")
+    assert any("first went wrong" in line and first["text"] in line for line in lost["story"]), lost
+    events = [json.loads(line) for line in Path(row["folder"], "faults.jsonl").read_text().splitlines()]
+    began = {event["id"]: event["t"] / 1e9 for event in events if event["event"] == "fault.begin"}
+    later = {name for name, at in began.items() if at > first["at_s"] + 0.001}
+    assert lost["faults"] and later and not later & set(lost["faults"]), (began, first, lost)
