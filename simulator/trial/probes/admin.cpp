@@ -77,7 +77,8 @@ env::Task<> add_partition(ProbeClient* client, std::string topic) {
 
 env::Task<TopicPartition> find_coordinator(ProbeClient* client, std::string_view topic, std::string key) {
   if (!client->newest_image()->topic(topic)) {
-    const wire::FindCoordinatorRequest request{.key = key, .key_type = topic == coord::kTransactionTopic};
+    const wire::FindCoordinatorRequest request{.key = key,
+                                               .key_type = static_cast<std::int8_t>(topic == coord::kTransactionTopic)};
     co_await client->administer(request, 3);
   }
   const auto partitions = static_cast<std::int32_t>(existing_topic(*client, topic)->partitions.size());

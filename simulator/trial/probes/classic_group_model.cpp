@@ -88,7 +88,7 @@ class ClassicGroupModel final : public Model {
     Bytes metadata;
     Bytes assignment;
     bool is_leader = false;
-    std::optional<ProbeClient::Pending<wire::JoinGroupRequest>> join;
+    ProbeClient::Pending<wire::JoinGroupRequest> join;  // without a ticket unless it awaits a response
   };
 
   template <class Request>
@@ -164,7 +164,7 @@ class ClassicGroupModel final : public Model {
   }
 
   env::Task<wire::JoinGroupResponse> receive_join(Member* member, ErrorCode expected = ErrorCode::none) {
-    auto response = co_await client_->receive(std::exchange(member->join, std::nullopt).value());
+    auto response = co_await client_->receive(std::exchange(member->join, {}));
     expect(response.error_code, {expected}, kClassicRebalance, describe("JoinGroup", *member));
     member->id = response.member_id;
     co_return response;
@@ -189,12 +189,12 @@ class ClassicGroupModel final : public Model {
   // The members that have not joined yet learn of the rebalance and join. All must get the same new generation.
   env::Task<> join_all() {
     for (bool is_known = false; Member & member : members_) {
-      if (member.join) continue;
+      if (member.join.ticket) continue;
       if (!std::exchange(is_known, true)) {
         const bool has_begun = co_await await_rebalance(&member, client_->now() + 200ms);
         if (!has_begun) {  // a JoinGroup is delayed, or has had its response already
           for (Member& other : members_)
-            if (other.join && other.join->ticket->ready())
+            if (other.join.ticket && other.join.ticket->ready())
               co_await receive_join(&other, ErrorCode::rebalance_in_progress);
           throw Inconclusive{};
         }
@@ -337,13 +337,13 @@ class ClassicGroupModel final : public Model {
 
   env::Task<> miss_round() {
     for (Member& member : members_) {
-      if (member.join) continue;
+      if (member.join.ticket) continue;
       const bool has_begun = co_await await_rebalance(&member, client_->now() + 200ms);
       if (!has_begun) throw Inconclusive{};
       co_await send_join(&member);
     }
     const Instant not_before = std::exchange(round_ends_, kForever);
-    const auto response = co_await client_->receive(std::move(members_.front().join).value());
+    const auto response = co_await client_->receive(members_.front().join);
     require(client_->now() >= not_before, kClassicRebalance,
             "a rebalance ended before its timeout, although a member had not joined");
     if (response.error_code != ErrorCode::none) throw Inconclusive{};

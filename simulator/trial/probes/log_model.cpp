@@ -105,7 +105,7 @@ class LogModel final : public Model {
       producer->next.base_sequence = 0;
       producer->batches.clear();
     }
-    std::vector<ProbeRecord> records = new_records();
+    const std::vector<ProbeRecord> records = new_records();
     const Bytes batch = encode_batch(records, producer->next);
     producer->wrote_at = client_->now();
     const Produced produced = co_await produce(batch);
@@ -119,7 +119,7 @@ class LogModel final : public Model {
     if (!records_.empty() && produced.base_offset > end()) throw Inconclusive{};  // a late request of an earlier model
     require(records_.empty() || produced.base_offset == end(), kLogReads,
             fmt::format("offset {} was acknowledged twice", produced.base_offset));
-    for (Offset offset = produced.base_offset; ProbeRecord & record : records)
+    for (Offset offset = produced.base_offset; const ProbeRecord& record : records)
       records_.push_back({offset++, record.value, record.timestamp, client_->leader_epoch(log_.at())});
     producer->next.base_sequence =
         wire::add_sequence(producer->next.base_sequence, static_cast<std::int32_t>(records.size()));

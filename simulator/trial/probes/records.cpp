@@ -73,7 +73,8 @@ env::Task<ProbeClient::Pending<wire::FetchRequest>> ProbeLog::begin_fetch(wire::
                                                                           bool read_committed, bool wait, int lane) {
   from.partition = at_.partition;
   from.partition_max_bytes = one_of(client_->random(), {1, 400, 1 << 20});
-  wire::FetchRequest request{.max_wait_ms = wait ? 500 : 0, .min_bytes = 1, .isolation_level = read_committed};
+  wire::FetchRequest request{
+      .max_wait_ms = wait ? 500 : 0, .min_bytes = 1, .isolation_level = static_cast<std::int8_t>(read_committed)};
   request.topics.push_back({at_.topic, topic_id(), {from}});
   return client_->send(at_, std::move(request), client_->version(12, 17), lane);
 }
@@ -86,7 +87,7 @@ env::Task<wire::FetchResponse::PartitionData> ProbeLog::end_fetch(ProbeClient::P
 
 env::Task<wire::ListOffsetsResponse::ListOffsetsPartitionResponse> ProbeLog::list_offset(std::int64_t timestamp,
                                                                                          bool read_committed) {
-  wire::ListOffsetsRequest request{.isolation_level = read_committed};
+  wire::ListOffsetsRequest request{.isolation_level = static_cast<std::int8_t>(read_committed)};
   request.topics.push_back({at_.topic, {{at_.partition, client_->leader_epoch(at_), timestamp}}});
   const auto response = co_await client_->call(at_, std::move(request), client_->version(7, 9));
   expect_success(response.topics.at(0).partitions.at(0).error_code, kLogContent, "ListOffsets");

@@ -213,7 +213,7 @@ class SharePartitionModel final : public Model {
     request.share_acquire_mode =
         is_exact ? wire::ShareAcquireMode::record_limit : wire::ShareAcquireMode::batch_optimized;
     request.topics = topics_with(acknowledgements);
-    const auto response = co_await client_->call(log_.at(), std::move(request), is_exact ? 2 : client_->version(1, 2));
+    const auto response = co_await client_->call(log_.at(), std::move(request), client_->version(is_exact ? 2 : 1, 2));
     expect_success(response.error_code, kShareDelivery, "ShareFetch");
     const auto result =
         response.responses.empty() ? wire::ShareFetchResponse::Partition{} : response.responses[0].partitions.at(0);

@@ -214,8 +214,8 @@ class TransactionModel final : public Model {
     wire::TxnOffsetCommitRequest request{producer->id, name_, identity.id, identity.epoch};
     if (as_stranger) std::tie(request.generation_id, request.member_id) = std::pair(1, "stranger");
     request.topics.push_back({producer->input.topic, {{producer->input.partition, offset}}});
-    const auto response =
-        co_await client_->call(offsets_.coordinator(), std::move(request), is_v2_ ? 5 : client_->version(3, 4));
+    const auto response = co_await client_->call(offsets_.coordinator(), std::move(request),
+                                                 is_v2_ ? client_->version(5, 5) : client_->version(3, 4));
     const ErrorCode error = response.topics.at(0).partitions.at(0).error_code;
     if (error == ErrorCode::none) offsets_.stage(producer->input, offset);
     co_return error;
@@ -259,7 +259,7 @@ class TransactionModel final : public Model {
 
   env::Task<wire::EndTxnResponse> send_end(const Producer* producer, Identity identity, bool is_commit) {
     const wire::EndTxnRequest request{producer->id, identity.id, identity.epoch, is_commit};
-    return call_coordinator(producer, request, is_v2_ ? 5 : client_->version(2, 4));
+    return call_coordinator(producer, request, is_v2_ ? client_->version(5, 5) : client_->version(2, 4));
   }
 
   // The retry succeeds only when all markers are written.
