@@ -1,5 +1,7 @@
 #include "simulator/trial/derived_state.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 namespace ordeal::sim {
