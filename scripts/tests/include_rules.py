@@ -69,6 +69,7 @@ TEST_EXTRA = {
 # Deciders: files that must be pure. They may not even see Env, so their headers' includes are checked closely.
 DECIDER_FILES = (
     "broker/meta/raft.*", "broker/meta/raft_election.*", "broker/meta/raft_replication.*", "broker/meta/raft_voters.*", "broker/meta/raft_types.*",
+    "broker/meta/raft_invariants.*",
     "broker/meta/controller*.*", "broker/meta/suspicion.*", "broker/replica/partition*.*", "broker/log/producer_state.*", "broker/wire/frame.*",
     "broker/coord/shard.*", "broker/coord/group/group.*", "broker/coord/group/*shard*.*", "broker/coord/group/consumer/*", "broker/coord/group/share/*", "broker/coord/share/share_partition.*", "broker/coord/pattern.*", "broker/coord/txn/transaction.*", "broker/coord/txn/txn_shard*.*",
 )
