@@ -50,7 +50,10 @@ def test_an_outbox_relay_is_at_least_once(tmp_path):
 
 def test_an_outbox_relay_that_deletes_first_loses_inputs(tmp_path):
     command, feed = outbox("--delete-first")
-    apps.fails(tmp_path, command, "at-least-once", "app-lost-input", "of the feed", *feed, **SHORT)
+    # The first incarnation loses nothing if the partition only drops an acknowledgement. The second never reaches a broker.
+    partition, kill = STUCK_AND_KILLED
+    steps = [partition | {"hold": "4s"}, kill, kill | {"when": "4s"}]
+    apps.fails(tmp_path, command, "at-least-once", "app-lost-input", "of the feed", *feed, **SHORT | {"steps": steps, "time": "6s"})
 
 
 @pytest.mark.long
