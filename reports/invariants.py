@@ -107,6 +107,7 @@ TITLES = {
     "Idempotence": "a producer's next batch is appended, a retry returns the first offset, and other batches are refused",
     "LogContent": "a log returns exactly the acknowledged records between its start and its end",
     "LogLookups": "lookups by time and by leader epoch agree with the acknowledged records",
+    "AdminValidation": "invalid administrative requests are refused, and neither they nor validations change anything",
     "TxnResponses": "the requests of a current transactional producer succeed, also when they are retried",
     "TxnFencing": "requests of a fenced epoch, or for a transaction that has ended, are refused",
     "TxnVisibility": "a read_committed consumer gets exactly the committed records before the first open transaction",

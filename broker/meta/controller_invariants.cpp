@@ -36,10 +36,10 @@ class DecisionRules {
 
  private:
   struct Change {
-    const TopicImage& topic;  // NOLINT(cppcoreguidelines-avoid-const-or-ref-data-members)
+    const TopicImage& topic;
     PartitionId number;
-    const PartitionImage& was;  // NOLINT(cppcoreguidelines-avoid-const-or-ref-data-members)
-    const PartitionImage& now;  // NOLINT(cppcoreguidelines-avoid-const-or-ref-data-members)
+    const PartitionImage& was;
+    const PartitionImage& now;
 
     [[nodiscard]] std::string text() const {
       const auto state = [](const PartitionImage& one) {

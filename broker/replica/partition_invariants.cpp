@@ -8,6 +8,7 @@
 namespace ordeal::replica {
 
 void Partition::assert_may_count(const FollowerFetch& fetch, const EpochEnd& asked) const {
+  if (!invariants_observed()) return;
   const bool is_current = fetch.current_leader_epoch == kNoEpoch || fetch.current_leader_epoch == leader_epoch_;
   ORDEAL_INVARIANT("FollowerProgress", leading() && is_current, "a fetch of node {} in epoch {} counts in epoch {}",
                    fetch.replica, fetch.current_leader_epoch, leader_epoch_);
@@ -26,19 +27,13 @@ void Partition::assert_may_count(const FollowerFetch& fetch, const EpochEnd& ask
 }
 
 void Partition::assert_may_commit(Offset end) const {
-  if (!invariants_observed()) return;
-  for (const NodeId member : maximal_isr()) {
-    const auto found = progress_.find(member);
-    const Offset position = member == self_            ? own_position_
-                            : found == progress_.end() ? kNoOffset
-                                                       : found->second.position;
-    ORDEAL_INVARIANT("CommitWaitsForIsr", position >= end,
-                     "the high watermark rises to {}, but node {}, which may be in the ISR, is at {}", end, member,
-                     position);
-  }
+  ORDEAL_INVARIANT("CommitWaitsForIsr", least_position(maximal_isr()) >= end,
+                   "the high watermark rises to {}, but a replica that may be in the ISR is at {}", end,
+                   least_position(maximal_isr()));
 }
 
 void Partition::assert_may_propose(const std::vector<NodeId>& isr) const {
+  if (!invariants_observed()) return;
   for (const auto& [id, progress] : progress_) {
     const bool joins = std::ranges::count(isr, id) > std::ranges::count(isr_, id);
     const bool is_transfer = std::ranges::count(isr, self_) == 0;
@@ -60,6 +55,8 @@ void Partition::assert_still_counts(const Pending& proposed, AlterOutcome outcom
                      member);
   ORDEAL_INVARIANT("CommitWaitsForIsr", outcome != AlterOutcome::unknown || (pending_ && pending_->unsettled),
                    "a proposal without a response is taken for not applied");
+  ORDEAL_INVARIANT("IsrProposal", outcome != AlterOutcome::rejected || !pending_,
+                   "a rejected proposal stays pending, and blocks the next one");
 }
 
 }  // namespace ordeal::replica

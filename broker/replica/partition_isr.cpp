@@ -3,6 +3,7 @@
 
 #include "broker/base/check.h"
 #include "broker/base/min_isr.h"
+#include "broker/base/invariant.h"
 #include "broker/replica/node_sets.h"
 #include "broker/replica/partition.h"
 
@@ -106,7 +107,7 @@ RoleChange Partition::on_alter_result(const IsrProposal& sent, const AlterResult
     return commit_isr(result.partition_epoch, result.isr);
   }
   if (!pending_ || sent.partition_epoch != partition_epoch_) return {};
-  const Pending proposed = *pending_;
+  const std::optional<Pending> proposed = invariants_observed() ? pending_ : std::nullopt;
   switch (result.outcome) {
     case AlterOutcome::committed:
       if (result.leader_epoch == leader_epoch_) {  // at our partition epoch: it held already
@@ -129,7 +130,7 @@ RoleChange Partition::on_alter_result(const IsrProposal& sent, const AlterResult
     case AlterOutcome::not_sent:
       break;
   }
-  assert_still_counts(proposed, result.outcome);
+  if (proposed) assert_still_counts(*proposed, result.outcome);
   RoleChange change;
   change.hw_advanced = advance_high_watermark();
   return change;

@@ -60,13 +60,18 @@ void Story::late_messages() {
 }
 
 void Story::faults() {
+  constexpr std::uint64_t kCauseWindowNs = 3'000'000'000;
+  const std::optional<Context::Cause>& cause = with_.context.first_cause;
+  const bool has_cause = cause && cause->t_ns <= out_.to_ns;
+  const std::uint64_t from_ns = has_cause ? cause->t_ns - std::min(cause->t_ns, kCauseWindowNs) : out_.from_ns;
   std::string active;
   for (const FaultSpan& fault : with_.evidence.faults()) {
-    if (!fault.overlaps(out_.from_ns, out_.to_ns)) continue;
+    if (!fault.overlaps(from_ns, has_cause ? cause->t_ns : out_.to_ns)) continue;
     out_.faults.push_back(fault.id);
     active += (active.empty() ? "" : " · ") + fault_text(fault, with_.index.t0_ns);
   }
-  line(active.empty() ? "faults active then: none" : "faults active then: " + active);
+  if (has_cause) line("the brokers' state first went wrong " + cause->text);
+  line((has_cause ? "faults before that: " : "faults active then: ") + (active.empty() ? "none" : active));
 }
 
 void Story::traces() {

@@ -85,6 +85,12 @@ struct Context {
   std::vector<std::string> harness_gaps;
   std::string workload;    // its name, if known: the properties that it exists for must be checked
   std::string live_alarm;  // what the live check reported; without a violation to confirm it the verdict is unknown
+  // The first invariant that a simulation saw broken. Later violations name it, and only the faults shortly before it.
+  struct Cause {
+    std::uint64_t t_ns = 0;
+    std::string text;
+  };
+  std::optional<Cause> first_cause;
 };
 
 enum class Promise : std::uint8_t { promised, allowed, not_judged };

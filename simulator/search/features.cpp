@@ -201,9 +201,7 @@ nlohmann::json generate_protocol(Random random, const workload::LogConfig& workl
 
 nlohmann::json generate_probes(Random random, const workload::LogConfig& workload, ConfigMap& set) {
   nlohmann::json probes = nlohmann::json::array();
-  const bool may_lose_records =
-      set.contains("log.flush.interval.messages") || set.contains("unclean.leader.election.enable");
-  if (may_lose_records || random.chance(2, 5)) return probes;
+  if (may_lose_records(set) || random.chance(2, 5)) return probes;
   for (const std::string_view kind : kProbeKinds)
     if (random.chance(1, 3)) probes.push_back(kind);
   if (probes.empty() || !workload.sections.empty()) return probes;

@@ -71,12 +71,12 @@ std::optional<Violation> missing_member(SimCluster& cluster) {
       });
 }
 
-std::optional<Violation> hanging_transaction(SimCluster& cluster) {
+std::optional<Violation> hanging_transaction(SimCluster& cluster, const std::function<bool(const std::string&)>& in_topic) {
   const meta::ImagePtr image = cluster.newest_image();
   if (!image) return std::nullopt;
   return first_of(image, [&](const TopicPartition& at, const meta::PartitionImage& partition) -> std::optional<Violation> {
     const auto seen = partition.leader == kNoNode ? std::nullopt : cluster.status(partition.leader, at);
-    if (!seen || seen->last_stable >= seen->high_watermark) return std::nullopt;
+    if (!seen || !in_topic(at.topic) || seen->last_stable >= seen->high_watermark) return std::nullopt;
     return violation(cluster, "NoHangingTxn",
                      fmt::format("{}: a transaction is still open since offset {}, although the log is committed up to {}",
                                  at.to_string(), seen->last_stable, seen->high_watermark));

@@ -31,13 +31,14 @@ struct LivenessBounds {
   Duration whole = 60s;         // from the moment the writers rest
   Duration progress = 20s;
   Duration between_faults = 6s;  // beyond a request timeout
+  Duration failing_request = 60s;  // for which a probe waits to send it again
   Duration core = 30s;
 };
 
 // What is missing, with the name of what is violated by it; none: nothing.
 std::optional<Violation> missing_leader(SimCluster& cluster);
 std::optional<Violation> missing_member(SimCluster& cluster);
-std::optional<Violation> hanging_transaction(SimCluster& cluster);
+std::optional<Violation> hanging_transaction(SimCluster& cluster, const std::function<bool(const std::string&)>& in_topic);
 
 // A replica that is far behind on a slow link is on its way, not stuck: while one of them grows the bound may begin
 // anew, up to ten times. Meaningful while nothing new is written.

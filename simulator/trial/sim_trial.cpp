@@ -221,7 +221,8 @@ void Trial::watch_files() {
   });
 }
 
-// Plans may count completed operations; the clients count them in Progress.
+// Plans may count completed operations; the clients count them in Progress. The periodic checks share this timer,
+// because another one would change the digests of stored simulations.
 void Trial::count_operations(std::int64_t tick) {
   constexpr Duration kTick = 50ms;
   constexpr std::int64_t kTicksPerLook = 10;

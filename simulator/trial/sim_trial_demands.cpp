@@ -5,6 +5,7 @@
 
 #include "broker/coord/placement.h"
 #include "broker/server/coordinators.h"
+#include "simulator/trial/probes/kinds.h"
 #include "simulator/trial/probes/probe.h"
 #include "simulator/trial/sim_setup.h"
 #include "simulator/trial/sim_trial.h"
@@ -40,14 +41,20 @@ bool Trial::any_disk_corrupted() const {
 // The models assume that nothing acknowledged is lost, and that no clock jumps past a timeout.
 bool Trial::probes_apply() const { return coordinators_kept() && !has_had("clock.jump") && !has_had("clock.strobe"); }
 
-// One more burst compares each model with what has survived the faults.
+// One more burst compares each model with what has survived the faults. A probe then continues while one of its
+// requests fails, to see whether that lasts.
 void Trial::end_probes() {
+  const auto is_due = [this] { return probes_apply() && result_.violations.empty() && cluster_->why_not_whole().empty(); };
   for (const auto& probe : probes_) {
     const std::uint64_t before = probe->bursts();
     const auto is_done = [&] { return probe->bursts() > before || probe->violation(); };
-    const bool is_due = probes_apply() && result_.violations.empty() && cluster_->why_not_whole().empty();
-    if (is_due && !cluster_->wait_until(is_done, kBounds.progress))
+    if (is_due() && !cluster_->wait_until(is_done, kBounds.progress))
       result_.violations.push_back({"NoProgress", fmt::format("the {} probe completed nothing on a healthy cluster", probe->kind()), world().now()});
+    RetriableFailures& failures = probe->failures();
+    failures.begin_healthy();
+    const auto is_decided = [&] { return !failures.has_suspect() || failures.lasting() || probe->violation(); };
+    if (is_due() && cluster_->wait_until(is_decided, kBounds.failing_request) && failures.lasting())
+      result_.violations.push_back({"NoProgress", fmt::format("the {} probe: {}", probe->kind(), *failures.lasting()), world().now()});
     probe->stop();
   }
 }
@@ -68,13 +75,7 @@ void Trial::compare_coordinators() {
 }
 
 bool Trial::coordinators_kept() const {
-  const auto set_to = [&](const char* key, const char* value) {
-    const auto found = options_.cluster.config.find(key);
-    return found != options_.cluster.config.end() && found->second == value;
-  };
-  const bool flushed = !options_.cluster.config.contains("log.flush.interval.messages") ||
-                       set_to("log.flush.interval.messages", "1");
-  return flushed && !set_to("unclean.leader.election.enable", "true") && !any_disk_damaged();
+  return !may_lose_records(options_.cluster.config) && !any_disk_damaged();
 }
 
 void Trial::demand_served_workers() {
@@ -87,9 +88,13 @@ void Trial::demand_served_workers() {
 void Trial::demand_stable_ends() {
   const bool is_probed = std::ranges::count(options_.probes, "transactions") > 0;  // its last transactions time out
   if ((workload_.audit_stable_s == 0 && !is_probed) || !coordinators_kept()) return;
-  const auto hanging = [this] { return hanging_transaction(*cluster_); };
-  if (auto found = is_probed ? await_none(*cluster_, kBounds.progress, hanging) : hanging())
-    result_.violations.push_back(std::move(*found));
+  const auto is_audited = [&](const std::string& topic) {
+    return !is_probed || std::ranges::count(workload_.topics, topic, &workload::TopicSpec::name) > 0;
+  };
+  auto found = workload_.audit_stable_s > 0 ? hanging_transaction(*cluster_, is_audited) : std::nullopt;
+  const auto anywhere = [this] { return hanging_transaction(*cluster_, [](const std::string&) { return true; }); };
+  if (!found && is_probed) found = await_none(*cluster_, kBounds.progress, anywhere);
+  if (found) result_.violations.push_back(std::move(*found));
 }
 
 // Some worlds first heal a core only: a majority, linked and up, which must lead what it can before the others return.
@@ -149,7 +154,7 @@ void Trial::demand_liveness() {
   if (cluster_->why_not_whole().empty()) demand_progress();  // else some writes wait, and hold up those behind them
 }
 
-// Some write must be acknowledged, and plain producers must reach every partition that they write to.
+// Some write must be acknowledged, and one of each plain producer and for each partition that they write to.
 void Trial::demand_progress() {
   Duration bound = kBounds.progress;
   bool anyone_sends = workload_.producers > 0;
@@ -158,18 +163,15 @@ void Trial::demand_progress() {
     bound += 2ms * static_cast<std::int64_t>(chosen->workers.longest_rest_s * 1000);  // one pause may follow another
   }
   if (!anyone_sends) return;
-  const auto committed = [this](const TopicPartition& at) { return cluster_->invariants().high_watermark(at); };
-  std::map<TopicPartition, Offset> stalled;
-  for (const TopicPartition& at : workload_.objects())
-    if (workload_.producers > 0 && (workload_.produce_to.empty() || at.topic == workload_.produce_to))
-      stalled[at] = committed(at);
+  std::map<std::string, std::int64_t> stalled = write_counts(bound);
   const std::uint64_t before = progress_.ok;
   const auto missing = [&]() -> std::optional<Violation> {
     cluster_->start_all();  // a clean stop begun by the plan may end only now
-    std::erase_if(stalled, [&](const auto& entry) { return committed(entry.first) != entry.second; });
+    for (const auto& [what, count] : write_counts(bound))
+      if (stalled.contains(what) && stalled.at(what) != count) stalled.erase(what);
     if (progress_.ok > before && stalled.empty()) return std::nullopt;
-    const std::string where = progress_.ok > before ? " to " + stalled.begin()->first.to_string() : "";
-    return Violation{"NoProgress", fmt::format("no write{} was acknowledged after the cluster became healthy", where), world().now()};
+    const std::string what = progress_.ok > before ? stalled.begin()->first : "no write was acknowledged";
+    return Violation{"NoProgress", what + " after the cluster became healthy", world().now()};
   };
   if (auto found = await_none(*cluster_, bound, missing)) result_.violations.push_back(std::move(*found));
 }

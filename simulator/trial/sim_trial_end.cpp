@@ -9,7 +9,6 @@
 #include "checker/evidence/settings.h"
 #include "checker/evidence/sort.h"
 #include "simulator/trial/acl_probe.h"
-#include "simulator/trial/first_cause.h"
 #include "simulator/trial/probes/probe.h"
 #include "simulator/trial/sim_setup.h"
 #include "simulator/trial/sim_trial.h"
@@ -195,6 +194,12 @@ void Trial::close_books() {
   result_.events = fault_events();
   evidence_.context = context();
   const std::vector<Violation>& broken = cluster_->invariants().violations();
+  if (!broken.empty()) {
+    const Duration at = broken.front().at.time_since_epoch();
+    evidence_.context.first_cause = {static_cast<std::uint64_t>(at / 1ns),
+                                     fmt::format("at {:.3f} s of the simulation: {}: {}", static_cast<double>(at / 1ms) / 1000,
+                                                 broken.front().invariant, broken.front().text)};
+  }
   result_.violations.insert(result_.violations.end(), broken.begin(), broken.end());
   if (acl_probe_) std::ranges::copy(acl_probe_->violations(), std::back_inserter(result_.violations));
   if (topic_probe_) std::ranges::copy(topic_probe_->violations(), std::back_inserter(result_.violations));
@@ -264,7 +269,6 @@ TrialResult Trial::finish() {
   cluster_->invariants().check_leaders_complete();
   close_books();
   if (result_.trouble.empty()) judge();
-  if (const auto& broken = cluster_->invariants().violations(); !broken.empty()) name_first_cause(broken.front(), result_.events, result_.verdict);
   keep_evidence();
   return std::move(result_);
 }

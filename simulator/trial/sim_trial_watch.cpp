@@ -28,18 +28,24 @@ void Trial::compare_derived_state() {
   }
 }
 
-// Each of these counts rises every few seconds on a healthy cluster.
-std::map<std::string, std::int64_t> Trial::progress_counts() {
+// Each of these counts rises within `bound` on a healthy cluster. Producers choose partitions at random, so at a low
+// rate one may get no write.
+std::map<std::string, std::int64_t> Trial::write_counts(Duration bound) {
+  constexpr std::int64_t kWritesEachMin = 15;
+  const auto is_enough_for = [&](std::size_t shares) {
+    return workload_.rate == 0 || std::cmp_greater_equal(workload_.rate * (bound / 1s) / kWritesEachMin, shares);
+  };
   std::map<std::string, std::int64_t> counts;
-  for (const TopicPartition& at : workload_.objects()) {
-    const bool is_written =
-        workload_.producers > 0 && (workload_.produce_to.empty() || at.topic == workload_.produce_to);
-    if (is_written && cluster_->leader(at) != kNoNode)
-      counts["no write to " + at.to_string() + " was committed"] = cluster_->invariants().high_watermark(at);
-  }
-  for (const auto& probe : probes_)
-    if (probes_apply())
-      counts["the " + probe->kind() + " probe completed nothing"] = static_cast<std::int64_t>(probe->bursts());
+  const std::vector<TopicPartition> objects = workload_.objects();
+  const auto written = workload_.objects_in(workload_.produce_to);
+  if (workload_.producers > 0 && is_enough_for(written.size()))
+    for (const auto object : written)
+      if (cluster_->leader(objects[object]) != kNoNode)
+        counts["no write to " + objects[object].to_string() + " was committed"] =
+            cluster_->invariants().high_watermark(objects[object]);
+  if (progress_.demands && is_enough_for(progress_.demands->acknowledged.size()))
+    for (const auto& [producer, count] : progress_.demands->acknowledged)
+      counts["no write of " + producer + " was acknowledged"] = count;
   return counts;
 }
 
@@ -49,7 +55,11 @@ void Trial::demand_progress_between_faults(Duration elapsed) {
   if (stage_->has_active_fault() || has_had("net.half_open")) return stalls_.clear();
   if (!cluster_->why_not_whole().empty()) return;
   const Duration bound = LivenessBounds{}.between_faults + 1ms * workload_.request_timeout_ms;
-  for (const auto& [what, count] : progress_counts()) {
+  std::map<std::string, std::int64_t> counts = write_counts(bound);
+  for (const auto& probe : probes_)
+    if (probes_apply())
+      counts["the " + probe->kind() + " probe completed nothing"] = static_cast<std::int64_t>(probe->bursts());
+  for (const auto& [what, count] : counts) {
     Stall& stall = stalls_[what];
     stall.length = std::exchange(stall.count, count) == count ? stall.length + elapsed : Duration{};
     if (stall.length > bound)

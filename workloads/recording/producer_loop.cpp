@@ -41,6 +41,7 @@ ProducerLoop::ProducerLoop(const LogConfig& config, client::ClientFamily& family
       process_(static_cast<std::uint16_t>(config.process_base + index)) {}
 
 Status ProducerLoop::open() {
+  if (progress_.demands) progress_.demands->acknowledged.try_emplace(recorder_->header().writer);
   auto made = family_.producer(producer_settings(config_, recorder_->header().writer),
                                [this](const client::Delivery& delivery) { on_delivery(delivery); });
   if (!made) return fail(made.error());
@@ -51,6 +52,7 @@ Status ProducerLoop::open() {
 void ProducerLoop::on_delivery(const client::Delivery& delivery) {
   const bool acknowledged = record_delivery(*recorder_, progress_, family_.time().now(), process_, delivery);
   if (acknowledged && !std::exchange(seen_ok_, true)) progress_.connected.fetch_add(1);
+  if (acknowledged && progress_.demands) ++progress_.demands->acknowledged[recorder_->header().writer];
 }
 
 void ProducerLoop::send_one() {

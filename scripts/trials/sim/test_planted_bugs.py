@@ -47,6 +47,14 @@ PLANTS = {
     "IsrProposal": plant("replica/partition_isr.cpp", "position < high_watermark_", "false"),
     "FollowerCurrent": plant("replica/partition.cpp", "known <= high_watermark_", "true"),
     "NoProgress: without a fault": plant("replica/partition.cpp", "delays_clients()", "leader_epoch_ == 1"),
+    "NoProgress: no write of": plant("log/producer_state.cpp", "epoch < entry.epoch", "batch.producer_id() % 1000 == 1"),
+    "NoProgress: an acknowledgement": plant(
+        "coord/group/share/share_states.cpp", "leader_epoch >= state->leader_epoch", "leader_epoch > state->leader_epoch"
+    ),
+    "NoProgress: DeleteRecords": plant("replica/partition.cpp", "!assigned(member)", "false"),
+    "IsrProposal: stays pending": plant("replica/partition_isr.cpp", "pending_.reset();", occurrence=2),
+    "AdminValidation": plant("meta/controller_topics.cpp", "wanted.count() == had", "false"),
+    "Membership: invalid pattern": plant("coord/group/shard_consumer.cpp", "known->pattern != member.pattern", "false"),
     "DeletedTopicGone": plant("coord/group/shard_offsets.cpp", "value.topic_id != topic_id", "false")
     + plant("coord/group/shard_expiry.cpp", "gone_topics_.insert(topic);"),
     "LogContent": plant("replica/manager_records.cpp", "offset > high_watermark", "offset >= high_watermark"),

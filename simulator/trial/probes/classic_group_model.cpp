@@ -37,7 +37,7 @@ class ClassicGroupModel final : public Model {
     if (client_->locate(offsets_.coordinator())) knows_all_protocols_ = false;
     const wire::DescribeGroupsRequest request{{group_}};
     const auto described = (co_await call(request, client_->version(4, 5))).groups.at(0);
-    expect_success(described.error_code, kClassicRebalance, "DescribeGroups");
+    client_->expect_success(described.error_code, kClassicRebalance, "DescribeGroups");
     const auto is_described = [&](const Member& member) {
       return std::ranges::any_of(described.members, [&](const auto& one) {
         return one.member_id == member.id && std::ranges::equal(one.member_assignment.view, member.assignment);
@@ -126,13 +126,13 @@ class ClassicGroupModel final : public Model {
   env::Task<> expect_heartbeat(Member* member, ErrorCode expected) {
     const Instant sent = client_->now();
     const ErrorCode error = co_await heartbeat(identity_of(*member));
-    expect(error, {expected}, kClassicRebalance, describe("a heartbeat", *member));
+    client_->expect(error, {expected}, kClassicRebalance, describe("a heartbeat", *member));
     member->heard = sent;
   }
 
   env::Task<> expect_commit(const Member* member, ErrorCode expected) {
     const ErrorCode error = co_await offsets_.commit(identity_of(*member), any_partition());
-    expect(error, {expected}, kClassicFencing, describe("a commit", *member));
+    client_->expect(error, {expected}, kClassicFencing, describe("a commit", *member));
   }
 
   // Returns false if the member's heartbeats report no rebalance until then.
@@ -140,8 +140,8 @@ class ClassicGroupModel final : public Model {
     for (bool is_last = false; !is_last;) {
       const Instant sent = client_->now();
       const ErrorCode error = co_await heartbeat(identity_of(*member));
-      expect(error, {ErrorCode::none, ErrorCode::rebalance_in_progress}, kClassicRebalance,
-             describe("a heartbeat", *member));
+      client_->expect(error, {ErrorCode::none, ErrorCode::rebalance_in_progress}, kClassicRebalance,
+                      describe("a heartbeat", *member));
       member->heard = sent;
       if (error != ErrorCode::none) co_return true;
       is_last = sent > until && client_->now() < sent + 100ms;  // a broker that was paused may have timers to run
@@ -165,7 +165,7 @@ class ClassicGroupModel final : public Model {
 
   env::Task<wire::JoinGroupResponse> receive_join(Member* member, ErrorCode expected = ErrorCode::none) {
     auto response = co_await client_->receive(std::exchange(member->join, {}));
-    expect(response.error_code, {expected}, kClassicRebalance, describe("JoinGroup", *member));
+    client_->expect(response.error_code, {expected}, kClassicRebalance, describe("JoinGroup", *member));
     member->id = response.member_id;
     co_return response;
   }
@@ -181,7 +181,7 @@ class ClassicGroupModel final : public Model {
   env::Task<> receive_sync(const Member* member, ProbeClient::Pending<wire::SyncGroupRequest> pending,
                            ErrorCode expected = ErrorCode::none) {
     const auto response = co_await client_->receive(std::move(pending));
-    expect(response.error_code, {expected}, kClassicRebalance, describe("SyncGroup", *member));
+    client_->expect(response.error_code, {expected}, kClassicRebalance, describe("SyncGroup", *member));
     require(expected != ErrorCode::none || std::ranges::equal(response.assignment.view, member->assignment),
             kClassicRebalance, describe("SyncGroup", *member) + " returned another assignment than the leader's");
   }
@@ -291,8 +291,8 @@ class ClassicGroupModel final : public Model {
   env::Task<> send_leave(const Member* member) {
     const wire::LeaveGroupRequest request{group_, "", {{member->id, member->instance_id}}};
     const auto response = co_await call(request, client_->version(3, 5));
-    expect_success(response.error_code, kClassicRebalance, "LeaveGroup");
-    expect_success(response.members.at(0).error_code, kClassicRebalance, describe("LeaveGroup", *member));
+    client_->expect_success(response.error_code, kClassicRebalance, "LeaveGroup");
+    client_->expect_success(response.members.at(0).error_code, kClassicRebalance, describe("LeaveGroup", *member));
     forget(member);
   }
 
@@ -301,7 +301,7 @@ class ClassicGroupModel final : public Model {
     co_await send_leave(member);
     if (members_.empty()) {
       const ErrorCode error = co_await offsets_.commit(Committer(), any_partition());
-      expect_success(error, kClassicFencing, "a commit to the empty group");
+      client_->expect_success(error, kClassicFencing, "a commit to the empty group");
       co_await offsets_.delete_offset(any_partition(), false);
       co_await offsets_.compare();
       co_await offsets_.delete_group(false);
@@ -349,7 +349,8 @@ class ClassicGroupModel final : public Model {
     if (response.error_code != ErrorCode::none) throw Inconclusive{};
     const Committer missing{former_.back().member_id, std::nullopt, response.generation_id};
     const ErrorCode error = co_await heartbeat(missing);
-    expect(error, {ErrorCode::unknown_member_id}, kClassicFencing, "a heartbeat of a member that missed the rebalance");
+    client_->expect(error, {ErrorCode::unknown_member_id}, kClassicFencing,
+                    "a heartbeat of a member that missed the rebalance");
     throw Inconclusive{};
   }
 

@@ -32,10 +32,10 @@ env::Task<ErrorCode> ProbeGroup::commit(Committer committer, TopicPartition at) 
 env::Task<> ProbeGroup::delete_offset(TopicPartition at, bool is_subscribed) {
   const wire::OffsetDeleteRequest request{group_, {{at.topic, {{at.partition}}}}};
   const auto response = co_await client_->call(coordinator_, request, 0);
-  expect_success(response.error_code, kCommittedOffsets, "OffsetDelete");
+  client_->expect_success(response.error_code, kCommittedOffsets, "OffsetDelete");
   const ErrorCode expected = is_subscribed ? ErrorCode::group_subscribed_to_topic : ErrorCode::none;
-  expect(response.topics.at(0).partitions.at(0).error_code, {expected}, kCommittedOffsets,
-         "OffsetDelete for " + at.to_string());
+  client_->expect(response.topics.at(0).partitions.at(0).error_code, {expected}, kCommittedOffsets,
+                  "OffsetDelete for " + at.to_string());
   if (is_subscribed) co_return;
   committed_.erase(at);
   staged_.erase(at);
@@ -44,7 +44,7 @@ env::Task<> ProbeGroup::delete_offset(TopicPartition at, bool is_subscribed) {
 env::Task<> ProbeGroup::expect_listed(std::string type) {
   const wire::ListGroupsRequest request{.types_filter = {type}};
   const auto response = co_await client_->call(coordinator_, request, 5);
-  expect_success(response.error_code, "Membership", "ListGroups");
+  client_->expect_success(response.error_code, "Membership", "ListGroups");
   require(std::ranges::count(response.groups, group_, &wire::ListGroupsResponse::ListedGroup::group_id) == 1,
           "Membership", fmt::format("ListGroups does not list the {} group once", type));
 }
@@ -52,8 +52,8 @@ env::Task<> ProbeGroup::expect_listed(std::string type) {
 env::Task<> ProbeGroup::delete_group(bool has_members) {
   const wire::DeleteGroupsRequest request{{group_}};
   const auto response = co_await client_->call(coordinator_, request, 2);
-  expect(response.results.at(0).error_code, {has_members ? ErrorCode::non_empty_group : ErrorCode::none},
-         kCommittedOffsets, "DeleteGroups");
+  client_->expect(response.results.at(0).error_code, {has_members ? ErrorCode::non_empty_group : ErrorCode::none},
+                  kCommittedOffsets, "DeleteGroups");
   if (has_members) co_return;
   committed_.clear();
   co_await compare();
@@ -68,7 +68,7 @@ env::Task<> ProbeGroup::compare() {
   const bool is_stable = client_->one_in(2);
   const wire::OffsetFetchRequest request{.groups = {{.group_id = group_}}, .require_stable = is_stable};
   const auto response = co_await client_->call(coordinator_, request, client_->version(8, 9));
-  expect_success(response.groups.at(0).error_code, kCommittedOffsets, "OffsetFetch");
+  client_->expect_success(response.groups.at(0).error_code, kCommittedOffsets, "OffsetFetch");
   std::map<TopicPartition, Offset> missing = committed_;
   for (const auto& topic : response.groups[0].topics) {
     for (const auto& fetched : topic.partitions) {

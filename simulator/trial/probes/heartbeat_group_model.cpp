@@ -42,7 +42,7 @@ class HeartbeatGroupModel final : public Model {
     if constexpr (!kShared) {  // a group without offsets would be deleted whenever it is empty
       const TopicPartition kept{kGroupTopics[1], 0};
       const ErrorCode error = co_await offsets_.commit(Committer(), kept);
-      expect_success(error, kMemberFencing, "a commit to a new group");
+      client_->expect_success(error, kMemberFencing, "a commit to a new group");
     }
     co_await add_member();
   }
@@ -77,6 +77,7 @@ class HeartbeatGroupModel final : public Model {
     if (choice < 28) co_return co_await converge();
     if (choice < 30) co_return co_await administer();
     if (choice == 30) co_return co_await offsets_.expect_listed(kShared ? "share" : "consumer");
+    if (choice == 31) co_return co_await subscribe_to_invalid_pattern(member);
     if (choice < 40 && !kShared) co_return co_await commit(member);
     const Habit habit{.is_full = client_->one_in(6), .revokes = !client_->one_in(3)};
     co_await heartbeat(member, habit);
@@ -194,11 +195,11 @@ class HeartbeatGroupModel final : public Model {
     if (habit.revokes || kShared)
       std::erase_if(member->owned, [&](const auto& entry) { return !member->assigned.contains(entry.first); });
     auto response = co_await send(*member, request_of(*member, habit.is_full || member->is_classic, habit.revokes));
-    expect_success(response.error_code, kMembership, what);
+    client_->expect_success(response.error_code, kMembership, what);
     if (habit.loses_response) {
       const std::int32_t lost_epoch = response.member_epoch;
       response = co_await send(*member, request_of(*member, true, true));
-      expect_success(response.error_code, kMembership, "after a lost response, " + what);
+      client_->expect_success(response.error_code, kMembership, "after a lost response, " + what);
       member->epoch = lost_epoch;
       member->past_epochs.clear();
     }
@@ -256,8 +257,8 @@ class HeartbeatGroupModel final : public Model {
       forget(&*away);
     } else if (std::cmp_greater_equal(members_.size(), config_.max_size) && is_all_known()) {
       const auto response = co_await send(member, request_of(member, true, true));
-      co_return expect(response.error_code, {ErrorCode::group_max_size_reached}, kMembership,
-                       "a join to the full group");
+      co_return client_->expect(response.error_code, {ErrorCode::group_max_size_reached}, kMembership,
+                                "a join to the full group");
     } else if (members_.size() >=
                std::min<std::size_t>(kHeartbeatMembersMax, static_cast<std::size_t>(config_.max_size))) {
       co_return;
@@ -275,6 +276,18 @@ class HeartbeatGroupModel final : public Model {
     co_await heartbeat(member, habit);
   }
 
+  env::Task<> subscribe_to_invalid_pattern(const Member* member) {
+    if constexpr (!kShared) {
+      if (member->is_classic) co_return;
+      Request request = request_of(*member, false, false);
+      request.subscribed_topic_regex = "probe-(";
+      const auto response = co_await send(*member, std::move(request));
+      client_->expect(response.error_code, {ErrorCode::invalid_regular_expression}, kMembership,
+                      "a subscription to an invalid pattern");
+    }
+    co_return;
+  }
+
   env::Task<> leave(Member* member) {
     if (!member->is_classic && std::ranges::distance(modern()) == 1 &&
         std::ranges::any_of(members_, &Member::is_classic))
@@ -287,7 +300,7 @@ class HeartbeatGroupModel final : public Model {
     Request request = request_of(*member, false, false);
     request.member_epoch = stays_away ? wire::kStaticLeaveEpoch : wire::kLeaveEpoch;
     const auto response = co_await send(*member, request);
-    expect_success(response.error_code, kMembership, "the departure of " + member->id);
+    client_->expect_success(response.error_code, kMembership, "the departure of " + member->id);
     is_new_epoch_due_ |= !stays_away;
     if (!stays_away) co_return forget(member);
     member->state = State::away;
@@ -301,13 +314,13 @@ class HeartbeatGroupModel final : public Model {
     Request request = request_of(*last, false, false);
     request.member_epoch = wire::kLeaveEpoch;
     const auto response = co_await send(*last, request);
-    expect_success(response.error_code, kMembership, "the departure of " + last->id);
+    client_->expect_success(response.error_code, kMembership, "the departure of " + last->id);
     forget(last);
     const Member& member = members_.front();
     const ErrorCode error =
         co_await classic_heartbeat(client_, offsets_.coordinator(), group_, member.id, member.epoch);
-    expect(error, {ErrorCode::rebalance_in_progress, ErrorCode::illegal_generation}, kMembership,
-           "a heartbeat after a downgrade");
+    client_->expect(error, {ErrorCode::rebalance_in_progress, ErrorCode::illegal_generation}, kMembership,
+                    "a heartbeat after a downgrade");
     co_await offsets_.expect_listed("classic");
     co_await offsets_.compare();
     throw Inconclusive{};
@@ -336,8 +349,8 @@ class HeartbeatGroupModel final : public Model {
     if (zombie.is_classic) {  // its JoinGroup is always accepted
       const ErrorCode error =
           co_await classic_heartbeat(client_, offsets_.coordinator(), group_, zombie.id, zombie.epoch);
-      co_return expect(error, {ErrorCode::illegal_generation, ErrorCode::unknown_member_id}, kMemberFencing,
-                       fmt::format("a heartbeat of the classic {} in generation {}", zombie.id, zombie.epoch));
+      co_return client_->expect(error, {ErrorCode::illegal_generation, ErrorCode::unknown_member_id}, kMemberFencing,
+                                fmt::format("a heartbeat of the classic {} in generation {}", zombie.id, zombie.epoch));
     }
     const auto response = co_await send(zombie, request_of(zombie, true, true));
     expect_refusal(response.error_code, kMemberFencing,
@@ -363,7 +376,7 @@ class HeartbeatGroupModel final : public Model {
     const std::string what =
         fmt::format("a commit of '{}' for {} in epoch {}, while {} is in epoch {},", committer.member_id,
                     at.to_string(), committer.generation, member->id, member->epoch);
-    is_allowed ? expect_success(error, kMemberFencing, what) : expect_refusal(error, kMemberFencing, what);
+    is_allowed ? client_->expect_success(error, kMemberFencing, what) : expect_refusal(error, kMemberFencing, what);
   }
 
   env::Task<> administer() {
@@ -387,7 +400,7 @@ class HeartbeatGroupModel final : public Model {
     const std::conditional_t<kShared, wire::ShareGroupDescribeRequest, wire::ConsumerGroupDescribeRequest> request{
         {group_}};
     const auto described = (co_await client_->call(offsets_.coordinator(), request, 1)).groups.at(0);
-    expect_success(described.error_code, kMembership, "a request to describe the group");
+    client_->expect_success(described.error_code, kMembership, "a request to describe the group");
     require(described.group_epoch >= group_epoch_ + (std::exchange(is_new_epoch_due_, false) ? 1 : 0), kMembership,
             fmt::format("the group epoch is {} after {} and the changes since", described.group_epoch, group_epoch_));
     group_epoch_ = described.group_epoch;
@@ -404,7 +417,7 @@ class HeartbeatGroupModel final : public Model {
       require(found->member_epoch == member.epoch &&
                   (kShared ? held == member.assigned : std::ranges::equal(held, member.owned | std::views::keys)),
               kMembership,
-              fmt::format("{} was told epoch {}, but the coordinator has epoch {} or other partitions for it",
+              fmt::format("{} received epoch {}, but the coordinator has epoch {} or other partitions for it",
                           member.id, member.epoch, found->member_epoch));
     }
     require(described.members.size() == members_.size(), kMembership,

@@ -9,7 +9,10 @@
 namespace ordeal::sim {
 
 inline constexpr auto kProbeKinds = std::to_array<std::string_view>(
-    {"classic-group", "consumer-group", "share-group", "share-partition", "log", "transactions"});
+    {"classic-group", "consumer-group", "share-group", "share-partition", "log", "transactions", "admin"});
+
+// Whether these broker settings allow the loss of acknowledged records, which no model can predict.
+bool may_lose_records(const ConfigMap& settings);
 
 // Timeouts that pass within a simulation. A scenario's own settings take precedence.
 ConfigMap probe_settings();

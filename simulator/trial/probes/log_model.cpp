@@ -95,7 +95,7 @@ class LogModel final : public Model {
     const bool is_new = producer->next.producer_id == kNoProducerId;
     if (is_new) {
       const auto response = co_await client_->call(log_.at(), wire::InitProducerIdRequest(), client_->version(0, 5));
-      expect_success(response.error_code, kIdempotence, "InitProducerId");
+      client_->expect_success(response.error_code, kIdempotence, "InitProducerId");
       producer->next = {.producer_id = response.producer_id, .producer_epoch = 0, .base_sequence = 0};
       if (client_->one_in(2))
         producer->next.base_sequence =
@@ -114,8 +114,8 @@ class LogModel final : public Model {
       *producer = {};
       co_return co_await write(producer);
     }
-    expect_success(produced.error, kIdempotence,
-                   fmt::format("the next batch of producer {}", producer->next.producer_id));
+    client_->expect_success(produced.error, kIdempotence,
+                            fmt::format("the next batch of producer {}", producer->next.producer_id));
     if (!records_.empty() && produced.base_offset > end()) throw Inconclusive{};  // a late request of an earlier model
     require(records_.empty() || produced.base_offset == end(), kLogReads,
             fmt::format("offset {} was acknowledged twice", produced.base_offset));
@@ -134,7 +134,7 @@ class LogModel final : public Model {
     if (&batch == &producer->batches.front() && producer->batches.size() > kRetriableBatches &&
         produced.error == ErrorCode::out_of_order_sequence_number)
       co_return;
-    expect_success(produced.error, kIdempotence, request);
+    client_->expect_success(produced.error, kIdempotence, request);
     require(produced.base_offset == batch.offset, kIdempotence,
             fmt::format("{} returned offset {}", request, produced.base_offset));
   }
@@ -146,10 +146,11 @@ class LogModel final : public Model {
     options.base_sequence =
         epochs < 0 ? 0 : std::max(1, wire::add_sequence(options.base_sequence, epochs == 0 ? 1 : 0));
     const Produced produced = co_await produce(encode_batch(new_records(), options));
-    expect(produced.error, {epochs < 0 ? ErrorCode::invalid_producer_epoch : ErrorCode::out_of_order_sequence_number},
-           kIdempotence,
-           fmt::format("sequence {} of epoch {}, where {} of epoch {} is next,", options.base_sequence,
-                       options.producer_epoch, producer->next.base_sequence, producer->next.producer_epoch));
+    client_->expect(produced.error,
+                    {epochs < 0 ? ErrorCode::invalid_producer_epoch : ErrorCode::out_of_order_sequence_number},
+                    kIdempotence,
+                    fmt::format("sequence {} of epoch {}, where {} of epoch {} is next,", options.base_sequence,
+                                options.producer_epoch, producer->next.base_sequence, producer->next.producer_epoch));
   }
 
   env::Task<> read() {
@@ -158,7 +159,7 @@ class LogModel final : public Model {
                                                   .fetch_offset = first.offset};
     const auto response = co_await log_.fetch(from, client_->one_in(2), true);
     const std::string request = fmt::format("a fetch at offset {}", first.offset);
-    expect_success(response.error_code, kLogReads, request);
+    client_->expect_success(response.error_code, kLogReads, request);
     const Fetched fetched = decode_batches(response);
     require(std::ranges::count(fetched.records, first) == 1, kLogReads, request + " did not return that record");
     for (const ProbeRecord& record : fetched.records) {
@@ -174,9 +175,9 @@ class LogModel final : public Model {
     const wire::FetchRequest::FetchPartition from{.current_leader_epoch = is_older ? current - 1 : current + 1,
                                                   .fetch_offset = end()};
     const auto response = co_await log_.fetch(from, false, false);
-    expect(response.error_code, {is_older ? ErrorCode::fenced_leader_epoch : ErrorCode::unknown_leader_epoch},
-           kLogLookups,
-           fmt::format("a fetch in epoch {} from the leader of epoch {}", from.current_leader_epoch, current));
+    client_->expect(response.error_code, {is_older ? ErrorCode::fenced_leader_epoch : ErrorCode::unknown_leader_epoch},
+                    kLogLookups,
+                    fmt::format("a fetch in epoch {} from the leader of epoch {}", from.current_leader_epoch, current));
   }
 
   env::Task<> look_up_time() {
@@ -203,7 +204,7 @@ class LogModel final : public Model {
         .topics = {{log_.at().topic, {{0, client_->leader_epoch(log_.at()), epoch}}}}};
     const auto found =
         (co_await client_->call(log_.at(), request, client_->version(2, 4))).topics.at(0).partitions.at(0);
-    expect_success(found.error_code, kLogLookups, "OffsetForLeaderEpoch");
+    client_->expect_success(found.error_code, kLogLookups, "OffsetForLeaderEpoch");
     if (later == records_.end() && found.end_offset > expected)
       throw Inconclusive{};  // a late request of an earlier model
     require(found.leader_epoch == epoch && found.end_offset == expected, kLogLookups,
@@ -213,10 +214,10 @@ class LogModel final : public Model {
     const wire::FetchRequest::FetchPartition from{.fetch_offset = expected + (diverges ? 1 : 0),
                                                   .last_fetched_epoch = epoch};
     const auto response = co_await log_.fetch(from, false, false);
-    expect_success(response.error_code, kLogLookups, "a fetch with its last epoch");
+    client_->expect_success(response.error_code, kLogLookups, "a fetch with its last epoch");
     require(response.diverging_epoch.end_offset == (diverges ? expected : kNoOffset), kLogLookups,
-            fmt::format("epoch {} ends at offset {}, but a fetch at {} was told to truncate to {}", epoch, expected,
-                        from.fetch_offset, response.diverging_epoch.end_offset));
+            fmt::format("epoch {} ends at offset {}, but a fetch at {} returned the diverging offset {}", epoch,
+                        expected, from.fetch_offset, response.diverging_epoch.end_offset));
   }
 
   env::Task<> delete_records() {
@@ -226,7 +227,7 @@ class LogModel final : public Model {
     if (start_ == 0) co_return;
     const wire::FetchRequest::FetchPartition from{.fetch_offset = start_ - 1};
     const auto response = co_await log_.fetch(from, false, false);
-    expect(response.error_code, {ErrorCode::offset_out_of_range}, kLogReads, "a fetch of a deleted record");
+    client_->expect(response.error_code, {ErrorCode::offset_out_of_range}, kLogReads, "a fetch of a deleted record");
   }
 
   ProbeClient* client_;

@@ -15,9 +15,9 @@ constexpr Duration kObserveTimeout = 1s;  // short, so that a new leader is foun
 constexpr Duration kStepTimeout = 6s;     // a write waits until a failed follower has left the ISR
 constexpr Duration kRetryAfter = 150ms;
 
-constexpr std::array kFactories{make_classic_group_model, make_consumer_group_model,
-                                make_share_group_model,   make_share_partition_model,
-                                make_log_model,           make_transaction_model};
+constexpr std::array kFactories{
+    make_classic_group_model, make_consumer_group_model, make_share_group_model, make_share_partition_model,
+    make_log_model,           make_transaction_model,    make_admin_model};
 static_assert(kFactories.size() == kProbeKinds.size());
 
 int index_of(std::string_view kind) {
@@ -27,6 +27,13 @@ int index_of(std::string_view kind) {
 }
 
 }  // namespace
+
+bool may_lose_records(const ConfigMap& settings) {
+  const auto differs = [&](const char* key, const char* safe) {
+    return settings.contains(key) && settings.at(key) != safe;
+  };
+  return differs("log.flush.interval.messages", "1") || differs("unclean.leader.election.enable", "false");
+}
 
 ConfigMap probe_settings() {
   ConfigMap settings{{"group.share.min.record.lock.duration.ms", "1000"},

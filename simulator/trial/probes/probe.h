@@ -18,6 +18,7 @@ class Probe {
   void stop() { is_running_ = false; }
 
   [[nodiscard]] const std::string& kind() const { return kind_; }
+  [[nodiscard]] RetriableFailures& failures() { return client_.failures(); }
   [[nodiscard]] std::uint64_t bursts() const { return bursts_; }                          // that were completed
   [[nodiscard]] const std::optional<Violation>& violation() const { return violation_; }  // it stops at the first
 

@@ -8,18 +8,25 @@ void require(bool condition, const char* invariant, const std::string& text) {
   if (!condition) throw Violation{invariant, text};
 }
 
-void expect(ErrorCode error, std::initializer_list<ErrorCode> allowed, const char* invariant,
-            const std::string& request) {
-  if (std::ranges::count(allowed, error) > 0) return;
-  if (wire::is_retriable(error)) throw Inconclusive{};
-  const auto outcome = [](ErrorCode code) { return code == ErrorCode::none ? "success" : wire::error_name(code); };
-  require(false, invariant,
-          fmt::format("{} returned {} instead of {}", request, outcome(error), outcome(*allowed.begin())));
-}
-
 void expect_refusal(ErrorCode error, const char* invariant, const std::string& request) {
   if (wire::is_retriable(error)) throw Inconclusive{};
   require(error != ErrorCode::none, invariant, request + " was accepted");
+}
+
+void ProbeClient::expect(ErrorCode error, std::initializer_list<ErrorCode> allowed, const char* invariant,
+                         const std::string& request, Site site) {
+  if (std::ranges::count(allowed, error) > 0) return failures_.note_success(site);
+  const auto outcome = [](ErrorCode code) { return code == ErrorCode::none ? "success" : wire::error_name(code); };
+  const std::string text =
+      fmt::format("{} returned {} instead of {}", request, outcome(error), outcome(*allowed.begin()));
+  require(wire::is_retriable(error), invariant, text);
+  expect_unless_faulty(false, text, site);
+}
+
+void ProbeClient::expect_unless_faulty(bool condition, const std::string& failure, Site site) {
+  if (condition) return failures_.note_success(site);
+  failures_.note_failure(site, failure, now());
+  throw Inconclusive{};
 }
 
 ProbeClient::ProbeClient(SimCluster& cluster, int host)

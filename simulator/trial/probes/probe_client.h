@@ -9,6 +9,7 @@
 
 #include "broker/channel/kafka_channel.h"
 #include "broker/wire/error_codes.h"
+#include "simulator/trial/probes/retriable_failures.h"
 #include "simulator/trial/sim_cluster.h"
 
 namespace ordeal::sim {
@@ -22,14 +23,8 @@ struct Inconclusive {};
 constexpr Duration earliest(Duration timeout) { return timeout * 7 / 10; }
 constexpr Duration latest(Duration timeout) { return timeout * 13 / 10; }
 
-// Both throw a Violation.
+// Both throw a Violation. A retriable error is inconclusive.
 void require(bool condition, const char* invariant, const std::string& text);
-// Any other retriable error is inconclusive.
-void expect(ErrorCode error, std::initializer_list<ErrorCode> allowed, const char* invariant,
-            const std::string& request);
-inline void expect_success(ErrorCode error, const char* invariant, const std::string& request) {
-  expect(error, {ErrorCode::none}, invariant, request);
-}
 void expect_refusal(ErrorCode error, const char* invariant, const std::string& request);
 
 class ProbeClient {
@@ -58,6 +53,17 @@ class ProbeClient {
     return *std::next(std::ranges::begin(range), random().between(0, std::ranges::distance(range) - 1));
   }
 
+  // A retriable error that is not allowed is inconclusive, and any other is a violation.
+  using Site = std::source_location;
+  void expect(ErrorCode error, std::initializer_list<ErrorCode> allowed, const char* invariant,
+              const std::string& request, Site site = Site::current());
+  void expect_success(ErrorCode error, const char* invariant, const std::string& request, Site site = Site::current()) {
+    expect(error, {ErrorCode::none}, invariant, request, site);
+  }
+  // For a condition that only a fault can make false. That is inconclusive.
+  void expect_unless_faulty(bool condition, const std::string& failure, Site site = Site::current());
+  [[nodiscard]] RetriableFailures& failures() { return failures_; }
+
   // A response that arrives after `valid_until()` is inconclusive.
   void limit(Duration timeout, std::function<Instant()> valid_until);
   void disconnect() { links_.clear(); }
@@ -81,7 +87,8 @@ class ProbeClient {
     auto response =
         co_await pending.channel->template finish<Request>(pending.ticket, pending.version, now() + timeout_);
     if (!response) pending.channel->close();
-    if (!response || now() > valid_until_() || leader_of(pending.at) != leaders_.at(pending.at)) throw Inconclusive{};
+    expect_unless_faulty(response.has_value(), std::string(Request::kName) + " got no response");
+    if (now() > valid_until_() || leader_of(pending.at) != leaders_.at(pending.at)) throw Inconclusive{};
     co_return std::move(*response);
   }
   template <class Request>
@@ -124,6 +131,7 @@ class ProbeClient {
   std::map<TopicPartition, Leader> leaders_;
   std::map<std::pair<NodeId, int>, Link> links_;
   std::uint64_t connections_ = 0;
+  RetriableFailures failures_;
 };
 
 }  // namespace ordeal::sim

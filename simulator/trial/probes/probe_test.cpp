@@ -2,6 +2,7 @@
 
 #include "faults/plan/draw.h"
 #include "simulator/trial/probes/kinds.h"
+#include "simulator/trial/probes/retriable_failures.h"
 #include "simulator/trial/sim_setup.h"
 
 namespace ordeal::sim {
@@ -34,6 +35,35 @@ TEST_CASE("a probe finds a bug that the workload does not reach") {
 
 TEST_CASE("a probe whose model does not hold under the faults is not reported as having run") {
   CHECK(run_probes({"log"}, "do: clock.jump, on: leader, params: {offset: 2h}").probe_bursts.empty());
+}
+
+TEST_CASE("a retriable failure lasts only if it repeats on a healthy cluster without a success in between") {
+  const auto site = std::source_location::current();
+  const auto other = std::source_location::current();
+  RetriableFailures failures;
+  Instant now{};
+  const auto fail_four_times = [&](Duration gap) {
+    for (int i = 0; i < 4; ++i) failures.note_failure(site, "it timed out", now += gap);
+  };
+  fail_four_times(5s);
+  failures.begin_healthy();
+  CHECK(failures.has_suspect());
+  fail_four_times(1s);
+  CHECK_FALSE(failures.lasting());
+  failures.note_success(site);
+  CHECK_FALSE(failures.has_suspect());
+  fail_four_times(4s);
+  failures.note_success(other);
+  CHECK(failures.lasting() == "it timed out, 4 times in 12 s on a healthy cluster");
+}
+
+TEST_CASE("no progress is required of a partition that gets no write at a low rate") {
+  scenario::Scenario scenario;
+  scenario.workload = {{"rate", 1}, {"topics", {{{"name", "t"}, {"partitions", 24}}}}};
+  auto options = trial_options(scenario, true);
+  REQUIRE_MESSAGE(options.has_value(), options.error().to_string());
+  const TrialResult result = Trial::run(std::move(*options), plan::Plan{}, 20s);
+  CHECK_MESSAGE(result.violations.empty(), result.sentence());
 }
 
 }  // namespace

@@ -81,7 +81,7 @@ env::Task<ProbeClient::Pending<wire::FetchRequest>> ProbeLog::begin_fetch(wire::
 
 env::Task<wire::FetchResponse::PartitionData> ProbeLog::end_fetch(ProbeClient::Pending<wire::FetchRequest> pending) {
   auto response = co_await client_->receive(std::move(pending));
-  expect_success(response.error_code, kLogContent, "Fetch");
+  client_->expect_success(response.error_code, kLogContent, "Fetch");
   co_return std::move(response.responses.at(0).partitions.at(0));
 }
 
@@ -90,16 +90,21 @@ env::Task<wire::ListOffsetsResponse::ListOffsetsPartitionResponse> ProbeLog::lis
   wire::ListOffsetsRequest request{.isolation_level = static_cast<std::int8_t>(read_committed)};
   request.topics.push_back({at_.topic, {{at_.partition, client_->leader_epoch(at_), timestamp}}});
   const auto response = co_await client_->call(at_, std::move(request), client_->version(7, 9));
-  expect_success(response.topics.at(0).partitions.at(0).error_code, kLogContent, "ListOffsets");
+  client_->expect_success(response.topics.at(0).partitions.at(0).error_code, kLogContent, "ListOffsets");
   co_return response.topics[0].partitions[0];
 }
 
 // The leader has deleted the records even if it does not wait for its followers.
 env::Task<> ProbeLog::delete_records(Offset before) {
-  const wire::DeleteRecordsRequest request{{{at_.topic, {{at_.partition, before}}}}, 0};
+  const bool waits = client_->one_in(2);
+  const wire::DeleteRecordsRequest request{{{at_.topic, {{at_.partition, before}}}}, waits ? 3000 : 0};
   const auto response = co_await client_->call(at_, request, 2);
-  expect(response.topics.at(0).partitions.at(0).error_code, {ErrorCode::none, ErrorCode::request_timed_out},
-         kLogContent, "DeleteRecords");
+  const ErrorCode error = response.topics.at(0).partitions.at(0).error_code;
+  if (waits)
+    client_->expect_success(error, kLogContent, "DeleteRecords");
+  else
+    client_->expect(error, {ErrorCode::none, ErrorCode::request_timed_out}, kLogContent,
+                    "DeleteRecords without a wait");
 }
 
 }  // namespace ordeal::sim

@@ -35,8 +35,9 @@ class SharePartitionModel final : public Model {
     record.is_settled = true;
     const wire::AlterShareGroupOffsetsRequest request{group_, {{log_.at().topic, {{0, first + 1}}}}};
     const auto response = co_await client_->call(coordinator_, request, 0);
-    expect_success(response.error_code, kShareDelivery, "AlterShareGroupOffsets");
-    expect_success(response.responses.at(0).partitions.at(0).error_code, kShareDelivery, "AlterShareGroupOffsets");
+    client_->expect_success(response.error_code, kShareDelivery, "AlterShareGroupOffsets");
+    client_->expect_success(response.responses.at(0).partitions.at(0).error_code, kShareDelivery,
+                            "AlterShareGroupOffsets");
   }
 
   env::Task<> observe() override {
@@ -49,9 +50,10 @@ class SharePartitionModel final : public Model {
     if (std::exchange(connection_, client_->connection_to(log_.at())) != connection_) forget_sessions();
     const wire::DescribeShareGroupOffsetsRequest request{{{group_}}};
     const auto described = (co_await client_->call(coordinator_, request, 1)).groups.at(0);
-    expect_success(described.error_code, kShareAcknowledgement, "DescribeShareGroupOffsets");
+    client_->expect_success(described.error_code, kShareAcknowledgement, "DescribeShareGroupOffsets");
     require(!described.topics.empty(), kShareAcknowledgement, "the group has lost its start offset");
-    expect_success(described.topics[0].partitions.at(0).error_code, kShareAcknowledgement, "DescribeShareGroupOffsets");
+    client_->expect_success(described.topics[0].partitions.at(0).error_code, kShareAcknowledgement,
+                            "DescribeShareGroupOffsets");
     const Offset start = described.topics[0].partitions[0].start_offset;
     const Offset lowest = first_where([](const Record& record) { return !record.is_settled; });
     const Offset highest = first_where([this](const Record& record) { return is_surely_unsettled(record); });
@@ -118,7 +120,7 @@ class SharePartitionModel final : public Model {
     for (std::size_t number = records_.size(); ProbeRecord & record : batch)
       record = {0, fmt::format("{}-{}", group_, number++), client_->env().scheduler.wall_ms()};
     const Produced produced = co_await log_.produce(encode_batch(batch), client_->version(7, 13));
-    expect_success(produced.error, kShareDelivery, "Produce");
+    client_->expect_success(produced.error, kShareDelivery, "Produce");
     if (!records_.empty() && produced.base_offset != records_.rbegin()->first + 1)
       throw Inconclusive{};  // a late request
     for (Offset offset = produced.base_offset; const ProbeRecord& record : batch)
@@ -162,6 +164,7 @@ class SharePartitionModel final : public Model {
   }
 
   void note_acknowledged(const Acknowledgements& acknowledgements, ErrorCode error, Instant sent) {
+    if (acknowledgements.empty() && error == ErrorCode::none) return;
     for (const auto& [offset, type] : acknowledgements) {
       Record& record = records_.at(offset);
       if (error != ErrorCode::none && client_->now() >= record.locked_until) throw Inconclusive{};
@@ -174,7 +177,7 @@ class SharePartitionModel final : public Model {
       record.deliveries_persisted = record.deliveries_min;
       record.is_settled = type != wire::AcknowledgeType::release || record.deliveries_min >= config_.delivery_limit;
     }
-    expect_success(error, kShareAcknowledgement, "an acknowledgement of held records");
+    client_->expect_success(error, kShareAcknowledgement, "an acknowledgement of held records");
   }
 
   void note_delivered(const Session& session, const ProbeRecord& delivered, std::int16_t count, Instant sent) {
@@ -214,10 +217,10 @@ class SharePartitionModel final : public Model {
         is_exact ? wire::ShareAcquireMode::record_limit : wire::ShareAcquireMode::batch_optimized;
     request.topics = topics_with(acknowledgements);
     const auto response = co_await client_->call(log_.at(), std::move(request), client_->version(is_exact ? 2 : 1, 2));
-    expect_success(response.error_code, kShareDelivery, "ShareFetch");
+    client_->expect_success(response.error_code, kShareDelivery, "ShareFetch");
     const auto result =
         response.responses.empty() ? wire::ShareFetchResponse::Partition{} : response.responses[0].partitions.at(0);
-    expect_success(result.error_code, kShareDelivery, "ShareFetch");
+    client_->expect_success(result.error_code, kShareDelivery, "ShareFetch");
     note_acknowledged(acknowledgements, result.acknowledge_error_code, sent);
     const std::vector<ProbeRecord> carried = decode_batches(result.records).records;
     std::int32_t count = 0;
@@ -270,8 +273,8 @@ class SharePartitionModel final : public Model {
   env::Task<> skip_epoch(Session* session) {
     const ErrorCode error =
         co_await send(session, session->epoch + 1, topics_with(choose_acknowledgements(*session, false)));
-    expect(error, {ErrorCode::invalid_share_session_epoch}, kShareAcknowledgement,
-           "a request that skips a session epoch");
+    client_->expect(error, {ErrorCode::invalid_share_session_epoch}, kShareAcknowledgement,
+                    "a request that skips a session epoch");
   }
 
   env::Task<> close(Session* session) {

@@ -127,12 +127,15 @@ class TransactionModel final : public Model {
   template <class Request>
   env::Task<typename Request::Response> call_coordinator(const Producer* producer, Request request,
                                                          std::int16_t version) {
-    for (const Instant until = client_->now() + kMarkersWithin; client_->now() < until;) {
-      const auto response = co_await client_->call(producer->coordinator, request, version);
-      if (response.error_code != ErrorCode::concurrent_transactions) co_return response;
+    const Instant until = client_->now() + kMarkersWithin;
+    auto response = co_await client_->call(producer->coordinator, request, version);
+    while (response.error_code == ErrorCode::concurrent_transactions && client_->now() < until) {
       co_await client_->sleep(15ms);
+      response = co_await client_->call(producer->coordinator, request, version);
     }
-    throw Inconclusive{};
+    client_->expect_unless_faulty(response.error_code != ErrorCode::concurrent_transactions,
+                                  std::string(Request::kName) + " found the previous transaction unfinished");
+    co_return response;
   }
 
   env::Task<wire::InitProducerIdResponse> init(const Producer* producer, Identity claimed) {
@@ -143,7 +146,7 @@ class TransactionModel final : public Model {
 
   env::Task<Identity> request_epoch(const Producer* producer, Identity claimed) {
     const auto response = co_await init(producer, claimed);
-    expect_success(response.error_code, kTxnResponses, "InitProducerId of " + producer->id);
+    client_->expect_success(response.error_code, kTxnResponses, "InitProducerId of " + producer->id);
     co_return Identity{response.producer_id, response.producer_epoch};
   }
 
@@ -202,11 +205,11 @@ class TransactionModel final : public Model {
       }
       note_open(producer);
       const ErrorCode error = co_await add_partition(producer, producer->identity, log->requests.at());
-      expect_success(error, kTxnResponses, "AddPartitionsToTxn");
+      client_->expect_success(error, kTxnResponses, "AddPartitionsToTxn");
     }
     note_open(producer);
     const ErrorCode error = co_await produce(producer, producer->identity, log);
-    expect_success(error, kTxnResponses, "a write of " + producer->id);
+    client_->expect_success(error, kTxnResponses, "a write of " + producer->id);
   }
 
   env::Task<ErrorCode> send_offset(const Producer* producer, Identity identity, bool as_stranger = false) {
@@ -226,16 +229,16 @@ class TransactionModel final : public Model {
     if (!is_v2_) {
       const wire::AddOffsetsToTxnRequest request{producer->id, producer->identity.id, producer->identity.epoch, name_};
       const auto response = co_await call_coordinator(producer, request, 3);
-      expect_success(response.error_code, kTxnResponses, "AddOffsetsToTxn");
+      client_->expect_success(response.error_code, kTxnResponses, "AddOffsetsToTxn");
     }
     ErrorCode error = co_await send_offset(producer, producer->identity);
-    expect_success(error, kTxnResponses, "TxnOffsetCommit");
+    client_->expect_success(error, kTxnResponses, "TxnOffsetCommit");
     if (client_->one_in(4)) {
       error = co_await send_offset(producer, producer->identity, true);
       expect_refusal(error, kTxnFencing, "TxnOffsetCommit for a member that is not in the group");
     } else if (client_->one_in(4)) {
       error = co_await offsets_.commit(Committer(), producer->input);
-      expect_success(error, kTxnResponses, "OffsetCommit during a transaction");
+      client_->expect_success(error, kTxnResponses, "OffsetCommit during a transaction");
     } else if (client_->one_in(4)) {
       co_await offsets_.delete_offset(producer->input, false);
     }
@@ -267,7 +270,7 @@ class TransactionModel final : public Model {
     const Instant sent = client_->now();
     const Identity identity = producer->identity;
     const auto first = co_await send_end(producer, identity, is_commit);
-    expect_success(first.error_code, kTxnResponses, "EndTxn of " + producer->id);
+    client_->expect_success(first.error_code, kTxnResponses, "EndTxn of " + producer->id);
     note_end(producer, is_commit);
     producer->since = sent;
     if (client_->one_in(4)) {
@@ -275,7 +278,7 @@ class TransactionModel final : public Model {
       expect_refusal(opposite.error_code, kTxnFencing, "a second EndTxn with the opposite outcome");
     }
     const auto again = co_await send_end(producer, identity, is_commit);
-    expect_success(again.error_code, kTxnResponses, "a retry of EndTxn");
+    client_->expect_success(again.error_code, kTxnResponses, "a retry of EndTxn");
     require(again.producer_id == first.producer_id && again.producer_epoch == first.producer_epoch, kTxnResponses,
             "a retry of EndTxn returned another producer id or epoch");
     if (client_->one_in(4)) {
@@ -295,11 +298,12 @@ class TransactionModel final : public Model {
     co_await write(producer, log);
     const Instant began = std::exchange(producer->since, std::nullopt).value_or(Instant{});
     const Offset first = uncommitted_in(*producer, *log).front().offset;
-    for (Offset stable = first; stable <= first;) {
-      if (client_->now() > began + latest(timeout_) + kMarkersWithin) throw Inconclusive{};
+    Offset stable = first;
+    while (stable <= first && client_->now() <= began + latest(timeout_) + kMarkersWithin) {
       co_await client_->sleep(200ms);
       stable = (co_await log->requests.list_offset(wire::kLatestTimestamp, true)).offset;
     }
+    client_->expect_unless_faulty(stable > first, "a transaction was not aborted after its timeout");
     require(client_->now() >= began + earliest(timeout_), kTxnResponses,
             "a transaction was aborted before its timeout");
     note_end(producer, false);
@@ -347,7 +351,7 @@ class TransactionModel final : public Model {
   }
 
   Fetched committed_in(const wire::FetchResponse::PartitionData& response, const Log& log, const std::string& request) {
-    expect_success(response.error_code, kTxnVisibility, request);
+    client_->expect_success(response.error_code, kTxnVisibility, request);
     Fetched fetched = decode_batches(response);
     require(fetched.next <= first_open_in(log), kTxnVisibility,
             fmt::format("{} passed the open transaction at {}", request, first_open_in(log)));

@@ -1,0 +1,160 @@
+// Administrative requests that must have no effect, because they are invalid or only to be validated. So their
+// responses are known whatever was retried or delayed.
+#include <algorithm>
+
+#include "broker/wire/messages/configs.h"
+#include "broker/wire/messages/partitions.h"
+#include "broker/wire/messages/reassignments.h"
+#include "broker/wire/messages/topics.h"
+#include "simulator/trial/probes/admin.h"
+#include "simulator/trial/probes/model.h"
+
+namespace ordeal::sim {
+namespace {
+
+constexpr const char* kAdminValidation = "AdminValidation";
+constexpr const char* kAdminTopic = "probe.admin";
+constexpr const char* kAbsentTopic = "probe-absent";
+constexpr const char* kUnsetKey = "file.delete.delay.ms";
+constexpr std::int32_t kAdminPartitions = 2;
+constexpr std::int32_t kForwardTimeoutMs = 3000;
+constexpr NodeId kAbsentBroker = 99;
+
+template <class Entry>
+struct AdminCase {
+  const char* what;
+  Entry entry;
+  ErrorCode expected;  // an entry without an error is only validated
+};
+
+class AdminModel final : public Model {
+ public:
+  explicit AdminModel(const ModelOptions& options) : client_(options.client) {}
+
+  env::Task<> begin() override { co_await ensure_topic(client_, kAdminTopic, kAdminPartitions, 3); }
+
+  env::Task<> observe() override {
+    client_->locate(at_);
+    const meta::ImagePtr image = client_->image_at(at_);
+    const meta::TopicPtr topic = image->topic(kAdminTopic);
+    require(!image->topic(kAbsentTopic) && std::ssize(topic->partitions) == kAdminPartitions &&
+                topic->config(kUnsetKey) == nullptr,
+            kAdminValidation, "a request that was refused or only validated has changed the metadata");
+    broker_ = topic->partition(0)->leader;
+    co_return;
+  }
+
+  env::Task<> step() override {
+    const std::uint64_t choice = client_->random().below(12);
+    if (choice < 4) return create_topic();
+    if (choice < 6) return create_partitions();
+    if (choice < 9) return alter_configs();
+    return choice < 11 ? reassign() : delete_topic();
+  }
+
+  [[nodiscard]] std::vector<TopicPartition> partitions() const override { return {at_}; }
+
+ private:
+  using enum ErrorCode;
+
+  // Without an active broker, the controller cannot place a partition.
+  void expect_placement(ErrorCode error, ErrorCode expected, const std::string& request) {
+    client_->expect_unless_faulty(expected != none || error != invalid_replication_factor,
+                                  request + " found no broker");
+    client_->expect(error, {expected}, kAdminValidation, request);
+  }
+
+  env::Task<> create_topic() {
+    using Case = AdminCase<wire::CreateTopicsRequest::CreatableTopic>;
+    const std::vector<Case> cases{
+        {"a new topic", {kAbsentTopic, 1, 1}, none},
+        {"an existing topic", {kAdminTopic, 1, 1}, topic_already_exists},
+        {"an invalid name", {"probe absent", 1, 1}, invalid_topic_exception},
+        {"a colliding name", {"probe_admin", 1, 1}, invalid_topic_exception},
+        {"no partition", {kAbsentTopic, 0, 1}, invalid_partitions},
+        {"no replica", {kAbsentTopic, 1, 0}, invalid_replication_factor},
+        {"too many replicas", {kAbsentTopic, 1, kAbsentBroker}, invalid_replication_factor},
+        {"an assignment and a partition count", {kAbsentTopic, 1, -1, {{0, {broker_}}}}, invalid_request},
+        {"an assignment and a replication factor", {kAbsentTopic, -1, 1, {{0, {broker_}}}}, invalid_request},
+        {"a missing partition", {kAbsentTopic, -1, -1, {{1, {broker_}}}}, invalid_replica_assignment},
+        {"a repeated partition", {kAbsentTopic, -1, -1, {{0, {broker_}}, {0, {broker_}}}}, invalid_replica_assignment},
+        {"a repeated replica", {kAbsentTopic, -1, -1, {{0, {broker_, broker_}}}}, invalid_replica_assignment},
+        {"an unknown broker", {kAbsentTopic, -1, -1, {{0, {broker_, kAbsentBroker}}}}, invalid_replica_assignment},
+        {"an invalid setting", {kAbsentTopic, 1, 1, {}, {{kUnsetKey, "soon"}}}, invalid_config}};
+    const Case chosen = client_->pick(cases);
+    const wire::CreateTopicsRequest request{{chosen.entry}, kForwardTimeoutMs, chosen.expected == none};
+    const auto response = co_await client_->call(at_, request, client_->version(4, 7));
+    expect_placement(response.topics.at(0).error_code, chosen.expected, std::string("CreateTopics for ") + chosen.what);
+  }
+
+  env::Task<> create_partitions() {
+    using Assignments = std::vector<wire::CreatePartitionsRequest::CreatePartitionsAssignment>;
+    using Case = AdminCase<wire::CreatePartitionsRequest::CreatePartitionsTopic>;
+    const std::vector<Case> cases{
+        {"one more partition", {kAdminTopic, kAdminPartitions + 1}, none},
+        {"an unknown topic", {kAbsentTopic, 2}, unknown_topic_or_partition},
+        {"the current count", {kAdminTopic, kAdminPartitions}, invalid_partitions},
+        {"a lower count", {kAdminTopic, kAdminPartitions - 1}, invalid_partitions},
+        {"too few assignments", {kAdminTopic, kAdminPartitions + 1, Assignments{}}, invalid_replica_assignment},
+        {"an unknown broker",
+         {kAdminTopic, kAdminPartitions + 1, Assignments{{{kAbsentBroker}}}},
+         invalid_replica_assignment}};
+    const Case chosen = client_->pick(cases);
+    const wire::CreatePartitionsRequest request{{chosen.entry}, kForwardTimeoutMs, chosen.expected == none};
+    const auto response = co_await client_->call(at_, request, client_->version(0, 3));
+    expect_placement(response.results.at(0).error_code, chosen.expected,
+                     std::string("CreatePartitions for ") + chosen.what);
+  }
+
+  env::Task<> alter_configs() {
+    constexpr std::int8_t kSet = 0;
+    constexpr std::int8_t kAppend = 2;
+    using Case = AdminCase<std::vector<wire::IncrementalAlterConfigsRequest::AlterableConfig>>;
+    const std::vector<Case> cases{
+        {"a valid value", {{kUnsetKey, kSet, "1"}}, none},
+        {"an invalid value", {{kUnsetKey, kSet, "soon"}}, invalid_config},
+        {"a valid and an unknown key", {{kUnsetKey, kSet, "1"}, {"no.such.key", kSet, "1"}}, invalid_config},
+        {"a repeated key", {{kUnsetKey, kSet, "1"}, {kUnsetKey, kSet, "2"}}, invalid_request},
+        {"an element of a list", {{"cleanup.policy", kAppend, "compact"}}, none},
+        {"an element of a number", {{kUnsetKey, kAppend, "1"}}, invalid_config}};
+    const Case chosen = client_->pick(cases);
+    const wire::IncrementalAlterConfigsRequest request{{{meta::kTopicResource, kAdminTopic, chosen.entry}},
+                                                       chosen.expected == none};
+    const auto response = co_await client_->call(at_, request, client_->version(0, 1));
+    client_->expect(response.responses.at(0).error_code, {chosen.expected}, kAdminValidation,
+                    std::string("IncrementalAlterConfigs for ") + chosen.what);
+  }
+
+  env::Task<> reassign() {
+    using Replicas = std::vector<NodeId>;
+    using Case = AdminCase<wire::AlterPartitionReassignmentsRequest::Partition>;
+    const std::vector<Case> cases{
+        {"an unknown partition", {kAdminPartitions, Replicas{broker_}}, unknown_topic_or_partition},
+        {"no replica", {1, Replicas{}}, invalid_replica_assignment},
+        {"a repeated replica", {1, Replicas{broker_, broker_}}, invalid_replica_assignment},
+        {"an unknown broker", {1, Replicas{broker_, kAbsentBroker}}, invalid_replica_assignment}};
+    const Case chosen = client_->pick(cases);
+    const wire::AlterPartitionReassignmentsRequest request{kForwardTimeoutMs, true, {{kAdminTopic, {chosen.entry}}}};
+    const auto response = co_await client_->call(at_, request, client_->version(0, 1));
+    const ErrorCode error =
+        response.responses.empty() ? response.error_code : response.responses[0].partitions.at(0).error_code;
+    client_->expect(error, {chosen.expected}, kAdminValidation, std::string("a reassignment of ") + chosen.what);
+  }
+
+  env::Task<> delete_topic() {
+    const wire::DeleteTopicsRequest request{{{kAbsentTopic}}, {kAbsentTopic}, kForwardTimeoutMs};
+    const auto response = co_await client_->call(at_, request, client_->version(1, 6));
+    client_->expect(response.responses.at(0).error_code, {unknown_topic_or_partition}, kAdminValidation,
+                    "DeleteTopics for an unknown topic");
+  }
+
+  ProbeClient* client_;
+  TopicPartition at_{kAdminTopic, 0};  // its leader receives the requests
+  NodeId broker_ = kNoNode;
+};
+
+}  // namespace
+
+std::unique_ptr<Model> make_admin_model(const ModelOptions& options) { return std::make_unique<AdminModel>(options); }
+
+}  // namespace ordeal::sim
