@@ -47,7 +47,11 @@ PLANTS = {
     "IsrProposal": plant("replica/partition_isr.cpp", "position < high_watermark_", "false"),
     "FollowerCurrent": plant("replica/partition.cpp", "known <= high_watermark_", "true"),
     "NoProgress: without a fault": plant("replica/partition.cpp", "delays_clients()", "leader_epoch_ == 1"),
-    "NoProgress: no write of": plant("log/producer_state.cpp", "epoch < entry.epoch", "batch.producer_id() % 1000 == 1"),
+    "NoProgress: no write of": plant(
+        "server/connection.cpp",
+        "closed_ || draining_",
+        'closed_ || draining_ || decoded->header.client_id.value_or("").ends_with("producer-1")',
+    ),
     "NoProgress: an acknowledgement": plant(
         "coord/group/share/share_states.cpp", "leader_epoch >= state->leader_epoch", "leader_epoch > state->leader_epoch"
     ),
