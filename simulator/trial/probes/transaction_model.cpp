@@ -182,7 +182,16 @@ class TransactionModel final : public Model {
     co_return response.results_by_topic_v3_and_below.at(0).results_by_partition.at(0).partition_error_code;
   }
 
+  // As in Kafka, a leader verifies a write with the coordinator in its own metadata, even if that one is deposed.
+  void skip_if_coordinator_is_stale(const Producer& producer, const TopicPartition& at) const {
+    const TopicPartition& coordinator = producer.coordinator;
+    const meta::ImagePtr image = client_->image_at(at);
+    const meta::PartitionImage* known = image->partition(coordinator.topic, coordinator.partition);
+    if (known == nullptr || known->leader_epoch != client_->leader_epoch(coordinator)) throw Inconclusive{};
+  }
+
   env::Task<ErrorCode> produce(Producer* producer, Identity identity, Log* log) {
+    skip_if_coordinator_is_stale(*producer, log->requests.at());
     std::vector<ProbeRecord>& uncommitted = uncommitted_in(*producer, *log);
     const std::vector<ProbeRecord> records{
         {0, fmt::format("{}-{}", name_, ++values_), client_->env().scheduler.wall_ms()}};
@@ -213,6 +222,7 @@ class TransactionModel final : public Model {
   }
 
   env::Task<ErrorCode> send_offset(const Producer* producer, Identity identity, bool as_stranger = false) {
+    skip_if_coordinator_is_stale(*producer, offsets_.coordinator());
     const Offset offset = offsets_.next_offset();
     wire::TxnOffsetCommitRequest request{producer->id, name_, identity.id, identity.epoch};
     if (as_stranger) std::tie(request.generation_id, request.member_id) = std::pair(1, "stranger");
