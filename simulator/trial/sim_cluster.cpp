@@ -208,6 +208,7 @@ void SimCluster::resume(NodeId node) {
 
 void SimCluster::stop(NodeId node) {
   if (world_.state(node) == NodeState::down) return;
+  if (!world_.started(node)) return world_.kill(node);  // as SIGTERM does before a handler is installed
   world_.env(node).scheduler.spawn(Process::shut_down(&world_.process<Process>(node)), "broker.shutdown");
 }
 

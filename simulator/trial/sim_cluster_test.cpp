@@ -52,5 +52,14 @@ TEST_CASE("three whole brokers live through a simulated minute of crashes and a 
   CHECK_MESSAGE(other.outcome() == checker::Outcome::pass, other.sentence());
 }
 
+TEST_CASE("a broker can be stopped at the moment of its start") {
+  SimCluster cluster(ClusterOptions{});
+  cluster.start_all();
+  cluster.stop(1);
+  CHECK(cluster.world().state(1) == NodeState::down);
+  cluster.start(1);
+  CHECK(cluster.wait_ready());
+}
+
 }  // namespace
 }  // namespace ordeal::sim

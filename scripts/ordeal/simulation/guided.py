@@ -2,6 +2,7 @@
 
 import argparse
 import functools
+import tempfile
 import time
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
@@ -68,6 +69,10 @@ class GuidedRun:
             if again.get("digest") != row["digest"]:
                 row |= {"exit": HARNESS, "outcome": "harness", "named": "", "sentence": "it gave another digest when it was repeated here"}
             row |= {"folder": again["folder"]} if "folder" in again else {}
+        elif "digest" not in row and result.source.scenario:  # it crashed or hung, and has no seed to repeat it with
+            self._out.mkdir(parents=True, exist_ok=True)
+            row["folder"] = tempfile.mkdtemp(prefix=f"{result.source.origin}-", dir=self._out)
+            Path(row["folder"], "scenario.yaml").write_text(result.source.scenario, encoding="utf-8")
         if self.met[name] == 1:
             self._terminal.lines([*sweeps.lines_of(row), *([f"    from: {paths.shown(Path(row['file']))}"] if "file" in row else [])])
         if self.met[name] == 1 and shrink_s and row["exit"] == VIOLATION and "folder" in row:

@@ -41,7 +41,10 @@ class Measurement:
                 return result
             is_found = bad["exit"] == VIOLATION and self._passes_without(Path(bad["folder"], "scenario.yaml"))
             found = {"cpu_s": bad["found_after_cpu_s"], "origin": bad["origin"], "seed": bad["seed"], "sentence": bad["sentence"]}
-            return result | (found if is_found else {"alarm": found})
+            if is_found:
+                return result | found
+            scenario = Path(bad["folder"], "scenario.yaml").read_text(encoding="utf-8") if "folder" in bad else ""
+            return result | {"alarm": found | {"stderr": bad.get("said", ""), "scenario": scenario}}
 
     def _passes_without(self, scenario: Path) -> bool:
         return subprocess.run([self.programs / "ordeal-sim", "--scenario", scenario], capture_output=True).returncode != VIOLATION

@@ -11,9 +11,12 @@ from pathlib import Path
 import pytest
 from harness import environment, ordeal, start, told
 
+from ordeal import workers
 from ordeal.simulation import changed, jobs, simulator
-from ordeal.simulation.search import members
+from ordeal.simulation.guided import GuidedRun
+from ordeal.simulation.search import Strategy, members
 from ordeal.tail import Tail
+from ordeal.terminal import Terminal
 
 SHORT = ("--workload", "log", "--time", "4s", "--nodes", "3")
 ALWAYS_CAUGHT = ("--mutate", "repl.hw_over_empty_replica_map", "--mutate", "raft.apply_uncommitted")
@@ -53,6 +56,16 @@ def test_a_search_runs_futures_and_continues_from_its_corpus(tmp_path):
     again = ordeal(tmp_path, "sim", "--first", "50", "--seeds", "12", "--corpus", str(corpus), "--json", *SHORT)
     assert sorted(row["exit"] for row in rows(again) if row["origin"] == "corpus") == [0, 3], told(again)
     assert again.returncode == 3 and "mine.yaml" in again.stderr and (corpus / "mine.yaml").exists()
+
+
+def test_the_scenario_of_a_simulation_that_does_not_finish_is_stored(tmp_path):
+    scenario = jobs.Source(("--plain",), 1).as_scenario()
+    (tmp_path / "corpus").mkdir()
+    (tmp_path / "corpus" / "slow.yaml").write_text(scenario)
+    run = GuidedRun([], [], Strategy(limit_s=0.001), str(tmp_path / "corpus"), tmp_path / "out", Terminal())
+    with workers.connect(None, 1) as pool:
+        [row] = run.rows(pool, lambda: False)
+    assert row["exit"] == 3 and Path(row["folder"], "scenario.yaml").read_text() == scenario, row
 
 
 def test_shards_are_merged_and_a_missing_one_makes_the_verdict_unknown(tmp_path):
