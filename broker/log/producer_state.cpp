@@ -1,5 +1,6 @@
 // The idempotence rules and the snapshot codec; producer_state.h has the contract.
 #include "broker/log/producer_state.h"
+#include "broker/base/invariant.h"
 #include "broker/base/mark.h"
 
 #include <fmt/format.h>
@@ -266,7 +267,21 @@ Bytes ProducerState::encode_snapshot() const {
     at += kSnapshotEntry;
   }
   store_be<std::uint32_t>(file.data() + 2, crc32c(ByteView(file).subspan(kCrcFrom)));
+  if (invariants_observed()) assert_restored_by(file);
   return file;
+}
+
+// Recovery rebuilds the state from the log if a snapshot is unreadable, which would hide most faults of the format.
+void ProducerState::assert_restored_by(ByteView snapshot) const {
+  std::map<ProducerId, ProducerEntry> expected(entries_.begin(), entries_.end());
+  for (auto& [id, entry] : expected) {
+    if (entry.batches.empty()) continue;
+    entry.batches = {entry.batches.back()};
+    entry.batches.back().timestamp = entry.last_timestamp;
+  }
+  const Result<ProducerState> restored = decode_snapshot(snapshot);
+  ORDEAL_INVARIANT("DerivedState", restored && restored->entries_ == expected && restored->open_ == open_,
+                   "a snapshot of {} producers does not restore them", entries_.size());
 }
 
 Result<ProducerState> ProducerState::decode_snapshot(ByteView bytes) {

@@ -127,6 +127,7 @@ class ProducerState {
   static Result<ProducerState> decode_snapshot(ByteView bytes);  // Errc::corrupt: version, crc, sizes
 
  private:
+  void assert_restored_by(ByteView snapshot) const;
   void backfill_transaction(const wire::BatchView& batch, std::optional<Offset> unseen);
   template <class Condition>
   ProducerId forget_if(const Condition& condition);

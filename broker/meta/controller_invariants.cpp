@@ -155,6 +155,8 @@ class DecisionRules {
         among(change.was.last_known_elr, leader) && std::ranges::all_of(change.was.elr, has_lost);
     ORDEAL_INVARIANT("ElectionOrder", is_eligible || is_last_known || may_be_unclean,
                      "an unclean election is not allowed: {}", change.text());
+    ORDEAL_INVARIANT("ElectionOrder", is_eligible || among(change.was.last_known_elr, leader) || change.now.recovering,
+                     "an unclean leader does not have to recover (KIP-704): {}", change.text());
   }
 
   void check_reassignment(const Change& change) const {

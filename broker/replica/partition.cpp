@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/base/check.h"
+#include "broker/base/invariant.h"
 #include "broker/base/mark.h"
 #include "broker/replica/node_sets.h"
 
@@ -310,6 +311,8 @@ bool Partition::on_leader_high_watermark(Offset leader_hw, const LogEnds& ends) 
   own_position_ = position_of(ends);
   const Offset known = std::max(std::min(leader_hw, ends.end), ends.start);
   if (known <= high_watermark_) return false;
+  ORDEAL_INVARIANT("MonotonicHighWatermark", known >= high_watermark_, "a follower's high watermark goes from {} to {}",
+                   high_watermark_, known);
   high_watermark_ = known;
   return true;
 }

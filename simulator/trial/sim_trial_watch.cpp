@@ -20,6 +20,10 @@ void Trial::compare_derived_state() {
     for (const TopicPartition& at : cluster_->invariants().models().on(id)) {
       const log::PartitionLog* log = broker->replicas().idle_log(at);
       if (log == nullptr || at.topic == kRecreatedTopic) continue;
+      if (const auto status = cluster_->status(id, at); status && status->high_watermark > log->log_end())
+        cluster_->invariants().breaches().report(
+            "OffsetsOrdered", fmt::format("{}: node {} has its high watermark at {}, beyond the end of its log at {}",
+                                          at.to_string(), id, status->high_watermark, log->log_end()));
       if (const auto difference =
               derived_state_difference(*cluster_->invariants().models().find(id, at), *log, may_expire))
         cluster_->invariants().breaches().report("DerivedState",

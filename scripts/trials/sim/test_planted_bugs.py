@@ -57,6 +57,12 @@ PLANTS = {
     ),
     "NoProgress: DeleteRecords": plant("replica/partition.cpp", "!assigned(member)", "false"),
     "IsrProposal: stays pending": plant("replica/partition_isr.cpp", "pending_.reset();", occurrence=2),
+    "DerivedState: a snapshot of": plant("log/producer_state.cpp", "version != kSnapshotVersion", "true"),
+    "MonotonicHighWatermark: a follower's": plant("replica/partition.cpp", "known <= high_watermark_", "false"),
+    "OffsetsOrdered: beyond the end": plant("replica/replica_follower.cpp", "partition_.on_truncated(ends_);"),
+    "ElectionOrder: KIP-704": plant("meta/controller_elections.cpp", "state.any = election.any;"),
+    "TxnResponses: a retry of EndTxn": plant("coord/txn/txn_shard_end.cpp", "next.last_producer_epoch = old.producer_epoch;"),
+    "CommittedOffsets: does not name": plant("coord/group/shard_offsets.cpp", "topic_result.name = topic.name;"),
     "AdminValidation": plant("meta/controller_topics.cpp", "wanted.count() == had", "false"),
     "Membership: invalid pattern": plant("coord/group/shard_consumer.cpp", "known->pattern != member.pattern", "false"),
     "DeletedTopicGone": plant("coord/group/shard_offsets.cpp", "value.topic_id != topic_id", "false")

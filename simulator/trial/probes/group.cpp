@@ -22,8 +22,13 @@ env::Task<ErrorCode> ProbeGroup::commit(Committer committer, TopicPartition at) 
   if (!topic) throw Inconclusive{};
   wire::OffsetCommitRequest request{group_, committer.generation, committer.member_id, committer.instance_id};
   request.topics.push_back({at.topic, topic->id, {{at.partition, offset}}});
-  const auto response = co_await client_->call(coordinator_, std::move(request), client_->version(9, 10));
-  const ErrorCode error = response.topics.at(0).partitions.at(0).error_code;
+  const std::int16_t version = client_->version(9, 10);
+  const auto response = co_await client_->call(coordinator_, std::move(request), version);
+  const auto& result = response.topics.at(0);
+  require((version < 10 ? result.name == at.topic : result.topic_id == topic->id) &&
+              result.partitions.at(0).partition_index == at.partition,
+          kCommittedOffsets, "the response to an OffsetCommit does not name " + at.to_string());
+  const ErrorCode error = result.partitions.at(0).error_code;
   if (error == ErrorCode::none) committed_[at] = offset;
   if (error == ErrorCode::none && staged_.contains(at)) staged_[at] = offset;  // the later record wins (KAFKA-5247)
   co_return error;

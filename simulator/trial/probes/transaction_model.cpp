@@ -65,6 +65,7 @@ class TransactionModel final : public Model {
     if (choice < 6) return write(producer, &client_->pick(logs_));
     if (choice < 8) return commit_offset(producer);
     if (choice < 12 && producer->is_open) return end_while_read(producer, client_->random().chance(2, 3));
+    if (choice == 11 && is_v2_) return end(producer, false);  // of an empty transaction
     if (choice == 12) return producer->is_open || client_->one_in(2) ? restart(producer) : bump_epoch(producer);
     if (choice == 13 && timeout_ == kShortTransaction && client_->one_in(3)) return time_out(producer);
     if (choice == 14 && client_->one_in(2)) return send_late_marker(producer, &client_->pick(logs_));
