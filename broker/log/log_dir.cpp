@@ -343,7 +343,7 @@ Result<LogDirectory::OpenJob> LogDirectory::prepare_open(const TopicPartition& p
   if (const auto at = cleaned_ends_.find(partition); at != cleaned_ends_.end()) hints.cleaned = at->second;
   // That mutation appends after torn batches, which a later recovery truncates as Kafka's does.
   if (!switches_.is_on(mutation::Bug::disk_keep_clean_marker)) hints.on_corruption = on_corruption;
-  // After a crash the recovery point alone proves nothing, because the log may have been truncated since.
+  // After a crash the recovery point alone proves nothing, because earlier releases did not lower it for a truncation.
   hints.committed = hints.clean_shutdown ? hints.recovery_point : checkpointed_high_watermark(partition);
   if (!fsync) hints.committed = std::min(hints.committed, hints.recovery_point);
   return [this, partition, config = std::move(config), hints, now] {
@@ -429,6 +429,17 @@ LogDirectory::Job LogDirectory::prepare_high_watermarks(const std::map<TopicPart
     if (ids_.contains(partition)) high_watermarks_[partition] = offset;
   }
   return offsets_job(disk_, path_ + "/" + kHighWatermarks, high_watermarks_);
+}
+
+std::vector<LogDirectory::Job> LogDirectory::prepare_truncation(const TopicPartition& partition, Offset end) {
+  std::vector<Job> jobs;
+  for (const auto& [name, offsets] : {std::pair{kRecoveryPoints, &recovery_points_}, {kHighWatermarks, &high_watermarks_}}) {
+    const auto found = offsets->find(partition);
+    if (found == offsets->end() || found->second <= end) continue;
+    found->second = end;
+    jobs.push_back(offsets_job(disk_, path_ + "/" + name, *offsets));
+  }
+  return jobs;
 }
 
 Status LogDirectory::close_clean(const std::map<TopicPartition, Offset>& high_watermarks, BrokerEpoch broker_epoch) {

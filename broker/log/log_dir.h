@@ -117,6 +117,9 @@ class LogDirectory {
   Job prepare_log_starts();
   Job prepare_cleaned_ends();
   Job prepare_high_watermarks(const std::map<TopicPartition, Offset>& high_watermarks);
+  // Must run before a log is truncated to `end`. Recovery would otherwise expect records that are gone, or take those
+  // that replace them for flushed, and report corruption after a crash. Empty if no checkpoint is above `end`.
+  std::vector<Job> prepare_truncation(const TopicPartition& partition, Offset end);
 
   // [slow] Closes every log cleanly, writes the checkpoints, then the clean-shutdown marker, last.
   Status close_clean(const std::map<TopicPartition, Offset>& high_watermarks, BrokerEpoch broker_epoch);

@@ -47,6 +47,15 @@ env::Task<Status> ReplicaManager::Impl::run_job(log::LogDirectory::Job job) {
   co_return done;
 }
 
+env::Task<Status> ReplicaManager::Impl::lower_checkpoints(TopicPartition at, Offset end) {
+  co_await directory_lock.lock();
+  Status done;
+  for (log::LogDirectory::Job& job : directory->prepare_truncation(at, end))
+    if (done) done = co_await run_job(std::move(job));
+  directory_lock.unlock();
+  co_return done;
+}
+
 // A log in the hands of a job is not to be read, and a job may begin while the lock is awaited.
 env::Task<bool> ReplicaManager::Impl::lock_directory_at_rest() {
   const auto at_rest = [this] { return std::ranges::none_of(replicas, [](const auto& one) { return one.second->busy(); }); };
@@ -66,9 +75,11 @@ env::Task<> ReplicaManager::Impl::checkpoint_high_watermarks() {
   while (true) {
     const bool go_on = co_await context.gate.sleep_for(options.high_watermark_checkpoint_interval);
     if (!go_on) co_return;
-    std::map<TopicPartition, Offset> now = high_watermarks();
-    if (now == written) continue;
+    if (high_watermarks() == written) continue;
     co_await directory_lock.lock();
+    std::map<TopicPartition, Offset> now = high_watermarks();
+    for (const auto& [at, replica] : replicas)  // a truncation in progress may have lowered the checkpoint
+      if (replica->busy()) now[at] = std::min(now[at], directory->checkpointed_high_watermark(at));
     log::LogDirectory::Job job = directory->prepare_high_watermarks(now);
     const Status done = co_await run_job(std::move(job));
     directory_lock.unlock();

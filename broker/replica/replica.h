@@ -41,6 +41,7 @@ struct ReplicaContext {
   bool stopping = false;
   Throttle leader_throttle = {};
   Throttle follower_throttle = {};
+  std::function<env::Task<Status>(TopicPartition, Offset)> lower_checkpoints = {};  // before a truncation
 };
 
 // What the image says of a replica beside its role.

@@ -41,6 +41,10 @@ void Replica::on_leader_state(Offset leader_hw) {
 env::Task<Status> Replica::cut(Offset to) {
   ORDEAL_CHECK(busy_);
   const Offset from = ends_.end;
+  if (to < from) {
+    const Status lowered = co_await context_.lower_checkpoints(at_, std::max(to, ends_.start));
+    if (!lowered) co_return lowered;
+  }
   const WallMs now = context_.env.scheduler.wall_ms();
   std::function<Status()> work = [log = log_, to, now]() -> Status {
     // A corrupt header could make the truncation remove committed records. Such a log is replaced instead.
@@ -96,7 +100,8 @@ env::Task<Status> Replica::start_over_at(Offset log_start, LeaderEpoch epoch, Of
     std::function<Status()> work = [log = log_, log_start, now] {
       return log->truncate_fully_and_start_at(log_start, now);
     };
-    done = co_await env::blocking(context_.env.scheduler, std::move(work));
+    if (log_start < from) done = co_await context_.lower_checkpoints(at_, log_start);
+    if (done) done = co_await env::blocking(context_.env.scheduler, std::move(work));
     ends_ = ends_of(*log_);
     partition_.on_truncated(ends_);
     trace_truncate(from, ends_.end);
