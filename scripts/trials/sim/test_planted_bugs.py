@@ -45,7 +45,7 @@ PLANTS = {
     ),
     "RaftVote": plant("meta/raft_election.cpp", "longer && !(hard_state_.blank && request.last_index > 0)", "true"),
     "IsrProposal": plant("replica/partition_isr.cpp", "position < high_watermark_", "false"),
-    "FollowerCurrent": plant("replica/partition.cpp", "known <= high_watermark_", "true"),
+    "FollowerCurrent": plant("replica/partition.cpp", "std::min(leader_hw, ends.end)", "Offset{0}"),
     "NoProgress: without a fault": plant("replica/partition.cpp", "delays_clients()", "leader_epoch_ == 1"),
     "NoProgress: no write of": plant(
         "server/connection.cpp",
