@@ -47,7 +47,9 @@ std::map<std::string, std::int64_t> Trial::write_counts(Duration bound) {
       if (cluster_->leader(objects[object]) != kNoNode)
         counts["no write to " + objects[object].to_string() + " was committed"] =
             cluster_->invariants().high_watermark(objects[object]);
-  if (progress_.demands && is_enough_for(progress_.demands->acknowledged.size()))
+  const bool may_refuse_client = std::ranges::any_of(
+      options_.cluster.config, [](const auto& setting) { return setting.first.contains("max.connection"); });
+  if (progress_.demands && !may_refuse_client && is_enough_for(progress_.demands->acknowledged.size()))
     for (const auto& [producer, count] : progress_.demands->acknowledged)
       counts["no write of " + producer + " was acknowledged"] = count;
   return counts;
