@@ -34,6 +34,7 @@ TITLES = {
     "OneVoterChangeAtATime": "only one change of the Raft voters is in progress at a time",
     "SnapshotAtLogStart": "the metadata log begins where its snapshot ends",
     "LeaderLoadsNoSnapshot": "a Raft leader never loads a snapshot",
+    "IntactLog": "a broker reports a log as corrupt only after a disk fault",
     "CrashPrefix": "a recovered log is a prefix of what was written and contains everything that was synced",
     "OffsetsOrdered": "log start ≤ high watermark ≤ log end",
     "IndexWithinTarget": "an index lookup never returns a position beyond its target",

@@ -273,7 +273,7 @@ Bytes ProducerState::encode_snapshot() const {
 
 // Recovery rebuilds the state from the log if a snapshot is unreadable, which would hide most faults of the format.
 void ProducerState::assert_restored_by(ByteView snapshot) const {
-  std::map<ProducerId, ProducerEntry> expected(entries_.begin(), entries_.end());
+  auto expected = entries_;
   for (auto& [id, entry] : expected) {
     if (entry.batches.empty()) continue;
     entry.batches = {entry.batches.back()};

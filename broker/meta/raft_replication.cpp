@@ -37,6 +37,8 @@ void Raft::on_append_request(const Message& message, AppendRequest request, Inst
   if (request.trusted) set_blank(false);
   const Index commit = std::min(request.commit, response.match_index);
   if (commit > commit_) {
+    ORDEAL_INVARIANT("RaftCommit", commit <= request.commit && commit <= response.match_index,
+                     "entry {} is committed, but is not known to match the leader's", commit);
     commit_ = commit;
   }
   advance_applied();

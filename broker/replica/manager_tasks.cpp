@@ -34,8 +34,7 @@ env::Task<> ReplicaManager::Impl::isr_ticks() {
 
 std::map<TopicPartition, Offset> ReplicaManager::Impl::high_watermarks() const {
   std::map<TopicPartition, Offset> all;
-  // Recovery treats a log that ends below its checkpoint as corrupt, and a follower may not have stored that much yet.
-  for (const auto& [at, replica] : replicas) all[at] = std::min(replica->partition().high_watermark(), replica->kept());
+  for (const auto& [at, replica] : replicas) all[at] = replica->high_watermark_to_checkpoint();
   return all;
 }
 
@@ -75,13 +74,10 @@ env::Task<> ReplicaManager::Impl::checkpoint_high_watermarks() {
   while (true) {
     const bool go_on = co_await context.gate.sleep_for(options.high_watermark_checkpoint_interval);
     if (!go_on) co_return;
-    if (high_watermarks() == written) continue;
     co_await directory_lock.lock();
     std::map<TopicPartition, Offset> now = high_watermarks();
-    for (const auto& [at, replica] : replicas)  // a truncation in progress may have lowered the checkpoint
-      if (replica->busy()) now[at] = std::min(now[at], directory->checkpointed_high_watermark(at));
-    log::LogDirectory::Job job = directory->prepare_high_watermarks(now);
-    const Status done = co_await run_job(std::move(job));
+    Status done;
+    if (now != written) done = co_await run_job(directory->prepare_high_watermarks(now));
     directory_lock.unlock();
     if (!done) co_return;
     written = std::move(now);

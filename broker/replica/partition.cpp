@@ -84,6 +84,9 @@ RoleChange Partition::lead(const Assignment& to, const LogEnds& ends, Instant no
     // Members get a full lag period to be heard of; the others must first catch up in this epoch.
     if (contains(isr_, replica)) fresh.caught_up = fresh.last_fetch = now;
   }
+  ORDEAL_INVARIANT("FollowerProgress",
+                   std::ranges::all_of(progress_, [](const auto& entry) { return entry.second.position == kNoOffset; }),
+                   "a follower's position in an earlier epoch counts in epoch {}", leader_epoch_);
   change.new_epoch = change.isr_changed = true;
   // At once, not with the first record: a follower may have to ask before anything is written (KAFKA-7415).
   if (!switches_.active(Bug::repl_epoch_start_on_first_append)) change.epoch_start = epoch_start_;
@@ -311,8 +314,8 @@ bool Partition::on_leader_high_watermark(Offset leader_hw, const LogEnds& ends) 
   own_position_ = position_of(ends);
   const Offset known = std::max(std::min(leader_hw, ends.end), ends.start);
   if (known <= high_watermark_) return false;
-  ORDEAL_INVARIANT("MonotonicHighWatermark", known >= high_watermark_, "a follower's high watermark goes from {} to {}",
-                   high_watermark_, known);
+  ORDEAL_INVARIANT("MonotonicHighWatermark", high_watermark_ <= known && known <= std::max(leader_hw, ends.start),
+                   "a follower's high watermark goes from {} to {}, while its leader's is {}", high_watermark_, known, leader_hw);
   high_watermark_ = known;
   return true;
 }

@@ -27,9 +27,16 @@ void Partition::assert_may_count(const FollowerFetch& fetch, const EpochEnd& ask
 }
 
 void Partition::assert_may_commit(Offset end) const {
-  ORDEAL_INVARIANT("CommitWaitsForIsr", least_position(maximal_isr()) >= end,
-                   "the high watermark rises to {}, but a replica that may be in the ISR is at {}", end,
-                   least_position(maximal_isr()));
+  if (!invariants_observed()) return;
+  for (const NodeId member : maximal_isr()) {  // not by least_position(), which is the code under test
+    const auto found = progress_.find(member);
+    const Offset position = member == self_            ? own_position_
+                            : found == progress_.end() ? kNoOffset
+                                                       : found->second.position;
+    ORDEAL_INVARIANT("CommitWaitsForIsr", position >= end,
+                     "the high watermark rises to {}, but node {}, which may be in the ISR, is at {}", end, member,
+                     position);
+  }
 }
 
 void Partition::assert_may_propose(const std::vector<NodeId>& isr) const {

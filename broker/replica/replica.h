@@ -140,6 +140,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   // Starts what makes appended records count (Partition's position), unless it is on its way.
   void keep();
   Offset kept() const { return context_.options.fsync ? ends_.flushed : ends_.written; }
+  Offset high_watermark_to_checkpoint() const;
   env::Task<> wait_kept();  // until everything appended so far counts (or the node is ending)
   std::uint64_t unwritten_bytes() const { return busy_ || retired_ ? 0 : log_->unwritten_bytes(); }
   void kick_flush();
@@ -187,6 +188,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   void trace_high_watermark(bool force);
   void trace_truncate(Offset from, Offset to);
   env::Task<Status> cut(Offset to);
+  env::Task<Status> truncate_log(Offset to, std::function<Status()> work);  // lowers the checkpoints first
   void fail(const Error& error);
 
   ReplicaContext& context_;
@@ -209,6 +211,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   bool writing_ = false;
   bool changing_files_ = false;
   bool busy_ = false;
+  std::optional<Offset> truncating_to_;
   bool retired_ = false;
   Instant propose_after_{};
   Instant hw_traced_at_{};

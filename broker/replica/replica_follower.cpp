@@ -38,22 +38,36 @@ void Replica::on_leader_state(Offset leader_hw) {
   wake_fetches(false, true);
 }
 
-env::Task<Status> Replica::cut(Offset to) {
+// Recovery treats a log that ends below its checkpoint as corrupt. A follower may not have stored its high watermark
+// yet, or may be about to truncate below it.
+Offset Replica::high_watermark_to_checkpoint() const {
+  return std::min({partition_.high_watermark(), kept(), truncating_to_.value_or(kept())});
+}
+
+env::Task<Status> Replica::truncate_log(Offset to, std::function<Status()> work) {
   ORDEAL_CHECK(busy_);
   const Offset from = ends_.end;
-  if (to < from) {
-    const Status lowered = co_await context_.lower_checkpoints(at_, std::max(to, ends_.start));
-    if (!lowered) co_return lowered;
-  }
+  truncating_to_ = to;
+  Status done;
+  if (to < from) done = co_await context_.lower_checkpoints(at_, to);
+  if (done) done = co_await env::blocking(context_.env.scheduler, std::move(work));
+  ends_ = ends_of(*log_);
+  truncating_to_.reset();
+  partition_.on_truncated(ends_);
+  // The log ends lower if `to` was inside a batch, or in a gap that compaction left.
+  if (done && ends_.end < std::min(to, from)) done = co_await context_.lower_checkpoints(at_, ends_.end);
+  co_return done;
+}
+
+env::Task<Status> Replica::cut(Offset to) {
+  const Offset from = ends_.end;
   const WallMs now = context_.env.scheduler.wall_ms();
   std::function<Status()> work = [log = log_, to, now]() -> Status {
     // A corrupt header could make the truncation remove committed records. Such a log is replaced instead.
     if (Status verified = log->verify_around(to); !verified) return log->corruption().empty() ? verified : Status{};
     return log->truncate_to(std::max(to, log->log_start()), now);
   };
-  const Status done = co_await env::blocking(context_.env.scheduler, std::move(work));
-  ends_ = ends_of(*log_);
-  partition_.on_truncated(ends_);
+  const Status done = co_await truncate_log(std::max(to, ends_.start), std::move(work));
   log_->on_high_watermark(partition_.high_watermark());
   if (ends_.end != from) trace_truncate(from, ends_.end);
   co_return done;
@@ -100,10 +114,7 @@ env::Task<Status> Replica::start_over_at(Offset log_start, LeaderEpoch epoch, Of
     std::function<Status()> work = [log = log_, log_start, now] {
       return log->truncate_fully_and_start_at(log_start, now);
     };
-    if (log_start < from) done = co_await context_.lower_checkpoints(at_, log_start);
-    if (done) done = co_await env::blocking(context_.env.scheduler, std::move(work));
-    ends_ = ends_of(*log_);
-    partition_.on_truncated(ends_);
+    done = co_await truncate_log(log_start, std::move(work));
     trace_truncate(from, ends_.end);
     if (!done) fail(done.error());
   }

@@ -402,7 +402,10 @@ Status DiskHandle::sync_directory(const std::string& path) {
   const SimLoop::Aside own(disk_.loop_);
   const auto inode = disk_.find(path);
   if (inode == nullptr || !inode->is_directory) return missing(path);
-  return change(FileOp::sync_directory, path, [&] { inode->sync(); });
+  return change(FileOp::sync_directory, path, [&] {
+    inode->sync();
+    disk_.tell(DiskChange::sync, path);
+  });
 }
 
 Result<env::DiskSpace> DiskHandle::space(const std::string& path) {

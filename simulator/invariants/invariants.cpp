@@ -22,7 +22,7 @@ Invariants::Invariants(World& world, std::string log_dir, WorldPromises promises
       transactions_(promises_, breaches_),
       partitions_(promises_, models_, transactions_, breaches_),
       raft_(world, promises_, breaches_),
-      storage_(models_, breaches_) {
+      storage_(world, models_, breaches_) {
   world.trace().observe([this](const TraceEvent& event) { observe(event); });
   models_.on_disturbed([this](NodeId node, DiskChange change) {
     partitions_.disturbed(node, change);

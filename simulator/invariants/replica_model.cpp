@@ -122,12 +122,14 @@ void ReplicaModels::observe(NodeId node, DiskChange change, const std::string& p
   }
   const auto at = partition_of(path);
   if (!at) return;
+  const bool is_folder = path.find('/', log_dir_.size() + 1) == std::string::npos;
+  if (change == DiskChange::sync && is_folder && nodes_[node].contains(*at)) nodes_[node][*at].removal_unsynced_ = false;
   if (change == DiskChange::names) {  // created, renamed or removed: a segment, its folder, or a side file
-    if (is_segment(path) || path.find('/', log_dir_.size() + 1) == std::string::npos || path.ends_with(".deleted")) {
+    if (is_segment(path) || is_folder || path.ends_with(".deleted")) {
       ReplicaModel& model = nodes_[node][*at];
       const Offset end = model.end();
       rescan(node, *at, model, false);
-      model.cut_unsynced_ |= model.end() < end;  // a truncation has removed the last segment
+      model.removal_unsynced_ |= model.end() < end;  // a truncation has removed the last segment
     }
     return;
   }

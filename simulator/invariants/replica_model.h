@@ -25,7 +25,7 @@ class ReplicaModel {
   // Everything below is synced; start() if nothing is.
   Offset synced_end() const;
   // Batches were cut away, and a power cut may undo that: nothing was synced since.
-  bool cut_unsynced() const { return cut_unsynced_; }
+  bool cut_unsynced() const { return cut_unsynced_ || removal_unsynced_; }
   // A fault changed a segment, and the replica has not removed that segment since.
   bool corrupt() const { return !corrupt_segments_.empty(); }
   std::size_t size() const { return batches_.size(); }
@@ -54,7 +54,8 @@ class ReplicaModel {
   Offset empty_at_ = 0;  // where the last segment begins by its name: the end of a log without batches
   Offset valid_below_ = kUntouched;
   Offset deleted_to_ = 0;
-  bool cut_unsynced_ = false;
+  bool cut_unsynced_ = false;      // until the segment is synced
+  bool removal_unsynced_ = false;  // until the directory is synced
   mutable std::size_t known_synced_ = 0;  // at least this many leading batches are synced
   std::set<std::string> corrupt_segments_;
 };

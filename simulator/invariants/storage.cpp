@@ -30,8 +30,13 @@ void StorageInvariants::observe(const TraceEvent& event) {
     std::erase_if(written_, [&](const auto& entry) { return entry.first.first == event.node; });
   const auto topic = event.text("topic");
   const auto partition = event.number("partition");
-  if ((event.kind == "log.recovered" || event.kind == "partition.corrupt") && topic && partition)
-    crash_prefix(event, {*topic, static_cast<PartitionId>(*partition)});
+  if ((event.kind != "log.recovered" && event.kind != "partition.corrupt") || !topic || !partition) return;
+  const TopicPartition at{*topic, static_cast<PartitionId>(*partition)};
+  crash_prefix(event, at);
+  // The repair of such a log usually hides the bug, but discards a replica that may be the last one.
+  if (event.kind == "partition.corrupt" && !world_.disk(event.node).has_failed())
+    breaches_.report("IntactLog", fmt::format("{}: node {} had no disk fault, but reports a corrupt log: {}",
+                                              at.to_string(), event.node, event.text("error").value_or("")));
 }
 
 // CrashPrefix: after a power cut a recovered log is a prefix of what was written, and holds all that was synced.

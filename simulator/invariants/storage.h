@@ -12,7 +12,8 @@ namespace ordeal::sim {
 
 class StorageInvariants {
  public:
-  StorageInvariants(ReplicaModels& models, Breaches& breaches) : models_(models), breaches_(breaches) {}
+  StorageInvariants(World& world, ReplicaModels& models, Breaches& breaches)
+      : world_(world), models_(models), breaches_(breaches) {}
   void observe(const TraceEvent& event);
   void disturbed(NodeId node, DiskChange change);  // before the models follow
 
@@ -28,6 +29,7 @@ class StorageInvariants {
   void index_within_target(const TraceEvent& event);
   void retention_below_high_watermark(const TraceEvent& event);
 
+  World& world_;
   ReplicaModels& models_;
   Breaches& breaches_;
   std::map<std::pair<NodeId, TopicPartition>, Written> written_;

@@ -64,6 +64,8 @@ PLANTS = {
     "TxnResponses: a retry of EndTxn": plant("coord/txn/txn_shard_end.cpp", "next.last_producer_epoch = old.producer_epoch;"),
     "CommittedOffsets: does not name": plant("coord/group/shard_offsets.cpp", "topic_result.name = topic.name;"),
     "AdminValidation": plant("meta/controller_topics.cpp", "wanted.count() == had", "false"),
+    "AdminValidation: only validated": plant("meta/controller_topics.cpp", "request.validate_only()", "false", 1),
+    "IntactLog": plant("log/recovery_corruption.cpp", "end < hints_.committed", "end <= hints_.committed"),
     "Membership: invalid pattern": plant("coord/group/shard_consumer.cpp", "known->pattern != member.pattern", "false"),
     "DeletedTopicGone": plant("coord/group/shard_offsets.cpp", "value.topic_id != topic_id", "false")
     + plant("coord/group/shard_expiry.cpp", "gone_topics_.insert(topic);"),

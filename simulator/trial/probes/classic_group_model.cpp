@@ -395,9 +395,9 @@ class ClassicGroupModel final : public Model {
     } else {
       error = co_await offsets_.commit(zombie, any_partition());
     }
-    expect_refusal(error, kClassicFencing,
-                   fmt::format("in generation {}, {} of '{}' with generation {}", generation_, name, zombie.member_id,
-                               zombie.generation));
+    client_->expect_refusal(error, kClassicFencing,
+                            fmt::format("in generation {}, {} of '{}' with generation {}", generation_, name,
+                                        zombie.member_id, zombie.generation));
   }
 
   ProbeClient* client_;

@@ -336,7 +336,7 @@ class HeartbeatGroupModel final : public Model {
       if (!kShared && client_->one_in(2)) {
         const Committer committer{zombie.id, zombie.instance_id, zombie.epoch};
         const ErrorCode error = co_await offsets_.commit(committer, any_partition());
-        co_return expect_refusal(error, kMemberFencing, "a commit of the former member " + zombie.id);
+        co_return client_->expect_refusal(error, kMemberFencing, "a commit of the former member " + zombie.id);
       }
     } else if (member->instance_id && client_->one_in(3)) {
       zombie = {.id = "duplicate", .instance_id = member->instance_id, .topics = member->topics};
@@ -353,9 +353,9 @@ class HeartbeatGroupModel final : public Model {
                                 fmt::format("a heartbeat of the classic {} in generation {}", zombie.id, zombie.epoch));
     }
     const auto response = co_await send(zombie, request_of(zombie, true, true));
-    expect_refusal(response.error_code, kMemberFencing,
-                   fmt::format("a heartbeat of {} in epoch {}, while {} is in epoch {},", zombie.id, zombie.epoch,
-                               member->id, member->epoch));
+    client_->expect_refusal(response.error_code, kMemberFencing,
+                            fmt::format("a heartbeat of {} in epoch {}, while {} is in epoch {},", zombie.id,
+                                        zombie.epoch, member->id, member->epoch));
   }
 
   // In an earlier epoch, a member may commit only for a partition that it has owned since then (KIP-1251).
@@ -376,7 +376,8 @@ class HeartbeatGroupModel final : public Model {
     const std::string what =
         fmt::format("a commit of '{}' for {} in epoch {}, while {} is in epoch {},", committer.member_id,
                     at.to_string(), committer.generation, member->id, member->epoch);
-    is_allowed ? client_->expect_success(error, kMemberFencing, what) : expect_refusal(error, kMemberFencing, what);
+    is_allowed ? client_->expect_success(error, kMemberFencing, what)
+               : client_->expect_refusal(error, kMemberFencing, what);
   }
 
   env::Task<> administer() {

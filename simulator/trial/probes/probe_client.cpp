@@ -8,8 +8,9 @@ void require(bool condition, const char* invariant, const std::string& text) {
   if (!condition) throw Violation{invariant, text};
 }
 
-void expect_refusal(ErrorCode error, const char* invariant, const std::string& request) {
-  if (wire::is_retriable(error)) throw Inconclusive{};
+void ProbeClient::expect_refusal(ErrorCode error, const char* invariant, const std::string& request, Site site) {
+  expect_unless_faulty(!wire::is_retriable(error), fmt::format("{} returned {}", request, wire::error_name(error)),
+                       site);
   require(error != ErrorCode::none, invariant, request + " was accepted");
 }
 

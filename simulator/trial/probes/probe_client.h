@@ -23,9 +23,8 @@ struct Inconclusive {};
 constexpr Duration earliest(Duration timeout) { return timeout * 7 / 10; }
 constexpr Duration latest(Duration timeout) { return timeout * 13 / 10; }
 
-// Both throw a Violation. A retriable error is inconclusive.
+// Throws a Violation.
 void require(bool condition, const char* invariant, const std::string& text);
-void expect_refusal(ErrorCode error, const char* invariant, const std::string& request);
 
 class ProbeClient {
  public:
@@ -60,6 +59,7 @@ class ProbeClient {
   void expect_success(ErrorCode error, const char* invariant, const std::string& request, Site site = Site::current()) {
     expect(error, {ErrorCode::none}, invariant, request, site);
   }
+  void expect_refusal(ErrorCode error, const char* invariant, const std::string& request, Site site = Site::current());
   // For a condition that only a fault can make false. That is inconclusive.
   void expect_unless_faulty(bool condition, const std::string& failure, Site site = Site::current());
   [[nodiscard]] RetriableFailures& failures() { return failures_; }

@@ -266,8 +266,8 @@ class SharePartitionModel final : public Model {
     Acknowledgements acknowledgements = choose_acknowledgements(*session, false);
     acknowledgements[offset] = wire::AcknowledgeType::accept;
     const ErrorCode error = co_await send(session, session->epoch++, topics_with(acknowledgements));
-    expect_refusal(error, kShareAcknowledgement,
-                   fmt::format("an acknowledgement of offset {} without its lock", offset));
+    client_->expect_refusal(error, kShareAcknowledgement,
+                            fmt::format("an acknowledgement of offset {} without its lock", offset));
   }
 
   env::Task<> skip_epoch(Session* session) {

@@ -183,8 +183,10 @@ class TransactionModel final : public Model {
     co_return response.results_by_topic_v3_and_below.at(0).results_by_partition.at(0).partition_error_code;
   }
 
-  // As in Kafka, a leader verifies a write with the coordinator in its own metadata, even if that one is deposed.
-  void skip_if_coordinator_is_stale(const Producer& producer, const TopicPartition& at) const {
+  // A leader verifies a write with the coordinator in its own metadata, even if that one is deposed. A fenced epoch
+  // must be refused regardless in transaction version 2, where every marker raises the epoch.
+  void skip_if_coordinator_is_stale(const Producer& producer, Identity identity, const TopicPartition& at) const {
+    if (is_v2_ && identity != producer.identity) return;
     const TopicPartition& coordinator = producer.coordinator;
     const meta::ImagePtr image = client_->image_at(at);
     const meta::PartitionImage* known = image->partition(coordinator.topic, coordinator.partition);
@@ -192,7 +194,7 @@ class TransactionModel final : public Model {
   }
 
   env::Task<ErrorCode> produce(Producer* producer, Identity identity, Log* log) {
-    skip_if_coordinator_is_stale(*producer, log->requests.at());
+    skip_if_coordinator_is_stale(*producer, identity, log->requests.at());
     std::vector<ProbeRecord>& uncommitted = uncommitted_in(*producer, *log);
     const std::vector<ProbeRecord> records{
         {0, fmt::format("{}-{}", name_, ++values_), client_->env().scheduler.wall_ms()}};
@@ -211,7 +213,7 @@ class TransactionModel final : public Model {
     if (!is_v2_ && uncommitted_in(*producer, *log).empty()) {
       if (client_->one_in(4)) {
         const ErrorCode error = co_await produce(producer, producer->identity, log);
-        expect_refusal(error, kTxnFencing, "a write to a partition that is not in the transaction");
+        client_->expect_refusal(error, kTxnFencing, "a write to a partition that is not in the transaction");
       }
       note_open(producer);
       const ErrorCode error = co_await add_partition(producer, producer->identity, log->requests.at());
@@ -223,7 +225,7 @@ class TransactionModel final : public Model {
   }
 
   env::Task<ErrorCode> send_offset(const Producer* producer, Identity identity, bool as_stranger = false) {
-    skip_if_coordinator_is_stale(*producer, offsets_.coordinator());
+    skip_if_coordinator_is_stale(*producer, identity, offsets_.coordinator());
     const Offset offset = offsets_.next_offset();
     wire::TxnOffsetCommitRequest request{producer->id, name_, identity.id, identity.epoch};
     if (as_stranger) std::tie(request.generation_id, request.member_id) = std::pair(1, "stranger");
@@ -246,7 +248,7 @@ class TransactionModel final : public Model {
     client_->expect_success(error, kTxnResponses, "TxnOffsetCommit");
     if (client_->one_in(4)) {
       error = co_await send_offset(producer, producer->identity, true);
-      expect_refusal(error, kTxnFencing, "TxnOffsetCommit for a member that is not in the group");
+      client_->expect_refusal(error, kTxnFencing, "TxnOffsetCommit for a member that is not in the group");
     } else if (client_->one_in(4)) {
       error = co_await offsets_.commit(Committer(), producer->input);
       client_->expect_success(error, kTxnResponses, "OffsetCommit during a transaction");
@@ -267,8 +269,8 @@ class TransactionModel final : public Model {
                                                  client_->leader_epoch(producer->coordinator),
                                                  static_cast<std::int8_t>(is_v2_ ? 2 : 1)}}};
     const auto response = co_await client_->call(at, request, 2);
-    expect_refusal(response.markers.at(0).topics.at(0).partitions.at(0).error_code, kTxnFencing,
-                   "a late marker of the previous transaction");
+    client_->expect_refusal(response.markers.at(0).topics.at(0).partitions.at(0).error_code, kTxnFencing,
+                            "a late marker of the previous transaction");
   }
 
   env::Task<wire::EndTxnResponse> send_end(const Producer* producer, Identity identity, bool is_commit) {
@@ -286,7 +288,7 @@ class TransactionModel final : public Model {
     producer->since = sent;
     if (client_->one_in(4)) {
       const auto opposite = co_await send_end(producer, identity, !is_commit);
-      expect_refusal(opposite.error_code, kTxnFencing, "a second EndTxn with the opposite outcome");
+      client_->expect_refusal(opposite.error_code, kTxnFencing, "a second EndTxn with the opposite outcome");
     }
     const auto again = co_await send_end(producer, identity, is_commit);
     client_->expect_success(again.error_code, kTxnResponses, "a retry of EndTxn");
@@ -294,7 +296,7 @@ class TransactionModel final : public Model {
             "a retry of EndTxn returned another producer id or epoch");
     if (client_->one_in(4)) {
       const ErrorCode error = co_await produce(producer, identity, &client_->pick(logs_));
-      expect_refusal(error, kTxnFencing, "a write after the end of its transaction");
+      client_->expect_refusal(error, kTxnFencing, "a write after the end of its transaction");
     }
     // In version 1, only a new epoch keeps a late marker from ending the next transaction (KAFKA-17754).
     if (!is_v2_) co_return co_await bump_epoch(producer);
@@ -320,7 +322,7 @@ class TransactionModel final : public Model {
     note_end(producer, false);
     producer->since = began;
     const auto response = co_await send_end(producer, producer->identity, true);
-    expect_refusal(response.error_code, kTxnFencing, "a commit after the timeout");
+    client_->expect_refusal(response.error_code, kTxnFencing, "a commit after the timeout");
     co_await bump_epoch(producer);
   }
 
@@ -339,8 +341,9 @@ class TransactionModel final : public Model {
       error = (co_await init(producer, zombie)).error_code;
     }
     constexpr std::array kRequests{"Produce", "TxnOffsetCommit", "EndTxn", "AddPartitionsToTxn", "InitProducerId"};
-    expect_refusal(error, kTxnFencing,
-                   fmt::format("{} of {} in the fenced epoch {}", kRequests.at(choice), producer->id, zombie.epoch));
+    client_->expect_refusal(
+        error, kTxnFencing,
+        fmt::format("{} of {} in the fenced epoch {}", kRequests.at(choice), producer->id, zombie.epoch));
   }
 
   [[nodiscard]] Offset first_open_in(const Log& log) {
