@@ -103,6 +103,7 @@ TITLES = {
     "MemberFencing": "a group accepts the requests of its current members, and refuses those of others",
     "Assignment": "a group assigns every subscribed partition, evenly, and only after its last owner has released it",
     "CommittedOffsets": "a group returns the offsets that were last committed, and deletes only unused ones",
+    "OffsetExpiry": "a committed offset expires after its retention time, unless a member subscribes to its topic",
     "ShareDelivery": "a share partition delivers its available records in order, with the right counts, and no others",
     "ShareAcknowledgement": "the acknowledgements of a lock's holder take effect and are persisted, and others are refused",
     "Idempotence": "a producer's next batch is appended, a retry returns the first offset, and other batches are refused",

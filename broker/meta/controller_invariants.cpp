@@ -62,6 +62,11 @@ class DecisionRules {
     return set == nullptr ? config_->min_insync_replicas : std::stoi(*set);
   }
 
+  [[nodiscard]] bool allows_unclean_election(const TopicImage& topic) const {
+    const std::string* set = setting(topic, "unclean.leader.election.enable");
+    return set == nullptr ? config_->unclean_leader_election : *set == "true";
+  }
+
   [[nodiscard]] const AlterPartitionRequest::Partition* proposal_for(const Change& change) const {
     const auto& proposals = request_->alter_partition().partitions();
     const auto found = std::ranges::find_if(proposals, [&](const AlterPartitionRequest::Partition& one) {
@@ -89,6 +94,12 @@ class DecisionRules {
         "ActiveLeader",
         now.leader != kNoNode || (std::ranges::none_of(now.isr, active) && std::ranges::none_of(candidates, active)),
         "an eligible replica is active, but was not elected: {}", change.text());
+    const bool has_lost_leader =
+        now.leader == kNoNode && change.was.leader != kNoNode && proposal_for(change) == nullptr;
+    ORDEAL_INVARIANT(
+        "ActiveLeader",
+        !has_lost_leader || !allows_unclean_election(change.topic) || std::ranges::none_of(now.replicas, active),
+        "an unclean election is allowed, but was not held: {}", change.text());
     ORDEAL_INVARIANT("EligibleReplicas",
                      now.elr.empty() || std::ssize(now.isr) < now.min_isr(configured_min_isr(change.topic)),
                      "replicas stay eligible although the ISR can commit without them: {}", change.text());
@@ -147,9 +158,7 @@ class DecisionRules {
                      std::ranges::none_of(change.was.isr, is_candidate) &&
                          (is_eligible || std::ranges::none_of(change.was.elr, is_candidate)),
                      "a better candidate was passed over: {}", change.text());
-    const std::string* unclean = setting(change.topic, "unclean.leader.election.enable");
-    const bool may_be_unclean = request_->elect_leaders().unclean() ||
-                                (unclean == nullptr ? config_->unclean_leader_election : *unclean == "true");
+    const bool may_be_unclean = request_->elect_leaders().unclean() || allows_unclean_election(change.topic);
     const auto has_lost = [this](NodeId id) { return has_lost_data(id); };
     const bool is_last_known =
         among(change.was.last_known_elr, leader) && std::ranges::all_of(change.was.elr, has_lost);

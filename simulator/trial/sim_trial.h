@@ -128,7 +128,7 @@ class Trial {
   bool any_disk_corrupted() const;
   bool has_had(std::string_view fault) const;
   void compare_derived_state();
-  std::map<std::string, std::int64_t> write_counts(Duration bound);  // by the description of a stall
+  std::map<std::string, std::int64_t> progress_counts(Duration bound);  // by the description of a stall
   void demand_progress_between_faults(Duration elapsed);
   Status start_probes();
   bool probes_apply() const;

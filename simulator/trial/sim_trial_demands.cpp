@@ -154,7 +154,7 @@ void Trial::demand_liveness() {
   if (cluster_->why_not_whole().empty()) demand_progress();  // else some writes wait, and hold up those behind them
 }
 
-// Some write must be acknowledged, and one of each plain producer and for each partition that they write to.
+// Some write must be acknowledged, and each plain producer, plain consumer and partition must progress.
 void Trial::demand_progress() {
   Duration bound = kBounds.progress;
   bool anyone_sends = workload_.producers > 0;
@@ -163,11 +163,11 @@ void Trial::demand_progress() {
     bound += 2ms * static_cast<std::int64_t>(chosen->workers.longest_rest_s * 1000);  // one pause may follow another
   }
   if (!anyone_sends) return;
-  std::map<std::string, std::int64_t> stalled = write_counts(bound);
+  std::map<std::string, std::int64_t> stalled = progress_counts(bound);
   const std::uint64_t before = progress_.ok;
   const auto missing = [&]() -> std::optional<Violation> {
     cluster_->start_all();  // a clean stop begun by the plan may end only now
-    for (const auto& [what, count] : write_counts(bound))
+    for (const auto& [what, count] : progress_counts(bound))
       if (stalled.contains(what) && stalled.at(what) != count) stalled.erase(what);
     if (progress_.ok > before && stalled.empty()) return std::nullopt;
     const std::string what = progress_.ok > before ? stalled.begin()->first : "no write was acknowledged";

@@ -7,6 +7,8 @@
 
 namespace ordeal::sim {
 
+using Demands = workload::Progress::Demands;
+
 bool Trial::has_had(std::string_view fault) const {
   return stage_ && std::ranges::count(stage_->events(), fault, &FaultEvent::kind) > 0;
 }
@@ -32,26 +34,37 @@ void Trial::compare_derived_state() {
   }
 }
 
-// Each of these counts rises within `bound` on a healthy cluster. Producers choose partitions at random, so at a low
+// Each of these counts changes within `bound` on a healthy cluster. Producers choose partitions at random, so at a low
 // rate one may get no write.
-std::map<std::string, std::int64_t> Trial::write_counts(Duration bound) {
+std::map<std::string, std::int64_t> Trial::progress_counts(Duration bound) {
   constexpr std::int64_t kWritesEachMin = 15;
   const auto is_enough_for = [&](std::size_t shares) {
     return workload_.rate == 0 || std::cmp_greater_equal(workload_.rate * (bound / 1s) / kWritesEachMin, shares);
   };
-  std::map<std::string, std::int64_t> counts;
-  const std::vector<TopicPartition> objects = workload_.objects();
-  const auto written = workload_.objects_in(workload_.produce_to);
-  if (workload_.producers > 0 && is_enough_for(written.size()))
-    for (const auto object : written)
-      if (cluster_->leader(objects[object]) != kNoNode)
-        counts["no write to " + objects[object].to_string() + " was committed"] =
-            cluster_->invariants().high_watermark(objects[object]);
   const bool may_refuse_client = std::ranges::any_of(
       options_.cluster.config, [](const auto& setting) { return setting.first.contains("max.connection"); });
-  if (progress_.demands && !may_refuse_client && is_enough_for(progress_.demands->acknowledged.size()))
-    for (const auto& [producer, count] : progress_.demands->acknowledged)
+  const auto clients = may_refuse_client ? Demands{} : progress_.demands.value_or(Demands{});
+  std::map<std::string, std::int64_t> counts;
+  if (is_enough_for(clients.acknowledged.size()))
+    for (const auto& [producer, count] : clients.acknowledged)
       counts["no write of " + producer + " was acknowledged"] = count;
+  const std::vector<TopicPartition> objects = workload_.objects();
+  const auto written = workload_.objects_in(workload_.produce_to);
+  if (workload_.producers == 0 || !is_enough_for(written.size())) return counts;
+  for (const auto object : written) {
+    const TopicPartition& at = objects[object];
+    const NodeId leader = cluster_->leader(at);
+    if (leader == kNoNode) continue;
+    counts["no write to " + at.to_string() + " was committed"] = cluster_->invariants().high_watermark(at);
+    const auto status = cluster_->status(leader, at);
+    for (const auto& [consumer, read_to] : clients.read_to) {
+      // A consumer may wait for new records, or for the end of a transaction. The time then stands in for its position.
+      const bool is_due =
+          status && status->last_stable == status->high_watermark && read_to.at(object) < status->last_stable;
+      counts[consumer + " read nothing from " + at.to_string()] =
+          is_due ? read_to.at(object) : -world().now().time_since_epoch().count();
+    }
+  }
   return counts;
 }
 
@@ -61,7 +74,7 @@ void Trial::demand_progress_between_faults(Duration elapsed) {
   if (stage_->has_active_fault() || has_had("net.half_open")) return stalls_.clear();
   if (!cluster_->why_not_whole().empty()) return;
   const Duration bound = LivenessBounds{}.between_faults + 1ms * workload_.request_timeout_ms;
-  std::map<std::string, std::int64_t> counts = write_counts(bound);
+  std::map<std::string, std::int64_t> counts = progress_counts(bound);
   for (const auto& probe : probes_)
     if (probes_apply())
       counts["the " + probe->kind() + " probe completed nothing"] = static_cast<std::int64_t>(probe->bursts());

@@ -39,6 +39,7 @@ Status ConsumerLoop::assign_all() {
   std::vector<client::Position> positions;
   for (std::size_t i = 0; i < objects_.size(); ++i) {
     positions.push_back({i, 0});
+    if (progress_.demands) progress_.demands->read_to[recorder_->header().writer][i] = 0;
     recorder_->assign(family_.time().now(), process_, static_cast<std::uint16_t>(i), 0);
   }
   return consumer_->assign(positions);
@@ -48,6 +49,7 @@ void ConsumerLoop::record(const client::ConsumedBatch& batch) {
   const Instant now = family_.time().now();
   for (const client::Received& received : batch.records) {
     const auto object = static_cast<std::uint16_t>(received.object);
+    if (progress_.demands) progress_.demands->read_to[recorder_->header().writer][object] = received.offset + 1;
     const history::Decoded decoded = history::decode_payload(run_hash_, received.value);
     if (const auto* value = std::get_if<history::PayloadValue>(&decoded)) {
       recorder_->read(now, process_, object, received.offset, value->id, received.leader_epoch);

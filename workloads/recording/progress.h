@@ -27,6 +27,7 @@ struct Progress {
     std::string unserved;                       // the first thing that a healed cluster owed a worker
     std::map<std::int32_t, std::size_t> owned;  // by the members that are in their group now
     std::map<std::string, std::int64_t> acknowledged;  // by the name of each plain producer
+    std::map<std::string, std::map<std::size_t, std::int64_t>> read_to;  // by plain consumer and object
     bool all_owned = false;                     // all were, with all partitions, at some moment after the heal
   };
   std::optional<Demands> demands;

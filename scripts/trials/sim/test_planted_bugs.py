@@ -65,6 +65,16 @@ PLANTS = {
     "CommittedOffsets: does not name": plant("coord/group/shard_offsets.cpp", "topic_result.name = topic.name;"),
     "AdminValidation": plant("meta/controller_topics.cpp", "wanted.count() == had", "false"),
     "AdminValidation: only validated": plant("meta/controller_topics.cpp", "request.validate_only()", "false", 1),
+    "ActiveLeader: unclean": plant("meta/controller_elections.cpp", "first_active(partition.replicas)", "kNoNode"),
+    "OffsetExpiry: early": plant("coord/group/shard_expiry.cpp", "now.wall >= *value.expire_timestamp", "true"),
+    "OffsetExpiry: subscribes": plant("coord/group/shard_expiry.cpp", "consumed.contains(key.topic)", "false"),
+    "NoProgress: offset-expiry probe": plant("coord/group/shard_expiry.cpp", "!group.has_staged(key)", "false"),
+    "TxnResponses: ListTransactions": plant("coord/txn/txn_shard.cpp", "!filter.states.empty()", "true"),
+    "NoProgress: read nothing": plant(
+        "replica/manager_fetch.cpp",
+        "asked.fetch_offset >= limit",
+        "asked.fetch_offset >= limit || (!is_follower(params) && slot.replica->partition().leader_epoch() == 1)",
+    ),
     "IntactLog": plant("log/recovery_corruption.cpp", "end < hints_.committed", "end <= hints_.committed"),
     "Membership: invalid pattern": plant("coord/group/shard_consumer.cpp", "known->pattern != member.pattern", "false"),
     "DeletedTopicGone": plant("coord/group/shard_offsets.cpp", "value.topic_id != topic_id", "false")

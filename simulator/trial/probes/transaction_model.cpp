@@ -4,6 +4,7 @@
 #include "broker/coord/placement.h"
 #include "broker/wire/messages/producer_id.h"
 #include "broker/wire/messages/transactions.h"
+#include "broker/wire/messages/txn_admin.h"
 #include "broker/wire/messages/txn_markers.h"
 #include "simulator/trial/probes/admin.h"
 #include "simulator/trial/probes/group.h"
@@ -69,6 +70,7 @@ class TransactionModel final : public Model {
     if (choice == 12) return producer->is_open || client_->one_in(2) ? restart(producer) : bump_epoch(producer);
     if (choice == 13 && timeout_ == kShortTransaction && client_->one_in(3)) return time_out(producer);
     if (choice == 14 && client_->one_in(2)) return send_late_marker(producer, &client_->pick(logs_));
+    if (choice == 15) return compare_description(producer);
     if (choice > 16 && !producer->fenced.empty()) return act_as_zombie(producer, client_->pick(producer->fenced));
     return read(&client_->pick(logs_));
   }
@@ -344,6 +346,28 @@ class TransactionModel final : public Model {
     client_->expect_refusal(
         error, kTxnFencing,
         fmt::format("{} of {} in the fenced epoch {}", kRequests.at(choice), producer->id, zombie.epoch));
+  }
+
+  // What the tools for hanging transactions show (KIP-664).
+  env::Task<> compare_description(Producer* producer) {
+    const wire::DescribeTransactionsRequest describe{{producer->id}};
+    const auto described = (co_await client_->call(producer->coordinator, describe, 0)).transaction_states.at(0);
+    client_->expect_success(described.error_code, kTxnResponses, "DescribeTransactions");
+    require(Identity(described.producer_id, described.producer_epoch) == producer->identity &&
+                (described.transaction_state == "Ongoing") == producer->is_open,
+            kTxnResponses,
+            fmt::format("DescribeTransactions shows {} as {} in epoch {}", producer->id, described.transaction_state,
+                        described.producer_epoch));
+    wire::ListTransactionsRequest list;
+    if (client_->one_in(2)) list.state_filters = {"Ongoing"};
+    if (client_->one_in(2)) list.producer_id_filters = {client_->pick(producers_).identity.id};
+    const bool is_expected = (list.state_filters.empty() || producer->is_open) &&
+                             (list.producer_id_filters.empty() || list.producer_id_filters[0] == producer->identity.id);
+    const auto listed = co_await client_->call(producer->coordinator, list, client_->version(0, 2));
+    client_->expect_success(listed.error_code, kTxnResponses, "ListTransactions");
+    const auto id_of = &wire::ListTransactionsResponse::TransactionState::transactional_id;
+    require(std::ranges::count(listed.transaction_states, producer->id, id_of) == (is_expected ? 1 : 0), kTxnResponses,
+            fmt::format("ListTransactions {} {}", is_expected ? "does not list" : "does not filter out", producer->id));
   }
 
   [[nodiscard]] Offset first_open_in(const Log& log) {
