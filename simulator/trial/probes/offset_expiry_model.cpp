@@ -109,6 +109,8 @@ class OffsetExpiryModel final : public Model {
       wire::JoinGroupRequest request{group_, kTimeoutMs, kTimeoutMs, member_ ? member_->id : "", {}, "consumer"};
       request.protocols.push_back({"range", Slice::own(wire::encode_subscription({{kSubscribedTopic}}))});
       const auto response = co_await client_->call(coordinator_, std::move(request), 3);
+      client_->expect_unless_faulty(response.error_code != ErrorCode::rebalance_in_progress,
+                                    "the conversion to a classic group was not written");
       client_->expect_success(response.error_code, kOffsetExpiry, "JoinGroup");
       member_ = {true, kClassicSession, sent, response.member_id, response.generation_id};
     } else {
