@@ -52,12 +52,16 @@ std::optional<std::string> epochs_difference(const ReplicaModel& disk, const log
   return std::nullopt;
 }
 
-// Even compaction keeps the last batch of each producer, and its open transaction.
-std::optional<std::string> unfounded_producer(const LogOnDisk& disk, Offset disk_start, const log::PartitionLog& log) {
+// Even compaction keeps the last batch of each producer, and its open transaction. It does remove the last batch of an
+// expired producer, which a restart can then restore from an older snapshot.
+std::optional<std::string> unfounded_producer(const LogOnDisk& disk, Offset disk_start, const log::PartitionLog& log,
+                                              bool may_expire) {
   for (const auto& [id, entry] : log.producers().entries()) {
     const ProducerOnDisk found = disk.producers.contains(id) ? disk.producers.at(id) : ProducerOnDisk{};
     const Offset last = entry.batches.empty() ? kNoOffset : entry.batches.back().last_offset;
-    if ((last >= disk_start && last != found.last_offset) ||
+    const bool may_be_removed =
+        may_expire && log.config().compacted && last < log.log_end() && found.last_offset < last;
+    if ((last >= disk_start && last != found.last_offset && !may_be_removed) ||
         (entry.txn_first_offset >= disk_start && found.open_since == kNoOffset))
       return fmt::format("has a batch of producer {} at offset {} or its transaction at {}, which the log lacks", id,
                          last, entry.txn_first_offset);
@@ -107,7 +111,7 @@ std::optional<std::string> derived_state_difference(const ReplicaModel& disk, co
   if (disk.empty() || disk.end() != log.log_end()) return std::nullopt;  // a write is under way
   if (auto difference = epochs_difference(disk, log)) return difference;
   const LogOnDisk found = scan(disk);
-  if (auto difference = unfounded_producer(found, disk.start(), log)) return difference;
+  if (auto difference = unfounded_producer(found, disk.start(), log, may_expire)) return difference;
   if (found.has_gaps || log.config().compacted) return std::nullopt;  // the state outlives the batches
   if (auto difference = producers_difference(found, disk.start(), log, may_expire)) return difference;
   return aborted_difference(found, log);
