@@ -127,8 +127,9 @@ class PartitionLog {
   }
   // A record counts as recent, and may be sent without a copy, until the second call after its append.
   void age_records() { recent_from_ = std::exchange(next_recent_from_, log_end_); }
-  // [slow] Verifies the batches from which truncate_to(offset) would derive the new end.
-  Status verify_around(Offset offset) const;
+  // [slow] Verifies the batches from which truncate_to(offset) would derive the new end, and returns that end. It is
+  // below `offset` if that is inside a batch, or in a gap that compaction left.
+  Result<Offset> end_after_truncation(Offset offset) const;
 
   Offset log_start() const { return log_start_; }
   Offset log_end() const { return log_end_; }          // the next offset to be written

@@ -120,20 +120,23 @@ Result<std::uint64_t> PartitionLog::start_in(const Segment& segment, Offset offs
   return std::uint64_t{0};
 }
 
-Status PartitionLog::verify_around(Offset offset) const {
-  if (offset >= log_end_) return {};
+Result<Offset> PartitionLog::end_after_truncation(Offset offset) const {
+  if (offset >= log_end_) return log_end_;
   const Segment& segment = *segment_of(offset)->second;
   const auto entry = index_entry_at(segment, segment.position_before(offset));
   const Offset first = segment.base() + (entry == segment.offsets().entries().begin() ? 0 : std::prev(entry)->last);
+  Offset end = segment.base();
   for (Offset next = std::max(first, log_start_); next <= offset;) {
     auto plan = plan_read(next, static_cast<std::size_t>(config_.index_interval_bytes), log_end_);
     if (!plan) return fail(plan.error());
     const auto records = told(*plan, plan->run());
     if (!records) return fail(records.error());
     if (records->empty()) break;
+    for (wire::BatchIterator batches(records->view); const auto batch = batches.next();)
+      if (batch->last_offset() < offset) end = batch->next_offset();
     next = plan->reached();
   }
-  return {};
+  return end;
 }
 
 Result<Slice> ReadPlan::run() {

@@ -357,6 +357,7 @@ env::Task<> Replica::write_loop(ReplicaPtr self) {
     log::WriteTicket ticket = self->log_->prepare_write();
     const Status done =
         co_await carry_out(&scheduler, self->log_, std::move(ticket), &log::PartitionLog::complete_write);
+    ++self->writes_done_;
     if (!done) {
       self->fail(done.error());
       break;
@@ -375,10 +376,21 @@ void Replica::kick_files() {
   context_.gate.spawn(file_loop(shared_from_this()), "replica.files");
 }
 
+// A write or flush creates the files of new segments by name. If it ran after their removal, it would bring them back.
+env::Task<> Replica::wait_for_started_writes() {
+  const std::uint64_t writes = writes_done_;
+  const std::uint64_t flushes = flushes_done_;
+  while ((writing_ && writes_done_ == writes) || (flushing_ && flushes_done_ == flushes)) {
+    const bool woken = co_await rest_.wait();
+    (void)woken;
+  }
+}
+
 env::Task<> Replica::file_loop(ReplicaPtr self) {
   env::Scheduler& scheduler = self->context_.env.scheduler;
   while (!self->log_->failed() && self->log_->needs_files()) {
     log::FileTicket ticket = self->log_->prepare_files();
+    co_await self->wait_for_started_writes();
     const Status done =
         co_await carry_out(&scheduler, self->log_, std::move(ticket), &log::PartitionLog::complete_files);
     if (!done) self->fail(done.error());
@@ -403,6 +415,7 @@ env::Task<> Replica::flush_loop(ReplicaPtr self) {
     log::FlushTicket ticket = self->log_->prepare_flush();
     const Status done =
         co_await carry_out(&scheduler, self->log_, std::move(ticket), &log::PartitionLog::complete_flush);
+    ++self->flushes_done_;
     if (!done) {
       self->fail(done.error());
       break;

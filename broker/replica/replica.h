@@ -171,6 +171,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   static env::Task<> file_loop(ReplicaPtr self);
   void kick_files();  // starts what the log still has to do to its files
   void kick_write();
+  env::Task<> wait_for_started_writes();
   bool held() const { return busy_ || flushing_ || writing_ || changing_files_; }
   env::Task<> acquire();
   void release();
@@ -188,7 +189,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   void trace_high_watermark(bool force);
   void trace_truncate(Offset from, Offset to);
   env::Task<Status> cut(Offset to);
-  env::Task<Status> truncate_log(Offset to, std::function<Status()> work);  // lowers the checkpoints first
+  env::Task<Status> truncate_log(Offset lowest_end, std::function<Status()> work);  // lowers the checkpoints first
   void fail(const Error& error);
 
   ReplicaContext& context_;
@@ -209,6 +210,8 @@ class Replica : public std::enable_shared_from_this<Replica> {
   std::shared_ptr<log::CleanTicket> cleaning_;  // the pass that runs
   bool flushing_ = false;
   bool writing_ = false;
+  std::uint64_t flushes_done_ = 0;
+  std::uint64_t writes_done_ = 0;
   bool changing_files_ = false;
   bool busy_ = false;
   std::optional<Offset> truncating_to_;

@@ -10,6 +10,12 @@
 #include "broker/replica/replica.h"
 
 namespace ordeal::replica {
+namespace {
+
+// A log that starts over first removes all of its segments, so a crash can leave it with any end.
+constexpr Offset kWithoutSegments = 0;
+
+}  // namespace
 
 LeaderEpoch Replica::last_record_epoch() const {
   // Not the newest epoch of the history: a leadership in which nothing was written says nothing about the records.
@@ -44,30 +50,29 @@ Offset Replica::high_watermark_to_checkpoint() const {
   return std::min({partition_.high_watermark(), kept(), truncating_to_.value_or(kept())});
 }
 
-env::Task<Status> Replica::truncate_log(Offset to, std::function<Status()> work) {
+// `lowest_end` is the lowest end that a crash during `work` can leave.
+env::Task<Status> Replica::truncate_log(Offset lowest_end, std::function<Status()> work) {
   ORDEAL_CHECK(busy_);
-  const Offset from = ends_.end;
-  truncating_to_ = to;
+  truncating_to_ = lowest_end;
   Status done;
-  if (to < from) done = co_await context_.lower_checkpoints(at_, to);
+  if (lowest_end < ends_.end) done = co_await context_.lower_checkpoints(at_, lowest_end);
   if (done) done = co_await env::blocking(context_.env.scheduler, std::move(work));
   ends_ = ends_of(*log_);
   truncating_to_.reset();
   partition_.on_truncated(ends_);
-  // The log ends lower if `to` was inside a batch, or in a gap that compaction left.
-  if (done && ends_.end < std::min(to, from)) done = co_await context_.lower_checkpoints(at_, ends_.end);
   co_return done;
 }
 
 env::Task<Status> Replica::cut(Offset to) {
+  to = std::max(to, ends_.start);
+  std::function<Result<Offset>()> find_end = [log = log_, to] { return log->end_after_truncation(to); };
+  const Result<Offset> end = co_await env::blocking(context_.env.scheduler, std::move(find_end));
+  // A corrupt header could make the truncation remove committed records. Such a log is replaced instead.
+  if (!end) co_return log_->corruption().empty() ? Status{std::unexpected(end.error())} : Status{};
   const Offset from = ends_.end;
   const WallMs now = context_.env.scheduler.wall_ms();
-  std::function<Status()> work = [log = log_, to, now]() -> Status {
-    // A corrupt header could make the truncation remove committed records. Such a log is replaced instead.
-    if (Status verified = log->verify_around(to); !verified) return log->corruption().empty() ? verified : Status{};
-    return log->truncate_to(std::max(to, log->log_start()), now);
-  };
-  const Status done = co_await truncate_log(std::max(to, ends_.start), std::move(work));
+  std::function<Status()> work = [log = log_, to, now] { return log->truncate_to(to, now); };
+  const Status done = co_await truncate_log(*end < ends_.start ? kWithoutSegments : *end, std::move(work));
   log_->on_high_watermark(partition_.high_watermark());
   if (ends_.end != from) trace_truncate(from, ends_.end);
   co_return done;
@@ -114,7 +119,7 @@ env::Task<Status> Replica::start_over_at(Offset log_start, LeaderEpoch epoch, Of
     std::function<Status()> work = [log = log_, log_start, now] {
       return log->truncate_fully_and_start_at(log_start, now);
     };
-    done = co_await truncate_log(log_start, std::move(work));
+    done = co_await truncate_log(kWithoutSegments, std::move(work));
     trace_truncate(from, ends_.end);
     if (!done) fail(done.error());
   }
