@@ -103,16 +103,17 @@ void SimNetwork::send_bytes(const ConnectionPtr& connection, int side, ByteView 
   Pump pump(*this, connection, side);
   if (!message_faults_.empty() || messages.action) {
     messages.framer.feed(bytes, Framer::Mode::exact, pump);
-  } else if (log_) {
-    messages.framer.feed(bytes, Framer::Mode::names, pump);
-  } else {
-    messages.framer.flush(pump);
-    pump.push();
-    Ignore ignore;
-    messages.framer.feed(bytes, Framer::Mode::lengths, ignore);
-    message_bytes(connection, side, Bytes(bytes.begin(), bytes.end()));
+    return pump.push();
   }
+  messages.framer.flush(pump);
   pump.push();
+  if (log_) {
+    messages.framer.feed(bytes, Framer::Mode::names, pump);
+    return pump.push();
+  }
+  Ignore ignore;
+  messages.framer.feed(bytes, Framer::Mode::lengths, ignore);
+  message_bytes(connection, side, Bytes(bytes.begin(), bytes.end()));
 }
 
 void SimNetwork::flush_messages(const ConnectionPtr& connection, int side) {

@@ -386,6 +386,20 @@ TEST_CASE("the message log tells who said what, when it came, and what was lost;
   CHECK_FALSE(seen.back().arrived_at.has_value());
 }
 
+TEST_CASE("the message log changes nothing if the last fault ends while the start of a message is kept back") {
+  const auto digest_of = [](std::uint64_t seed, bool with_log) {
+    MessagesFixture test(seed, {.split_in = 1});
+    if (with_log) test.network().on_message([](const MessageSeen&) {});
+    test.network().add_message_fault({.api = "Produce", .action = Action::delay, .by = 1ms, .count = 1});
+    Bytes both = request(kProduce, 1);
+    std::ranges::copy(request(kFetch, 2), std::back_inserter(both));
+    test.world.spawn(*test.client_env, write(test.client.get(), std::move(both)), "ask");
+    test.world.run_for(1s);
+    return test.world.digest();
+  };
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) CHECK(digest_of(seed, false) == digest_of(seed, true));
+}
+
 // What the log says became of a Produce request that the client sends once `before` has happened; `after` follows its
 // sending, and a second later the world ends.
 std::string fate(const std::function<void(MessagesFixture&)>& before, const std::function<void(MessagesFixture&)>& after = {},

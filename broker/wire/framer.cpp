@@ -113,10 +113,11 @@ void Framer::start(Protocol protocol, bool requests, PendingRequests* pending) {
   pending_ = pending;
 }
 
-std::size_t Framer::head_needed(Mode mode) const {
+// The same in every mode, so that what is kept back after a change of mode does not depend on the mode before.
+std::size_t Framer::head_needed() const {
   std::size_t wanted = kLength;
   if (protocol_ == Protocol::kafka) wanted = requests_ ? kKafkaRequestHead : kKafkaReplyHead;
-  if (protocol_ == Protocol::control && mode != Mode::lengths) wanted = kHeadMax;
+  if (protocol_ == Protocol::control) wanted = kHeadMax;
   return static_cast<std::size_t>(std::min<std::uint64_t>(wanted, total_));
 }
 
@@ -126,7 +127,7 @@ void Framer::feed(ByteView view, Mode mode, Sink& sink) {
     return;
   }
   if (mode != Mode::exact) flush(sink);
-  while (!view.empty() || (left_ == 0 && total_ != 0 && have_ >= head_needed(mode))) {
+  while (!view.empty() || (left_ == 0 && total_ != 0 && have_ >= head_needed())) {
     if (left_ == 0) {
       if (!take_head(view, mode, sink)) return;
       continue;
@@ -141,7 +142,7 @@ void Framer::feed(ByteView view, Mode mode, Sink& sink) {
 
 // Collects the first bytes of a message; false: `view` is used up, or does not hold frames.
 bool Framer::take_head(ByteView& view, Mode mode, Sink& sink) {
-  const std::size_t wanted = total_ == 0 ? kLength : head_needed(mode);
+  const std::size_t wanted = total_ == 0 ? kLength : head_needed();
   const std::size_t part = have_ >= wanted ? 0 : std::min(wanted - have_, view.size());
   std::copy_n(view.begin(), part, head_.begin() + static_cast<std::ptrdiff_t>(have_));
   have_ += part;

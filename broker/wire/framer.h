@@ -53,7 +53,7 @@ class Framer {
  private:
   static constexpr std::size_t kHeadMax = 160;
 
-  std::size_t head_needed(Mode mode) const;
+  std::size_t head_needed() const;
   bool take_head(ByteView& view, Mode mode, Sink& sink);
   void identify(Mode mode, Sink& sink);
   std::optional<std::int16_t> track(MessageId& message);
