@@ -64,6 +64,8 @@ std::string scalar(const nlohmann::json& value);              // a string withou
 std::set<std::int32_t> parse_nodes(const std::string& list);  // "1,2,3"
 std::int32_t node_named(const std::string& target);           // "n2", "2", "node-2", "10.77.0.12" -> 2; -1 if none
 
+inline constexpr std::uint64_t kSoonestRetryNs = 20'000'000;  // of any client
+
 class Evidence {
  public:
   // `t0_ns`: when the workload began; leaders before that do not count as changes.
@@ -91,6 +93,8 @@ class Evidence {
   std::span<const Reign> reigns(const TopicPartition& partition) const;
   // Whether any fault, known or not, may have delayed something in that time.
   bool troubled_between(std::uint64_t from_ns, std::uint64_t to_ns) const;
+  // Whether a request of that time may have been kept back until after its connection was closed.
+  bool requests_held_between(std::uint64_t from_ns, std::uint64_t to_ns) const;
   std::uint64_t last_heal_ns() const;  // 0: no fault acted; UINT64_MAX: one was never healed
   // By node: the first epoch in which it led. Empty where the traces are missing or have gaps.
   std::map<NodeId, LeaderEpoch> first_led(const TopicPartition& partition) const;

@@ -120,6 +120,11 @@ bool Evidence::troubled_between(std::uint64_t from_ns, std::uint64_t to_ns) cons
          std::ranges::any_of(faults_, [&](const FaultSpan& fault) { return fault.overlaps(from, to_ns); });
 }
 
+bool Evidence::requests_held_between(std::uint64_t from_ns, std::uint64_t to_ns) const {
+  return std::ranges::any_of(
+      faults_, [&](const FaultSpan& fault) { return fault.kind == "net.message" && fault.overlaps(from_ns, to_ns); });
+}
+
 std::uint64_t Evidence::last_heal_ns() const {
   std::uint64_t last = anything_possible_ ? UINT64_MAX : 0;
   for (const FaultSpan& fault : faults_)

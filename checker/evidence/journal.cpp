@@ -312,10 +312,9 @@ class JournalBuilder {
 }  // namespace
 
 void mark_late(const Index& index, const Evidence& evidence, Journal& journal) {
-  constexpr std::uint64_t kSuspicious = 20'000'000;  // no client asks again sooner
   const auto leaves_something = [&](const Txn& txn) {
     const std::uint64_t end = txn.end_ns == 0 ? index.t1_ns : txn.end_ns;
-    const bool slow = txn.end_asked_ns != 0 && end >= txn.end_asked_ns + kSuspicious;
+    const bool slow = txn.end_asked_ns != 0 && end >= txn.end_asked_ns + kSoonestRetryNs;
     if (slow && evidence.troubled_between(txn.end_asked_ns, end)) return true;
     return std::ranges::any_of(txn.sends, [&](std::uint64_t value) {
       const Send& send = index.sends[value];

@@ -13,6 +13,7 @@ Standing Findings::status_of(const Finding& finding) const {
     case Cause::stale_answer:
     case Cause::stale_refusal:
     case Cause::protocol_v1:
+    case Cause::late_commit:
     case Cause::deposed_leader:
     case Cause::unseen_deliveries:
     case Cause::lowered_limit:

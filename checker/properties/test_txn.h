@@ -102,6 +102,12 @@ inline Context eos(int version = 2) {
   return context;
 }
 
+inline Context with_fault(Context context, const char* kind, std::uint64_t until_s) {
+  context.faults = {fault(1'000'000, "fault.begin", "f1", {{"kind", kind}, {"targets", {"n1"}}, {"verified", true}}),
+                    fault(until_s * 1'000'000'000, "fault.heal", "f1")};
+  return context;
+}
+
 inline Standing status(const Verdict& verdict, std::string_view property) {
   const Property* found = verdict.find(property);
   return found == nullptr ? Standing::held : found->status;

@@ -284,6 +284,21 @@ TEST_CASE("positions after a rebalance: an unanswered commit may be where a memb
   CHECK(begins_at(5) == Names{"poll-skip"});
 }
 
+TEST_CASE("positions after a rebalance: in version 1, the next transaction may commit an offset that was aborted") {
+  const auto violations_from = [](Offset first, int version) {
+    TxnScript s = filled();
+    s.gain(member("a", 1), 1).poll({{0, 0}, {1, 1}, {2, 2}, {3, 3}}, 0, 1).commit(2, member("a", 1), 1);
+    s.init(1).begin(0).commit(4, member("a", 1), 1, 0, Type::info).finish(0, false).begin(1).finish(1).later(120);
+    s.gain(member("b", 2), 2).poll({{first, static_cast<std::uint64_t>(first)}}, 0, 2).committed_in_the_end(2);
+    Context context = with_fault(eos(version), "net.message", 5);
+    context.settings.subscribe = true;
+    return judged(s, context).find("poll-skip")->violated;
+  };
+  CHECK(violations_from(4, 1) == 0);
+  CHECK(violations_from(5, 1) == 1);
+  CHECK(violations_from(4, 2) == 1);
+}
+
 TEST_CASE("positions after a rebalance: within one ownership a member moves forward record by record") {
   Context context = eos();
   context.settings.subscribe = true;

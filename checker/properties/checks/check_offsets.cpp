@@ -69,8 +69,7 @@ class Checker {
  private:
   // Commits in transactions are staged: how often does not matter.
   bool may_repeat(const Write& write) const {
-    constexpr std::uint64_t kSuspicious = 20'000'000;  // no client asks again sooner
-    return write.commit->txn == kNone && write.end_ns > write.invoke_ns + kSuspicious &&
+    return write.commit->txn == kNone && write.end_ns > write.invoke_ns + kSoonestRetryNs &&
            scope_.evidence.troubled_between(write.invoke_ns, write.end_ns);
   }
 

@@ -10,8 +10,9 @@
 // - input-processed-twice: two outputs of one input. Where the sink recognises repetitions, what it kept is judged.
 // An output that the history does not tell the origin of, or that the audit does not decide, decides nothing.
 #include <algorithm>
+#include <utility>
 
-#include "checker/properties/checks/checks_groups.h"
+#include "checker/properties/checks/register.h"
 
 namespace ordeal::checker {
 namespace {
@@ -30,6 +31,8 @@ class Pipeline {
 
   void run() {
     sources();
+    earlier_attempt_.assign(journal_.made.size(), kNone);
+    if (scope_.settings.delivery == Delivery::at_most_once) registers_ = registers_of(scope_);
     final_offsets();
     for (std::uint32_t at = 0; at < journal_.made.size(); ++at) attempt(at);
     if (scope_.settings.delivery == Delivery::effectively_once) sink();
@@ -105,7 +108,7 @@ class Pipeline {
     const State state = state_of(made.output);
     if (state == State::there) ++share.outputs, ++scope_.index.counts.outputs;
     if (done == nullptr) return;
-    done->attempt = number;
+    earlier_attempt_[number] = std::exchange(done->attempt, number);
     done->undecided |= state == State::undecided;
     if (state != State::there) return;
     if (done->first == kNone) {
@@ -127,7 +130,24 @@ class Pipeline {
     // Either transaction may be the one that a late request ended before its offsets were in it.
     excuse(second.output, finding);
     if (finding.because == Cause::matrix) excuse(first.output, finding);
+    if (finding.because == Cause::matrix && !registers_.empty()) excuse_late_commit(first, second, finding);
     add(finding);
+  }
+
+  // A commit that its client gave up can arrive after newer ones. The next owner then resumes from the older offset.
+  void excuse_late_commit(const Made& one, const Made& other, Finding& finding) const {
+    const auto [from_ns, to_ns] = std::minmax({index().record(one.ref).time_ns, index().record(other.ref).time_ns});
+    for (const Gain& gain : journal_.gains) {
+      if (gain.object != one.from.object || gain.at_ns < from_ns || gain.at_ns > to_ns || gain.first > one.from.offset) continue;
+      const auto reg = registers_.find({gain.group, gain.object});
+      if (reg == registers_.end()) continue;
+      for (const Write& write : reg->second.writes) {
+        if (write.end_ns != kForever || !resumes_from(scope_, gain, *write.commit)) continue;
+        finding.because = Cause::late_commit;
+        finding.cite({write.commit->invoke, write.commit->done, gain.gain});
+        return;
+      }
+    }
   }
 
   void excuse(std::uint64_t output, Finding& finding) const {
@@ -207,29 +227,35 @@ class Pipeline {
     if (done.attempt != kNone) {
       finding.proof.push_back(journal_.made[done.attempt].ref);
       const std::uint64_t output = journal_.made[done.attempt].output;
-      if (finding.because == Cause::matrix) torn(input, output, finding);
+      for (auto at = done.attempt; at != kNone && finding.because == Cause::matrix; at = earlier_attempt_[at])
+        if (torn(input, journal_.made[at], finding)) break;
       const bool reused = output < index().sends.size() && (index().sends[output].flags & kNumberReused) != 0;
       if (finding.because == Cause::matrix && reused) finding.because = Cause::client_sequence;
     }
     add(finding);
   }
 
-  // The last attempt was in a transaction that also committed beyond the input. Of one that its client did not see
-  // committed, a late request of an earlier one may have done that, before the outputs were there.
-  void torn(const Input& input, std::uint64_t output, Finding& finding) const {
-    const std::uint32_t number = journal_.txn_of_value(output);
-    if (number == kNone || scope_.settings.delivery != Delivery::exactly_once) return;
+  // Whether the attempt was in a transaction that also committed beyond the input. Of one that its client did not see
+  // committed, a late request of an earlier one may have done that, before the outputs were there. Its own request may
+  // also have been late, and have become part of the next transaction.
+  bool torn(const Input& input, const Made& attempt, Finding& finding) const {
+    const std::uint32_t number = journal_.txn_of_value(attempt.output);
+    if (number == kNone || scope_.settings.delivery != Delivery::exactly_once) return false;
     const Txn& txn = journal_.txns[number];
     const bool committed = txn.ended == Ended::committed;
-    if (!committed && !scope_.late_request_possible(txn)) return;
     for (const std::uint32_t at : txn.stagings) {
       const OffsetCommit& commit = journal_.commits[at];
       if (commit.object != input.object || commit.offset <= input.offset || commit.state == Sent::fail) continue;
+      const bool left_behind = !committed && scope_.left_behind(txn, commit.state, commit.invoke_ns);
+      if (!committed && !left_behind && !scope_.late_request_possible(txn)) continue;
       if (committed) finding.prop = &kCommitWithoutOutput;
+      if (left_behind) finding.because = Cause::protocol_v1;
+      if (attempt.output != std::exchange(finding.other_value, attempt.output)) finding.cite({attempt.ref});
       finding.cite({commit.invoke, commit.done, txn.commit, txn.end});
       scope_.excuse(txn, finding);
-      return;
+      return true;
     }
+    return false;
   }
 
   void present(const Input& input, const Done& done) {
@@ -287,6 +313,8 @@ class Pipeline {
   std::vector<std::vector<Done>> done_;  // by source partition and slot
   std::vector<std::int64_t> committed_;  // by partition; -2: nobody asked
   std::vector<RecordRef> final_;
+  std::vector<std::uint32_t> earlier_attempt_;  // at the same input, by index into made
+  Registers registers_;                         // only for at-most-once processing
   std::map<std::pair<std::uint32_t, std::int32_t>, WorkerShare> shares_;
   std::map<std::pair<std::uint32_t, std::uint16_t>, std::map<std::uint64_t, std::int32_t>> given_;
 };

@@ -167,6 +167,36 @@ TEST_CASE("transaction version 1: a late request may commit offsets before their
   }
 }
 
+TEST_CASE("transaction version 1: a late offset commit of any attempt may become part of the next transaction") {
+  const auto skipped = [](int version, Type staged) {
+    Loop late;
+    late.init(1).begin(0).made(2, 0).put(2, 0, 1, 0).commit(1, kWho, 1, 0, staged).finish(0, false).begin(1).finish(1);
+    late.init(2, "other").begin(0, 2).made(3, 0, 2).put(3, 2, 1, 0, 2).finish(0, false, Type::ok, 2).later(60);
+    late.audit({{0, 0}, {1, 1}}, 2, true, 0).audit({{0, 2}, {2, 3}}, 4, true, 1).committed_in_the_end(1);
+    late.data(0, 0, 1).marker(false, 1, 1).data(2, 2, 1, 0, 8).marker(false, 3, 1, 0, 8);
+    Context context = with_fault(declared(Delivery::exactly_once), "net.message", 5);
+    context.settings.transaction_version = version;
+    return late.judge(context).find("input-skipped")->violated;
+  };
+  CHECK(skipped(1, Type::info) == 0);
+  CHECK(skipped(2, Type::info) == 1);
+  CHECK(skipped(1, Type::ok) == 1);
+}
+
+TEST_CASE("at most once: a commit without a response may arrive late, and make the next owner repeat an input") {
+  const auto repeated = [](Offset older, Type outcome) {
+    Loop late;
+    late.gain(kWho).poll({{0, 0}, {1, 1}}, 0, 1).commit(older, kWho, 1, -1, outcome).commit(2, kWho);
+    late.output(2, 0, 0).output(3, 1, 1);
+    late.gain({"g", "b", "", 2}).poll({{1, 1}}, 0, 1).commit(2, {"g", "b", "", 2});
+    late.output(4, 1, 2);
+    return status(late.judged({{0, 2}, {1, 3}, {2, 4}}, 3, 2, Delivery::at_most_once), "input-processed-twice");
+  };
+  CHECK(repeated(1, Type::info) == Standing::allowed);
+  CHECK(repeated(1, Type::ok) == Standing::violated);
+  CHECK(repeated(0, Type::info) == Standing::violated);
+}
+
 TEST_CASE("effectively once: the log may hold repetitions, what the sink kept may not") {
   const auto judged = [](bool kept_twice) {
     Loop s;

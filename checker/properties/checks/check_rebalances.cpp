@@ -36,13 +36,7 @@ class Rebalances {
     } else if (gain.first < bounds.low) {
       return tell(&kNonmonotonicPoll, gain, bounds, gain.first, bounds.low);
     }
-    from = std::max(from, partition.highest_start);
-    for (std::size_t at = partition.map.lower_bound(from); at < partition.slot.size(); ++at) {
-      const std::int64_t offset = partition.map.offset_at(at);
-      if (offset >= gain.first) return;
-      if (partition.slot[at] == kEmptySlot || !scope_.journal.shown_to(gain.file, gain.object, at)) continue;
-      return tell(&kPollSkip, gain, bounds, offset, gain.first);
-    }
+    if (const auto skipped = first_skipped(scope_, gain, from)) tell(&kPollSkip, gain, bounds, *skipped, gain.first);
   }
 
  private:
@@ -58,6 +52,13 @@ class Rebalances {
       finding.cite({commit.invoke, commit.done});
       if (commit.txn != kNone)
         finding.cite({scope_.journal.txns[commit.txn].commit, scope_.journal.txns[commit.txn].end});
+    }
+    if (const auto reg = registers_.find({gain.group, gain.object}); reg != registers_.end()) {
+      for (const OffsetCommit* late : reg->second.left_behind) {
+        if (!resumes_from(scope_, gain, *late)) continue;
+        finding.because = Cause::protocol_v1;
+        finding.cite({late->invoke, late->done});
+      }
     }
     finding.from_ns = gain.at_ns;
     finding.to_ns = gain.read_ns;

@@ -45,6 +45,12 @@ bool fenced(const Scope& scope, const OffsetCommit& commit) {
   return why != errors.end() && is_fencing(why->second.class_name);
 }
 
+// A client retries by itself, so the response may be that of a second request, while a fault still holds the first.
+bool may_have_late_copy(const Scope& scope, const OffsetCommit& commit) {
+  return commit.end_ns > commit.invoke_ns + kSoonestRetryNs &&
+         scope.evidence.requests_held_between(commit.invoke_ns, commit.end_ns - kSoonestRetryNs);
+}
+
 void add_staged(const Scope& scope, std::uint32_t at, Register& into) {
   const OffsetCommit& commit = scope.journal.commits[at];
   const Txn& txn = scope.journal.txns[commit.txn];
@@ -98,6 +104,8 @@ Registers registers_of(const Scope& scope) {
       Write write{commit.offset, commit.invoke_ns, commit.end_ns, commit.state == Sent::ok, false, &commit};
       if (commit.state == Sent::open && !fenced(scope, commit)) write.end_ns = kForever;
       reg.writes.push_back(write);
+      if (write.certain && may_have_late_copy(scope, commit))
+        reg.writes.push_back({commit.offset, commit.invoke_ns, kForever, false, false, &commit});
     }
   }
   for (const OffsetAnswer& answer : scope.journal.answers)
@@ -109,6 +117,21 @@ Registers registers_of(const Scope& scope) {
     reg.complete = !any_open;
   }
   return all;
+}
+
+std::optional<std::int64_t> first_skipped(const Scope& scope, const Gain& gain, std::int64_t from) {
+  const Partition& partition = scope.index.partitions[gain.object];
+  from = std::max(from, partition.highest_start);
+  for (std::size_t at = partition.map.lower_bound(from); at < partition.slot.size(); ++at) {
+    const std::int64_t offset = partition.map.offset_at(at);
+    if (offset >= gain.first) break;
+    if (partition.slot[at] != kEmptySlot && scope.journal.shown_to(gain.file, gain.object, at)) return offset;
+  }
+  return std::nullopt;
+}
+
+bool resumes_from(const Scope& scope, const Gain& gain, const OffsetCommit& commit) {
+  return commit.invoke_ns <= gain.read_ns && commit.offset <= gain.first && !first_skipped(scope, gain, commit.offset);
 }
 
 BoundsOf::BoundsOf(const Register& reg) : register_(reg) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 
 #include "checker/properties/checks/checks_groups.h"
 
@@ -26,6 +27,11 @@ struct Register {
 
 using Registers = std::map<std::pair<std::uint32_t, std::uint16_t>, Register>;  // by group and object
 Registers registers_of(const Scope& scope);
+
+// The first record at or after `from` that the member could have read before its first one.
+std::optional<std::int64_t> first_skipped(const Scope& scope, const Gain& gain, std::int64_t from);
+// Whether the member's first record is the one at the offset of this commit.
+bool resumes_from(const Scope& scope, const Gain& gain, const OffsetCommit& commit);
 
 // What may be committed when somebody asked at `at_ns` and knew the answer at `until_ns`: every write that none which
 // was certainly later had replaced by then.
