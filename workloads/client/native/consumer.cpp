@@ -109,11 +109,10 @@ Task<> NativeConsumer::run_leaders() {
     Instant wake_at = kForever;
     for (const auto& [tp, assigned] : assigned_) {
       if (assigned.leader || assigned.busy) continue;
-      if (assigned.not_before <= now()) {
-        orphan = tp;
-        break;
-      }
       wake_at = std::min(wake_at, assigned.not_before);
+      // A partition that stays without a leader must not starve the others.
+      if (assigned.not_before <= now() && (!orphan || assigned.lookup_failed_at < assigned_[*orphan].lookup_failed_at))
+        orphan = tp;
     }
     if (!orphan) {
       co_await work_.wait(wake_at);
@@ -123,8 +122,10 @@ Task<> NativeConsumer::run_leaders() {
     const std::uint64_t generation = assigned_[tp].generation;
     assigned_[tp].not_before = now() + options_.retry_backoff;
     std::optional<LeaderInfo> leader = co_await cluster_.leader_of(tp, now() + 1s);
-    if (!leader || !current(tp, generation)) continue;
+    if (!current(tp, generation)) continue;
     Assigned& assigned = assigned_[tp];
+    assigned.lookup_failed_at = leader ? Instant{} : now();
+    if (!leader) continue;
     begin_anew_if_recreated(tp, assigned);
     if (assigned.moved && assigned.asked != assigned.position &&
         cluster_.switches().active(mutation::Bug::cli_switch_uses_request_offset)) {

@@ -96,6 +96,7 @@ class NativeConsumer {
     bool moved = false;            // its leader was given up
     bool busy = false;             // part of a fetch or a validation in progress
     Instant not_before{};
+    Instant lookup_failed_at{};  // zero if the last lookup found a leader
   };
 
   env::Task<> run_leaders();

@@ -19,9 +19,10 @@ using Records = std::vector<std::pair<Offset, LeaderEpoch>>;
 // One partition with one record per batch, stored as the leader epoch of each offset.
 class TruncatedLog {
  public:
-  TruncatedLog() {
+  explicit TruncatedLog(const std::vector<TopicPartition>& others = {}) {
     broker_.on<wire::FetchRequest>([this](const wire::FetchRequest& request, std::int16_t) { return fetch(request); });
     consumer_->assign(t0, 0);
+    for (const TopicPartition& other : others) consumer_->assign(other, 0);
   }
   ~TruncatedLog() {
     broker_.run(close(&cluster_, consumer_.get()));
@@ -106,6 +107,13 @@ TEST_CASE("prefetched records are dropped after a truncation, and fetched again 
   const Polled polled = log.poll();
   CHECK(records_of(polled) == Records{{0, 0}, {1, 0}, {2, 0}, {3, 2}, {4, 2}});
   CHECK(polled.events.empty());  // no record that the caller had seen was truncated
+}
+
+TEST_CASE("a partition that does not exist does not keep the consumer from reading those after it") {
+  TruncatedLog log({{"missing", 0}});
+  log.write(1, 0);
+  log.write(1, 0);
+  CHECK(records_of(log.poll()) == Records{{0, 0}, {1, 0}});
 }
 
 TEST_CASE("a truncation below the consumer's position is reported first, and a later poll has the new records") {
