@@ -204,6 +204,9 @@ nlohmann::json generate_probes(Random random, const workload::LogConfig& workloa
   if (may_lose_records(set) || random.chance(2, 5)) return probes;
   for (const std::string_view kind : kProbeKinds)
     if (random.chance(1, 3)) probes.push_back(kind);
+  // On a slow network, the probe needs several seconds for a burst.
+  if (set.contains("transactional.id.expiration.ms") && std::ranges::count(probes, "transactions") > 0)
+    set["transactional.id.expiration.ms"] = std::to_string(random.between(6000, 8000));
   if (probes.empty() || !workload.sections.empty()) return probes;
   set.insert({{"offsets.topic.num.partitions", "1"},
               {"transaction.state.log.num.partitions", "1"},

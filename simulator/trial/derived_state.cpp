@@ -54,13 +54,14 @@ std::optional<std::string> epochs_difference(const ReplicaModel& disk, const log
 
 // Even compaction keeps the last batch of each producer, and its open transaction. It does remove the last batch of an
 // expired producer, which a restart can then restore from an older snapshot.
-std::optional<std::string> unfounded_producer(const LogOnDisk& disk, Offset disk_start, const log::PartitionLog& log,
-                                              bool may_expire) {
+std::optional<std::string> unfounded_producer(const LogOnDisk& disk, const ReplicaModel& batches,
+                                              const log::PartitionLog& log, bool may_expire) {
+  const Offset disk_start = batches.start();
   for (const auto& [id, entry] : log.producers().entries()) {
     const ProducerOnDisk found = disk.producers.contains(id) ? disk.producers.at(id) : ProducerOnDisk{};
     const Offset last = entry.batches.empty() ? kNoOffset : entry.batches.back().last_offset;
-    const bool may_be_removed =
-        may_expire && log.config().compacted && last < log.log_end() && found.last_offset < last;
+    const bool is_in_gap = last < batches.end() && batches.batch(batches.find(last)).base_offset > last;
+    const bool may_be_removed = may_expire && log.config().compacted && is_in_gap && found.last_offset < last;
     if ((last >= disk_start && last != found.last_offset && !may_be_removed) ||
         (entry.txn_first_offset >= disk_start && found.open_since == kNoOffset))
       return fmt::format("has a batch of producer {} at offset {} or its transaction at {}, which the log lacks", id,
@@ -111,7 +112,7 @@ std::optional<std::string> derived_state_difference(const ReplicaModel& disk, co
   if (disk.empty() || disk.end() != log.log_end()) return std::nullopt;  // a write is under way
   if (auto difference = epochs_difference(disk, log)) return difference;
   const LogOnDisk found = scan(disk);
-  if (auto difference = unfounded_producer(found, disk.start(), log, may_expire)) return difference;
+  if (auto difference = unfounded_producer(found, disk, log, may_expire)) return difference;
   if (found.has_gaps || log.config().compacted) return std::nullopt;  // the state outlives the batches
   if (auto difference = producers_difference(found, disk.start(), log, may_expire)) return difference;
   return aborted_difference(found, log);

@@ -32,7 +32,7 @@ struct LivenessBounds {
   Duration progress = 20s;
   Duration between_faults = 6s;  // beyond a request timeout
   Duration failing_request = 60s;  // for which a probe waits to send it again
-  Duration core = 30s;
+  Duration core = 45s;  // the session of a broker that was killed may take 30 s to expire
 };
 
 // What is missing, with the name of what is violated by it; none: nothing.

@@ -167,8 +167,8 @@ void Trial::demand_progress() {
   const std::uint64_t before = progress_.ok;
   const auto missing = [&]() -> std::optional<Violation> {
     cluster_->start_all();  // a clean stop begun by the plan may end only now
-    for (const auto& [what, count] : progress_counts(bound))
-      if (stalled.contains(what) && stalled.at(what) != count) stalled.erase(what);
+    const auto counts = progress_counts(bound);
+    std::erase_if(stalled, [&](const auto& old) { return !counts.contains(old.first) || counts.at(old.first) != old.second; });
     if (progress_.ok > before && stalled.empty()) return std::nullopt;
     const std::string what = progress_.ok > before ? stalled.begin()->first : "no write was acknowledged";
     return Violation{"NoProgress", what + " after the cluster became healthy", world().now()};

@@ -35,7 +35,7 @@ void Trial::compare_derived_state() {
 }
 
 // Each of these counts changes within `bound` on a healthy cluster. Producers choose partitions at random, so at a low
-// rate one may get no write.
+// rate one may get no write. A count is absent while it need not change.
 std::map<std::string, std::int64_t> Trial::progress_counts(Duration bound) {
   constexpr std::int64_t kWritesEachMin = 15;
   const auto is_enough_for = [&](std::size_t shares) {
@@ -43,7 +43,8 @@ std::map<std::string, std::int64_t> Trial::progress_counts(Duration bound) {
   };
   const bool may_refuse_client = std::ranges::any_of(
       options_.cluster.config, [](const auto& setting) { return setting.first.contains("max.connection"); });
-  const auto clients = may_refuse_client ? Demands{} : progress_.demands.value_or(Demands{});
+  const Demands none;
+  const Demands& clients = may_refuse_client || !progress_.demands ? none : *progress_.demands;
   std::map<std::string, std::int64_t> counts;
   if (is_enough_for(clients.acknowledged.size()))
     for (const auto& [producer, count] : clients.acknowledged)
@@ -57,13 +58,9 @@ std::map<std::string, std::int64_t> Trial::progress_counts(Duration bound) {
     if (leader == kNoNode) continue;
     counts["no write to " + at.to_string() + " was committed"] = cluster_->invariants().high_watermark(at);
     const auto status = cluster_->status(leader, at);
-    for (const auto& [consumer, read_to] : clients.read_to) {
-      // A consumer may wait for new records, or for the end of a transaction. The time then stands in for its position.
-      const bool is_due =
-          status && status->last_stable == status->high_watermark && read_to.at(object) < status->last_stable;
-      counts[consumer + " read nothing from " + at.to_string()] =
-          is_due ? read_to.at(object) : -world().now().time_since_epoch().count();
-    }
+    if (!status || status->last_stable < status->high_watermark) continue;  // consumers may wait for a transaction
+    for (const auto& [consumer, read_to] : clients.read_to)
+      counts[consumer + " read nothing from " + at.to_string()] = read_to.at(object);
   }
   return counts;
 }
@@ -78,6 +75,7 @@ void Trial::demand_progress_between_faults(Duration elapsed) {
   for (const auto& probe : probes_)
     if (probes_apply())
       counts["the " + probe->kind() + " probe completed nothing"] = static_cast<std::int64_t>(probe->bursts());
+  std::erase_if(stalls_, [&](const auto& stall) { return !counts.contains(stall.first); });
   for (const auto& [what, count] : counts) {
     Stall& stall = stalls_[what];
     stall.length = std::exchange(stall.count, count) == count ? stall.length + elapsed : Duration{};

@@ -57,8 +57,11 @@ env::Task<> ProbeGroup::expect_listed(std::string type) {
 env::Task<> ProbeGroup::delete_group(bool has_members) {
   const wire::DeleteGroupsRequest request{{group_}};
   const auto response = co_await client_->call(coordinator_, request, 2);
-  client_->expect(response.results.at(0).error_code, {has_members ? ErrorCode::non_empty_group : ErrorCode::none},
-                  kCommittedOffsets, "DeleteGroups");
+  const ErrorCode error = response.results.at(0).error_code;
+  // The check for expired offsets also removes a group that has neither members nor offsets.
+  if (error != ErrorCode::group_id_not_found || has_members || !committed_.empty())
+    client_->expect(error, {has_members ? ErrorCode::non_empty_group : ErrorCode::none}, kCommittedOffsets,
+                    "DeleteGroups");
   if (has_members) co_return;
   committed_.clear();
   co_await compare();

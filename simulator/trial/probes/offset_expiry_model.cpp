@@ -179,8 +179,12 @@ class OffsetExpiryModel final : public Model {
     const auto response = co_await client_->call(coordinator_, request, 8);
     client_->expect_success(response.groups.at(0).error_code, kOffsetExpiry, "OffsetFetch");
     std::map<TopicPartition, Offset> stored;
-    for (const auto& topic : response.groups[0].topics)
-      for (const auto& one : topic.partitions) stored[{topic.name, one.partition_index}] = one.committed_offset;
+    for (const auto& topic : response.groups[0].topics) {
+      for (const auto& one : topic.partitions) {
+        client_->expect_success(one.error_code, kOffsetExpiry, "OffsetFetch for " + topic.name);
+        stored[{topic.name, one.partition_index}] = one.committed_offset;
+      }
+    }
     for (const auto& [at, offset] : stored)
       require(committed_.contains(at) && committed_.at(at).offset == offset, kOffsetExpiry,
               fmt::format("the replaced or expired offset {} of {} is back", offset, at.to_string()));

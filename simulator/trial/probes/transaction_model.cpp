@@ -76,11 +76,12 @@ class TransactionModel final : public Model {
   }
 
   [[nodiscard]] Instant valid_until() const override {
-    const Duration id_expiration = 1ms * client_->config().transactions.id_expiration_ms;
     Instant until = kForever;
-    for (const Producer& producer : producers_)
+    for (const Producer& producer : producers_) {
+      until = std::min(until, producer.id_kept_until);
       if (producer.since)
-        until = std::min(until, *producer.since + earliest(producer.is_open ? timeout_ : id_expiration));
+        until = std::min(until, *producer.since + earliest(producer.is_open ? timeout_ : id_expiration()));
+    }
     return until;
   }
 
@@ -107,6 +108,7 @@ class TransactionModel final : public Model {
     std::vector<Identity> fenced;
     bool is_open = false;
     std::optional<Instant> since;                         // its transaction began or ended no earlier
+    Instant id_kept_until = kForever;                     // until the request that opens its transaction has arrived
     std::array<std::vector<ProbeRecord>, 2> uncommitted;  // by partition
   };
 
@@ -114,8 +116,12 @@ class TransactionModel final : public Model {
     return producer.uncommitted.at(static_cast<std::size_t>(log.requests.at().partition));
   }
 
+  [[nodiscard]] Duration id_expiration() const { return 1ms * client_->config().transactions.id_expiration_ms; }
+
   void note_open(Producer* producer) {
-    if (!std::exchange(producer->is_open, true)) producer->since = client_->now();
+    if (std::exchange(producer->is_open, true)) return;
+    if (const auto idle_since = std::exchange(producer->since, client_->now()))
+      producer->id_kept_until = *idle_since + earliest(id_expiration());
   }
 
   void note_end(Producer* producer, bool is_commit) {
@@ -224,6 +230,7 @@ class TransactionModel final : public Model {
     note_open(producer);
     const ErrorCode error = co_await produce(producer, producer->identity, log);
     client_->expect_success(error, kTxnResponses, "a write of " + producer->id);
+    producer->id_kept_until = kForever;
   }
 
   env::Task<ErrorCode> send_offset(const Producer* producer, Identity identity, bool as_stranger = false) {
@@ -248,6 +255,7 @@ class TransactionModel final : public Model {
     }
     ErrorCode error = co_await send_offset(producer, producer->identity);
     client_->expect_success(error, kTxnResponses, "TxnOffsetCommit");
+    producer->id_kept_until = kForever;
     if (client_->one_in(4)) {
       error = co_await send_offset(producer, producer->identity, true);
       client_->expect_refusal(error, kTxnFencing, "TxnOffsetCommit for a member that is not in the group");
