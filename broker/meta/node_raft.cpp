@@ -37,6 +37,11 @@ void Node::Impl::on_raft(const Envelope& envelope) {
   if (!message) return;
   if (const auto* join = std::get_if<raft::Join>(&message->body)) connect_to(message->from, join->endpoint);
   if (const auto* answer = std::get_if<raft::JoinResponse>(&message->body)) connect_to_voters(answer->voters);
+  // A voter that was added while this node was away cannot be answered, so it cannot deliver the entry with its address.
+  // The other nodes respond to a Join with the voters that they know.
+  if (raft_ && !channels_.contains(message->from))
+    for (const auto& [peer, channel] : channels_)
+      send_raft({config_.id, peer, raft_->term(), raft::Join{own_endpoint(), raft_->last_index()}});
   post(std::move(*message));
 }
 
