@@ -163,6 +163,7 @@ void Node::Impl::report_partition(const TopicImage& topic, PartitionId number, O
   const std::string elr = fmt::format("{}", fmt::join(partition.elr, ","));
   const std::string replicas = fmt::format("{}", fmt::join(partition.replicas, ","));
   const std::string adding = fmt::format("{}", fmt::join(all_but(partition.target, partition.origin), ","));
+  const std::string* min_isr = topic.config(Controller::kMinIsr);
   env_.trace.debug("controller.partition", {{"topic", std::string_view(topic.name)},
                                             {"partition", number},
                                             {"leader", partition.leader},
@@ -172,6 +173,7 @@ void Node::Impl::report_partition(const TopicImage& topic, PartitionId number, O
                                             {"elr", std::string_view(elr)},
                                             {"replicas", std::string_view(replicas)},
                                             {"adding", std::string_view(adding)},
+                                            {"topic_min_isr", min_isr == nullptr ? "" : std::string_view(*min_isr)},
                                             {"index", index}});
 }
 

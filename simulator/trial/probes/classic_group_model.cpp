@@ -181,6 +181,9 @@ class ClassicGroupModel final : public Model {
   env::Task<> receive_sync(const Member* member, ProbeClient::Pending<wire::SyncGroupRequest> pending,
                            ErrorCode expected = ErrorCode::none) {
     const auto response = co_await client_->receive(std::move(pending));
+    client_->expect_unless_faulty(response.error_code != ErrorCode::unknown_member_id || expected == ErrorCode::none ||
+                                      rebalance_timeout_ != kShortTimeout,
+                                  "a SyncGroup arrived only after the rebalance timeout");
     client_->expect(response.error_code, {expected}, kClassicRebalance, describe("SyncGroup", *member));
     require(expected != ErrorCode::none || std::ranges::equal(response.assignment.view, member->assignment),
             kClassicRebalance, describe("SyncGroup", *member) + " returned another assignment than the leader's");
