@@ -386,6 +386,15 @@ Status PartitionLog::check_continues(const wire::BatchView& batch, Offset expect
   return {};
 }
 
+Status PartitionLog::permit_gaps() {
+  if (gaps_permitted_) return {};
+  ORDEAL_TRY(ensure_directory());
+  ORDEAL_TRY(place_file(disk_, dir_ + "/" + kGapsFile, {}, true));
+  ORDEAL_TRY(disk_.sync_directory(dir_));
+  gaps_permitted_ = true;
+  return {};
+}
+
 Result<PartitionLog::FollowerAppend> PartitionLog::append_as_follower(const Source& source, WallMs wall) {
   ORDEAL_TRY(check_usable());
   const ByteView bytes = source.view;
@@ -405,6 +414,9 @@ Result<PartitionLog::FollowerAppend> PartitionLog::append_as_follower(const Sour
   while (const auto batch = it.next()) {
     bad = check_continues(*batch, expected, latest);
     if (!bad) break;
+    if (batch->base_offset() > expected) {
+      if (auto permitted = permit_gaps(); !permitted) return fail(fail_log(permitted.error()).error());
+    }
     BatchFacts facts = facts_of(*batch);
     facts.size += static_cast<std::uint32_t>(run_bytes);
     if (must_roll(facts, wall)) {

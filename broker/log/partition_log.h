@@ -244,6 +244,7 @@ class PartitionLog {
   LateWrite late_write(Segment& segment) const;
   Status write_tails();  // now, by the caller
   Status ensure_directory();
+  Status permit_gaps();  // persists kGapsFile, once per log
   Status check_continues(const wire::BatchView& batch, Offset expected, LeaderEpoch latest) const;
   Status write_run(Source bytes, const std::vector<wire::BatchView>& batches, WallMs wall);
 
@@ -319,6 +320,7 @@ class PartitionLog {
   Offset cleaned_end_ = 0;
   bool uncleanable_ = false;       // a pass met damage
   Offset recovery_point_max_ = 0;  // the highest flushed_end a checkpoint on disk may name: see roll()
+  bool gaps_permitted_ = false;
   bool epochs_dirty_ = false;
   bool directory_dirty_ = false;
   bool flush_outstanding_ = false;

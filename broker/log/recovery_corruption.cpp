@@ -83,8 +83,10 @@ Status PartitionLog::Recovery::check_end() const {
   if (end < hints_.committed || (exact && end != hints_.committed)) {
     return suspect(fmt::format("the log ends at offset {}, but was persisted up to {}", end, hints_.committed));
   }
-  // No successor bounds the base offset of the last batch, and compaction does not reach the active segment.
-  if (ends_after_gap_) return suspect(fmt::format("the last batch, which ends at offset {}, follows a gap", end));
+  // No successor bounds the base offset of the last batch. Compaction does not reach the active segment, so a gap gets
+  // there only by replication or truncation, which record that first.
+  if (ends_after_gap_ && !log_.gaps_permitted_)
+    return suspect(fmt::format("the last batch, which ends at offset {}, follows a gap", end));
   return {};
 }
 

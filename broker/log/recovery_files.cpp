@@ -18,6 +18,7 @@ Status PartitionLog::Recovery::list_files() {
 Status PartitionLog::Recovery::sort_out(const env::DirectoryEntry& entry) {
   const std::string& name = entry.name;
   if (entry.is_directory) return {};
+  if (name == kGapsFile) log_.gaps_permitted_ = true;
   if (const auto base = parse_segment_name(name, kSwapLog)) {
     swaps_.insert(*base);
     return {};

@@ -110,6 +110,7 @@ Status PartitionLog::truncate_to(Offset offset, WallMs now) {
     ++generation_;
     const auto work = [&]() -> Status {
       ORDEAL_TRY(ensure_directory());
+      if (offset < cleaned_end_) ORDEAL_TRY(permit_gaps());
       while (segments_.size() > 1 && segments_.rbegin()->first > offset) {
         ORDEAL_MARK("log.truncation_removed_segment");
         ORDEAL_TRY(remove_segment(segments_.rbegin()->first));
@@ -171,6 +172,7 @@ Status PartitionLog::truncate_fully_and_start_at(Offset offset, WallMs now) {
   ++generation_;
   const auto work = [&]() -> Status {
     ORDEAL_TRY(ensure_directory());
+    if (cleaned_end_ > log_start_) ORDEAL_TRY(permit_gaps());  // a crash can leave a cleaned segment as the last one
     while (!segments_.empty()) ORDEAL_TRY(remove_segment(segments_.rbegin()->first));
     ORDEAL_TRY(remove_snapshots_above(-1));
     epochs_.clear();
