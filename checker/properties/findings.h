@@ -38,7 +38,7 @@ enum class Cause : std::uint8_t {
   not_drained,        // the drain did not come this far: unknown
   crc,                // the auditor found a batch whose checksum is wrong
   protocol_v1,        // transaction version 1, and a late request of an earlier transaction of that epoch: legal
-  late_commit,        // an offset commit without a response may have arrived after newer ones: legal
+  late_commit,        // an offset commit request without a response may have arrived after newer ones: legal
   not_settled,        // the drain ended before the coordinator had to have acted: unknown
   after_power_loss,   // only power failures weaken the guarantee, and the write was sent after the last: violated
   no_final_offset,    // nobody asked what the group has committed in the end: unknown

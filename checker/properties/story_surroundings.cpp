@@ -22,7 +22,7 @@ void Story::window() {
         "under transaction version 1, a late request from an earlier transaction with the same producer epoch can "
         "cause this on any Kafka cluster (KAFKA-17754); version 2 uses a new epoch for each transaction");
   if (finding_.because == Cause::late_commit)
-    line("an offset commit that the client had given up may have arrived after newer ones, which Kafka cannot detect");
+    line("a commit request that the client had given up may have arrived after newer ones, which Kafka cannot detect");
   if (finding_.because == Cause::stale_answer && finding_.prop->needs != nullptr)
     line("a deposed coordinator may have returned a stale offset, which Kafka allows");
   out_.from_ns = finding_.from_ns;

@@ -59,7 +59,7 @@ class Checker {
       const bool staged = write.commit->txn != kNone && write.commit->state == Sent::ok;
       life.staged_by = std::max(life.staged_by, staged ? write.commit->end_ns : kForever);
       life.write = &write;
-      life.repeated |= may_repeat(write);
+      life.repeated |= may_have_retried(scope_, *write.commit);
       ++life.writes;
     }
     sweep();
@@ -67,12 +67,6 @@ class Checker {
   }
 
  private:
-  // Commits in transactions are staged: how often does not matter.
-  bool may_repeat(const Write& write) const {
-    return write.commit->txn == kNone && write.end_ns > write.invoke_ns + kSoonestRetryNs &&
-           scope_.evidence.troubled_between(write.invoke_ns, write.end_ns);
-  }
-
   bool trusted(const OffsetAnswer& answer) const {
     return answer.final || std::ranges::none_of(doubts_, [&](const Evidence::Span& doubt) {
              return doubt.from_ns <= answer.end_ns && answer.invoke_ns <= doubt.to_ns;
@@ -154,14 +148,14 @@ class Checker {
 
   void tell(const OffsetAnswer& answer, const Known* fact, Cause because) {
     told_ = true;
-    const auto late = std::ranges::find_if(register_.left_behind, [&](const OffsetCommit* commit) {
-      return commit->offset == answer.committed && commit->invoke_ns <= answer.end_ns;
+    const auto late = std::ranges::find_if(register_.late, [&](const LateCommit& one) {
+      return one.commit->offset == answer.committed && one.commit->invoke_ns <= answer.end_ns;
     });
-    if (late != register_.left_behind.end()) because = Cause::protocol_v1;
+    if (late != register_.late.end()) because = late->cause;
     Finding finding{&kCommittedOffsetRegression, because, object_, answer.committed,
                     fact == nullptr ? -1 : fact->offset};
     finding.proof = {answer.invoke, answer.ok};
-    if (late != register_.left_behind.end()) finding.cite({(*late)->invoke, (*late)->done});
+    if (late != register_.late.end()) finding.cite({late->commit->invoke, late->commit->done});
     if (fact != nullptr) {
       add_write(finding, fact->write);
       if (fact->answer != nullptr) finding.cite({fact->answer->invoke, fact->answer->ok});
@@ -250,8 +244,7 @@ class Checker {
 }  // namespace
 
 void check_offsets(Scope& scope) {
-  const Registers registers = registers_of(scope);
-  for (const auto& [key, reg] : registers) Checker(scope, key.first, key.second, reg).run();
+  for (const auto& [key, reg] : registers_of(scope)) Checker(scope, key.first, key.second, reg).run();
 }
 
 }  // namespace ordeal::checker

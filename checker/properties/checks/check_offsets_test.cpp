@@ -85,10 +85,7 @@ TEST_CASE("transaction version 1: an offset of an aborted transaction may be com
     s.later(1).commit(4, no_member(), 1, 0, of.staged).finish(0, false).begin(1).finish(1).later(60);
     s.audit({{0, 0}}, 1).committed_in_the_end(4);
     Context context = eos(of.version);
-    if (of.faults)
-      context.faults = {
-          fault(1'000'000, "fault.begin", "f1", {{"kind", "net.delay"}, {"targets", {"n1"}}, {"verified", true}}),
-          fault(30'000'000, "fault.heal", "f1")};
+    if (of.faults) context = with_fault(context, "net.delay", 1);
     return status(s.judge(context), "committed-offset-regression");
   };
   CHECK(checked_status({}) == Standing::allowed);
@@ -105,7 +102,7 @@ TEST_CASE("a commit that was retried while a fault held requests may take effect
     s.commit(4, no_member(), 3).later(60).audit({{0, 0}}, 1).committed_in_the_end(2);
     return status(s.judge(with_fault(eos(), kind, 5)), "committed-offset-regression");
   };
-  CHECK(ends_at_the_older("net.message", 1) == Standing::held);
+  CHECK(ends_at_the_older("net.message", 1) == Standing::allowed);
   CHECK(ends_at_the_older("net.message", 0) == Standing::violated);
   CHECK(ends_at_the_older("proc.kill", 1) == Standing::violated);
 }

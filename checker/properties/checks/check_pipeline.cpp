@@ -32,7 +32,6 @@ class Pipeline {
   void run() {
     sources();
     earlier_attempt_.assign(journal_.made.size(), kNone);
-    if (scope_.settings.delivery == Delivery::at_most_once) registers_ = registers_of(scope_);
     final_offsets();
     for (std::uint32_t at = 0; at < journal_.made.size(); ++at) attempt(at);
     if (scope_.settings.delivery == Delivery::effectively_once) sink();
@@ -130,7 +129,8 @@ class Pipeline {
     // Either transaction may be the one that a late request ended before its offsets were in it.
     excuse(second.output, finding);
     if (finding.because == Cause::matrix) excuse(first.output, finding);
-    if (finding.because == Cause::matrix && !registers_.empty()) excuse_late_commit(first, second, finding);
+    if (finding.because == Cause::matrix && scope_.settings.delivery == Delivery::at_most_once)
+      excuse_late_commit(first, second, finding);
     add(finding);
   }
 
@@ -139,15 +139,25 @@ class Pipeline {
     const auto [from_ns, to_ns] = std::minmax({index().record(one.ref).time_ns, index().record(other.ref).time_ns});
     for (const Gain& gain : journal_.gains) {
       if (gain.object != one.from.object || gain.at_ns < from_ns || gain.at_ns > to_ns || gain.first > one.from.offset) continue;
-      const auto reg = registers_.find({gain.group, gain.object});
-      if (reg == registers_.end()) continue;
-      for (const Write& write : reg->second.writes) {
-        if (write.end_ns != kForever || !resumes_from(scope_, gain, *write.commit)) continue;
+      if (const OffsetCommit* late = late_commit_before(gain)) {
         finding.because = Cause::late_commit;
-        finding.cite({write.commit->invoke, write.commit->done, gain.gain});
+        finding.cite({late->invoke, late->done, gain.gain});
         return;
       }
     }
+  }
+
+  // The plain commit, if any, that may have arrived late and that names the first record of this owner.
+  const OffsetCommit* late_commit_before(const Gain& gain) const {
+    const Registers& registers = registers_of(scope_);
+    const auto reg = registers.find({gain.group, gain.object});
+    if (reg == registers.end()) return nullptr;
+    const auto fits = [&](const OffsetCommit& commit) { return commit.txn == kNone && resumes_from(scope_, gain, commit); };
+    for (const Write& write : reg->second.writes)
+      if (write.end_ns == kForever && fits(*write.commit)) return write.commit;
+    for (const LateCommit& late : reg->second.late)
+      if (fits(*late.commit)) return late.commit;
+    return nullptr;
   }
 
   void excuse(std::uint64_t output, Finding& finding) const {
@@ -246,7 +256,7 @@ class Pipeline {
     for (const std::uint32_t at : txn.stagings) {
       const OffsetCommit& commit = journal_.commits[at];
       if (commit.object != input.object || commit.offset <= input.offset || commit.state == Sent::fail) continue;
-      const bool left_behind = !committed && scope_.left_behind(txn, commit.state, commit.invoke_ns);
+      const bool left_behind = !committed && may_be_committed_later(scope_, commit);
       if (!committed && !left_behind && !scope_.late_request_possible(txn)) continue;
       if (committed) finding.prop = &kCommitWithoutOutput;
       if (left_behind) finding.because = Cause::protocol_v1;
@@ -314,7 +324,6 @@ class Pipeline {
   std::vector<std::int64_t> committed_;  // by partition; -2: nobody asked
   std::vector<RecordRef> final_;
   std::vector<std::uint32_t> earlier_attempt_;  // at the same input, by index into made
-  Registers registers_;                         // only for at-most-once processing
   std::map<std::pair<std::uint32_t, std::int32_t>, WorkerShare> shares_;
   std::map<std::pair<std::uint32_t, std::uint16_t>, std::map<std::uint64_t, std::int32_t>> given_;
 };

@@ -158,20 +158,17 @@ TEST_CASE("transaction version 1: a late request may commit offsets before their
     late.finish(1, false, Type::info).later(60);
     late.audit({{0, 0}, {1, 1}}, 2, true, 0).audit({{0, 2}}, 2, true, 1).committed_in_the_end(2);
     late.data(0, 0, 1).marker(true, 1, 1);
-    Context context = declared(Delivery::exactly_once);
+    Context context = with_fault(declared(Delivery::exactly_once), "net.delay", 1);
     context.settings.transaction_version = version;
-    context.faults = {
-        fault(1'000'000, "fault.begin", "f1", {{"kind", "net.delay"}, {"targets", {"n1"}}, {"verified", true}}),
-        fault(30'000'000, "fault.heal", "f1")};
     CHECK(status(late.judge(context), "input-skipped") == (version < 2 ? Standing::allowed : Standing::violated));
   }
 }
 
 TEST_CASE("transaction version 1: a late offset commit of any attempt may become part of the next transaction") {
-  const auto skipped = [](int version, Type staged) {
+  const auto skipped = [](int version, Type staged, bool next_commits = true) {
     Loop late;
-    late.init(1).begin(0).made(2, 0).put(2, 0, 1, 0).commit(1, kWho, 1, 0, staged).finish(0, false).begin(1).finish(1);
-    late.init(2, "other").begin(0, 2).made(3, 0, 2).put(3, 2, 1, 0, 2).finish(0, false, Type::ok, 2).later(60);
+    late.init(1).begin(0).made(2, 0).put(2, 0, 1, 0).commit(1, kWho, 1, 0, staged).finish(0, false);
+    late.begin(1).finish(1, next_commits).init(2, "other").begin(0, 2).made(3, 0, 2).put(3, 2, 1, 0, 2).finish(0, false, Type::ok, 2).later(60);
     late.audit({{0, 0}, {1, 1}}, 2, true, 0).audit({{0, 2}, {2, 3}}, 4, true, 1).committed_in_the_end(1);
     late.data(0, 0, 1).marker(false, 1, 1).data(2, 2, 1, 0, 8).marker(false, 3, 1, 0, 8);
     Context context = with_fault(declared(Delivery::exactly_once), "net.message", 5);
@@ -181,6 +178,7 @@ TEST_CASE("transaction version 1: a late offset commit of any attempt may become
   CHECK(skipped(1, Type::info) == 0);
   CHECK(skipped(2, Type::info) == 1);
   CHECK(skipped(1, Type::ok) == 1);
+  CHECK(skipped(1, Type::info, false) == 1);
 }
 
 TEST_CASE("at most once: a commit without a response may arrive late, and make the next owner repeat an input") {

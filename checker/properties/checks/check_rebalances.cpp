@@ -54,10 +54,10 @@ class Rebalances {
         finding.cite({scope_.journal.txns[commit.txn].commit, scope_.journal.txns[commit.txn].end});
     }
     if (const auto reg = registers_.find({gain.group, gain.object}); reg != registers_.end()) {
-      for (const OffsetCommit* late : reg->second.left_behind) {
-        if (!resumes_from(scope_, gain, *late)) continue;
-        finding.because = Cause::protocol_v1;
-        finding.cite({late->invoke, late->done});
+      for (const auto& [commit, cause] : reg->second.late) {
+        if (!resumes_from(scope_, gain, *commit)) continue;
+        finding.because = cause;
+        finding.cite({commit->invoke, commit->done});
       }
     }
     finding.from_ns = gain.at_ns;
@@ -66,7 +66,7 @@ class Rebalances {
   }
 
   Scope& scope_;
-  const Registers registers_;
+  const Registers& registers_;
   std::map<std::pair<std::uint32_t, std::uint16_t>, BoundsOf> bounds_;
   std::vector<std::vector<Evidence::Span>> doubts_;
 };

@@ -1,10 +1,16 @@
 // The checks of transactions, groups and pipelines. The header of each .cpp says what it claims and why that is sound.
 #pragma once
 
+#include <map>
+#include <memory>
+
 #include "checker/evidence/evidence.h"
 #include "checker/evidence/journal.h"
 
 namespace ordeal::checker {
+
+struct Register;
+using Registers = std::map<std::pair<std::uint32_t, std::uint16_t>, Register>;  // by group and object
 
 struct Scope {
   Index& index;
@@ -13,6 +19,7 @@ struct Scope {
   const Evidence& evidence;
   Findings& findings;
   std::vector<WorkerShare>& workers;  // of a pipeline
+  std::shared_ptr<const Registers> registers{};  // cached by registers_of()
 
   // Under transaction version 1 a late request of an earlier transaction of the same epoch may meet this one: what then
   // goes wrong is Kafka's own doing (KAFKA-17754).

@@ -1,7 +1,6 @@
 // The committed offset of one group and partition as a register: what wrote it, when, and what readers were told.
 #pragma once
 
-#include <map>
 #include <optional>
 
 #include "checker/properties/checks/checks_groups.h"
@@ -18,15 +17,25 @@ struct Write {
   const Session* taken = nullptr;  // without an answer: who took its transactional id over
 };
 
+// A request that may have taken effect long after its client had moved on, which Kafka allows.
+struct LateCommit {
+  const OffsetCommit* commit = nullptr;
+  Cause cause = Cause::late_commit;
+};
+
 struct Register {
   std::vector<Write> writes;  // by invocation
-  std::vector<const OffsetCommit*> left_behind;  // of aborted transactions, but the session's next one may have them
+  std::vector<LateCommit> late;
   std::vector<const OffsetAnswer*> answers;
   bool complete = true;  // every writer's file is whole
 };
 
-using Registers = std::map<std::pair<std::uint32_t, std::uint16_t>, Register>;  // by group and object
-Registers registers_of(const Scope& scope);
+const Registers& registers_of(Scope& scope);
+
+// Whether the client may have sent the request of this plain commit more than once.
+bool may_have_retried(const Scope& scope, const OffsetCommit& commit);
+// Whether a later transaction of the same producer may have committed this offset of a transaction that did not.
+bool may_be_committed_later(const Scope& scope, const OffsetCommit& commit);
 
 // The first record at or after `from` that the member could have read before its first one.
 std::optional<std::int64_t> first_skipped(const Scope& scope, const Gain& gain, std::int64_t from);
