@@ -220,7 +220,7 @@ class SimFile final : public env::File {
     if (!change.bytes.empty()) {
       inode_->apply(std::move(change));
       if (frozen_->scheduler != nullptr) inode_->modified = frozen_->scheduler->wall_ms();
-      disk_.tell(DiskChange::write, path_, offset);
+      disk_.tell(DiskChange::write, current_path(*inode_, path_), offset);
     }
     if (strikes) return disk_.crash(*frozen_, path_);
     return cut_short ? fail(struck->error, path_ + ": a short write") : Status{};
@@ -258,7 +258,7 @@ class SimFile final : public env::File {
     const bool strikes = disk_.strikes(path_);
     if (!strikes || disk_.random_.chance(1, 2)) {
       inode_->apply(std::move(change));
-      disk_.tell(DiskChange::truncate, path_, size);
+      disk_.tell(DiskChange::truncate, current_path(*inode_, path_), size);
     }
     return strikes ? disk_.crash(*frozen_, path_) : Status{};
   }
@@ -283,7 +283,10 @@ class SimFile final : public env::File {
   }
   static void settle_sync(SimDisk& disk, const std::shared_ptr<Inode>& inode, const std::string& path) {
     inode->sync();
-    disk.tell(DiskChange::sync, path);
+    disk.tell(DiskChange::sync, current_path(*inode, path));
+  }
+  static const std::string& current_path(const Inode& inode, const std::string& opened_as) {
+    return inode.renamed_to.empty() ? opened_as : inode.renamed_to;
   }
 
   SimDisk& disk_;
@@ -339,6 +342,7 @@ Status DiskHandle::rename(const std::string& from, const std::string& to) {
     return fail(Errc::already_exists, to + ": a directory that is not empty");
   return change(FileOp::rename, to, [&, old = from_name, name = to_name] {
     parent->apply(Inode::NameChange{old, name, inode});
+    inode->renamed_to = to;
     if (inode->is_directory) disk_.tell(DiskChange::names, from);  // all that was in it is gone from there
   });
 }

@@ -46,6 +46,19 @@ void make_directory(env::Disk& disk) {
 
 }  // namespace
 
+TEST_CASE("the watcher gets the current name of a file that was renamed while it was open") {
+  DiskFixture fixture;
+  DiskHandle handle(fixture.disk);
+  const auto file = open(handle, "/old");
+  REQUIRE(handle.rename("/old", "/new"));
+  std::vector<std::string> paths;
+  fixture.disk.watch([&](DiskChange, const std::string& path, std::uint64_t) { paths.push_back(path); });
+  REQUIRE(file->write_at(0, Bytes(2)));
+  REQUIRE(file->truncate(1));
+  REQUIRE(file->sync());
+  CHECK(paths == std::vector<std::string>(3, "/new"));
+}
+
 TEST_CASE("files read back what was written, with holes as zeros") {
   DiskFixture world;
   DiskHandle handle(world.disk);

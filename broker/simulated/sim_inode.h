@@ -34,6 +34,7 @@ struct Inode {
   Bytes durable;
   std::vector<Change> unsynced;
   WallMs modified = kNoTimestamp;  // the last write
+  std::string renamed_to;          // the path after the latest rename, if any
   Names names;
   Names durable_names;
   std::vector<NameChange> unsynced_names;

@@ -296,6 +296,37 @@ TEST_CASE("a copy of a compacted log owes its first offset only once that is syn
   }
 }
 
+TEST_CASE("after each unclean election the committed log is that of the new leader") {
+  Fixture test;
+  test.invariants.promise({.unclean = true});
+  test.lead(1, 4, "1", 9);
+  test.append(1, {{0, 4}, {1, 4}});
+  test.high_watermark(1, 4, 2);
+  test.append(2, {{0, 4}});
+  test.lead(2, 5, "2", 10);
+  test.append(2, {{1, 5}});
+  test.high_watermark(2, 5, 2);
+  test.lead(1, 6, "1", 11);
+  test.high_watermark(1, 6, 2);
+  REQUIRE(DiskHandle(test.world.disk(2)).remove_tree("/data/t-0").has_value());
+  test.append(2, {{0, 4}, {1, 4}});
+  test.invariants.check_leaders_complete();
+  CHECK(test.broken() == "");
+}
+
+TEST_CASE("a compacted replica is known to agree up to its end") {
+  Fixture test;
+  test.say(1, "log.cleaned", {{"topic", "t"}, {"partition", 0}});
+  test.invariants.promise({.fsync = false, .min_isr = 2});
+  test.lead(1, 4, "1", 9);
+  test.append(1, {{0, 4}, {1, 4}, {2, 4}});
+  test.high_watermark(1, 4, 3);
+  test.append(2, {{1, 4}});
+  test.lead(2, 5, "2", 10);
+  REQUIRE(test.broken() == "LeaderCompleteness ");
+  CHECK(test.invariants.violations().front().text.contains("lacks the committed batch [2..2"));
+}
+
 TEST_CASE("a loss before anything was committed still counts when a leader commits on the word of before") {
   Fixture test;
   test.invariants.promise({.fsync = false, .min_isr = 2});

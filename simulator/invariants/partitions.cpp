@@ -78,7 +78,7 @@ void PartitionInvariants::observe_controller(const TraceEvent& event, const Topi
   const std::set<NodeId> replicas = parse_nodes(event.text("replicas").value_or(""));
   // The controller acts on a lower minimum before any leader has reported it.
   if (const std::string set = event.text("topic_min_isr").value_or(""); !set.empty())
-    view.least_min_isr = std::min(view.least_min_isr, std::stoi(set));
+    view.least_topic_min_isr = std::min(view.least_topic_min_isr, std::stoi(set));
   if (!outdated) move_keeps_committed(at, replicas);
   if (!outdated) joiners_complete(at, view.committed_isr, isr, "the controller");
   view.committed_replicas = replicas;

@@ -61,6 +61,7 @@ class PartitionInvariants {
     std::int64_t committed_index = -1;    // in the metadata log, as the controller told it last
     int min_isr = 1;                                     // as the newest leader has it
     int least_min_isr = std::numeric_limits<int>::max();  // that any leader had: so many may hold all of a record
+    int least_topic_min_isr = std::numeric_limits<int>::max();  // that the controller had
     void note_min_isr(const TraceEvent& event);
     bool compacted = false;  // a replica was cleaned: replicas may differ in what no reader misses
     Offset truth_end() const { return truth.empty() ? 0 : truth.back().last_offset + 1; }

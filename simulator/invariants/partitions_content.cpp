@@ -27,7 +27,11 @@ PartitionInvariants::Agreement PartitionInvariants::compare(PartitionView& view,
   std::size_t& agrees = view.agrees[node];
   if (model == nullptr) return view.truth.empty() ? Agreement::holds : Agreement::shorter;
   // Each replica compacts by itself and when it likes: batches go and shrink, but none ends earlier for it.
-  if (view.compacted) return model->end() >= view.truth_end() ? Agreement::holds : Agreement::shorter;
+  if (view.compacted) {
+    const auto missing = std::ranges::lower_bound(view.truth, model->end(), {}, &BatchId::last_offset);
+    agrees = static_cast<std::size_t>(missing - view.truth.begin());
+    return missing == view.truth.end() ? Agreement::holds : Agreement::shorter;
+  }
   agrees = std::min(agrees, view.truth.size());
   while (agrees > 0 && view.truth[agrees - 1].last_offset >= model->valid_below()) --agrees;
   model->forget_damage();
@@ -59,6 +63,7 @@ void PartitionInvariants::restart_truth(PartitionView& view, NodeId node, const 
   const std::size_t common = std::min(view.agrees[node], view.truth.size());
   if (common < view.truth.size()) {
     view.truth.resize(common);
+    for (auto& [id, agrees] : view.agrees) agrees = std::min(agrees, common);
     transactions_.restarted(at, view.truth);
   }
   view.high_watermark = std::min(view.high_watermark, model == nullptr ? 0 : model->end());
@@ -72,7 +77,7 @@ void PartitionInvariants::extend_truth(PartitionView& view, const TopicPartition
   if (model == nullptr) return;
   for (std::size_t i = model->find(view.truth_end()); i < model->size() && model->batch(i).last_offset < hw; ++i) {
     view.truth.push_back(model->batch(i));
-    transactions_.committed(at, model->batch(i));
+    transactions_.committed(at, model->batch(i), view.log_start);
   }
   view.agrees[node] = view.truth.size();
 }
@@ -140,7 +145,7 @@ void PartitionInvariants::move_keeps_committed(const TopicPartition& at, const s
   const auto holds = [&](NodeId id) { return compare(view, at, id) == Agreement::holds; };
   const auto before = std::ranges::count_if(view.committed_isr, holds);
   const auto after = std::ranges::count_if(replicas, [&](NodeId id) { return view.lossy.contains(id) || holds(id); });
-  if (after < std::min<std::ptrdiff_t>({before, view.least_min_isr, std::ssize(replicas)}))
+  if (after < std::min<std::ptrdiff_t>({before, view.least_min_isr, view.least_topic_min_isr, std::ssize(replicas)}))
     breaches_.report("MoveKeepsCommitted",
                      fmt::format(
                          "{}: reassigned from {} to {}, of which {} have all committed records; {} had them before",

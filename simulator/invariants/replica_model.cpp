@@ -133,9 +133,6 @@ void ReplicaModels::observe(NodeId node, DiskChange change, const std::string& p
     }
     return;
   }
-  // A file reports the name under which it was opened, and a truncation can make a cleaned segment the active one.
-  if (path.ends_with(".log.cleaned") && world_.disk(node).peek(path) == nullptr)
-    return observe(node, change, path.substr(0, path.rfind('.')), offset);
   if (!is_segment(path)) return;
   ReplicaModel& model = nodes_[node][*at];
   if (change == DiskChange::rot) model.corrupt_segments_.insert(path);

@@ -6,8 +6,14 @@
 
 namespace ordeal::sim {
 
-void TransactionInvariants::committed(const TopicPartition& at, const BatchId& batch) {
-  if (batch.producer_id != kNoProducerId) follow(at, batch, false);
+void TransactionInvariants::committed(const TopicPartition& at, const BatchId& batch, Offset log_start) {
+  if (batch.producer_id == kNoProducerId) return;
+  if (const auto partition = partitions_.find(at); partition != partitions_.end()) {
+    Producer& producer = partition->second.producers[batch.producer_id];
+    if (producer.last_batch < log_start) producer.epoch = -1;
+    if (producer.last_marker < log_start) producer.coordinator_epoch = -1;
+  }
+  follow(at, batch, false);
 }
 
 void TransactionInvariants::restarted(const TopicPartition& at, const std::vector<BatchId>& left) {
@@ -39,6 +45,7 @@ void TransactionInvariants::follow(const TopicPartition& at, const BatchId& batc
     told("ProducerFenced",
          fmt::format("{} of epoch {} after epoch {}", batch.to_string(), batch.producer_epoch, producer.epoch));
   producer.epoch = std::max(producer.epoch, batch.producer_epoch);
+  producer.last_batch = batch.last_offset;
   if (batch.control) return marker(at, batch, producer, silent);
   if (!batch.transactional) return;
   if (!producer.open || (producer.end_lost && producer.open_epoch != batch.producer_epoch)) {
@@ -61,6 +68,7 @@ void TransactionInvariants::marker(const TopicPartition& at, const BatchId& batc
                          at.to_string(),
                                  batch.producer_id, batch.coordinator_epoch, producer.coordinator_epoch));
   producer.coordinator_epoch = std::max(producer.coordinator_epoch, batch.coordinator_epoch);
+  producer.last_marker = batch.last_offset;
   // Under the epoch of the data, which the marker of the transaction before had as well.
   const bool by_leader = producer.open && producer.open_epoch == batch.producer_epoch && !batch.commit &&
                          recovering_.contains({at, batch.leader_epoch});

@@ -22,7 +22,8 @@ class TransactionInvariants {
   explicit TransactionInvariants(const WorldPromises& promises, Breaches& breaches)
       : promises_(promises), breaches_(breaches) {}
 
-  void committed(const TopicPartition& at, const BatchId& batch);  // the next one below the HW
+  // The next batch below the HW. A leader may know nothing of the batches below `log_start`, as in Apache Kafka.
+  void committed(const TopicPartition& at, const BatchId& batch, Offset log_start = 0);
   void restarted(const TopicPartition& at, const std::vector<BatchId>& left);
   // An unclean election chose its leader, which then aborts what it finds open: no coordinator has decided that.
   void recovering(const TopicPartition& at, LeaderEpoch epoch) { recovering_.emplace(at, epoch); }
@@ -41,6 +42,7 @@ class TransactionInvariants {
     ProducerEpoch open_epoch = -1;  // under which
     bool end_lost = false;          // perhaps: with committed records that this world may lose
     std::int32_t coordinator_epoch = -1;
+    Offset last_batch = 0, last_marker = 0;
   };
   struct Partition {
     std::map<ProducerId, Producer> producers;

@@ -30,16 +30,33 @@ struct Log {
   Breaches breaches;
   WorldPromises promises;
   TransactionInvariants transactions;
+  Offset log_start = 0;
 
  private:
   void add(BatchId batch, ProducerEpoch epoch, const TopicPartition& at) {
     batch.base_offset = batch.last_offset = next_++;
     batch.producer_id = kProducer;
     batch.producer_epoch = epoch;
-    transactions.committed(at, batch);
+    transactions.committed(at, batch, log_start);
   }
   Offset next_ = 0;
 };
+
+TEST_CASE("a leader fences by the epochs of a producer only while its log has them") {
+  const auto broken = [](Offset log_start, ProducerEpoch epoch, std::int32_t coordinator) {
+    Log log;
+    log.data(0);
+    log.marker(1, true, 5);
+    log.data(1);
+    log.log_start = log_start;
+    log.marker(epoch, true, coordinator);
+    return log.broken();
+  };
+  CHECK(broken(1, 2, 4) == "CoordinatorEpoch");
+  CHECK(broken(2, 2, 4).empty());
+  CHECK(broken(2, 0, 5) == "ProducerFenced");
+  CHECK(broken(3, 0, 5).empty());
+}
 
 TEST_CASE("transactions that follow each other under rising epochs break nothing") {
   Log log;

@@ -32,7 +32,8 @@ struct LivenessBounds {
   Duration progress = 20s;
   Duration between_faults = 6s;  // beyond a request timeout
   Duration failing_request = 60s;  // for which a probe waits to send it again
-  Duration core = 45s;  // the session of a broker that was killed may take 30 s to expire
+  Duration core = 30s;
+  Duration core_after_sessions = 15s;  // added to the broker session timeout, where that gives a later bound
 };
 
 // What is missing, with the name of what is violated by it; none: nothing.

@@ -122,7 +122,9 @@ void Trial::demand_of_core() {
       if (world().state(id) == NodeState::down && std::ranges::find(rest, id) == rest.end()) cluster_->start(id);
     return missing_in_core(*cluster_);
   };
-  if (auto found = await_none(*cluster_, kBounds.core, missing))
+  const ClusterOptions& options = cluster_->options();
+  const Duration session = cluster_config(1, options.nodes, options.config).value().broker_session_timeout;
+  if (auto found = await_none(*cluster_, std::max(kBounds.core, session + kBounds.core_after_sessions), missing))
     result_.violations.push_back(std::move(*found));
 }
 
