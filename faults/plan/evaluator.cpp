@@ -29,6 +29,10 @@ Set minus(Set from, const Set& what) {
   return from;
 }
 
+namespace {
+bool is_internal(const TopicPartition& partition) { return partition.topic.starts_with("__"); }
+}  // namespace
+
 Evaluator::Evaluator(const Step& step, const WorldView& view, const std::vector<Step>& plan)
     : view_(view), plan_(plan), random_(Random(step.seed.value_or(0)).fork("targets")) {
   // A process that is already down or paused can be neither killed nor paused, and to kill one that is still starting
@@ -37,6 +41,8 @@ Evaluator::Evaluator(const Step& step, const WorldView& view, const std::vector<
   const std::string& before = step.when.kind == Trigger::Kind::after ? step.when.step : step.when.since;
   const Resolution* waited_for = before.empty() ? nullptr : resolution_of(before);
   if (waited_for != nullptr) chosen_ = waited_for->partition;
+  avoids_internal_ = step.verb == Verb::records_delete || step.verb == Verb::topic_set;
+  if (avoids_internal_ && chosen_ && is_internal(*chosen_)) chosen_.reset();
 }
 
 class Evaluator::RoleSight final : public Sight {
@@ -93,10 +99,20 @@ Resolution Evaluator::resolution() const {
 Result<TopicPartition> Evaluator::any_partition() {
   if (chosen_) return *chosen_;
   if (view_.partitions.empty()) return fail(Errc::not_found, "no partition is known");
-  auto drawn = view_.partitions.begin();
-  std::advance(drawn, static_cast<std::ptrdiff_t>(random_.below(view_.partitions.size())));
-  chosen_ = drawn->first;
-  return *chosen_;
+  std::vector<TopicPartition> all;
+  for (const auto& [partition, state] : view_.partitions) all.push_back(partition);
+  auto any = one_of(std::move(all));
+  if (any) chosen_ = *any;
+  return any;
+}
+
+// The first choice is among all partitions, so that a stored seed keeps its partition unless that one is avoided.
+Result<TopicPartition> Evaluator::one_of(std::vector<TopicPartition> partitions) {
+  const TopicPartition first = partitions[random_.below(partitions.size())];
+  if (!avoids_internal_ || !is_internal(first)) return first;
+  std::erase_if(partitions, is_internal);
+  if (partitions.empty()) return fail(Errc::not_found, "only partitions of internal topics are available");
+  return partitions[random_.below(partitions.size())];
 }
 
 Result<Set> Evaluator::hosts_in(const Value& value) const {
@@ -229,7 +245,7 @@ Result<TopicPartition> Evaluator::any_led(const std::string& topic) {
   if (led.empty())
     return fail(Errc::not_found, fmt::format("no partition{}{} with a running leader is known",
                                              topic.empty() ? "" : " of ", topic));
-  return led[random_.below(led.size())];
+  return topic.empty() ? one_of(std::move(led)) : led[random_.below(led.size())];
 }
 
 Result<TopicPartition> Evaluator::chosen(const TopicPartition* named) {

@@ -45,6 +45,7 @@ class Evaluator {
   Result<Set> role(const std::string& word, const TopicPartition* named);
   // A coordinator is who leads the partition of its internal topic that keeps the group or transactional id.
   Result<Set> coordinator(const std::string& word, const std::string& key);
+  Result<TopicPartition> one_of(std::vector<TopicPartition> partitions);
   // Prefers one whose leader runs, so that the fault can act. `topic` empty: of any.
   Result<TopicPartition> any_led(const std::string& topic);
   // A bare role means one partition for the whole step.
@@ -54,6 +55,7 @@ class Evaluator {
   const std::vector<Step>& plan_;
   Random random_;
   bool processes_ = false;
+  bool avoids_internal_ = false;  // the fault can remove records, which would destroy the state of a coordinator
   std::optional<TopicPartition> chosen_;
   Resolution resolution_;
 };

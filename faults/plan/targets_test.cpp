@@ -69,6 +69,25 @@ TEST_CASE("a target may be written as in a script") {
   CHECK(parse_targets("{raft_leader(n1)}").error().text == "raft_leader() is only available in scripts and conditions");
 }
 
+TEST_CASE("a fault that can remove records reaches an internal topic only by name") {
+  WorldView view = three_nodes();
+  observe(view, R"({"t":3,"n":1,"k":"partition.leader","topic":"__consumer_offsets","partition":0,"leader_epoch":0,)"
+                R"("partition_epoch":0,"isr":"1,2,3"})");
+  const auto topics = [&](Verb verb, const char* on) {
+    std::set<std::string> found;
+    Step step;
+    step.verb = verb;
+    step.on.nodes = on;
+    for (step.seed = 0; *step.seed < 20; ++*step.seed) found.insert(resolve(step, view).value().partition.value().topic);
+    return Names(found.begin(), found.end());
+  };
+  CHECK(topics(Verb::records_delete, "") == Names{"t"});
+  CHECK(topics(Verb::records_delete, "leader") == Names{"t"});
+  CHECK(topics(Verb::topic_set, "") == Names{"t"});
+  CHECK(topics(Verb::records_delete, "leader(__consumer_offsets/0)") == Names{"__consumer_offsets"});
+  CHECK(topics(Verb::partition_elect, "") == Names{"__consumer_offsets", "t"});
+}
+
 // The ids and where Kafka's clients look for them were worked out with Java's String.hashCode().
 TEST_CASE("a coordinator leads the partition of its internal topic that keeps the id") {
   WorldView view = three_nodes();
