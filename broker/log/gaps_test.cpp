@@ -7,7 +7,7 @@
 namespace ordeal::log {
 namespace {
 
-const OpenHints kRefuse{.on_corruption = OnCorruption::refuse};
+constexpr OpenHints kRefuse{.on_corruption = OnCorruption::refuse};
 
 // Replicates a batch of two records, as a leader with a compacted log would send it.
 void replicate(TestLog& t, Offset base) {
