@@ -459,7 +459,9 @@ Status LogDirectory::close_clean(const std::map<TopicPartition, Offset>& high_wa
     ORDEAL_MARK("log_dir.stopped_unrecovered");
     return {};
   }
-  const std::string marker = fmt::format("{{\"version\":0,\"brokerEpoch\":{}}}", broker_epoch);
+  // An incarnation that never registered has lost nothing, so the controller must still find the epoch that it knows.
+  const BrokerEpoch known = broker_epoch < 0 ? previous_broker_epoch_ : broker_epoch;
+  const std::string marker = fmt::format("{{\"version\":0,\"brokerEpoch\":{}}}", known);
   return disk_.replace_file(path_ + "/" + kCleanMarker, as_bytes(marker));
 }
 

@@ -171,6 +171,20 @@ TEST_CASE("the epoch of a clean stop can be read before the directory is opened"
   CHECK(t.directory->previous_broker_epoch() == -1);
 }
 
+TEST_CASE("a broker that stops cleanly without having registered keeps the epoch of its last clean shutdown") {
+  TestDirectory t;
+  t.open();
+  REQUIRE(t.directory->close_clean({}, 17));
+  t.open();
+  REQUIRE(t.directory->close_clean({}, -1));
+  t.open();
+  CHECK(t.directory->previous_broker_epoch() == 17);
+  t.open();  // after a crash
+  REQUIRE(t.directory->close_clean({}, -1));
+  t.open();
+  CHECK(t.directory->previous_broker_epoch() == -1);
+}
+
 TEST_CASE("no marker while a found partition was never recovered") {
   TestDirectory t;
   t.open();
