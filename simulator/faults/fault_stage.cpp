@@ -127,15 +127,19 @@ void FaultStage::await_node_state(const Cue& cue) {
   const bool crash = step.verb == plan::Verb::node_crash;
   const bool power = crash && !step.params.process;
   const Duration copied = step.verb == plan::Verb::node_rollback ? plan::rollback_age(step.params) : Duration::zero();
-  when(struck, crash ? Duration(1s) : copied + step.params.timeout, [this, cue, nodes, power, removal](bool done) {
-    if (!done && revived_) return;   // the plan has ended, so nothing would restart the nodes
-    for (const NodeId id : nodes) {  // after a timeout, the nodes are taken down by force
-      if (!done && power) world_.power_cut(id);
-      if (!done && !power) world_.kill(id);
-    }
-    began(cue, done ? "observed down or stopped" : "killed after the timeout");
-    if (removal && !done) note("fault.missed", cue.step, false, "the broker was killed before it was removed");
-  });
+  awaited_.push_back(&step);
+  when(struck, crash ? Duration(1s) : copied + step.params.timeout,
+       [this, cue, nodes, crash, power, removal](bool done) {
+         const bool ended = std::erase(awaited_, &cue.step) == 0 || revived_;
+         // The plan has ended, so nothing would restart the nodes, and no check would expect another crash.
+         if (ended && (crash || !done)) return;
+         for (const NodeId id : nodes) {  // after a timeout, the nodes are taken down by force
+           if (!done && power) world_.power_cut(id);
+           if (!done && !power) world_.kill(id);
+         }
+         began(cue, done ? "observed down or stopped" : "killed after the timeout");
+         if (removal && !done) note("fault.missed", cue.step, false, "the broker was killed before it was removed");
+       });
 }
 
 void FaultStage::began(const Cue& cue, std::string evidence) {
@@ -144,9 +148,20 @@ void FaultStage::began(const Cue& cue, std::string evidence) {
   cue.events.begun();
 }
 
+// The plan ends while the crash waits for its file operation. It may have struck since the last poll.
+void FaultStage::cancel_crash(const plan::Step& step) {
+  const std::vector<NodeId> nodes = effects_.nodes_of(step);
+  for (const NodeId id : nodes) world_.disk(id).disarm_crash();
+  if (std::ranges::any_of(nodes, [&](NodeId id) { return world_.state(id) == NodeState::down; }))
+    note("fault.begin", step, true, "observed down or stopped");
+  else
+    note("fault.missed", step, false, "the plan ended first");
+}
+
 void FaultStage::heal_and_verify(const Cue& cue) {
   const plan::Step& step = cue.step;
   if (!step.resolved) return healed(cue, false, "it never began");
+  if (std::erase(awaited_, &step) > 0 && step.verb == plan::Verb::node_crash) cancel_crash(step);
   const Result<std::string> done = effects_.heal(step);
   if (!done) return healed(cue, false, done.error().text);
   const plan::Subject subject = plan::subject_of(step.verb);

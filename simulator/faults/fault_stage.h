@@ -58,6 +58,7 @@ class FaultStage : public scenario::Stage {
   void began(const Cue& cue, std::string evidence);
   void healed(const Cue& cue, bool verified, std::string evidence);
   void miss(const Cue& cue, std::string why);
+  void cancel_crash(const plan::Step& step);
   void await_node_state(const Cue& cue);
   void await_serving(const Cue& cue, std::vector<NodeId> nodes, std::string done);
   Status within_loss_limit(const Cue& cue);
@@ -73,6 +74,7 @@ class FaultStage : public scenario::Stage {
   std::vector<FaultEvent> events_;
   std::vector<const plan::Step*> active_;  // the steps that have begun and are not healed
   plan::LossLimit loss_;
+  std::vector<const plan::Step*> awaited_;  // the steps whose nodes are not yet down or paused
   bool revived_ = false;
 };
 

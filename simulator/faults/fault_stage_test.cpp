@@ -133,6 +133,16 @@ TEST_CASE("no node is ended by force after revive()") {
   CHECK(test.stage->verified_faults() == 0);
 }
 
+TEST_CASE("a crash that has not struck when the plan ends is missed, and does not strike later") {
+  PlanFixture test("name: f\nsteps: [{id: a, when: 1s, do: node.crash, on: n1, params: {call: 1}}]");
+  test.world.run_for(1200ms);
+  test.stage->player.finish();
+  CHECK(DiskHandle(test.world.disk(1)).open("/file", env::OpenMode::create).has_value());
+  test.world.run_for(5s);
+  CHECK(test.world.state(1) == NodeState::running);
+  CHECK(test.timeline() == "resolve(a n1) missed(a n1 unverified) heal(a n1) ");
+}
+
 TEST_CASE("a vacant role is a miss, operation counts trigger steps, and finish heals active faults") {
   PlanFixture test(
       "name: m\nsteps: [{id: a, when: 1s, do: proc.kill, on: leader(x/0), hold: 1s},"
