@@ -59,6 +59,7 @@ void Raft::on_vote_request(const Message& message, const VoteRequest& request, I
     ORDEAL_CHECK(role_ == Role::follower || role_ == Role::pre_candidate);
     if (hard_state_.vote == kNoNode) grant(message.from);
     assert_may_vote(message, request);
+    if (voters().size() % 2 == 0) set_blank(false);  // see "Blank voters" in raft_voters.cpp
     role_ = Role::follower;
     votes_.clear();
     reset_election_deadline(now);

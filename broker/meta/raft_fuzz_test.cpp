@@ -171,7 +171,7 @@ TEST_CASE("a new cluster gets a leader, however its first ones ended") {
   int lost_leaders = 0;
   for (std::uint64_t seed = 1; seed <= 1000; ++seed) {
     CAPTURE(seed);
-    World world(seed % 3 == 0 ? 5 : 3, seed);
+    World world(2 + static_cast<int>(seed / 4 % 4), seed);
     world.begin_blank();
     const std::uint64_t steps = world.random.below(200);
     for (std::uint64_t i = 0; i < steps; ++i) world.step();

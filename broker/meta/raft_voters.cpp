@@ -14,6 +14,10 @@
 // entry (the fence) and, once this voter and every other one hold it, tells it that it counts again: no voter can then
 // still be a candidate of a later term that the wiped disk had given its vote. Where another voter stays away for good,
 // remove it.
+//
+// In a new cluster with an even number of voters, a voter stops being blank when it votes. Otherwise the first leader
+// could be deposed while exactly half of the voters are blank, and neither half could ever elect another. Any two
+// majorities of such a cluster share two voters, so it is safe even if one wiped voter takes an old request for new.
 #include <algorithm>
 #include <charconv>
 
