@@ -215,6 +215,7 @@ void Raft::halt(std::string why) {
 }
 
 Effects Raft::take_effects() {
+  if (role_ != Role::leader) effects_.send_snapshot_to.clear();  // its log may have been replaced since
   if (hard_state_changed_) {
     effects_.hard_state = hard_state_;
     if (vote_unstored_) effects_.hard_state->vote = kNoNode;

@@ -428,7 +428,11 @@ TEST_CASE("a follower that differs at the leader's base gets a snapshot") {
   raft.receive(message(2, 1, 10, VoteResponse{false, true}), start);
   (void)raft.take_effects();
   raft.receive(message(3, 1, 10, AppendResponse{false, 0, 5, 5, 8}), start);  // has entry 5, but of term 8
-  CHECK(raft.take_effects().send_snapshot_to == std::vector<NodeId>{3});
+  SUBCASE("from the leader") { CHECK(raft.take_effects().send_snapshot_to == std::vector<NodeId>{3}); }
+  SUBCASE("but not from a leader that was deposed in the same step") {
+    raft.receive(message(2, 1, 11, AppendRequest{}), start);
+    CHECK(raft.take_effects().send_snapshot_to.empty());
+  }
 }
 
 TEST_CASE("a snapshot lost with its connection is sent again on the next one") {
