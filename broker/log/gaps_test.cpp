@@ -2,12 +2,11 @@
 #include <doctest/doctest.h>
 
 #include "broker/log/cleaner.h"
+#include "broker/log/log_files.h"
 #include "broker/log/test_log.h"
 
 namespace ordeal::log {
 namespace {
-
-constexpr OpenHints kRefuse{.on_corruption = OnCorruption::refuse};
 
 // Replicates a batch of two records, as a leader with a compacted log would send it.
 void replicate(TestLog& t, Offset base) {
@@ -15,18 +14,12 @@ void replicate(TestLog& t, Offset base) {
   REQUIRE(t.log->append_as_follower(ByteView(batch), kTestNow));
 }
 
-void kill_and_open(TestLog& t) {
-  t.log.reset();
-  t.disk = t.disk->kill();
-  t.open(kRefuse);
-}
-
 TEST_CASE("a follower whose last batch follows a gap recovers after every crash") {
   TestLog t;
   replicate(t, 0);
   replicate(t, 6);
   for (int crash = 0; crash < 2; ++crash) {
-    kill_and_open(t);
+    t.crash_and_open(false, nullptr, 0, OnCorruption::refuse);
     CHECK(t.log->log_end() == 8);
   }
 }
@@ -47,8 +40,23 @@ TEST_CASE("a log that was truncated into its compacted part recovers after a cra
   REQUIRE(ticket.run());
   REQUIRE(t.log->complete_cleaning(ticket).value());
   REQUIRE(t.log->truncate_to(3, kTestNow));
-  kill_and_open(t);
+  t.crash_and_open(false, nullptr, 0, OnCorruption::refuse);
   CHECK(t.log->log_end() == 3);
+}
+
+TEST_CASE("a log that starts over permits gaps only until it is empty") {
+  TestLog t;
+  replicate(t, 0);
+  replicate(t, 6);
+  const std::string path = std::string(TestLog::kDir) + "/" + kGapsFile;
+  REQUIRE(t.disk->content(path) != nullptr);
+  REQUIRE(t.log->truncate_fully_and_start_at(20, kTestNow));
+  t.crash_and_open(true, nullptr, 0, OnCorruption::refuse);
+  CHECK(t.disk->content(path) == nullptr);
+  replicate(t, 20);
+  replicate(t, 26);
+  t.crash_and_open(false, nullptr, 0, OnCorruption::refuse);
+  CHECK(t.log->log_end() == 28);
 }
 
 TEST_CASE("the end after a truncation is known beforehand, inside batches and gaps too") {

@@ -105,8 +105,8 @@ Status PartitionLog::roll(Offset base, WallMs now) {
   // and bytes.
   if (base <= recovery_point_max_ && (old.flushed_size != old.size() || old.created_unflushed)) {
     ORDEAL_MARK("log.roll_below_recovery_point");
+    if (auto written = write_tails(); !written) return fail_log(written.error());  // may create the file
     if (auto synced = disk_.sync_directory(dir_); !synced) return fail_log(synced.error());
-    if (auto written = write_tails(); !written) return fail_log(written.error());
     if (auto synced = old.file()->sync(); !synced) return fail_log(synced.error());
     old.flushed_size = old.size();
     old.created_unflushed = false;

@@ -119,6 +119,16 @@ TEST_CASE("truncation removes unwritten appends and preserves the records before
   }
 }
 
+TEST_CASE("a deferred segment that is rolled below the recovery point survives a power failure") {
+  TestLog t(small_segments());
+  t.open({.recovery_point = 100});  // as after a truncation
+  t.log->write_late();
+  while (t.log->segment_count() < 3) t.append({.value = "m"});
+  const Offset rolled = t.log->log_end() - 1;
+  t.crash_and_open(true);
+  CHECK(t.log->log_end() >= rolled);
+}
+
 TEST_CASE("a failed deferred write fails the log with an error that names the file") {
   for (const bool flush : {false, true}) {
     TestLog t;

@@ -101,10 +101,11 @@ struct TestLog {
     return PartitionLog::open(*disk, kDir, {"orders", 0}, config, hints, switches, trace, kTestNow);
   }
   // The recovery point as the last checkpoint could have it.
-  void crash_and_open(bool power, Random* draw = nullptr, Offset recovery_point = 0) {
+  void crash_and_open(bool power, Random* draw = nullptr, Offset recovery_point = 0,
+                      OnCorruption on_corruption = OnCorruption::truncate) {
     log.reset();
     disk = power ? disk->power_cut(draw) : disk->kill();
-    open({false, recovery_point, 0});
+    open({.recovery_point = recovery_point, .on_corruption = on_corruption});
   }
 
   AppendInfo append(const BatchSpec& spec, LeaderEpoch epoch = 1) {

@@ -177,6 +177,7 @@ Status PartitionLog::truncate_fully_and_start_at(Offset offset, WallMs now) {
     ORDEAL_TRY(remove_snapshots_above(-1));
     epochs_.clear();
     ORDEAL_TRY(write_epoch_file());
+    if (std::exchange(gaps_permitted_, false)) ORDEAL_TRY(remove_if_there(disk_, dir_ + "/" + kGapsFile));
     auto created = Segment::create(disk_, dir_, offset, now, config_.preallocate ? config_.segment_bytes : 0);
     if (!created) return fail(created.error());
     ORDEAL_TRY((*created)->file()->sync());
