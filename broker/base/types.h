@@ -71,6 +71,9 @@ struct TopicPartition {
   std::string to_string() const { return topic + "-" + std::to_string(partition); }
 };
 
+// By convention, the topics of a cluster's own services have this prefix.
+inline bool has_internal_prefix(std::string_view topic) { return topic.starts_with("__"); }
+
 struct Endpoint {
   std::string host;  // a numeric address in both worlds ("10.77.0.1"); names are the resolver's business, at the edge
   std::uint16_t port = 0;

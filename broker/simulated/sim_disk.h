@@ -97,6 +97,7 @@ class SimDisk {
   // With `path_part` only calls on paths that contain it are counted.
   void crash_in_call(std::uint64_t calls, CrashKind kind, std::string path_part = {});
   void disarm_crash() { crash_in_.reset(); }
+  bool crash_struck() const { return crash_struck_; }  // since the last crash_in_call()
   void on_crash(std::function<void(CrashKind)> fn) { on_crash_ = std::move(fn); }
   void inject(DiskFault fault);
   void heal(const std::string& name);                       // ends the faults of that name; stalled calls return
@@ -171,6 +172,7 @@ class SimDisk {
   std::map<std::string, std::uint64_t> hits_;  // by fault name
   std::optional<std::uint64_t> crash_in_;
   std::string crash_part_;
+  bool crash_struck_ = false;
   CrashKind crash_kind_ = CrashKind::process;
   std::function<void(CrashKind)> on_crash_;
   std::function<void(DiskChange, const std::string&, std::uint64_t)> watcher_;

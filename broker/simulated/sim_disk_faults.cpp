@@ -143,6 +143,7 @@ std::unexpected<Error> SimDisk::full(const std::string& path) {
 void SimDisk::crash_in_call(std::uint64_t calls, CrashKind kind, std::string path_part) {
   ORDEAL_CHECK(calls > 0);
   crash_in_ = calls;
+  crash_struck_ = false;
   crash_kind_ = kind;
   crash_part_ = std::move(path_part);
 }
@@ -150,6 +151,7 @@ void SimDisk::crash_in_call(std::uint64_t calls, CrashKind kind, std::string pat
 bool SimDisk::strikes(const std::string& path) {
   if (!crash_in_ || path.find(crash_part_) == std::string::npos || --*crash_in_ > 0) return false;
   crash_in_.reset();
+  crash_struck_ = true;
   return true;
 }
 

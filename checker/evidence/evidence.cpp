@@ -236,7 +236,7 @@ bool Evidence::whole_isr_within(const TopicPartition& partition, const std::set<
 // The minimum of an internal topic is not known, and a replica with a damaged disk does not count towards it.
 std::vector<std::uint64_t> Evidence::power_losses(const TopicPartition& partition) const {
   const auto story = stories_.find(partition);
-  const std::size_t intact = partition.topic.starts_with("__") ? 1 : min_isr_ - std::min(min_isr_, damaged_.size());
+  const std::size_t intact = has_internal_prefix(partition.topic) ? 1 : min_isr_ - std::min(min_isr_, damaged_.size());
   return total_power_losses(story == stories_.end() || dropped_ > 0 ? nullptr : &story->second, faults_, intact);
 }
 
@@ -305,7 +305,7 @@ Facts Evidence::facts(const TopicPartition& partition) const {
   facts["storage_damaged"] = yes(!damaged_.empty());
   // A committed record is on at least min.insync.replicas disks, however far the ISR shrinks afterwards.
   const std::size_t unreliable = (facts.at("durability") == "fsync" ? damaged_ : with_stopped(damaged_, faults_)).size();
-  const bool copy_is_left = facts.at("acks") == "all" && !partition.topic.starts_with("__") && unreliable < min_isr_;
+  const bool copy_is_left = facts.at("acks") == "all" && !has_internal_prefix(partition.topic) && unreliable < min_isr_;
   facts["safe_set_damaged"] = yes(!copy_is_left && whole_isr_within(partition, damaged_));
   return facts;
 }

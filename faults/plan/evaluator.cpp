@@ -29,10 +29,6 @@ Set minus(Set from, const Set& what) {
   return from;
 }
 
-namespace {
-bool is_internal(const TopicPartition& partition) { return partition.topic.starts_with("__"); }
-}  // namespace
-
 Evaluator::Evaluator(const Step& step, const WorldView& view, const std::vector<Step>& plan)
     : view_(view), plan_(plan), random_(Random(step.seed.value_or(0)).fork("targets")) {
   // A process that is already down or paused can be neither killed nor paused, and to kill one that is still starting
@@ -42,7 +38,7 @@ Evaluator::Evaluator(const Step& step, const WorldView& view, const std::vector<
   const Resolution* waited_for = before.empty() ? nullptr : resolution_of(before);
   if (waited_for != nullptr) chosen_ = waited_for->partition;
   avoids_internal_ = step.verb == Verb::records_delete || step.verb == Verb::topic_set;
-  if (avoids_internal_ && chosen_ && is_internal(*chosen_)) chosen_.reset();
+  if (avoids_internal_ && chosen_ && has_internal_prefix(chosen_->topic)) chosen_.reset();
 }
 
 class Evaluator::RoleSight final : public Sight {
@@ -109,8 +105,8 @@ Result<TopicPartition> Evaluator::any_partition() {
 // The first choice is among all partitions, so that a stored seed keeps its partition unless that one is avoided.
 Result<TopicPartition> Evaluator::one_of(std::vector<TopicPartition> partitions) {
   const TopicPartition first = partitions[random_.below(partitions.size())];
-  if (!avoids_internal_ || !is_internal(first)) return first;
-  std::erase_if(partitions, is_internal);
+  if (!avoids_internal_ || !has_internal_prefix(first.topic)) return first;
+  std::erase_if(partitions, [](const TopicPartition& one) { return has_internal_prefix(one.topic); });
   if (partitions.empty()) return fail(Errc::not_found, "only partitions of internal topics are available");
   return partitions[random_.below(partitions.size())];
 }

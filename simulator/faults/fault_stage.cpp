@@ -52,7 +52,7 @@ Status FaultStage::pass(Duration time) {
 }
 
 void FaultStage::revive() {
-  revived_ = true;
+  awaited_.clear();
   effects_.stop();
   world_.heal_all();
   for (const NodeId id : world_.nodes()) {
@@ -130,7 +130,7 @@ void FaultStage::await_node_state(const Cue& cue) {
   awaited_.push_back(&step);
   when(struck, crash ? Duration(1s) : copied + step.params.timeout,
        [this, cue, nodes, crash, power, removal](bool done) {
-         const bool ended = std::erase(awaited_, &cue.step) == 0 || revived_;
+         const bool ended = std::erase(awaited_, &cue.step) == 0;
          // The plan has ended, so nothing would restart the nodes, and no check would expect another crash.
          if (ended && (crash || !done)) return;
          for (const NodeId id : nodes) {  // after a timeout, the nodes are taken down by force
@@ -152,7 +152,7 @@ void FaultStage::began(const Cue& cue, std::string evidence) {
 void FaultStage::cancel_crash(const plan::Step& step) {
   const std::vector<NodeId> nodes = effects_.nodes_of(step);
   for (const NodeId id : nodes) world_.disk(id).disarm_crash();
-  if (std::ranges::any_of(nodes, [&](NodeId id) { return world_.state(id) == NodeState::down; }))
+  if (std::ranges::any_of(nodes, [&](NodeId id) { return world_.disk(id).crash_struck(); }))
     note("fault.begin", step, true, "observed down or stopped");
   else
     note("fault.missed", step, false, "the plan ended first");

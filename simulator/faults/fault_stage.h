@@ -75,7 +75,6 @@ class FaultStage : public scenario::Stage {
   std::vector<const plan::Step*> active_;  // the steps that have begun and are not healed
   plan::LossLimit loss_;
   std::vector<const plan::Step*> awaited_;  // the steps whose nodes are not yet down or paused
-  bool revived_ = false;
 };
 
 }  // namespace ordeal::sim

@@ -143,6 +143,19 @@ TEST_CASE("a crash that has not struck when the plan ends is missed, and does no
   CHECK(test.timeline() == "resolve(a n1) missed(a n1 unverified) heal(a n1) ");
 }
 
+TEST_CASE("a crash at the very end of the plan counts only if it took the node down itself") {
+  PlanFixture test("name: f\nsteps: [{id: a, when: 1s, do: node.crash, on: n1, params: {call: 1}}]");
+  test.world.run_for(1200ms);
+  std::string expected = "resolve(a n1) begin(a n1) ";
+  SUBCASE("it struck") { CHECK(!DiskHandle(test.world.disk(1)).open("/file", env::OpenMode::create).has_value()); }
+  SUBCASE("the process was killed") {
+    test.world.kill(1);
+    expected = "resolve(a n1) missed(a n1 unverified) ";
+  }
+  test.stage->player.finish();
+  CHECK(test.timeline().starts_with(expected));
+}
+
 TEST_CASE("a vacant role is a miss, operation counts trigger steps, and finish heals active faults") {
   PlanFixture test(
       "name: m\nsteps: [{id: a, when: 1s, do: proc.kill, on: leader(x/0), hold: 1s},"

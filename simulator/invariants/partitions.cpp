@@ -42,7 +42,12 @@ void PartitionInvariants::observe(const TraceEvent& event) {
   }
   if (event.kind == "partition.leader" || event.kind == "partition.follower") observe_leader(event, at, epoch);
   if (event.kind == "partition.hw") observe_high_watermark(event, at, epoch);
-  if (event.kind == "partition.truncate") committed_stays(event, at);
+  if (event.kind == "partition.truncate") {
+    committed_stays(event, at);
+    PartitionView& view = partitions_[at];
+    if (const Offset to = event.number("to").value_or(0); to <= view.log_start)  // nothing is left of that log
+      view.producers_from = std::max(view.producers_from, to);
+  }
   if (event.kind == "controller.partition") observe_controller(event, at);
   if (event.kind == "partition.reader_sent") readers_in_sync(event, at);
   if (event.kind == "partition.left" || event.kind == "partition.quarantined") {
@@ -162,6 +167,7 @@ void PartitionInvariants::disturbed(NodeId node, DiskChange change) {
     // What it had fetched may count towards a HW that is announced only after it lost that again.
     const ReplicaModel* model = models_.find(node, at);
     if (change == DiskChange::power_cut && model->synced_end() >= model->end()) continue;
+    view.producers_from = view.log_start;
     view.lossy.insert(node);
     view.behind.insert(node);
   }

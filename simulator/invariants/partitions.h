@@ -51,6 +51,7 @@ class PartitionInvariants {
     std::map<NodeId, std::size_t> agrees;  // how many of them the replica is known to hold
     // The highest of any replica. A leader forgets the epochs below it, so a follower cannot detect a divergence there.
     Offset log_start = 0;
+    Offset producers_from = 0;  // some replica has no producer state of the batches below it
     std::set<NodeId> lossy;   // replicas that lost unsynced or all bytes, or may believe so, and did not rejoin since
     std::set<NodeId> behind;  // of those, the ones whose loss may still be unknown to their leader
     std::set<NodeId> committed_isr;       // the controller's

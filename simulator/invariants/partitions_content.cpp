@@ -77,7 +77,7 @@ void PartitionInvariants::extend_truth(PartitionView& view, const TopicPartition
   if (model == nullptr) return;
   for (std::size_t i = model->find(view.truth_end()); i < model->size() && model->batch(i).last_offset < hw; ++i) {
     view.truth.push_back(model->batch(i));
-    transactions_.committed(at, model->batch(i), view.log_start);
+    transactions_.committed(at, model->batch(i), view.producers_from);
   }
   view.agrees[node] = view.truth.size();
 }

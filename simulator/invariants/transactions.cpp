@@ -6,12 +6,12 @@
 
 namespace ordeal::sim {
 
-void TransactionInvariants::committed(const TopicPartition& at, const BatchId& batch, Offset log_start) {
+void TransactionInvariants::committed(const TopicPartition& at, const BatchId& batch, Offset known_from) {
   if (batch.producer_id == kNoProducerId) return;
   if (const auto partition = partitions_.find(at); partition != partitions_.end()) {
     Producer& producer = partition->second.producers[batch.producer_id];
-    if (producer.last_batch < log_start) producer.epoch = -1;
-    if (producer.last_marker < log_start) producer.coordinator_epoch = -1;
+    if (producer.last_batch < known_from) producer.epoch = -1;
+    if (producer.last_marker < known_from) producer.coordinator_epoch = -1;
   }
   follow(at, batch, false);
 }

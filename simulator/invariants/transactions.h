@@ -22,8 +22,8 @@ class TransactionInvariants {
   explicit TransactionInvariants(const WorldPromises& promises, Breaches& breaches)
       : promises_(promises), breaches_(breaches) {}
 
-  // The next batch below the HW. A leader may know nothing of the batches below `log_start`, as in Apache Kafka.
-  void committed(const TopicPartition& at, const BatchId& batch, Offset log_start = 0);
+  // The next batch below the HW. A leader may know nothing of the batches below `known_from`, as in Apache Kafka.
+  void committed(const TopicPartition& at, const BatchId& batch, Offset known_from = 0);
   void restarted(const TopicPartition& at, const std::vector<BatchId>& left);
   // An unclean election chose its leader, which then aborts what it finds open: no coordinator has decided that.
   void recovering(const TopicPartition& at, LeaderEpoch epoch) { recovering_.emplace(at, epoch); }

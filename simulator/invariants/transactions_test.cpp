@@ -30,25 +30,25 @@ struct Log {
   Breaches breaches;
   WorldPromises promises;
   TransactionInvariants transactions;
-  Offset log_start = 0;
+  Offset known_from = 0;
 
  private:
   void add(BatchId batch, ProducerEpoch epoch, const TopicPartition& at) {
     batch.base_offset = batch.last_offset = next_++;
     batch.producer_id = kProducer;
     batch.producer_epoch = epoch;
-    transactions.committed(at, batch, log_start);
+    transactions.committed(at, batch, known_from);
   }
   Offset next_ = 0;
 };
 
-TEST_CASE("a leader fences by the epochs of a producer only while its log has them") {
-  const auto broken = [](Offset log_start, ProducerEpoch epoch, std::int32_t coordinator) {
+TEST_CASE("a leader fences by the epochs of a producer only if it has replicated them") {
+  const auto broken = [](Offset known_from, ProducerEpoch epoch, std::int32_t coordinator) {
     Log log;
     log.data(0);
     log.marker(1, true, 5);
     log.data(1);
-    log.log_start = log_start;
+    log.known_from = known_from;
     log.marker(epoch, true, coordinator);
     return log.broken();
   };

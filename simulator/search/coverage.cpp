@@ -13,7 +13,7 @@ namespace {
 // Drops what differs from run to run: node ids, partition numbers, epochs and offsets.
 std::uint64_t abstract_state(const TraceEvent& event) {
   const std::string topic = event.text("topic").value_or("");
-  std::string state = event.kind + (topic.starts_with("__") ? topic : "");
+  std::string state = event.kind + (has_internal_prefix(topic) ? topic : "");
   for (const char* field : {"isr", "elr", "adding"}) {
     const std::string nodes = event.text(field).value_or("");
     state += std::to_string(std::min<std::ptrdiff_t>(nodes.empty() ? 0 : 1 + std::ranges::count(nodes, ','), 3));

@@ -5,6 +5,7 @@
 #include <numeric>
 
 #include "broker/meta/control.pb.h"
+#include "broker/server/internal_topics.h"
 #include "simulator/trial/sim_cluster.h"
 
 namespace ordeal::sim {
@@ -56,6 +57,7 @@ Status SimCluster::tell_controller(meta::ControllerRequest request, Duration bou
 }
 
 Result<Offset> SimCluster::delete_older_half(const TopicPartition& at) {
+  if (server::is_internal_topic(at.topic)) return fail(Errc::refused, at.topic + " is an internal topic");
   const NodeId node = leader(at);
   const std::optional<replica::PartitionStatus> log = node == kNoNode ? std::nullopt : status(node, at);
   if (!log || !log->leading) return fail(Errc::unreachable, at.to_string() + " has no leader");

@@ -283,7 +283,7 @@ ClusterHooks Trial::hooks() {
   };
   // A plan's `leader` and `records.delete` mean the workload's partitions, not those that only a probe uses.
   hooks.is_hidden = [this](const std::string& topic) {
-    const bool is_own = topic.starts_with("__") ? !chosen_.empty() : std::ranges::count(workload_.topics, topic, &workload::TopicSpec::name) > 0;
+    const bool is_own = has_internal_prefix(topic) ? !chosen_.empty() : std::ranges::count(workload_.topics, topic, &workload::TopicSpec::name) > 0;
     return !is_own && (!options_.probes.empty() || options_.recreate_topic);
   };
   hooks.delete_records = [this](const TopicPartition& at) { return cluster_->delete_older_half(at); };

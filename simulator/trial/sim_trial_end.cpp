@@ -22,7 +22,7 @@
 namespace ordeal::sim {
 namespace {
 
-constexpr Duration kLateStrikes = 1100ms;  // a crash that was armed when the plan ended strikes within a second
+constexpr Duration kLateStrikes = 1100ms;  // for the faults that were still beginning when the plan ended
 constexpr std::uint16_t kAuditProcess = 65000;
 
 checker::TraceEvent to_checker(const TraceEvent& event) {

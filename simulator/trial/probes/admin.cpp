@@ -89,7 +89,7 @@ env::Task<TopicPartition> find_coordinator(ProbeClient* client, std::string_view
 
 env::Task<> reconfigure(ProbeClient* client, TopicPartition at) {
   const meta::PartitionImage partition = *existing_topic(*client, at.topic)->partition(at.partition);
-  if (at.topic.starts_with("__") || client->one_in(4)) {
+  if (has_internal_prefix(at.topic) || client->one_in(4)) {
     if (!partition.moving()) co_await elect(client, at, partition.replicas);
   } else if (client->one_in(5)) {
     co_await set_min_isr(client, at.topic, client->random().between(1, 3));
