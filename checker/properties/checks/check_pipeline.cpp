@@ -129,7 +129,8 @@ class Pipeline {
     // Either transaction may be the one that a late request ended before its offsets were in it.
     excuse(second.output, finding);
     if (finding.because == Cause::matrix) excuse(first.output, finding);
-    if (finding.because == Cause::matrix && scope_.settings.delivery == Delivery::at_most_once)
+    const Delivery delivery = scope_.settings.delivery;
+    if (finding.because == Cause::matrix && (delivery == Delivery::at_most_once || delivery == Delivery::exactly_once))
       excuse_late_commit(first, second, finding);
     add(finding);
   }
@@ -140,21 +141,24 @@ class Pipeline {
     for (const Gain& gain : journal_.gains) {
       if (gain.object != one.from.object || gain.at_ns < from_ns || gain.at_ns > to_ns || gain.first > one.from.offset) continue;
       if (const OffsetCommit* late = late_commit_before(gain)) {
-        finding.because = Cause::late_commit;
+        finding.because = late->txn == kNone ? Cause::late_commit : Cause::protocol_v1;
         finding.cite({late->invoke, late->done, gain.gain});
         return;
       }
     }
   }
 
-  // The plain commit, if any, that may have arrived late and that names the first record of this owner.
+  // The commit, if any, that may have arrived late and that names the first record of this owner.
   const OffsetCommit* late_commit_before(const Gain& gain) const {
     const Registers& registers = registers_of(scope_);
     const auto reg = registers.find({gain.group, gain.object});
     if (reg == registers.end()) return nullptr;
-    const auto fits = [&](const OffsetCommit& commit) { return commit.txn == kNone && resumes_from(scope_, gain, commit); };
+    const bool transactional = scope_.settings.delivery == Delivery::exactly_once;
+    const auto fits = [&](const OffsetCommit& commit) {
+      return (commit.txn != kNone) == transactional && resumes_from(scope_, gain, commit);
+    };
     for (const Write& write : reg->second.writes)
-      if (write.end_ns == kForever && fits(*write.commit)) return write.commit;
+      if (!transactional && write.end_ns == kForever && fits(*write.commit)) return write.commit;
     for (const LateCommit& late : reg->second.late)
       if (fits(*late.commit)) return late.commit;
     return nullptr;

@@ -181,6 +181,30 @@ TEST_CASE("transaction version 1: a late offset commit of any attempt may become
   CHECK(skipped(1, Type::info, false) == 1);
 }
 
+TEST_CASE("transaction version 1: a copy of a retried offset commit may rewind a later transaction") {
+  const auto checked = [](int version, const char* kind, std::int64_t seconds_taken) {
+    const Membership next{"g", "b", "", 2};
+    Loop late;
+    late.init(1).gain(kWho).poll({{0, 0}}, 0, 1).poll({{1, 1}}, 0, 1).later(1);
+    late.begin(0).made(2, 0).put(2, 0, 1, 0).commit(1, kWho, 1, 0, Type::invoke).later(seconds_taken);
+    late.recorder().offset_commit_done(late.now(), 1, 0, 1, Type::ok);
+    late.finish(0).begin(1).made(3, 1).put(3, 2, 1, 1).commit(2, kWho, 1, 1).finish(1);
+    late.later(30).gain(next).poll({{1, 1}}, 0, 1);
+    late.begin(2).made(4, 1).put(4, 4, 1, 2).commit(2, next, 1, 2).finish(2).later(60);
+    late.audit({{0, 0}, {1, 1}}, 2, true, 0).audit({{0, 2}, {2, 3}, {4, 4}}, 6, true, 1).committed_in_the_end(2);
+    Context context = with_fault(declared(Delivery::exactly_once), kind, 5);
+    context.settings.transaction_version = version;
+    context.settings.subscribe = true;
+    const Verdict verdict = late.judge(context);
+    CHECK(status(verdict, "nonmonotonic-poll") == status(verdict, "input-processed-twice"));
+    return status(verdict, "input-processed-twice");
+  };
+  CHECK(checked(1, "net.message", 1) == Standing::allowed);
+  CHECK(checked(2, "net.message", 1) == Standing::violated);
+  CHECK(checked(1, "net.message", 0) == Standing::violated);
+  CHECK(checked(1, "proc.kill", 1) == Standing::violated);
+}
+
 TEST_CASE("at most once: a commit without a response may arrive late, and make the next owner repeat an input") {
   const auto repeated = [](Offset older, Type outcome) {
     Loop late;

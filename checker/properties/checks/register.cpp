@@ -49,15 +49,14 @@ bool fenced(const Scope& scope, const OffsetCommit& commit) {
 // A client retries by itself, so the response may be that of a second request, while a fault still holds the first. The
 // fault may be aimed at any API, because the requests behind a held one wait too.
 bool may_have_late_copy(const Scope& scope, const OffsetCommit& commit) {
-  return may_have_retried(scope, commit) &&
+  return commit.state == Sent::ok && commit.end_ns > commit.invoke_ns + kSoonestRetryNs &&
          scope.evidence.requests_held_between(commit.invoke_ns, commit.end_ns - kSoonestRetryNs);
 }
 
 void add_staged(const Scope& scope, std::uint32_t at, Register& into) {
   const OffsetCommit& commit = scope.journal.commits[at];
   const Txn& txn = scope.journal.txns[commit.txn];
-  if (txn.ended == Ended::aborted && may_be_committed_later(scope, commit))
-    into.late.push_back({&commit, Cause::protocol_v1});
+  if (may_be_committed_later(scope, commit)) into.late.push_back({&commit, Cause::protocol_v1});
   if (txn.ended == Ended::aborted || replaced(scope, txn, at)) return;
   const bool whole = scope.journal.closed[txn.file];
   if (txn.commit_ns == 0 && whole) return;
@@ -104,7 +103,7 @@ Registers build_registers(const Scope& scope) {
       Write write{commit.offset, commit.invoke_ns, commit.end_ns, commit.state == Sent::ok, false, &commit};
       if (commit.state == Sent::open && !fenced(scope, commit)) write.end_ns = kForever;
       reg.writes.push_back(write);
-      if (write.certain && may_have_late_copy(scope, commit)) reg.late.push_back({&commit, Cause::late_commit});
+      if (may_have_late_copy(scope, commit)) reg.late.push_back({&commit, Cause::late_commit});
     }
   }
   for (const OffsetAnswer& answer : scope.journal.answers)
@@ -135,7 +134,8 @@ bool may_be_committed_later(const Scope& scope, const OffsetCommit& commit) {
   const auto may_commit = [&](const Txn& later) {
     return later.session == txn.session && (later.ended != Ended::aborted || scope.late_request_possible(later));
   };
-  return scope.left_behind(txn, commit.state, commit.invoke_ns) &&
+  const bool copy_left = scope.settings.transaction_version < 2 && may_have_late_copy(scope, commit);
+  return (copy_left || scope.left_behind(txn, commit.state, commit.invoke_ns)) &&
          std::ranges::any_of(std::span(scope.journal.txns).subspan(commit.txn + 1), may_commit);
 }
 

@@ -34,7 +34,7 @@ const Registers& registers_of(Scope& scope);
 
 // Whether the client may have sent the request of this plain commit more than once.
 bool may_have_retried(const Scope& scope, const OffsetCommit& commit);
-// Whether a later transaction of the same producer may have committed this offset of a transaction that did not.
+// Whether a later transaction of the same producer may have committed a late request for this offset.
 bool may_be_committed_later(const Scope& scope, const OffsetCommit& commit);
 
 // The first record at or after `from` that the member could have read before its first one.
