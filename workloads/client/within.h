@@ -1,6 +1,8 @@
 // A call into a foreign library that may never come back, with a limit nevertheless.
 #pragma once
 
+#include <cstdio>
+#include <cstdlib>
 #include <future>
 #include <thread>
 #include <utility>
@@ -8,6 +10,17 @@
 #include "broker/base/types.h"
 
 namespace ordeal::client {
+
+// Makes exit() skip the handlers that are registered so far. They free state that a library's threads may still use,
+// such as that of OpenSSL.
+inline void skip_exit_handlers() {
+  (void)::on_exit(
+      [](int status, void*) {
+        (void)std::fflush(nullptr);
+        std::_Exit(status);
+      },
+      nullptr);
+}
 
 // Runs `call` on a thread of its own and waits for it. False after `limit`: then the call is left to itself, so all
 // that it touches must be its own (a shared pointer, say) and must be prepared for its return at any time.
@@ -20,10 +33,12 @@ bool within(Duration limit, Call call) {
     done.set_value();
   });
   const bool back = ended.wait_for(limit) == std::future_status::ready;
-  if (back)
+  if (back) {
     thread.join();
-  else
+  } else {
     thread.detach();
+    skip_exit_handlers();
+  }
   return back;
 }
 
