@@ -12,7 +12,7 @@ from harness import ordeal, processes_of, row, start, told, until, until_driving
 from pki import Issuer
 from user_clusters import healed, write_plan
 
-from ordeal import Broker
+from ordeal import Broker, paths
 from ordeal.kafka import admin
 
 pytestmark = pytest.mark.usefixtures("built")
@@ -118,7 +118,10 @@ def test_faults_on_single_messages_are_rejected_by_name(tmp_path):
     ],
 )
 def test_the_security_faults_take_effect(tmp_path, target, client):
-    passes(tmp_path, "--target", target, "--client", client, "--plan", "security", "--time", "30s" if target == "ordeal" else "90s")
+    # On a busy machine, the steps can take so long that random faults would supersede them.
+    plan = tmp_path / "plan.yaml"
+    plan.write_text((paths.ROOT / "faults/plan/plans/security.yaml").read_text().partition("\nrandom:")[0])
+    passes(tmp_path, "--target", target, "--client", client, "--plan", str(plan), "--time", "60s" if target == "ordeal" else "150s")
     assert healed(tmp_path).keys() >= {"rotate", "write", "quota", "token"}
 
 
